@@ -282,7 +282,8 @@ impl Link {
 
     /// Returns the request with this number, if it is in flight.
     fn job(&self, number: u32) -> Option<Job> {
-        self.jobs.get(number as usize % PLACES).copied().flatten()
+        let is_in_flight = number.wrapping_sub(self.answered) < self.in_flight();
+        self.jobs.get(number as usize % PLACES).copied().flatten().filter(|_| is_in_flight)
     }
 
     /// Returns what to do until the next answer is complete.
