@@ -28,60 +28,46 @@
 #![cfg_attr(not(feature = "std"), no_std)]
 #![allow(async_fn_in_trait, reason = "drivers of devices run on one thread")]
 
-mod arrive;
-mod bytes;
-mod compress;
-mod config;
-mod connect;
-mod durable;
-mod fetch;
-mod follow;
+mod base;
+mod client;
+mod cluster;
+mod connection;
+mod consumer;
+mod context;
+mod driver;
 mod group;
-#[cfg(feature = "std")]
-pub mod host;
-mod inbox;
-mod kafka;
-mod keep;
-mod link;
-mod log;
-mod login;
-mod memory;
-mod metadata;
-mod nodes;
-mod partition;
-mod plan;
-mod produce;
-mod queue;
-mod read;
-mod report;
-mod request;
-mod run;
-mod settle;
-mod source;
-mod state;
-mod steps;
+mod handle;
+mod persist;
+mod producer;
+mod schedule;
+mod status;
 mod store;
-#[cfg(feature = "tls")]
-pub mod tls;
-mod versions;
-mod waiters;
+mod transport;
 
-pub use compress::Compression;
-pub use config::Config;
-pub use connect::{Connect, Tcp};
-pub use follow::{Follower, Next, Received, Start};
-pub use group::Group;
-pub use kafka::{Kafka, Record, RecordHeader, SendError, Ticket};
-pub use kafka_codec::ErrorCode;
-pub use login::{Login, OauthBearer};
-pub use memory::{Memory, new};
-pub use report::{Fate, Promise, Reason, Report, Trouble};
-pub use run::Runner;
-pub use steps::{Line, Step, Steps};
+pub use client::config::Config;
+pub use client::membership::Group;
+pub use connection::login::Login;
+pub use consumer::received::{Next, Received};
+pub use consumer::subscription::Start;
 #[cfg(feature = "std")]
-pub use store::FileStore;
+pub use driver::host;
+pub use driver::memory::{Memory, new};
+pub use driver::runner::Runner;
+pub use driver::steps::{Line, Step, Steps};
+pub use handle::Kafka;
+pub use handle::follower::Follower;
+pub use kafka_codec::ErrorCode;
+pub use kafka_codec::record::RecordHeader;
+pub use kafka_codec::session::sasl::OauthBearer;
+pub use producer::compression::Compression;
+pub use producer::record::{Record, SendError, Ticket};
+pub use status::report::{Fate, Promise, Reason, Report, Trouble};
+#[cfg(feature = "std")]
+pub use store::file::FileStore;
 #[cfg(feature = "flash")]
-pub use store::{FlashError, FlashStore};
-pub use store::{Ram, Store, StoreError};
+pub use store::flash::{FlashStore, error::FlashError};
+pub use store::ram::Ram;
+pub use store::{Store, StoreError};
+pub use transport::connect::{Connect, Tcp};
 #[cfg(feature = "tls")]
-pub use tls::Tls;
+pub use transport::tls::{self, Tls};

@@ -1,21 +1,22 @@
-//! Stores for records that the cluster does not have yet.
+//! The contract of a store, and the calls that the client makes under it.
 
 #[cfg(feature = "std")]
-mod file;
+pub(crate) mod file;
 #[cfg(feature = "flash")]
-mod flash;
+pub(crate) mod flash;
+pub(crate) mod ram;
 
-#[cfg(feature = "std")]
-pub use file::FileStore;
-#[cfg(feature = "flash")]
-pub use flash::{FlashError, FlashStore};
-
-use crate::kafka::Kafka;
-use crate::run::chores;
-use core::convert::Infallible;
+use crate::base::wakers::Interest;
+use crate::client::Client;
+use crate::handle::Kafka;
+use crate::persist::format::{Key, MAX_VALUE_LEN, Section};
+use crate::persist::journal::StoreOp;
+use crate::producer::backlog::Reload;
+use crate::status::cause::Cause;
 use core::fmt::Debug;
-use core::future::pending;
 use core::ops::ControlFlow;
+use embassy_futures::select::select;
+use embassy_time::Timer;
 
 /// Keeps records and a few small values over a loss of power.
 ///
@@ -75,13 +76,17 @@ pub trait Store {
     /// The errors of the device.
     async fn load(&mut self, key: u8, value: &mut [u8]) -> Result<usize, Self::Error>;
 
-    /// Does the work of a client with this store. A method, so that programs with [`Ram`] contain none of it.
+    /// Does the work of a client with this store. A method, so that programs with [`Ram`](crate::Ram) contain none of it.
     #[doc(hidden)]
     async fn serve(&mut self, kafka: Kafka<'_>) -> !
     where
         Self: Sized,
     {
-        chores(kafka, self).await
+        loop {
+            catch_up(&kafka, self).await;
+            // If the store has failed, the timer brings the next attempt.
+            select(kafka.notified(Interest::Store), Timer::after_secs(10)).await;
+        }
     }
 }
 
@@ -144,50 +149,117 @@ impl<S: Store> Store for &mut S {
     }
 }
 
-/// No store: records wait in the client's memory only, and are lost with the power.
-///
-/// ```
-/// use kafka_edge::{Ram, Store};
-///
-/// assert!(!Ram::LASTS);
-/// ```
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Ram;
+/// A client that other tasks or threads can use between two calls of the store.
+pub(crate) trait SharedClient {
+    fn with<T>(&self, f: impl FnOnce(&mut Client<'_>) -> T) -> T;
+}
 
-impl Store for Ram {
-    type Error = Infallible;
-
-    const LASTS: bool = false;
-
-    fn longest(&self) -> usize {
-        usize::MAX
+impl SharedClient for Kafka<'_> {
+    fn with<T>(&self, f: impl FnOnce(&mut Client<'_>) -> T) -> T {
+        Kafka::with(self, f)
     }
+}
 
-    async fn push(
-        &mut self,
-        _: impl FnOnce(&mut [u8]) -> usize,
-    ) -> Result<(), StoreError<Infallible>> {
-        Ok(())
+/// Loads the store if the client has not started, and does all that the journal asks for. Returns `false` after a failure.
+pub(crate) async fn catch_up(shared: &impl SharedClient, store: &mut impl Store) -> bool {
+    let mut result = Ok(());
+    if !shared.with(|client| client.is_started()) {
+        result = restore(shared, store).await;
     }
+    while result.is_ok()
+        && let Some(op) = shared.with(|client| client.journal().poll_op())
+    {
+        result = execute(shared, store, op).await.map_err(|_| Cause::StoreFailed);
+    }
+    shared.with(|client| client.journal().handle_result(result));
+    result.is_ok()
+}
 
-    async fn read(&mut self, _: impl FnMut(&[u8]) -> ControlFlow<()>) -> Result<(), Infallible> {
-        Ok(())
+/// Starts the client with the contents of the store.
+async fn restore(shared: &impl SharedClient, store: &mut impl Store) -> Result<(), Cause> {
+    let mut value = [0; MAX_VALUE_LEN];
+    shared.with(|client| client.journal().begin_restore());
+    for section in Section::ALL {
+        for key in section.keys() {
+            let len = store.load(key, &mut value).await.map_err(|_| Cause::StoreFailed)?;
+            let value = value.get(..len).unwrap_or_default();
+            if !shared.with(|client| client.journal().restore_value(section, value))? {
+                break;
+            }
+        }
     }
+    let restore_entry = |entry: &[u8]| {
+        shared.with(|client| client.journal().restore_entry(entry));
+        ControlFlow::Continue(())
+    };
+    store.read(restore_entry).await.map_err(|_| Cause::StoreFailed)?;
+    let max_entry = store.longest();
+    shared.with(|client| client.start_durable(max_entry));
+    Ok(())
+}
 
-    async fn forget(&mut self, _: usize) -> Result<(), Infallible> {
-        Ok(())
+async fn execute<S: Store>(
+    shared: &impl SharedClient,
+    store: &mut S,
+    op: StoreOp,
+) -> Result<(), S::Error> {
+    match op {
+        StoreOp::Save(key) => save(shared, store, key).await?,
+        StoreOp::Push => {
+            match store.push(|out| shared.with(|client| client.journal().write_entry(out))).await {
+                Ok(()) => shared.with(|client| client.journal().handle_pushed()),
+                Err(StoreError::Full) => shared.with(|client| client.journal().handle_full()),
+                Err(StoreError::Device(error)) => return Err(error),
+            }
+        }
+        StoreOp::Sync => {
+            store.sync().await?;
+            shared.with(|client| client.journal().handle_synced());
+        }
+        StoreOp::Trim => trim(shared, store).await?,
+        StoreOp::Reload => {
+            let mut pass = Reload::default();
+            store
+                .read(|entry| shared.with(|client| client.journal().reload(&mut pass, entry)))
+                .await?;
+            shared.with(|client| client.journal().end_reload(&pass));
+        }
     }
+    Ok(())
+}
 
-    async fn save(&mut self, _: u8, _: &[u8]) -> Result<(), Infallible> {
-        Ok(())
-    }
+async fn save<S: Store>(
+    shared: &impl SharedClient,
+    store: &mut S,
+    key: Key,
+) -> Result<(), S::Error> {
+    let mut value = [0; MAX_VALUE_LEN];
+    let len = shared.with(|client| client.journal().begin_save(key, &mut value));
+    store.save(key.encode(), len.and_then(|len| value.get(..len)).unwrap_or_default()).await?;
+    shared.with(|client| client.journal().end_save());
+    Ok(())
+}
 
-    async fn load(&mut self, _: u8, _: &mut [u8]) -> Result<usize, Infallible> {
-        Ok(0)
+/// Forgets the oldest records, as far as they are complete.
+async fn trim<S: Store>(shared: &impl SharedClient, store: &mut S) -> Result<(), S::Error> {
+    let partitions = shared.with(|client| client.journal().begin_trim());
+    let mut count = 0;
+    let count_complete = |entry: &[u8]| {
+        if !shared.with(|client| client.journal().is_complete(entry)) {
+            return ControlFlow::Break(());
+        }
+        count += 1;
+        ControlFlow::Continue(())
+    };
+    store.read(count_complete).await?;
+    // Without its records, only the checkpoint says how far a partition has counted. More can complete meanwhile, so the
+    // records were counted first.
+    for id in partitions {
+        if !shared.with(|client| client.journal().is_saved(id)) {
+            save(shared, store, Key::Producer(id)).await?;
+        }
     }
-
-    async fn serve(&mut self, kafka: Kafka<'_>) -> ! {
-        kafka.with(|state| state.start());
-        pending().await
-    }
+    store.forget(count).await?;
+    shared.with(|client| client.journal().end_trim());
+    Ok(())
 }

@@ -1,133 +1,140 @@
-//! The offsets up to which the group has read its partitions.
+//! Commits offsets to the group, and fetches those that it has.
 
-use crate::fetch::resume_at;
-use crate::link::{Job, Kind, Link};
-use crate::report::Trouble;
-use crate::source::{Question, Source};
-use crate::state::{State, Time};
+use crate::base::ids::TopicId;
+use crate::base::wakers::Interest;
+use crate::connection::request::{Api, RequestWriter};
+use crate::connection::response::Response;
+use crate::consumer::Consumer;
+use crate::context::Context;
+use crate::group::Member;
+use crate::status::cause::Cause;
+use crate::status::problems::Scope;
 use kafka_codec::api::offset_commit::{OffsetCommitResponse, OffsetCommitResponsePartition};
 use kafka_codec::api::offset_fetch::{OffsetFetchResponse, OffsetFetchResponsePartition};
 use kafka_codec::{ErrorCode, EventKind, Message, Remedy};
 
 /// The number of partitions in a request.
-const PARTITIONS: usize = 16;
+const MAX_PARTITIONS: usize = 16;
 
-/// The last version is the first for members of the new kind.
-static COMMIT: Kind = Kind {
-    throttle: OffsetCommitResponse::throttle_time_ms.id(),
-    value: commit_value,
-    end,
-    ..Kind::new(&OffsetCommitResponse::SCHEMA, 7, 9)
-};
+/// Members of the consumer protocol need version 9.
+static OFFSET_COMMIT: Api = Api::new(&OffsetCommitResponse::SCHEMA, 7, 9)
+    .throttle(OffsetCommitResponse::throttle_time_ms.id());
 
-static FETCH: Kind = Kind {
-    throttle: OffsetFetchResponse::throttle_time_ms.id(),
-    error: OffsetFetchResponse::error_code.id(),
-    value: fetch_value,
-    end,
-    ..Kind::new(&OffsetFetchResponse::SCHEMA, 3, 5)
-};
+static OFFSET_FETCH: Api = Api::new(&OffsetFetchResponse::SCHEMA, 3, 5)
+    .throttle(OffsetFetchResponse::throttle_time_ms.id())
+    .error(OffsetFetchResponse::error_code.id());
 
-/// Tells the group how far the program has read, if it has to know that now.
-pub(super) fn commit(link: &mut Link, state: &mut State<'_>, buffer: &mut [u8]) -> Option<usize> {
-    // Only the partitions of one topic are in a request.
-    let (mut topic, mut count) = (None, 0);
-    let in_hand = state.in_hand;
-    for place in 0..state.sources.places() {
-        let Some((id, source)) = state.sources.get_mut(place) else { continue };
-        let offset = resume_at(id, source, in_hand);
-        let is_next = source.has_to_commit(offset)
-            && *topic.get_or_insert(source.topic) == source.topic
-            && count < PARTITIONS;
-        count += usize::from(is_next);
-        source.saving = if is_next { offset } else { -1 };
-    }
-    let topic = topic?;
-    let mut request = link.begin(state, &COMMIT, topic, buffer);
-    request.string(state.text(state.group.name)).i32(state.group.epoch);
-    request.string(state.text(state.group.id));
-    // The member has no fixed id.
-    request.null().array(1).string(state.name(topic)).array(count);
-    for (_, source) in state.sources.iter().filter(|(_, source)| source.saving >= 0) {
-        let (leader_epoch, metadata) = (-1, &[]);
-        request.i32(source.index).i64(source.saving).i32(leader_epoch).string(metadata).end();
-    }
-    request.end().end();
-    link.send(request)
+/// An OffsetCommit or OffsetFetch request in flight. It is about one topic.
+pub(crate) struct OffsetsRequest {
+    topic: TopicId,
+    /// The partition that the response is at.
+    index: i32,
+    /// The committed offset that the response has named for it.
+    offset: i64,
+    /// The error of a partition that the member as a whole has to act on.
+    error: Option<ErrorCode>,
 }
 
-fn commit_value(state: &mut State<'_>, link: &mut Link, job: &Job, value: &EventKind<'_>) {
-    let answer = &mut link.answer;
-    match *value {
-        EventKind::I32(OffsetCommitResponsePartition::partition_index, index) => {
-            answer.source = state.sources.find(job.place, index);
+impl Member<'_> {
+    /// Commits the offsets that the group has to learn now.
+    pub(super) fn poll_offset_commit(
+        &self,
+        cx: &Context<'_>,
+        consumer: &mut Consumer<'_>,
+        out: &mut RequestWriter<'_>,
+    ) -> Option<OffsetsRequest> {
+        let topic = consumer.begin_group_commit(MAX_PARTITIONS)?;
+        let offsets =
+            || consumer.partitions().filter_map(|known| Some((known.index(), known.committing()?)));
+        out.begin(cx, &OFFSET_COMMIT).string(cx.strings.get(self.group_id));
+        // The member has no instance id.
+        out.i32(self.epoch).string(self.id.get(cx)).null();
+        out.array(1).string(cx.topic_name(topic)).array(offsets().count());
+        for (index, offset) in offsets() {
+            let (leader_epoch, metadata) = (-1, &[]);
+            out.i32(index).i64(offset).i32(leader_epoch).string(metadata).end();
         }
-        EventKind::I16(OffsetCommitResponsePartition::error_code, code) => {
-            let error = ErrorCode::from_code(code);
-            if is_about_group(error) {
-                answer.error = code;
-                return;
-            }
-            // Otherwise, the offset cannot be saved, which the heartbeats do not wait for.
-            if error != ErrorCode::None {
-                state.report.trouble = Some(Trouble::Refused(error));
-            }
-            if let Some(source) = state.sources.at_mut(answer.source) {
-                (source.saved, source.is_urgent) = (source.saving, false);
-            }
-            state.news.wake();
-        }
-        _ => {}
+        out.end().end();
+        Some(OffsetsRequest::new(topic))
     }
-}
 
-/// Asks the group for the offsets of partitions that the client has got.
-pub(super) fn request(link: &mut Link, state: &mut State<'_>, buffer: &mut [u8]) -> Option<usize> {
-    let is_unknown = |source: &Source| source.question == Question::Saved && !source.is_leaving;
-    let topic = state.sources.iter().find(|(_, source)| is_unknown(source))?.1.topic;
-    let mut request = link.begin(state, &FETCH, topic, buffer);
-    request.string(state.text(state.group.name)).array(1).string(state.name(topic));
-    let (partitions, mut count) = (request.hole(), 0);
-    for (_, source) in state.sources.iter() {
-        if is_unknown(source) && source.topic == topic && count < PARTITIONS {
-            request.i32(source.index);
-            count += 1;
+    /// Asks for the committed offsets of newly assigned partitions.
+    pub(super) fn poll_offset_fetch(
+        &self,
+        cx: &Context<'_>,
+        consumer: &Consumer<'_>,
+        out: &mut RequestWriter<'_>,
+    ) -> Option<OffsetsRequest> {
+        let waiting = || consumer.partitions().filter(|known| known.awaits_committed());
+        let topic = waiting().next()?.topic();
+        let partitions = || waiting().filter(|known| known.topic() == topic).take(MAX_PARTITIONS);
+        out.begin(cx, &OFFSET_FETCH).string(cx.strings.get(self.group_id));
+        out.array(1).string(cx.topic_name(topic)).array(partitions().count());
+        for partition in partitions() {
+            out.i32(partition.index());
         }
+        Some(OffsetsRequest::new(topic))
     }
-    request.set(partitions, count as i32);
-    link.send(request)
-}
 
-fn fetch_value(state: &mut State<'_>, link: &mut Link, job: &Job, value: &EventKind<'_>) {
-    let answer = &mut link.answer;
-    match *value {
-        EventKind::I32(OffsetFetchResponsePartition::partition_index, index) => {
-            answer.source = state.sources.find(job.place, index);
-        }
-        EventKind::I64(OffsetFetchResponsePartition::committed_offset, offset) => {
-            answer.offset = offset;
-        }
-        EventKind::I16(OffsetFetchResponsePartition::error_code, code) => {
-            let Some(source) = state.sources.at_mut(answer.source) else { return };
-            if code != 0 {
-                answer.error = code;
-                return;
+    pub(super) fn handle_offsets(
+        &mut self,
+        cx: &mut Context<'_>,
+        consumer: &mut Consumer<'_>,
+        request: &mut OffsetsRequest,
+        response: Response<'_>,
+    ) {
+        match response {
+            Response::Field(field) => request.handle_field(cx, consumer, field),
+            Response::Complete(error) => {
+                self.handle_error_code(cx, consumer, request.error.unwrap_or(error));
+                cx.wake(Interest::Network);
             }
-            source.question = Question::None;
-            // Without an offset, the program begins at the end or start that it has named.
-            if answer.offset >= 0 {
-                source.go_to(answer.offset);
-                source.saved = answer.offset;
-            }
+            Response::Lost => {}
         }
-        _ => {}
     }
 }
 
-fn end(state: &mut State<'_>, link: &mut Link, _: Job, now: Time) {
-    link.worked(state);
-    state.take_group_error(link.answer.error(), now);
-    state.work.wake();
+impl OffsetsRequest {
+    fn new(topic: TopicId) -> Self {
+        Self { topic, index: -1, offset: -1, error: None }
+    }
+
+    fn handle_field(
+        &mut self,
+        cx: &mut Context<'_>,
+        consumer: &mut Consumer<'_>,
+        field: &EventKind<'_>,
+    ) {
+        match *field {
+            EventKind::I32(OffsetCommitResponsePartition::partition_index, index) => {
+                self.index = index
+            }
+            EventKind::I16(OffsetCommitResponsePartition::error_code, code) => {
+                match ErrorCode::from_code(code) {
+                    error if is_about_group(error) => self.error = Some(error),
+                    error => {
+                        if error != ErrorCode::None {
+                            cx.raise(Scope::Commit(self.topic, self.index), Cause::Refused(error));
+                        }
+                        consumer.end_group_commit(cx, self.topic, self.index);
+                    }
+                }
+            }
+            EventKind::I32(OffsetFetchResponsePartition::partition_index, index) => {
+                self.index = index
+            }
+            EventKind::I64(OffsetFetchResponsePartition::committed_offset, offset) => {
+                self.offset = offset
+            }
+            EventKind::I16(OffsetFetchResponsePartition::error_code, code) => {
+                match ErrorCode::from_code(code) {
+                    ErrorCode::None => consumer.set_committed(self.topic, self.index, self.offset),
+                    error => self.error = Some(error),
+                }
+            }
+            _ => {}
+        }
+    }
 }
 
 /// Returns `true` if an error is not about a partition.

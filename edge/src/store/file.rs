@@ -4,8 +4,8 @@
 //! a kind and a key. Records are only appended, so a crash can damage only the end of the file. When most of it is no
 //! longer needed, the rest is copied to a new file, which replaces it.
 
-use super::{Store, StoreError};
-use crate::bytes::copy;
+use crate::base::bytes::copy;
+use crate::store::{Store, StoreError};
 use crc_fast::{CrcAlgorithm, checksum};
 use same_file::Handle;
 use std::collections::{BTreeMap, VecDeque};

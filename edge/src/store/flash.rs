@@ -1,13 +1,15 @@
 //! A store in flash.
 
+pub(crate) mod error;
 mod log;
 
-use super::{Store, StoreError};
-use crate::bytes::copy;
+use crate::base::bytes::copy;
+use crate::store::flash::error::FlashError;
+use crate::store::flash::log::{Buffer, Log, Pages};
+use crate::store::{Store, StoreError};
 use core::ops::{ControlFlow, Range};
 use embedded_storage_async::nor_flash::NorFlash;
 use heapless::LinearMap;
-use log::{Buffer, Log, Pages};
 
 /// A store in NOR flash, by any driver that implements [`NorFlash`].
 ///
@@ -36,17 +38,6 @@ pub struct FlashStore<F, const N: usize> {
     /// The address of an entry that may be incomplete, since its call failed or was dropped.
     unsure: Option<u32>,
     buffer: Buffer<N>,
-}
-
-/// The reason why a call to a [`FlashStore`] failed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FlashError<E> {
-    /// The driver reports an error.
-    Driver(E),
-    /// The buffer is too short for a value, or for an entry of a firmware with a longer buffer.
-    Buffer,
-    /// The values do not fit in a page together, or have more than 32 keys.
-    Values,
 }
 
 impl<F: NorFlash, const N: usize> FlashStore<F, N> {

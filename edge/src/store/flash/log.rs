@@ -8,7 +8,8 @@
 //! followed by their complements. After an interrupted write or erase, some bits are 1 that should be 0, but never the
 //! other way round. So a damaged number does not match its complement.
 
-use super::{FlashError, copy};
+use crate::base::bytes::copy;
+use crate::store::flash::error::FlashError;
 use core::ops::Range;
 use crc::{CRC_32_ISCSI, Crc, Table};
 use embedded_storage_async::nor_flash::NorFlash;

@@ -1,0 +1,9 @@
+//! Building blocks without protocol logic.
+
+pub(crate) mod bytes;
+pub(crate) mod ids;
+pub(crate) mod random;
+pub(crate) mod slots;
+pub(crate) mod strings;
+pub(crate) mod time;
+pub(crate) mod wakers;

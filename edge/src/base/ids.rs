@@ -1,0 +1,61 @@
+//! Identifiers that the parts of the client share.
+
+use crate::base::slots::SlotId;
+use core::num::NonZeroU32;
+
+/// A topic, by its slot in the client's memory. This is not the UUID that the cluster gives it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+pub(crate) struct TopicId(u16);
+
+impl SlotId for TopicId {
+    fn from_slot(slot: u16) -> Self {
+        Self(slot)
+    }
+
+    fn slot(self) -> u16 {
+        self.0
+    }
+}
+
+/// The node id of a broker.
+// Holds the id plus 1, so that an `Option` takes 4 bytes, as Kafka's -1 does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct NodeId(NonZeroU32);
+
+impl NodeId {
+    /// Returns `None` for a negative id, which stands for no broker.
+    pub(crate) fn new(id: i32) -> Option<Self> {
+        NonZeroU32::new(u32::try_from(id).ok()? + 1).map(Self)
+    }
+
+    pub(crate) fn get(self) -> i32 {
+        (self.0.get() - 1) as i32
+    }
+}
+
+/// One of the connections of a client, counted from 0.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct ConnectionId(u8);
+
+impl ConnectionId {
+    /// The number of connections that a client can have.
+    pub(crate) const COUNT: usize = 8;
+
+    pub(crate) const fn new(index: u8) -> Self {
+        Self(index)
+    }
+
+    pub(crate) fn index(self) -> usize {
+        self.0.into()
+    }
+}
+
+/// The origin of an address that the client connects to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Endpoint {
+    /// An entry of the bootstrap list, counted from 0.
+    Bootstrap(u16),
+    /// A broker that the cluster has named.
+    Broker(NodeId),
+}

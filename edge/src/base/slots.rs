@@ -1,0 +1,119 @@
+//! Tables of fixed capacity in the caller's memory.
+
+use core::marker::PhantomData;
+use kafka_codec::tuned;
+use managed::ManagedSlice;
+
+/// A table whose values keep their slot, and so their id `I`, until they are removed.
+pub(crate) struct Slots<'d, I, T> {
+    slots: SlotMemory<'d, T>,
+    /// The slot after the last one that has been used.
+    end: u16,
+    capacity: u16,
+    id: PhantomData<I>,
+}
+
+/// The memory of a table.
+pub(crate) type SlotMemory<'d, T> = ManagedSlice<'d, Slot<T>>;
+
+/// Room for a value.
+// Unlike `None`, `Free` is guaranteed to be zero, so that a `static` with free slots takes no flash.
+#[derive(Clone, Copy)]
+#[repr(u8)]
+pub(crate) enum Slot<T> {
+    Free = 0,
+    Used(T),
+}
+
+/// The id of the values in a table.
+pub(crate) trait SlotId: Copy {
+    fn from_slot(slot: u16) -> Self;
+    fn slot(self) -> u16;
+}
+
+impl<'d, I: SlotId, T> Slots<'d, I, T> {
+    /// Returns an empty table. All `slots` must be free.
+    pub(crate) fn new(slots: SlotMemory<'d, T>) -> Self {
+        let capacity = slots.len().try_into().unwrap_or(u16::MAX);
+        Self { slots, end: 0, capacity, id: PhantomData }
+    }
+
+    /// Lowers the capacity.
+    pub(crate) fn limit(&mut self, capacity: u16) {
+        self.capacity = self.capacity.min(capacity);
+    }
+
+    /// Returns the id of the first free slot, if there is one.
+    pub(crate) fn vacancy(&self) -> Option<I> {
+        (0..self.capacity).map(I::from_slot).find(|id| self.get(*id).is_none())
+    }
+
+    pub(crate) fn insert(&mut self, id: I, value: T) {
+        if let Some(slot) = self.slots.get_mut(usize::from(id.slot())) {
+            *slot = Slot::Used(value);
+            self.end = self.end.max(id.slot() + 1);
+        }
+    }
+
+    pub(crate) fn remove(&mut self, id: I) {
+        if let Some(slot) = self.slots.get_mut(usize::from(id.slot())) {
+            *slot = Slot::Free;
+        }
+    }
+
+    pub(crate) fn clear(&mut self) {
+        self.ids().for_each(|id| self.remove(id));
+        self.end = 0;
+    }
+
+    pub(crate) fn get(&self, id: I) -> Option<&T> {
+        self.slots.get(usize::from(id.slot()))?.value()
+    }
+
+    tuned! {
+        pub(crate) fn get_mut(&mut self, id: I) -> Option<&mut T> {
+            self.slots.get_mut(usize::from(id.slot()))?.value_mut()
+        }
+    }
+
+    /// Returns the ids of all slots up to the last one that has been used, without borrowing the table.
+    pub(crate) fn ids(&self) -> impl ExactSizeIterator<Item = I> + use<I, T> {
+        (0..self.end).map(I::from_slot)
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (I, &T)> {
+        self.ids().filter_map(|id| Some((id, self.get(id)?)))
+    }
+
+    pub(crate) fn values(&self) -> impl Iterator<Item = &T> {
+        self.slots.get(..self.end.into()).unwrap_or_default().iter().filter_map(Slot::value)
+    }
+
+    pub(crate) fn values_mut(&mut self) -> impl Iterator<Item = &mut T> {
+        let slots = self.slots.get_mut(..self.end.into()).unwrap_or_default();
+        slots.iter_mut().filter_map(Slot::value_mut)
+    }
+
+    /// Returns the id of the first value that matches.
+    pub(crate) fn position(&self, mut matches: impl FnMut(&T) -> bool) -> Option<I> {
+        let mut slots = self.slots.get(..self.end.into())?.iter();
+        let slot = slots.position(|slot| slot.value().is_some_and(&mut matches))?;
+        Some(I::from_slot(slot as u16))
+    }
+}
+
+impl<T> Slot<T> {
+    fn value(&self) -> Option<&T> {
+        match self {
+            Self::Free => None,
+            Self::Used(value) => Some(value),
+        }
+    }
+
+    fn value_mut(&mut self) -> Option<&mut T> {
+        match self {
+            Self::Free => None,
+            Self::Used(value) => Some(value),
+        }
+    }
+}

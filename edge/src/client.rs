@@ -1,0 +1,186 @@
+//! The parts of a client, put together. It does no I/O, and has no clock of its own.
+//!
+//! The files of this folder pass facts from one part to another. [`session`] is what a driver runs for each connection.
+
+pub(crate) mod config;
+mod consuming;
+mod dispatch;
+mod durability;
+pub(crate) mod membership;
+mod metadata;
+mod route;
+pub(crate) mod session;
+pub(crate) mod setup;
+#[cfg(test)]
+mod tests;
+
+use crate::base::ids::{ConnectionId, NodeId, TopicId};
+use crate::base::strings::StringRef;
+use crate::base::wakers::Interest;
+use crate::client::route::Route;
+use crate::connection::login::Login;
+use crate::connection::request::RequestWriter;
+use crate::connection::response::Response;
+use crate::connection::sasl::Credentials;
+use crate::consumer::fetch::ConsumerRequest;
+use crate::consumer::{Consumer, OffsetStore};
+use crate::context::Context;
+use crate::group::Member;
+use crate::group::coordinator::GroupRequest;
+use crate::persist::journal::JournalState;
+use crate::persist::recovery::RecoveryRequest;
+use crate::producer::Producer;
+use crate::producer::record::{Record, SendError, Ticket};
+use crate::schedule::Schedule;
+use crate::status::report::{Fate, Report};
+use core::task::Waker;
+
+/// The state that the connections, the store and the handles of a client share.
+pub(crate) struct Client<'d> {
+    cx: Context<'d>,
+    client_id: StringRef,
+    credentials: Credentials,
+    producer: Producer<'d>,
+    consumer: Consumer<'d>,
+    member: Member<'d>,
+    journal: JournalState,
+    optional: OptionalParts,
+    /// `true` if the driver has one connection for all brokers.
+    has_single_connection: bool,
+}
+
+/// The code of the parts that a program may do without.
+///
+/// Only the function that enables a part names its table, so the linker drops the part unless the program calls that function.
+#[derive(Default)]
+struct OptionalParts {
+    recovery: Option<&'static Hooks<RecoveryRequest>>,
+    consumer: Option<&'static ConsumerHooks>,
+    group: Option<&'static Hooks<GroupRequest>>,
+}
+
+/// The entry points of an optional part whose requests in flight are an `R`.
+struct Hooks<R> {
+    schedule: fn(&Client<'_>, &mut Schedule),
+    poll_request: fn(&mut Client<'_>, &mut Route, &mut RequestWriter<'_>) -> Option<R>,
+    handle_response: fn(&mut Client<'_>, &mut Route, &mut R, Response<'_>),
+}
+
+struct ConsumerHooks {
+    requests: Hooks<ConsumerRequest>,
+    /// Returns the number of bytes of a response that the consumer can take now.
+    poll_room: fn(&mut Client<'_>, &ConsumerRequest) -> usize,
+    /// Assigns the partitions of a topic, given their number.
+    assign_topic: fn(&mut Client<'_>, TopicId, i32),
+    /// Assigns the partitions of all topics, and lets old metadata expire.
+    review_topics: fn(&mut Client<'_>),
+}
+
+impl Client<'_> {
+    /// Starts without a store, unless the client has started already.
+    pub(crate) fn start(&mut self) {
+        self.producer.start(&mut self.cx);
+        self.start_consumer(OffsetStore::Nowhere);
+    }
+
+    fn start_consumer(&mut self, without_group: OffsetStore) {
+        self.consumer.start(if self.optional.group.is_some() {
+            OffsetStore::Group
+        } else {
+            without_group
+        });
+        self.cx.wake(Interest::Network);
+    }
+
+    /// Returns `true` once it is known whether there is a store, and what it contains.
+    pub(crate) fn is_started(&self) -> bool {
+        self.producer.is_started()
+    }
+
+    pub(crate) fn send(&mut self, topic: &str, record: &Record<'_>) -> Result<Ticket, SendError> {
+        self.producer.append(&mut self.cx, topic, record)
+    }
+
+    pub(crate) fn fate(&self, ticket: Ticket) -> Option<Fate> {
+        self.producer.fate(ticket)
+    }
+
+    pub(crate) fn is_stored(&self, ticket: Ticket) -> bool {
+        self.producer.is_stored(ticket)
+    }
+
+    /// Returns the report once all records are delivered or refused. Until then, batches do not linger.
+    pub(crate) fn poll_flush(&mut self) -> Option<Report> {
+        if self.producer.is_idle() {
+            return Some(self.report());
+        }
+        self.producer.flush(&mut self.cx);
+        None
+    }
+
+    pub(crate) fn report(&self) -> Report {
+        Report { trouble: self.cx.problems.newest().map(Into::into), ..self.producer.report() }
+    }
+
+    pub(crate) fn set_login(&mut self, login: Login<'_>) {
+        login.copy_over(&mut self.cx.strings, &mut self.credentials);
+        self.cx.wake(Interest::Network);
+    }
+
+    /// Sets the Unix time at a reading of the driver's millisecond counter.
+    pub(crate) fn set_unix_time(&mut self, now: u64, unix_ms: i64) {
+        self.cx.clock.advance(now);
+        self.cx.clock.set_unix_time(now, unix_ms);
+    }
+
+    pub(crate) fn set_connection_count(&mut self, count: usize) {
+        self.has_single_connection = count <= 1;
+    }
+
+    /// Registers a task until the next such event. Returns `false` if there is no room.
+    pub(crate) fn register(&mut self, interest: Interest, waker: &Waker) -> bool {
+        self.cx.wakers.register(interest, waker)
+    }
+
+    /// Returns the pending work for a connection that serves `node`, or served it last.
+    pub(crate) fn schedule(&self, connection: ConnectionId, node: Option<NodeId>) -> Schedule {
+        let mut schedule = Schedule::new(connection, node);
+        for (_, time) in self.cx.topics.stale().filter(|(topic, _)| self.needs_topic(*topic)) {
+            schedule.add_priority(&self.cx, None, time);
+        }
+        self.producer.schedule(&self.cx, &mut schedule);
+        if let Some(hooks) = self.optional.recovery {
+            (hooks.schedule)(self, &mut schedule);
+        }
+        if let Some(hooks) = self.optional.consumer {
+            (hooks.requests.schedule)(self, &mut schedule);
+        }
+        if let Some(hooks) = self.optional.group {
+            (hooks.schedule)(self, &mut schedule);
+        }
+        schedule
+    }
+
+    fn needs_topic(&self, topic: TopicId) -> bool {
+        self.consumer.is_subscribed(topic)
+            || self.member.needs_topic(topic)
+            || self.producer.needs_topic(topic)
+    }
+
+    /// Remembers the broker whose address a response has just named. It may be the one at the other end.
+    fn learn_broker(&mut self, route: &mut Route, node: NodeId) {
+        route.recognize(&mut self.cx, node);
+        self.cx.brokers.insert(node, &route.advertised, |node| {
+            self.producer.needs_broker(node)
+                || self.consumer.needs_broker(node)
+                || self.member.needs_broker(node)
+        });
+    }
+
+    /// Lets all parts look for another broker, since this one cannot be reached.
+    fn forget_broker(&mut self, node: Option<NodeId>) {
+        self.producer.forget_broker(&mut self.cx, node);
+        self.consumer.forget_broker(&mut self.cx, node);
+        self.member.forget_broker(node);
+    }
+}

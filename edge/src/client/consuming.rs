@@ -1,0 +1,122 @@
+//! Connects the consumer to the other parts. A program contains it only if it subscribes to a topic.
+
+use crate::base::ids::{NodeId, TopicId};
+use crate::base::time::{NEVER, Time};
+use crate::base::wakers::Interest;
+use crate::client::route::Route;
+use crate::client::{Client, ConsumerHooks, Hooks};
+use crate::connection::request::RequestWriter;
+use crate::consumer::fetch::{ConsumerRequest, MaxWait};
+use crate::consumer::received::Polled;
+use crate::consumer::subscription::Start;
+use crate::status::cause::{Cause, Limit};
+use crate::status::problems::Scope;
+
+/// The time for which a Fetch request may block a connection that has other uses.
+const SHARED_WAIT: Time = 500;
+
+/// The same, if the store is about to provide records to send.
+const RELOAD_WAIT: Time = 10;
+
+/// The time after the start of the device in which the program is likely to send its first record.
+const STARTUP: Time = 60_000;
+
+static HOOKS: ConsumerHooks = ConsumerHooks {
+    requests: Hooks {
+        schedule: |client, schedule| client.consumer.schedule(&client.cx, schedule),
+        poll_request,
+        handle_response: |client, _, request, response| {
+            client.consumer.handle_response(&mut client.cx, request, response)
+        },
+    },
+    poll_room: |client, request| client.consumer.poll_room(&mut client.cx, request),
+    assign_topic: |client, topic, count| client.consumer.assign_topic(&mut client.cx, topic, count),
+    review_topics,
+};
+
+impl Client<'_> {
+    /// Subscribes to a topic. Returns `None` if there is no room for it.
+    pub(crate) fn subscribe(&mut self, name: &str, start: Start) -> Option<TopicId> {
+        self.optional.consumer = Some(&HOOKS);
+        let Some(topic) = self.cx.intern_topic(name.as_bytes()) else {
+            self.cx.raise(Scope::Subscribe, Cause::Limit(Limit::Topics));
+            return None;
+        };
+        let is_new = self.consumer.subscribe(&mut self.cx, topic, start);
+        self.member.handle_subscribe(is_new);
+        review_topics(self);
+        self.provide_fetch_buffer();
+        self.cx.wake(Interest::Network);
+        Some(topic)
+    }
+
+    /// Copies the next record of a topic to `out`, if it has arrived.
+    pub(crate) fn poll_record(&mut self, topic: Option<TopicId>, out: &mut [u8]) -> Option<Polled> {
+        self.provide_fetch_buffer();
+        self.consumer.poll(&mut self.cx, topic?, out)
+    }
+
+    /// Copies the next chunk of a long record to `out`, if it has arrived, and returns its size.
+    pub(crate) fn poll_chunk(&mut self, out: &mut [u8]) -> Option<usize> {
+        self.consumer.poll_chunk(&mut self.cx, out)
+    }
+
+    /// Marks the last record as processed. Returns `Some` once that is committed.
+    pub(crate) fn poll_commit(&mut self) -> Option<()> {
+        self.consumer.mark_processed();
+        self.consumer.poll_committed(&mut self.cx).then_some(())
+    }
+
+    /// Moves memory from the producer to the consumer, once no records are in it.
+    fn provide_fetch_buffer(&mut self) {
+        if let Some(memory) =
+            self.consumer.wanted_memory().and_then(|len| self.producer.cede_memory(len))
+        {
+            self.consumer.set_memory(memory);
+        }
+    }
+}
+
+fn review_topics(client: &mut Client<'_>) {
+    let Client { cx, consumer, member, .. } = client;
+    for topic in cx.topics.ids() {
+        if consumer.is_subscribed(topic) || member.needs_topic(topic) {
+            cx.topics.invalidate_if_expired(topic, cx.clock.now());
+            consumer.assign_topic(cx, topic, cx.topics.partition_count(topic));
+        }
+    }
+}
+
+fn poll_request(
+    client: &mut Client<'_>,
+    route: &mut Route,
+    out: &mut RequestWriter<'_>,
+) -> Option<ConsumerRequest> {
+    let schedule = client.schedule(route.id(), route.node());
+    let leave_at = schedule.leave_at(route.turn_ends_at());
+    // Each turn has at least one request, however long the handshake took.
+    if !client.is_started() || route.has_fetched && client.cx.now() >= leave_at {
+        return None;
+    }
+    review_topics(client);
+    client.consumer.auto_commit_to_store(&mut client.cx);
+    let node = route.node()?;
+    let max_wait = max_wait(client, node, leave_at.min(schedule.priority_at()));
+    let request = client.consumer.poll_request(&mut client.cx, route.id(), node, max_wait, out)?;
+    route.has_fetched = true;
+    Some(request)
+}
+
+/// Returns the time for which a Fetch request may block the connection to a broker, which has to be free at `needed_at`.
+fn max_wait(client: &Client<'_>, node: NodeId, needed_at: Time) -> MaxWait {
+    let Client { cx, producer, consumer, journal, .. } = client;
+    let produce_at = if journal.is_reloading(producer, consumer) {
+        cx.now() + RELOAD_WAIT
+    } else {
+        producer.next_request_at(Some(node)).filter(|_| !journal.is_saving()).unwrap_or(NEVER)
+    };
+    let longest = consumer.max_wait().min(needed_at.min(produce_at).saturating_sub(cx.now()));
+    let shared = longest.min(SHARED_WAIT.max(producer.linger()));
+    let only_consumes = !producer.is_used() && cx.now() >= STARTUP;
+    MaxWait { complete: if only_consumes { longest } else { shared }, partial: shared }
+}

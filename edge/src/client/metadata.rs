@@ -1,0 +1,164 @@
+//! Refreshes the metadata of a topic, and passes it on to the parts.
+
+use crate::base::ids::{NodeId, TopicId};
+use crate::base::wakers::Interest;
+use crate::client::Client;
+use crate::client::route::Route;
+use crate::cluster::address::Address;
+use crate::connection::request::{Api, RequestWriter};
+use crate::connection::response::Response;
+use crate::consumer::fetch::FETCH_FROM_FOLLOWER;
+use crate::producer::leaders::StickyChoice;
+use crate::status::cause::Cause;
+use crate::status::problems::Scope;
+use kafka_codec::api::metadata::{
+    MetadataResponse, MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
+};
+use kafka_codec::{ApiKey, ErrorCode, EventKind, Message, Uuid};
+
+static METADATA: Api = api(4, 7);
+
+/// The versions with topic ids, which groups need.
+static METADATA_WITH_IDS: Api = api(11, 13);
+
+const fn api(first: u8, last: u8) -> Api {
+    Api::new(&MetadataResponse::SCHEMA, first, last)
+        .throttle(MetadataResponse::throttle_time_ms.id())
+        .error(MetadataResponseTopic::error_code.id())
+}
+
+/// A Metadata request in flight, and what its response has said so far.
+pub(super) struct MetadataRequest {
+    topic: TopicId,
+    /// `true` if the consumer should fetch from the connected broker wherever that is in sync.
+    prefers_local_replica: bool,
+    /// The broker that the response is at.
+    broker: Option<NodeId>,
+    partition_count: i32,
+    /// The partition that the response is at.
+    index: i32,
+    sticky: StickyChoice,
+}
+
+impl MetadataRequest {
+    /// Asks for a topic whose metadata is stale and needed.
+    pub(super) fn poll(client: &mut Client<'_>, out: &mut RequestWriter<'_>) -> Option<Self> {
+        let now = client.cx.now();
+        let (topic, _) = client
+            .cx
+            .topics
+            .stale()
+            .find(|(topic, time)| *time <= now && client.needs_topic(*topic))?;
+        client.cx.topics.begin_refresh(topic, now);
+
+        let (cx, name) = (&client.cx, client.cx.topic_name(topic));
+        let (allow_auto_topic_creation, include_topic_authorized_operations) = (1, 0);
+        if client.optional.group.is_some() && out.version(&METADATA_WITH_IDS).is_some() {
+            out.begin(cx, &METADATA_WITH_IDS).array(1).put(&Uuid::default().0).string(name).end();
+            out.i8(allow_auto_topic_creation).i8(include_topic_authorized_operations).end();
+        } else {
+            out.begin(cx, &METADATA).array(1).string(name).i8(allow_auto_topic_creation);
+        }
+        // A single connection would otherwise go from leader to leader.
+        let prefers_local_replica =
+            client.has_single_connection && out.supports(ApiKey::FETCH, FETCH_FROM_FOLLOWER);
+        Some(Self {
+            topic,
+            prefers_local_replica,
+            broker: None,
+            partition_count: 0,
+            index: 0,
+            sticky: StickyChoice::default(),
+        })
+    }
+
+    pub(super) fn handle_response(
+        &mut self,
+        client: &mut Client<'_>,
+        route: &mut Route,
+        response: Response<'_>,
+    ) {
+        match response {
+            Response::Field(field) => self.handle_field(client, route, field),
+            Response::Complete(error) => self.complete(client, error),
+            Response::Lost => {}
+        }
+    }
+
+    fn handle_field(&mut self, client: &mut Client<'_>, route: &mut Route, field: &EventKind<'_>) {
+        let Self { topic, index, .. } = *self;
+        match *field {
+            EventKind::I32(MetadataResponseBroker::node_id, id) => {
+                (self.broker, route.advertised) = (NodeId::new(id), Address::default())
+            }
+            EventKind::Str(MetadataResponseBroker::host, chunk) => {
+                _ = route.advertised.push_host(chunk.bytes)
+            }
+            EventKind::I32(MetadataResponseBroker::port, port) => {
+                route.advertised.set_port(port as u16);
+                if let Some(node) = self.broker {
+                    client.learn_broker(route, node);
+                }
+            }
+            EventKind::Uuid(MetadataResponseTopic::topic_id, uuid) => {
+                client.cx.topics.set_uuid(topic, uuid)
+            }
+            EventKind::Array(field, count) if field == MetadataResponseTopic::partitions => {
+                self.partition_count = count as i32;
+                // New partitions get their slots now, so that this response already gives them their leaders.
+                if let Some(hooks) = client.optional.consumer {
+                    (hooks.assign_topic)(client, topic, self.partition_count);
+                }
+            }
+            EventKind::I32(MetadataResponsePartition::partition_index, index) => self.index = index,
+            EventKind::I32(MetadataResponsePartition::leader_id, id) => {
+                let leader = NodeId::new(id);
+                client.consumer.set_leader(topic, index, leader);
+                let has_slot = client.producer.set_leader(topic, index, leader);
+                if !has_slot && let Some(node) = leader {
+                    self.sticky.offer(&mut client.cx, index, node, leader == route.node());
+                }
+            }
+            EventKind::I32(MetadataResponsePartition::leader_epoch, epoch) => {
+                client.producer.set_leader_epoch(topic, index, epoch)
+            }
+            EventKind::I32(MetadataResponsePartition::isr_nodes, id)
+                if self.prefers_local_replica =>
+            {
+                if let Some(node) = route.node().filter(|node| node.get() == id) {
+                    client.consumer.set_read_replica(topic, index, node);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn complete(&self, client: &mut Client<'_>, mut error: ErrorCode) {
+        let Self { topic, partition_count: count, .. } = *self;
+        client.producer.handle_metadata(topic, count, &self.sticky);
+        if error == ErrorCode::None && count > 0 {
+            if client.cx.topics.partition_count(topic) != count {
+                client.cx.topics.set_partition_count(topic, count);
+                client.member.handle_topic_resized(topic);
+            }
+            client.producer.assign_unpartitioned(&mut client.cx);
+            if let Some(hooks) = client.optional.consumer {
+                (hooks.review_topics)(client);
+            }
+        }
+        let Client { cx, producer, consumer, .. } = client;
+        if error == ErrorCode::None && producer.missing_partition(topic, count).is_some() {
+            error = ErrorCode::UnknownTopicOrPartition;
+        }
+        if error != ErrorCode::None {
+            cx.raise(Scope::Metadata(topic), Cause::Refused(error));
+        }
+        let is_complete = error == ErrorCode::None
+            && !producer.lacks_leader(cx, topic)
+            && !consumer.lacks_leader(cx, topic);
+        cx.topics.end_refresh(topic, is_complete, cx.clock.now(), &mut cx.random);
+        // Other connections can serve the leaders, and the store can have records for them.
+        cx.wake(Interest::Network);
+        cx.wake(Interest::Store);
+    }
+}

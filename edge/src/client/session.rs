@@ -1,0 +1,289 @@
+//! Tells a driver what to do with one socket: when to open it and where, what to write, and when to close it.
+
+use crate::base::ids::ConnectionId;
+use crate::base::time::Time;
+use crate::client::Client;
+use crate::client::dispatch::{Outcome, Request};
+use crate::client::route::Route;
+use crate::cluster::address::Address;
+use crate::connection::response::{ProtocolError, Response};
+use crate::connection::{Completion, Connection};
+use crate::schedule::Schedule;
+use crate::status::cause::Cause;
+use crate::status::problems::Scope;
+
+/// The time for which a response may wait for the program to read records. Then the connection is closed.
+const MAX_STALL: Time = 60_000;
+
+/// The same, if there are records to send.
+const MAX_STALL_WHILE_PRODUCING: Time = 1_000;
+
+/// The time after which a connection checks again whether the store has saved a value.
+const STORE_POLL: Time = 1_000;
+
+/// The backoff after a malformed address.
+const ADDRESS_BACKOFF: Time = 10_000;
+
+/// The backoff after a failed authentication. Jitter adds up to as much again.
+const AUTHENTICATION_BACKOFF: u32 = 60_000;
+
+/// One of the client's connections, through all of its reconnects.
+///
+/// Each method takes `now`, a reading of the driver's millisecond counter.
+pub(crate) struct Session {
+    socket: Socket,
+    connection: Connection<Request>,
+    route: Route,
+    /// The number of consecutive connections that have failed.
+    failures: u8,
+    /// The time since which a response has waited for the program to read records.
+    stalled_since: Option<Time>,
+}
+
+#[derive(Clone, Copy)]
+enum Socket {
+    Closed { retry_at: Time },
+    Opening,
+    Open,
+}
+
+/// The next step for a driver. Durations are in milliseconds.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Action {
+    /// Connect to [`Session::address`].
+    Open,
+    /// Write this number of bytes from the start of the buffer.
+    Write(usize),
+    /// Read, with this timeout.
+    Read(u32),
+    /// Wait for this time, or until there is work for the network.
+    Wait(u32),
+    Close,
+}
+
+impl Session {
+    pub(crate) fn new(client: &Client<'_>, id: ConnectionId) -> Self {
+        Self {
+            socket: Socket::Closed { retry_at: 0 },
+            connection: Connection::new(client.client_id),
+            route: Route::new(id),
+            failures: 0,
+            stalled_since: None,
+        }
+    }
+
+    pub(crate) fn address(&self) -> &Address {
+        self.route.address()
+    }
+
+    /// Returns the client's own reason to close the connection, if it has one.
+    pub(crate) fn failure(&self) -> Option<Cause> {
+        self.connection.failure()
+    }
+
+    /// Returns `true` if the last request must be written before the next [`poll`](Self::poll), which erases it.
+    #[cfg(feature = "std")]
+    pub(crate) fn has_secret(&self) -> bool {
+        self.connection.has_secret()
+    }
+
+    /// Returns what to do next. A request is written to `buffer`.
+    #[inline(never)]
+    pub(crate) fn poll(&mut self, client: &mut Client<'_>, now: u64, buffer: &mut [u8]) -> Action {
+        client.cx.clock.advance(now);
+        self.connection.erase_secret(buffer);
+        let paused_until = self.connection.paused_until();
+        match self.socket {
+            Socket::Closed { retry_at } => self.poll_connect(client, retry_at),
+            Socket::Opening => Action::Open,
+            Socket::Open if self.failure().is_some() => Action::Close,
+            Socket::Open if client.cx.now() < paused_until && self.connection.is_idle() => {
+                Action::Wait(until(client, paused_until))
+            }
+            Socket::Open => match self.poll_request(client, buffer) {
+                Some(len) => Action::Write(len),
+                None if self.failure().is_some() => Action::Close,
+                None if self.connection.is_idle() => self.poll_idle(client),
+                None => self.poll_response(client),
+            },
+        }
+    }
+
+    /// Chooses a broker, if there is work.
+    fn poll_connect(&mut self, client: &mut Client<'_>, retry_at: Time) -> Action {
+        if client.cx.now() < retry_at && !client.credentials.take_changed() {
+            return Action::Wait(until(client, retry_at));
+        }
+        let schedule = self.schedule(client);
+        // Requests for any broker need only one connection.
+        if !schedule.is_due()
+            || schedule.next_broker().is_none() && client.cx.brokers.is_connected()
+        {
+            return Action::Wait(until(client, schedule.wake_at()));
+        }
+        if self.route.choose(&mut client.cx, schedule.next_broker(), self.failures).is_none() {
+            client.cx.raise(self.scope(), Cause::InvalidAddress);
+            return Action::Wait(ADDRESS_BACKOFF as u32);
+        }
+        self.socket = Socket::Opening;
+        Action::Open
+    }
+
+    /// Writes the next request to the start of `buffer`, if there is one, and returns its size.
+    fn poll_request(&mut self, client: &mut Client<'_>, buffer: &mut [u8]) -> Option<usize> {
+        let (now, is_idle) = (client.cx.now(), self.connection.is_idle());
+        if !self.connection.can_send(now) || !is_idle && !self.may_pipeline(client) {
+            return None;
+        }
+        if !self.connection.is_ready() {
+            return self.connection.poll_handshake(&mut client.cx, &client.credentials, buffer);
+        }
+        self.connection
+            .send(now, buffer, |out| Request::poll(client, &mut self.route, is_idle, out))
+    }
+
+    /// Returns `true` if a request may follow those in flight. They drain before a priority request or a move.
+    fn may_pipeline(&mut self, client: &Client<'_>) -> bool {
+        if !self.connection.newest().is_some_and(|request| request.allows_pipelining()) {
+            return false;
+        }
+        let schedule = self.schedule(client);
+        client.cx.now() < schedule.priority_at().min(schedule.leave_at(self.route.turn_ends_at()))
+    }
+
+    /// Returns what to do if there is no request to send, and none in flight.
+    fn poll_idle(&self, client: &Client<'_>) -> Action {
+        let now = client.cx.now();
+        if !self.connection.is_ready() && self.connection.can_send(now) {
+            // SASL is computing. Other tasks run before the next step.
+            return Action::Wait(0);
+        }
+        let schedule = self.schedule(client);
+        let close_at =
+            self.connection.idle_deadline().min(schedule.leave_at(self.route.turn_ends_at()));
+        if now >= close_at {
+            return Action::Close;
+        }
+        let wake_at = match schedule.is_due() {
+            true if client.journal.is_saving() => now + STORE_POLL,
+            true => now + 1,
+            false => schedule.wake_at(),
+        };
+        Action::Wait(until(client, close_at.min(wake_at)))
+    }
+
+    /// Returns what to do until the next response is complete.
+    fn poll_response(&mut self, client: &mut Client<'_>) -> Action {
+        self.stalled_since = self.stalled_since.filter(|_| self.poll_room(client) == 0);
+        let Some(since) = self.stalled_since else {
+            return Action::Read(until(client, self.connection.response_deadline()));
+        };
+        // The response blocks the producer. The rest of it is fetched again later.
+        let limit = if client.producer.is_idle() { MAX_STALL } else { MAX_STALL_WHILE_PRODUCING };
+        match until(client, since + limit) {
+            0 => Action::Close,
+            time => Action::Wait(time),
+        }
+    }
+
+    fn poll_room(&mut self, client: &mut Client<'_>) -> usize {
+        self.connection.oldest().map_or(usize::MAX, |request| request.poll_room(client))
+    }
+
+    pub(crate) fn handle_open(&mut self, client: &mut Client<'_>, now: u64) {
+        client.cx.clock.advance(now);
+        self.socket = Socket::Open;
+        self.route.begin_turn(client.cx.now());
+    }
+
+    /// Handles bytes that have arrived, and returns how many it has consumed. Pass the rest again.
+    #[inline(never)]
+    pub(crate) fn handle_input(
+        &mut self,
+        client: &mut Client<'_>,
+        now: u64,
+        input: &[u8],
+    ) -> Result<usize, ProtocolError> {
+        client.cx.clock.advance(now);
+        let (now, mut consumed) = (client.cx.now(), 0);
+        while let Some(rest @ [_, ..]) = input.get(consumed..) {
+            let chunk = rest.get(..self.poll_room(client)).unwrap_or(rest);
+            let len = self.connection.receive(now, chunk, |request, field| {
+                request.handle_response(client, &mut self.route, Response::Field(field));
+            })?;
+            consumed += len;
+            if let Some(completion) =
+                self.connection.poll_completion(&mut client.cx, &client.credentials)
+            {
+                self.handle_completion(client, completion);
+            } else if len == 0 {
+                self.stalled_since.get_or_insert(now);
+                break;
+            }
+        }
+        Ok(consumed)
+    }
+
+    fn handle_completion(&mut self, client: &mut Client<'_>, completion: Completion<Request>) {
+        match completion {
+            Completion::Handshake => {}
+            Completion::Refused(error) => client.cx.raise(self.scope(), Cause::Refused(error)),
+            Completion::Part(mut request, error) => {
+                match request.outcome(error) {
+                    Outcome::Progress if self.failures > 0 => {
+                        self.failures = 0;
+                        client.cx.resolve(self.scope());
+                    }
+                    Outcome::BackOff => self.connection.back_off(&mut client.cx),
+                    Outcome::Progress | Outcome::Neutral => {}
+                }
+                request.handle_response(client, &mut self.route, Response::Complete(error));
+            }
+        }
+    }
+
+    /// Notes that the socket is closed, or could not be opened. `failure` is the driver's reason, if it has one.
+    pub(crate) fn handle_close(
+        &mut self,
+        client: &mut Client<'_>,
+        now: u64,
+        failure: Option<Cause>,
+    ) {
+        client.cx.clock.advance(now);
+        let (failure, was_ready) = (self.failure().or(failure), self.connection.is_ready());
+        self.connection
+            .reset(|request| request.handle_response(client, &mut self.route, Response::Lost));
+        let mut retry_at = 0;
+        if let Some(cause) = failure {
+            self.failures = self.failures.saturating_add(1);
+            // A connection that has worked is reopened at once. Otherwise, another broker may know another leader.
+            if !was_ready || self.failures > 1 {
+                retry_at = client.cx.retry_at(self.failures);
+                client.forget_broker(self.route.node());
+            }
+            if matches!(cause, Cause::Authentication(_)) {
+                let backoff =
+                    AUTHENTICATION_BACKOFF + client.cx.random.below(AUTHENTICATION_BACKOFF);
+                retry_at = client.cx.now() + Time::from(backoff);
+            }
+            client.cx.raise(self.scope(), cause);
+        }
+        (self.socket, self.stalled_since) = (Socket::Closed { retry_at }, None);
+        client.producer.handle_disconnect(self.route.node());
+        self.route.handle_disconnect(&mut client.cx);
+    }
+
+    fn schedule(&self, client: &Client<'_>) -> Schedule {
+        client.schedule(self.route.id(), self.route.node())
+    }
+
+    fn scope(&self) -> Scope {
+        Scope::Connection(self.route.endpoint())
+    }
+}
+
+/// Returns the milliseconds from now until `time`.
+#[inline(never)]
+fn until(client: &Client<'_>, time: Time) -> u32 {
+    time.saturating_sub(client.cx.now()).try_into().unwrap_or(u32::MAX)
+}

@@ -1,0 +1,109 @@
+//! Builds a client from its settings and its memory.
+
+use crate::base::slots::SlotMemory;
+use crate::base::time::Time;
+use crate::client::config::Config;
+use crate::client::{Client, OptionalParts};
+use crate::cluster::topics::Topic;
+use crate::consumer::partition::AssignedPartition;
+use crate::consumer::subscription::Subscription;
+use crate::consumer::{Consumer, ConsumerSettings};
+use crate::context::Context;
+use crate::group::Member;
+use crate::group::assignor::Subscribers;
+use crate::producer::partition::Partition;
+use crate::producer::{Producer, ProducerSettings, Unpartitioned};
+use core::time::Duration;
+use managed::ManagedSlice;
+
+/// The memory that a driver provides. The first four tables have a slot for each topic.
+pub(crate) struct Resources<'d> {
+    pub(crate) topics: SlotMemory<'d, Topic>,
+    pub(crate) unpartitioned: SlotMemory<'d, Unpartitioned>,
+    pub(crate) subscriptions: SlotMemory<'d, Subscription>,
+    pub(crate) subscribers: SlotMemory<'d, Subscribers>,
+    pub(crate) produced: SlotMemory<'d, Partition>,
+    pub(crate) consumed: SlotMemory<'d, AssignedPartition>,
+    pub(crate) strings: ManagedSlice<'d, u8>,
+    pub(crate) records: ManagedSlice<'d, u8>,
+    /// The size of the driver's buffer for a request.
+    pub(crate) request_size: usize,
+}
+
+/// The defaults that depend on the kind of machine.
+pub(crate) struct Platform {
+    fetch_max_wait: Time,
+    commit_interval: Time,
+}
+
+impl Platform {
+    /// Spares the battery and the flash.
+    pub(crate) const DEVICE: Self = Self { fetch_max_wait: 10_000, commit_interval: 60_000 };
+
+    #[cfg(feature = "std")]
+    pub(crate) const HOST: Self = Self { fetch_max_wait: 500, commit_interval: 1_000 };
+}
+
+#[cfg(feature = "std")]
+impl Resources<'static> {
+    /// Allocates the memory, with `slots` for topics and for each kind of partitions.
+    pub(crate) fn allocate(records: usize, request_size: usize, slots: usize) -> Self {
+        use crate::base::slots::Slot;
+        Self {
+            topics: vec![Slot::Free; slots].into(),
+            unpartitioned: vec![Slot::Free; slots].into(),
+            subscriptions: vec![Slot::Free; slots].into(),
+            subscribers: vec![Slot::Free; slots].into(),
+            produced: vec![Slot::Free; slots].into(),
+            consumed: vec![Slot::Free; slots].into(),
+            strings: vec![0; u16::MAX.into()].into(),
+            records: vec![0; records].into(),
+            request_size,
+        }
+    }
+}
+
+impl<'d> Client<'d> {
+    pub(crate) fn new(config: &Config<'_>, platform: &Platform, memory: Resources<'d>) -> Self {
+        let mut cx = Context::new(memory.strings, memory.topics, config.brokers, config.seed);
+        let client_id = cx.strings.add(config.client_id.as_bytes()).unwrap_or_default();
+        let credentials = config.login.copy_to(&mut cx.strings);
+        let mut member = Member::new(memory.subscribers);
+        if config.group.hooks.is_some() {
+            member.set_group(&mut cx.strings, config.group.id, config.client_id);
+        }
+        let producer = ProducerSettings {
+            linger: millis(config.linger),
+            batch_size: config.batch,
+            compression: config.compression,
+            request_size: memory.request_size,
+            client_id_len: client_id.capacity(),
+        };
+        let consumer = ConsumerSettings {
+            buffer_size: config.inbox,
+            max_wait: platform.fetch_max_wait,
+            commit_interval: platform.commit_interval,
+        };
+        Self {
+            cx,
+            client_id,
+            credentials,
+            producer: Producer::new(
+                producer,
+                memory.records,
+                memory.produced,
+                memory.unpartitioned,
+            ),
+            consumer: Consumer::new(consumer, memory.subscriptions, memory.consumed),
+            member,
+            journal: Default::default(),
+            optional: OptionalParts { group: config.group.hooks, ..Default::default() },
+            has_single_connection: true,
+        }
+    }
+}
+
+/// Converts a setting to milliseconds. Like Kafka's own, it can be up to 24 days.
+fn millis(duration: Duration) -> Time {
+    duration.as_millis().min(i32::MAX as u128) as Time
+}

@@ -1,0 +1,5 @@
+//! What the client knows about the cluster. Producer and consumer cache the leaders of their own partitions.
+
+pub(crate) mod address;
+pub(crate) mod brokers;
+pub(crate) mod topics;

@@ -1,0 +1,113 @@
+//! Decodes responses as their bytes arrive.
+
+use crate::base::time::Time;
+use crate::connection::request::{Api, SIZE};
+use kafka_codec::define::since;
+use kafka_codec::{Decoder, ErrorCode, EventKind, FieldId, Message};
+
+/// An event of the response to a request. The part that wrote the request gets any number of fields, and then exactly one
+/// of the others.
+#[derive(Clone, Copy)]
+pub(crate) enum Response<'a> {
+    Field(&'a EventKind<'a>),
+    /// The response is complete. The code is that of the field named by [`Api::error`].
+    Complete(ErrorCode),
+    /// The connection has closed before the end of the response. The broker may have processed the request.
+    Lost,
+}
+
+/// The bytes are not the response to the oldest request in flight.
+#[derive(Debug)]
+pub(crate) struct ProtocolError;
+
+/// Decodes one response.
+pub(super) struct ResponseDecoder {
+    api: &'static Api,
+    version: u8,
+    correlation_id: i32,
+    decoder: Decoder,
+    section: Section,
+    error: i16,
+    throttled_until: Time,
+}
+
+#[derive(Clone, Copy)]
+enum Section {
+    Header { size: i32 },
+    Body,
+}
+
+kafka_codec::message! {
+    /// The size and the header of a response.
+    #[message(Header, versions = 0..=1, flexible = 1..)]
+    pub struct SizedHeader<'a> {
+        /// The size of the rest of the response.
+        pub size: i32 = since(0),
+        /// The correlation id of the request.
+        pub correlation_id: i32 = since(0),
+    }
+}
+
+impl ResponseDecoder {
+    pub(super) fn new(api: &'static Api, version: u8, correlation_id: i32) -> Option<Self> {
+        let header_version = api.response.header_version(version.into())?;
+        let decoder = Decoder::new(&SizedHeader::SCHEMA, header_version, u32::MAX as usize).ok()?;
+        let section = Section::Header { size: 0 };
+        Some(Self { api, version, correlation_id, decoder, section, error: 0, throttled_until: 0 })
+    }
+
+    /// Consumes `input` up to the end of the response, and passes the fields of its body on. Returns `None` if it is
+    /// malformed, or belongs to another request.
+    pub(super) fn decode(
+        &mut self,
+        now: Time,
+        input: &mut &[u8],
+        mut on_field: impl FnMut(&EventKind<'_>),
+    ) -> Option<()> {
+        while let Some(event) = self.decoder.next(input).ok()? {
+            match (self.section, &event.kind) {
+                (Section::Header { .. }, &EventKind::I32(SizedHeader::size, size)) => {
+                    self.section = Section::Header { size };
+                }
+                (Section::Header { .. }, &EventKind::I32(SizedHeader::correlation_id, id))
+                    if id != self.correlation_id =>
+                {
+                    return None;
+                }
+                (Section::Header { size }, EventKind::StructEnd(of))
+                    if of.id() == FieldId::NONE =>
+                {
+                    let end = usize::try_from(size).ok()? + SIZE;
+                    let len = end.checked_sub(self.decoder.position())?;
+                    self.decoder =
+                        Decoder::new(self.api.response, self.version.into(), len).ok()?;
+                    self.section = Section::Body;
+                }
+                (Section::Header { .. }, _) => {}
+                (Section::Body, &EventKind::I32(field, time))
+                    if field.id() == self.api.throttle =>
+                {
+                    self.throttled_until = now + Time::try_from(time).unwrap_or(0);
+                }
+                (Section::Body, &EventKind::I16(field, code)) if field.id() == self.api.error => {
+                    self.error = code
+                }
+                (Section::Body, field) => on_field(field),
+            }
+        }
+        Some(())
+    }
+
+    pub(super) fn is_complete(&self) -> bool {
+        self.decoder.is_done()
+    }
+
+    pub(super) fn error(&self) -> ErrorCode {
+        ErrorCode::from_code(self.error)
+    }
+
+    /// Returns the time before which the broker reads no request.
+    pub(super) fn throttled_until(&self) -> Time {
+        self.throttled_until
+    }
+}

@@ -1,0 +1,212 @@
+//! The SASL exchange on a new connection.
+
+use crate::base::strings::{StringRef, Strings};
+use crate::base::time::{NEVER, Time};
+use crate::connection::request::{Api, RequestWriter};
+use crate::context::Context;
+use crate::status::cause::{Cause, Limit};
+use core::str;
+use kafka_codec::api::sasl_authenticate::SaslAuthenticateResponse;
+use kafka_codec::api::sasl_handshake::SaslHandshakeResponse;
+#[cfg(feature = "scram")]
+use kafka_codec::session::sasl::ScramProgress;
+use kafka_codec::session::sasl::{OauthBearer, Step};
+use kafka_codec::{ErrorCode, EventKind, Message};
+
+/// The size of the longest challenge. With SCRAM, Kafka sends about 100 bytes and Redpanda 350. The other mechanisms only
+/// need to know whether a challenge is empty.
+const MAX_CHALLENGE: usize = if cfg!(feature = "scram") { 384 } else { 1 };
+
+static HANDSHAKE: Api =
+    Api::new(&SaslHandshakeResponse::SCHEMA, 1, 1).error(SaslHandshakeResponse::error_code.id());
+
+static AUTHENTICATE: Api = Api::new(&SaslAuthenticateResponse::SCHEMA, 0, 1)
+    .error(SaslAuthenticateResponse::error_code.id());
+
+/// The progress of an authentication.
+#[derive(Default)]
+pub(super) struct Exchange {
+    /// `true` once the broker has accepted the mechanism.
+    is_accepted: bool,
+    pub(super) challenge: Option<heapless::Vec<u8, MAX_CHALLENGE>>,
+    #[cfg(feature = "scram")]
+    pub(super) scram: Option<ScramProgress>,
+    /// The lifetime of the session, or 0 if it is unlimited.
+    lifetime_ms: u32,
+}
+
+/// The result of a step of the exchange.
+pub(super) enum Progress {
+    /// A request was written.
+    Request,
+    /// The mechanism is computing. Other tasks should run before the next step.
+    Busy,
+    Done,
+    Failed(Cause),
+}
+
+/// A SASL mechanism. The functions are pointers, so that a program links only the mechanisms that it names.
+pub(super) struct Mechanism {
+    pub(super) name: &'static str,
+    respond: Respond,
+    step: fn(
+        &Self,
+        &mut Exchange,
+        &mut Context<'_>,
+        &Credentials,
+        &mut RequestWriter<'_>,
+    ) -> Progress,
+}
+
+/// Writes the response to the challenge, or the first message if there is none.
+type Respond = fn(&mut Exchange, &Secrets<'_>, &mut [u8]) -> kafka_codec::Result<Step>;
+
+/// The input of a mechanism.
+#[derive(Clone, Copy)]
+pub(super) struct Secrets<'s> {
+    pub(super) username: &'s str,
+    pub(super) password: &'s str,
+    pub(super) method: Method,
+}
+
+/// The part of [`Secrets`] that borrows nothing.
+#[derive(Clone, Copy)]
+pub(super) struct Method {
+    /// `None` without SASL.
+    pub(super) mechanism: Option<&'static Mechanism>,
+    /// Random bytes for SCRAM's nonce.
+    pub(super) random: [u8; 15],
+    /// Lends the token for OAUTHBEARER.
+    pub(super) token: fn(&mut dyn FnMut(OauthBearer<'_>)),
+}
+
+/// The client's copy of its [`Secrets`], which all connections use.
+pub(crate) struct Credentials {
+    method: Method,
+    /// `None` if there was no room.
+    username: Option<StringRef>,
+    password: Option<StringRef>,
+    is_changed: bool,
+}
+
+impl Exchange {
+    pub(super) fn poll_request(
+        &mut self,
+        cx: &mut Context<'_>,
+        credentials: &Credentials,
+        out: &mut RequestWriter<'_>,
+    ) -> Progress {
+        match credentials.method.mechanism {
+            Some(mechanism) => (mechanism.step)(mechanism, self, cx, credentials, out),
+            None => Progress::Done,
+        }
+    }
+
+    pub(super) fn handle_field(&mut self, field: &EventKind<'_>) {
+        match *field {
+            EventKind::I64(SaslAuthenticateResponse::session_lifetime_ms, lifetime) => {
+                self.lifetime_ms = lifetime.try_into().unwrap_or(0);
+            }
+            EventKind::Bytes(SaslAuthenticateResponse::auth_bytes, chunk) => {
+                // If a challenge does not fit, SCRAM fails, since the end is missing.
+                if let Some(challenge) = &mut self.challenge {
+                    let _ = chunk.bytes.iter().try_for_each(|byte| challenge.push(*byte));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Ends a response without an error. Returns the time at which the connection must be replaced, shortly before the broker
+    /// would close it.
+    pub(super) fn handle_success(&mut self, now: Time) -> Time {
+        self.is_accepted = true;
+        match self.lifetime_ms {
+            0 => NEVER,
+            lifetime => now + Time::from(lifetime / 10 * 9),
+        }
+    }
+}
+
+impl Mechanism {
+    pub(super) const fn new(name: &'static str, respond: Respond) -> Self {
+        Self { name, respond, step: Self::step }
+    }
+
+    fn step(
+        &self,
+        exchange: &mut Exchange,
+        cx: &mut Context<'_>,
+        credentials: &Credentials,
+        out: &mut RequestWriter<'_>,
+    ) -> Progress {
+        if !exchange.is_accepted {
+            out.begin(cx, &HANDSHAKE).string(self.name.as_bytes());
+            return Progress::Request;
+        }
+        let Some(mut secrets) = credentials.secrets(&cx.strings) else {
+            return Progress::Failed(Cause::Limit(Limit::Strings));
+        };
+        // The generator repeats no number within 2^32 calls, so no two nonces since the start are the same.
+        secrets.method.add_random(&cx.random.below(u32::MAX).to_le_bytes());
+        let message = out.split_off_half();
+        match (self.respond)(exchange, &secrets, message) {
+            Ok(Step::Busy) => Progress::Busy,
+            Ok(Step::Done) => Progress::Done,
+            Ok(Step::Send(len)) => {
+                exchange.challenge = Some(heapless::Vec::new());
+                out.begin(cx, &AUTHENTICATE)
+                    .i32(len as i32)
+                    .put(message.get(..len).unwrap_or_default());
+                Progress::Request
+            }
+            Err(error) if error.needed().is_some() => {
+                Progress::Failed(Cause::Limit(Limit::RequestBuffer))
+            }
+            Err(_) => Progress::Failed(Cause::Authentication(ErrorCode::SaslAuthenticationFailed)),
+        }
+    }
+}
+
+impl Method {
+    pub(super) fn add_random(&mut self, random: &[u8]) {
+        self.random.iter_mut().zip(random).for_each(|(byte, mask)| *byte ^= mask);
+    }
+}
+
+impl Credentials {
+    pub(super) fn new(strings: &mut Strings<'_>, secrets: &Secrets<'_>) -> Self {
+        Self {
+            method: secrets.method,
+            username: strings.add(secrets.username.as_bytes()),
+            password: strings.add(secrets.password.as_bytes()),
+            is_changed: false,
+        }
+    }
+
+    pub(super) fn replace(&mut self, strings: &mut Strings<'_>, secrets: &Secrets<'_>) {
+        (self.method, self.is_changed) = (secrets.method, true);
+        self.username =
+            strings.replace(self.username.unwrap_or_default(), secrets.username.as_bytes());
+        self.password =
+            strings.replace(self.password.unwrap_or_default(), secrets.password.as_bytes());
+    }
+
+    /// Returns `true` if the program has replaced the credentials since the last call.
+    pub(crate) fn take_changed(&mut self) -> bool {
+        core::mem::take(&mut self.is_changed)
+    }
+
+    pub(super) fn uses_sasl(&self) -> bool {
+        self.method.mechanism.is_some()
+    }
+
+    fn secrets<'s>(&self, strings: &'s Strings<'_>) -> Option<Secrets<'s>> {
+        let text = |string| str::from_utf8(strings.get(string)).ok();
+        Some(Secrets {
+            username: text(self.username?)?,
+            password: text(self.password?)?,
+            method: self.method,
+        })
+    }
+}

@@ -1,0 +1,140 @@
+//! Decides which partitions the consumer reads, and from which brokers.
+
+use crate::base::ids::{NodeId, TopicId};
+use crate::base::time::Time;
+use crate::consumer::partition::{AssignedPartition, FetchState, Ownership};
+use crate::consumer::subscription::{EARLIEST, Start, Subscription};
+use crate::consumer::{Consumer, OffsetStore};
+use crate::context::Context;
+use crate::status::cause::{Cause, Limit};
+use crate::status::problems::Scope;
+
+/// The time in which a program should process a record before another member gets its partition.
+const GRACE: Time = 10_000;
+
+impl Consumer<'_> {
+    /// Subscribes to a topic. Returns `false` if the consumer is subscribed already.
+    pub(crate) fn subscribe(&mut self, cx: &mut Context<'_>, topic: TopicId, start: Start) -> bool {
+        let is_new = !self.is_subscribed(topic);
+        if is_new {
+            self.subscriptions.insert(topic, Subscription::new(start));
+            cx.topics.invalidate(topic);
+        }
+        is_new
+    }
+
+    /// Assigns all partitions of a subscribed topic, which has `count` of them, unless a group does that.
+    ///
+    /// If there are too few slots from the start, the program gets no records of the topic. If partitions are added later, it
+    /// continues without those.
+    pub(crate) fn assign_topic(&mut self, cx: &mut Context<'_>, topic: TopicId, count: i32) {
+        let Some(subscription) = self.subscriptions.get(topic) else { return };
+        // Before the start, a store may still bring positions.
+        let assigns_itself = self.offset_store.is_some_and(|store| store != OffsetStore::Group);
+        if !assigns_itself || count <= subscription.partition_count.unwrap_or(0) {
+            return;
+        }
+        let assigned = self.partitions().filter(|known| known.topic() == topic).count();
+        for index in assigned as i32..count {
+            let Some(partition) = self.add_partition(cx, topic, index) else { return };
+            partition.wants_commit = true;
+        }
+        if let Some(subscription) = self.subscriptions.get_mut(topic) {
+            subscription.partition_count = Some(count);
+        }
+    }
+
+    fn add_partition(
+        &mut self,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+        index: i32,
+    ) -> Option<&mut AssignedPartition> {
+        let position =
+            self.subscriptions.get(topic).map_or(EARLIEST, Subscription::initial_position);
+        let Some(partition) = self.partitions.add(topic, index, position) else {
+            cx.raise(Scope::Assign(topic), Cause::Limit(Limit::ConsumerPartitions));
+            return None;
+        };
+        cx.resolve(Scope::Assign(topic));
+        cx.topics.invalidate(topic);
+        Some(partition)
+    }
+
+    /// Begins an assignment by the group. [`assign`](Self::assign) names its partitions.
+    pub(crate) fn begin_assignment(&mut self) {
+        for partition in self.partitions.values_mut().filter(|known| !known.is_revoked()) {
+            partition.ownership = Ownership::Unconfirmed;
+        }
+    }
+
+    /// Keeps or adds a partition of the group's assignment. Returns `true` if it was added.
+    pub(crate) fn assign(&mut self, cx: &mut Context<'_>, topic: TopicId, index: i32) -> bool {
+        if let Some(known) = self.partitions.find_mut(topic, index) {
+            if known.ownership == Ownership::Unconfirmed {
+                known.ownership = Ownership::Owned;
+            }
+            return false;
+        }
+        let Some(partition) = self.add_partition(cx, topic, index) else { return false };
+        partition.state = FetchState::AwaitingCommitted;
+        true
+    }
+
+    /// Revokes the partitions that the assignment has not named.
+    pub(crate) fn end_assignment(&mut self, now: Time) {
+        for partition in self.partitions.values_mut() {
+            if partition.ownership == Ownership::Unconfirmed {
+                partition.ownership = Ownership::Revoked { deadline: now + GRACE };
+            }
+        }
+    }
+
+    pub(crate) fn revoke_all(&mut self, now: Time) {
+        self.begin_assignment();
+        self.end_assignment(now);
+    }
+
+    pub(crate) fn has_revoked(&self) -> bool {
+        self.partitions().any(AssignedPartition::is_revoked)
+    }
+
+    /// Gives up the revoked partitions whose time has come. Commit their offsets before.
+    pub(crate) fn release_revoked(&mut self, cx: &mut Context<'_>) {
+        self.partitions.remove_if(|known| known.release_at().is_some_and(|time| time <= cx.now()));
+    }
+
+    /// Gives up all partitions without a commit, since other members have them already.
+    pub(crate) fn release_all(&mut self) {
+        self.partitions.remove_if(|_| true);
+    }
+
+    pub(crate) fn set_leader(&mut self, topic: TopicId, index: i32, leader: Option<NodeId>) {
+        if let Some(partition) = self.partitions.find_mut(topic, index) {
+            (partition.leader, partition.read_replica) = (leader, leader);
+        }
+    }
+
+    pub(crate) fn set_read_replica(&mut self, topic: TopicId, index: i32, replica: NodeId) {
+        if let Some(partition) = self.partitions.find_mut(topic, index) {
+            partition.read_replica = Some(replica);
+        }
+    }
+
+    /// Stops using a broker, since it cannot be reached.
+    pub(crate) fn forget_broker(&mut self, cx: &mut Context<'_>, node: Option<NodeId>) {
+        for partition in self.partitions.values_mut().filter(|known| known.uses(node)) {
+            (partition.leader, partition.read_replica) = (None, None);
+            cx.topics.invalidate(partition.topic());
+        }
+    }
+
+    pub(crate) fn needs_broker(&self, node: NodeId) -> bool {
+        self.partitions().any(|known| known.uses(Some(node)))
+    }
+
+    /// Returns `true` if a partition of a topic has no leader with a known address.
+    pub(crate) fn lacks_leader(&self, cx: &Context<'_>, topic: TopicId) -> bool {
+        self.partitions().any(|known| known.topic() == topic && !cx.has_address(known.leader))
+    }
+}

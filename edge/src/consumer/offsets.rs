@@ -1,0 +1,119 @@
+//! Tracks which offsets have to be committed, and which ones the store or the group has.
+
+use crate::base::ids::TopicId;
+use crate::base::wakers::Interest;
+use crate::consumer::partition::{AssignedPartition, AssignmentId, FetchState};
+use crate::consumer::{Consumer, OffsetStore};
+use crate::context::Context;
+
+impl Consumer<'_> {
+    /// Has the positions committed. Returns `true` once they are.
+    pub(crate) fn poll_committed(&mut self, cx: &mut Context<'_>) -> bool {
+        if matches!(self.offset_store, None | Some(OffsetStore::Nowhere)) {
+            return true;
+        }
+        let mut is_committed = true;
+        for partition in self.partitions.values_mut() {
+            if partition.position >= 0 && partition.committed != partition.position {
+                (partition.wants_commit, is_committed) = (true, false);
+            }
+        }
+        if !is_committed {
+            cx.wake(Interest::Store);
+            cx.wake(Interest::Network);
+        }
+        is_committed
+    }
+
+    /// Has the store save the offsets that have changed, unless it has done so lately.
+    pub(crate) fn auto_commit_to_store(&mut self, cx: &mut Context<'_>) {
+        if self.offset_store != Some(OffsetStore::Store) {
+            return;
+        }
+        for partition in self.partitions.values_mut() {
+            if cx.now() >= partition.auto_commit_at && partition.committed != partition.processed()
+            {
+                partition.wants_commit = true;
+                partition.auto_commit_at = cx.now() + self.settings.commit_interval;
+                cx.wake(Interest::Store);
+            }
+        }
+    }
+
+    /// Returns a partition whose offset the store has to save.
+    pub(crate) fn next_store_commit(&self) -> Option<AssignmentId> {
+        self.offset_store.filter(|store| *store == OffsetStore::Store)?;
+        self.partitions().find(|known| known.wants_commit).map(AssignedPartition::id)
+    }
+
+    /// Returns a partition with the offset for the store in [`AssignedPartition::committing`].
+    pub(crate) fn begin_store_commit(&mut self, id: AssignmentId) -> Option<&AssignedPartition> {
+        let partition = self.partitions.get_mut(id)?;
+        (partition.committing, partition.wants_commit) = (Some(partition.processed()), false);
+        Some(partition)
+    }
+
+    pub(crate) fn end_store_commit(&mut self, id: AssignmentId) {
+        if let Some(partition) = self.partitions.get_mut(id)
+            && let Some(offset) = partition.committing.take()
+        {
+            partition.committed = offset;
+        }
+    }
+
+    /// Prepares to load a store that has room for `max_partitions`. Forgets what an earlier attempt has restored.
+    pub(crate) fn begin_restore(&mut self, max_partitions: u16) {
+        self.partitions.reset(max_partitions);
+    }
+
+    /// Restores the partition of the next slot. Returns `None` if there is no slot left.
+    pub(crate) fn restore_partition(
+        &mut self,
+        topic: TopicId,
+        index: i32,
+        offset: i64,
+    ) -> Option<()> {
+        self.partitions.add(topic, index, offset)?.committed = offset;
+        Some(())
+    }
+
+    /// Has the group learn the offsets that have changed.
+    pub(crate) fn auto_commit_to_group(&mut self) {
+        for partition in self.partitions.values_mut() {
+            partition.wants_commit |= partition.position != partition.committed;
+        }
+    }
+
+    /// Chooses up to `limit` partitions of one topic for an OffsetCommit request, and returns the topic. Only these have an
+    /// offset in [`AssignedPartition::committing`].
+    pub(crate) fn begin_group_commit(&mut self, limit: usize) -> Option<TopicId> {
+        let topic = self.partitions().find(|known| known.needs_group_commit())?.topic();
+        let mut count = 0;
+        for partition in self.partitions.values_mut() {
+            let is_chosen =
+                partition.needs_group_commit() && partition.topic() == topic && count < limit;
+            count += usize::from(is_chosen);
+            partition.committing = is_chosen.then(|| partition.processed());
+        }
+        Some(topic)
+    }
+
+    pub(crate) fn end_group_commit(&mut self, cx: &mut Context<'_>, topic: TopicId, index: i32) {
+        if let Some(partition) = self.partitions.find_mut(topic, index)
+            && let Some(offset) = partition.committing.take()
+        {
+            (partition.committed, partition.wants_commit) = (offset, false);
+            cx.wake(Interest::Progress);
+        }
+    }
+
+    /// Begins to read a partition at the group's committed offset. If that is negative, it begins at the subscription's start.
+    pub(crate) fn set_committed(&mut self, topic: TopicId, index: i32, offset: i64) {
+        let Some(partition) = self.partitions.find_mut(topic, index) else { return };
+        partition.state = FetchState::Ready;
+        if offset >= 0 {
+            partition.seek(offset);
+            partition.committed = offset;
+        }
+    }
+}

@@ -1,0 +1,41 @@
+//! A topic that the program subscribes to.
+
+/// The offset of a partition that begins with the next new record, until ListOffsets has resolved it.
+pub(super) const LATEST: i64 = -1;
+
+/// The offset of a partition that begins with its oldest record, until ListOffsets has resolved it.
+pub(super) const EARLIEST: i64 = -2;
+
+/// A topic that the program subscribes to.
+#[derive(Clone, Copy)]
+pub(crate) struct Subscription {
+    pub(super) start: Start,
+    /// The number of partitions when all of them last had a slot, or `None` before that. Not used in a group.
+    pub(super) partition_count: Option<i32>,
+}
+
+/// The record from which a topic is read if there is no committed offset, like `auto.offset.reset`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+pub enum Start {
+    /// The oldest record that the topic has.
+    Oldest,
+    /// The next record that is sent after the client has reached the cluster for the first time.
+    Newest,
+}
+
+impl Subscription {
+    pub(super) const fn new(start: Start) -> Self {
+        Self { start, partition_count: None }
+    }
+
+    /// Returns the position of a partition without a committed offset.
+    pub(super) fn initial_position(&self) -> i64 {
+        // All records of a partition that was added later are new.
+        if self.start == Start::Oldest || self.partition_count.is_some() {
+            EARLIEST
+        } else {
+            LATEST
+        }
+    }
+}

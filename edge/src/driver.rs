@@ -1,0 +1,7 @@
+//! Drivers own the sockets, the clock and the buffers for requests, and do what the client's sessions say.
+
+#[cfg(feature = "std")]
+pub mod host;
+pub(crate) mod memory;
+pub(crate) mod runner;
+pub(crate) mod steps;

@@ -1,0 +1,238 @@
+//! A client for programs with an operating system: it blocks, and threads do its work.
+
+mod threads;
+#[cfg(feature = "rustls")]
+mod tls;
+
+#[cfg(feature = "rustls")]
+pub use crate::driver::host::tls::Tls;
+
+use crate::base::ids::TopicId;
+use crate::base::wakers::Interest;
+use crate::client::Client as Core;
+use crate::client::config::Config;
+use crate::client::setup::{Platform, Resources};
+use crate::consumer::received::Next;
+use crate::consumer::subscription::Start;
+use crate::driver::host::threads::{Encrypt, REQUEST_SIZE, Shared};
+use crate::producer::record::{Record, SendError, Ticket};
+use crate::status::report::{Fate, Report};
+use crate::store::ram::Ram;
+use crate::store::{SharedClient, Store};
+use std::fmt;
+use std::hash::{BuildHasher, RandomState};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The memory for records that wait.
+const MEMORY: usize = 64 << 20;
+
+/// The number of topics and of partitions.
+const SLOTS: usize = 4_096;
+
+/// A client that threads can share.
+///
+/// ```no_run
+/// use kafka_edge::{Record, host::Client};
+///
+/// let kafka = Client::new("localhost:9092");
+/// for line in std::io::stdin().lines() {
+///     kafka.send("lines", Record::new(line?.as_bytes()))?;
+/// }
+/// println!("{} acknowledged", kafka.flush().delivered);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+///
+/// If the client is dropped, it delivers its records, but waits for a second at most. Without a [store](Self::with_store),
+/// the others are lost. To wait longer, call [`flush`](Self::flush) before.
+pub struct Client(Arc<Shared>);
+
+impl Client {
+    /// Returns a client for the cluster to which these brokers belong, such as `kafka-1:9092,kafka-2:9092`.
+    ///
+    /// It does not wait for a connection. If there is none, it tries again until there is.
+    pub fn new(brokers: &str) -> Self {
+        Self::with_config(Config::new(brokers))
+    }
+
+    /// Returns a client that keeps records in a store until the cluster has them, and sends each once, even if the process
+    /// is killed.
+    ///
+    /// ```no_run
+    /// use kafka_edge::{Config, FileStore, Record, host::Client};
+    ///
+    /// let store = FileStore::open("lines.state")?;
+    /// let kafka = Client::with_store(Config::new("localhost:9092"), store);
+    /// let taken = kafka.resumed().taken as usize;
+    /// for line in std::io::stdin().lines().skip(taken) {
+    ///     kafka.send("lines", Record::new(line?.as_bytes()))?;
+    /// }
+    /// println!("{} acknowledged", kafka.flush().delivered);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn with_store(config: Config<'_>, store: impl Store + Send + 'static) -> Self {
+        Self::start(config, store, None)
+    }
+
+    /// Waits until it is known what is in the store. Only then does the report count the records that were taken before
+    /// the program started.
+    pub fn resumed(&self) -> Report {
+        self.0.wait(Interest::Progress, |client| client.is_started().then(|| client.report()))
+    }
+
+    /// Does the same as [`new`](Self::new) with other settings.
+    pub fn with_config(config: Config<'_>) -> Self {
+        Self::start(config, Ram, None)
+    }
+
+    /// Returns a client that encrypts its connections.
+    ///
+    /// `store` keeps records until the cluster has them, as for [`with_store`](Self::with_store). Without one, pass
+    /// [`Ram`].
+    ///
+    /// ```no_run
+    /// use kafka_edge::{Config, Login, Ram, host::{Client, Tls}};
+    ///
+    /// let login = Login::plain("sensor-7", "secret");
+    /// let config = Config { login, ..Config::new("kafka.example.com:9093") };
+    /// let kafka = Client::with_tls(config, Tls::new()?, Ram);
+    /// # Ok::<(), std::io::Error>(())
+    /// ```
+    #[cfg(feature = "rustls")]
+    pub fn with_tls(config: Config<'_>, tls: Tls, store: impl Store + Send + 'static) -> Self {
+        Self::start(config, store, Some(tls.into_encrypt()))
+    }
+
+    fn start(
+        config: Config<'_>,
+        store: impl Store + Send + 'static,
+        encrypt: Option<Box<Encrypt>>,
+    ) -> Self {
+        // The operating system provides the keys of this hasher.
+        let random = [0, 1].map(|number| RandomState::new().hash_one(number));
+        let config = Config {
+            seed: config.seed ^ random[0] as u32,
+            login: config.login.add_random(random.map(u64::to_ne_bytes).as_flattened()),
+            ..config
+        };
+        let resources = Resources::allocate(MEMORY, REQUEST_SIZE, SLOTS);
+        Self(Shared::spawn(Core::new(&config, &Platform::HOST, resources), store, encrypt))
+    }
+
+    /// Takes a record. If there is no room, waits until there is.
+    ///
+    /// # Errors
+    /// - [`SendError::TooLarge`] if the record is larger than a message.
+    /// - [`SendError::Topics`] if there are too many topics.
+    pub fn send(&self, topic: &str, record: Record<'_>) -> Result<Ticket, SendError> {
+        self.0.wait(Interest::Room, |client| match client.send(topic, &record) {
+            Err(SendError::Full) => None,
+            result => Some(result),
+        })
+    }
+
+    /// Reads a topic from `start` on, or, with a store, from where it stopped.
+    ///
+    /// ```no_run
+    /// use kafka_edge::{Next, Start, host::Client};
+    ///
+    /// let kafka = Client::new("localhost:9092");
+    /// let mut lines = kafka.follow("lines", Start::Oldest);
+    /// loop {
+    ///     if let Next::Record(line) = lines.read() {
+    ///         println!("{}", String::from_utf8_lossy(line.value));
+    ///     }
+    /// }
+    /// ```
+    pub fn follow(&self, topic: &str, start: Start) -> Follower<'_> {
+        let topic = self.0.with(|client| client.subscribe(topic, start));
+        // Only the part that records need takes memory.
+        Follower { client: self, topic, buffer: vec![0; MEMORY / 2] }
+    }
+
+    /// Waits until the cluster has stored a record, or refuses it for ever.
+    pub fn fate(&self, ticket: Ticket) -> Fate {
+        self.0.wait(Interest::Progress, |client| client.fate(ticket))
+    }
+
+    /// Waits until no crash can take a record away: until the store has it or, without a store, the cluster.
+    pub fn stored(&self, ticket: Ticket) {
+        self.0.wait(Interest::Progress, |client| client.is_stored(ticket).then_some(()))
+    }
+
+    /// Waits until all records have met their fate.
+    pub fn flush(&self) -> Report {
+        self.0.wait(Interest::Progress, |client| client.poll_flush())
+    }
+
+    /// Leaves the group of [`Config::group`], so that its other members get the partitions at once. Returns once the cluster
+    /// knows how far the program has read.
+    ///
+    /// A client that is dropped does the same, but waits for a second at most.
+    pub fn leave(&self) {
+        self.0.wait(Interest::Progress, Core::poll_leave);
+    }
+
+    /// Returns what the client has done, and what it promises.
+    pub fn report(&self) -> Report {
+        self.0.with(|client| client.report())
+    }
+}
+
+/// Reads the records of a topic. [`Client::follow`] returns it.
+pub struct Follower<'c> {
+    client: &'c Client,
+    /// `None` if there was no room for the topic.
+    topic: Option<TopicId>,
+    buffer: Vec<u8>,
+}
+
+impl Follower<'_> {
+    /// Waits for the next record. To ask for it is to be done with the last one.
+    ///
+    /// Records up to 32 MB are never [long](Next::Long).
+    pub fn read(&mut self) -> Next<'_> {
+        let Self { client, topic, buffer } = self;
+        let ready = |client: &mut Core<'static>| client.poll_record(*topic, buffer);
+        client.0.wait(Interest::Progress, ready).view(buffer)
+    }
+
+    /// Does the same, but returns `None` if there is no record within this time.
+    pub fn read_timeout(&mut self, timeout: Duration) -> Option<Next<'_>> {
+        let Self { client, topic, buffer } = self;
+        let ready = |client: &mut Core<'static>| client.poll_record(*topic, buffer);
+        let polled = client.0.wait_timeout(Interest::Progress, timeout, ready)?;
+        Some(polled.view(buffer))
+    }
+
+    /// Tells that the program is done with the last record. Returns once the store knows it.
+    ///
+    /// Without this, the store learns it after up to a second. If the process is killed, the program gets the records again
+    /// that the store does not know about.
+    pub fn done(&mut self) {
+        self.client.0.wait(Interest::Progress, Core::poll_commit);
+    }
+}
+
+impl fmt::Debug for Follower<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Follower").field("client", self.client).finish_non_exhaustive()
+    }
+}
+
+impl fmt::Debug for Client {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Client").field(&self.report()).finish()
+    }
+}
+
+impl Drop for Client {
+    fn drop(&mut self) {
+        let is_done = |client: &mut Core<'static>| {
+            let has_left = client.poll_leave();
+            client.poll_flush().and(has_left)
+        };
+        self.0.wait_timeout(Interest::Progress, Duration::from_secs(1), is_done);
+        self.0.close();
+    }
+}

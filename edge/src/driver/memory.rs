@@ -1,0 +1,102 @@
+//! The memory of a client.
+
+use crate::base::slots::Slot;
+use crate::client::Client;
+use crate::client::config::Config;
+use crate::client::setup::{Platform, Resources};
+use crate::cluster::topics::Topic;
+use crate::consumer::partition::AssignedPartition;
+use crate::consumer::subscription::Subscription;
+use crate::driver::runner::Runner;
+use crate::group::assignor::Subscribers;
+use crate::handle::Kafka;
+use crate::producer::Unpartitioned;
+use crate::producer::partition::Partition;
+use core::cell::RefCell;
+use core::mem::ManuallyDrop;
+
+/// The memory of a client: `N` bytes for records and messages, slots for the partitions to which it sends records, and
+/// slots for those that it follows.
+///
+/// A quarter of the bytes is for the messages on their way to and from brokers, which limits the size of a batch. The
+/// rest is for records that wait, each with 10 to 20 bytes besides its value, and for names. Until a [`Store`](crate::Store) has
+/// taken them, records can use half of that.
+///
+/// There are as many slots for topics as `PARTITIONS`: for those that get records, for those that the program follows, and for those
+/// that the store knows from before.
+///
+/// A partition that gets records takes 160 bytes, and one that the program follows 64 bytes. Only partitions that
+/// have records to send at the same time need a slot each. If the program follows no topic, `FOLLOWED` can be 0.
+///
+/// An empty memory is all zeros. So in a `static`, it takes no flash:
+///
+/// ```
+/// use kafka_edge::{Config, Memory};
+/// use static_cell::ConstStaticCell;
+///
+/// static MEMORY: ConstStaticCell<Memory<4096>> = ConstStaticCell::new(Memory::new());
+///
+/// let (kafka, runner) = kafka_edge::new(MEMORY.take(), Config::new("broker.local:9092"));
+/// ```
+pub struct Memory<'d, const N: usize, const PARTITIONS: usize = 8, const FOLLOWED: usize = 8> {
+    // Without a destructor, a client can borrow memory that is on the stack.
+    client: Slot<ManuallyDrop<RefCell<Client<'d>>>>,
+    topics: [Slot<Topic>; PARTITIONS],
+    unpartitioned: [Slot<Unpartitioned>; PARTITIONS],
+    subscriptions: [Slot<Subscription>; PARTITIONS],
+    subscribers: [Slot<Subscribers>; PARTITIONS],
+    produced: [Slot<Partition>; PARTITIONS],
+    consumed: [Slot<AssignedPartition>; FOLLOWED],
+    bytes: [u8; N],
+}
+
+impl<const N: usize, const PARTITIONS: usize, const FOLLOWED: usize>
+    Memory<'_, N, PARTITIONS, FOLLOWED>
+{
+    /// Returns the memory of a client that has not started.
+    pub const fn new() -> Self {
+        Self {
+            client: Slot::Free,
+            topics: [Slot::Free; PARTITIONS],
+            unpartitioned: [Slot::Free; PARTITIONS],
+            subscriptions: [Slot::Free; PARTITIONS],
+            subscribers: [Slot::Free; PARTITIONS],
+            produced: [Slot::Free; PARTITIONS],
+            consumed: [Slot::Free; FOLLOWED],
+            bytes: [0; N],
+        }
+    }
+}
+
+impl<const N: usize, const PARTITIONS: usize, const FOLLOWED: usize> Default
+    for Memory<'_, N, PARTITIONS, FOLLOWED>
+{
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+/// Starts a client in this memory. Returns the handle that tasks use to send records, and the runner that does the work.
+pub fn new<'d, const N: usize, const PARTITIONS: usize, const FOLLOWED: usize>(
+    memory: &'d mut Memory<'d, N, PARTITIONS, FOLLOWED>,
+    config: Config<'_>,
+) -> (Kafka<'d>, Runner<'d>) {
+    let (request, bytes) = memory.bytes.split_at_mut(N / 4);
+    let (strings, records) = bytes.split_at_mut(N / 16);
+    let resources = Resources {
+        topics: memory.topics.as_mut_slice().into(),
+        unpartitioned: memory.unpartitioned.as_mut_slice().into(),
+        subscriptions: memory.subscriptions.as_mut_slice().into(),
+        subscribers: memory.subscribers.as_mut_slice().into(),
+        produced: memory.produced.as_mut_slice().into(),
+        consumed: memory.consumed.as_mut_slice().into(),
+        strings: strings.into(),
+        records: records.into(),
+        request_size: request.len(),
+    };
+    let client = Client::new(&config, &Platform::DEVICE, resources);
+    memory.client = Slot::Used(ManuallyDrop::new(RefCell::new(client)));
+    let Slot::Used(client) = &memory.client else { unreachable!("it was just set") };
+    let kafka = Kafka::new(client);
+    (kafka, Runner::new(kafka, request))
+}

@@ -1,0 +1,176 @@
+//! Moves the bytes between the client and its brokers.
+
+use crate::base::ids::ConnectionId;
+use crate::base::wakers::Interest;
+use crate::client::session::{Action, Session};
+use crate::connection::CONNECT_TIMEOUT;
+use crate::driver::steps::Steps;
+use crate::handle::Kafka;
+use crate::status::cause::Cause;
+use crate::store::Store;
+use crate::transport::connect::Connect;
+use embassy_futures::join::{join, join_array};
+use embassy_futures::select::select;
+use embassy_time::{Duration, Instant, Timer, with_timeout};
+use embedded_io_async::{Error as _, Read, Write};
+
+const IO_TIMEOUT: Duration = Duration::from_millis(CONNECT_TIMEOUT);
+
+/// Does the work of a client. There is one for each client.
+pub struct Runner<'d> {
+    kafka: Kafka<'d>,
+    /// Holds a request until it is written, and then chunks of its response.
+    buffer: &'d mut [u8],
+}
+
+impl<'d> Runner<'d> {
+    pub(super) const fn new(kafka: Kafka<'d>, buffer: &'d mut [u8]) -> Self {
+        Self { kafka, buffer }
+    }
+
+    /// Returns the client in steps, for programs without an executor.
+    pub fn into_steps(self) -> Steps<'d> {
+        Steps::new(self.kafka, self.buffer)
+    }
+
+    /// Connects to the cluster when there is work, and sends the records. Never ends: after a failure, it tries again.
+    ///
+    /// # Cancellation
+    /// The future can be dropped at any time, for example to switch a radio off. Call this again to continue, with the same store,
+    /// and with the same network or another one.
+    pub async fn run(&mut self, mut network: impl Connect, mut store: impl Store) -> ! {
+        // Without an array, the futures take less of the stack than in `run_on`.
+        let session = serve(self.kafka, 0, &mut network, self.buffer);
+        join(session, store.serve(self.kafka)).await.1
+    }
+
+    /// Does the same as [`run`](Self::run) with a connection for each network, if several brokers lead the partitions. The
+    /// connections share the memory for messages, so batches are smaller.
+    pub async fn run_on<C: Connect, const N: usize>(
+        &mut self,
+        mut networks: [C; N],
+        mut store: impl Store,
+    ) -> ! {
+        let room = self.buffer.len() / N.max(1);
+        let mut buffers = self.buffer.chunks_exact_mut(room);
+        let kafka = self.kafka;
+        kafka.with(|client| client.set_connection_count(N));
+        let mut indices = 0..;
+        let sessions = networks.each_mut().map(|network| {
+            let (index, buffer) =
+                (indices.next().unwrap_or_default(), buffers.next().unwrap_or_default());
+            serve(kafka, index, network, buffer)
+        });
+        join(join_array(sessions), store.serve(kafka)).await.1
+    }
+
+    /// Keeps the store up to date while there is no network. Never ends.
+    ///
+    /// # Cancellation
+    /// The future can be dropped at any time.
+    pub async fn hold(&mut self, mut store: impl Store) -> ! {
+        store.serve(self.kafka).await
+    }
+}
+
+fn now() -> u64 {
+    Instant::now().as_millis()
+}
+
+/// Tells the client that a connection is closed if the future that serves it is dropped.
+struct Guard<'d> {
+    kafka: Kafka<'d>,
+    session: Session,
+}
+
+impl Drop for Guard<'_> {
+    fn drop(&mut self) {
+        self.kafka.with(|client| self.session.handle_close(client, now(), None));
+    }
+}
+
+/// Keeps one connection open while there is work.
+async fn serve(kafka: Kafka<'_>, index: u8, network: &mut impl Connect, buffer: &mut [u8]) {
+    // As an argument, the session would be in the future twice.
+    let mut guard = Guard {
+        kafka,
+        session: kafka.with(|client| Session::new(client, ConnectionId::new(index))),
+    };
+    let session = &mut guard.session;
+    loop {
+        match kafka.with(|client| session.poll(client, now(), buffer)) {
+            Action::Open => {
+                let address = session.address().clone();
+                let opened =
+                    with_timeout(IO_TIMEOUT, network.connect(address.host(), address.port())).await;
+                let failure = match opened {
+                    Ok(Ok(connection)) => {
+                        kafka.with(|client| session.handle_open(client, now()));
+                        exchange(kafka, session, connection, buffer).await.err()
+                    }
+                    Ok(Err(error)) => Some(Cause::Unreachable(error.kind())),
+                    Err(_) => Some(Cause::TimedOut),
+                };
+                kafka.with(|client| session.handle_close(client, now(), failure));
+            }
+            Action::Wait(time) => pause(kafka, time).await,
+            Action::Write(_) | Action::Read(_) | Action::Close => {
+                kafka.with(|client| session.handle_close(client, now(), None))
+            }
+        }
+    }
+}
+
+/// Writes and reads until the connection is to be closed.
+// It does not write while it reads: a read that is dropped could lose bytes, for example with TLS.
+async fn exchange(
+    kafka: Kafka<'_>,
+    session: &mut Session,
+    mut connection: impl Read + Write,
+    buffer: &mut [u8],
+) -> Result<(), Cause> {
+    // The part of `buffer` that has arrived and was not read yet.
+    let mut unread = 0..0;
+    loop {
+        match kafka.with(|client| session.poll(client, now(), buffer)) {
+            Action::Write(len) => {
+                let request = buffer.get(..len).unwrap_or_default();
+                let written = with_timeout(IO_TIMEOUT, write(&mut connection, request)).await;
+                written.map_err(|_| Cause::TimedOut)??;
+            }
+            Action::Read(time) => {
+                if unread.is_empty() {
+                    let time = Duration::from_millis(time.into());
+                    let read = with_timeout(time, connection.read(buffer)).await;
+                    let len = read
+                        .map_err(|_| Cause::TimedOut)?
+                        .map_err(|error| Cause::Unreachable(error.kind()))?;
+                    unread = 0..len;
+                }
+                let chunk = buffer
+                    .get(unread.clone())
+                    .filter(|chunk| !chunk.is_empty())
+                    .ok_or(Cause::Disconnected)?;
+                let received = kafka.with(|client| session.handle_input(client, now(), chunk));
+                unread.start += received.map_err(|_| Cause::Disconnected)?;
+            }
+            Action::Wait(time) => pause(kafka, time).await,
+            Action::Open | Action::Close => return Ok(()),
+        }
+    }
+}
+
+async fn write(connection: &mut impl Write, mut bytes: &[u8]) -> Result<(), Cause> {
+    // `write_all` would panic if the transport wrote nothing.
+    while !bytes.is_empty() {
+        let written =
+            connection.write(bytes).await.map_err(|error| Cause::Unreachable(error.kind()))?;
+        bytes = bytes.get(written..).filter(|_| written > 0).ok_or(Cause::Disconnected)?;
+    }
+    connection.flush().await.map_err(|error| Cause::Unreachable(error.kind()))
+}
+
+/// Waits for this time, or until there is work.
+async fn pause(kafka: Kafka<'_>, time: u32) {
+    select(kafka.notified(Interest::Network), Timer::after_millis(time.into())).await;
+}

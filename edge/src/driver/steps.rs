@@ -1,0 +1,224 @@
+//! A client without an executor, in steps.
+
+use crate::base::bytes::copy;
+use crate::base::ids::ConnectionId;
+use crate::client::session::{Action, Session};
+use crate::connection::CONNECT_TIMEOUT;
+use crate::handle::Kafka;
+use crate::status::cause::Cause;
+use crate::store::{self, Store};
+use core::ops::Range;
+use core::time::Duration;
+use embedded_io_async::ErrorKind;
+
+/// Does the work of a client in steps, for programs without an executor.
+///
+/// Call [`poll`](Self::poll) in a loop, and do what it says. Send and read records with the methods of [`Kafka`] that begin
+/// with `try_`:
+///
+/// ```
+/// use kafka_edge::{Config, Line, Memory, Record};
+/// # use std::time::Duration;
+/// # #[derive(Default)]
+/// # struct Modem;
+/// # impl Modem {
+/// #     fn event(&mut self) -> Option<bool> { None }
+/// #     fn received(&self) -> &[u8] { &[] }
+/// #     fn consume(&mut self, _: usize) {}
+/// #     fn send(&mut self, _: &[u8]) {}
+/// #     fn dial(&mut self, _: &str, _: u16) {}
+/// #     fn hang_up(&mut self) {}
+/// # }
+/// # fn next_reading() -> Option<[u8; 4]> { None }
+/// # let (now, mut modem) = (|| Duration::ZERO, Modem::default());
+///
+/// let mut memory: Memory<4096> = Memory::new();
+/// let (kafka, runner) = kafka_edge::new(&mut memory, Config::new("broker.local:9092"));
+/// let mut steps = runner.into_steps();
+/// let mut outgoing = [0; 256];
+/// loop {
+///     if let Some(reading) = next_reading() {
+///         // If the memory is full, the reading is left out.
+///         let _ = kafka.try_send("readings", Record::new(&reading));
+///     }
+///     if let Some(is_connected) = modem.event() {
+///         steps.connected(now(), is_connected);
+///     }
+///     let step = steps.poll(now(), modem.received(), &mut outgoing);
+///     modem.consume(step.read);
+///     modem.send(&outgoing[..step.write]);
+///     match step.line {
+///         Line::Keep => {}
+///         Line::Open { host, port } => modem.dial(host, port),
+///         Line::Close => modem.hang_up(),
+///     }
+///     // Sleep until an interrupt, or until `step.wake`.
+/// #   break;
+/// }
+/// ```
+pub struct Steps<'d> {
+    kafka: Kafka<'d>,
+    buffer: &'d mut [u8],
+    session: Session,
+    line: State,
+    /// The part of `buffer` that has not been sent.
+    unsent: Range<usize>,
+    /// `true` if there is a store. The client does not start before it has read that.
+    has_store: bool,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum State {
+    Closed,
+    /// The connection has to be open before this time.
+    Opening(u64),
+    Open,
+}
+
+/// The next things for a program to do, from [`Steps::poll`].
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Step<'s> {
+    /// The number of bytes of `received` that were read. Pass the others again. There are some if records have arrived,
+    /// and the program does not read them.
+    pub read: usize,
+    /// The number of bytes to send.
+    pub write: usize,
+    /// The change of the connection.
+    pub line: Line<'s>,
+    /// The time of the next call, if nothing arrives and nobody sends a record before.
+    pub wake: Duration,
+}
+
+/// A change of the connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Line<'s> {
+    /// Nothing.
+    Keep,
+    /// Connect to this address. Then call [`Steps::connected`], within 30 seconds: after that, the client gives the attempt up.
+    Open {
+        /// The name or address.
+        host: &'s str,
+        /// The TCP port.
+        port: u16,
+    },
+    /// Close the connection.
+    Close,
+}
+
+impl<'d> Steps<'d> {
+    pub(super) fn new(kafka: Kafka<'d>, buffer: &'d mut [u8]) -> Self {
+        Self {
+            kafka,
+            buffer,
+            session: kafka.with(|client| Session::new(client, ConnectionId::new(0))),
+            line: State::Closed,
+            unsent: 0..0,
+            has_store: false,
+        }
+    }
+
+    /// Does all that there is to do with the store now. Call this before the first [`poll`](Self::poll), and then after each
+    /// step. Without a store, you do not need it.
+    ///
+    /// # Cancellation
+    /// If the future is dropped, the next call continues.
+    pub async fn keep<S: Store>(&mut self, store: &mut S) {
+        if S::LASTS {
+            self.has_store = true;
+            store::catch_up(&self.kafka, store).await;
+        }
+    }
+
+    /// Tells the client the time, in milliseconds since 1970. `now` is the time since any start, as for
+    /// [`poll`](Self::poll).
+    ///
+    /// [`Kafka::set_time`] is for programs that use [`Runner::run`](crate::Runner::run), since its time is that of
+    /// embassy's driver.
+    pub fn set_time(&mut self, now: Duration, unix_ms: i64) {
+        self.kafka.with(|client| client.set_unix_time(now.as_millis() as u64, unix_ms));
+    }
+
+    /// Tells that the connection has opened, or that it could not be opened or was lost. Call this once when it happens.
+    pub fn connected(&mut self, now: Duration, is_connected: bool) {
+        let now = now.as_millis() as u64;
+        match self.line {
+            State::Opening(_) if is_connected => {
+                self.line = State::Open;
+                self.kafka.with(|client| self.session.handle_open(client, now));
+            }
+            State::Opening(_) if !is_connected => {
+                self.close(now, Some(Cause::Unreachable(ErrorKind::NotConnected)));
+            }
+            State::Open if !is_connected => self.close(now, Some(Cause::Disconnected)),
+            _ => {}
+        }
+    }
+
+    fn close(&mut self, now: u64, failure: Option<Cause>) {
+        (self.line, self.unsent) = (State::Closed, 0..0);
+        self.kafka.with(|client| self.session.handle_close(client, now, failure));
+    }
+
+    /// Does one step. `now` is the time since any start. `received` contains the bytes that have arrived and were not read
+    /// yet. The client writes bytes to send to the start of `send`, which can have any size that is not 0.
+    pub fn poll(&mut self, now: Duration, received: &[u8], send: &mut [u8]) -> Step<'_> {
+        self.kafka.with(|client| {
+            if !client.is_started() && !self.has_store {
+                client.start();
+            }
+        });
+        let (time, mut read) = (now.as_millis() as u64, 0);
+        let result = self.step(time, received, &mut read);
+        let action = result.unwrap_or(Action::Close);
+        let pause = match action {
+            Action::Open => {
+                self.line = State::Opening(time + CONNECT_TIMEOUT);
+                CONNECT_TIMEOUT as u32
+            }
+            Action::Read(pause) | Action::Wait(pause) => pause,
+            Action::Write(len) => {
+                self.unsent = 0..len;
+                0
+            }
+            Action::Close => {
+                self.close(time, result.err());
+                0
+            }
+        };
+        let sent = self.buffer.get(self.unsent.clone()).unwrap_or_default();
+        let write = copy(sent.get(..send.len()).unwrap_or(sent), send);
+        self.unsent.start += write;
+        let line = match action {
+            Action::Open => Line::Open {
+                host: self.session.address().host(),
+                port: self.session.address().port(),
+            },
+            Action::Close => Line::Close,
+            _ => Line::Keep,
+        };
+        let pause = if self.unsent.is_empty() { pause } else { 0 };
+        let wake = now.saturating_add(Duration::from_millis(pause.into()));
+        Step { read, write, line, wake }
+    }
+
+    /// Reads what has arrived, and returns what to do next, or why the connection has failed.
+    fn step(&mut self, now: u64, received: &[u8], read: &mut usize) -> Result<Action, Cause> {
+        match self.line {
+            State::Closed => {}
+            State::Opening(end) if now < end => return Ok(Action::Wait((end - now) as u32)),
+            State::Opening(_) => return Err(Cause::TimedOut),
+            State::Open => {
+                let consumed =
+                    self.kafka.with(|client| self.session.handle_input(client, now, received));
+                *read = consumed.map_err(|_| Cause::Disconnected)?;
+            }
+        }
+        if !self.unsent.is_empty() {
+            return Ok(Action::Wait(0));
+        }
+        match self.kafka.with(|client| self.session.poll(client, now, self.buffer)) {
+            Action::Read(0) => Err(Cause::TimedOut),
+            action => Ok(action),
+        }
+    }
+}

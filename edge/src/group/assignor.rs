@@ -1,0 +1,54 @@
+//! Assigns partitions as the leader of a classic group.
+
+use crate::base::ids::TopicId;
+use crate::base::slots::{SlotMemory, Slots};
+use crate::context::Context;
+use core::ops::Range;
+
+/// The assignor that all clients know: each subscriber of a topic gets a range of its partitions.
+pub(super) struct RangeAssignor<'d>(Slots<'d, TopicId, Subscribers>);
+
+/// The members that subscribe to a topic.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Subscribers {
+    count: u16,
+    /// The number of those that have got their range.
+    served: u16,
+}
+
+impl<'d> RangeAssignor<'d> {
+    pub(super) const NAME: &'static [u8] = b"range";
+
+    pub(super) fn new(memory: SlotMemory<'d, Subscribers>) -> Self {
+        Self(Slots::new(memory))
+    }
+
+    pub(super) fn clear(&mut self) {
+        self.0.clear();
+    }
+
+    pub(super) fn add_subscriber(&mut self, topic: TopicId) {
+        let count = self.0.get(topic).map_or(0, |subscribers| subscribers.count);
+        self.0.insert(topic, Subscribers { count: count.saturating_add(1), served: 0 });
+    }
+
+    pub(super) fn has_subscribers(&self, topic: TopicId) -> bool {
+        self.0.get(topic).is_some()
+    }
+
+    pub(super) fn lacks_metadata(&self, cx: &Context<'_>) -> bool {
+        self.0.iter().any(|(topic, _)| cx.topics.partition_count(topic) == 0)
+    }
+
+    /// Returns the partitions of a topic for its next subscriber.
+    pub(super) fn next_range(&mut self, cx: &Context<'_>, topic: TopicId) -> Range<i32> {
+        let Some(subscribers) = self.0.get_mut(topic) else { return 0..0 };
+        let (partitions, members) =
+            (cx.topics.partition_count(topic), i32::from(subscribers.count.max(1)));
+        let member = i32::from(subscribers.served);
+        subscribers.served = subscribers.served.saturating_add(1);
+        let start =
+            |member: i32| member * (partitions / members) + member.min(partitions % members);
+        start(member)..start(member + 1)
+    }
+}

@@ -1,0 +1,169 @@
+//! Finds the group's coordinator, and decides which request it gets next.
+
+use crate::base::ids::{ConnectionId, NodeId};
+use crate::base::time::{NEVER, Time};
+use crate::base::wakers::Interest;
+use crate::cluster::address::Address;
+use crate::connection::request::{Api, RequestWriter};
+use crate::connection::response::Response;
+use crate::consumer::Consumer;
+use crate::context::Context;
+use crate::group::classic::ClassicRequest;
+use crate::group::consumer_protocol::HeartbeatRequest;
+use crate::group::offsets::OffsetsRequest;
+use crate::group::{Member, Protocol, Stage};
+use crate::schedule::Schedule;
+use kafka_codec::api::find_coordinator::FindCoordinatorResponse;
+use kafka_codec::{ErrorCode, EventKind, Message};
+
+/// The number of heartbeats that are skipped before a connection leaves another broker for one. A session lasts 45 seconds.
+const SKIPPED_HEARTBEATS: Time = 2;
+
+/// The time for which other connections leave FindCoordinator to the one that has sent it.
+const LOOKUP_CLAIM: Time = 1_000;
+
+static FIND_COORDINATOR: Api = Api::new(&FindCoordinatorResponse::SCHEMA, 1, 2)
+    .throttle(FindCoordinatorResponse::throttle_time_ms.id())
+    .error(FindCoordinatorResponse::error_code.id());
+
+/// A request of the member in flight.
+pub(crate) enum GroupRequest {
+    /// With the node that the response has named.
+    FindCoordinator(Option<NodeId>),
+    Heartbeat(HeartbeatRequest),
+    Classic(ClassicRequest),
+    Offsets(OffsetsRequest),
+}
+
+impl GroupRequest {
+    /// Returns `true` if a response shows that the connection gets the member's work done.
+    pub(crate) fn is_work(&self) -> bool {
+        !matches!(self, Self::FindCoordinator(_) | Self::Classic(ClassicRequest::Leave))
+    }
+}
+
+impl Member<'_> {
+    pub(crate) fn schedule(
+        &self,
+        cx: &Context<'_>,
+        consumer: &Consumer<'_>,
+        schedule: &mut Schedule,
+    ) {
+        let time = self.next_request_at(consumer, schedule.current_broker());
+        // The connection moves to the coordinator only once the request is due.
+        schedule.add_priority(cx, self.coordinator.filter(|_| cx.now() >= time), time);
+    }
+
+    /// Returns the time of the next request, for a connection to `node`.
+    fn next_request_at(&self, consumer: &Consumer<'_>, node: Option<NodeId>) -> Time {
+        if consumer.topics().next().is_none() || !consumer.is_started() || self.has_left() {
+            return NEVER;
+        }
+        let is_settled = self.stage == Stage::Stable && self.is_reconciled && !self.wants_to_leave;
+        let mut time = if self.coordinator.is_none() || !is_settled && !consumer.has_revoked() {
+            0
+        } else if node == self.coordinator {
+            self.heartbeat_at
+        } else {
+            self.heartbeat_at + SKIPPED_HEARTBEATS * self.heartbeat_interval
+        };
+        for partition in consumer.partitions() {
+            if partition.awaits_committed() || partition.needs_group_commit() {
+                time = 0;
+            }
+            time = time.min(partition.release_at().unwrap_or(NEVER));
+        }
+        time.max(self.paused_until)
+    }
+
+    /// Writes the member's next request, if one is due and `node` is the broker for it.
+    pub(crate) fn poll_request(
+        &mut self,
+        cx: &mut Context<'_>,
+        consumer: &mut Consumer<'_>,
+        connection: ConnectionId,
+        node: Option<NodeId>,
+        out: &mut RequestWriter<'_>,
+    ) -> Option<GroupRequest> {
+        if cx.now() < self.next_request_at(consumer, node) {
+            return None;
+        }
+        if self.coordinator.is_none() {
+            self.paused_until = cx.now() + LOOKUP_CLAIM;
+            let key_type = 0;
+            out.begin(cx, &FIND_COORDINATOR).string(cx.strings.get(self.group_id)).i8(key_type);
+            return Some(GroupRequest::FindCoordinator(None));
+        }
+        if self.coordinator != node {
+            return None;
+        }
+        let is_heartbeat_due = self.stage == Stage::Stable && cx.now() >= self.heartbeat_at;
+        if !is_heartbeat_due {
+            if let Some(request) = self.poll_offset_commit(cx, consumer, out) {
+                return Some(GroupRequest::Offsets(request));
+            }
+            consumer.release_revoked(cx);
+            if let Some(request) = self.poll_offset_fetch(cx, consumer, out) {
+                return Some(GroupRequest::Offsets(request));
+            }
+            if consumer.has_revoked() {
+                return None;
+            }
+            if self.wants_to_leave && !self.id.is_empty() {
+                self.stage = Stage::Leaving;
+            }
+        }
+        match self.protocol {
+            Protocol::Consumer => {
+                self.poll_heartbeat(cx, consumer, out).map(GroupRequest::Heartbeat)
+            }
+            Protocol::Classic => {
+                self.poll_classic(cx, consumer, connection, out).map(GroupRequest::Classic)
+            }
+        }
+    }
+
+    /// Handles a response. Returns the coordinator when it is found, with its address in `address`.
+    pub(crate) fn handle_response(
+        &mut self,
+        cx: &mut Context<'_>,
+        consumer: &mut Consumer<'_>,
+        request: &mut GroupRequest,
+        response: Response<'_>,
+        address: &mut Address,
+    ) -> Option<NodeId> {
+        match (request, response) {
+            (GroupRequest::Heartbeat(request), _) => {
+                self.handle_heartbeat(cx, consumer, request, response)
+            }
+            (GroupRequest::Classic(request), _) => {
+                self.handle_classic(cx, consumer, request, response)
+            }
+            (GroupRequest::Offsets(request), _) => {
+                self.handle_offsets(cx, consumer, request, response)
+            }
+            (GroupRequest::FindCoordinator(node), Response::Field(field)) => match *field {
+                EventKind::I32(FindCoordinatorResponse::node_id, id) => {
+                    (*node, *address) = (NodeId::new(id), Address::default())
+                }
+                EventKind::Str(FindCoordinatorResponse::host, chunk) => {
+                    _ = address.push_host(chunk.bytes)
+                }
+                EventKind::I32(FindCoordinatorResponse::port, port) => {
+                    address.set_port(port as u16)
+                }
+                _ => {}
+            },
+            (GroupRequest::FindCoordinator(node), Response::Complete(error)) => {
+                self.handle_error_code(cx, consumer, error);
+                cx.wake(Interest::Network);
+                if error == ErrorCode::None {
+                    self.coordinator = *node;
+                    return *node;
+                }
+            }
+            (GroupRequest::FindCoordinator(_), Response::Lost) => {}
+        }
+        None
+    }
+}

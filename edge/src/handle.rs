@@ -1,0 +1,202 @@
+//! The handle that tasks use.
+
+pub(crate) mod follower;
+
+use crate::base::wakers::Interest;
+use crate::client::Client;
+use crate::connection::login::Login;
+use crate::producer::record::{Record, SendError, Ticket};
+use crate::status::report::{Fate, Report};
+use core::cell::{RefCell, RefMut};
+use core::future::poll_fn;
+use core::task::Poll;
+use embassy_time::{Duration, Instant};
+
+/// A handle to a client. Each task can have a copy.
+///
+/// ```
+/// use embassy_time::Timer;
+/// use kafka_edge::{Kafka, Record};
+///
+/// async fn measure(kafka: Kafka<'_>) {
+///     loop {
+///         // Waits for room in the client's memory, but not for the network.
+///         kafka.send("readings", Record::new(b"20.5")).await.unwrap();
+///         Timer::after_secs(1).await;
+///     }
+/// }
+/// ```
+///
+/// All copies belong to one executor. Interrupts, and tasks on other executors, can send records through a channel of
+/// `embassy-sync` to a task that has a handle.
+#[derive(Clone, Copy)]
+pub struct Kafka<'d> {
+    shared: &'d RefCell<Client<'d>>,
+}
+
+impl<'d> Kafka<'d> {
+    pub(crate) const fn new(shared: &'d RefCell<Client<'d>>) -> Self {
+        Self { shared }
+    }
+
+    /// Takes a record. If there is no room, waits until there is.
+    ///
+    /// The client sends the record later, and as often as it takes. To know when the cluster has it, pass the ticket to
+    /// [`fate`](Self::fate). If there is a store, it gets the record shortly after this returns. To know when a loss of power
+    /// cannot take it away any more, pass the ticket to [`stored`](Self::stored).
+    ///
+    /// # Errors
+    /// - [`SendError::TooLarge`] if the record does not fit into the client's memory.
+    /// - [`SendError::Topics`] if there is no place for another topic.
+    ///
+    /// # Cancellation
+    /// If the future is dropped before it is ready, the record was not taken.
+    pub async fn send(&self, topic: &str, record: Record<'_>) -> Result<Ticket, SendError> {
+        self.wait_for(Interest::Room, |client| match client.send(topic, &record) {
+            Err(SendError::Full) => None,
+            result => Some(result),
+        })
+        .await
+    }
+
+    /// Takes a record without waiting.
+    ///
+    /// # Errors
+    /// - [`SendError::Full`] if there is no room at the moment.
+    /// - The errors of [`send`](Self::send).
+    pub fn try_send(&self, topic: &str, record: Record<'_>) -> Result<Ticket, SendError> {
+        self.with(|client| client.send(topic, &record))
+    }
+
+    /// Waits until the cluster has stored a record, or refuses it for ever.
+    ///
+    /// The client remembers only the last 4 records that were refused. It reports older ones as delivered.
+    pub async fn fate(&self, ticket: Ticket) -> Fate {
+        self.wait(|client| client.fate(ticket)).await
+    }
+
+    /// Does the same as [`fate`](Self::fate) without waiting.
+    pub fn try_fate(&self, ticket: Ticket) -> Option<Fate> {
+        self.with(|client| client.fate(ticket))
+    }
+
+    /// Waits until no loss of power can take a record away: until the store has it or, without a store, the cluster.
+    ///
+    /// ```
+    /// use kafka_edge::{Kafka, Record, SendError};
+    ///
+    /// async fn count(kafka: Kafka<'_>, coins: &[u8]) -> Result<(), SendError> {
+    ///     let ticket = kafka.send("coins", Record::new(coins)).await?;
+    ///     kafka.stored(ticket).await;
+    ///     // The counter can begin at 0 again.
+    ///     Ok(())
+    /// }
+    /// ```
+    pub async fn stored(&self, ticket: Ticket) {
+        self.wait(|client| client.is_stored(ticket).then_some(())).await
+    }
+
+    /// Returns `true` if no loss of power can take a record away any more.
+    pub fn is_stored(&self, ticket: Ticket) -> bool {
+        self.with(|client| client.is_stored(ticket))
+    }
+
+    /// Waits until all records have met their fate. While a task waits for this, batches do not wait for more records.
+    pub async fn flush(&self) -> Report {
+        self.wait(|client| client.poll_flush()).await
+    }
+
+    /// Leaves the group of [`Config::group`](crate::Config::group), so that its other members get the partitions at once.
+    /// Returns once the cluster knows that, and how far the program has read.
+    ///
+    /// Call this before the device sleeps for more than half a minute. The next [`follow`](Self::follow) joins the group
+    /// again.
+    pub async fn leave(&self) {
+        self.wait(Client::poll_leave).await;
+    }
+
+    /// Does the same as [`leave`](Self::leave) without waiting. Returns `true` once the cluster knows it.
+    pub fn try_leave(&self) -> bool {
+        self.with(Client::poll_leave).is_some()
+    }
+
+    /// Waits until it is known what is in the store. Only then does the report count the records that were taken before
+    /// the device started.
+    pub async fn resumed(&self) -> Report {
+        self.wait(|client| client.is_started().then(|| client.report())).await
+    }
+
+    /// Returns what the client has done, and what it promises.
+    pub fn report(&self) -> Report {
+        self.with(|client| client.report())
+    }
+
+    /// Waits until the report is different from `seen`.
+    pub async fn changed(&self, seen: Report) -> Report {
+        self.wait(|client| Some(client.report()).filter(|report| *report != seen)).await
+    }
+
+    /// Logs in with other values from now on, for example after somebody has corrected the password. If a broker has refused the
+    /// login before, this connects again at once.
+    pub fn set_login(&self, login: Login<'_>) {
+        self.with(|client| client.set_login(login));
+    }
+
+    /// Tells the client the time, in milliseconds since 1970.
+    ///
+    /// Until then, records have no timestamp, unless their topic is configured with
+    /// `message.timestamp.type=LogAppendTime`. For other topics, call this as soon as the device knows the time.
+    ///
+    /// Programs without an executor use [`Steps::set_time`](crate::Steps::set_time) instead.
+    pub fn set_time(&self, unix_ms: i64) {
+        let now = Instant::now().as_millis();
+        self.with(|client| client.set_unix_time(now, unix_ms));
+    }
+
+    pub(crate) fn with<T>(&self, f: impl FnOnce(&mut Client<'d>) -> T) -> T {
+        f(&mut self.lock())
+    }
+
+    /// Returns the client. Within another call, this never returns, as with a mutex. Only a waker could do that.
+    fn lock(&self) -> RefMut<'_, Client<'d>> {
+        loop {
+            if let Ok(client) = self.shared.try_borrow_mut() {
+                return client;
+            }
+        }
+    }
+
+    /// Waits until `poll` returns a value. It is called again whenever the client makes progress.
+    pub(crate) fn wait<T>(
+        &self,
+        poll: impl FnMut(&mut Client<'d>) -> Option<T>,
+    ) -> impl Future<Output = T> {
+        self.wait_for(Interest::Progress, poll)
+    }
+
+    /// Waits until the task is woken, by the next such event or otherwise.
+    pub(crate) fn notified(&self, interest: Interest) -> impl Future<Output = ()> {
+        let mut is_registered = false;
+        self.wait_for(interest, move |_| core::mem::replace(&mut is_registered, true).then_some(()))
+    }
+
+    fn wait_for<T>(
+        &self,
+        interest: Interest,
+        mut poll: impl FnMut(&mut Client<'d>) -> Option<T>,
+    ) -> impl Future<Output = T> {
+        poll_fn(move |task| {
+            let mut client = self.lock();
+            if let Some(value) = poll(&mut client) {
+                return Poll::Ready(value);
+            }
+            if !client.register(interest, task.waker()) {
+                // Too many tasks wait, so this one polls. `MultiWakerRegistration` of embassy-sync would wake all of them
+                // instead, without end.
+                let soon = Instant::now() + Duration::from_millis(50);
+                embassy_time_driver::schedule_wake(soon.as_ticks(), task.waker());
+            }
+            Poll::Pending
+        })
+    }
+}

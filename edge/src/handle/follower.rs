@@ -1,0 +1,98 @@
+//! The handle of a subscription.
+
+use crate::base::ids::TopicId;
+use crate::client::Client;
+use crate::consumer::received::Next;
+use crate::consumer::subscription::Start;
+use crate::handle::Kafka;
+
+/// Reads the records of a topic. [`Kafka::follow`] returns it.
+pub struct Follower<'d> {
+    kafka: Kafka<'d>,
+    /// `None` if there was no room for the topic.
+    topic: Option<TopicId>,
+}
+
+impl<'d> Kafka<'d> {
+    /// Reads a topic from where the program stopped, if a store or the group knows that, and otherwise from `start` on.
+    ///
+    /// ```
+    /// use kafka_edge::{Kafka, Next, Start};
+    ///
+    /// async fn obey(kafka: Kafka<'_>) {
+    ///     let mut commands = kafka.follow("commands", Start::Newest);
+    ///     let mut buffer = [0; 256];
+    ///     loop {
+    ///         if let Next::Record(command) = commands.next(&mut buffer).await {
+    ///             // Do what `command.value` says.
+    ///         }
+    ///     }
+    /// }
+    /// ```
+    ///
+    /// The client reads all partitions, in order within each of them. Each needs a place in its
+    /// [`Memory`](crate::Memory). If there are not enough, the follower gets no records, and the client reports
+    /// [`Trouble::Partitions`](crate::Trouble::Partitions). So leave some free for partitions that are added later.
+    ///
+    /// If the client follows the topic already, both followers share the records.
+    pub fn follow(&self, topic: &str, start: Start) -> Follower<'d> {
+        let topic = self.with(|client| client.subscribe(topic, start));
+        Follower { kafka: *self, topic }
+    }
+}
+
+impl Follower<'_> {
+    /// Waits for the next record, and copies it to `buffer`.
+    ///
+    /// To ask for the next record is to be done with the last one.
+    ///
+    /// A record is whole if both `buffer` and half of the client's memory have room for it, with about 20 bytes for its
+    /// offset, time and sizes. `buffer` must have room for the key.
+    ///
+    /// # Cancellation
+    /// The future can be dropped at any time. No record is lost.
+    pub async fn next<'b>(&mut self, buffer: &'b mut [u8]) -> Next<'b> {
+        let topic = self.topic;
+        let polled = self.kafka.wait(|client| client.poll_record(topic, buffer)).await;
+        polled.view(buffer)
+    }
+
+    /// Returns the next record, or `None` if it has not arrived yet.
+    pub fn try_next<'b>(&mut self, buffer: &'b mut [u8]) -> Option<Next<'b>> {
+        let polled = self.kafka.with(|client| client.poll_record(self.topic, buffer))?;
+        Some(polled.view(buffer))
+    }
+
+    /// Tells that the program is done with the last record. Returns once the store or the group knows it.
+    ///
+    /// Without this, a group learns it after some seconds, and a store after up to a minute, since flash wears out. After a
+    /// loss of power, the program gets the records again that they do not know about.
+    ///
+    /// # Cancellation
+    /// The future can be dropped at any time.
+    pub async fn done(&mut self) {
+        self.kafka.wait(Client::poll_commit).await
+    }
+
+    /// Does the same as [`done`](Self::done) without waiting. Returns `true` once the store or the group knows it.
+    pub fn try_done(&mut self) -> bool {
+        self.kafka.with(Client::poll_commit).is_some()
+    }
+
+    /// Copies the next chunk of a [long](Next::Long) record to `buffer`, and returns its size. Returns 0 after the last
+    /// chunk, and if there is no long record.
+    ///
+    /// If the record is deleted or turns out to be damaged meanwhile, its value ends early. Then compare the size of all
+    /// chunks with the length of the value.
+    ///
+    /// # Cancellation
+    /// The future can be dropped at any time. No chunk is lost.
+    pub async fn rest(&mut self, buffer: &mut [u8]) -> usize {
+        self.kafka.wait(|client| client.poll_chunk(buffer)).await
+    }
+
+    /// Does the same as [`rest`](Self::rest) without waiting. Returns `None` if the next chunk has not arrived yet.
+    pub fn try_rest(&mut self, buffer: &mut [u8]) -> Option<usize> {
+        self.kafka.with(|client| client.poll_chunk(buffer))
+    }
+}

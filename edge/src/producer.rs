@@ -1,0 +1,190 @@
+//! The idempotent producer.
+//!
+//! This file has its state. A record passes through [`accumulator`], [`backlog`] if there is a store, [`sender`] and
+//! [`delivery`].
+
+mod accumulator;
+pub(crate) mod backlog;
+mod buffer;
+pub(crate) mod checkpoint;
+pub(crate) mod compression;
+mod delivery;
+mod entry;
+pub(crate) mod leaders;
+mod ledger;
+pub(crate) mod partition;
+mod partitioner;
+mod queue;
+pub(crate) mod record;
+pub(crate) mod sender;
+#[cfg(test)]
+mod tests;
+
+use crate::base::ids::TopicId;
+use crate::base::slots::{SlotMemory, Slots};
+use crate::base::time::Time;
+use crate::producer::buffer::RecordBuffer;
+use crate::producer::compression::Compression;
+use crate::producer::entry::Position;
+use crate::producer::ledger::Ledger;
+use crate::producer::partition::Partition;
+use crate::producer::record::PartitionId;
+use crate::status::report::{Promise, Report};
+use kafka_codec::record::BATCH_HEADER_LEN;
+use managed::ManagedSlice;
+
+/// The size of a Produce request with one record, besides the record and the names of the client and the topic.
+const REQUEST_OVERHEAD: usize = 60 + BATCH_HEADER_LEN;
+
+/// The records that the program has sent, until they are delivered or refused.
+pub(crate) struct Producer<'d> {
+    settings: ProducerSettings,
+    mode: Mode,
+    guarantee: Promise,
+    identity: Identity,
+    buffer: RecordBuffer<'d>,
+    partitions: Slots<'d, PartitionId, Partition>,
+    unpartitioned: Slots<'d, TopicId, Unpartitioned>,
+    backlog: Backlog,
+    ledger: Ledger,
+    /// `true` if the program waits for room or for all records, so that batches do not linger.
+    is_flushing: bool,
+}
+
+/// The settings of a producer.
+pub(crate) struct ProducerSettings {
+    pub(crate) linger: Time,
+    pub(crate) batch_size: u32,
+    pub(crate) compression: Compression,
+    /// The size of the buffer for a request.
+    pub(crate) request_size: usize,
+    pub(crate) client_id_len: usize,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Mode {
+    /// It is not known yet whether there is a store, or what it contains.
+    Starting,
+    /// Records are in memory only.
+    Volatile,
+    /// Records are stored before they are sent. The store takes up to `max_record` bytes for each.
+    Durable { max_record: usize },
+}
+
+/// The producer as brokers know it.
+#[derive(Default)]
+struct Identity {
+    id: Option<i64>,
+    /// `true` if a store has to save the id before it is used.
+    is_unsaved: bool,
+    /// The highest epoch that a partition has used.
+    last_epoch: i16,
+}
+
+/// The records of a topic that had no partition when they were appended.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Unpartitioned {
+    /// The number of those that are neither stored nor complete.
+    outstanding: u32,
+    /// `true` if some still have no partition. Later records wait too, to keep their order.
+    is_blocked: bool,
+}
+
+/// The records on their way to the store, and back from it.
+#[derive(Default)]
+struct Backlog {
+    /// The oldest record that was not pushed to the store.
+    unpushed: Option<Position>,
+    /// The oldest record that was pushed, and that a loss of power could still take away.
+    unsynced: Option<Position>,
+    /// `true` if the store may have records to send that are not in memory.
+    has_spilled: bool,
+    /// `true` if the next of these has not found room, and nothing has left the buffer since.
+    lacks_room: bool,
+    /// The number of records that have completed since the store was last trimmed.
+    trimmable: u32,
+}
+
+impl<'d> Producer<'d> {
+    pub(crate) fn new(
+        mut settings: ProducerSettings,
+        records: ManagedSlice<'d, u8>,
+        partitions: SlotMemory<'d, Partition>,
+        unpartitioned: SlotMemory<'d, Unpartitioned>,
+    ) -> Self {
+        let room = settings.compression.limit(settings.request_size);
+        settings.batch_size = settings.batch_size.min(room as u32);
+        Self {
+            settings,
+            mode: Mode::Starting,
+            guarantee: Promise::OnceWhileRunning,
+            identity: Identity::default(),
+            buffer: RecordBuffer::new(records),
+            partitions: Slots::new(partitions),
+            unpartitioned: Slots::new(unpartitioned),
+            backlog: Backlog::default(),
+            ledger: Ledger::default(),
+            is_flushing: false,
+        }
+    }
+
+    /// Returns `true` once it is known whether there is a store, and what it contains.
+    pub(crate) fn is_started(&self) -> bool {
+        self.mode != Mode::Starting
+    }
+
+    pub(crate) fn is_durable(&self) -> bool {
+        matches!(self.mode, Mode::Durable { .. })
+    }
+
+    /// Returns `true` if all records that the producer knows are delivered or refused.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.ledger.accepted <= self.ledger.delivered + self.ledger.refused
+    }
+
+    /// Returns `true` if the program has ever sent a record.
+    pub(crate) fn is_used(&self) -> bool {
+        self.ledger.accepted > 0
+    }
+
+    pub(crate) fn id(&self) -> Option<i64> {
+        self.identity.id
+    }
+
+    pub(crate) fn linger(&self) -> Time {
+        self.settings.linger
+    }
+
+    pub(crate) fn partitions(&self) -> &Slots<'d, PartitionId, Partition> {
+        &self.partitions
+    }
+
+    /// Returns the producer's part of the report, which is all but the trouble.
+    pub(crate) fn report(&self) -> Report {
+        let Ledger { accepted, stored, delivered, refused, .. } = self.ledger;
+        let in_flight = self.partitions.values().map(|known| u64::from(known.queue.sent())).sum();
+        let promise = match self.guarantee {
+            // Unpartitioned records are in memory only.
+            Promise::Once if self.has_unpartitioned() => Promise::OnceWhileRunning,
+            guarantee => guarantee,
+        };
+        Report { taken: accepted, stored, in_flight, delivered, refused, promise, trouble: None }
+    }
+
+    /// Gives up to `len` bytes of the record buffer away for good, but at most half. Returns `None` while records need them.
+    pub(crate) fn cede_memory(&mut self, len: usize) -> Option<ManagedSlice<'d, u8>> {
+        // Reloaded records would fill what is left, and new ones could not get into the store.
+        if self.is_durable() && self.buffer.is_above(1, 0) {
+            return None;
+        }
+        self.buffer.split(len)
+    }
+
+    fn has_unpartitioned(&self) -> bool {
+        self.unpartitioned.values().any(|topic| topic.is_blocked)
+    }
+
+    fn unpartitioned(&self, topic: TopicId) -> Unpartitioned {
+        self.unpartitioned.get(topic).copied().unwrap_or_default()
+    }
+}

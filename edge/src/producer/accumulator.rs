@@ -1,0 +1,202 @@
+//! Accepts records, and queues them by partition.
+
+use crate::base::ids::TopicId;
+use crate::base::wakers::Interest;
+use crate::context::Context;
+use crate::producer::entry::{Entry, Position, State};
+use crate::producer::record::{PartitionId, Record, SendError, Target, Ticket, TicketKind};
+use crate::producer::{Mode, Producer, REQUEST_OVERHEAD, Unpartitioned};
+use crate::status::report::Reason;
+use kafka_codec::record;
+
+impl Producer<'_> {
+    /// Accepts a record. If there is no room, batches stop lingering.
+    pub(crate) fn append(
+        &mut self,
+        cx: &mut Context<'_>,
+        topic: &str,
+        record: &Record<'_>,
+    ) -> Result<Ticket, SendError> {
+        let result = self.try_append(cx, topic, record);
+        if matches!(result, Err(SendError::Full)) {
+            self.flush(cx);
+        }
+        result
+    }
+
+    fn try_append(
+        &mut self,
+        cx: &mut Context<'_>,
+        topic: &str,
+        record: &Record<'_>,
+    ) -> Result<Ticket, SendError> {
+        let (target, Record { key, value, headers, .. }) = (Target::of(record), *record);
+        let record = record::Record { key, value, headers: headers.into(), ..Default::default() };
+        let len = record.packed_len();
+        self.admit(topic, len)?;
+        let topic = cx.intern_topic(topic.as_bytes()).ok_or(SendError::Topics)?;
+        let partition = self.choose_partition(cx, topic, target)?;
+
+        let state = State::Unpartitioned { topic, target };
+        let entry = Entry { has_topic_ticket: partition.is_none(), ..Entry::new(state, len) };
+        let position = self.allocate(entry).ok_or(SendError::Full)?;
+        // The room has exactly the size that the record needs.
+        let _ = record.pack(self.buffer.room(position));
+        self.ledger.accepted += 1;
+
+        if let Some(partition) = partition {
+            let number = self.assign(cx, position, entry, partition);
+            return Ok(Ticket(TicketKind::Record { partition, number }));
+        }
+        let outstanding = self.unpartitioned(topic).outstanding + 1;
+        self.unpartitioned.insert(topic, Unpartitioned { outstanding, is_blocked: true });
+        cx.wake(Interest::Network);
+        Ok(Ticket(TicketKind::Topic(topic)))
+    }
+
+    /// Checks that a record of `len` bytes can be buffered, stored and sent.
+    fn admit(&self, topic: &str, len: usize) -> Result<(), SendError> {
+        // With a store, new records use half of the buffer, and none is larger than a quarter. So a reloaded record finds
+        // room even between gaps. Without that, the store would stay full.
+        let longest = match self.mode {
+            Mode::Durable { max_record } => self.buffer.longest(4).min(max_record),
+            Mode::Starting | Mode::Volatile => self.buffer.longest(1),
+        };
+        let overhead = REQUEST_OVERHEAD + self.settings.client_id_len + topic.len();
+        let limit = longest.min(self.settings.request_size.saturating_sub(overhead));
+        if len > limit {
+            return Err(SendError::TooLarge { limit });
+        }
+        if self.mode != Mode::Volatile && self.buffer.is_above(4, Entry::SIZE + len) {
+            return Err(SendError::Full);
+        }
+        Ok(())
+    }
+
+    /// Gives a record to a partition, and returns its number there.
+    fn assign(
+        &mut self,
+        cx: &mut Context<'_>,
+        position: Position,
+        entry: Entry,
+        id: PartitionId,
+    ) -> u64 {
+        let Some(partition) = self.partitions.get_mut(id) else { return 0 };
+        let number = partition.appended;
+        partition.appended += 1;
+        if !self.is_durable() {
+            self.enqueue(cx, position, entry, id);
+            return number;
+        }
+        let state = State::Unsaved { partition: id, number: number as u32 };
+        self.buffer.set(position, Entry { state, ..entry });
+        if self.backlog.unpushed.is_none() {
+            self.backlog.unpushed = Some(position);
+            cx.wake(Interest::Store);
+        }
+        number
+    }
+
+    /// Appends a record to the queue of its partition, from where it is sent.
+    pub(super) fn enqueue(
+        &mut self,
+        cx: &mut Context<'_>,
+        position: Position,
+        entry: Entry,
+        id: PartitionId,
+    ) {
+        let Some(partition) = self.partitions.get_mut(id) else { return };
+        let room = self.settings.request_size;
+        let (begins_batch, was_full) =
+            (!partition.queue.has_unsent(), partition.has_full_batch(room));
+        self.buffer
+            .set(position, Entry { state: State::Queued { partition: id, next: None }, ..entry });
+        partition.queue.push(&mut self.buffer, position, entry.len);
+        // A draining partition keeps its backoff.
+        if begins_batch && !partition.is_draining() {
+            partition.next_request_at = None;
+        }
+        if begins_batch || !was_full && partition.has_full_batch(room) {
+            cx.wake(Interest::Network);
+        }
+    }
+
+    /// Starts without a store, unless the producer has started already.
+    pub(crate) fn start(&mut self, cx: &mut Context<'_>) {
+        if !self.is_started() {
+            self.mode = Mode::Volatile;
+        }
+        self.assign_unpartitioned(cx);
+        cx.wake(Interest::Room);
+        cx.wake(Interest::Progress);
+    }
+
+    /// Stops batches from lingering, until the next records complete.
+    pub(crate) fn flush(&mut self, cx: &mut Context<'_>) {
+        if !core::mem::replace(&mut self.is_flushing, true) {
+            cx.wake(Interest::Network);
+        }
+    }
+
+    /// Gives partitions to the records that have none, as far as that is possible now.
+    pub(crate) fn assign_unpartitioned(&mut self, cx: &mut Context<'_>) {
+        // The store's cursors only move forward, so they would miss older records.
+        let is_storing = self.backlog.unpushed.is_some() || self.backlog.unsynced.is_some();
+        if !self.is_started() || is_storing || !self.has_unpartitioned() {
+            return;
+        }
+        self.unpartitioned.values_mut().for_each(|topic| topic.is_blocked = false);
+        let mut next = self.buffer.oldest();
+        while let Some(position) = next
+            && let Some(entry) = self.buffer.get(position)
+        {
+            next = self.buffer.following(position);
+            let State::Unpartitioned { topic, target } = entry.state else { continue };
+            if matches!(self.mode, Mode::Durable { max_record } if entry.len as usize > max_record)
+            {
+                // It was accepted before the store's limit was known.
+                self.buffer.remove(position);
+                self.ledger.refuse(Ticket(TicketKind::Topic(topic)), Reason::TooLarge);
+                self.settle_topic_ticket(topic);
+            } else if let Ok(Some(partition)) = self.choose_partition(cx, topic, target) {
+                self.assign(cx, position, entry, partition);
+            } else if let Some(topic) = self.unpartitioned.get_mut(topic) {
+                topic.is_blocked = true;
+            }
+        }
+    }
+
+    /// Notes that a record with a topic ticket is stored or complete.
+    pub(super) fn settle_topic_ticket(&mut self, topic: TopicId) {
+        if let Some(topic) = self.unpartitioned.get_mut(topic) {
+            topic.outstanding -= 1;
+        }
+    }
+
+    /// Appends an entry to the buffer, which is compacted if necessary. Returns `None` if there is no room.
+    pub(super) fn allocate(&mut self, entry: Entry) -> Option<Position> {
+        // The first compaction can leave the entries in two parts.
+        for _ in 0..3 {
+            let position = self.buffer.append(entry);
+            if position.is_some() || !self.buffer.is_sparse(entry.len as usize) {
+                return position;
+            }
+            self.compact();
+        }
+        None
+    }
+
+    #[inline(never)]
+    fn compact(&mut self) {
+        self.partitions.values_mut().for_each(|partition| partition.queue.begin_compaction());
+        self.buffer.compact(|buffer, from, to| {
+            from.forward(&mut self.backlog.unpushed, to);
+            from.forward(&mut self.backlog.unsynced, to);
+            if let Some(Entry { state: State::Queued { partition, .. }, .. }) = buffer.get(to)
+                && let Some(partition) = self.partitions.get_mut(partition)
+            {
+                partition.queue.relocate(buffer, from, to);
+            }
+        });
+    }
+}

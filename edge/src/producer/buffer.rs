@@ -1,0 +1,302 @@
+//! The records that wait to be acknowledged, in the order in which they were appended.
+
+use crate::base::bytes::shift;
+use crate::producer::entry::{Entry, Position, State};
+use managed::ManagedSlice;
+
+/// A ring of entries, each followed by its record without a break. They can be removed in any order.
+pub(super) struct RecordBuffer<'d> {
+    bytes: ManagedSlice<'d, u8>,
+    /// The offset of the oldest entry.
+    start: u32,
+    /// The offset for the next entry.
+    end: u32,
+    /// The end of the entries at the end of memory, if newer ones begin at 0 again.
+    wrap: Option<u32>,
+    /// The size of all entries that have not been removed.
+    used: u32,
+}
+
+impl<'d> RecordBuffer<'d> {
+    pub(super) fn new(bytes: ManagedSlice<'d, u8>) -> Self {
+        Self { bytes, start: 0, end: 0, wrap: None, used: 0 }
+    }
+
+    /// Returns the size of the longest record that fits into one of equal `parts` of the buffer.
+    pub(super) fn longest(&self, parts: usize) -> usize {
+        (self.bytes.len() / parts).saturating_sub(Entry::SIZE).min(Entry::MAX_LEN)
+    }
+
+    /// Gives the last half of the memory away, but at most `len` bytes. Returns `None` while entries are there.
+    pub(super) fn split(&mut self, len: usize) -> Option<ManagedSlice<'d, u8>> {
+        let rest = self.bytes.len() - len.min(self.bytes.len() / 2);
+        if self.used > 0 && (self.wrap.is_some() || self.end as usize > rest) {
+            return None;
+        }
+        if self.used == 0 {
+            (self.start, self.end, self.wrap) = (0, 0, None);
+        }
+        let bytes = core::mem::replace(&mut self.bytes, ManagedSlice::Borrowed(&mut []));
+        let (bytes, given) = match bytes {
+            ManagedSlice::Borrowed(bytes) => {
+                let (bytes, given) = bytes.split_at_mut_checked(rest)?;
+                (bytes.into(), given.into())
+            }
+            #[cfg(feature = "std")]
+            ManagedSlice::Owned(mut bytes) => {
+                let given = bytes.split_off(rest);
+                (bytes.into(), given.into())
+            }
+        };
+        self.bytes = bytes;
+        Some(given)
+    }
+
+    /// Returns `true` if a part of memory that is worth the effort would be free after [`compact`](Self::compact).
+    /// This bounds how often entries are moved.
+    pub(super) fn is_sparse(&self, len: usize) -> bool {
+        let free = self.bytes.len() - self.used as usize;
+        free >= (Entry::SIZE + len).max(self.bytes.len() / 4)
+    }
+
+    /// Returns `true` if more than this number of eighths of the memory would be used with another `size` bytes.
+    pub(super) fn is_above(&self, eighths: usize, size: usize) -> bool {
+        self.used as usize + size > self.bytes.len() / 8 * eighths
+    }
+
+    /// Appends an entry. Returns `None` if there is no room for it and its record.
+    pub(super) fn append(&mut self, entry: Entry) -> Option<Position> {
+        let size = entry.size();
+        if self.used == 0 {
+            (self.start, self.end, self.wrap) = (0, 0, None);
+        }
+        let limit = if self.wrap.is_some() { self.start } else { self.bytes.len() as u32 };
+        if limit - self.end < size {
+            if self.wrap.is_some() || self.start < size {
+                return None;
+            }
+            (self.wrap, self.end) = (Some(self.end), 0);
+        }
+        let position = Position::new(self.end);
+        self.end += size;
+        self.used += size;
+        self.set(position, entry);
+        Some(position)
+    }
+
+    /// Returns the room for the record of the newest entry.
+    pub(super) fn room(&mut self, newest: Position) -> &mut [u8] {
+        let start = newest.offset() as usize + Entry::SIZE;
+        self.bytes.get_mut(start..self.end as usize).unwrap_or_default()
+    }
+
+    pub(super) fn get(&self, position: Position) -> Option<Entry> {
+        self.bytes.get(position.offset() as usize..)?.first_chunk().map(Entry::unpack)
+    }
+
+    pub(super) fn set(&mut self, position: Position, entry: Entry) {
+        let bytes = self.bytes.get_mut(position.offset() as usize..);
+        if let Some(bytes) = bytes.and_then(<[u8]>::first_chunk_mut) {
+            *bytes = entry.pack();
+        }
+    }
+
+    /// Returns an entry and its record.
+    pub(super) fn record(&self, position: Position) -> Option<(Entry, &[u8])> {
+        let entry = self.get(position)?;
+        let start = position.offset() as usize + Entry::SIZE;
+        Some((entry, self.bytes.get(start..start + entry.len as usize)?))
+    }
+
+    /// Removes an entry, and returns it.
+    pub(super) fn remove(&mut self, position: Position) -> Option<Entry> {
+        let entry = self.get(position)?;
+        self.set(position, Entry { state: State::Removed, ..entry });
+        self.used -= entry.size();
+        while self.used > 0
+            && let Some(oldest) = self.get(Position::new(self.start)).filter(Entry::is_removed)
+        {
+            self.start = self.offset_after(self.start, oldest);
+            if self.start == 0 {
+                self.wrap = None;
+            }
+        }
+        Some(entry)
+    }
+
+    fn offset_after(&self, offset: u32, entry: Entry) -> u32 {
+        let after = offset + entry.size();
+        if self.wrap == Some(after) { 0 } else { after }
+    }
+
+    /// Returns `true` if the entry at `position` was appended after the one at `other`.
+    pub(super) fn is_newer(&self, position: Position, other: Position) -> bool {
+        let age = |position: Position| (position.offset() < self.start, position.offset());
+        age(position) > age(other)
+    }
+
+    pub(super) fn oldest(&self) -> Option<Position> {
+        (self.used > 0).then(|| Position::new(self.start))
+    }
+
+    /// Returns the entry that was appended after this one. It may have been removed.
+    pub(super) fn following(&self, position: Position) -> Option<Position> {
+        let after = self.offset_after(position.offset(), self.get(position)?);
+        (after != self.end).then(|| Position::new(after))
+    }
+
+    /// Returns the entries from `first` on that have not been removed.
+    pub(super) fn entries(
+        &self,
+        first: Option<Position>,
+    ) -> impl Iterator<Item = (Position, Entry)> {
+        core::iter::successors(first, |position| self.following(*position))
+            .filter_map(|position| Some((position, self.get(position)?)))
+            .filter(|(_, entry)| !entry.is_removed())
+    }
+
+    /// Moves all entries together. Calls `moved` with the buffer, and the old and the new position of each entry, in their
+    /// order. The positions in entries are not changed.
+    ///
+    /// If the entries were in two parts, and one is left, another call moves that to the start of memory.
+    pub(super) fn compact(&mut self, mut moved: impl FnMut(&mut Self, Position, Position)) {
+        let (mut from, mut left) = (self.start, self.used);
+        if self.wrap.is_none() {
+            self.start = 0;
+        }
+        let (mut to, mut wrap) = (self.start, None);
+        while left > 0
+            && let Some(entry) = self.get(Position::new(from))
+        {
+            let after = self.offset_after(from, entry);
+            if !entry.is_removed() {
+                let size = entry.size();
+                // No entry moves past a later one: what did not fit at the end of memory before does not move there.
+                if wrap.is_none() && self.bytes.len() as u32 - to < size {
+                    wrap = Some(to);
+                    to = 0;
+                }
+                shift(&mut self.bytes, from as usize, to as usize, size as usize);
+                moved(self, Position::new(from), Position::new(to));
+                to += size;
+                left -= size;
+            }
+            from = after;
+        }
+        (self.end, self.wrap) = (to, wrap);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::slots::SlotId;
+    use std::vec::Vec;
+
+    fn entry(number: u32, len: usize) -> Entry {
+        Entry::new(State::Unsaved { partition: SlotId::from_slot(0), number }, len)
+    }
+
+    /// Appends and removes entries at random, and compares the buffer with a list.
+    #[test]
+    fn entries_keep_their_order_and_content() {
+        for seed in 0..200 {
+            let mut random = fastrand::Rng::with_seed(seed);
+            let mut buffer = RecordBuffer::new(vec![0; random.usize(40..600)].into());
+            let mut known: Vec<(Position, Entry, Vec<u8>)> = Vec::new();
+            for number in 0..500 {
+                let record: Vec<u8> = (0..random.usize(..60)).map(|_| random.u8(..)).collect();
+                let append = |buffer: &mut RecordBuffer<'_>| {
+                    let position = buffer.append(entry(number, record.len()))?;
+                    buffer.room(position).copy_from_slice(&record);
+                    Some(position)
+                };
+                let mut position = append(&mut buffer);
+                if position.is_none() && buffer.is_sparse(record.len()) {
+                    buffer.compact(|_, from, to| {
+                        let moved = known.iter_mut().find(|(position, ..)| *position == from);
+                        moved.expect("an entry that was not removed").0 = to;
+                    });
+                    position = append(&mut buffer);
+                }
+                match position {
+                    Some(position) => known.push((position, entry(number, record.len()), record)),
+                    None if known.is_empty() => assert!(record.len() > buffer.longest(1)),
+                    None => {}
+                }
+                while !known.is_empty() && random.u8(..) < 120 {
+                    // Often the oldest one.
+                    let at = if random.bool() { 0 } else { random.usize(..known.len()) };
+                    buffer.remove(known.remove(at).0);
+                }
+
+                let found: Vec<_> = (buffer.entries(buffer.oldest()))
+                    .map(|(position, entry)| {
+                        (position, entry, buffer.record(position).unwrap().1.to_vec())
+                    })
+                    .collect();
+                assert_eq!(found, known, "seed {seed}, entry {number}");
+            }
+        }
+    }
+
+    /// Returns a buffer of 100 bytes, and the positions of entries with 20 bytes each.
+    fn buffer<const N: usize>() -> (RecordBuffer<'static>, [Position; N]) {
+        let mut buffer = RecordBuffer::new(vec![0; 100].into());
+        let positions = [0; N].map(|_| buffer.append(entry(0, 10)).unwrap());
+        (buffer, positions)
+    }
+
+    #[test]
+    fn memory_is_used_again_without_moving_entries() {
+        let (mut buffer, [mut oldest, mut newest]) = buffer();
+        for _ in 0..20 {
+            let next = buffer
+                .append(entry(0, 10))
+                .expect("room after the newest or before the oldest entry");
+            assert!(buffer.is_newer(next, newest) && !buffer.is_newer(newest, next));
+            assert!(buffer.is_newer(newest, oldest) && !buffer.is_newer(newest, newest));
+            buffer.remove(oldest);
+            (oldest, newest) = (newest, next);
+        }
+    }
+
+    #[test]
+    fn a_buffer_is_full_up_to_the_last_byte() {
+        let (mut buffer, [first, ..]) = buffer::<5>();
+        assert!(buffer.append(entry(0, 0)).is_none());
+        buffer.remove(first);
+        assert_eq!(buffer.append(entry(0, 10)), Some(first));
+
+        // Three of them take 60 bytes, and an eighth is rounded down to 12.
+        let (buffer, _) = self::buffer::<3>();
+        assert!(!buffer.is_above(5, 0) && buffer.is_above(5, 1));
+    }
+
+    /// Otherwise, entries would be moved for each record.
+    #[test]
+    fn entries_are_moved_only_for_a_quarter_of_the_memory() {
+        let (mut buffer, [_, second, _, fourth, _]) = buffer();
+        buffer.remove(second);
+        assert!(!buffer.is_sparse(0));
+        buffer.remove(fourth);
+        assert!(buffer.is_sparse(0) && buffer.is_sparse(30) && !buffer.is_sparse(31));
+    }
+
+    #[test]
+    fn memory_is_given_away_only_if_no_entry_is_there() {
+        let (mut buffer, [first, second]) = buffer();
+        // The last half is free, but not more.
+        assert_eq!(buffer.split(100).expect("a free half").len(), 50);
+        assert!(buffer.split(11).is_none());
+        buffer.remove(first);
+        // Its position is before the second one.
+        buffer.append(entry(0, 10)).unwrap();
+        assert!(buffer.split(1).is_none());
+        let position = buffer.oldest().unwrap();
+        buffer.remove(position);
+        buffer.remove(buffer.oldest().unwrap());
+        assert_eq!((buffer.split(11).expect("all is free").len(), second.offset()), (11, 20));
+        assert_eq!(buffer.append(entry(0, 29)), Some(Position::new(0)));
+    }
+}

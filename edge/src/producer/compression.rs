@@ -1,0 +1,86 @@
+//! Compresses batches.
+
+use core::fmt;
+use kafka_codec::Result;
+#[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
+use kafka_codec::record;
+
+/// A codec for batches.
+///
+/// ```
+/// use kafka_edge::{Compression, Config};
+///
+/// let config = Config { compression: Compression::LZ4, ..Config::new("broker.local:9092") };
+/// ```
+///
+/// Each codec has a Cargo feature, such as `lz4`. A program contains only the codec that it names, even if other features
+/// are on.
+///
+/// A batch and its compressed copy share the memory for messages. So batches contain about half as many records as
+/// without compression. If a batch does not become smaller, the client sends it uncompressed. It stops compressing if a
+/// broker does not support the codec.
+#[derive(Clone, Copy)]
+pub struct Compression {
+    name: &'static str,
+    /// Writes a compressed copy of a batch. A pointer, so that programs contain only the codec that they use.
+    compress: Option<fn(&[u8], &mut [u8]) -> Result<usize>>,
+}
+
+impl Compression {
+    /// Does not compress.
+    pub const NONE: Self = Self { name: "NONE", compress: None };
+
+    /// Compresses fast. Needs 4 KB of stack on microcontrollers, and 8 KB elsewhere.
+    #[cfg(feature = "lz4")]
+    pub const LZ4: Self =
+        Self { name: "LZ4", compress: Some(|batch, out| copy(batch, record::Lz4::STANDARD, out)) };
+
+    /// Compresses fast. Needs 4 KB of stack on microcontrollers, and 8 KB elsewhere.
+    #[cfg(feature = "snappy")]
+    pub const SNAPPY: Self = Self {
+        name: "SNAPPY",
+        compress: Some(|batch, out| copy(batch, record::Snappy::FRAMED, out)),
+    };
+
+    /// Compresses well. Needs 7 KB of stack on microcontrollers, and 88 KB elsewhere.
+    #[cfg(feature = "gzip")]
+    pub const GZIP: Self = Self {
+        name: "GZIP",
+        compress: Some(|batch, out| copy(batch, record::GzipEncoder::small(), out)),
+    };
+
+    /// Compresses well. Needs 7 KB of stack on microcontrollers, and 88 KB elsewhere.
+    #[cfg(feature = "zstd")]
+    pub const ZSTD: Self = Self {
+        name: "ZSTD",
+        compress: Some(|batch, out| copy(batch, record::ZstdEncoder::small(), out)),
+    };
+
+    /// Returns the size at which a batch is complete, if there are `room` bytes for it and its compressed copy.
+    pub(super) fn limit(self, room: usize) -> usize {
+        if self.compress.is_some() { room / 2 } else { room }
+    }
+
+    /// Compresses the batch in the first `len` bytes of `buffer`, and returns its new size. Leaves the batch unchanged if
+    /// it would not become smaller.
+    pub(super) fn apply(self, buffer: &mut [u8], len: usize) -> usize {
+        let mut smaller = || {
+            let (batch, room) = buffer.split_at_mut_checked(len)?;
+            let size = self.compress?(batch, room).ok()?;
+            batch.get_mut(..size)?.copy_from_slice(room.get(..size)?);
+            Some(size)
+        };
+        smaller().unwrap_or(len)
+    }
+}
+
+#[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
+fn copy(batch: &[u8], codec: impl record::Compress, out: &mut [u8]) -> Result<usize> {
+    record::RecordBatch::decode(batch)?.compress_into(codec, out)
+}
+
+impl fmt::Debug for Compression {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name)
+    }
+}

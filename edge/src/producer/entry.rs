@@ -1,0 +1,161 @@
+//! The header of a record in the producer's buffer.
+
+use crate::base::ids::TopicId;
+use crate::base::slots::SlotId;
+use crate::producer::record::{PartitionId, Target};
+use core::num::NonZeroU32;
+
+/// The header of a record in the buffer.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) struct Entry {
+    pub(super) state: State,
+    /// The size of the record.
+    pub(super) len: u32,
+    /// `true` if the record was the last of its batch. A broker recognizes a retry only if it has the same records.
+    pub(super) ends_batch: bool,
+    /// `true` if the record's ticket names only its topic, since it had no partition when it was appended.
+    pub(super) has_topic_ticket: bool,
+}
+
+/// The stages of a record, in their order. It can skip the first two.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum State {
+    /// It waits for the store to load, for the topic's metadata, or for a partition slot.
+    Unpartitioned {
+        topic: TopicId,
+        target: Target,
+    },
+    /// It waits for the store. `number` is the lower half of its number in the partition.
+    Unsaved {
+        partition: PartitionId,
+        number: u32,
+    },
+    /// It is in the queue of its partition.
+    Queued {
+        partition: PartitionId,
+        next: Option<Position>,
+    },
+    Removed,
+}
+
+/// The position of an entry in the buffer.
+// Holds the offset plus 1, so that an `Option` packs into 4 bytes.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) struct Position(NonZeroU32);
+
+// The byte with the state and the flags.
+const STATE: u8 = 0b11;
+const UNPARTITIONED: u8 = 0;
+const UNSAVED: u8 = 1;
+const QUEUED: u8 = 2;
+const REMOVED: u8 = 3;
+const ENDS_BATCH: u8 = 0b100;
+const TOPIC_TICKET: u8 = 0b1000;
+
+impl Entry {
+    /// The size of a packed entry. Unpacked, it takes 20 bytes, as much as a typical reading.
+    pub(super) const SIZE: usize = 10;
+
+    /// The size of the longest record. Its length is packed into three bytes.
+    pub(super) const MAX_LEN: usize = 0xff_ffff;
+
+    pub(super) fn new(state: State, len: usize) -> Self {
+        Self { state, len: len as u32, ends_batch: false, has_topic_ticket: false }
+    }
+
+    /// Returns the size of the entry with its record.
+    pub(super) fn size(&self) -> u32 {
+        Self::SIZE as u32 + self.len
+    }
+
+    pub(super) fn is_removed(&self) -> bool {
+        matches!(self.state, State::Removed)
+    }
+
+    /// Returns the next record in the queue of the partition.
+    pub(super) fn next(&self) -> Option<Position> {
+        match self.state {
+            State::Queued { next, .. } => next,
+            _ => None,
+        }
+    }
+
+    pub(super) fn pack(self) -> [u8; Self::SIZE] {
+        let (state, slot, value) = match self.state {
+            State::Unpartitioned { topic, target } => {
+                (UNPARTITIONED, topic.slot(), target.pack() as u32)
+            }
+            State::Unsaved { partition, number } => (UNSAVED, partition.slot(), number),
+            State::Queued { partition, next } => {
+                (QUEUED, partition.slot(), next.map_or(0, |next| next.0.get()))
+            }
+            State::Removed => (REMOVED, 0, 0),
+        };
+        let flag = |is_set, bit| if is_set { bit } else { 0 };
+        let flags =
+            state | flag(self.ends_batch, ENDS_BATCH) | flag(self.has_topic_ticket, TOPIC_TICKET);
+        let ([a, b, c, d], [e, f, g, _]) = (value.to_le_bytes(), self.len.to_le_bytes());
+        let [h, i] = slot.to_le_bytes();
+        [a, b, c, d, e, f, g, flags, h, i]
+    }
+
+    pub(super) fn unpack(bytes: &[u8; Self::SIZE]) -> Self {
+        let [a, b, c, d, e, f, g, flags, h, i] = *bytes;
+        let (value, slot) = (u32::from_le_bytes([a, b, c, d]), u16::from_le_bytes([h, i]));
+        let (topic, partition) = (TopicId::from_slot(slot), PartitionId::from_slot(slot));
+        let state = match flags & STATE {
+            UNPARTITIONED => State::Unpartitioned { topic, target: Target::unpack(value as i32) },
+            UNSAVED => State::Unsaved { partition, number: value },
+            QUEUED => State::Queued { partition, next: NonZeroU32::new(value).map(Position) },
+            _ => State::Removed,
+        };
+        Self {
+            state,
+            len: u32::from_le_bytes([e, f, g, 0]),
+            ends_batch: flags & ENDS_BATCH != 0,
+            has_topic_ticket: flags & TOPIC_TICKET != 0,
+        }
+    }
+}
+
+impl Position {
+    pub(super) fn new(offset: u32) -> Self {
+        Self(NonZeroU32::MIN.saturating_add(offset))
+    }
+
+    pub(super) fn offset(self) -> u32 {
+        self.0.get() - 1
+    }
+
+    /// Updates a cursor that points to this entry, which has moved to `to`.
+    pub(super) fn forward(self, cursor: &mut Option<Self>, to: Self) {
+        if *cursor == Some(self) {
+            *cursor = Some(to);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_entry_survives_packing() {
+        let (topic, partition) = (TopicId::from_slot(0xf012), PartitionId::from_slot(0xe034));
+        let targets = [Target::Any, Target::Hash(1), Target::Hash(i32::MAX), Target::Index(0)];
+        let others = [
+            State::Unsaved { partition, number: u32::MAX },
+            State::Queued { partition, next: None },
+            State::Queued { partition, next: Some(Position::new(0)) },
+            State::Removed,
+        ];
+        for state in [targets.map(|target| State::Unpartitioned { topic, target }), others].concat()
+        {
+            for ends_batch in [false, true] {
+                let entry =
+                    Entry { state, len: 0x9a_bcde, ends_batch, has_topic_ticket: !ends_batch };
+                assert_eq!(Entry::unpack(&entry.pack()), entry);
+            }
+        }
+    }
+}

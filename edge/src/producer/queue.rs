@@ -1,0 +1,146 @@
+//! The records of one partition that are in memory and may be sent.
+
+use crate::producer::buffer::RecordBuffer;
+use crate::producer::entry::{Entry, Position, State};
+
+/// A linked list through the record buffer, oldest record first, with a cursor at the next one to send.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Queue {
+    first: Option<Position>,
+    last: Option<Position>,
+    unsent: Option<Position>,
+    len: u32,
+    /// The number of records before `unsent`.
+    sent: u32,
+    /// The number of records that have been sent at least once.
+    tried: u32,
+    /// The size of all records.
+    size: u32,
+    /// The size of the records before `unsent`.
+    sent_size: u32,
+}
+
+impl Queue {
+    pub(super) fn len(&self) -> u32 {
+        self.len
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.len == 0
+    }
+
+    pub(super) fn last(&self) -> Option<Position> {
+        self.last
+    }
+
+    /// Returns the number of records that were sent since the last rewind, and are not acknowledged.
+    pub(super) fn sent(&self) -> u32 {
+        self.sent
+    }
+
+    pub(super) fn has_unsent(&self) -> bool {
+        self.unsent.is_some()
+    }
+
+    pub(super) fn unsent_size(&self) -> u32 {
+        self.size - self.sent_size
+    }
+
+    /// Returns `true` if the next record to send has been sent before.
+    pub(super) fn is_retry(&self) -> bool {
+        self.sent < self.tried
+    }
+
+    /// Appends a record of `len` bytes.
+    pub(super) fn push(&mut self, buffer: &mut RecordBuffer<'_>, position: Position, len: u32) {
+        self.link(buffer, position);
+        self.first.get_or_insert(position);
+        self.unsent.get_or_insert(position);
+        self.len += 1;
+        self.size += len;
+    }
+
+    fn link(&mut self, buffer: &mut RecordBuffer<'_>, position: Position) {
+        if let Some(last) = self.last.replace(position)
+            && let Some(mut entry) = buffer.get(last)
+            && let State::Queued { next, .. } = &mut entry.state
+        {
+            *next = Some(position);
+            buffer.set(last, entry);
+        }
+    }
+
+    /// Removes the oldest record from the queue and from the buffer.
+    pub(super) fn pop(&mut self, buffer: &mut RecordBuffer<'_>) -> Option<Entry> {
+        let entry = buffer.remove(self.first?)?;
+        self.first = entry.next();
+        self.last = self.first.and(self.last);
+        self.len -= 1;
+        self.size -= entry.len;
+        self.tried = self.tried.saturating_sub(1);
+        if self.sent > 0 {
+            self.sent -= 1;
+            self.sent_size -= entry.len;
+        } else {
+            self.unsent = self.first;
+        }
+        Some(entry)
+    }
+
+    /// Offers the unsent records to `append` until it declines one, and counts the others as sent. A retry ends where the
+    /// first attempt did.
+    pub(super) fn take_batch(
+        &mut self,
+        buffer: &mut RecordBuffer<'_>,
+        mut append: impl FnMut(&[u8]) -> bool,
+    ) {
+        let mut last = None;
+        while let Some(position) = self.unsent
+            && let Some((entry, record)) = buffer.record(position)
+            && append(record)
+        {
+            last = Some((position, entry));
+            self.unsent = entry.next();
+            self.sent += 1;
+            self.sent_size += entry.len;
+            if entry.ends_batch && self.sent <= self.tried {
+                break;
+            }
+        }
+        if let Some((position, entry)) = last {
+            buffer.set(position, Entry { ends_batch: true, ..entry });
+        }
+        self.tried = self.tried.max(self.sent);
+    }
+
+    /// Goes back to the oldest record, so that all are sent again.
+    pub(super) fn rewind(&mut self) {
+        (self.unsent, self.sent, self.sent_size) = (self.first, 0, 0);
+    }
+
+    /// Forgets where batches ended, and returns the size of the first `count` records.
+    pub(super) fn dissolve_batches(&self, buffer: &mut RecordBuffer<'_>, mut count: u64) -> u32 {
+        let (mut next, mut size) = (self.first, 0);
+        while let Some(position) = next
+            && let Some(entry) = buffer.get(position)
+        {
+            if count > 0 {
+                (size, count) = (size + entry.len, count - 1);
+            }
+            buffer.set(position, Entry { ends_batch: false, ..entry });
+            next = entry.next();
+        }
+        size
+    }
+
+    /// Prepares for a compaction of the buffer, which calls [`relocate`](Self::relocate) for each record in order.
+    pub(super) fn begin_compaction(&mut self) {
+        self.last = None;
+    }
+
+    pub(super) fn relocate(&mut self, buffer: &mut RecordBuffer<'_>, from: Position, to: Position) {
+        from.forward(&mut self.first, to);
+        from.forward(&mut self.unsent, to);
+        self.link(buffer, to);
+    }
+}

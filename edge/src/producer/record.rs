@@ -1,0 +1,152 @@
+//! Records as the program sends them, and their destinations.
+
+use crate::base::ids::TopicId;
+use crate::base::slots::SlotId;
+use core::fmt;
+use kafka_codec::record::RecordHeader;
+use murmur2::murmur2;
+
+/// The seed that Kafka's Java client uses for the hashes of keys.
+const SEED: u32 = 0x9747_b28c;
+
+/// A record to send.
+///
+/// The client sets its timestamp when it sends the record, since brokers delete records by their age. If you need the
+/// time of a measurement, write it into the value.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Record<'a> {
+    /// The key. Records with the same key go to the same partition, in order. It is the partition that Java's producer
+    /// chooses.
+    pub key: Option<&'a [u8]>,
+    /// The value. In compacted topics, `None` deletes the key.
+    pub value: Option<&'a [u8]>,
+    /// The headers.
+    pub headers: &'a [RecordHeader<'a>],
+    /// The partition. If it is `None` or negative, the client chooses one.
+    pub partition: Option<i32>,
+}
+
+impl<'a> Record<'a> {
+    /// Returns a record without a key.
+    pub const fn new(value: &'a [u8]) -> Self {
+        Self { key: None, value: Some(value), headers: &[], partition: None }
+    }
+
+    /// Returns a record with a key.
+    pub const fn keyed(key: &'a [u8], value: &'a [u8]) -> Self {
+        Self { key: Some(key), ..Self::new(value) }
+    }
+}
+
+/// Identifies a record that was taken, to ask what became of it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+pub struct Ticket(pub(super) TicketKind);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+pub(super) enum TicketKind {
+    Record {
+        partition: PartitionId,
+        number: u64,
+    },
+    /// Stands for all records of a topic that had no partition when they were appended.
+    Topic(TopicId),
+}
+
+/// The reason why a record was not taken. The network is never a reason.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+pub enum SendError {
+    /// The record does not fit into the client's memory.
+    TooLarge {
+        /// The size that a record can have, with its key and headers.
+        limit: usize,
+    },
+    /// There is no room at the moment. [`Kafka::send`](crate::Kafka::send) waits instead.
+    Full,
+    /// The client's memory has no place for another topic, or for its name.
+    Topics,
+}
+
+impl fmt::Display for SendError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::TooLarge { limit } => {
+                write!(f, "the record is larger than {limit} bytes: give the client more memory")
+            }
+            Self::Full => f.write_str("no room until the cluster has stored other records"),
+            Self::Topics => f.write_str("no place for another topic: give the client more memory"),
+        }
+    }
+}
+
+impl core::error::Error for SendError {}
+
+/// The partition that a record asks for.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Target {
+    /// Any partition.
+    Any,
+    /// The partition of keys with this hash, which is positive.
+    Hash(i32),
+    Index(i32),
+}
+
+impl Target {
+    pub(super) fn of(record: &Record<'_>) -> Self {
+        match (record.partition, record.key) {
+            (Some(index @ 0..), _) => Self::Index(index),
+            // Java clears the sign in the same way.
+            (_, Some(key)) => match murmur2(key, SEED) as i32 & i32::MAX {
+                0 => Self::Index(0),
+                hash => Self::Hash(hash),
+            },
+            _ => Self::Any,
+        }
+    }
+
+    /// Turns a hash into an index, if the number of partitions is known.
+    pub(super) fn resolve(self, partition_count: i32) -> Self {
+        match self {
+            Self::Hash(hash) if partition_count > 0 => Self::Index(hash % partition_count),
+            _ => self,
+        }
+    }
+
+    pub(super) fn is_resolved(self) -> bool {
+        matches!(self, Self::Index(_))
+    }
+
+    /// Returns the target as one number. This is part of the store format.
+    pub(crate) fn pack(self) -> i32 {
+        match self {
+            Self::Any => -1,
+            Self::Hash(hash) => !hash,
+            Self::Index(index) => index,
+        }
+    }
+
+    pub(crate) fn unpack(number: i32) -> Self {
+        match number {
+            -1 => Self::Any,
+            ..-1 => Self::Hash(!number),
+            0.. => Self::Index(number),
+        }
+    }
+}
+
+/// A partition of the producer, by its slot in the client's memory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+pub(crate) struct PartitionId(u16);
+
+impl SlotId for PartitionId {
+    fn from_slot(slot: u16) -> Self {
+        Self(slot)
+    }
+
+    fn slot(self) -> u16 {
+        self.0
+    }
+}

@@ -1,0 +1,215 @@
+//! Writes the producer's requests, and reads their responses.
+
+use crate::base::ids::NodeId;
+use crate::base::time::{NEVER, Time};
+use crate::base::wakers::Interest;
+use crate::connection::REQUEST_TIMEOUT;
+use crate::connection::request::{Api, RequestWriter};
+use crate::connection::response::Response;
+use crate::context::Context;
+use crate::producer::Producer;
+use crate::producer::partition::{Partition, Pipeline, Saved};
+use crate::producer::record::PartitionId;
+use crate::schedule::Schedule;
+use crate::status::cause::Cause;
+use crate::status::problems::Scope;
+use kafka_codec::api::init_producer_id::InitProducerIdResponse;
+use kafka_codec::api::produce::{PartitionProduceResponse, ProduceResponse};
+use kafka_codec::record::{BATCH_HEADER_LEN, BatchBuilder, BatchOptions};
+use kafka_codec::{ErrorCode, EventKind, Message};
+
+/// The time that replicas have to store a batch. The rest of the request timeout is for the network.
+const REPLICATION_TIMEOUT: i32 = REQUEST_TIMEOUT as i32 - 5_000;
+
+const ACKS_ALL: i16 = -1;
+
+static INIT_PRODUCER_ID: Api = Api::new(&InitProducerIdResponse::SCHEMA, 0, 1)
+    .throttle(InitProducerIdResponse::throttle_time_ms.id())
+    .error(InitProducerIdResponse::error_code.id());
+
+static PRODUCE: Api = Api::new(&ProduceResponse::SCHEMA, 3, 8)
+    .throttle(ProduceResponse::throttle_time_ms.id())
+    .error(PartitionProduceResponse::error_code.id());
+
+/// An InitProducerId request in flight.
+pub(crate) struct ProducerIdRequest {
+    id: Option<i64>,
+}
+
+/// A Produce request in flight. It has one batch.
+pub(crate) struct ProduceRequest {
+    partition: PartitionId,
+    /// The number after the last record of the batch.
+    end: u64,
+    /// The offset of the batch, once the response has named the partition.
+    base_offset: Option<i64>,
+    /// The broker's timestamp of the batch, or -1.
+    log_append_time: i64,
+}
+
+impl ProduceRequest {
+    /// Returns the offset of the batch if the broker has it, given the error code of the complete response.
+    pub(crate) fn result(&self, error: ErrorCode) -> Result<i64, ErrorCode> {
+        let offset = self.base_offset.ok_or(ErrorCode::UnknownServerError)?;
+        match error {
+            ErrorCode::None | ErrorCode::DuplicateSequenceNumber => Ok(offset),
+            error => Err(error),
+        }
+    }
+}
+
+impl Producer<'_> {
+    pub(crate) fn schedule(&self, cx: &Context<'_>, schedule: &mut Schedule) {
+        for partition in self.partitions.values().filter(|known| known.has_records()) {
+            let time = match partition.queue.has_unsent() && partition.leader.is_some() {
+                true => partition.batch_due_at(self.is_flushing, self.settings.request_size),
+                false => NEVER,
+            };
+            schedule.add(cx, partition.leader, time);
+        }
+    }
+
+    /// Returns the time of the next request for a broker, if there are records to send to it.
+    pub(crate) fn next_request_at(&self, node: Option<NodeId>) -> Option<Time> {
+        let partitions = self
+            .partitions
+            .values()
+            .filter(|known| known.leader == node && known.queue.has_unsent());
+        partitions.map(Partition::request_due_at).min()
+    }
+
+    /// Requests a producer id, if records need one.
+    pub(crate) fn poll_producer_id(
+        &self,
+        cx: &Context<'_>,
+        out: &mut RequestWriter<'_>,
+    ) -> Option<ProducerIdRequest> {
+        if self.identity.id.is_some() || self.is_idle() {
+            return None;
+        }
+        // There is no transactional id, and no transaction timeout.
+        out.begin(cx, &INIT_PRODUCER_ID).null().i32(0);
+        Some(ProducerIdRequest { id: None })
+    }
+
+    pub(crate) fn handle_producer_id(
+        &mut self,
+        cx: &mut Context<'_>,
+        request: &mut ProducerIdRequest,
+        response: Response<'_>,
+    ) {
+        match response {
+            Response::Field(&EventKind::I64(InitProducerIdResponse::producer_id, id @ 0..)) => {
+                request.id = Some(id)
+            }
+            Response::Field(_) | Response::Lost => {}
+            // Another connection has asked too.
+            Response::Complete(_) if self.identity.id.is_some() => {}
+            Response::Complete(ErrorCode::None) => {
+                (self.identity.id, self.identity.is_unsaved) = (request.id, true);
+                cx.wake(Interest::Store);
+            }
+            Response::Complete(error) => cx.raise(Scope::ProducerId, Cause::Refused(error)),
+        }
+    }
+
+    /// Writes the next batch for a broker, if one is due.
+    pub(crate) fn poll_produce(
+        &mut self,
+        cx: &mut Context<'_>,
+        node: NodeId,
+        out: &mut RequestWriter<'_>,
+    ) -> Option<ProduceRequest> {
+        let id = self.partitions.ids().find(|id| self.poll_due(cx, *id, node, out.capacity()))?;
+        let partition = self.partitions.get(id)?;
+        // There is no transactional id.
+        out.begin(cx, &PRODUCE).null().i16(ACKS_ALL).i32(REPLICATION_TIMEOUT);
+        out.array(1).string(cx.topic_name(partition.topic)).array(1).i32(partition.index());
+        let size = out.placeholder();
+        // Without room for a batch header, the request does not fit.
+        out.put_with(|room| self.build_batch(cx, id, room).unwrap_or(BATCH_HEADER_LEN));
+        out.fill_size(size);
+
+        let partition = self.partitions.get_mut(id)?;
+        partition.in_flight += 1;
+        partition.next_request_at = None;
+        let end = partition.next_to_send();
+        Some(ProduceRequest { partition: id, end, base_offset: None, log_append_time: -1 })
+    }
+
+    /// Returns `true` if a partition has a batch for a broker now. Schedules the batch if only linger holds it back.
+    fn poll_due(&mut self, cx: &Context<'_>, id: PartitionId, node: NodeId, room: usize) -> bool {
+        let is_durable = self.is_durable();
+        let Some(partition) = self.partitions.get_mut(id) else { return false };
+        if !partition.queue.has_unsent() || partition.leader != Some(node) {
+            return false;
+        }
+        let is_open = match partition.pipeline {
+            Pipeline::Open => true,
+            Pipeline::InDoubt => partition.queue.is_retry(),
+            Pipeline::Draining | Pipeline::Renumbering => false,
+        };
+        let is_safe = if is_durable {
+            let is_saved = !self.identity.is_unsaved && partition.saved != Saved::Invalid;
+            partition.in_flight == 0 && partition.is_recovered && is_saved
+        } else {
+            // A broker that does not know the producer accepts any batch as the first one, so the first must be acknowledged
+            // before others follow. It can forget a producer whose records have no timestamp at any moment.
+            partition.in_flight == 0
+                || cx.clock.unix_time().is_some() && cx.now() < partition.remembered_until
+        };
+        if !is_open || !is_safe {
+            return false;
+        }
+        // A retry has lingered before.
+        let linger = if partition.queue.is_retry() { 0 } else { self.settings.linger };
+        partition.next_request_at.get_or_insert(cx.now() + linger);
+        cx.now() >= partition.batch_due_at(self.is_flushing, room)
+    }
+
+    /// Builds the next batch of a partition at the start of `room`, and returns its size.
+    fn build_batch(&mut self, cx: &Context<'_>, id: PartitionId, room: &mut [u8]) -> Option<usize> {
+        let partition = self.partitions.get_mut(id)?;
+        let compression = self.settings.compression;
+        let limit = compression.limit(room.len()).min(partition.batch_size as usize);
+        let timestamp = cx.clock.unix_time().unwrap_or(-1);
+        let options = BatchOptions {
+            base_sequence: partition.next_sequence(),
+            ..BatchOptions::idempotent(self.identity.id?, partition.epoch)
+        };
+        let mut batch = BatchBuilder::new(&mut *room, options).ok()?;
+        partition.queue.take_batch(&mut self.buffer, |record| {
+            let is_first = batch.len() <= BATCH_HEADER_LEN;
+            (is_first || batch.len() + record.len() <= limit)
+                && batch.append_packed(timestamp, record).is_ok()
+        });
+        let len = batch.finish();
+        Some(compression.apply(room, len))
+    }
+
+    pub(crate) fn handle_produce(
+        &mut self,
+        cx: &mut Context<'_>,
+        request: &mut ProduceRequest,
+        response: Response<'_>,
+    ) {
+        match response {
+            Response::Field(field) => match *field {
+                EventKind::I64(PartitionProduceResponse::base_offset, offset) => {
+                    request.base_offset = Some(offset)
+                }
+                EventKind::I64(PartitionProduceResponse::log_append_time_ms, time) => {
+                    request.log_append_time = time
+                }
+                _ => {}
+            },
+            Response::Complete(error) => {
+                if request.log_append_time > 0 {
+                    cx.clock.observe_unix_time(request.log_append_time);
+                }
+                self.handle_batch_result(cx, request.partition, request.end, request.result(error));
+            }
+            Response::Lost => self.handle_batch_lost(cx, request.partition),
+        }
+    }
+}

@@ -1,0 +1,141 @@
+//! Reports about records and about the client.
+
+use core::fmt;
+use kafka_codec::ErrorCode;
+
+/// The fate of a record that was taken.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+pub enum Fate {
+    /// The cluster has stored it.
+    Delivered,
+    /// The cluster will never store it.
+    Refused(Reason),
+}
+
+/// The reason why a record was given up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+pub enum Reason {
+    /// It is larger than the topic accepts.
+    TooLarge,
+    /// The topic does not accept it. For example, compacted topics need a key.
+    Invalid,
+}
+
+/// The work of a client so far, and its promise.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+pub struct Report {
+    /// The number of records taken, since the store was first used. A source that can be read again continues here
+    /// after a restart.
+    pub taken: u64,
+    /// The number of records that no loss of power can take away, since they were in the store. It includes those that were
+    /// delivered since.
+    pub stored: u64,
+    /// The number of records that were sent, and are not acknowledged yet.
+    pub in_flight: u64,
+    /// The number of records that the cluster has stored. After a start, it can be lower than before, until the client has
+    /// asked the cluster.
+    pub delivered: u64,
+    /// The number of records that the cluster will never store: it refuses them, or the store has lost them.
+    pub refused: u64,
+    /// The promise for records that the client takes now.
+    pub promise: Promise,
+    /// The reason why the client cannot work, if there is one.
+    pub trouble: Option<Trouble>,
+}
+
+impl Report {
+    /// Returns the number of records that have not met their fate.
+    pub const fn waiting(&self) -> u64 {
+        // Another device with a copy of the store can have delivered more.
+        self.taken.saturating_sub(self.delivered + self.refused)
+    }
+}
+
+/// Shows the numbers of records that were taken, delivered and refused, and the trouble.
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} taken, {} delivered", self.taken, self.delivered)?;
+        if self.refused > 0 {
+            write!(f, ", {} refused", self.refused)?;
+        }
+        match self.trouble {
+            Some(trouble) => write!(f, ": {trouble}"),
+            None => Ok(()),
+        }
+    }
+}
+
+/// The number of times that a record can be in its topic.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+pub enum Promise {
+    /// Exactly once, also if the power fails.
+    Once,
+    /// Exactly once, unless the power fails.
+    OnceWhileRunning,
+    /// At least once. It can be there twice if the device was offline for minutes.
+    AtLeastOnce,
+}
+
+/// The reason why a client cannot work. It tries again by itself.
+///
+/// Some reasons are usual for a moment, and go away: for example, a topic that is being created is unknown at first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+#[repr(u8)]
+pub enum Trouble {
+    /// No connection to a broker. The error is that of the transport. On hosts, the crate `log` gets its text.
+    Unreachable(embedded_io_async::ErrorKind) = 1,
+    /// An address in the settings is not a host and a port, such as `kafka-1:9092`.
+    Address,
+    /// No broker has answered in time.
+    NoAnswer,
+    /// A connection was closed, or a broker has sent something that is not an answer. If this happens each time, the broker
+    /// may expect TLS or a login.
+    Disconnected,
+    /// A broker refuses requests with this error.
+    Refused(ErrorCode),
+    /// A broker refuses the login with this error: `SaslAuthenticationFailed` for a wrong name, password or token, or
+    /// `UnsupportedSaslMechanism`. The first also means that the broker has not proved that it knows the password.
+    /// `IllegalSaslState` means that this address expects no login.
+    Login(ErrorCode),
+    /// A broker does not support a request that the client needs.
+    Unsupported,
+    /// A topic has more partitions than there are places for in the program's [`Memory`](crate::Memory). Or the store has
+    /// records of more partitions, from a program with more memory: they and new records wait.
+    Partitions,
+    /// Records were left out, since they cannot be read. If the reason is
+    /// [`BufferTooSmall`](kafka_codec::ErrorKind::BufferTooSmall), they need more memory.
+    Unreadable(kafka_codec::ErrorKind),
+    /// A request or the login does not fit into the client's memory. Give it more.
+    Memory,
+    /// The store fails, or has lost records, which the report counts as refused. While it fails, records wait in memory.
+    Store,
+}
+
+impl fmt::Display for Trouble {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Unreachable(kind) => write!(f, "no connection to a broker ({kind})"),
+            Self::Address => {
+                f.write_str("an address is not a host and a port, such as kafka-1:9092")
+            }
+            Self::NoAnswer => f.write_str("no broker has answered in time"),
+            Self::Disconnected => {
+                f.write_str("the connection was closed: if it always is, try TLS or a login")
+            }
+            Self::Refused(error) => write!(f, "a broker refuses requests: {error}"),
+            Self::Login(error) => write!(f, "a broker refuses the login: {error}"),
+            Self::Unsupported => f.write_str("a broker does not support a request"),
+            Self::Partitions => {
+                f.write_str("a topic has more partitions than the client's memory has places")
+            }
+            Self::Unreadable(kind) => write!(f, "records were left out: {kind}"),
+            Self::Memory => f.write_str("a request does not fit: give the client more memory"),
+            Self::Store => f.write_str("the store fails"),
+        }
+    }
+}
