@@ -1,0 +1,181 @@
+//! Writes store images, each with a snapshot of its cluster. Run it with `tools/released/stores`.
+
+mod device;
+mod flash;
+mod records;
+mod snapshot;
+
+use base64ct::{Base64, Encoding};
+use device::Device;
+use embassy_futures::block_on;
+use flash::Flash;
+use kafka_codec::api::init_producer_id::InitProducerIdRequest;
+use kafka_edge::{FileStore, Memory, Store};
+use kafka_sim::Cluster;
+use records::{COMMANDS, PARTITIONS, PRODUCED};
+use serde_json::{Value, json};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// The scenarios for both kinds of store. README.md describes them.
+const COMMON: [&str; 8] = [
+    "never-connected",
+    "half-delivered",
+    "reused-slot",
+    "cut-header",
+    "cut-entry",
+    "offsets",
+    "member",
+    "classic-member",
+];
+/// The key of the value with the producer id and the member id.
+const IDENTITY: u8 = 0;
+
+fn main() {
+    let set = PathBuf::from(std::env::args_os().nth(1).expect("usage: write_stores DIRECTORY"));
+    for name in COMMON.into_iter().chain(["wrapped", "cut-erase"]) {
+        write_flash::<1, 512>(&set, name);
+        write_flash::<4, 1024>(&set, name);
+        write_flash::<32, 1024>(&set, name);
+    }
+    for name in COMMON.into_iter().chain(["trimmed", "compacted"]) {
+        write_file(&set, name);
+    }
+}
+
+fn write_flash<const WORD: usize, const PAGE: usize>(set: &Path, name: &str) {
+    let flash = Flash::<WORD, PAGE>::new(vec![0xff; 6 * PAGE]);
+    let snapshot = run(name, flash.open(), |device| {
+        match name {
+            "cut-header" => flash.writable.set(Some(2)),
+            "cut-entry" => flash.writable.set(Some(19)),
+            // The first page of the entries is erased when the log wraps around.
+            "cut-erase" => flash.failing_page.set(Some(2 * PAGE)),
+            _ => return,
+        }
+        while flash.power().is_ok() {
+            let ticket = device.offer(device.kafka.report().taken);
+            device.run_until(|kafka| kafka.is_stored(ticket) || flash.power().is_err());
+        }
+    });
+    save(&set.join(format!("flash-{WORD}-{PAGE}")), name, &flash.bytes.borrow(), &snapshot);
+}
+
+fn write_file(set: &Path, name: &str) {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("store");
+    let len = || fs::metadata(&path).unwrap().len() as usize;
+    let mut cut = None;
+    let mut snapshot = run(name, FileStore::open(&path).unwrap(), |device| match name {
+        "cut-header" | "cut-entry" => {
+            let stored = device.kafka.report().stored;
+            cut = Some((len() + if name == "cut-header" { 2 } else { 21 }, stored));
+            device.offer(stored);
+        }
+        "compacted" => {
+            // Compaction needs 16 MiB of obsolete data. Records would make the snapshot that large too.
+            let identity = identity(&mut device.store);
+            for _ in 0..17 {
+                block_on(device.store.save(IDENTITY, &vec![0; 1 << 20])).unwrap();
+            }
+            block_on(device.store.save(IDENTITY, &identity)).unwrap();
+            assert!(len() < 8192, "the file was not compacted");
+            let next = device.kafka.report().taken;
+            device.send(next..next + 4);
+        }
+        _ => {}
+    });
+    let mut image = fs::read(&path).unwrap();
+    if let Some((len, stored)) = cut {
+        // Only the beginning of the last write has reached the disk.
+        image.truncate(len);
+        snapshot["records"] = stored.into();
+    }
+    save(&set.join("file"), name, &image, &snapshot);
+}
+
+/// Runs a scenario and then `finish`, and returns the snapshot.
+fn run<S: Store>(name: &str, store: S, finish: impl FnOnce(&mut Device<'_, S>)) -> Value {
+    let (is_member, is_classic) = (name.ends_with("member"), name == "classic-member");
+    let cluster = snapshot::empty_cluster(is_classic, 0);
+    // Uses up ids, so that a client that loses its producer id does not get the same one from a new cluster.
+    snapshot::connect(&cluster, |broker| {
+        for _ in 0..300 {
+            broker.call(&InitProducerIdRequest::idempotent()).unwrap();
+        }
+    });
+    let (mut four_slots, mut eight_slots) = (Memory::new(), Memory::new());
+    let mut device = match name {
+        "reused-slot" => Device::start::<4>(&cluster, &mut four_slots, store, is_member),
+        _ => Device::start::<8>(&cluster, &mut eight_slots, store, is_member),
+    };
+    let offsets = (is_member || name == "offsets").then(|| {
+        for (partition, count) in (0..).zip([3, 5, 2]) {
+            snapshot::append_commands(&cluster, partition, count);
+        }
+        device.consume().map(|offsets| offsets.last().unwrap() + 1)
+    });
+    match name {
+        "never-connected" => {
+            device.is_online = false;
+            device.send(0..36);
+        }
+        "wrapped" => deliver_partly(&cluster, &mut device, 300),
+        // The client trims a store that is not full after about 1,000 acknowledgements.
+        "trimmed" | "compacted" => {
+            deliver_partly(&cluster, &mut device, 998);
+            // Undelivered entries are in the store at that moment, so the forgotten count matters.
+            device.run_until(|kafka| kafka.report().delivered >= 1_000);
+            device.send(1_018..1_022);
+        }
+        _ => deliver_partly(&cluster, &mut device, 16),
+    }
+    finish(&mut device);
+    let member =
+        is_member.then(|| String::from_utf8(identity(&mut device.store).split_off(8)).unwrap());
+    json!({
+        "records": device.kafka.report().stored,
+        "classic": is_classic,
+        "member": member,
+        "offsets": offsets,
+        "elapsed_ms": cluster.now().as_millis() as u64,
+        "logs": logs(&cluster),
+    })
+}
+
+/// Delivers `acknowledged` records, and stores 20 more. The broker gets some of these, but its response is lost.
+fn deliver_partly(cluster: &Cluster, device: &mut Device<'_, impl Store>, acknowledged: u64) {
+    for numbers in [0..3, 3..acknowledged] {
+        device.send(numbers);
+        device.flush();
+    }
+    device.send(acknowledged..acknowledged + 6);
+    let before = cluster.values("readings", 1);
+    device.run_until(|_| cluster.values("readings", 1) != before);
+    assert!(device.kafka.report().in_flight > 0);
+    device.send(acknowledged + 6..acknowledged + 20);
+}
+
+fn identity(store: &mut impl Store) -> Vec<u8> {
+    let mut value = [0; 256];
+    let len = block_on(store.load(IDENTITY, &mut value)).unwrap();
+    value[..len].to_vec()
+}
+
+/// Returns the record batches in Base64, by topic and partition.
+fn logs(cluster: &Cluster) -> Value {
+    let log = |topic, partition| -> Value {
+        snapshot::batches(cluster, topic, partition)
+            .iter()
+            .map(|batch| Base64::encode_string(batch))
+            .collect()
+    };
+    let partitions = |topic| (0..PARTITIONS).map(|index| log(topic, index)).collect::<Value>();
+    PRODUCED.into_iter().chain([COMMANDS]).map(|topic| (topic, partitions(topic))).collect()
+}
+
+fn save(directory: &Path, name: &str, image: &[u8], snapshot: &Value) {
+    fs::create_dir_all(directory).unwrap();
+    fs::write(directory.join(format!("{name}.bin")), image).unwrap();
+    fs::write(directory.join(format!("{name}.json")), format!("{snapshot:#}\n")).unwrap();
+}
