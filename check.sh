@@ -3,7 +3,7 @@
 #
 #   ./check.sh [PART]...    all parts, or only those named: style package tests verify drift oracle broker
 #                           torture sim device site fuzz docs features small tests-32 big-endian bare-metal
-#                           size budgets
+#                           size budgets api
 #   ./check.sh oldest       builds with the oldest compiler that Cargo.toml allows
 #   ./check.sh coverage     fails if the tests run fewer than 97 % of the core's lines
 #   ./check.sh publish      builds the packages, and compares their API with that of the last release
@@ -20,10 +20,13 @@ export CARGO_TERM_COLOR=never CARGO_INCREMENTAL=0 RUST_BACKTRACE=1
 
 # The parts of the first row share one build of the workspace with all features.
 first=(style package tests verify drift oracle broker torture sim device site fuzz)
-second=(docs features small tests-32 big-endian bare-metal size budgets)
+second=(docs features small tests-32 big-endian bare-metal size budgets api)
 
 # The crates that are published, as options for cargo.
 packages=(-p kafka-codec -p kafka-codec-cli -p kafka-edge -p kafka-sim)
+
+# The scripts that have to pass shellcheck. Add every new script.
+scripts=(tools/released/{api,stores,unpack})
 
 say() { printf '\n=== %s (%ds)\n' "$*" "$SECONDS"; }
 
@@ -60,7 +63,15 @@ nightly_with_source() {
 # Installs what a part needs besides Rust. Called for all parts first, as apt-get cannot run twice at once.
 prepare() { # PART
     case $1 in
-    style) cargo clippy --version >/dev/null 2>&1 || rustup component add clippy rustfmt ;;
+    style)
+        cargo clippy --version >/dev/null 2>&1 || rustup component add clippy rustfmt
+        need shellcheck shellcheck
+        ;;
+    api)
+        need jq jq
+        # A shallow clone fails now, not after all other parts.
+        tools/released/unpack >/dev/null
+        ;;
     package) need_cargo cargo-deny ;;
     coverage)
         need_cargo cargo-llvm-cov
@@ -68,7 +79,7 @@ prepare() { # PART
         ;;
     publish)
         need_cargo cargo-deny
-        command -v cargo-semver-checks >/dev/null || cargo install -q --locked cargo-semver-checks
+        prepare api
         ;;
     big-endian)
         need qemu-s390x qemu-user
@@ -128,6 +139,7 @@ part_style() {
     for apart in fuzz images/gateway tools/size tools/benches/clients tools/benches/peers; do
         cargo fmt --manifest-path "$apart/Cargo.toml" -- --check
     done
+    shellcheck "${scripts[@]}"
     cargo clippy --workspace --all-targets --all-features -- -D warnings
 }
 
@@ -137,13 +149,17 @@ part_package() {
     cargo package -q --allow-dirty --no-verify "${packages[@]}"
 }
 
-# Builds the packages as users get them. After the first release, its tag is the API to compare with.
+# The public API is compatible with the last release. The tool is compiled here and not in `prepare`, where both
+# rows would wait for it.
+part_api() {
+    tools/released/api
+}
+
+# Builds the packages as users get them.
 part_publish() {
     cargo deny --workspace check
     cargo package --allow-dirty "${packages[@]}"
-    local tags
-    tags=$(git tag --list 'v*' --sort=-version:refname)
-    [ -z "$tags" ] || cargo semver-checks --baseline-rev "$(head -1 <<<"$tags")" "${packages[@]}"
+    part_api
 }
 
 part_coverage() {

@@ -17,12 +17,17 @@ jobs:
           - site fuzz
           - docs features small tests-32 big-endian
           - bare-metal size budgets
+          - api
           - oldest
     runs-on: ubuntu-latest
     # The budgets in tools/benches are those of this compiler.
     container: rust:1.95-bookworm
     steps:
       - uses: actions/checkout@v4
+        with:
+          # The part `api` builds the released commit.
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$PWD"
       - run: .ci/run ${{ matrix.parts }}
 
   # The tests have to notice faults in the lines that a pull request changes.
