@@ -33,12 +33,8 @@ pub(crate) struct Consumer<'d> {
     buffer_user: Option<ConnectionId>,
     /// The slot of the partition with which the next Fetch request begins.
     first_slot: u16,
-    /// The record at the front of the buffer, if the program reads it in chunks.
+    /// The record at the front of the buffer, if the program reads it in chunks. Only its subscription can read or end it.
     long_record: Option<LongRecord>,
-    /// The partition of the last record that the program got, until it has processed it.
-    unprocessed: Option<AssignmentId>,
-    /// The number of records that were skipped, until the program is told.
-    missed: Option<u64>,
 }
 
 /// The settings of a consumer.
@@ -63,6 +59,7 @@ pub(crate) enum OffsetStore {
 /// A record that the program reads in chunks.
 #[derive(Clone, Copy)]
 struct LongRecord {
+    topic: TopicId,
     partition: AssignmentId,
     offset: i64,
     /// The number of bytes of the value that the program has.
@@ -90,8 +87,6 @@ impl<'d> Consumer<'d> {
             buffer_user: None,
             first_slot: 0,
             long_record: None,
-            unprocessed: None,
-            missed: None,
         }
     }
 
@@ -137,6 +132,7 @@ impl<'d> Consumer<'d> {
             return false;
         }
         self.buffer.reset();
+        self.long_record = None;
         (self.buffer_user, self.first_slot) = (Some(connection), 0);
         true
     }

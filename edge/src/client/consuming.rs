@@ -57,14 +57,16 @@ impl Client<'_> {
     }
 
     /// Copies the next chunk of a long record to `out`, if it has arrived, and returns its size.
-    pub(crate) fn poll_chunk(&mut self, out: &mut [u8]) -> Option<usize> {
-        self.consumer.poll_chunk(&mut self.cx, out)
+    pub(crate) fn poll_chunk(&mut self, topic: Option<TopicId>, out: &mut [u8]) -> Option<usize> {
+        let Some(topic) = topic else { return Some(0) };
+        self.consumer.poll_chunk(&mut self.cx, topic, out)
     }
 
-    /// Marks the last record as processed. Returns `Some` once that is committed.
-    pub(crate) fn poll_commit(&mut self) -> Option<()> {
-        self.consumer.mark_processed();
-        self.consumer.poll_committed(&mut self.cx).then_some(())
+    /// Marks the last record of a topic as processed. Returns `Some` once that is committed.
+    pub(crate) fn poll_commit(&mut self, topic: Option<TopicId>) -> Option<()> {
+        let Some(topic) = topic else { return Some(()) };
+        self.consumer.mark_processed(&mut self.cx, topic);
+        self.consumer.poll_committed(&mut self.cx, topic).then_some(())
     }
 
     /// Moves memory from the producer to the consumer, once no records are in it.

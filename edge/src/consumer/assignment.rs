@@ -2,8 +2,8 @@
 
 use crate::base::ids::{NodeId, TopicId};
 use crate::base::time::Time;
-use crate::consumer::partition::{AssignedPartition, FetchState, Ownership};
-use crate::consumer::subscription::{EARLIEST, Start, Subscription};
+use crate::consumer::partition::{AssignedPartition, EARLIEST, FetchState, Ownership};
+use crate::consumer::subscription::{Start, Subscription};
 use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
 use crate::status::cause::{Cause, Limit};

@@ -1,5 +1,6 @@
 //! Decides which of the arriving batches the program gets.
 
+use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
 use crate::consumer::Consumer;
 use crate::consumer::buffer::{Arrival, size_of_batch};
@@ -172,11 +173,12 @@ impl Consumer<'_> {
             (partition.topic(), end.saturating_sub(partition.fetch_offset()).max(0));
         (partition.fetched, partition.corruptions) = (end, 0);
         cx.raise(Scope::Decode(topic, partition.index()), Cause::Unreadable(reason));
-        self.add_missed(cx, count as u64);
+        self.add_missed(cx, topic, count as u64);
     }
 
-    pub(super) fn add_missed(&mut self, cx: &mut Context<'_>, count: u64) {
-        self.missed = Some(self.missed.unwrap_or(0).saturating_add(count));
+    pub(super) fn add_missed(&mut self, cx: &mut Context<'_>, topic: TopicId, count: u64) {
+        let Some(subscription) = self.subscriptions.get_mut(topic) else { return };
+        subscription.missed = Some(subscription.missed.unwrap_or(0).saturating_add(count));
         cx.wake(Interest::Progress);
     }
 }

@@ -108,6 +108,11 @@ impl<'d> FetchBuffer<'d> {
         self.left == 0 && self.next == self.ready
     }
 
+    /// Returns `true` if the program has read the last record of a batch, and has not begun the next one.
+    pub(super) fn is_between_batches(&self) -> bool {
+        self.left == 0
+    }
+
     /// Returns `true` if all bytes of the arriving batch have arrived.
     pub(super) fn is_complete(&self) -> bool {
         !matches!(self.arrival, Arrival::Header | Arrival::Compressed) && self.missing == 0

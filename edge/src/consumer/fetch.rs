@@ -5,8 +5,7 @@ use crate::base::time::{NEVER, Time};
 use crate::base::wakers::Interest;
 use crate::connection::request::{Api, RequestWriter};
 use crate::connection::response::Response;
-use crate::consumer::partition::{AssignedPartition, AssignmentId, FetchState};
-use crate::consumer::subscription::EARLIEST;
+use crate::consumer::partition::{AssignedPartition, AssignmentId, EARLIEST, FetchState};
 use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
 use crate::schedule::Schedule;
@@ -266,7 +265,7 @@ impl Consumer<'_> {
             }
             EventKind::I64(ListOffsetsPartitionResponse::offset, offset @ 0..) => {
                 if let Some(missed) = reset_position(cx, partition, offset) {
-                    self.add_missed(cx, missed);
+                    self.add_missed(cx, request.topic, missed);
                 }
             }
             _ => {}

@@ -7,13 +7,13 @@ use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
 
 impl Consumer<'_> {
-    /// Has the positions committed. Returns `true` once they are.
-    pub(crate) fn poll_committed(&mut self, cx: &mut Context<'_>) -> bool {
+    /// Has the positions in a topic committed. Returns `true` once they are.
+    pub(crate) fn poll_committed(&mut self, cx: &mut Context<'_>, topic: TopicId) -> bool {
         if matches!(self.offset_store, None | Some(OffsetStore::Nowhere)) {
             return true;
         }
         let mut is_committed = true;
-        for partition in self.partitions.values_mut() {
+        for partition in self.partitions.values_mut().filter(|known| known.topic() == topic) {
             if partition.position >= 0 && partition.committed != partition.position {
                 (partition.wants_commit, is_committed) = (true, false);
             }

@@ -3,9 +3,14 @@
 use crate::base::ids::{NodeId, TopicId};
 use crate::base::slots::{SlotId, SlotMemory, Slots};
 use crate::base::time::Time;
-use crate::consumer::subscription::{EARLIEST, LATEST};
 use crate::context::Context;
 use kafka_codec::record::BatchHeader;
+
+/// The offset of a partition that begins with the next new record, until ListOffsets has resolved it.
+pub(super) const LATEST: i64 = -1;
+
+/// The offset of a partition that begins with its oldest record, until ListOffsets has resolved it.
+pub(super) const EARLIEST: i64 = -2;
 
 /// A partition that the consumer reads.
 #[derive(Clone, Copy)]

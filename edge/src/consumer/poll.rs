@@ -21,10 +21,31 @@ impl Consumer<'_> {
         topic: TopicId,
         out: &mut [u8],
     ) -> Option<Polled> {
-        self.mark_processed();
-        if let Some(missed) = self.missed.take() {
-            return Some(Polled::Missed(missed));
+        self.mark_processed(cx, topic);
+        if let Some(missed) = self.take_missed(topic) {
+            return Some(missed);
         }
+        if let Some(long) = self.long_record {
+            // Another subscription is in the middle of a record, which holds the buffer as long as its partition is assigned.
+            if self.partitions.get_mut(long.partition).is_some() {
+                return None;
+            }
+            self.end_long_record(cx);
+        }
+        self.read_next(cx, topic, out)
+    }
+
+    fn take_missed(&mut self, topic: TopicId) -> Option<Polled> {
+        self.subscriptions.get_mut(topic)?.missed.take().map(Polled::Missed)
+    }
+
+    /// Copies the record at the front of the buffer to `out`, if it belongs to the topic.
+    fn read_next(
+        &mut self,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+        out: &mut [u8],
+    ) -> Option<Polled> {
         loop {
             let is_streaming = self.buffer.arrival() == Arrival::Streaming;
             let longest = if is_streaming { self.buffer.longest() } else { usize::MAX };
@@ -52,12 +73,12 @@ impl Consumer<'_> {
                             error.kind,
                         );
                         self.buffer.skip_batch();
-                        return self.missed.take().map(Polled::Missed);
+                        return self.take_missed(topic);
                     }
                 };
             let Record { offset, timestamp, .. } = record;
             if offset < partition.position {
-                self.buffer.read_record(size);
+                self.pass_record(cx, size);
                 continue;
             }
             let most = size.min(out.len()).min(longest);
@@ -68,11 +89,13 @@ impl Consumer<'_> {
             let len = if is_whole { size } else { most.min(value_at + value_len) };
             copy(bytes.get(..len).unwrap_or_default(), out);
             let copied = Copied { partition: partition.index(), offset, timestamp, len };
-            (self.unprocessed, partition.unprocessed) = (Some(id), Some(offset));
+            partition.unprocessed = Some(offset);
+            self.subscriptions.get_mut(topic)?.unprocessed = Some(id);
             if !is_whole && let Some(given) = len.checked_sub(value_at) {
                 let (left, tail) = (size - len, size - value_at - value_len);
                 self.buffer.read(len);
                 self.long_record = Some(LongRecord {
+                    topic,
                     partition: id,
                     offset,
                     given,
@@ -83,13 +106,13 @@ impl Consumer<'_> {
                 return Some(Polled::Long(copied, value_len));
             }
             partition.position = offset + 1;
-            self.buffer.read_record(size);
+            self.pass_record(cx, size);
             if is_whole {
                 return Some(Polled::Record(copied));
             }
             // There is no room for the key.
             let reason = ErrorKind::BufferTooSmall { need: value_at as u32 };
-            cx.raise(Scope::Decode(topic, partition.index()), Cause::Unreadable(reason));
+            cx.raise(Scope::Decode(topic, copied.partition), Cause::Unreadable(reason));
             return Some(Polled::Missed(1));
         }
         // The rest of the record is on its way.
@@ -97,13 +120,15 @@ impl Consumer<'_> {
         None
     }
 
-    /// Notes that the program has processed the last record that it got.
-    pub(crate) fn mark_processed(&mut self) {
-        if let Some(partition) = self.unprocessed.take().and_then(|id| self.partitions.get_mut(id))
-        {
+    /// Notes that the program has processed the last record that it got of a topic.
+    pub(crate) fn mark_processed(&mut self, cx: &mut Context<'_>, topic: TopicId) {
+        let last = self.subscriptions.get_mut(topic).and_then(|known| known.unprocessed.take());
+        if let Some(partition) = last.and_then(|id| self.partitions.get_mut(id)) {
             partition.unprocessed = None;
         }
-        self.end_long_record();
+        if self.long_record.is_some_and(|long| long.topic == topic) {
+            self.end_long_record(cx);
+        }
     }
 
     /// Notes that the program has processed all records that it has read to their end.
@@ -112,8 +137,15 @@ impl Consumer<'_> {
     }
 
     /// Copies the next chunk of a long record to `out`, and returns its size. Returns 0 at the end.
-    pub(crate) fn poll_chunk(&mut self, cx: &mut Context<'_>, out: &mut [u8]) -> Option<usize> {
-        let Some(mut long) = self.long_record else { return Some(0) };
+    pub(crate) fn poll_chunk(
+        &mut self,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+        out: &mut [u8],
+    ) -> Option<usize> {
+        let Some(mut long) = self.long_record.filter(|long| long.topic == topic) else {
+            return Some(0);
+        };
         if long.needs_refetch {
             let Some(found) = self.find_again(long) else {
                 self.make_room(cx);
@@ -123,7 +155,7 @@ impl Consumer<'_> {
         }
         let wanted = out.len().min(long.left - long.tail);
         if wanted == 0 {
-            self.end_long_record();
+            self.end_long_record(cx);
             return Some(0);
         }
         let bytes = self.buffer.unread();
@@ -159,13 +191,22 @@ impl Consumer<'_> {
     }
 
     /// Continues after the long record, if there is one.
-    fn end_long_record(&mut self) {
+    fn end_long_record(&mut self, cx: &mut Context<'_>) {
         let Some(long) = self.long_record.take() else { return };
         if !long.needs_refetch {
-            self.buffer.read_record(long.left);
+            self.pass_record(cx, long.left);
         }
         if let Some(partition) = self.partitions.get_mut(long.partition) {
             partition.position = long.offset + 1;
+        }
+    }
+
+    /// Moves past the last `len` bytes of a record.
+    fn pass_record(&mut self, cx: &mut Context<'_>, len: usize) {
+        self.buffer.read_record(len);
+        if self.buffer.is_between_batches() {
+            // The next batch may belong to another subscription, whose task waits.
+            cx.wake(Interest::Progress);
         }
     }
 

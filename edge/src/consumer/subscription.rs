@@ -1,10 +1,6 @@
 //! A topic that the program subscribes to.
 
-/// The offset of a partition that begins with the next new record, until ListOffsets has resolved it.
-pub(super) const LATEST: i64 = -1;
-
-/// The offset of a partition that begins with its oldest record, until ListOffsets has resolved it.
-pub(super) const EARLIEST: i64 = -2;
+use crate::consumer::partition::{AssignmentId, EARLIEST, LATEST};
 
 /// A topic that the program subscribes to.
 #[derive(Clone, Copy)]
@@ -12,6 +8,10 @@ pub(crate) struct Subscription {
     pub(super) start: Start,
     /// The number of partitions when all of them last had a slot, or `None` before that. Not used in a group.
     pub(super) partition_count: Option<i32>,
+    /// The partition of the last record that the program got, until it has processed it.
+    pub(super) unprocessed: Option<AssignmentId>,
+    /// The number of records that were skipped, until the program is told.
+    pub(super) missed: Option<u64>,
 }
 
 /// The record from which a topic is read if there is no committed offset, like `auto.offset.reset`.
@@ -26,7 +26,7 @@ pub enum Start {
 
 impl Subscription {
     pub(super) const fn new(start: Start) -> Self {
-        Self { start, partition_count: None }
+        Self { start, partition_count: None, unprocessed: None, missed: None }
     }
 
     /// Returns the position of a partition without a committed offset.

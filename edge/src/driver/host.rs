@@ -210,7 +210,7 @@ impl Follower<'_> {
     /// Without this, the store learns it after up to a second. If the process is killed, the program gets the records again
     /// that the store does not know about.
     pub fn done(&mut self) {
-        self.client.0.wait(Interest::Progress, Core::poll_commit);
+        self.client.0.wait(Interest::Progress, |client| client.poll_commit(self.topic));
     }
 }
 

@@ -1,7 +1,6 @@
 //! The handle of a subscription.
 
 use crate::base::ids::TopicId;
-use crate::client::Client;
 use crate::consumer::received::Next;
 use crate::consumer::subscription::Start;
 use crate::handle::Kafka;
@@ -34,7 +33,8 @@ impl<'d> Kafka<'d> {
     /// [`Memory`](crate::Memory). If there are not enough, the follower gets no records, and the client reports
     /// [`Trouble::Partitions`](crate::Trouble::Partitions). So leave some free for partitions that are added later.
     ///
-    /// If the client follows the topic already, both followers share the records.
+    /// If the client follows the topic already, both followers share the records. Followers of different topics have
+    /// their own positions, but share one buffer: records that one of them does not read hold up the others.
     pub fn follow(&self, topic: &str, start: Start) -> Follower<'d> {
         let topic = self.with(|client| client.subscribe(topic, start));
         Follower { kafka: *self, topic }
@@ -44,7 +44,7 @@ impl<'d> Kafka<'d> {
 impl Follower<'_> {
     /// Waits for the next record, and copies it to `buffer`.
     ///
-    /// To ask for the next record is to be done with the last one.
+    /// To ask for the next record is to be done with the last one of this topic.
     ///
     /// A record is whole if both `buffer` and half of the client's memory have room for it, with about 20 bytes for its
     /// offset, time and sizes. `buffer` must have room for the key.
@@ -71,12 +71,12 @@ impl Follower<'_> {
     /// # Cancellation
     /// The future can be dropped at any time.
     pub async fn done(&mut self) {
-        self.kafka.wait(Client::poll_commit).await
+        self.kafka.wait(|client| client.poll_commit(self.topic)).await
     }
 
     /// Does the same as [`done`](Self::done) without waiting. Returns `true` once the store or the group knows it.
     pub fn try_done(&mut self) -> bool {
-        self.kafka.with(Client::poll_commit).is_some()
+        self.kafka.with(|client| client.poll_commit(self.topic)).is_some()
     }
 
     /// Copies the next chunk of a [long](Next::Long) record to `buffer`, and returns its size. Returns 0 after the last
@@ -88,11 +88,11 @@ impl Follower<'_> {
     /// # Cancellation
     /// The future can be dropped at any time. No chunk is lost.
     pub async fn rest(&mut self, buffer: &mut [u8]) -> usize {
-        self.kafka.wait(|client| client.poll_chunk(buffer)).await
+        self.kafka.wait(|client| client.poll_chunk(self.topic, buffer)).await
     }
 
     /// Does the same as [`rest`](Self::rest) without waiting. Returns `None` if the next chunk has not arrived yet.
     pub fn try_rest(&mut self, buffer: &mut [u8]) -> Option<usize> {
-        self.kafka.with(|client| client.poll_chunk(buffer))
+        self.kafka.with(|client| client.poll_chunk(self.topic, buffer))
     }
 }

@@ -1,0 +1,177 @@
+//! What each subscription has read, and what is committed for it.
+
+mod device;
+#[path = "cluster/disk.rs"]
+mod disk;
+mod woken;
+
+use device::Device;
+use disk::Disk;
+use embassy_futures::block_on;
+use kafka_edge::{Config, Follower, Group, Memory, Next, Record, Start, Store, StoreError};
+use kafka_sim::{Cluster, Release, Settings};
+use std::pin::pin;
+use std::sync::Arc;
+use std::task::Context;
+use std::time::Duration;
+use woken::Woken;
+
+const SECOND: Duration = Duration::from_secs(1);
+const CONFIG: Config<'_> = Config::new("localhost:9092");
+const MEMBER: Config<'_> = Config { group: Group::new("heaters"), ..CONFIG };
+
+/// A device with a store that subscribes to two topics.
+struct Program {
+    cluster: Cluster,
+    device: Device<'static>,
+    disk: Disk,
+    commands: Follower<'static>,
+    updates: Follower<'static>,
+}
+
+impl Program {
+    fn new(cluster: &Cluster, config: Config<'_>, disk: Disk) -> Self {
+        let device = Device::new(cluster, Box::leak(Box::new(Memory::<4096>::new())), config);
+        let [commands, updates] =
+            ["commands", "updates"].map(|topic| device.kafka.follow(topic, Start::Oldest));
+        Self { cluster: cluster.clone(), device, disk, commands, updates }
+    }
+
+    fn restart(mut self) -> Self {
+        self.disk.restart(&mut fastrand::Rng::with_seed(0));
+        Self::new(&self.cluster, CONFIG, self.disk)
+    }
+
+    /// Lets the device work until `poll` returns a value, but not for longer than `time`.
+    fn within<T>(
+        &mut self,
+        time: Duration,
+        mut poll: impl FnMut(&mut Self) -> Option<T>,
+    ) -> Option<T> {
+        let end = self.cluster.now() + time;
+        while self.cluster.now() < end {
+            block_on(self.device.steps.keep(&mut self.disk));
+            if let Some(value) = poll(self) {
+                return Some(value);
+            }
+            self.device.step(SECOND / 10);
+        }
+        None
+    }
+
+    fn next_command(&mut self) -> Option<String> {
+        self.within(100 * SECOND, |program| next(&mut program.commands))
+    }
+
+    fn next_update(&mut self) -> Option<String> {
+        self.within(100 * SECOND, |program| next(&mut program.updates))
+    }
+}
+
+fn next(follower: &mut Follower<'_>) -> Option<String> {
+    Some(match follower.try_next(&mut [0; 100])? {
+        Next::Record(record) => record.value.escape_ascii().to_string(),
+        Next::Long { begin, length } => format!("{} more", length - begin.value.len()),
+        Next::Missed { records } => format!("missed {records}"),
+    })
+}
+
+fn cluster(release: Release) -> Cluster {
+    let cluster = Cluster::new(Settings { brokers: 1, release, ..Settings::default() });
+    ["commands", "updates"].iter().for_each(|topic| cluster.create_topic(topic, 1));
+    cluster
+}
+
+fn send(cluster: &Cluster, topic: &str, value: &str) {
+    let mut memory: Memory<16_384> = Memory::new();
+    let mut sender = Device::new(cluster, &mut memory, CONFIG);
+    sender.kafka.try_send(topic, Record::new(value.as_bytes())).unwrap();
+    while sender.kafka.report().waiting() > 0 {
+        sender.step(SECOND / 100);
+    }
+}
+
+#[test]
+fn another_subscription_does_not_mark_a_record_as_processed() {
+    let cluster = cluster(Release::V4_4);
+    send(&cluster, "commands", "open");
+    let mut program = Program::new(&cluster, CONFIG, Disk::default());
+    assert_eq!(program.next_command().unwrap(), "open");
+    // While the command is being carried out, another task polls and commits.
+    assert_eq!(program.next_update(), None);
+    send(&cluster, "updates", "1.1");
+    assert_eq!(program.next_update().unwrap(), "1.1");
+    program.within(SECOND, |program| program.updates.try_done().then_some(())).unwrap();
+
+    let mut program = program.restart();
+    assert_eq!(program.next_command().as_deref(), Some("open"));
+    assert_eq!(program.next_update(), None);
+}
+
+#[test]
+fn another_subscription_neither_reads_nor_ends_a_long_record() {
+    // The second is larger than the fetch buffer.
+    for len in [500, 3_000] {
+        let cluster = cluster(Release::V4_4);
+        send(&cluster, "updates", &"x".repeat(len));
+        let mut program = Program::new(&cluster, CONFIG, Disk::default());
+        let (announced, mut read) = (program.next_update().unwrap(), 0);
+        program.within(10 * SECOND, |program| {
+            assert_eq!(next(&mut program.commands), None);
+            assert_eq!(program.commands.try_rest(&mut [0; 100]), Some(0));
+            program.commands.try_done();
+            let chunk = program.updates.try_rest(&mut [0; 100])?;
+            read += chunk;
+            (chunk == 0).then_some(())
+        });
+        assert_eq!(format!("{read} more"), announced);
+        send(&cluster, "commands", "open");
+        assert_eq!(program.next_command().unwrap(), "open");
+    }
+}
+
+#[test]
+fn missed_records_are_reported_to_their_subscription() {
+    let cluster = cluster(Release::V4_4);
+    let mut program = Program::new(&cluster, CONFIG, Disk::default());
+    assert_eq!(program.next_command(), None);
+    let mut program = program.restart();
+    ["open", "close", "stop"].iter().for_each(|value| send(&cluster, "commands", value));
+    cluster.delete_records("commands", 0, 2);
+    assert_eq!(program.next_update(), None);
+    assert_eq!(program.next_command().unwrap(), "missed 2");
+    assert_eq!(program.next_command().unwrap(), "stop");
+}
+
+#[test]
+fn a_task_is_woken_once_the_records_of_another_subscription_are_out_of_its_way() {
+    let cluster = cluster(Release::V4_4);
+    send(&cluster, "updates", &"x".repeat(500));
+    let mut program = Program::new(&cluster, CONFIG, Disk::default());
+    program.next_update().unwrap();
+    let (woken, mut buffer) = (Arc::new(Woken::default()), [0; 100]);
+    let task = pin!(program.commands.next(&mut buffer));
+    assert!(task.poll(&mut Context::from_waker(&woken.clone().into())).is_pending());
+    assert_eq!(next(&mut program.updates), None);
+    assert!(woken.take());
+}
+
+/// The program neither reads the rest of the record, nor polls its topic again.
+#[test]
+fn an_abandoned_long_record_does_not_outlive_its_partition() {
+    for release in [Release::V4_4, Release::V3_9] {
+        let cluster = cluster(release);
+        send(&cluster, "updates", &"x".repeat(500));
+        let mut program = Program::new(&cluster, MEMBER, Disk::default());
+        program.next_update().unwrap();
+        program
+            .within(20 * SECOND, |program| program.device.kafka.try_leave().then_some(()))
+            .unwrap();
+        cluster.delete_records("updates", 0, 1);
+        ["open", "close"].iter().for_each(|value| send(&cluster, "commands", value));
+        program.device.kafka.follow("commands", Start::Oldest);
+        assert_eq!(program.next_command().unwrap(), "open");
+        assert_eq!(program.updates.try_rest(&mut [0; 100]), Some(0));
+        assert_eq!(program.next_command().unwrap(), "close");
+    }
+}
