@@ -107,7 +107,8 @@ impl<'d> Kafka<'d> {
     }
 
     /// Leaves the group of [`Config::group`](crate::Config::group), so that its other members get the partitions at once.
-    /// Returns once the cluster knows that, and how far the program has read.
+    /// Returns once the cluster knows that, and how far the program has read. If the group keeps refusing that last commit,
+    /// the client leaves without it after a few seconds, and reports the error.
     ///
     /// Call this before the device sleeps for more than half a minute. The next [`follow`](Self::follow) joins the group
     /// again.

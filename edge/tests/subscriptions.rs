@@ -8,8 +8,11 @@ mod woken;
 use device::Device;
 use disk::Disk;
 use embassy_futures::block_on;
-use kafka_edge::{Config, Follower, Group, Memory, Next, Record, Start, Store, StoreError};
-use kafka_sim::{Cluster, Release, Settings};
+use kafka_codec::{ApiKey, ErrorCode};
+use kafka_edge::{
+    Config, Follower, Group, Memory, Next, Record, Start, Store, StoreError, Trouble,
+};
+use kafka_sim::{Cluster, Effect, Fault, Release, Settings};
 use std::pin::pin;
 use std::sync::Arc;
 use std::task::Context;
@@ -173,5 +176,53 @@ fn an_abandoned_long_record_does_not_outlive_its_partition() {
         assert_eq!(program.next_command().unwrap(), "open");
         assert_eq!(program.updates.try_rest(&mut [0; 100]), Some(0));
         assert_eq!(program.next_command().unwrap(), "close");
+    }
+}
+
+const REFUSAL: ErrorCode = ErrorCode::TopicAuthorizationFailed;
+
+fn refuse_commits(cluster: &Cluster, count: u32) {
+    cluster.plan([Fault { count, ..Fault::at(ApiKey::OFFSET_COMMIT, Effect::Refuse(REFUSAL)) }]);
+}
+
+#[test]
+fn a_refused_commit_is_repeated_before_it_counts() {
+    let ends: [fn(&mut Program) -> bool; 2] =
+        [|program| program.commands.try_done(), |program| program.device.kafka.try_leave()];
+    for release in [Release::V4_4, Release::V3_9] {
+        for end in ends {
+            let cluster = cluster(release);
+            ["open", "close"].iter().for_each(|value| send(&cluster, "commands", value));
+            let mut program = Program::new(&cluster, MEMBER, Disk::default());
+            assert_eq!(program.next_command().unwrap(), "open");
+            refuse_commits(&cluster, 3);
+            program.within(20 * SECOND, |program| end(program).then_some(())).unwrap();
+
+            let mut successor = Program::new(&cluster, MEMBER, program.disk);
+            assert_eq!(successor.next_command().unwrap(), "close");
+            assert_eq!(program.device.kafka.report().trouble, None);
+        }
+    }
+}
+
+#[test]
+fn a_member_whose_commits_are_always_refused_reads_on_and_says_so() {
+    for release in [Release::V4_4, Release::V3_9] {
+        let cluster = cluster(release);
+        ["open", "close"].iter().for_each(|value| send(&cluster, "commands", value));
+        refuse_commits(&cluster, 1_000);
+        let mut program = Program::new(&cluster, MEMBER, Disk::default());
+        assert_eq!(program.next_command().unwrap(), "open");
+        assert_eq!(
+            program.within(120 * SECOND, |program| program.commands.try_done().then_some(())),
+            None
+        );
+        // Its heartbeats went on, so it still has its position.
+        assert_eq!(program.next_command().unwrap(), "close");
+        program
+            .within(20 * SECOND, |program| program.device.kafka.try_leave().then_some(()))
+            .unwrap();
+        assert_eq!(program.device.kafka.report().trouble, Some(Trouble::Refused(REFUSAL)));
+        assert!(cluster.faults()[0].count > 900, "no backoff: {:?}", cluster.faults());
     }
 }

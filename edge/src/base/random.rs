@@ -19,10 +19,15 @@ impl Random {
         self.0 % end.max(1)
     }
 
-    /// Returns the backoff after consecutive `failures`: from 0.1 to 10 seconds, less up to half of that as jitter.
+    /// Returns the backoff after consecutive `failures`: [`longest_backoff`], less up to half of that as jitter.
     #[inline(never)]
     pub(crate) fn backoff(&mut self, failures: u8) -> Time {
-        let longest = (50 << failures.min(8)).min(10_000);
+        let longest = longest_backoff(failures);
         (longest / 2 + self.below(longest / 2)).into()
     }
+}
+
+/// Returns the backoff without jitter, in milliseconds. It doubles from 0.1 to 10 seconds.
+pub(crate) fn longest_backoff(failures: u8) -> u32 {
+    (50 << failures.min(8)).min(10_000)
 }

@@ -86,6 +86,7 @@ impl Consumer<'_> {
         for partition in self.partitions.values_mut() {
             if partition.ownership == Ownership::Unconfirmed {
                 partition.ownership = Ownership::Revoked { deadline: now + GRACE };
+                (partition.commit_failures, partition.commit_retry_at) = (0, 0);
             }
         }
     }
@@ -99,7 +100,7 @@ impl Consumer<'_> {
         self.partitions().any(AssignedPartition::is_revoked)
     }
 
-    /// Gives up the revoked partitions whose time has come. Commit their offsets before.
+    /// Gives up the revoked partitions whose time has come.
     pub(crate) fn release_revoked(&mut self, cx: &mut Context<'_>) {
         self.partitions.remove_if(|known| known.release_at().is_some_and(|time| time <= cx.now()));
     }

@@ -87,8 +87,10 @@ impl Consumer<'_> {
             _ => subscription.is_some_and(|subscription| subscription.partition_count.is_some()),
         };
         // The initial position is committed before any record is read. Otherwise, a restart could choose a later one.
-        let is_anchored =
-            partition.committed >= 0 || self.offset_store == Some(OffsetStore::Nowhere);
+        // A group that refuses commits is reported, and does not stop the reading.
+        let is_anchored = partition.committed >= 0
+            || partition.commit_failures > 0
+            || self.offset_store == Some(OffsetStore::Nowhere);
         is_assigned && (is_anchored || partition.offset_query().is_some())
     }
 

@@ -1,10 +1,15 @@
 //! Tracks which offsets have to be committed, and which ones the store or the group has.
 
 use crate::base::ids::TopicId;
+use crate::base::random::longest_backoff;
+use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::consumer::partition::{AssignedPartition, AssignmentId, FetchState};
 use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
+use crate::status::cause::Cause;
+use crate::status::problems::Scope;
+use kafka_codec::ErrorCode;
 
 impl Consumer<'_> {
     /// Has the positions in a topic committed. Returns `true` once they are.
@@ -86,25 +91,41 @@ impl Consumer<'_> {
 
     /// Chooses up to `limit` partitions of one topic for an OffsetCommit request, and returns the topic. Only these have an
     /// offset in [`AssignedPartition::committing`].
-    pub(crate) fn begin_group_commit(&mut self, limit: usize) -> Option<TopicId> {
-        let topic = self.partitions().find(|known| known.needs_group_commit())?.topic();
+    pub(crate) fn begin_group_commit(&mut self, now: Time, limit: usize) -> Option<TopicId> {
+        let is_due =
+            |known: &AssignedPartition| known.group_commit_at().is_some_and(|time| time <= now);
+        let topic = self.partitions().find(|known| is_due(known))?.topic();
         let mut count = 0;
         for partition in self.partitions.values_mut() {
-            let is_chosen =
-                partition.needs_group_commit() && partition.topic() == topic && count < limit;
+            let is_chosen = is_due(partition) && partition.topic() == topic && count < limit;
             count += usize::from(is_chosen);
             partition.committing = is_chosen.then(|| partition.processed());
         }
         Some(topic)
     }
 
-    pub(crate) fn end_group_commit(&mut self, cx: &mut Context<'_>, topic: TopicId, index: i32) {
-        if let Some(partition) = self.partitions.find_mut(topic, index)
-            && let Some(offset) = partition.committing.take()
-        {
-            (partition.committed, partition.wants_commit) = (offset, false);
-            cx.wake(Interest::Progress);
+    /// Acts on the result of a commit. One that was refused is repeated after a backoff, which heartbeats do not wait for.
+    pub(crate) fn end_group_commit(
+        &mut self,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+        index: i32,
+        error: ErrorCode,
+    ) {
+        let Some(partition) = self.partitions.find_mut(topic, index) else { return };
+        let Some(offset) = partition.committing.take() else { return };
+        if error != ErrorCode::None {
+            partition.commit_failures = partition.commit_failures.saturating_add(1);
+            // Without jitter, the partitions of a request stay together.
+            partition.commit_retry_at =
+                cx.now() + Time::from(longest_backoff(partition.commit_failures));
+            return cx.raise(Scope::Commit(topic, index), Cause::Refused(error));
         }
+        (partition.committed, partition.wants_commit) = (offset, false);
+        if core::mem::take(&mut partition.commit_failures) > 0 {
+            cx.resolve(Scope::Commit(topic, index));
+        }
+        cx.wake(Interest::Progress);
     }
 
     /// Begins to read a partition at the group's committed offset. If that is negative, it begins at the subscription's start.

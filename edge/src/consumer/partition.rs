@@ -12,6 +12,9 @@ pub(super) const LATEST: i64 = -1;
 /// The offset of a partition that begins with its oldest record, until ListOffsets has resolved it.
 pub(super) const EARLIEST: i64 = -2;
 
+/// The number of refused commits after which a revoked partition is given up, so that the rebalance can end.
+const FINAL_COMMIT_ATTEMPTS: u8 = 6;
+
 /// A partition that the consumer reads.
 #[derive(Clone, Copy)]
 pub(crate) struct AssignedPartition {
@@ -44,6 +47,10 @@ pub(crate) struct AssignedPartition {
     pub(super) wants_commit: bool,
     /// The earliest time for the next automatic commit to a store.
     pub(super) auto_commit_at: Time,
+    /// The number of consecutive commits that the group has refused.
+    pub(super) commit_failures: u8,
+    /// The end of the backoff after the last of them.
+    pub(super) commit_retry_at: Time,
 }
 
 /// The consumer's claim to a partition. Without a group, it is always `Owned`.
@@ -102,16 +109,22 @@ impl AssignedPartition {
         self.unprocessed.map_or(self.position, |offset| offset.min(self.position))
     }
 
-    /// Returns `true` if the group has to learn the offset now.
-    pub(crate) fn needs_group_commit(&self) -> bool {
+    /// Returns the time at which the offset is committed to the group, if it has to be.
+    pub(crate) fn group_commit_at(&self) -> Option<Time> {
+        let is_wanted = if self.is_revoked() {
+            self.commit_failures < FINAL_COMMIT_ATTEMPTS
+        } else {
+            self.wants_commit
+        };
         let offset = self.processed();
-        (self.wants_commit || self.is_revoked()) && offset >= 0 && offset != self.committed
+        (is_wanted && offset >= 0 && offset != self.committed).then_some(self.commit_retry_at)
     }
 
-    /// Returns the time at which a revoked partition is given up.
+    /// Returns the time at which a revoked partition is given up, once there is nothing to commit.
     pub(crate) fn release_at(&self) -> Option<Time> {
         let Ownership::Revoked { deadline } = self.ownership else { return None };
-        Some(if self.processed() == self.position { 0 } else { deadline })
+        let time = if self.processed() == self.position { 0 } else { deadline };
+        self.group_commit_at().is_none().then_some(time)
     }
 
     /// Returns the broker for the next request.
@@ -225,6 +238,8 @@ impl<'d> AssignedPartitions<'d> {
             committing: None,
             wants_commit: false,
             auto_commit_at: 0,
+            commit_failures: 0,
+            commit_retry_at: 0,
         };
         self.slots.insert(slot, partition);
         self.slots.get_mut(slot)

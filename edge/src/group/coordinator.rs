@@ -68,10 +68,11 @@ impl Member<'_> {
             self.heartbeat_at + SKIPPED_HEARTBEATS * self.heartbeat_interval
         };
         for partition in consumer.partitions() {
-            if partition.awaits_committed() || partition.needs_group_commit() {
+            if partition.awaits_committed() {
                 time = 0;
             }
-            time = time.min(partition.release_at().unwrap_or(NEVER));
+            time =
+                time.min(partition.group_commit_at().or(partition.release_at()).unwrap_or(NEVER));
         }
         time.max(self.paused_until)
     }

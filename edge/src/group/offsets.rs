@@ -7,8 +7,6 @@ use crate::connection::response::Response;
 use crate::consumer::Consumer;
 use crate::context::Context;
 use crate::group::Member;
-use crate::status::cause::Cause;
-use crate::status::problems::Scope;
 use kafka_codec::api::offset_commit::{OffsetCommitResponse, OffsetCommitResponsePartition};
 use kafka_codec::api::offset_fetch::{OffsetFetchResponse, OffsetFetchResponsePartition};
 use kafka_codec::{ErrorCode, EventKind, Message, Remedy};
@@ -43,7 +41,7 @@ impl Member<'_> {
         consumer: &mut Consumer<'_>,
         out: &mut RequestWriter<'_>,
     ) -> Option<OffsetsRequest> {
-        let topic = consumer.begin_group_commit(MAX_PARTITIONS)?;
+        let topic = consumer.begin_group_commit(cx.now(), MAX_PARTITIONS)?;
         let offsets =
             || consumer.partitions().filter_map(|known| Some((known.index(), known.committing()?)));
         out.begin(cx, &OFFSET_COMMIT).string(cx.strings.get(self.group_id));
@@ -112,12 +110,7 @@ impl OffsetsRequest {
             EventKind::I16(OffsetCommitResponsePartition::error_code, code) => {
                 match ErrorCode::from_code(code) {
                     error if is_about_group(error) => self.error = Some(error),
-                    error => {
-                        if error != ErrorCode::None {
-                            cx.raise(Scope::Commit(self.topic, self.index), Cause::Refused(error));
-                        }
-                        consumer.end_group_commit(cx, self.topic, self.index);
-                    }
+                    error => consumer.end_group_commit(cx, self.topic, self.index, error),
                 }
             }
             EventKind::I32(OffsetFetchResponsePartition::partition_index, index) => {

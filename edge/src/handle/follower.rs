@@ -68,6 +68,9 @@ impl Follower<'_> {
     /// Without this, a group learns it after some seconds, and a store after up to a minute, since flash wears out. After a
     /// loss of power, the program gets the records again that they do not know about.
     ///
+    /// While the group refuses the commit, this waits, and the client reports the error. It also returns if the partition goes
+    /// to another member first, which then gets the record again.
+    ///
     /// # Cancellation
     /// The future can be dropped at any time.
     pub async fn done(&mut self) {
