@@ -111,7 +111,7 @@ impl Client<'_> {
 
     /// Returns the report once all records are delivered or refused. Until then, batches do not linger.
     pub(crate) fn poll_flush(&mut self) -> Option<Report> {
-        if self.producer.is_idle() {
+        if self.is_started() && self.producer.is_idle() {
             return Some(self.report());
         }
         self.producer.flush(&mut self.cx);

@@ -101,7 +101,8 @@ impl<'d> Kafka<'d> {
         self.with(|client| client.is_stored(ticket))
     }
 
-    /// Waits until all records have met their fate. While a task waits for this, batches do not wait for more records.
+    /// Waits until all records are delivered or refused, including those that the store has from before a restart.
+    /// While a task waits for this, batches do not wait for more records.
     pub async fn flush(&self) -> Report {
         self.wait(|client| client.poll_flush()).await
     }

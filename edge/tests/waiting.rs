@@ -1,10 +1,16 @@
 //! Tasks that wait for the client.
 
 mod device;
+#[path = "cluster/disk.rs"]
+mod disk;
 mod woken;
 
 use device::Device;
-use kafka_edge::{Config, Fate, Group, Kafka, Memory, Next, Record, SendError, Start};
+use disk::Disk;
+use embassy_futures::{block_on, poll_once};
+use kafka_edge::{
+    Config, Fate, Group, Kafka, Memory, Next, Record, SendError, Start, Store, StoreError,
+};
 use kafka_sim::{Cluster, Settings};
 use std::pin::pin;
 use std::sync::Arc;
@@ -63,4 +69,23 @@ fn errors_say_what_to_do() {
         "no place for another topic: give the client more memory",
     ];
     assert_eq!(texts, expected);
+}
+
+#[test]
+fn flush_waits_for_the_records_of_a_store_that_is_not_loaded_yet() {
+    let (cluster, mut disk) = (Cluster::default(), Disk::default());
+    let mut memory: Memory<4096> = Memory::new();
+    let mut offline = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    offline.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
+    block_on(offline.steps.keep(&mut disk));
+    disk.restart(&mut fastrand::Rng::with_seed(0));
+
+    let mut memory: Memory<4096> = Memory::new();
+    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    while poll_once(device.kafka.flush()).is_pending() {
+        block_on(device.steps.keep(&mut disk));
+        device.step(Duration::from_millis(100));
+        assert!(cluster.now() < Duration::from_secs(10), "{}", device.kafka.report());
+    }
+    assert_eq!(cluster.values("readings", 0), [b"20.5"]);
 }

@@ -160,7 +160,7 @@ impl Client {
         self.0.wait(Interest::Progress, |client| client.is_stored(ticket).then_some(()))
     }
 
-    /// Waits until all records have met their fate.
+    /// Waits until all records are delivered or refused, including those that the store has from before a restart.
     pub fn flush(&self) -> Report {
         self.0.wait(Interest::Progress, |client| client.poll_flush())
     }

@@ -133,7 +133,7 @@ impl Producer<'_> {
 
     /// Stops batches from lingering, until the next records complete.
     pub(crate) fn flush(&mut self, cx: &mut Context<'_>) {
-        if !core::mem::replace(&mut self.is_flushing, true) {
+        if !self.is_idle() && !core::mem::replace(&mut self.is_flushing, true) {
             cx.wake(Interest::Network);
         }
     }
