@@ -137,7 +137,10 @@ impl<T> Connection<T> {
 
     /// Returns the time by which the next bytes of a response must arrive.
     pub(crate) fn response_deadline(&self) -> Time {
-        self.active_at + REQUEST_TIMEOUT
+        let unanswered = self.in_flight.front().filter(|_| self.response.is_none());
+        self.active_at
+            + REQUEST_TIMEOUT
+            + unanswered.map_or(0, |request| request.api.hold_ms.into())
     }
 
     /// Returns the time at which the connection closes if it stays idle.

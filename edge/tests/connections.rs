@@ -6,8 +6,8 @@ use device::{Device, UPTIME};
 use kafka_codec::api::api_versions::ApiVersionsResponse;
 use kafka_codec::api::produce::ProduceResponse;
 use kafka_codec::frame::{self, ResponseHeader};
-use kafka_edge::{Config, Line, Memory, Record, Trouble};
-use kafka_sim::{Cluster, Settings};
+use kafka_edge::{Config, Group, Line, Memory, Record, Start, Trouble};
+use kafka_sim::{Cluster, Release, Settings};
 use std::time::Duration;
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -50,4 +50,27 @@ fn an_unsolicited_response_closes_the_connection() {
         work(&cluster, &mut device, SECOND);
         assert_eq!(cluster.values("readings", 0).len(), batches as usize + 1);
     }
+}
+
+#[test]
+fn a_join_outlasts_a_slow_rebalance() {
+    let cluster =
+        Cluster::new(Settings { brokers: 1, release: Release::V3_9, ..Settings::default() });
+    cluster.create_topic("commands", 1);
+    let config = Config { group: Group::new("heaters"), ..CONFIG };
+    let mut silent = device(&cluster, config);
+    silent.kafka.follow("commands", Start::Oldest);
+    silent.kafka.try_send("commands", Record::new(b"open")).unwrap();
+    work(&cluster, &mut silent, SECOND);
+
+    // The coordinator holds the response until the session of the first member has timed out.
+    let mut joining = device(&cluster, config);
+    let mut commands = joining.kafka.follow("commands", Start::Oldest);
+    while commands.try_next(&mut [0; 100]).is_none() {
+        joining.step(SECOND);
+        assert_ne!(joining.kafka.report().trouble, Some(Trouble::NoAnswer), "{:?}", cluster.now());
+        assert!(cluster.now() < 60 * SECOND);
+    }
+    assert!(cluster.now() > 40 * SECOND);
+    assert_eq!(joining.opened, 1);
 }

@@ -38,6 +38,7 @@ pub(crate) struct Api {
     versions: Versions,
     pub(super) throttle: FieldId,
     pub(super) error: FieldId,
+    pub(super) hold_ms: u32,
 }
 
 /// A request that has been written.
@@ -52,12 +53,17 @@ impl Api {
     /// Returns an API whose requests the client can write in the versions from `first` to `last`.
     pub(crate) const fn new(response: &'static MessageSchema, first: u8, last: u8) -> Self {
         let versions = Versions { first, last };
-        Self { response, versions, throttle: FieldId::NONE, error: FieldId::NONE }
+        Self { response, versions, throttle: FieldId::NONE, error: FieldId::NONE, hold_ms: 0 }
     }
 
     /// Names the response's field with the throttle time, which the connection observes.
     pub(crate) const fn throttle(self, throttle: FieldId) -> Self {
         Self { throttle, ..self }
+    }
+
+    /// Sets the time for which a broker may hold the response back on purpose. It adds to the request timeout.
+    pub(crate) const fn held_for(self, hold_ms: u32) -> Self {
+        Self { hold_ms, ..self }
     }
 
     /// Names the field whose error code stands for the whole response.

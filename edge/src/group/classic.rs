@@ -42,11 +42,13 @@ const NO_USER_DATA: i32 = -1;
 
 static JOIN: Api = Api::new(&JoinGroupResponse::SCHEMA, 2, 4)
     .throttle(JoinGroupResponse::throttle_time_ms.id())
-    .error(JoinGroupResponse::error_code.id());
+    .error(JoinGroupResponse::error_code.id())
+    .held_for(REBALANCE_TIMEOUT as u32);
 
 static SYNC: Api = Api::new(&SyncGroupResponse::SCHEMA, 0, 2)
     .throttle(SyncGroupResponse::throttle_time_ms.id())
-    .error(SyncGroupResponse::error_code.id());
+    .error(SyncGroupResponse::error_code.id())
+    .held_for(REBALANCE_TIMEOUT as u32);
 
 static HEARTBEAT: Api = Api::new(&HeartbeatResponse::SCHEMA, 0, 2)
     .throttle(HeartbeatResponse::throttle_time_ms.id())
