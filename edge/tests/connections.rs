@@ -1,12 +1,17 @@
 //! When the client opens and closes its connection.
 
 mod device;
+#[path = "cluster/disk.rs"]
+#[allow(dead_code, reason = "no power fails here")]
+mod disk;
 
 use device::{Device, UPTIME};
+use disk::Disk;
+use embassy_futures::{block_on, poll_once};
 use kafka_codec::api::api_versions::ApiVersionsResponse;
 use kafka_codec::api::produce::ProduceResponse;
 use kafka_codec::frame::{self, ResponseHeader};
-use kafka_edge::{Config, Group, Line, Memory, Record, Start, Trouble};
+use kafka_edge::{Config, Group, Line, Memory, Ram, Record, Start, Store, StoreError, Trouble};
 use kafka_sim::{Cluster, Release, Settings};
 use std::time::Duration;
 
@@ -18,8 +23,13 @@ fn device(cluster: &Cluster, config: Config<'_>) -> Device<'static> {
 }
 
 fn work(cluster: &Cluster, device: &mut Device<'_>, time: Duration) {
+    work_with(cluster, device, &mut Ram, time);
+}
+
+fn work_with(cluster: &Cluster, device: &mut Device<'_>, store: &mut impl Store, time: Duration) {
     let end = cluster.now() + time;
     while cluster.now() < end {
+        block_on(device.steps.keep(store));
         device.step((end - cluster.now()).min(SECOND));
     }
 }
@@ -73,4 +83,42 @@ fn a_join_outlasts_a_slow_rebalance() {
     }
     assert!(cluster.now() > 40 * SECOND);
     assert_eq!(joining.opened, 1);
+}
+
+#[test]
+fn a_closed_connection_opens_only_when_a_batch_is_due() {
+    check_linger(&mut Ram);
+    check_linger(&mut Disk::default());
+}
+
+fn check_linger(store: &mut impl Store) {
+    let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
+    cluster.create_topic("readings", 1);
+    let mut device = device(&cluster, Config { linger: 600 * SECOND, batch: 200, ..CONFIG });
+    let kafka = device.kafka;
+    let send = |value: &[u8]| kafka.try_send("readings", Record::new(value)).unwrap();
+    // Returns the number of connections and of deliveries in this time.
+    let mut during = |seconds: u32| {
+        let (opened, delivered) = (device.opened, kafka.report().delivered);
+        work_with(&cluster, &mut device, store, seconds * SECOND);
+        (device.opened - opened, kafka.report().delivered - delivered)
+    };
+    send(b"needs metadata");
+    during(1_000);
+
+    send(b"lingers");
+    assert_eq!(during(300), (0, 0));
+    send(b"joins the batch");
+    assert_eq!([during(299), during(5), during(400)], [(0, 0), (1, 2), (0, 0)]);
+
+    send(b"is flushed");
+    assert_eq!(during(10), (0, 0));
+    while poll_once(kafka.flush()).is_pending() {
+        during(1);
+        assert!(cluster.now() < 2_020 * SECOND);
+    }
+    during(400);
+
+    send(&[b'x'; 200]);
+    assert_eq!(during(2), (1, 1), "a full batch");
 }

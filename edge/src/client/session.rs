@@ -114,6 +114,7 @@ impl Session {
         if client.cx.now() < retry_at && !client.credentials.take_changed() {
             return Action::Wait(until(client, retry_at));
         }
+        client.producer.begin_linger(client.cx.now());
         let schedule = self.schedule(client);
         // Requests for any broker need only one connection.
         if !schedule.is_due()

@@ -106,7 +106,7 @@ impl Recovery {
             *self = Self { partition: partitions.position(is_pending), ..Self::default() };
         }
         let id = self.partition?;
-        let partition = partitions.get(id).filter(|known| known.request_due_at() <= cx.now())?;
+        let partition = partitions.get(id).filter(|known| known.retry_at() <= cx.now())?;
         let (topic, index) = (cx.topic_name(partition.topic()), partition.index());
         match self.step {
             Step::DescribeProducers if out.version(&DESCRIBE_PRODUCERS).is_none() => {

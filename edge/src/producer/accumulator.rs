@@ -112,9 +112,9 @@ impl Producer<'_> {
         self.buffer
             .set(position, Entry { state: State::Queued { partition: id, next: None }, ..entry });
         partition.queue.push(&mut self.buffer, position, entry.len);
-        // A draining partition keeps its backoff.
+        // In a draining partition, the record joins a retry.
         if begins_batch && !partition.is_draining() {
-            partition.next_request_at = None;
+            partition.linger_until = None;
         }
         if begins_batch || !was_full && partition.has_full_batch(room) {
             cx.wake(Interest::Network);

@@ -96,7 +96,7 @@ impl Producer<'_> {
     /// Holds the next request of a partition back until `time`.
     pub(crate) fn postpone(&mut self, id: PartitionId, time: Time) {
         if let Some(partition) = self.partitions.get_mut(id) {
-            partition.next_request_at = Some(time);
+            partition.schedule_retry(time);
         }
     }
 

@@ -63,7 +63,7 @@ impl Producer<'_> {
         } else if !partition.queue.is_retry() {
             // The broker expects none of the batches, so it has lost some that it had acknowledged.
             partition.rewind();
-            partition.next_request_at = Some(cx.now());
+            partition.schedule_retry(cx.now());
             self.bump_epoch(cx, id);
         }
         if is_empty {
@@ -87,8 +87,8 @@ impl Producer<'_> {
         partition.failures = partition.failures.saturating_add(1);
 
         if let Some(reason) = permanent_reason(error) {
-            (partition.pipeline, partition.next_request_at) =
-                (Pipeline::Renumbering, Some(cx.now()));
+            partition.pipeline = Pipeline::Renumbering;
+            partition.schedule_retry(cx.now());
             match end.saturating_sub(partition.completed) {
                 1 => self.complete(cx, id, end, Fate::Refused(reason)),
                 // Smaller batches find the record at fault.
@@ -100,7 +100,7 @@ impl Producer<'_> {
             return;
         }
         partition.pipeline = Pipeline::Draining;
-        partition.next_request_at = Some(cx.retry_at(partition.failures));
+        partition.schedule_retry(cx.retry_at(partition.failures));
         match error {
             ErrorCode::UnsupportedCompressionType => self.settings.compression = Compression::NONE,
             // Another client has the same producer id.
@@ -116,7 +116,7 @@ impl Producer<'_> {
         let was_renumbered = partition.pipeline == Pipeline::Renumbering;
         partition.in_flight -= 1;
         partition.rewind();
-        partition.next_request_at = Some(cx.now());
+        partition.schedule_retry(cx.now());
         if was_renumbered {
             // The batch can still arrive, when its sequence numbers stand for other records.
             self.bump_epoch(cx, id);

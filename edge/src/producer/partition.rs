@@ -37,8 +37,10 @@ pub(crate) struct Partition {
     pub(super) failures: u8,
     /// The size at which a batch is full.
     pub(super) batch_size: u32,
-    /// The time of the next request, once it is scheduled.
-    pub(super) next_request_at: Option<Time>,
+    /// The time until which the next batch waits for more records, once it has begun to wait.
+    pub(super) linger_until: Option<Time>,
+    /// The end of the backoff, for batches and for recovery.
+    pub(super) retry_at: Time,
     /// The time until which the leader surely remembers the producer.
     pub(super) remembered_until: Time,
 
@@ -98,7 +100,8 @@ impl Partition {
             in_flight: 0,
             failures: 0,
             batch_size,
-            next_request_at: None,
+            linger_until: None,
+            retry_at: 0,
             remembered_until: 0,
             saved: Saved::Invalid,
             is_recovered: false,
@@ -159,15 +162,19 @@ impl Partition {
         self.leader.is_some() && (self.failures < 3 || self.queue.is_empty())
     }
 
-    /// Returns the earliest time for a request other than Produce.
-    pub(crate) fn request_due_at(&self) -> Time {
-        self.next_request_at.unwrap_or(0)
+    pub(crate) fn retry_at(&self) -> Time {
+        self.retry_at
     }
 
-    /// Returns the time of the next batch. A new one does not linger if it fills `room`, or during a flush.
+    /// Lets the next request go out at `time`, without lingering.
+    pub(super) fn schedule_retry(&mut self, time: Time) {
+        (self.retry_at, self.linger_until) = (time, Some(0));
+    }
+
+    /// Returns the time of the next batch. It does not linger if it is a retry, if it fills `room`, or during a flush.
     pub(super) fn batch_due_at(&self, is_flushing: bool, room: usize) -> Time {
-        let is_new = !self.queue.is_retry() && self.failures == 0;
-        if is_new && (is_flushing || self.has_full_batch(room)) { 0 } else { self.request_due_at() }
+        let lingers = !(self.queue.is_retry() || is_flushing || self.has_full_batch(room));
+        self.linger_until.filter(|_| lingers).unwrap_or(0).max(self.retry_at)
     }
 
     pub(super) fn has_full_batch(&self, room: usize) -> bool {

@@ -8,7 +8,7 @@ use crate::connection::request::{Api, RequestWriter};
 use crate::connection::response::Response;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::partition::{Partition, Pipeline, Saved};
+use crate::producer::partition::{Pipeline, Saved};
 use crate::producer::record::PartitionId;
 use crate::schedule::Schedule;
 use crate::status::cause::Cause;
@@ -75,7 +75,18 @@ impl Producer<'_> {
             .partitions
             .values()
             .filter(|known| known.leader == node && known.queue.has_unsent());
-        partitions.map(Partition::request_due_at).min()
+        partitions
+            .map(|known| known.batch_due_at(self.is_flushing, self.settings.request_size))
+            .min()
+    }
+
+    /// Lets the batches with a known leader begin to linger, so that no connection opens for them before they are due.
+    pub(crate) fn begin_linger(&mut self, now: Time) {
+        for partition in self.partitions.values_mut() {
+            if partition.queue.has_unsent() && partition.leader.is_some() {
+                partition.linger_until.get_or_insert(now + self.settings.linger);
+            }
+        }
     }
 
     /// Requests a producer id, if records need one.
@@ -132,12 +143,12 @@ impl Producer<'_> {
 
         let partition = self.partitions.get_mut(id)?;
         partition.in_flight += 1;
-        partition.next_request_at = None;
+        partition.linger_until = None;
         let end = partition.next_to_send();
         Some(ProduceRequest { partition: id, end, base_offset: None, log_append_time: -1 })
     }
 
-    /// Returns `true` if a partition has a batch for a broker now. Schedules the batch if only linger holds it back.
+    /// Returns `true` if a partition has a batch for a broker now. Linger begins once nothing else holds the batch back.
     fn poll_due(&mut self, cx: &Context<'_>, id: PartitionId, node: NodeId, room: usize) -> bool {
         let is_durable = self.is_durable();
         let Some(partition) = self.partitions.get_mut(id) else { return false };
@@ -161,9 +172,7 @@ impl Producer<'_> {
         if !is_open || !is_safe {
             return false;
         }
-        // A retry has lingered before.
-        let linger = if partition.queue.is_retry() { 0 } else { self.settings.linger };
-        partition.next_request_at.get_or_insert(cx.now() + linger);
+        partition.linger_until.get_or_insert(cx.now() + self.settings.linger);
         cx.now() >= partition.batch_due_at(self.is_flushing, room)
     }
 
