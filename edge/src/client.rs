@@ -133,8 +133,19 @@ impl Client<'_> {
         self.cx.clock.set_unix_time(now, unix_ms);
     }
 
-    pub(crate) fn set_connection_count(&mut self, count: usize) {
+    /// Notes how many connections the driver has, and the size of the buffer of each.
+    pub(crate) fn set_connections(&mut self, count: usize, request_size: usize) {
         self.has_single_connection = count <= 1;
+        self.producer.set_request_size(request_size);
+    }
+
+    /// Returns `true` if the next record of a partition needs a larger buffer than that of a connection.
+    pub(crate) fn has_oversized_record(&self) -> bool {
+        self.producer.has_oversized_record(&self.cx)
+    }
+
+    pub(crate) fn has_unacknowledged_batch(&self) -> bool {
+        self.producer.has_unacknowledged_batch()
     }
 
     /// Registers a task until the next such event. Returns `false` if there is no room.

@@ -182,7 +182,8 @@ impl<'d> Kafka<'d> {
         self.wait_for(interest, move |_| core::mem::replace(&mut is_registered, true).then_some(()))
     }
 
-    fn wait_for<T>(
+    /// Waits until `poll` returns a value. It is called again at each such event.
+    pub(crate) fn wait_for<T>(
         &self,
         interest: Interest,
         mut poll: impl FnMut(&mut Client<'d>) -> Option<T>,

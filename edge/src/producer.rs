@@ -23,6 +23,7 @@ mod tests;
 use crate::base::ids::TopicId;
 use crate::base::slots::{SlotMemory, Slots};
 use crate::base::time::Time;
+use crate::context::Context;
 use crate::producer::buffer::RecordBuffer;
 use crate::producer::compression::Compression;
 use crate::producer::entry::Position;
@@ -178,6 +179,32 @@ impl<'d> Producer<'d> {
             return None;
         }
         self.buffer.split(len)
+    }
+
+    /// Sets the size of the buffer for a request, which limits new records.
+    pub(crate) fn set_request_size(&mut self, size: usize) {
+        self.settings.request_size = size;
+    }
+
+    /// Returns `true` if the next record of a partition was accepted for a larger request size.
+    pub(crate) fn has_oversized_record(&self, cx: &Context<'_>) -> bool {
+        self.partitions.values().any(|known| {
+            let next = known.queue.unsent().and_then(|position| self.buffer.get(position));
+            next.is_some_and(|entry| {
+                entry.len as usize > self.room_in_request(cx.topic_name(known.topic))
+            })
+        })
+    }
+
+    /// Returns `true` if a batch was sent, and may have to be sent again.
+    pub(crate) fn has_unacknowledged_batch(&self) -> bool {
+        self.partitions.values().any(|known| known.queue.sent() > 0 || known.queue.is_retry())
+    }
+
+    /// Returns the size of the longest record that fits into a request for a topic.
+    fn room_in_request(&self, topic: &[u8]) -> usize {
+        let overhead = REQUEST_OVERHEAD + self.settings.client_id_len + topic.len();
+        self.settings.request_size.saturating_sub(overhead)
     }
 
     fn has_unpartitioned(&self) -> bool {

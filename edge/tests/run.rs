@@ -2,9 +2,11 @@
 
 use embassy_futures::select::{Either, select};
 use embassy_futures::{block_on, poll_once, yield_now};
+use embassy_time::with_timeout;
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
-use kafka_edge::{Config, Connect, Memory, Next, Ram, Record, Start};
-use kafka_sim::{Cluster, Stream};
+use kafka_codec::ApiKey;
+use kafka_edge::{Config, Connect, Memory, Next, Ram, Record, SendError, Start};
+use kafka_sim::{Cluster, Effect, Fault, Stream};
 use std::cell::Cell;
 use std::future::pending;
 use std::io;
@@ -140,4 +142,62 @@ fn records_are_sent_and_read_over_two_connections() {
     };
     let networks = [&cluster; 2].map(Simulation);
     assert!(matches!(block_on(select(program, runner.run_on(networks, Ram))), Either::First(())));
+}
+
+/// Runs a client until its program ends.
+fn finish(runner: impl Future, program: impl Future<Output = ()>) {
+    let result =
+        block_on(with_timeout(embassy_time::Duration::from_secs(30), select(runner, program)));
+    assert!(result.is_ok(), "the program hangs");
+}
+
+#[test]
+fn every_record_that_is_accepted_for_two_connections_is_delivered() {
+    let cluster = Cluster::default();
+    cluster.create_topic("readings", 1);
+    let mut memory: Memory<32_768> = Memory::new();
+    let (kafka, mut runner) = kafka_edge::new(&mut memory, Config::new("localhost:9092"));
+    let large = Record::new(&[7; 5_000]);
+    // The client does not know yet that its buffer will be divided.
+    for record in [Record::new(b"20.5"), large] {
+        kafka.try_send("readings", record).unwrap();
+    }
+    let mut lengths = vec![4, 5_000];
+    finish(runner.run_on([&cluster; 2].map(Simulation), Ram), async {
+        let refused = kafka.send("readings", large).await;
+        let Err(SendError::TooLarge { limit }) = refused else { panic!("{refused:?}") };
+        assert_eq!(kafka.flush().await.delivered, 2);
+        // The sizes of key, value and headers take 4 bytes.
+        lengths.push(limit - 4);
+        kafka.send("readings", Record::new(&vec![7; limit - 4])).await.unwrap();
+        assert_eq!(kafka.flush().await.trouble, None);
+    });
+    finish(runner.run(Simulation(&cluster), Ram), async {
+        lengths.push(5_000);
+        kafka.send("readings", large).await.unwrap();
+        kafka.flush().await;
+    });
+    assert!(cluster.values("readings", 0).iter().map(Vec::len).eq(lengths));
+}
+
+/// A broker recognizes a retry only if it is the same batch.
+#[test]
+fn a_batch_in_doubt_is_not_split_for_two_connections() {
+    let cluster = Cluster::default();
+    cluster.create_topic("readings", 1);
+    cluster.plan([Fault { count: 2, ..Fault::at(ApiKey::PRODUCE, Effect::CutResponse(0)) }]);
+    let mut memory: Memory<32_768> = Memory::new();
+    let (kafka, mut runner) = kafka_edge::new(&mut memory, Config::new("localhost:9092"));
+    for number in 0..7 {
+        kafka.try_send("readings", Record::new(&[number; 1_000])).unwrap();
+    }
+    finish(runner.run(Simulation(&cluster), Ram), async {
+        while cluster.values("readings", 0).is_empty() {
+            yield_now().await;
+        }
+    });
+    finish(runner.run_on([&cluster; 2].map(Simulation), Ram), async {
+        assert_eq!(kafka.flush().await.delivered, 7);
+    });
+    assert_eq!(cluster.values("readings", 0).len(), 7);
 }

@@ -132,7 +132,7 @@ fn a_single_connection_fetches_from_a_follower_that_supports_it() {
         [(11, 1, true), (10, 1, false), (11, 2, false)]
     {
         let mut script = Script::new(CONFIG);
-        script.client.set_connection_count(connections);
+        script.client.set_connections(connections, 500);
         script.client.subscribe("commands", Start::Oldest);
         script.connect(&[(ApiKey::METADATA, 7), (ApiKey::FETCH, fetch_version)]);
         let brokers = [MetadataResponseBroker {

@@ -127,13 +127,8 @@ impl<'b> RequestWriter<'b> {
         Some(Written { api, version: self.version.unwrap_or(0), len })
     }
 
-    /// Returns the size of the largest request that fits.
-    pub(crate) fn capacity(&self) -> usize {
-        self.buffer.len()
-    }
-
     pub(crate) fn fits(&self) -> bool {
-        self.len <= self.capacity()
+        self.len <= self.buffer.len()
     }
 
     /// Takes the second half of the buffer away, as scratch memory.

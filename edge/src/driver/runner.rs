@@ -2,6 +2,7 @@
 
 use crate::base::ids::ConnectionId;
 use crate::base::wakers::Interest;
+use crate::client::Client;
 use crate::client::session::{Action, Session};
 use crate::connection::CONNECT_TIMEOUT;
 use crate::driver::steps::Steps;
@@ -21,15 +22,18 @@ pub struct Runner<'d> {
     kafka: Kafka<'d>,
     /// Holds a request until it is written, and then chunks of its response.
     buffer: &'d mut [u8],
+    /// `true` if the last batches were built in a share of the buffer, and not in all of it.
+    is_divided: bool,
 }
 
 impl<'d> Runner<'d> {
     pub(super) const fn new(kafka: Kafka<'d>, buffer: &'d mut [u8]) -> Self {
-        Self { kafka, buffer }
+        Self { kafka, buffer, is_divided: false }
     }
 
     /// Returns the client in steps, for programs without an executor.
-    pub fn into_steps(self) -> Steps<'d> {
+    pub fn into_steps(mut self) -> Steps<'d> {
+        self.use_one_connection();
         Steps::new(self.kafka, self.buffer)
     }
 
@@ -39,29 +43,51 @@ impl<'d> Runner<'d> {
     /// The future can be dropped at any time, for example to switch a radio off. Call this again to continue, with the same store,
     /// and with the same network or another one.
     pub async fn run(&mut self, mut network: impl Connect, mut store: impl Store) -> ! {
+        self.use_one_connection();
         // Without an array, the futures take less of the stack than in `run_on`.
         let session = serve(self.kafka, 0, &mut network, self.buffer);
         join(session, store.serve(self.kafka)).await.1
     }
 
     /// Does the same as [`run`](Self::run) with a connection for each network, if several brokers lead the partitions. The
-    /// connections share the memory for messages, so batches are smaller.
+    /// connections share the memory for messages equally, so batches are smaller, and so is the limit of
+    /// [`SendError::TooLarge`](crate::SendError::TooLarge).
+    ///
+    /// Larger records that were accepted or stored before this call are still delivered: for them, the client uses only the
+    /// first network for a moment.
     pub async fn run_on<C: Connect, const N: usize>(
         &mut self,
         mut networks: [C; N],
         mut store: impl Store,
     ) -> ! {
-        let room = self.buffer.len() / N.max(1);
-        let mut buffers = self.buffer.chunks_exact_mut(room);
-        let kafka = self.kafka;
-        kafka.with(|client| client.set_connection_count(N));
-        let mut indices = 0..;
-        let sessions = networks.each_mut().map(|network| {
-            let (index, buffer) =
-                (indices.next().unwrap_or_default(), buffers.next().unwrap_or_default());
-            serve(kafka, index, network, buffer)
-        });
-        join(join_array(sessions), store.serve(kafka)).await.1
+        let (kafka, share) = (self.kafka, self.buffer.len() / N.max(1));
+        kafka.with(|client| client.set_connections(N, share));
+        let connections = async {
+            while let Some(first) = networks.first_mut() {
+                if !self.is_divided {
+                    // A retry has to be the same batch, so it needs the same room.
+                    let fits = until(kafka, |client| {
+                        !client.has_oversized_record() && !client.has_unacknowledged_batch()
+                    });
+                    select(fits, serve(kafka, 0, first, self.buffer)).await;
+                }
+                self.is_divided = true;
+                let mut shares = (0..).zip(self.buffer.chunks_exact_mut(share.max(1)));
+                let sessions = networks.each_mut().map(|network| {
+                    let (index, buffer) = shares.next().unwrap_or_default();
+                    serve(kafka, index, network, buffer)
+                });
+                select(until(kafka, |client| client.has_oversized_record()), join_array(sessions))
+                    .await;
+                self.is_divided = false;
+            }
+        };
+        join(connections, store.serve(kafka)).await.1
+    }
+
+    fn use_one_connection(&mut self) {
+        self.is_divided = false;
+        self.kafka.with(|client| client.set_connections(1, self.buffer.len()));
     }
 
     /// Keeps the store up to date while there is no network. Never ends.
@@ -71,6 +97,11 @@ impl<'d> Runner<'d> {
     pub async fn hold(&mut self, mut store: impl Store) -> ! {
         store.serve(self.kafka).await
     }
+}
+
+/// Waits until a condition holds. It is checked before each step of the connections in the same task.
+async fn until(kafka: Kafka<'_>, condition: fn(&Client<'_>) -> bool) {
+    kafka.wait_for(Interest::Network, |client| condition(client).then_some(())).await;
 }
 
 fn now() -> u64 {

@@ -5,7 +5,7 @@ use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::entry::{Entry, Position, State};
 use crate::producer::record::{PartitionId, Record, SendError, Target, Ticket, TicketKind};
-use crate::producer::{Mode, Producer, REQUEST_OVERHEAD, Unpartitioned};
+use crate::producer::{Mode, Producer, Unpartitioned};
 use crate::status::report::Reason;
 use kafka_codec::record;
 
@@ -62,8 +62,7 @@ impl Producer<'_> {
             Mode::Durable { max_record } => self.buffer.longest(4).min(max_record),
             Mode::Starting | Mode::Volatile => self.buffer.longest(1),
         };
-        let overhead = REQUEST_OVERHEAD + self.settings.client_id_len + topic.len();
-        let limit = longest.min(self.settings.request_size.saturating_sub(overhead));
+        let limit = longest.min(self.room_in_request(topic.as_bytes()));
         if len > limit {
             return Err(SendError::TooLarge { limit });
         }

@@ -38,6 +38,10 @@ impl Queue {
         self.sent
     }
 
+    pub(super) fn unsent(&self) -> Option<Position> {
+        self.unsent
+    }
+
     pub(super) fn has_unsent(&self) -> bool {
         self.unsent.is_some()
     }

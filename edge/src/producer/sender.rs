@@ -11,7 +11,7 @@ use crate::producer::Producer;
 use crate::producer::partition::{Pipeline, Saved};
 use crate::producer::record::PartitionId;
 use crate::schedule::Schedule;
-use crate::status::cause::Cause;
+use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
 use kafka_codec::api::init_producer_id::InitProducerIdResponse;
 use kafka_codec::api::produce::{PartitionProduceResponse, ProduceResponse};
@@ -131,25 +131,32 @@ impl Producer<'_> {
         node: NodeId,
         out: &mut RequestWriter<'_>,
     ) -> Option<ProduceRequest> {
-        let id = self.partitions.ids().find(|id| self.poll_due(cx, *id, node, out.capacity()))?;
+        let id = self.partitions.ids().find(|id| self.poll_due(cx, *id, node))?;
         let partition = self.partitions.get(id)?;
+        let first = partition.next_to_send();
         // There is no transactional id.
         out.begin(cx, &PRODUCE).null().i16(ACKS_ALL).i32(REPLICATION_TIMEOUT);
         out.array(1).string(cx.topic_name(partition.topic)).array(1).i32(partition.index());
         let size = out.placeholder();
-        // Without room for a batch header, the request does not fit.
-        out.put_with(|room| self.build_batch(cx, id, room).unwrap_or(BATCH_HEADER_LEN));
+        out.put_with(|room| self.build_batch(cx, id, room).unwrap_or(0));
         out.fill_size(size);
 
         let partition = self.partitions.get_mut(id)?;
+        let end = partition.next_to_send();
+        if end == first {
+            // The record was accepted or stored when the buffer was larger. It waits, and other partitions go on.
+            cx.raise(partition.scope(), Cause::Limit(Limit::RequestBuffer));
+            partition.failures = partition.failures.saturating_add(1);
+            partition.schedule_retry(cx.retry_at(partition.failures));
+            return None;
+        }
         partition.in_flight += 1;
         partition.linger_until = None;
-        let end = partition.next_to_send();
         Some(ProduceRequest { partition: id, end, base_offset: None, log_append_time: -1 })
     }
 
     /// Returns `true` if a partition has a batch for a broker now. Linger begins once nothing else holds the batch back.
-    fn poll_due(&mut self, cx: &Context<'_>, id: PartitionId, node: NodeId, room: usize) -> bool {
+    fn poll_due(&mut self, cx: &Context<'_>, id: PartitionId, node: NodeId) -> bool {
         let is_durable = self.is_durable();
         let Some(partition) = self.partitions.get_mut(id) else { return false };
         if !partition.queue.has_unsent() || partition.leader != Some(node) {
@@ -173,7 +180,7 @@ impl Producer<'_> {
             return false;
         }
         partition.linger_until.get_or_insert(cx.now() + self.settings.linger);
-        cx.now() >= partition.batch_due_at(self.is_flushing, room)
+        cx.now() >= partition.batch_due_at(self.is_flushing, self.settings.request_size)
     }
 
     /// Builds the next batch of a partition at the start of `room`, and returns its size.

@@ -90,7 +90,7 @@ impl Shared {
         store: S,
         encrypt: Option<Box<Encrypt>>,
     ) -> Arc<Self> {
-        client.set_connection_count(ConnectionId::COUNT);
+        client.set_connections(ConnectionId::COUNT, REQUEST_SIZE);
         if !S::LASTS {
             client.start();
         }
