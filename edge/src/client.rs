@@ -6,6 +6,7 @@ pub(crate) mod config;
 mod consuming;
 mod dispatch;
 mod durability;
+mod health;
 pub(crate) mod membership;
 mod metadata;
 mod route;
@@ -119,7 +120,10 @@ impl Client<'_> {
     }
 
     pub(crate) fn report(&self) -> Report {
-        Report { trouble: self.cx.problems.newest().map(Into::into), ..self.producer.report() }
+        Report {
+            trouble: self.cx.problems.iter().next().map(|(_, cause)| cause.into()),
+            ..self.producer.report()
+        }
     }
 
     pub(crate) fn set_login(&mut self, login: Login<'_>) {

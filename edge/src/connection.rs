@@ -15,7 +15,7 @@ use crate::connection::sasl::{Credentials, Exchange, Progress};
 use crate::context::Context;
 use crate::status::cause::Cause;
 use kafka_codec::session::ApiVersions;
-use kafka_codec::{ErrorCode, EventKind};
+use kafka_codec::{ApiKey, ErrorCode, EventKind};
 
 /// The number of requests in flight. Brokers recognize the last five batches of a producer.
 const MAX_IN_FLIGHT: usize = 5;
@@ -79,7 +79,7 @@ pub(crate) enum Completion<T> {
     Handshake,
     /// The broker has refused ApiVersions. The connection will ask again.
     Refused(ErrorCode),
-    Part(T, ErrorCode),
+    Part(T, ApiKey, ErrorCode),
 }
 
 impl<T> Connection<T> {
@@ -160,6 +160,14 @@ impl<T> Connection<T> {
     /// Returns the reason why the connection has to be closed, if there is one.
     pub(crate) fn failure(&self) -> Option<Cause> {
         self.failure
+    }
+
+    /// Returns the request that a failure after the handshake is about: the one that could not be sent, or else the one whose
+    /// response comes next.
+    pub(crate) fn failed_api(&self) -> Option<ApiKey> {
+        let request =
+            if self.failure.is_some() { self.in_flight.back() } else { self.in_flight.front() };
+        request.filter(|_| self.is_ready()).map(|request| request.api.response.api_key)
     }
 
     pub(crate) fn has_secret(&self) -> bool {
@@ -267,8 +275,11 @@ impl<T> Connection<T> {
         let error = response.error();
         self.paused_until = self.paused_until.max(response.throttled_until());
         self.response = None;
-        match (self.in_flight.pop_front()?.sender, error) {
-            (Sender::Part(tag), _) => return Some(Completion::Part(tag, error)),
+        let InFlight { api, sender, .. } = self.in_flight.pop_front()?;
+        match (sender, error) {
+            (Sender::Part(tag), _) => {
+                return Some(Completion::Part(tag, api.response.api_key, error));
+            }
             (Sender::ApiVersions(_), ErrorCode::None) => {
                 self.stage = if credentials.uses_sasl() { Stage::Sasl } else { Stage::Ready };
             }

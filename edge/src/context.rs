@@ -57,7 +57,7 @@ impl<'d> Context<'d> {
 
     /// Reports that an activity has failed.
     pub(crate) fn raise(&mut self, scope: Scope, cause: Cause) {
-        if self.problems.raise(scope, cause) {
+        if self.problems.raise(scope, cause, self.now()) {
             self.wake(Interest::Progress);
         }
     }

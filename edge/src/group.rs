@@ -107,7 +107,7 @@ impl<'d> Member<'d> {
     pub(crate) fn poll_leave(&mut self, cx: &mut Context<'_>, consumer: &mut Consumer<'_>) -> bool {
         if !core::mem::replace(&mut self.wants_to_leave, true) {
             consumer.mark_all_processed();
-            consumer.revoke_all(cx.now());
+            consumer.revoke_all(cx);
             cx.wake(Interest::Network);
         }
         self.has_left()
@@ -173,9 +173,9 @@ impl<'d> Member<'d> {
     }
 
     /// Gives up all partitions in good order, to join again.
-    fn rejoin(&mut self, cx: &Context<'_>, consumer: &mut Consumer<'_>) {
+    fn rejoin(&mut self, cx: &mut Context<'_>, consumer: &mut Consumer<'_>) {
         self.stage = Stage::Unjoined;
-        consumer.revoke_all(cx.now());
+        consumer.revoke_all(cx);
     }
 
     /// Notes that the coordinator has let the member go.
@@ -183,6 +183,10 @@ impl<'d> Member<'d> {
         self.stage = Stage::Unjoined;
         self.id.clear();
         self.id.mark_unsaved(cx);
+        if self.wants_to_leave {
+            cx.resolve(Scope::Group);
+            cx.resolve(Scope::GroupLeader);
+        }
         if self.failures > 0 {
             self.paused_until = cx.retry_at(self.failures);
         }
@@ -191,10 +195,10 @@ impl<'d> Member<'d> {
     }
 
     /// Ends the membership without a commit, since other members have the partitions.
-    fn handle_fenced(&mut self, consumer: &mut Consumer<'_>) {
+    fn handle_fenced(&mut self, cx: &mut Context<'_>, consumer: &mut Consumer<'_>) {
         self.stage = Stage::Unjoined;
         self.id.clear();
-        consumer.release_all();
+        consumer.release_all(cx);
     }
 
     /// Acts on the error code of a response from the coordinator, which can be [`ErrorCode::None`].
@@ -206,9 +210,7 @@ impl<'d> Member<'d> {
     ) {
         match error {
             ErrorCode::None => {
-                if self.failures > 0 {
-                    cx.resolve(Scope::Group);
-                }
+                cx.resolve(Scope::Group);
                 (self.failures, self.paused_until) = (0, 0);
                 return;
             }
@@ -230,12 +232,12 @@ impl<'d> Member<'d> {
                 };
                 // A restored member still has to leave, by its own protocol.
                 if self.stage != Stage::Leaving {
-                    self.handle_fenced(consumer);
+                    self.handle_fenced(cx, consumer);
                 }
             }
             _ => match error.remedy() {
                 Remedy::Locate => self.coordinator = None,
-                Remedy::Rejoin => self.handle_fenced(consumer),
+                Remedy::Rejoin => self.handle_fenced(cx, consumer),
                 _ => {}
             },
         }

@@ -133,9 +133,9 @@ impl MetadataRequest {
         }
     }
 
-    fn complete(&self, client: &mut Client<'_>, mut error: ErrorCode) {
+    fn complete(&self, client: &mut Client<'_>, error: ErrorCode) {
         let Self { topic, partition_count: count, .. } = *self;
-        client.producer.handle_metadata(topic, count, &self.sticky);
+        client.producer.handle_metadata(&mut client.cx, topic, count, &self.sticky);
         if error == ErrorCode::None && count > 0 {
             if client.cx.topics.partition_count(topic) != count {
                 client.cx.topics.set_partition_count(topic, count);
@@ -147,13 +147,20 @@ impl MetadataRequest {
             }
         }
         let Client { cx, producer, consumer, .. } = client;
-        if error == ErrorCode::None && producer.missing_partition(topic, count).is_some() {
-            error = ErrorCode::UnknownTopicOrPartition;
-        }
+        let missing = producer.missing_partition(topic, count);
         if error != ErrorCode::None {
             cx.raise(Scope::Metadata(topic), Cause::Refused(error));
+        } else {
+            cx.resolve(Scope::Metadata(topic));
+            if let Some(index) = missing {
+                cx.raise(
+                    Scope::Produce(topic, index),
+                    Cause::Refused(ErrorCode::UnknownTopicOrPartition),
+                );
+            }
         }
         let is_complete = error == ErrorCode::None
+            && missing.is_none()
             && !producer.lacks_leader(cx, topic)
             && !consumer.lacks_leader(cx, topic);
         cx.topics.end_refresh(topic, is_complete, cx.clock.now(), &mut cx.random);

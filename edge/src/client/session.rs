@@ -229,16 +229,15 @@ impl Session {
         match completion {
             Completion::Handshake => {}
             Completion::Refused(error) => client.cx.raise(self.scope(), Cause::Refused(error)),
-            Completion::Part(mut request, error) => {
-                match request.outcome(error) {
-                    Outcome::Progress if self.failures > 0 => {
-                        self.failures = 0;
-                        client.cx.resolve(self.scope());
-                    }
+            Completion::Part(mut request, api, error) => {
+                let outcome = request.outcome(error);
+                match outcome {
+                    Outcome::Progress => self.failures = 0,
+                    Outcome::Neutral => {}
                     Outcome::BackOff => self.connection.back_off(&mut client.cx),
-                    Outcome::Progress | Outcome::Neutral => {}
                 }
                 request.handle_response(client, &mut self.route, Response::Complete(error));
+                client.review_problems(self.route.endpoint(), api, outcome == Outcome::Progress);
             }
         }
     }
@@ -252,6 +251,7 @@ impl Session {
     ) {
         client.cx.clock.advance(now);
         let (failure, was_ready) = (self.failure().or(failure), self.connection.is_ready());
+        let scope = self.scope();
         self.connection
             .reset(|request| request.handle_response(client, &mut self.route, Response::Lost));
         let mut retry_at = 0;
@@ -267,7 +267,7 @@ impl Session {
                     AUTHENTICATION_BACKOFF + client.cx.random.below(AUTHENTICATION_BACKOFF);
                 retry_at = client.cx.now() + Time::from(backoff);
             }
-            client.cx.raise(self.scope(), cause);
+            client.cx.raise(scope, cause);
         }
         (self.socket, self.stalled_since) = (Socket::Closed { retry_at }, None);
         client.producer.handle_disconnect(self.route.node());
@@ -279,7 +279,7 @@ impl Session {
     }
 
     fn scope(&self) -> Scope {
-        Scope::Connection(self.route.endpoint())
+        Scope::Connection(self.route.endpoint(), self.connection.failed_api())
     }
 }
 

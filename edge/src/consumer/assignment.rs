@@ -56,13 +56,13 @@ impl Consumer<'_> {
             cx.raise(Scope::Assign(topic), Cause::Limit(Limit::ConsumerPartitions));
             return None;
         };
-        cx.resolve(Scope::Assign(topic));
         cx.topics.invalidate(topic);
         Some(partition)
     }
 
     /// Begins an assignment by the group. [`assign`](Self::assign) names its partitions.
-    pub(crate) fn begin_assignment(&mut self) {
+    pub(crate) fn begin_assignment(&mut self, cx: &mut Context<'_>) {
+        self.topics().for_each(|topic| cx.resolve(Scope::Assign(topic)));
         for partition in self.partitions.values_mut().filter(|known| !known.is_revoked()) {
             partition.ownership = Ownership::Unconfirmed;
         }
@@ -86,14 +86,14 @@ impl Consumer<'_> {
         for partition in self.partitions.values_mut() {
             if partition.ownership == Ownership::Unconfirmed {
                 partition.ownership = Ownership::Revoked { deadline: now + GRACE };
-                (partition.commit_failures, partition.commit_retry_at) = (0, 0);
+                (partition.commit_failures, partition.next_commit_at) = (0, 0);
             }
         }
     }
 
-    pub(crate) fn revoke_all(&mut self, now: Time) {
-        self.begin_assignment();
-        self.end_assignment(now);
+    pub(crate) fn revoke_all(&mut self, cx: &mut Context<'_>) {
+        self.begin_assignment(cx);
+        self.end_assignment(cx.now());
     }
 
     pub(crate) fn has_revoked(&self) -> bool {
@@ -102,12 +102,13 @@ impl Consumer<'_> {
 
     /// Gives up the revoked partitions whose time has come.
     pub(crate) fn release_revoked(&mut self, cx: &mut Context<'_>) {
-        self.partitions.remove_if(|known| known.release_at().is_some_and(|time| time <= cx.now()));
+        let now = cx.now();
+        self.partitions.remove_if(cx, |known| known.release_at().is_some_and(|time| time <= now));
     }
 
     /// Gives up all partitions without a commit, since other members have them already.
-    pub(crate) fn release_all(&mut self) {
-        self.partitions.remove_if(|_| true);
+    pub(crate) fn release_all(&mut self, cx: &mut Context<'_>) {
+        self.partitions.remove_if(cx, |_| true);
     }
 
     pub(crate) fn set_leader(&mut self, topic: TopicId, index: i32, leader: Option<NodeId>) {

@@ -324,9 +324,7 @@ fn reset_position(
 fn handle_error_code(cx: &mut Context<'_>, partition: &mut AssignedPartition, error: ErrorCode) {
     let scope = Scope::Fetch(partition.topic(), partition.index());
     if error == ErrorCode::None {
-        if partition.failures > partition.corruptions {
-            cx.resolve(scope);
-        }
+        cx.resolve(scope);
         // The corrupt batch can follow again.
         partition.failures = partition.corruptions;
         return;

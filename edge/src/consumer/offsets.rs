@@ -36,10 +36,10 @@ impl Consumer<'_> {
             return;
         }
         for partition in self.partitions.values_mut() {
-            if cx.now() >= partition.auto_commit_at && partition.committed != partition.processed()
+            if cx.now() >= partition.next_commit_at && partition.committed != partition.processed()
             {
                 partition.wants_commit = true;
-                partition.auto_commit_at = cx.now() + self.settings.commit_interval;
+                partition.next_commit_at = cx.now() + self.settings.commit_interval;
                 cx.wake(Interest::Store);
             }
         }
@@ -117,14 +117,13 @@ impl Consumer<'_> {
         if error != ErrorCode::None {
             partition.commit_failures = partition.commit_failures.saturating_add(1);
             // Without jitter, the partitions of a request stay together.
-            partition.commit_retry_at =
+            partition.next_commit_at =
                 cx.now() + Time::from(longest_backoff(partition.commit_failures));
             return cx.raise(Scope::Commit(topic, index), Cause::Refused(error));
         }
         (partition.committed, partition.wants_commit) = (offset, false);
-        if core::mem::take(&mut partition.commit_failures) > 0 {
-            cx.resolve(Scope::Commit(topic, index));
-        }
+        partition.commit_failures = 0;
+        cx.resolve(Scope::Commit(topic, index));
         cx.wake(Interest::Progress);
     }
 

@@ -3,7 +3,9 @@
 use crate::base::ids::{NodeId, TopicId};
 use crate::base::slots::{SlotId, SlotMemory, Slots};
 use crate::base::time::Time;
+use crate::base::wakers::Interest;
 use crate::context::Context;
+use crate::status::problems::Scope;
 use kafka_codec::record::BatchHeader;
 
 /// The offset of a partition that begins with the next new record, until ListOffsets has resolved it.
@@ -45,12 +47,10 @@ pub(crate) struct AssignedPartition {
     /// The offset that is being committed.
     pub(super) committing: Option<i64>,
     pub(super) wants_commit: bool,
-    /// The earliest time for the next automatic commit to a store.
-    pub(super) auto_commit_at: Time,
     /// The number of consecutive commits that the group has refused.
     pub(super) commit_failures: u8,
-    /// The end of the backoff after the last of them.
-    pub(super) commit_retry_at: Time,
+    /// The earliest time at which the client commits again by itself: after a refusal, or after an automatic commit to a store.
+    pub(super) next_commit_at: Time,
 }
 
 /// The consumer's claim to a partition. Without a group, it is always `Owned`.
@@ -117,7 +117,7 @@ impl AssignedPartition {
             self.wants_commit
         };
         let offset = self.processed();
-        (is_wanted && offset >= 0 && offset != self.committed).then_some(self.commit_retry_at)
+        (is_wanted && offset >= 0 && offset != self.committed).then_some(self.next_commit_at)
     }
 
     /// Returns the time at which a revoked partition is given up, once there is nothing to commit.
@@ -237,17 +237,23 @@ impl<'d> AssignedPartitions<'d> {
             committed: -1,
             committing: None,
             wants_commit: false,
-            auto_commit_at: 0,
             commit_failures: 0,
-            commit_retry_at: 0,
+            next_commit_at: 0,
         };
         self.slots.insert(slot, partition);
         self.slots.get_mut(slot)
     }
 
-    pub(super) fn remove_if(&mut self, mut matches: impl FnMut(&AssignedPartition) -> bool) {
+    pub(super) fn remove_if(
+        &mut self,
+        cx: &mut Context<'_>,
+        matches: impl Fn(&AssignedPartition) -> bool,
+    ) {
         for slot in self.slots.ids() {
-            if self.slots.get(slot).is_some_and(&mut matches) {
+            if let Some(partition) = self.slots.get(slot).filter(|known| matches(known)) {
+                cx.resolve(Scope::Fetch(partition.topic, partition.index));
+                // Tasks may wait for its commit, or behind its records.
+                cx.wake(Interest::Progress);
                 self.slots.remove(slot);
             }
         }

@@ -219,6 +219,7 @@ impl Member<'_> {
         self.epoch = generation;
         self.stage = Stage::Syncing { members_len, deadline: cx.now() + METADATA_TIMEOUT };
         self.assignor.clear();
+        cx.resolve(Scope::GroupLeader);
         let Some(stashed) = consumer.scratch().get(..members_len) else {
             return self.resign(cx, consumer, Limit::FetchBuffer);
         };
@@ -241,7 +242,7 @@ impl Member<'_> {
         if assignment_len > consumer.scratch().len() {
             return self.resign(cx, consumer, Limit::FetchBuffer);
         }
-        consumer.begin_assignment();
+        consumer.begin_assignment(cx);
         consumer.with_scratch(|consumer, scratch| {
             let assignment = unstash(&mut scratch.get(..assignment_len).unwrap_or_default());
             for assigned in partitions_of(assignment.unwrap_or_default()) {

@@ -155,7 +155,7 @@ impl HeartbeatRequest {
                 self.interval = interval
             }
             EventKind::Array(field, _) if field == Assignment::topic_partitions => {
-                consumer.begin_assignment();
+                consumer.begin_assignment(cx);
                 self.has_assignment = true;
             }
             EventKind::Uuid(TopicPartitions::topic_id, uuid) => {

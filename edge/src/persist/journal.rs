@@ -37,6 +37,8 @@ pub(crate) struct JournalState {
     unsynced: u16,
     /// `true` if the store takes no records until it is trimmed.
     is_full: bool,
+    /// `true` if a trim has begun and not ended, so that it has to be repeated.
+    is_trimming: bool,
     is_failing: bool,
 }
 
@@ -150,8 +152,10 @@ impl<'c, 'd> Journal<'c, 'd> {
             Some(StoreOp::Sync)
         } else if self.producer.trimmable() >= if is_full { 1 } else { TRIM_AFTER } {
             Some(StoreOp::Trim)
+        } else if self.producer.wants_reload(pressure) {
+            Some(StoreOp::Reload)
         } else {
-            self.producer.wants_reload(pressure).then_some(StoreOp::Reload)
+            self.state.is_trimming.then_some(StoreOp::Trim)
         }
     }
 
@@ -233,6 +237,7 @@ impl<'c, 'd> Journal<'c, 'd> {
 
     /// Begins to trim the store, and returns the partitions that have records in it.
     pub(crate) fn begin_trim(&mut self) -> impl Iterator<Item = PartitionId> + use<> {
+        self.state.is_trimming = true;
         self.producer.begin_trim();
         self.producer.partitions().ids()
     }
@@ -248,14 +253,15 @@ impl<'c, 'd> Journal<'c, 'd> {
     }
 
     pub(crate) fn end_trim(&mut self) {
-        self.state.is_full = false;
+        (self.state.is_full, self.state.is_trimming) = (false, false);
     }
 
     /// Notes whether the store works.
     pub(crate) fn handle_result(&mut self, result: Result<(), Cause>) {
         self.state.is_failing = result.is_err();
-        if let Err(cause) = result {
-            self.cx.raise(Scope::Store, cause);
+        match result {
+            Ok(()) => self.cx.resolve(Scope::Store),
+            Err(cause) => self.cx.raise(Scope::Store, cause),
         }
     }
 }

@@ -116,6 +116,10 @@ impl Producer<'_> {
             self.backlog.trimmable += spilled as u32;
             partition.completed = end;
         }
+        if !partition.has_records() {
+            // No acknowledgement will follow.
+            cx.resolve(partition.scope());
+        }
         if found.is_some_and(|found| found != partition.completed) {
             self.bump_epoch(cx, id);
         }

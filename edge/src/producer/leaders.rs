@@ -69,7 +69,13 @@ impl Producer<'_> {
     }
 
     /// Ends a Metadata response for a topic with `count` partitions: a partition that has no index yet gets one.
-    pub(crate) fn handle_metadata(&mut self, topic: TopicId, count: i32, sticky: &StickyChoice) {
+    pub(crate) fn handle_metadata(
+        &mut self,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+        count: i32,
+        sticky: &StickyChoice,
+    ) {
         // The store can have records for partitions that had no leader.
         self.backlog.has_spilled |= self.is_durable();
         let needs_index = |known: &&mut Partition| match known.target {
@@ -79,6 +85,7 @@ impl Producer<'_> {
             Target::Any | Target::Hash(_) => true,
         };
         let Some(partition) = self.partitions.values_mut().find(needs_index) else { return };
+        cx.resolve(partition.scope());
         (partition.target, partition.leader) = match (partition.target, sticky.chosen) {
             // The next refresh finds its leader.
             (Target::Hash(_), _) => (partition.target.resolve(count), None),

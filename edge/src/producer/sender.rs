@@ -118,6 +118,7 @@ impl Producer<'_> {
             Response::Complete(_) if self.identity.id.is_some() => {}
             Response::Complete(ErrorCode::None) => {
                 (self.identity.id, self.identity.is_unsaved) = (request.id, true);
+                cx.resolve(Scope::ProducerId);
                 cx.wake(Interest::Store);
             }
             Response::Complete(error) => cx.raise(Scope::ProducerId, Cause::Refused(error)),

@@ -86,6 +86,6 @@ fn a_new_leader_waits_for_the_responses_of_the_old_one() {
 fn a_key_chooses_its_partition_also_without_a_leader() {
     let (mut producer, mut cx, topic) = start();
     let id = producer.add_partition(&mut cx, topic, Target::Hash(7)).unwrap();
-    producer.handle_metadata(topic, 3, &StickyChoice::default());
+    producer.handle_metadata(&mut cx, topic, 3, &StickyChoice::default());
     assert_eq!(producer.partitions.get(id).unwrap().index(), 1);
 }

@@ -1,17 +1,31 @@
 //! The current problems of a client.
 
 use crate::base::ids::{Endpoint, TopicId};
+use crate::base::time::{NEVER, Time};
 use crate::status::cause::Cause;
+use kafka_codec::ApiKey;
 
-/// The newest problem. Any success ends it.
-#[derive(Default)]
-pub(crate) struct Problems(Option<Cause>);
+/// The time after which a problem that has not recurred is over. Everything that fails is retried sooner.
+const LIFETIME: Time = 5 * 60_000;
+
+/// The current problems, oldest first, and at most one for each [`Scope`].
+///
+/// If there are too many, an old one makes room. It returns when its next retry fails.
+#[derive(Clone, Default)]
+pub(crate) struct Problems(heapless::Vec<Entry, 8>);
+
+#[derive(Clone, Copy)]
+struct Entry {
+    scope: Scope,
+    cause: Cause,
+    expires_at: Time,
+}
 
 /// The activity that has a problem. Only the part that does it raises and resolves its problems.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Scope {
-    /// Connecting to an address, and exchanging requests with it.
-    Connection(Endpoint),
+    /// Using a connection. If it failed after its handshake, with the request that it failed at.
+    Connection(Endpoint, Option<ApiKey>),
     /// Refreshing the metadata of a topic.
     Metadata(TopicId),
     /// Getting a producer id.
@@ -37,17 +51,79 @@ pub(crate) enum Scope {
 }
 
 impl Problems {
-    /// Records a problem. Returns `true` if that is a change.
-    pub(crate) fn raise(&mut self, _: Scope, cause: Cause) -> bool {
-        self.0.replace(cause) != Some(cause)
+    /// Records a problem. Returns `false` if it is a lasting one that is known already.
+    pub(crate) fn raise(&mut self, scope: Scope, cause: Cause, now: Time) -> bool {
+        // No retry would bring these back.
+        let is_lasting = matches!(scope, Scope::Subscribe | Scope::Assign(_) | Scope::GroupLeader);
+        if is_lasting && self.contains(scope) {
+            return false;
+        }
+        self.resolve(scope);
+        if self.0.is_full() {
+            self.remove(self.0.iter().position(|entry| entry.expires_at != NEVER).unwrap_or(0));
+        }
+        let expires_at = if is_lasting { NEVER } else { now + LIFETIME };
+        let _ = self.0.push(Entry { scope, cause, expires_at });
+        true
     }
 
-    /// Ends the problem. Returns `true` if there was one.
-    pub(crate) fn resolve(&mut self, _: Scope) -> bool {
-        self.0.take().is_some()
+    /// Ends the problem of a scope. Returns `true` if there was one.
+    pub(crate) fn resolve(&mut self, scope: Scope) -> bool {
+        self.position(scope).map(|index| self.remove(index)).is_some()
     }
 
-    pub(crate) fn newest(&self) -> Option<Cause> {
-        self.0
+    pub(crate) fn contains(&self, scope: Scope) -> bool {
+        self.position(scope).is_some()
+    }
+
+    /// Returns the problems, newest first.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (Scope, Cause)> {
+        self.0.iter().rev().map(|entry| (entry.scope, entry.cause))
+    }
+
+    /// Returns a problem that has expired, or of which `is_over` says so.
+    pub(crate) fn find_ended(
+        &self,
+        now: Time,
+        is_over: impl Fn(Scope, Cause) -> bool,
+    ) -> Option<Scope> {
+        let ended = self
+            .0
+            .iter()
+            .find(|entry| now >= entry.expires_at || is_over(entry.scope, entry.cause));
+        ended.map(|entry| entry.scope)
+    }
+
+    #[inline(never)]
+    fn position(&self, scope: Scope) -> Option<usize> {
+        self.0.iter().position(|entry| entry.scope == scope)
+    }
+
+    // `Vec::remove` would link a panic.
+    fn remove(&mut self, index: usize) {
+        let Some(mut moved) = self.0.pop() else { return };
+        for entry in self.0.get_mut(index..).unwrap_or_default().iter_mut().rev() {
+            core::mem::swap(entry, &mut moved);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::slots::SlotId;
+
+    #[test]
+    fn many_problems_do_not_displace_one_that_would_not_return() {
+        let (mut problems, partition) =
+            (Problems::default(), |index| Scope::Fetch(TopicId::from_slot(0), index));
+        for scope in [Scope::Subscribe].into_iter().chain((0..20).map(partition)) {
+            assert!(problems.raise(scope, Cause::TimedOut, 0));
+        }
+        assert!(!problems.raise(Scope::Subscribe, Cause::TimedOut, 0));
+        assert!(problems.resolve(partition(16)) && !problems.resolve(partition(16)));
+        let expected =
+            [19, 18, 17, 15, 14, 13].map(partition).into_iter().chain([Scope::Subscribe]);
+        assert!(problems.iter().map(|(scope, _)| scope).eq(expected));
     }
 }

@@ -1,0 +1,136 @@
+//! Problems are reported for as long as they last, and no longer.
+
+mod device;
+#[path = "cluster/disk.rs"]
+#[allow(dead_code, reason = "no power fails here")]
+mod disk;
+
+use device::Device;
+use disk::Disk;
+use embassy_futures::block_on;
+use kafka_codec::{ApiKey, ErrorCode};
+use kafka_edge::{Config, Group, Memory, Record, Start, Store, StoreError, Trouble};
+use kafka_sim::{Cluster, Effect, Fault, Settings};
+use std::time::Duration;
+
+const SECOND: Duration = Duration::from_secs(1);
+const CONFIG: Config<'_> = Config::new("localhost:9092");
+
+fn start(brokers: u16, config: Config<'_>) -> (Cluster, Device<'static>) {
+    let cluster = Cluster::new(Settings { brokers, creates_topics: false, ..Settings::default() });
+    cluster.create_topic("readings", 1);
+    let device = Device::new(&cluster, Box::leak(Box::new(Memory::<4096>::new())), config);
+    (cluster, device)
+}
+
+fn work(cluster: &Cluster, device: &mut Device<'_>, time: Duration) {
+    let end = cluster.now() + time;
+    while cluster.now() < end {
+        device.step(SECOND / 10);
+    }
+}
+
+/// Delivers a reading, and returns the trouble right after its acknowledgement.
+fn deliver(cluster: &Cluster, device: &mut Device<'_>) -> Option<Trouble> {
+    let ticket = device.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
+    let end = cluster.now() + 60 * SECOND;
+    while device.kafka.try_fate(ticket).is_none() {
+        device.step(SECOND / 10);
+        assert!(cluster.now() < end, "{}", device.kafka.report());
+    }
+    device.kafka.report().trouble
+}
+
+#[test]
+fn a_missing_topic_is_reported_until_it_exists() {
+    let (cluster, mut device) = start(1, CONFIG);
+    device.kafka.try_send("alarms", Record::new(b"hot")).unwrap();
+    work(&cluster, &mut device, 600 * SECOND);
+    assert_eq!(
+        deliver(&cluster, &mut device),
+        Some(Trouble::Refused(ErrorCode::UnknownTopicOrPartition))
+    );
+    cluster.create_topic("alarms", 1);
+    work(&cluster, &mut device, 20 * SECOND);
+    assert_eq!(device.kafka.report().trouble, None);
+}
+
+#[test]
+fn an_acknowledgement_does_not_end_the_problems_of_a_consumer() {
+    for (api, error) in [
+        (ApiKey::FETCH, ErrorCode::TopicAuthorizationFailed),
+        (ApiKey::OFFSET_COMMIT, ErrorCode::TopicAuthorizationFailed),
+        (ApiKey::FIND_COORDINATOR, ErrorCode::GroupAuthorizationFailed),
+    ] {
+        let (cluster, mut device) = start(1, Config { group: Group::new("heaters"), ..CONFIG });
+        cluster.create_topic("commands", 1);
+        cluster.plan([Fault { count: 12, ..Fault::at(api, Effect::Refuse(error)) }]);
+        device.kafka.follow("commands", Start::Oldest);
+        work(&cluster, &mut device, 10 * SECOND);
+        assert_eq!(deliver(&cluster, &mut device), Some(Trouble::Refused(error)), "{api:?}");
+        work(&cluster, &mut device, 150 * SECOND);
+        assert_eq!(device.kafka.report().trouble, None, "{api:?}");
+    }
+}
+
+#[test]
+fn a_subscription_without_a_slot_is_reported_for_good() {
+    let (cluster, mut device) = start(1, CONFIG);
+    device.kafka.follow(&"x".repeat(249), Start::Oldest);
+    work(&cluster, &mut device, 600 * SECOND);
+    assert_eq!(deliver(&cluster, &mut device), Some(Trouble::Partitions));
+}
+
+#[test]
+fn a_broker_is_no_longer_reported_once_others_have_taken_over() {
+    for node in 1..=3 {
+        let (cluster, mut device) = start(3, CONFIG);
+        deliver(&cluster, &mut device);
+        cluster.strike(node, Effect::Crash, 3_600 * SECOND);
+        assert_eq!(deliver(&cluster, &mut device), None);
+    }
+}
+
+#[test]
+fn a_refused_record_is_reported_for_five_minutes() {
+    let (cluster, mut device) = start(1, CONFIG);
+    cluster.create_topic("images", 1);
+    cluster.configure_topic("images", "max.message.bytes", "100");
+    device.kafka.try_send("images", Record::new(&[0; 200])).unwrap();
+    work(&cluster, &mut device, 290 * SECOND);
+    assert_eq!(deliver(&cluster, &mut device), Some(Trouble::Refused(ErrorCode::MessageTooLarge)));
+    work(&cluster, &mut device, 20 * SECOND);
+    assert_eq!(deliver(&cluster, &mut device), None);
+}
+
+#[test]
+fn a_store_is_reported_until_it_works_again() {
+    let ((_, mut device), mut disk) = (start(1, CONFIG), Disk::default());
+    for (calls, trouble) in [(0, Some(Trouble::Store)), (u32::MAX, None)] {
+        disk.power.set(calls);
+        block_on(device.steps.keep(&mut disk));
+        assert_eq!(device.kafka.report().trouble, trouble);
+    }
+}
+
+/// The failure meets each call that drains a full store in turn.
+#[test]
+fn an_operation_that_failed_is_repeated() {
+    for calls in 0..40 {
+        let ((cluster, mut device), mut disk) = (start(1, CONFIG), Disk::default());
+        for _ in 0..110 {
+            device.kafka.try_send("readings", Record::new(b"")).unwrap();
+            block_on(device.steps.keep(&mut disk));
+        }
+        disk.power.set(calls);
+        while device.kafka.report().waiting() > 0 {
+            block_on(device.steps.keep(&mut disk));
+            if disk.power.get() == 0 {
+                disk.power.set(u32::MAX);
+            }
+            device.step(SECOND / 10);
+            assert!(cluster.now() < 60 * SECOND, "{calls}: {}", device.kafka.report());
+        }
+        assert_eq!(cluster.values("readings", 0).len(), 110);
+    }
+}
