@@ -5,21 +5,18 @@ mod network;
 use embassy_executor::Spawner;
 use embassy_futures::join::join;
 use embassy_time::Timer;
-use kafka_edge::{Compression, Config, Kafka, Memory, Ram, Record, Tcp};
+use kafka_edge::{Compression, Kafka, Memory, Options, Ram, Record, Tcp};
 use network::Network;
 use static_cell::ConstStaticCell;
 use std::time::Duration;
 
-const CONFIG: Config<'_> = Config {
-    compression: Compression::LZ4,
-    linger: Duration::from_secs(1),
-    ..Config::new("localhost:9092")
-};
+const OPTIONS: Options<'_> =
+    Options::new("localhost:9092").compression(Compression::LZ4).linger(Duration::from_secs(1));
 static MEMORY: ConstStaticCell<Memory<32_768>> = ConstStaticCell::new(Memory::new());
 
 #[embassy_executor::main]
 async fn main(spawner: Spawner) {
-    let (kafka, mut runner) = kafka_edge::new(MEMORY.take(), CONFIG);
+    let (kafka, mut runner) = kafka_edge::with_options(MEMORY.take(), OPTIONS);
     for sensor in 0..20 {
         spawner.spawn(forward(kafka, sensor).unwrap());
     }
@@ -41,7 +38,7 @@ async fn forward(kafka: Kafka<'static>, sensor: u8) {
 
 async fn watch(kafka: Kafka<'_>) {
     loop {
-        println!("{}", kafka.report());
+        println!("{}", kafka.status());
         Timer::after_secs(1).await;
     }
 }

@@ -9,6 +9,7 @@ mod durability;
 mod health;
 pub(crate) mod membership;
 mod metadata;
+pub(crate) mod options;
 mod route;
 pub(crate) mod session;
 pub(crate) mod setup;

@@ -8,7 +8,7 @@ use crate::base::time::{Clock, Time};
 use crate::base::wakers::{Interest, Wakers};
 use crate::cluster::brokers::Brokers;
 use crate::cluster::topics::{Topic, Topics};
-use crate::status::cause::Cause;
+use crate::status::cause::{Cause, Limit};
 use crate::status::problems::{Problems, Scope};
 use managed::ManagedSlice;
 
@@ -47,6 +47,7 @@ impl<'d> Context<'d> {
     }
 
     /// Returns the time of the next attempt after consecutive `failures`.
+    #[inline(never)]
     pub(crate) fn retry_at(&mut self, failures: u8) -> Time {
         self.now() + self.random.backoff(failures)
     }
@@ -69,8 +70,8 @@ impl<'d> Context<'d> {
         }
     }
 
-    /// Returns the topic with this name, and adds it if it is new. Returns `None` if there is no room.
-    pub(crate) fn intern_topic(&mut self, name: &[u8]) -> Option<TopicId> {
+    /// Returns the topic with this name, and adds it if it is new.
+    pub(crate) fn intern_topic(&mut self, name: &[u8]) -> Result<TopicId, Limit> {
         self.topics.intern(&mut self.strings, name)
     }
 

@@ -6,6 +6,8 @@ use crate::base::wakers::Interest;
 use crate::client::Client;
 use crate::connection::login::Login;
 use crate::producer::record::{Record, SendError, Ticket};
+use crate::status::Status;
+use crate::status::problem::Problem;
 use crate::status::report::{Fate, Report};
 use core::cell::{RefCell, RefMut};
 use core::future::poll_fn;
@@ -107,7 +109,7 @@ impl<'d> Kafka<'d> {
         self.wait(|client| client.poll_flush()).await
     }
 
-    /// Leaves the group of [`Config::group`](crate::Config::group), so that its other members get the partitions at once.
+    /// Leaves the [group](crate::Options::group_id), so that its other members get the partitions at once.
     /// Returns once the cluster knows that, and how far the program has read. If the group keeps refusing that last commit,
     /// the client leaves without it after a few seconds, and reports the error.
     ///
@@ -128,7 +130,18 @@ impl<'d> Kafka<'d> {
         self.wait(|client| client.is_started().then(|| client.report())).await
     }
 
-    /// Returns what the client has done, and what it promises.
+    /// Returns the counts of records, the delivery guarantee, and the newest problem.
+    pub fn status(&self) -> Status {
+        self.with(|client| client.status())
+    }
+
+    /// Returns the current problems, newest first. The client keeps up to eight.
+    pub fn problems(&self) -> impl Iterator<Item = Problem> {
+        let problems = self.with(|client| client.problems());
+        problems.map(|problem| self.with(|client| client.describe(problem)))
+    }
+
+    /// Returns a summary of the [`status`](Self::status).
     pub fn report(&self) -> Report {
         self.with(|client| client.report())
     }
@@ -136,6 +149,11 @@ impl<'d> Kafka<'d> {
     /// Waits until the report is different from `seen`.
     pub async fn changed(&self, seen: Report) -> Report {
         self.wait(|client| Some(client.report()).filter(|report| *report != seen)).await
+    }
+
+    /// Waits until the status is different from `seen`.
+    pub async fn status_changed(&self, seen: &Status) -> Status {
+        self.wait(|client| Some(client.status()).filter(|status| status != seen)).await
     }
 
     /// Logs in with other values from now on, for example after somebody has corrected the password. If a broker has refused the

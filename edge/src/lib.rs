@@ -6,6 +6,7 @@
 //! - [`Kafka`] is the handle that tasks use to [send](Kafka::send) records and to [follow](Kafka::follow) topics.
 //! - [`Runner`] does the work, on any executor and any network stack. [`Steps`] is for programs without an executor.
 //! - [`Memory`] is all the memory that the client uses, besides its future.
+//! - [`Options`] are its settings, and [`Status`] says what it has done and what fails.
 //!
 //! On Linux, macOS and Windows, programs can also use `host::Client`, which does without async code.
 //!
@@ -46,21 +47,25 @@ mod transport;
 
 pub use client::config::Config;
 pub use client::membership::Group;
+pub use client::options::Options;
 pub use connection::login::Login;
 pub use consumer::received::{Next, Received};
 pub use consumer::subscription::Start;
 #[cfg(feature = "std")]
 pub use driver::host;
-pub use driver::memory::{Memory, new};
+pub use driver::memory::{Memory, new, with_options};
 pub use driver::runner::Runner;
 pub use driver::steps::{Line, Step, Steps};
 pub use handle::Kafka;
 pub use handle::follower::Follower;
-pub use kafka_codec::ErrorCode;
 pub use kafka_codec::record::RecordHeader;
 pub use kafka_codec::session::sasl::OauthBearer;
+pub use kafka_codec::{ApiKey, ErrorCode};
 pub use producer::compression::Compression;
 pub use producer::record::{Record, SendError, Ticket};
+pub use status::Status;
+pub use status::cause::{Cause, Limit, TlsFault};
+pub use status::problem::{Activity, Problem};
 pub use status::report::{Fate, Promise, Reason, Report, Trouble};
 #[cfg(feature = "std")]
 pub use store::file::FileStore;

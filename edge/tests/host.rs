@@ -8,7 +8,7 @@ use kafka_codec::api::delete_topics::DeleteTopicsRequest;
 use kafka_codec::api::metadata::MetadataRequest;
 use kafka_codec::{ApiKey, Connection, ErrorCode};
 use kafka_edge::host::Client;
-use kafka_edge::{Config, FileStore, Next, Record, Start};
+use kafka_edge::{Config, FileStore, Next, Options, Promise, Record, Start};
 use kafka_sim::{Settings, serve};
 use std::net::{TcpListener, TcpStream};
 use std::sync::Arc;
@@ -107,5 +107,27 @@ fn clients_reach_all_brokers_through_a_proxy() {
     for _ in 0..20 {
         let next = readings.read_timeout(Duration::from_secs(10));
         assert!(matches!(next, Some(Next::Record(_))), "{next:?}");
+    }
+}
+
+#[test]
+fn a_builder_combines_options_and_a_store() {
+    let (address, directory) = (start_cluster(1), tempfile::tempdir().unwrap());
+    let options = Options::new(&address).group_id("heaters");
+    // Each client has its own store, so only the group knows what the first one has read.
+    for value in ["open", "close"] {
+        let kafka = Client::builder(options)
+            .store(FileStore::open(directory.path().join(value)).unwrap())
+            .start();
+        kafka.send("commands", Record::keyed(b"valve", value.as_bytes())).unwrap();
+        kafka.flush();
+        let mut commands = kafka.follow("commands", Start::Oldest);
+        let next = commands.read_timeout(Duration::from_secs(30));
+        assert!(
+            matches!(next, Some(Next::Record(record)) if record.value == value.as_bytes()),
+            "{next:?}"
+        );
+        kafka.leave();
+        assert_eq!((kafka.status().promise, kafka.problems().next()), (Promise::Once, None));
     }
 }

@@ -5,9 +5,10 @@ use std::fs;
 use std::path::Path;
 
 /// The modules from the lowest layer to the highest. Those of one layer do not use each other. ARCHITECTURE.md describes them.
-const LAYERS: [&[&str]; 11] = [
+const LAYERS: [&[&str]; 12] = [
     &["base"],
-    &["status", "cluster"],
+    &["status"],
+    &["cluster"],
     &["context", "transport"],
     &["schedule", "connection"],
     &["producer", "consumer"],

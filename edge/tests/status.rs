@@ -7,9 +7,12 @@ mod disk;
 
 use device::Device;
 use disk::Disk;
-use embassy_futures::block_on;
+use embassy_futures::{block_on, poll_once};
 use kafka_codec::{ApiKey, ErrorCode};
-use kafka_edge::{Config, Group, Memory, Record, Start, Store, StoreError, Trouble};
+use kafka_edge::{
+    Activity, Cause, Config, Group, Limit, Memory, Record, Report, Start, Store, StoreError,
+    Trouble,
+};
 use kafka_sim::{Cluster, Effect, Fault, Settings};
 use std::time::Duration;
 
@@ -133,4 +136,81 @@ fn an_operation_that_failed_is_repeated() {
         }
         assert_eq!(cluster.values("readings", 0).len(), 110);
     }
+}
+
+fn problems(device: &Device<'_>) -> Vec<String> {
+    let status = device.kafka.status();
+    assert_eq!(Report::from(&status), device.kafka.report());
+    assert_eq!(status.problem, device.kafka.problems().next());
+    let mut problems: Vec<_> = device.kafka.problems().map(|problem| problem.to_string()).collect();
+    problems.sort();
+    problems
+}
+
+#[test]
+fn problems_name_their_topics_partitions_and_limits() {
+    let (cluster, mut device) = start(1, CONFIG);
+    cluster.create_topic("commands", 9);
+    device.kafka.follow("commands", Start::Oldest);
+    device.kafka.follow(&"x".repeat(249), Start::Oldest);
+    device.kafka.try_send("alarms", Record::new(b"hot")).unwrap();
+    device
+        .kafka
+        .try_send("readings", Record { partition: Some(4), ..Record::new(b"20.5") })
+        .unwrap();
+    work(&cluster, &mut device, 10 * SECOND);
+    let expected = [
+        "consume, topic commands: not enough slots for partitions to consume",
+        "consume: not enough memory for the names of topics",
+        "metadata, topic alarms: UNKNOWN_TOPIC_OR_PARTITION (3)",
+        "produce, topic readings, partition 4: UNKNOWN_TOPIC_OR_PARTITION (3)",
+    ];
+    assert_eq!(problems(&device), expected);
+}
+
+#[test]
+fn problems_name_their_brokers() {
+    let (cluster, mut device) = start(1, Config::new("nowhere:1,localhost"));
+    device.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
+    work(&cluster, &mut device, SECOND);
+    let expected = [
+        "connection, address localhost: the address is not a host and a port, such as kafka-1:9092",
+        "connection, address nowhere:1: no connection (NotConnected)",
+    ];
+    assert_eq!(problems(&device), expected);
+
+    // The broker responds to everything else.
+    let (cluster, mut device) = start(1, CONFIG);
+    cluster.plan([Fault { count: 3, ..Fault::at(ApiKey::PRODUCE, Effect::Silence) }]);
+    device.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
+    work(&cluster, &mut device, 40 * SECOND);
+    let status = device.kafka.status();
+    let expected =
+        "1 taken, 0 delivered; connection, broker 1, address localhost:9092, API key 0: timed out";
+    assert_eq!(status.to_string(), expected);
+    assert!(poll_once(device.kafka.status_changed(&status)).is_pending());
+    assert_eq!(deliver(&cluster, &mut device), None);
+    assert!(poll_once(device.kafka.status_changed(&status)).is_ready());
+}
+
+/// A firmware update has made the memory smaller.
+#[test]
+fn a_stored_record_that_fits_no_request_is_reported_and_kept() {
+    let ((cluster, mut before), mut disk) = (start(1, CONFIG), Disk::default());
+    before.kafka.try_send("readings", Record::new(&[7; 450])).unwrap();
+    block_on(before.steps.keep(&mut disk));
+    let mut run = |mut device: Device<'_>| {
+        for _ in 0..100 {
+            block_on(device.steps.keep(&mut disk));
+            device.step(SECOND);
+        }
+        device.kafka.status()
+    };
+    let problem = run(Device::new(&cluster, &mut Memory::<2048>::new(), CONFIG)).problem.unwrap();
+    assert_eq!(
+        (problem.activity(), problem.cause()),
+        (Activity::Produce, Cause::Limit(Limit::RequestBuffer))
+    );
+    assert_eq!(run(Device::new(&cluster, &mut Memory::<4096>::new(), CONFIG)).waiting(), 0);
+    assert_eq!(cluster.values("readings", 0), [[7; 450]]);
 }

@@ -1,11 +1,12 @@
-//! The settings of a client.
+//! The basic settings as a struct.
 
 use crate::client::membership::Group;
+use crate::client::options::Options;
 use crate::connection::login::Login;
 use crate::producer::compression::Compression;
 use core::time::Duration;
 
-/// The settings of a client.
+/// The basic settings of a client, as a struct. It converts into [`Options`], the only type that gets new settings.
 ///
 /// ```
 /// use kafka_edge::Config;
@@ -18,20 +19,20 @@ use core::time::Duration;
 pub struct Config<'d> {
     /// The addresses of some brokers, such as `kafka-1:9092,kafka-2:9092`. The client finds the others.
     pub brokers: &'d str,
-    /// The name of the client in the logs and metrics of brokers. At first, it is `kafka-edge`.
+    /// The name of the client in the logs and metrics of brokers. Defaults to `kafka-edge`.
     pub client_id: &'d str,
-    /// The login. At first, there is none.
+    /// The login. Defaults to none.
     pub login: Login<'d>,
-    /// The time for which a batch waits for more records, unless it is full. At first, it is 5 ms.
+    /// The time for which a batch waits for more records, unless it is full. Defaults to 5 ms.
     pub linger: Duration,
-    /// The size at which a batch is sent without waiting, in bytes. At first, it is what the client's memory allows.
+    /// The size at which a batch is sent without waiting, in bytes. Defaults to what the client's memory allows.
     pub batch: u32,
     /// The memory for records that have arrived, in bytes. The first [`follow`](crate::Kafka::follow) takes it from the
-    /// memory for records to send. At first, it is what it can be at most, which is half of that.
+    /// memory for records to send. Defaults to, and is limited by, half of that.
     pub inbox: u32,
-    /// The group with which the client shares the partitions that it follows. At first, there is none.
+    /// The group with which the client shares the partitions that it follows. Defaults to none.
     pub group: Group<'d>,
-    /// The codec for batches. At first, they are not compressed.
+    /// The codec for batches. Defaults to none.
     pub compression: Compression,
     /// Any number that differs from device to device, such as a serial number. With it, devices choose different partitions
     /// for records without a key. If they lose their broker at the same time, they do not come back at the same time.
@@ -41,16 +42,30 @@ pub struct Config<'d> {
 impl<'d> Config<'d> {
     /// Returns the usual settings for a cluster. `brokers` are addresses such as `kafka-1:9092,kafka-2:9092`.
     pub const fn new(brokers: &'d str) -> Self {
+        let defaults = Options::new(brokers);
         Self {
             brokers,
-            client_id: "kafka-edge",
-            login: Login::NONE,
-            linger: Duration::from_millis(5),
-            batch: u32::MAX,
-            inbox: u32::MAX,
-            group: Group::NONE,
-            compression: Compression::NONE,
-            seed: 1,
+            client_id: defaults.client_id,
+            login: defaults.sasl,
+            linger: defaults.linger,
+            batch: defaults.batch_size,
+            inbox: defaults.fetch_max_bytes,
+            group: defaults.group,
+            compression: defaults.compression,
+            seed: defaults.seed,
         }
+    }
+}
+
+impl<'d> From<Config<'d>> for Options<'d> {
+    fn from(config: Config<'d>) -> Self {
+        Self { group: config.group, ..Self::new(config.brokers) }
+            .client_id(config.client_id)
+            .sasl(config.login)
+            .linger(config.linger)
+            .batch_size(config.batch)
+            .fetch_max_bytes(config.inbox)
+            .compression(config.compression)
+            .seed(config.seed)
     }
 }

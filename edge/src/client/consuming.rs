@@ -9,7 +9,7 @@ use crate::connection::request::RequestWriter;
 use crate::consumer::fetch::{ConsumerRequest, MaxWait};
 use crate::consumer::received::Polled;
 use crate::consumer::subscription::Start;
-use crate::status::cause::{Cause, Limit};
+use crate::status::cause::Cause;
 use crate::status::problems::Scope;
 
 /// The time for which a Fetch request may block a connection that has other uses.
@@ -38,10 +38,9 @@ impl Client<'_> {
     /// Subscribes to a topic. Returns `None` if there is no room for it.
     pub(crate) fn subscribe(&mut self, name: &str, start: Start) -> Option<TopicId> {
         self.optional.consumer = Some(&HOOKS);
-        let Some(topic) = self.cx.intern_topic(name.as_bytes()) else {
-            self.cx.raise(Scope::Subscribe, Cause::Limit(Limit::Topics));
-            return None;
-        };
+        let topic = self.cx.intern_topic(name.as_bytes());
+        let topic =
+            topic.map_err(|limit| self.cx.raise(Scope::Subscribe, Cause::Limit(limit))).ok()?;
         let is_new = self.consumer.subscribe(&mut self.cx, topic, start);
         self.member.handle_subscribe(is_new);
         review_topics(self);

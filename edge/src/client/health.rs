@@ -1,12 +1,50 @@
-//! Decides when the problem of a connection is over.
+//! Describes the client's problems, and decides when that of a connection is over.
 
 use crate::base::ids::{Endpoint, NodeId};
 use crate::client::Client;
+use crate::status::Status;
 use crate::status::cause::Cause;
+use crate::status::problem::{Name, Problem};
 use crate::status::problems::Scope;
 use kafka_codec::ApiKey;
 
 impl Client<'_> {
+    pub(crate) fn status(&self) -> Status {
+        Status::new(
+            self.report(),
+            self.cx.problems.iter().next().map(|problem| self.describe(problem)),
+        )
+    }
+
+    /// Returns a snapshot of the problems, newest first.
+    pub(crate) fn problems(&self) -> impl Iterator<Item = (Scope, Cause)> + use<> {
+        let snapshot = self.cx.problems.clone();
+        (0..).map_while(move |index| snapshot.iter().nth(index))
+    }
+
+    /// Adds the names to a problem.
+    pub(crate) fn describe(&self, (scope, cause): (Scope, Cause)) -> Problem {
+        let name = |bytes| Name::try_from(str::from_utf8(bytes).ok()?).ok();
+        let (brokers, strings) = (&self.cx.brokers, &self.cx.strings);
+        let address = match scope {
+            Scope::Connection(Endpoint::Bootstrap(index), _) => {
+                brokers.bootstrap(strings).nth(index.into()).and_then(name)
+            }
+            Scope::Connection(endpoint, _) => {
+                brokers.address(strings, endpoint).and_then(|address| {
+                    heapless::format!("{}:{}", address.host(), address.port()).ok()
+                })
+            }
+            _ => None,
+        };
+        Problem::new(
+            scope,
+            cause,
+            scope.topic().and_then(|topic| name(self.cx.topic_name(topic))),
+            address,
+        )
+    }
+
     /// Ends the problems that a response disproves, and those that have expired. `is_progress` is `true` if it got work done.
     pub(super) fn review_problems(&mut self, from: Endpoint, api: ApiKey, is_progress: bool) {
         while let Some(scope) = self.cx.problems.find_ended(self.cx.now(), |scope, cause| {

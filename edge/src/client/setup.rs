@@ -2,7 +2,7 @@
 
 use crate::base::slots::SlotMemory;
 use crate::base::time::Time;
-use crate::client::config::Config;
+use crate::client::options::Options;
 use crate::client::{Client, OptionalParts};
 use crate::cluster::topics::Topic;
 use crate::consumer::partition::AssignedPartition;
@@ -64,23 +64,24 @@ impl Resources<'static> {
 }
 
 impl<'d> Client<'d> {
-    pub(crate) fn new(config: &Config<'_>, platform: &Platform, memory: Resources<'d>) -> Self {
-        let mut cx = Context::new(memory.strings, memory.topics, config.brokers, config.seed);
-        let client_id = cx.strings.add(config.client_id.as_bytes()).unwrap_or_default();
-        let credentials = config.login.copy_to(&mut cx.strings);
+    pub(crate) fn new(options: &Options<'_>, platform: &Platform, memory: Resources<'d>) -> Self {
+        let mut cx =
+            Context::new(memory.strings, memory.topics, options.bootstrap_servers, options.seed);
+        let client_id = cx.strings.add(options.client_id.as_bytes()).unwrap_or_default();
+        let credentials = options.sasl.copy_to(&mut cx.strings);
         let mut member = Member::new(memory.subscribers);
-        if config.group.hooks.is_some() {
-            member.set_group(&mut cx.strings, config.group.id, config.client_id);
+        if options.group.hooks.is_some() {
+            member.set_group(&mut cx.strings, options.group.id, options.client_id);
         }
         let producer = ProducerSettings {
-            linger: millis(config.linger),
-            batch_size: config.batch,
-            compression: config.compression,
+            linger: millis(options.linger),
+            batch_size: options.batch_size,
+            compression: options.compression,
             request_size: memory.request_size,
             client_id_len: client_id.capacity(),
         };
         let consumer = ConsumerSettings {
-            buffer_size: config.inbox,
+            buffer_size: options.fetch_max_bytes,
             max_wait: platform.fetch_max_wait,
             commit_interval: platform.commit_interval,
         };
@@ -97,7 +98,7 @@ impl<'d> Client<'d> {
             consumer: Consumer::new(consumer, memory.subscriptions, memory.consumed),
             member,
             journal: Default::default(),
-            optional: OptionalParts { group: config.group.hooks, ..Default::default() },
+            optional: OptionalParts { group: options.group.hooks, ..Default::default() },
             has_single_connection: true,
         }
     }

@@ -71,7 +71,8 @@ impl Brokers {
         }
     }
 
-    fn bootstrap<'s>(&self, strings: &'s Strings<'_>) -> impl Iterator<Item = &'s [u8]> {
+    /// Returns the entries of the bootstrap list, as the program has written them.
+    pub(crate) fn bootstrap<'s>(&self, strings: &'s Strings<'_>) -> impl Iterator<Item = &'s [u8]> {
         strings.get(self.bootstrap).split(|byte| *byte == b',')
     }
 

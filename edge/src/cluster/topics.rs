@@ -5,6 +5,7 @@ use crate::base::random::Random;
 use crate::base::slots::{SlotMemory, Slots};
 use crate::base::strings::{StringRef, Strings};
 use crate::base::time::Time;
+use crate::status::cause::Limit;
 use kafka_codec::Uuid;
 
 /// The age at which metadata expires, so that new partitions are found (`metadata.max.age.ms`).
@@ -40,14 +41,18 @@ impl<'d> Topics<'d> {
         self.0.ids()
     }
 
-    /// Returns the topic with this name, and adds it if it is new. Returns `None` if there is no room.
-    pub(crate) fn intern(&mut self, strings: &mut Strings<'_>, name: &[u8]) -> Option<TopicId> {
+    /// Returns the topic with this name, and adds it if it is new.
+    pub(crate) fn intern(
+        &mut self,
+        strings: &mut Strings<'_>,
+        name: &[u8],
+    ) -> Result<TopicId, Limit> {
         if let Some(known) = self.0.position(|topic| strings.get(topic.name) == name) {
-            return Some(known);
+            return Ok(known);
         }
-        let id = self.0.vacancy()?;
+        let id = self.0.vacancy().ok_or(Limit::Topics)?;
         let topic = Topic {
-            name: strings.add(name)?,
+            name: strings.add(name).ok_or(Limit::TopicNames)?,
             uuid: Uuid::default(),
             partition_count: 0,
             is_stale: true,
@@ -55,7 +60,7 @@ impl<'d> Topics<'d> {
             failures: 0,
         };
         self.0.insert(id, topic);
-        Some(id)
+        Ok(id)
     }
 
     pub(crate) fn name(&self, id: TopicId) -> StringRef {

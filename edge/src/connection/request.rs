@@ -116,6 +116,7 @@ impl<'b> RequestWriter<'b> {
     }
 
     /// Ends the request. Returns `None` if none has begun.
+    #[inline(never)]
     pub(super) fn finish(&mut self) -> Option<Written> {
         let api = self.api?;
         self.fill_size(0);

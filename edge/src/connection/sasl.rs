@@ -145,7 +145,7 @@ impl Mechanism {
             return Progress::Request;
         }
         let Some(mut secrets) = credentials.secrets(&cx.strings) else {
-            return Progress::Failed(Cause::Limit(Limit::Strings));
+            return Progress::Failed(Cause::Limit(Limit::Credentials));
         };
         // The generator repeats no number within 2^32 calls, so no two nonces since the start are the same.
         secrets.method.add_random(&cx.random.below(u32::MAX).to_le_bytes());

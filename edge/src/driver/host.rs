@@ -11,11 +11,14 @@ use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
 use crate::client::Client as Core;
 use crate::client::config::Config;
+use crate::client::options::Options;
 use crate::client::setup::{Platform, Resources};
 use crate::consumer::received::Next;
 use crate::consumer::subscription::Start;
 use crate::driver::host::threads::{Encrypt, REQUEST_SIZE, Shared};
 use crate::producer::record::{Record, SendError, Ticket};
+use crate::status::Status;
+use crate::status::problem::Problem;
 use crate::status::report::{Fate, Report};
 use crate::store::ram::Ram;
 use crate::store::{SharedClient, Store};
@@ -71,7 +74,7 @@ impl Client {
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn with_store(config: Config<'_>, store: impl Store + Send + 'static) -> Self {
-        Self::start(config, store, None)
+        Self::builder(config.into()).store(store).start()
     }
 
     /// Waits until it is known what is in the store. Only then does the report count the records that were taken before
@@ -82,7 +85,7 @@ impl Client {
 
     /// Does the same as [`new`](Self::new) with other settings.
     pub fn with_config(config: Config<'_>) -> Self {
-        Self::start(config, Ram, None)
+        Self::builder(config.into()).start()
     }
 
     /// Returns a client that encrypts its connections.
@@ -100,23 +103,20 @@ impl Client {
     /// ```
     #[cfg(feature = "rustls")]
     pub fn with_tls(config: Config<'_>, tls: Tls, store: impl Store + Send + 'static) -> Self {
-        Self::start(config, store, Some(tls.into_encrypt()))
+        Self::builder(config.into()).store(store).tls(tls).start()
     }
 
-    fn start(
-        config: Config<'_>,
-        store: impl Store + Send + 'static,
-        encrypt: Option<Box<Encrypt>>,
-    ) -> Self {
-        // The operating system provides the keys of this hasher.
-        let random = [0, 1].map(|number| RandomState::new().hash_one(number));
-        let config = Config {
-            seed: config.seed ^ random[0] as u32,
-            login: config.login.add_random(random.map(u64::to_ne_bytes).as_flattened()),
-            ..config
-        };
-        let resources = Resources::allocate(MEMORY, REQUEST_SIZE, SLOTS);
-        Self(Shared::spawn(Core::new(&config, &Platform::HOST, resources), store, encrypt))
+    /// Prepares a client with these options, to which a store and TLS can be added.
+    ///
+    /// ```no_run
+    /// use kafka_edge::{FileStore, Options, host::Client};
+    ///
+    /// let options = Options::new("localhost:9092").client_id("gateway-3");
+    /// let kafka = Client::builder(options).store(FileStore::open("gateway.state")?).start();
+    /// # Ok::<(), std::io::Error>(())
+    /// ```
+    pub fn builder(options: Options<'_>) -> Builder<'_> {
+        Builder { options, store: Ram, encrypt: None }
     }
 
     /// Takes a record. If there is no room, waits until there is.
@@ -165,7 +165,7 @@ impl Client {
         self.0.wait(Interest::Progress, |client| client.poll_flush())
     }
 
-    /// Leaves the group of [`Config::group`], so that its other members get the partitions at once. Returns once the cluster
+    /// Leaves the [group](Options::group_id), so that its other members get the partitions at once. Returns once the cluster
     /// knows how far the program has read.
     ///
     /// A client that is dropped does the same, but waits for a second at most.
@@ -173,9 +173,59 @@ impl Client {
         self.0.wait(Interest::Progress, Core::poll_leave);
     }
 
-    /// Returns what the client has done, and what it promises.
+    /// Returns the counts of records, the delivery guarantee, and the newest problem.
+    pub fn status(&self) -> Status {
+        self.0.with(|client| client.status())
+    }
+
+    /// Returns the current problems, newest first. The client keeps up to eight.
+    pub fn problems(&self) -> impl Iterator<Item = Problem> {
+        let problems = self.0.with(|client| client.problems());
+        problems.map(|problem| self.0.with(|client| client.describe(problem)))
+    }
+
+    /// Returns a summary of the [`status`](Self::status).
     pub fn report(&self) -> Report {
         self.0.with(|client| client.report())
+    }
+}
+
+/// A client that has not started yet. [`Client::builder`] returns it.
+#[must_use]
+pub struct Builder<'o, S = Ram> {
+    options: Options<'o>,
+    store: S,
+    encrypt: Option<Box<Encrypt>>,
+}
+
+impl<'o, S: Store + Send + 'static> Builder<'o, S> {
+    /// Keeps records in a store until the cluster has them, as [`Client::with_store`] does.
+    pub fn store<T: Store + Send + 'static>(self, store: T) -> Builder<'o, T> {
+        Builder { options: self.options, store, encrypt: self.encrypt }
+    }
+
+    /// Encrypts the connections, like `security.protocol=SSL` or `SASL_SSL`.
+    #[cfg(feature = "rustls")]
+    pub fn tls(self, tls: Tls) -> Self {
+        let encrypt: Box<Encrypt> =
+            Box::new(move |host, socket| Ok(Box::new(tls.encrypt(host, socket)?)));
+        Self { encrypt: Some(encrypt), ..self }
+    }
+
+    /// Starts the client's threads. It does not wait for a connection.
+    pub fn start(self) -> Client {
+        // The operating system provides the keys of this hasher.
+        let options =
+            self.options.add_random([0, 1].map(|number| RandomState::new().hash_one(number)));
+        let core =
+            Core::new(&options, &Platform::HOST, Resources::allocate(MEMORY, REQUEST_SIZE, SLOTS));
+        Client(Shared::spawn(core, self.store, self.encrypt))
+    }
+}
+
+impl<S> fmt::Debug for Builder<'_, S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Builder").field("options", &self.options).finish_non_exhaustive()
     }
 }
 

@@ -3,6 +3,7 @@
 use crate::base::slots::Slot;
 use crate::client::Client;
 use crate::client::config::Config;
+use crate::client::options::Options;
 use crate::client::setup::{Platform, Resources};
 use crate::cluster::topics::Topic;
 use crate::consumer::partition::AssignedPartition;
@@ -76,10 +77,18 @@ impl<const N: usize, const PARTITIONS: usize, const FOLLOWED: usize> Default
     }
 }
 
-/// Starts a client in this memory. Returns the handle that tasks use to send records, and the runner that does the work.
+/// Starts a client with the basic settings. Otherwise like [`with_options`].
 pub fn new<'d, const N: usize, const PARTITIONS: usize, const FOLLOWED: usize>(
     memory: &'d mut Memory<'d, N, PARTITIONS, FOLLOWED>,
     config: Config<'_>,
+) -> (Kafka<'d>, Runner<'d>) {
+    with_options(memory, config.into())
+}
+
+/// Starts a client in this memory. Returns the handle that tasks use to send records, and the runner that does the work.
+pub fn with_options<'d, const N: usize, const PARTITIONS: usize, const FOLLOWED: usize>(
+    memory: &'d mut Memory<'d, N, PARTITIONS, FOLLOWED>,
+    options: Options<'_>,
 ) -> (Kafka<'d>, Runner<'d>) {
     let (request, bytes) = memory.bytes.split_at_mut(N / 4);
     let (strings, records) = bytes.split_at_mut(N / 16);
@@ -94,7 +103,7 @@ pub fn new<'d, const N: usize, const PARTITIONS: usize, const FOLLOWED: usize>(
         records: records.into(),
         request_size: request.len(),
     };
-    let client = Client::new(&config, &Platform::DEVICE, resources);
+    let client = Client::new(&options, &Platform::DEVICE, resources);
     memory.client = Slot::Used(ManuallyDrop::new(RefCell::new(client)));
     let Slot::Used(client) = &memory.client else { unreachable!("it was just set") };
     let kafka = Kafka::new(client);

@@ -132,16 +132,16 @@ async fn serve(kafka: Kafka<'_>, index: u8, network: &mut impl Connect, buffer: 
         match kafka.with(|client| session.poll(client, now(), buffer)) {
             Action::Open => {
                 let address = session.address().clone();
-                let opened =
-                    with_timeout(IO_TIMEOUT, network.connect(address.host(), address.port())).await;
-                let failure = match opened {
+                let connecting = network.connect(address.host(), address.port());
+                let result = match with_timeout(IO_TIMEOUT, connecting).await {
                     Ok(Ok(connection)) => {
                         kafka.with(|client| session.handle_open(client, now()));
-                        exchange(kafka, session, connection, buffer).await.err()
+                        Ok(exchange(kafka, session, connection, buffer).await.err())
                     }
-                    Ok(Err(error)) => Some(Cause::Unreachable(error.kind())),
-                    Err(_) => Some(Cause::TimedOut),
+                    Ok(Err(error)) => Err(error),
+                    Err(_) => Ok(Some(Cause::TimedOut)),
                 };
+                let failure = result.unwrap_or_else(|error| Some(network.diagnose(&error)));
                 kafka.with(|client| session.handle_close(client, now(), failure));
             }
             Action::Wait(time) => pause(kafka, time).await,

@@ -226,8 +226,8 @@ impl Member<'_> {
         for (_, topics) in members(stashed) {
             for name in topics {
                 match cx.intern_topic(name.as_bytes()) {
-                    Some(topic) => self.assignor.add_subscriber(topic),
-                    None => cx.raise(Scope::GroupLeader, Cause::Limit(Limit::Topics)),
+                    Ok(topic) => self.assignor.add_subscriber(topic),
+                    Err(limit) => cx.raise(Scope::GroupLeader, Cause::Limit(limit)),
                 }
             }
         }
@@ -246,7 +246,7 @@ impl Member<'_> {
         consumer.with_scratch(|consumer, scratch| {
             let assignment = unstash(&mut scratch.get(..assignment_len).unwrap_or_default());
             for assigned in partitions_of(assignment.unwrap_or_default()) {
-                let Some(topic) = cx.intern_topic(assigned.topic.as_bytes()) else { continue };
+                let Ok(topic) = cx.intern_topic(assigned.topic.as_bytes()) else { continue };
                 for index in assigned.partitions {
                     consumer.assign(cx, topic, index);
                 }

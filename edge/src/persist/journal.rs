@@ -114,7 +114,7 @@ impl<'c, 'd> Journal<'c, 'd> {
             return Ok(());
         }
         let value = PartitionValue::decode(value).ok_or(Cause::StoreFailed)?;
-        let topic = self.cx.intern_topic(value.topic).ok_or(Cause::Limit(Limit::Topics))?;
+        let topic = self.cx.intern_topic(value.topic).map_err(Cause::Limit)?;
         self.cx.topics.set_partition_count(topic, value.partition_count);
         // The metadata may have arrived before this partition was known.
         self.cx.topics.invalidate(topic);

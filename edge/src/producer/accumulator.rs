@@ -34,7 +34,7 @@ impl Producer<'_> {
         let record = record::Record { key, value, headers: headers.into(), ..Default::default() };
         let len = record.packed_len();
         self.admit(topic, len)?;
-        let topic = cx.intern_topic(topic.as_bytes()).ok_or(SendError::Topics)?;
+        let topic = cx.intern_topic(topic.as_bytes()).map_err(|_| SendError::Topics)?;
         let partition = self.choose_partition(cx, topic, target)?;
 
         let state = State::Unpartitioned { topic, target };

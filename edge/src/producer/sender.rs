@@ -157,6 +157,7 @@ impl Producer<'_> {
     }
 
     /// Returns `true` if a partition has a batch for a broker now. Linger begins once nothing else holds the batch back.
+    #[inline(never)]
     fn poll_due(&mut self, cx: &Context<'_>, id: PartitionId, node: NodeId) -> bool {
         let is_durable = self.is_durable();
         let Some(partition) = self.partitions.get_mut(id) else { return false };
@@ -185,6 +186,7 @@ impl Producer<'_> {
     }
 
     /// Builds the next batch of a partition at the start of `room`, and returns its size.
+    #[inline(never)]
     fn build_batch(&mut self, cx: &Context<'_>, id: PartitionId, room: &mut [u8]) -> Option<usize> {
         let partition = self.partitions.get_mut(id)?;
         let compression = self.settings.compression;

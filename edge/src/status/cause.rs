@@ -1,53 +1,154 @@
 //! The causes of problems.
 
 use crate::status::report::Trouble;
+use core::fmt;
+use embedded_io_async::ErrorKind;
 use kafka_codec::ErrorCode;
 
-/// The cause of a problem.
+/// The cause of a [`Problem`](crate::Problem). [`Trouble`] is its summary.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Cause {
-    Unreachable(embedded_io_async::ErrorKind),
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+#[non_exhaustive]
+pub enum Cause {
+    /// The transport cannot connect, or has failed. On hosts, the crate `log` gets the text of its error.
+    Unreachable(ErrorKind),
+    /// TLS has failed. The second field is the kind of the transport's error.
+    Tls(TlsFault, ErrorKind),
+    /// An entry of the bootstrap list is not a host and a port, such as `kafka-1:9092`.
     InvalidAddress,
+    /// The broker has not accepted the connection, or not responded, in time.
     TimedOut,
+    /// The connection was closed, or the broker has sent something that is not a response. If this happens each time, the
+    /// broker may expect TLS or SASL.
     Disconnected,
+    /// A broker has refused a request with this error.
     Refused(ErrorCode),
+    /// SASL has failed with this error. [`Trouble::Login`] explains the usual ones.
     Authentication(ErrorCode),
+    /// The broker supports none of the client's versions of an API.
     UnsupportedApi,
+    /// The client has too little memory of this kind.
     Limit(Limit),
+    /// Records were skipped, since they cannot be decoded. If the reason is
+    /// [`BufferTooSmall`](kafka_codec::ErrorKind::BufferTooSmall), they need more memory.
     Unreadable(kafka_codec::ErrorKind),
+    /// The store fails. Records wait in memory meanwhile.
     StoreFailed,
+    /// The store has lost records. They count as refused.
     RecordsLost,
 }
 
-/// A capacity of the client.
+/// A capacity of the client. On a device, the parameters of [`Memory`](crate::Memory) set them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Limit {
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+#[non_exhaustive]
+pub enum Limit {
+    /// The slots for topics: `PARTITIONS`.
     Topics,
+    /// The room for the names of topics: what [`Credentials`](Self::Credentials) leave free.
+    TopicNames,
+    /// The slots for partitions to produce to: `PARTITIONS`, and at most 127 with a store.
     ProducerPartitions,
+    /// The slots for partitions to consume: `FOLLOWED`, and at most 128 with a store.
     ConsumerPartitions,
-    Strings,
+    /// The room for the user name and the password: a sixteenth of `N`, less the bootstrap list and the client id.
+    Credentials,
+    /// The buffer for a request: a quarter of `N`, which the connections share.
     RequestBuffer,
+    /// The buffer for fetched records, which a classic group also uses in a rebalance:
+    /// [`Options::fetch_max_bytes`](crate::Options::fetch_max_bytes).
     FetchBuffer,
+}
+
+/// The reason why TLS has failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+#[non_exhaustive]
+pub enum TlsFault {
+    /// The broker's certificate is not from a trusted CA.
+    UnknownCa,
+    /// The broker's certificate is for another host name.
+    WrongName,
+    /// The broker's certificate has expired, or is not valid yet.
+    Expired,
+    /// The broker's certificate is not accepted, for another reason or for one that the TLS library does not tell.
+    BadCertificate,
+    /// Any other failure of the protocol.
+    Other,
 }
 
 impl From<Cause> for Trouble {
     fn from(cause: Cause) -> Self {
         match cause {
-            Cause::Unreachable(kind) => Self::Unreachable(kind),
+            Cause::Unreachable(kind) | Cause::Tls(_, kind) => Self::Unreachable(kind),
             Cause::InvalidAddress => Self::Address,
             Cause::TimedOut => Self::NoAnswer,
             Cause::Disconnected => Self::Disconnected,
             Cause::Refused(error) => Self::Refused(error),
             Cause::Authentication(error) => Self::Login(error),
             Cause::UnsupportedApi => Self::Unsupported,
-            Cause::Limit(Limit::Topics | Limit::ProducerPartitions | Limit::ConsumerPartitions) => {
-                Self::Partitions
-            }
-            Cause::Limit(Limit::Strings | Limit::RequestBuffer | Limit::FetchBuffer) => {
+            Cause::Limit(
+                Limit::Topics
+                | Limit::TopicNames
+                | Limit::ProducerPartitions
+                | Limit::ConsumerPartitions,
+            ) => Self::Partitions,
+            Cause::Limit(Limit::Credentials | Limit::RequestBuffer | Limit::FetchBuffer) => {
                 Self::Memory
             }
             Cause::Unreadable(kind) => Self::Unreadable(kind),
             Cause::StoreFailed | Cause::RecordsLost => Self::Store,
         }
+    }
+}
+
+impl fmt::Display for Cause {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Unreachable(kind) => write!(f, "no connection ({kind})"),
+            Self::Tls(fault, _) => fault.fmt(f),
+            Self::InvalidAddress => {
+                f.write_str("the address is not a host and a port, such as kafka-1:9092")
+            }
+            Self::TimedOut => f.write_str("timed out"),
+            Self::Disconnected => {
+                f.write_str("the connection was closed; if it always is, try TLS or SASL")
+            }
+            Self::Refused(error) => error.fmt(f),
+            Self::Authentication(error) => write!(f, "authentication failed: {error}"),
+            Self::UnsupportedApi => {
+                f.write_str("the broker supports none of the client's versions")
+            }
+            Self::Limit(limit) => write!(f, "not enough {limit}"),
+            Self::Unreadable(kind) => write!(f, "records were skipped: {kind}"),
+            Self::StoreFailed => f.write_str("the store fails"),
+            Self::RecordsLost => f.write_str("the store has lost records"),
+        }
+    }
+}
+
+impl fmt::Display for Limit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Topics => "slots for topics",
+            Self::TopicNames => "memory for the names of topics",
+            Self::ProducerPartitions => "slots for partitions to produce to",
+            Self::ConsumerPartitions => "slots for partitions to consume",
+            Self::Credentials => "memory for the credentials",
+            Self::RequestBuffer => "memory for the request",
+            Self::FetchBuffer => "memory in the fetch buffer",
+        })
+    }
+}
+
+impl fmt::Display for TlsFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::UnknownCa => "the certificate is not from a trusted CA",
+            Self::WrongName => "the certificate is for another host name",
+            Self::Expired => "the certificate has expired, or is not valid yet",
+            Self::BadCertificate => "the certificate is not accepted",
+            Self::Other => "TLS failed",
+        })
     }
 }

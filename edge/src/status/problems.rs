@@ -22,7 +22,7 @@ struct Entry {
 }
 
 /// The activity that has a problem. Only the part that does it raises and resolves its problems.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Scope {
     /// Using a connection. If it failed after its handshake, with the request that it failed at.
     Connection(Endpoint, Option<ApiKey>),
@@ -48,6 +48,25 @@ pub(crate) enum Scope {
     GroupLeader,
     /// Using the store.
     Store,
+}
+
+impl Scope {
+    pub(crate) fn topic(self) -> Option<TopicId> {
+        match self {
+            Self::Metadata(topic) | Self::Assign(topic) => Some(topic),
+            _ => self.partition().map(|(topic, _)| topic),
+        }
+    }
+
+    pub(super) fn partition(self) -> Option<(TopicId, i32)> {
+        match self {
+            Self::Produce(topic, index)
+            | Self::Fetch(topic, index)
+            | Self::Decode(topic, index)
+            | Self::Commit(topic, index) => Some((topic, index)),
+            _ => None,
+        }
+    }
 }
 
 impl Problems {

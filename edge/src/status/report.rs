@@ -23,7 +23,7 @@ pub enum Reason {
     Invalid,
 }
 
-/// The work of a client so far, and its promise.
+/// The work of a client so far, and its delivery guarantee: a summary of its [`Status`](crate::Status).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Report {
@@ -42,7 +42,7 @@ pub struct Report {
     pub refused: u64,
     /// The promise for records that the client takes now.
     pub promise: Promise,
-    /// The reason why the client cannot work, if there is one.
+    /// The cause of the client's newest [`Problem`](crate::Problem), if there is any.
     pub trouble: Option<Trouble>,
 }
 
@@ -80,7 +80,7 @@ pub enum Promise {
     AtLeastOnce,
 }
 
-/// The reason why a client cannot work. It tries again by itself.
+/// The reason why a client cannot work: a summary of a [`Cause`](crate::Cause). The client tries again by itself.
 ///
 /// Some reasons are usual for a moment, and go away: for example, a topic that is being created is unknown at first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

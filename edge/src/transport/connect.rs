@@ -1,5 +1,6 @@
 //! Connections to brokers.
 
+use crate::status::cause::Cause;
 use embedded_io_async::{Error as _, ErrorKind, Read, Write};
 use embedded_nal_async::{AddrType, Dns, TcpConnect};
 
@@ -24,6 +25,12 @@ pub trait Connect {
         host: &'a str,
         port: u16,
     ) -> Result<Self::Connection<'a>, Self::Error>;
+
+    /// Returns the cause that the status shows for the error of the last [`connect`](Self::connect). A connector with TLS
+    /// returns [`Cause::Tls`] where it applies.
+    fn diagnose(&self, error: &Self::Error) -> Cause {
+        Cause::Unreachable(error.kind())
+    }
 }
 
 impl<C: Connect> Connect for &mut C {
@@ -39,6 +46,10 @@ impl<C: Connect> Connect for &mut C {
         port: u16,
     ) -> Result<Self::Connection<'a>, Self::Error> {
         C::connect(self, host, port).await
+    }
+
+    fn diagnose(&self, error: &Self::Error) -> Cause {
+        C::diagnose(self, error)
     }
 }
 

@@ -1,5 +1,6 @@
 //! TLS for devices.
 
+use crate::status::cause::{Cause, TlsFault};
 use crate::transport::connect::Connect;
 use embedded_io_async::Error as _;
 pub use embedded_tls::CryptoRngCore;
@@ -92,6 +93,16 @@ impl<C: Connect, R: CryptoRngCore> Connect for Tls<'_, C, R> {
             return Err(TlsError::InvalidCertificate);
         }
         Ok(tls)
+    }
+
+    fn diagnose(&self, error: &TlsError) -> Cause {
+        match error {
+            TlsError::Io(_) | TlsError::IoError => Cause::Unreachable(error.kind()),
+            TlsError::InvalidCertificate | TlsError::InvalidSignature => {
+                Cause::Tls(TlsFault::BadCertificate, error.kind())
+            }
+            _ => Cause::Tls(TlsFault::Other, error.kind()),
+        }
     }
 }
 

@@ -3,7 +3,9 @@
 use embassy_futures::block_on;
 use embassy_futures::select::{Either, select};
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
-use kafka_edge::{Config, Connect, Login, Memory, Ram, Record, Report, Tls, Trouble};
+use kafka_edge::{
+    Cause, Config, Connect, Login, Memory, Ram, Record, Report, Status, Tls, TlsFault, Trouble,
+};
 use rand_core::OsRng;
 use std::io;
 use std::net::TcpStream;
@@ -44,8 +46,8 @@ impl Write for Socket {
     }
 }
 
-/// Sends a record over TLS. Returns the report once the record is delivered, or there is trouble.
-fn send(address: &str, authority: &[u8], incoming: &mut [u8]) -> Report {
+/// Sends a record over TLS. Returns the status once the record is delivered, or there is trouble.
+fn send(address: &str, authority: &[u8], incoming: &mut [u8]) -> Status {
     let mut memory: Memory<4096> = Memory::new();
     let login = Login::scram_sha256("alice", "alice-secret", [7; 16]);
     let (kafka, mut runner) =
@@ -59,17 +61,17 @@ fn send(address: &str, authority: &[u8], incoming: &mut [u8]) -> Report {
         while report.waiting() > 0 && !matches!(report.trouble, Some(Trouble::Unreachable(_))) {
             report = kafka.changed(report).await;
         }
-        report
+        kafka.status()
     };
     match block_on(select(runner.run(network, Ram), sent)) {
         Either::First(never) => never,
-        Either::Second(report) => report,
+        Either::Second(status) => status,
     }
 }
 
 /// Does the same on a host.
 #[cfg(feature = "rustls")]
-fn send_from_host(address: &str, authority: &[u8]) -> Report {
+fn send_from_host(address: &str, authority: &[u8]) -> Status {
     use kafka_edge::host::{Client, Tls};
 
     let login = Login::scram_sha512("alice", "alice-secret", [7; 16]);
@@ -82,7 +84,7 @@ fn send_from_host(address: &str, authority: &[u8]) -> Report {
     while !is_done(&kafka.report()) {
         std::thread::sleep(std::time::Duration::from_millis(10));
     }
-    kafka.report()
+    kafka.status()
 }
 
 /// A broker, which stops when this is dropped.
@@ -117,6 +119,7 @@ fn brokers_have_to_prove_who_they_are() {
         }
         new authority authority
         new other authority
+        new stranger stranger
         new broker 127.0.0.1 -CA authority.pem -CAkey authority.key \
             -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE
         cat broker.key broker.pem authority.pem >keystore.pem
@@ -144,9 +147,18 @@ fn brokers_have_to_prove_who_they_are() {
         let wrong = send_from_host(address, &certificate("other.pem"));
         let other_name = address.replace("127.0.0.1", "localhost");
         let other_name = send_from_host(&other_name, &certificate("authority.pem"));
-        for report in [wrong, other_name] {
+        let stranger = send_from_host(address, &certificate("stranger.pem"));
+        for (report, fault) in [
+            (wrong, TlsFault::BadCertificate),
+            (stranger, TlsFault::UnknownCa),
+            (other_name, TlsFault::WrongName),
+        ] {
             assert_eq!(report.delivered, 0);
-            assert_eq!(report.trouble, Some(Trouble::Unreachable(ErrorKind::InvalidData)));
+            assert_eq!(
+                Report::from(&report).trouble,
+                Some(Trouble::Unreachable(ErrorKind::InvalidData))
+            );
+            assert_eq!(report.problem.unwrap().cause(), Cause::Tls(fault, ErrorKind::InvalidData));
         }
     }
 
@@ -160,6 +172,10 @@ fn brokers_have_to_prove_who_they_are() {
     }
     for report in [wrong, other_name] {
         assert_eq!(report.delivered, 0);
-        assert_eq!(report.trouble, Some(Trouble::Unreachable(ErrorKind::Other)));
+        assert_eq!(Report::from(&report).trouble, Some(Trouble::Unreachable(ErrorKind::Other)));
+        assert_eq!(
+            report.problem.unwrap().cause(),
+            Cause::Tls(TlsFault::BadCertificate, ErrorKind::Other)
+        );
     }
 }

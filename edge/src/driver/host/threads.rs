@@ -7,7 +7,6 @@ use crate::client::session::{Action, Session};
 use crate::cluster::address::Address;
 use crate::connection::CONNECT_TIMEOUT;
 use crate::status::cause::Cause;
-use crate::status::report::Trouble;
 use crate::store::{self, SharedClient, Store};
 use embassy_futures::block_on;
 use std::io::{self, ErrorKind, Read, Write};
@@ -187,7 +186,7 @@ impl Shared {
             let (host, port) = (session.address().host(), session.address().port());
             match (session.failure(), &error) {
                 (Some(cause), _) => {
-                    log::warn!(target: LOG_TARGET, "{host}:{port}: {}", Trouble::from(cause))
+                    log::warn!(target: LOG_TARGET, "{host}:{port}: {cause}")
                 }
                 (None, Some(error)) => log::warn!(target: LOG_TARGET, "{host}:{port}: {error}"),
                 (None, None) => {}
@@ -315,6 +314,10 @@ fn connect(address: &Address) -> io::Result<TcpStream> {
 }
 
 fn cause_of(error: &io::Error) -> Cause {
+    #[cfg(feature = "rustls")]
+    if let Some(fault) = crate::driver::host::tls::fault_of(error) {
+        return Cause::Tls(fault, error.kind().into());
+    }
     match error.kind() {
         ErrorKind::ConnectionReset | ErrorKind::UnexpectedEof => Cause::Disconnected,
         ErrorKind::WouldBlock | ErrorKind::TimedOut => Cause::TimedOut,

@@ -1,16 +1,17 @@
 //! TLS for hosts.
 
-use crate::driver::host::threads::Encrypt;
+use crate::status::cause::TlsFault;
 use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::{ClientConfig, ClientConnection, RootCertStore, StreamOwned, crypto};
 use std::io;
+use std::net::TcpStream;
 use std::sync::Arc;
 
 /// TLS for the connections of a [`Client`](crate::host::Client), by `rustls`.
 ///
 /// Brokers have to prove their names with certificates from an authority that the program trusts. If one does not,
-/// [`Report::trouble`](crate::Report::trouble) is `Unreachable(InvalidData)`, and the crate `log` gets the reason.
+/// the status has a [`TlsFault`], whose summary is `Unreachable(InvalidData)`. The crate `log` gets the details.
 ///
 /// For anything else, such as certificates for clients, convert a [`ClientConfig`].
 #[derive(Clone, Debug)]
@@ -47,13 +48,15 @@ impl Tls {
         Self::trust(certificates.map_err(io::Error::other)?)
     }
 
-    pub(super) fn into_encrypt(self) -> Box<Encrypt> {
-        Box::new(move |host, socket| {
-            let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
-            let connection =
-                ClientConnection::new(self.0.clone(), name).map_err(io::Error::other)?;
-            Ok(Box::new(StreamOwned::new(connection, socket)))
-        })
+    /// Encrypts a connection to a host with this name.
+    pub(super) fn encrypt(
+        &self,
+        host: &str,
+        socket: TcpStream,
+    ) -> io::Result<StreamOwned<ClientConnection, TcpStream>> {
+        let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
+        let connection = ClientConnection::new(self.0.clone(), name).map_err(io::Error::other)?;
+        Ok(StreamOwned::new(connection, socket))
     }
 
     fn trust(certificates: Vec<CertificateDer<'_>>) -> io::Result<Self> {
@@ -77,4 +80,20 @@ impl From<ClientConfig> for Tls {
     fn from(config: ClientConfig) -> Self {
         Self(config.into())
     }
+}
+
+/// Returns the reason for an error of a connection, if it comes from TLS.
+pub(super) fn fault_of(error: &io::Error) -> Option<TlsFault> {
+    use rustls::CertificateError::*;
+    let rustls::Error::InvalidCertificate(error) = error.get_ref()?.downcast_ref()? else {
+        return Some(TlsFault::Other);
+    };
+    Some(match error {
+        UnknownIssuer => TlsFault::UnknownCa,
+        NotValidForName | NotValidForNameContext { .. } => TlsFault::WrongName,
+        Expired | ExpiredContext { .. } | NotValidYet | NotValidYetContext { .. } => {
+            TlsFault::Expired
+        }
+        _ => TlsFault::BadCertificate,
+    })
 }
