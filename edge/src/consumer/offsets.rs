@@ -4,7 +4,7 @@ use crate::base::ids::TopicId;
 use crate::base::random::longest_backoff;
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
-use crate::consumer::partition::{AssignedPartition, AssignmentId, FetchState};
+use crate::consumer::partition::{AssignedPartition, AssignmentId, FetchState, Offset};
 use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
 use crate::status::cause::Cause;
@@ -54,13 +54,14 @@ impl Consumer<'_> {
     /// Returns a partition with the offset for the store in [`AssignedPartition::committing`].
     pub(crate) fn begin_store_commit(&mut self, id: AssignmentId) -> Option<&AssignedPartition> {
         let partition = self.partitions.get_mut(id)?;
-        (partition.committing, partition.wants_commit) = (Some(partition.processed()), false);
+        (partition.committing, partition.wants_commit) =
+            (Offset::new(partition.processed()), false);
         Some(partition)
     }
 
     pub(crate) fn end_store_commit(&mut self, id: AssignmentId) {
         if let Some(partition) = self.partitions.get_mut(id)
-            && let Some(offset) = partition.committing.take()
+            && let Some(offset) = partition.committing.take().map(Offset::get)
         {
             partition.committed = offset;
         }
@@ -99,7 +100,7 @@ impl Consumer<'_> {
         for partition in self.partitions.values_mut() {
             let is_chosen = is_due(partition) && partition.topic() == topic && count < limit;
             count += usize::from(is_chosen);
-            partition.committing = is_chosen.then(|| partition.processed());
+            partition.committing = Offset::new(partition.processed()).filter(|_| is_chosen);
         }
         Some(topic)
     }
@@ -113,7 +114,7 @@ impl Consumer<'_> {
         error: ErrorCode,
     ) {
         let Some(partition) = self.partitions.find_mut(topic, index) else { return };
-        let Some(offset) = partition.committing.take() else { return };
+        let Some(offset) = partition.committing.take().map(Offset::get) else { return };
         if error != ErrorCode::None {
             partition.commit_failures = partition.commit_failures.saturating_add(1);
             // Without jitter, the partitions of a request stay together.

@@ -6,6 +6,7 @@ use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::status::problems::Scope;
+use core::num::NonZeroI64;
 use kafka_codec::record::BatchHeader;
 
 /// The offset of a partition that begins with the next new record, until ListOffsets has resolved it.
@@ -41,11 +42,11 @@ pub(crate) struct AssignedPartition {
     pub(super) corruptions: u8,
 
     /// The offset of a record that the program has, and has not processed yet.
-    pub(super) unprocessed: Option<i64>,
+    pub(super) unprocessed: Option<Offset>,
     /// The position after a restart. It is negative until an offset is committed.
     pub(super) committed: i64,
     /// The offset that is being committed.
-    pub(super) committing: Option<i64>,
+    pub(super) committing: Option<Offset>,
     pub(super) wants_commit: bool,
     /// The number of consecutive commits that the group has refused.
     pub(super) commit_failures: u8,
@@ -100,13 +101,13 @@ impl AssignedPartition {
     }
 
     pub(crate) fn committing(&self) -> Option<i64> {
-        self.committing
+        self.committing.map(Offset::get)
     }
 
     /// Returns the offset to commit. After a restart, the program gets a record again that it has not processed.
     pub(super) fn processed(&self) -> i64 {
         // After a corrupt batch, the position goes back.
-        self.unprocessed.map_or(self.position, |offset| offset.min(self.position))
+        self.unprocessed.map_or(self.position, |offset| offset.get().min(self.position))
     }
 
     /// Returns the time at which the offset is committed to the group, if it has to be.
@@ -161,6 +162,21 @@ impl AssignedPartition {
         self.failures = self.failures.saturating_add(1);
         self.retry_at = cx.retry_at(self.failures);
         cx.topics.invalidate(self.topic);
+    }
+}
+
+/// An offset whose `Option` takes 8 bytes instead of 16. That saves 128 bytes of the default `Memory`.
+#[derive(Clone, Copy)]
+pub(super) struct Offset(NonZeroI64);
+
+impl Offset {
+    /// Returns `None` only for `i64::MIN`, which is no offset.
+    pub(super) fn new(offset: i64) -> Option<Self> {
+        NonZeroI64::new(offset ^ i64::MIN).map(Self)
+    }
+
+    pub(super) fn get(self) -> i64 {
+        self.0.get() ^ i64::MIN
     }
 }
 

@@ -4,7 +4,7 @@ use crate::base::bytes::copy;
 use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
 use crate::consumer::buffer::Arrival;
-use crate::consumer::partition::AssignmentId;
+use crate::consumer::partition::{AssignmentId, Offset};
 use crate::consumer::received::{Copied, Polled};
 use crate::consumer::{Consumer, LongRecord};
 use crate::context::Context;
@@ -89,7 +89,7 @@ impl Consumer<'_> {
             let len = if is_whole { size } else { most.min(value_at + value_len) };
             copy(bytes.get(..len).unwrap_or_default(), out);
             let copied = Copied { partition: partition.index(), offset, timestamp, len };
-            partition.unprocessed = Some(offset);
+            partition.unprocessed = Offset::new(offset);
             self.subscriptions.get_mut(topic)?.unprocessed = Some(id);
             if !is_whole && let Some(given) = len.checked_sub(value_at) {
                 let (left, tail) = (size - len, size - value_at - value_len);
