@@ -3,17 +3,16 @@
 mod network;
 
 use embassy_executor::Spawner;
-use kafka_edge::{Config, Group, Kafka, Memory, Next, Ram, Start, Tcp};
+use kafka_edge::{Kafka, Memory, Next, Options, Ram, Start, Tcp};
 use network::Network;
 use static_cell::ConstStaticCell;
 
-const CONFIG: Config<'_> =
-    Config { group: Group::new("gateways"), ..Config::new("localhost:9092") };
+const OPTIONS: Options<'_> = Options::new("localhost:9092").group_id("gateways");
 static MEMORY: ConstStaticCell<Memory<4096>> = ConstStaticCell::new(Memory::new());
 
 #[embassy_executor::main]
 async fn main(spawner: Spawner) {
-    let (kafka, mut runner) = kafka_edge::new(MEMORY.take(), CONFIG);
+    let (kafka, mut runner) = kafka_edge::with_options(MEMORY.take(), OPTIONS);
     spawner.spawn(work(kafka).unwrap());
     runner.run(Tcp::new(Network, Network), Ram).await
 }
