@@ -1,4 +1,4 @@
-//! What the client knows about the cluster. Producer and consumer cache the leaders of their own partitions.
+//! The client's view of the cluster. Producer and consumer cache the leaders of their own partitions.
 
 pub(crate) mod address;
 pub(crate) mod brokers;

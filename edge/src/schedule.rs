@@ -1,4 +1,4 @@
-//! When a connection has work, and at which broker.
+//! The time and the broker of a connection's next work.
 
 use crate::base::ids::{ConnectionId, NodeId};
 use crate::base::time::{NEVER, Time};

@@ -1,4 +1,4 @@
-//! What the client tells the program about its work.
+//! The client's account of its work.
 
 pub(crate) mod cause;
 pub(crate) mod problem;

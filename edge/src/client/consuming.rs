@@ -15,7 +15,7 @@ use crate::status::problems::Scope;
 /// The time for which a Fetch request may block a connection that has other uses.
 const SHARED_WAIT: Time = 500;
 
-/// The same, if the store is about to provide records to send.
+/// The time for which a Fetch request may wait if the store is about to provide records to send.
 const RELOAD_WAIT: Time = 10;
 
 /// The time after the start of the device in which the program is likely to send its first record.

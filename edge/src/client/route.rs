@@ -1,4 +1,4 @@
-//! Which broker a connection serves.
+//! The broker that a connection serves.
 
 use crate::base::ids::{ConnectionId, Endpoint, NodeId};
 use crate::base::time::Time;

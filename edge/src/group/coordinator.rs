@@ -28,7 +28,7 @@ static FIND_COORDINATOR: Api = Api::new(&FindCoordinatorResponse::SCHEMA, 1, 2)
 
 /// A request of the member in flight.
 pub(crate) enum GroupRequest {
-    /// With the node that the response has named.
+    /// Has the node that the response has named.
     FindCoordinator(Option<NodeId>),
     Heartbeat(HeartbeatRequest),
     Classic(ClassicRequest),

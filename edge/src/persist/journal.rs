@@ -28,7 +28,7 @@ pub(crate) struct Journal<'c, 'd> {
     member: &'c mut Member<'d>,
 }
 
-/// What the client knows about its store.
+/// The client's view of its store.
 #[derive(Default)]
 pub(crate) struct JournalState {
     /// The value that is being saved. It stays here if that fails, or if the future is dropped.

@@ -62,7 +62,7 @@ pub(super) enum Pipeline {
     InDoubt,
     /// None, since a batch has failed. Once no request is in flight, all records are sent again.
     Draining,
-    /// The same, but the records in flight will get other sequence numbers or batches, since the broker has refused some.
+    /// None, and the records in flight will get other sequence numbers or batches, since the broker has refused some.
     Renumbering,
 }
 

@@ -103,7 +103,7 @@ impl Queue {
             && let Some((entry, record)) = buffer.record(position)
             && append(record)
         {
-            last = Some((position, entry));
+            last = Some(position);
             self.unsent = entry.next();
             self.sent += 1;
             self.sent_size += entry.len;
@@ -111,7 +111,9 @@ impl Queue {
                 break;
             }
         }
-        if let Some((position, entry)) = last {
+        if let Some(position) = last
+            && let Some(entry) = buffer.get(position)
+        {
             buffer.set(position, Entry { ends_batch: true, ..entry });
         }
         self.tried = self.tried.max(self.sent);
