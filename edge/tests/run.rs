@@ -5,7 +5,7 @@ use embassy_futures::{block_on, poll_once, yield_now};
 use embassy_time::with_timeout;
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
 use kafka_codec::ApiKey;
-use kafka_edge::{Config, Connect, Memory, Next, Ram, Record, SendError, Start};
+use kafka_edge::{Config, Connect, Memory, Next, Ram, Record, Runner, SendError, Start};
 use kafka_sim::{Cluster, Effect, Fault, Stream};
 use std::cell::Cell;
 use std::future::pending;
@@ -182,7 +182,16 @@ fn every_record_that_is_accepted_for_two_connections_is_delivered() {
 
 /// A broker recognizes a retry only if it is the same batch.
 #[test]
-fn a_batch_in_doubt_is_not_split_for_two_connections() {
+fn a_batch_in_doubt_is_not_split_for_more_connections() {
+    resend_over_three_connections(async |runner, cluster| {
+        runner.run(Simulation(cluster), Ram).await
+    });
+    resend_over_three_connections(async |runner, cluster| {
+        runner.run_on([cluster; 2].map(Simulation), Ram).await
+    });
+}
+
+fn resend_over_three_connections(run_before: impl AsyncFnOnce(&mut Runner<'_>, &Cluster)) {
     let cluster = Cluster::default();
     cluster.create_topic("readings", 1);
     cluster.plan([Fault { count: 2, ..Fault::at(ApiKey::PRODUCE, Effect::CutResponse(0)) }]);
@@ -191,12 +200,12 @@ fn a_batch_in_doubt_is_not_split_for_two_connections() {
     for number in 0..7 {
         kafka.try_send("readings", Record::new(&[number; 1_000])).unwrap();
     }
-    finish(runner.run(Simulation(&cluster), Ram), async {
+    finish(run_before(&mut runner, &cluster), async {
         while cluster.values("readings", 0).is_empty() {
             yield_now().await;
         }
     });
-    finish(runner.run_on([&cluster; 2].map(Simulation), Ram), async {
+    finish(runner.run_on([&cluster; 3].map(Simulation), Ram), async {
         assert_eq!(kafka.flush().await.delivered, 7);
     });
     assert_eq!(cluster.values("readings", 0).len(), 7);

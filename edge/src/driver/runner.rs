@@ -22,13 +22,13 @@ pub struct Runner<'d> {
     kafka: Kafka<'d>,
     /// Holds a request until it is written, and then chunks of its response.
     buffer: &'d mut [u8],
-    /// `true` if the last batches were built in a share of the buffer, and not in all of it.
-    is_divided: bool,
+    /// The size of the part of the buffer in which the last batches were built.
+    batch_room: usize,
 }
 
 impl<'d> Runner<'d> {
     pub(super) const fn new(kafka: Kafka<'d>, buffer: &'d mut [u8]) -> Self {
-        Self { kafka, buffer, is_divided: false }
+        Self { kafka, buffer, batch_room: 0 }
     }
 
     /// Returns the client in steps, for programs without an executor.
@@ -64,14 +64,15 @@ impl<'d> Runner<'d> {
         kafka.with(|client| client.set_connections(N, share));
         let connections = async {
             while let Some(first) = networks.first_mut() {
-                if !self.is_divided {
-                    // A retry has to be the same batch, so it needs the same room.
+                if self.batch_room > share {
+                    // A retry has to be the same batch, so it needs at least the same room.
+                    self.batch_room = self.buffer.len();
                     let fits = until(kafka, |client| {
                         !client.has_oversized_record() && !client.has_unacknowledged_batch()
                     });
                     select(fits, serve(kafka, 0, first, self.buffer)).await;
                 }
-                self.is_divided = true;
+                self.batch_room = share;
                 let mut shares = (0..).zip(self.buffer.chunks_exact_mut(share.max(1)));
                 let sessions = networks.each_mut().map(|network| {
                     let (index, buffer) = shares.next().unwrap_or_default();
@@ -79,14 +80,14 @@ impl<'d> Runner<'d> {
                 });
                 select(until(kafka, |client| client.has_oversized_record()), join_array(sessions))
                     .await;
-                self.is_divided = false;
+                self.batch_room = self.buffer.len();
             }
         };
         join(connections, store.serve(kafka)).await.1
     }
 
     fn use_one_connection(&mut self) {
-        self.is_divided = false;
+        self.batch_room = self.buffer.len();
         self.kafka.with(|client| client.set_connections(1, self.buffer.len()));
     }
 
