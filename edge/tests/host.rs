@@ -131,3 +131,12 @@ fn a_builder_combines_options_and_a_store() {
         assert_eq!((kafka.status().promise, kafka.problems().next()), (Promise::Once, None));
     }
 }
+
+#[test]
+fn a_store_can_be_opened_again_right_after_its_client_was_dropped() {
+    let (address, directory) = (start_cluster(1), tempfile::tempdir().unwrap());
+    for _ in 0..20 {
+        let store = FileStore::open(directory.path().join("store")).unwrap();
+        assert_eq!(Client::with_store(Config::new(&address), store).resumed().taken, 0);
+    }
+}

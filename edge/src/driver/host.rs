@@ -47,7 +47,8 @@ const SLOTS: usize = 4_096;
 /// ```
 ///
 /// If the client is dropped, it delivers its records, but waits for a second at most. Without a [store](Self::with_store),
-/// the others are lost. To wait longer, call [`flush`](Self::flush) before.
+/// the others are lost. To wait longer, call [`flush`](Self::flush) before. It then waits up to another second for the
+/// store to be released.
 pub struct Client(Arc<Shared>);
 
 impl Client {
@@ -255,7 +256,7 @@ impl Follower<'_> {
         Some(polled.view(buffer))
     }
 
-    /// Tells that the program is done with the last record. Returns once the store knows it.
+    /// Tells that the program is done with the last record. Returns once the store or the group knows it.
     ///
     /// Without this, the store learns it after up to a second. If the process is killed, the program gets the records again
     /// that the store does not know about.
@@ -283,6 +284,6 @@ impl Drop for Client {
             client.poll_flush().and(has_left)
         };
         self.0.wait_timeout(Interest::Progress, Duration::from_secs(1), is_done);
-        self.0.close();
+        self.0.close(Duration::from_secs(1));
     }
 }

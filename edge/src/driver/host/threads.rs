@@ -51,6 +51,8 @@ struct Inner {
     client: Client<'static>,
     /// The number of threads that have a connection each.
     connections: u8,
+    /// `true` until the thread of the store has dropped it.
+    has_store: bool,
     is_closed: bool,
 }
 
@@ -93,7 +95,8 @@ impl Shared {
         if !S::LASTS {
             client.start();
         }
-        let inner = Mutex::new(Inner { client, connections: 0, is_closed: false });
+        let inner =
+            Mutex::new(Inner { client, connections: 0, has_store: S::LASTS, is_closed: false });
         let (callers, workers) = (Arc::default(), Arc::default());
         let shared = Arc::new(Self { inner, start: Instant::now(), callers, workers, encrypt });
         shared.add_connection(&mut shared.lock());
@@ -104,10 +107,11 @@ impl Shared {
         shared
     }
 
-    /// Lets the threads end.
-    pub(super) fn close(&self) {
+    /// Lets the threads end. Waits up to `timeout` until the store is released, so that it can be opened again.
+    pub(super) fn close(&self, timeout: Duration) {
         self.lock().is_closed = true;
         self.workers.0.notify_all();
+        drop(self.callers.0.wait_timeout_while(self.lock(), timeout, |inner| inner.has_store));
     }
 
     /// Blocks until `poll` returns a value.
@@ -154,6 +158,9 @@ impl Shared {
                 thread::sleep(Duration::from_secs(1));
             }
         }
+        drop(store);
+        self.lock().has_store = false;
+        self.callers.0.notify_all();
     }
 
     /// Returns `false` if the client was dropped.
