@@ -148,12 +148,18 @@ impl<'d> Kafka<'d> {
 
     /// Waits until the report is different from `seen`.
     pub async fn changed(&self, seen: Report) -> Report {
-        self.wait(|client| Some(client.report()).filter(|report| *report != seen)).await
+        self.wait_for(Interest::Status, |client| {
+            Some(client.report()).filter(|report| *report != seen)
+        })
+        .await
     }
 
     /// Waits until the status is different from `seen`.
     pub async fn status_changed(&self, seen: &Status) -> Status {
-        self.wait(|client| Some(client.status()).filter(|status| status != seen)).await
+        self.wait_for(Interest::Status, |client| {
+            Some(client.status()).filter(|status| status != seen)
+        })
+        .await
     }
 
     /// Logs in with other values from now on, for example after somebody has corrected the password. If a broker has refused the

@@ -89,3 +89,40 @@ fn flush_waits_for_the_records_of_a_store_that_is_not_loaded_yet() {
     }
     assert_eq!(cluster.values("readings", 0), [b"20.5"]);
 }
+
+#[test]
+fn a_task_that_watches_the_status_is_woken_by_each_change() {
+    let cluster = Cluster::default();
+    let mut memory: Memory<4096> = Memory::new();
+    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    let (kafka, woken) = (device.kafka, Arc::new(Woken::default()));
+    for step in 0..100 {
+        let seen = kafka.status();
+        assert!(
+            pin!(kafka.status_changed(&seen))
+                .poll(&mut Context::from_waker(&woken.clone().into()))
+                .is_pending()
+        );
+        match step % 20 {
+            0 => drop(kafka.try_send("readings", Record::new(b"20.5"))),
+            _ => device.step(Duration::from_millis(100)),
+        }
+        assert!(woken.take() || kafka.status() == seen, "{seen:?}, {:?}", kafka.status());
+    }
+    assert_eq!(kafka.status().delivered, 5);
+}
+
+#[test]
+fn the_fate_of_a_record_from_before_the_start_does_not_wait_for_later_records() {
+    let (cluster, mut disk) = (Cluster::default(), Disk::default());
+    let mut memory: Memory<4096> = Memory::new();
+    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    let first = device.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
+    while device.kafka.report().delivered == 0 {
+        assert_eq!(device.kafka.try_fate(first), None);
+        block_on(device.steps.keep(&mut disk));
+        device.step(Duration::from_millis(100));
+    }
+    device.kafka.try_send("readings", Record::new(b"20.6")).unwrap();
+    assert_eq!(device.kafka.try_fate(first), Some(Fate::Delivered));
+}

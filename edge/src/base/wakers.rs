@@ -4,15 +4,17 @@ use core::task::Waker;
 
 /// The wakers of waiting tasks, up to four for each [`Interest`].
 #[derive(Default)]
-pub(crate) struct Wakers([heapless::Vec<Waker, 4>; 4]);
+pub(crate) struct Wakers([heapless::Vec<Waker, 4>; 5]);
 
 /// The event that a task waits for.
 #[derive(Clone, Copy)]
 pub(crate) enum Interest {
     /// There may be room for a record.
     Room,
-    /// The status has changed, or records have arrived.
+    /// Records were stored, completed or fetched, or a problem has begun or ended.
     Progress,
+    /// Anything in the status may have changed. This includes all `Progress`.
+    Status,
     /// A connection may have a request to send.
     Network,
     /// The store may have work.
@@ -29,5 +31,8 @@ impl Wakers {
     #[inline(never)]
     pub(crate) fn wake(&mut self, interest: Interest) {
         core::mem::take(&mut self.0[interest as usize]).into_iter().for_each(Waker::wake);
+        if matches!(interest, Interest::Progress) {
+            self.wake(Interest::Status);
+        }
     }
 }

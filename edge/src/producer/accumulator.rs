@@ -43,6 +43,7 @@ impl Producer<'_> {
         // The room has exactly the size that the record needs.
         let _ = record.pack(self.buffer.room(position));
         self.ledger.accepted += 1;
+        cx.wake(Interest::Status);
 
         if let Some(partition) = partition {
             let number = self.assign(cx, position, entry, partition);
@@ -83,6 +84,9 @@ impl Producer<'_> {
         let Some(partition) = self.partitions.get_mut(id) else { return 0 };
         let number = partition.appended;
         partition.appended += 1;
+        if entry.has_topic_ticket {
+            partition.topic_tickets_end = partition.appended;
+        }
         if !self.is_durable() {
             self.enqueue(cx, position, entry, id);
             return number;
@@ -145,6 +149,8 @@ impl Producer<'_> {
             return;
         }
         self.unpartitioned.values_mut().for_each(|topic| topic.is_blocked = false);
+        // The guarantee can change, and records can be refused.
+        cx.wake(Interest::Progress);
         let mut next = self.buffer.oldest();
         while let Some(position) = next
             && let Some(entry) = self.buffer.get(position)

@@ -57,6 +57,7 @@ impl Producer<'_> {
         else {
             return;
         };
+        cx.wake(Interest::Status);
         let is_empty = partition.queue.is_empty();
         if partition.pipeline != Pipeline::InDoubt {
             partition.rewind();
@@ -117,6 +118,7 @@ impl Producer<'_> {
         partition.in_flight -= 1;
         partition.rewind();
         partition.schedule_retry(cx.now());
+        cx.wake(Interest::Status);
         if was_renumbered {
             // The batch can still arrive, when its sequence numbers stand for other records.
             self.bump_epoch(cx, id);
@@ -177,10 +179,11 @@ impl Producer<'_> {
             TicketKind::Record { partition, number } => {
                 number < self.partitions.get(partition)?.completed
             }
-            // Once such records are stored, they cannot be told from the others.
             TicketKind::Topic(topic) => {
                 self.unpartitioned.get(topic)?.outstanding == 0
-                    && (!self.is_durable() || self.is_idle())
+                    && self.partitions.values().all(|known| {
+                        known.topic != topic || known.completed >= known.topic_tickets_end
+                    })
             }
         };
         is_complete.then(|| self.ledger.refusal(ticket).map_or(Fate::Delivered, Fate::Refused))

@@ -27,6 +27,8 @@ pub(crate) struct Partition {
     pub(super) completed: u64,
     /// The number for the next record.
     pub(super) appended: u64,
+    /// The number after the last record whose ticket names only the topic.
+    pub(super) topic_tickets_end: u64,
     /// The records from `completed` on. With a store, the newer ones may be missing.
     pub(super) queue: Queue,
 
@@ -95,6 +97,7 @@ impl Partition {
             sequence_base: first,
             completed: first,
             appended: first,
+            topic_tickets_end: 0,
             queue: Queue::default(),
             pipeline: Pipeline::Open,
             in_flight: 0,

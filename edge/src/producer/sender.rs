@@ -153,6 +153,7 @@ impl Producer<'_> {
         }
         partition.in_flight += 1;
         partition.linger_until = None;
+        cx.wake(Interest::Status);
         Some(ProduceRequest { partition: id, end, base_offset: None, log_append_time: -1 })
     }
 
