@@ -121,6 +121,11 @@ impl<'d> Member<'d> {
         self.coordinator == Some(node)
     }
 
+    /// Returns `true` unless the member has left, or knows that another broker is its coordinator.
+    pub(crate) fn may_need_broker(&self, node: NodeId) -> bool {
+        !self.has_left() && self.coordinator.is_none_or(|coordinator| coordinator == node)
+    }
+
     /// Stops using a broker, since it cannot be reached.
     pub(crate) fn forget_broker(&mut self, node: Option<NodeId>) {
         if self.coordinator == node {
@@ -216,6 +221,7 @@ impl<'d> Member<'d> {
             }
             // The response contains the id for the next attempt.
             ErrorCode::MemberIdRequired => {
+                cx.resolve(Scope::Group);
                 self.paused_until = 0;
                 return;
             }

@@ -13,7 +13,7 @@ use kafka_edge::{
     Activity, Cause, Config, Group, Limit, Memory, Record, Report, Start, Store, StoreError,
     Trouble,
 };
-use kafka_sim::{Cluster, Effect, Fault, Settings};
+use kafka_sim::{Cluster, Effect, Fault, Release, Settings};
 use std::time::Duration;
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -213,4 +213,38 @@ fn a_stored_record_that_fits_no_request_is_reported_and_kept() {
     );
     assert_eq!(run(Device::new(&cluster, &mut Memory::<4096>::new(), CONFIG)).waiting(), 0);
     assert_eq!(cluster.values("readings", 0), [[7; 450]]);
+}
+
+#[test]
+fn heartbeats_do_not_hide_requests_that_always_time_out() {
+    for api in [
+        ApiKey::PRODUCE,
+        ApiKey::FETCH,
+        ApiKey::LIST_OFFSETS,
+        ApiKey::OFFSET_FETCH,
+        ApiKey::INIT_PRODUCER_ID,
+    ] {
+        let (cluster, mut device) = start(1, Config { group: Group::new("heaters"), ..CONFIG });
+        cluster.plan([Fault { count: 5, ..Fault::at(api, Effect::Silence) }]);
+        device.kafka.follow("readings", Start::Oldest);
+        device.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
+        work(&cluster, &mut device, 50 * SECOND);
+        let problem = device.kafka.status().problem.map(|problem| (problem.api(), problem.cause()));
+        assert_eq!(problem, Some((Some(api), Cause::TimedOut)));
+        work(&cluster, &mut device, 50 * SECOND);
+        assert_eq!(device.kafka.status().problem, None);
+    }
+}
+
+#[test]
+fn the_fallback_to_the_classic_protocol_is_no_problem_during_the_join() {
+    let cluster = Cluster::new(Settings { release: Release::V3_9, ..Settings::default() });
+    cluster.create_topic("commands", 1);
+    cluster.plan([Fault { skip: 1, ..Fault::at(ApiKey::JOIN_GROUP, Effect::Delay) }]);
+    let mut memory: Memory<4096> = Memory::new();
+    let mut device =
+        Device::new(&cluster, &mut memory, Config { group: Group::new("heaters"), ..CONFIG });
+    device.kafka.follow("commands", Start::Oldest);
+    work(&cluster, &mut device, 5 * SECOND);
+    assert_eq!((cluster.faults()[0].count, device.kafka.status().problem), (0, None));
 }

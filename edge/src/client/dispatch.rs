@@ -22,7 +22,6 @@ pub(super) enum Request {
 }
 
 /// The meaning of a response for its connection.
-#[derive(PartialEq)]
 pub(super) enum Outcome {
     /// The connection gets work done, so its earlier failures no longer count.
     Progress,

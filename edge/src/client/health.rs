@@ -45,29 +45,44 @@ impl Client<'_> {
         )
     }
 
-    /// Ends the problems that a response disproves, and those that have expired. `is_progress` is `true` if it got work done.
-    pub(super) fn review_problems(&mut self, from: Endpoint, api: ApiKey, is_progress: bool) {
-        while let Some(scope) = self.cx.problems.find_ended(self.cx.now(), |scope, cause| {
-            let Scope::Connection(endpoint, failed) = scope else { return false };
-            // Any response shows that bootstrapping has worked.
-            let Endpoint::Broker(node) = endpoint else { return true };
-            // A broker that responds to Metadata may still fail at each Produce request.
-            let was_sent = !matches!(cause, Cause::UnsupportedApi | Cause::Limit(_));
-            let is_disproved = failed.is_none_or(|failed| failed == api) || is_progress && was_sent;
-            endpoint == from && is_disproved || !self.may_need_broker(node)
+    /// Ends the problems that a response to `api` disproves, and those that have expired.
+    pub(super) fn review_problems(&mut self, from: Endpoint, api: ApiKey) {
+        while let Some(scope) = self.cx.problems.find_ended(self.cx.now(), |scope| match scope {
+            // Any broker can answer these.
+            Scope::Connection(
+                _,
+                Some(
+                    failed @ (ApiKey::METADATA
+                    | ApiKey::INIT_PRODUCER_ID
+                    | ApiKey::FIND_COORDINATOR),
+                ),
+            ) => failed == api,
+            Scope::Connection(Endpoint::Bootstrap(_), _) => true,
+            // A broker that responds to one API may still fail at each request of another.
+            Scope::Connection(endpoint @ Endpoint::Broker(node), failed) => {
+                endpoint == from && failed.is_none_or(|failed| failed == api)
+                    || !self.may_need_broker(node, failed)
+            }
+            _ => false,
         }) {
             self.cx.resolve(scope);
         }
     }
 
-    /// Returns `true` if a part has work for a broker, or still looks for a leader in its place.
-    fn may_need_broker(&self, node: NodeId) -> bool {
+    /// Returns `true` if a part has work for a broker, with this API if one is given, or still looks for a leader in its place.
+    fn may_need_broker(&self, node: NodeId, api: Option<ApiKey>) -> bool {
+        let (produces, consumes) =
+            (self.producer.needs_broker(node), self.consumer.needs_broker(node));
+        let has_work = match api {
+            Some(ApiKey::PRODUCE | ApiKey::DESCRIBE_PRODUCERS) => produces,
+            // Recovery uses these too.
+            Some(ApiKey::FETCH | ApiKey::LIST_OFFSETS) => produces || consumes,
+            Some(_) => self.member.may_need_broker(node),
+            None => produces || consumes || self.member.needs_broker(node),
+        };
         let awaits_leader = |(topic, _)| {
             self.needs_topic(topic) && !self.cx.problems.contains(Scope::Metadata(topic))
         };
-        self.producer.needs_broker(node)
-            || self.consumer.needs_broker(node)
-            || self.member.needs_broker(node)
-            || self.cx.topics.stale().any(awaits_leader)
+        has_work || self.cx.topics.stale().any(awaits_leader)
     }
 }

@@ -230,14 +230,13 @@ impl Session {
             Completion::Handshake => {}
             Completion::Refused(error) => client.cx.raise(self.scope(), Cause::Refused(error)),
             Completion::Part(mut request, api, error) => {
-                let outcome = request.outcome(error);
-                match outcome {
+                match request.outcome(error) {
                     Outcome::Progress => self.failures = 0,
                     Outcome::Neutral => {}
                     Outcome::BackOff => self.connection.back_off(&mut client.cx),
                 }
                 request.handle_response(client, &mut self.route, Response::Complete(error));
-                client.review_problems(self.route.endpoint(), api, outcome == Outcome::Progress);
+                client.review_problems(self.route.endpoint(), api);
             }
         }
     }

@@ -101,15 +101,8 @@ impl Problems {
     }
 
     /// Returns a problem that has expired, or of which `is_over` says so.
-    pub(crate) fn find_ended(
-        &self,
-        now: Time,
-        is_over: impl Fn(Scope, Cause) -> bool,
-    ) -> Option<Scope> {
-        let ended = self
-            .0
-            .iter()
-            .find(|entry| now >= entry.expires_at || is_over(entry.scope, entry.cause));
+    pub(crate) fn find_ended(&self, now: Time, is_over: impl Fn(Scope) -> bool) -> Option<Scope> {
+        let ended = self.0.iter().find(|entry| now >= entry.expires_at || is_over(entry.scope));
         ended.map(|entry| entry.scope)
     }
 
