@@ -111,7 +111,7 @@ impl<'d> Kafka<'d> {
 
     /// Leaves the [group](crate::Options::group_id), so that its other members get the partitions at once.
     /// Returns once the cluster knows that, and how far the program has read. If the group keeps refusing that last commit,
-    /// the client leaves without it after a few seconds, and reports the error.
+    /// the client leaves without it after a few seconds, and reports the error. While there is no working coordinator, this waits.
     ///
     /// Call this before the device sleeps for more than half a minute. The next [`follow`](Self::follow) joins the group
     /// again.

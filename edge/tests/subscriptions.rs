@@ -85,10 +85,13 @@ fn cluster(release: Release) -> Cluster {
     cluster
 }
 
-fn send(cluster: &Cluster, topic: &str, value: &str) {
+/// Sends each word as a record.
+fn send(cluster: &Cluster, topic: &str, words: &str) {
     let mut memory: Memory<16_384> = Memory::new();
     let mut sender = Device::new(cluster, &mut memory, CONFIG);
-    sender.kafka.try_send(topic, Record::new(value.as_bytes())).unwrap();
+    for word in words.split(' ') {
+        sender.kafka.try_send(topic, Record::new(word.as_bytes())).unwrap();
+    }
     while sender.kafka.report().waiting() > 0 {
         sender.step(SECOND / 100);
     }
@@ -224,5 +227,33 @@ fn a_member_whose_commits_are_always_refused_reads_on_and_says_so() {
             .unwrap();
         assert_eq!(program.device.kafka.report().trouble, Some(Trouble::Refused(REFUSAL)));
         assert!(cluster.faults()[0].count > 900, "no backoff: {:?}", cluster.faults());
+    }
+}
+
+#[test]
+fn a_commit_does_not_wait_behind_a_response_that_waits_for_the_program() {
+    let cluster = cluster(Release::V4_4);
+    // One batch, which is larger than the fetch buffer.
+    let values: Vec<_> = (0..60).map(|number| format!("{number:050}")).collect();
+    send(&cluster, "commands", &values.join(" "));
+    let mut program = Program::new(&cluster, MEMBER, Disk::default());
+    for value in values {
+        assert_eq!(program.next_command().unwrap(), value);
+        program.within(10 * SECOND, |program| program.commands.try_done().then_some(())).unwrap();
+    }
+}
+
+#[test]
+fn a_member_does_not_flood_a_cluster_that_keeps_refusing() {
+    for (release, api, error) in [
+        (Release::V3_9, ApiKey::OFFSET_COMMIT, ErrorCode::RebalanceInProgress),
+        (Release::V4_4, ApiKey::METADATA, ErrorCode::TopicAuthorizationFailed),
+    ] {
+        let cluster = cluster(release);
+        cluster.plan([Fault { count: u32::MAX, ..Fault::at(api, Effect::Refuse(error)) }]);
+        let mut program = Program::new(&cluster, MEMBER, Disk::default());
+        assert_eq!(program.next_command(), None);
+        assert!(program.device.sent < 100_000, "{error}: {} bytes", program.device.sent);
+        assert_eq!(program.device.kafka.report().trouble, Some(Trouble::Refused(error)));
     }
 }

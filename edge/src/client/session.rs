@@ -15,8 +15,8 @@ use crate::status::problems::Scope;
 /// The time for which a response may wait for the program to read records. Then the connection is closed.
 const MAX_STALL: Time = 60_000;
 
-/// The same, if there are records to send.
-const MAX_STALL_WHILE_PRODUCING: Time = 1_000;
+/// The time for which such a response may hold up other requests.
+const MIN_STALL: Time = 1_000;
 
 /// The time after which a connection checks again whether the store has saved a value.
 const STORE_POLL: Time = 1_000;
@@ -143,13 +143,16 @@ impl Session {
             .send(now, buffer, |out| Request::poll(client, &mut self.route, is_idle, out))
     }
 
-    /// Returns `true` if a request may follow those in flight. They drain before a priority request or a move.
+    /// Returns `true` if a request may follow those in flight.
     fn may_pipeline(&mut self, client: &Client<'_>) -> bool {
-        if !self.connection.newest().is_some_and(|request| request.allows_pipelining()) {
-            return false;
-        }
+        self.connection.newest().is_some_and(|request| request.allows_pipelining())
+            && client.cx.now() < self.needed_at(client)
+    }
+
+    /// Returns the time at which the connection has to be free, for a priority request or to move to another broker.
+    fn needed_at(&self, client: &Client<'_>) -> Time {
         let schedule = self.schedule(client);
-        client.cx.now() < schedule.priority_at().min(schedule.leave_at(self.route.turn_ends_at()))
+        schedule.priority_at().min(schedule.leave_at(self.route.turn_ends_at()))
     }
 
     /// Returns what to do if there is no request to send, and none in flight.
@@ -179,9 +182,10 @@ impl Session {
         let Some(since) = self.stalled_since else {
             return Action::Read(until(client, self.connection.response_deadline()));
         };
-        // The response blocks the producer. The rest of it is fetched again later.
-        let limit = if client.producer.is_idle() { MAX_STALL } else { MAX_STALL_WHILE_PRODUCING };
-        match until(client, since + limit) {
+        // The response blocks batches, heartbeats and commits, and the program may be waiting for one of them. The rest of it is
+        // fetched again later.
+        let needed_at = if client.producer.is_idle() { self.needed_at(client) } else { 0 };
+        match until(client, needed_at.max(since + MIN_STALL).min(since + MAX_STALL)) {
             0 => Action::Close,
             time => Action::Wait(time),
         }

@@ -7,10 +7,14 @@ use crate::connection::response::Response;
 use crate::consumer::Consumer;
 use crate::context::Context;
 use crate::group::{HEARTBEAT_INTERVAL, Member, Protocol, REBALANCE_TIMEOUT, Stage};
+use crate::status::problems::Scope;
 use kafka_codec::api::consumer_group_heartbeat::response::{
     Assignment, ConsumerGroupHeartbeatResponse as HeartbeatResponse, TopicPartitions,
 };
 use kafka_codec::{ErrorCode, EventKind, Message};
+
+/// The time after which an assignment is requested again while the metadata of a topic is refused.
+const UNKNOWN_TOPIC_BACKOFF: Time = 1_000;
 
 const JOIN_EPOCH: i32 = 0;
 const LEAVE_EPOCH: i32 = -1;
@@ -30,6 +34,8 @@ pub(crate) struct HeartbeatRequest {
     has_assignment: bool,
     /// `true` if the assignment has partitions that the member did not have.
     has_new_partitions: bool,
+    /// `true` if it has a topic whose id the client does not know.
+    has_unknown_topic: bool,
     /// The topic that the assignment is at.
     topic: Option<TopicId>,
 }
@@ -120,6 +126,12 @@ impl Member<'_> {
             _ => HEARTBEAT_INTERVAL,
         };
         self.renew(cx, consumer);
+        if request.has_unknown_topic
+            && consumer.topics().any(|topic| cx.problems.contains(Scope::Metadata(topic)))
+        {
+            // Until the metadata arrives, each heartbeat would bring the same assignment, and so the next heartbeat.
+            self.paused_until = cx.now() + UNKNOWN_TOPIC_BACKOFF;
+        }
     }
 }
 
@@ -163,7 +175,7 @@ impl HeartbeatRequest {
                 if self.topic.is_none() {
                     // The topic was recreated, or its metadata has not arrived yet.
                     consumer.topics().for_each(|topic| cx.topics.invalidate(topic));
-                    self.has_new_partitions = true;
+                    (self.has_new_partitions, self.has_unknown_topic) = (true, true);
                 }
             }
             EventKind::I32(TopicPartitions::partitions, index) => {

@@ -109,6 +109,11 @@ impl OffsetsRequest {
             }
             EventKind::I16(OffsetCommitResponsePartition::error_code, code) => {
                 match ErrorCode::from_code(code) {
+                    // The member rejoins without a backoff, and commits before that. So these attempts have to count.
+                    error @ ErrorCode::RebalanceInProgress => {
+                        self.error = Some(error);
+                        consumer.end_group_commit(cx, self.topic, self.index, error);
+                    }
                     error if is_about_group(error) => self.error = Some(error),
                     error => consumer.end_group_commit(cx, self.topic, self.index, error),
                 }
