@@ -160,7 +160,7 @@ impl Client<'_> {
 
     /// Returns the pending work for a connection that serves `node`, or served it last.
     pub(crate) fn schedule(&self, connection: ConnectionId, node: Option<NodeId>) -> Schedule {
-        let mut schedule = Schedule::new(connection, node);
+        let mut schedule = Schedule::new(&self.cx, connection, node);
         for (_, time) in self.cx.topics.stale().filter(|(topic, _)| self.needs_topic(*topic)) {
             schedule.add_priority(&self.cx, None, time);
         }

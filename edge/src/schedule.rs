@@ -9,43 +9,66 @@ pub(crate) struct Schedule {
     connection: ConnectionId,
     /// The broker that the connection serves, or served last.
     current: Option<NodeId>,
-    next_broker: Option<NodeId>,
-    has_work_here: bool,
-    is_due: bool,
+    /// The unserved broker whose work begins first, and that time.
+    next: Option<(NodeId, Time)>,
+    /// The time at which work begins at the current broker.
+    here_at: Time,
+    /// The time at which work begins at another broker that no connection serves.
+    elsewhere_at: Time,
+    /// `true` if a closed connection is ready to serve that broker.
+    has_spare: bool,
+    /// `true` if a request is due at the current broker, or at any broker.
+    is_due_here: bool,
+    /// `true` if a request is due at a broker that no other connection serves.
+    is_due_unserved: bool,
     wake_at: Time,
     priority_at: Time,
 }
 
 impl Schedule {
-    pub(crate) const fn new(connection: ConnectionId, current: Option<NodeId>) -> Self {
+    pub(crate) fn new(cx: &Context<'_>, connection: ConnectionId, current: Option<NodeId>) -> Self {
         Self {
             connection,
             current,
-            next_broker: None,
-            has_work_here: false,
-            is_due: false,
+            next: None,
+            here_at: NEVER,
+            elsewhere_at: NEVER,
+            has_spare: cx.brokers.has_spare_connection(),
+            is_due_here: false,
+            is_due_unserved: false,
             wake_at: NEVER,
             priority_at: NEVER,
         }
     }
 
-    /// Adds work for a broker, or for any broker if `node` is `None`. Its next request is due at `time`.
+    /// Adds work for a broker, or for any broker if `node` is `None`. Its next request is due at `time`. [`NEVER`] stands for
+    /// work that is under way, such as a record that the store is saving.
     #[inline(never)]
     pub(crate) fn add(&mut self, cx: &Context<'_>, node: Option<NodeId>, time: Time) {
-        match time > cx.now() {
-            true => self.wake_at = self.wake_at.min(time),
-            false => self.is_due = true,
+        let is_due = time <= cx.now();
+        let begins_at = if is_due || time == NEVER { 0 } else { time };
+        if !is_due {
+            self.wake_at = self.wake_at.min(time);
         }
-        self.has_work_here |= node == self.current;
+        let is_here = node == self.current;
+        if is_here {
+            self.here_at = self.here_at.min(begins_at);
+        }
+        // Any broker can tell the address of one that is unknown.
+        self.is_due_here |= is_due && (is_here || !cx.has_address(node));
+        let is_unserved = |node: &NodeId| {
+            cx.brokers.contains(*node) && !cx.brokers.is_served_by_other(self.connection, *node)
+        };
+        let Some(node) = node.filter(is_unserved) else { return };
+        self.is_due_unserved |= is_due;
+        if !is_here {
+            self.elsewhere_at = self.elsewhere_at.min(begins_at);
+        }
         // Brokers take turns in the order of their ids, so the current one comes last.
         let first = self.current.map_or(0, |current| current.get().wrapping_add(1));
-        let distance = |node: NodeId| node.get().wrapping_sub(first) as u32;
-        if let Some(node) = node
-            && self.next_broker.is_none_or(|next| distance(node) < distance(next))
-            && cx.brokers.contains(node)
-            && !cx.brokers.is_served_by_other(self.connection, node)
-        {
-            self.next_broker = Some(node);
+        let rank = |(node, time): (NodeId, Time)| (time, node.get().wrapping_sub(first) as u32);
+        if self.next.is_none_or(|next| rank((node, begins_at)) < rank(next)) {
+            self.next = Some((node, begins_at));
         }
     }
 
@@ -63,12 +86,23 @@ impl Schedule {
 
     /// Returns the broker to connect to next: one that has work, and that no other connection serves.
     pub(crate) fn next_broker(&self) -> Option<NodeId> {
-        self.next_broker
+        self.next.map(|(node, _)| node)
     }
 
-    /// Returns `true` if a request is due now, at any broker.
-    pub(crate) fn is_due(&self) -> bool {
-        self.is_due
+    /// Returns `true` if a request is due that the connection can send where it is.
+    pub(crate) fn is_due_here(&self) -> bool {
+        self.is_due_here
+    }
+
+    /// Returns `true` if the connection, which is closed, has a reason to open.
+    pub(crate) fn needs_connection(&self, cx: &Context<'_>) -> bool {
+        // Requests for any broker need only one connection.
+        self.is_due_unserved || self.is_due_here && !cx.brokers.is_connected()
+    }
+
+    /// Returns `true` if a request is due that the connection leaves to a spare one.
+    pub(crate) fn needs_spare(&self) -> bool {
+        self.has_spare && self.is_due_unserved && !self.is_due_here
     }
 
     /// Returns the next time in the future at which a request becomes due.
@@ -83,10 +117,12 @@ impl Schedule {
 
     /// Returns the time at which the connection moves to another broker. It stays until `turn_ends_at` if it has work here.
     pub(crate) fn leave_at(&self, turn_ends_at: Time) -> Time {
-        match self.next_broker {
-            next if next.is_none() || next == self.current => NEVER,
-            _ if self.has_work_here => turn_ends_at,
-            _ => 0,
+        if self.has_spare {
+            NEVER
+        } else if self.here_at < turn_ends_at {
+            self.elsewhere_at.max(turn_ends_at)
+        } else {
+            self.elsewhere_at
         }
     }
 }

@@ -122,3 +122,22 @@ fn check_linger(store: &mut impl Store) {
     send(&[b'x'; 200]);
     assert_eq!(during(2), (1, 1), "a full batch");
 }
+
+#[test]
+fn one_connection_visits_a_leader_only_when_its_batch_is_due() {
+    let cluster = Cluster::default();
+    cluster.create_topic("readings", 3);
+    let (mut device, mut steps) = (device(&cluster, Config { linger: 100 * SECOND, ..CONFIG }), 0);
+    for number in 0..120 {
+        let record = Record { partition: Some(2 - number % 3), ..Record::new(b"20.5") };
+        device.kafka.try_send("readings", record).unwrap();
+        let end = cluster.now() + 10 * SECOND;
+        while cluster.now() < end {
+            device.step(end - cluster.now());
+            steps += 1;
+        }
+    }
+    // Each partition has ten batches.
+    assert!(device.kafka.report().delivered > 100);
+    assert!(device.opened <= 32 && steps < 1_000, "{} connections, {steps} steps", device.opened);
+}

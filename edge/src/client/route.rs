@@ -77,6 +77,11 @@ impl Route {
         Some(())
     }
 
+    /// Offers the connection, which is closed, for the next broker that needs one.
+    pub(super) fn stand_by(&self, cx: &mut Context<'_>) {
+        cx.brokers.set_peer(self.id, Peer::Awaited);
+    }
+
     pub(super) fn begin_turn(&mut self, now: Time) {
         (self.turn_ends_at, self.has_fetched) = (now + TURN, false);
     }

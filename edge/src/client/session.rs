@@ -2,6 +2,7 @@
 
 use crate::base::ids::ConnectionId;
 use crate::base::time::Time;
+use crate::base::wakers::Interest;
 use crate::client::Client;
 use crate::client::dispatch::{Outcome, Request};
 use crate::client::route::Route;
@@ -114,12 +115,10 @@ impl Session {
         if client.cx.now() < retry_at && !client.credentials.take_changed() {
             return Action::Wait(until(client, retry_at));
         }
-        client.producer.begin_linger(client.cx.now());
+        client.producer.begin_linger(client.cx.now(), None);
         let schedule = self.schedule(client);
-        // Requests for any broker need only one connection.
-        if !schedule.is_due()
-            || schedule.next_broker().is_none() && client.cx.brokers.is_connected()
-        {
+        if !schedule.needs_connection(&client.cx) {
+            self.route.stand_by(&mut client.cx);
             return Action::Wait(until(client, schedule.wake_at()));
         }
         if self.route.choose(&mut client.cx, schedule.next_broker(), self.failures).is_none() {
@@ -139,6 +138,9 @@ impl Session {
         if !self.connection.is_ready() {
             return self.connection.poll_handshake(&mut client.cx, &client.credentials, buffer);
         }
+        if is_idle {
+            client.producer.begin_linger(now, self.route.node());
+        }
         self.connection
             .send(now, buffer, |out| Request::poll(client, &mut self.route, is_idle, out))
     }
@@ -156,7 +158,7 @@ impl Session {
     }
 
     /// Returns what to do if there is no request to send, and none in flight.
-    fn poll_idle(&self, client: &Client<'_>) -> Action {
+    fn poll_idle(&self, client: &mut Client<'_>) -> Action {
         let now = client.cx.now();
         if !self.connection.is_ready() && self.connection.can_send(now) {
             // SASL is computing. Other tasks run before the next step.
@@ -168,7 +170,10 @@ impl Session {
         if now >= close_at {
             return Action::Close;
         }
-        let wake_at = match schedule.is_due() {
+        if schedule.needs_spare() {
+            client.cx.wake(Interest::Network);
+        }
+        let wake_at = match schedule.is_due_here() {
             true if client.journal.is_saving() => now + STORE_POLL,
             true => now + 1,
             false => schedule.wake_at(),

@@ -119,7 +119,7 @@ fn one_connection_serves_a_broker() {
     let served = [0, 1].map(|index| {
         let mut route = Route::new(ConnectionId::new(index));
         client.learn_broker(&mut route, node.unwrap());
-        let mut schedule = Schedule::new(route.id(), None);
+        let mut schedule = Schedule::new(&client.cx, route.id(), None);
         schedule.add(&client.cx, node, 0);
         (route.node(), schedule.next_broker())
     });

@@ -12,11 +12,13 @@ pub(crate) struct Brokers {
     peers: [Peer; ConnectionId::COUNT],
 }
 
-/// The other end of a connection that is open, or being opened.
+/// The other end of a connection.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Peer {
     /// The connection is closed.
     None,
+    /// The connection is closed, and will open as soon as there is work for it.
+    Awaited,
     Unidentified,
     Broker(NodeId),
 }
@@ -90,6 +92,10 @@ impl Brokers {
 
     /// Returns `true` if any connection is open, or being opened.
     pub(crate) fn is_connected(&self) -> bool {
-        self.peers.iter().any(|peer| *peer != Peer::None)
+        self.peers.iter().any(|peer| matches!(peer, Peer::Unidentified | Peer::Broker(_)))
+    }
+
+    pub(crate) fn has_spare_connection(&self) -> bool {
+        self.peers.iter().any(|peer| matches!(peer, Peer::Awaited))
     }
 }

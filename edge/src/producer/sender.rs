@@ -80,10 +80,14 @@ impl Producer<'_> {
             .min()
     }
 
-    /// Lets the batches with a known leader begin to linger, so that no connection opens for them before they are due.
-    pub(crate) fn begin_linger(&mut self, now: Time) {
+    /// Lets the batches with a known leader begin to linger, so that no connection opens or moves for them before they are
+    /// due. Those for the `connected` broker begin once they could be sent.
+    pub(crate) fn begin_linger(&mut self, now: Time, connected: Option<NodeId>) {
         for partition in self.partitions.values_mut() {
-            if partition.queue.has_unsent() && partition.leader.is_some() {
+            if partition.queue.has_unsent()
+                && partition.leader.is_some()
+                && partition.leader != connected
+            {
                 partition.linger_until.get_or_insert(now + self.settings.linger);
             }
         }

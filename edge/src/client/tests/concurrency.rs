@@ -223,3 +223,24 @@ fn leaders_are_found_before_a_slow_store_is_read() {
         assert_eq!(cluster.values("readings", 0).len(), count);
     }
 }
+
+#[test]
+fn a_connection_leaves_another_leader_to_a_spare_one() {
+    let cluster = Cluster::default();
+    cluster.create_topic("readings", 3);
+    let mut client = new_client(Config::new("localhost:9092"));
+    client.start();
+    let mut connections = [0, 1, 2].map(|index| Connection::new(&client, index));
+    for partition in [0, 1, 2, 0, 1, 2] {
+        client
+            .send("readings", &Record { partition: Some(partition), ..Record::new(b"20.5") })
+            .unwrap();
+        for _ in 0..300 {
+            connections.iter_mut().for_each(|own| own.serve(&mut client, &cluster));
+            assert_eq!(client.report().trouble, None, "a connection was closed");
+            cluster.advance(Duration::from_millis(10));
+        }
+    }
+    assert_eq!(client.report().delivered, 6);
+    assert!(connections.iter().all(|own| own.stream.is_some()));
+}
