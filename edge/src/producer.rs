@@ -98,9 +98,11 @@ struct Backlog {
     unpushed: Option<Position>,
     /// The oldest record that was pushed, and that a loss of power could still take away.
     unsynced: Option<Position>,
-    /// `true` if the store may have records to send that are not in memory.
+    /// `true` if the store may have records to send that are not in memory, besides those that the current pass finds.
     has_spilled: bool,
-    /// `true` if the next of these has not found room, and nothing has left the buffer since.
+    /// `true` if a pass through the store has begun and not ended, so that it has to be repeated.
+    is_reloading: bool,
+    /// `true` if the next stored record has not found room, and nothing has left the buffer since.
     lacks_room: bool,
     /// The number of records that have completed since the store was last trimmed.
     trimmable: u32,

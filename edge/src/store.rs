@@ -11,7 +11,6 @@ use crate::client::Client;
 use crate::handle::Kafka;
 use crate::persist::format::{Key, MAX_VALUE_LEN, Section};
 use crate::persist::journal::StoreOp;
-use crate::producer::backlog::Reload;
 use crate::status::cause::Cause;
 use core::fmt::Debug;
 use core::ops::ControlFlow;
@@ -218,7 +217,7 @@ async fn execute<S: Store>(
         }
         StoreOp::Trim => trim(shared, store).await?,
         StoreOp::Reload => {
-            let mut pass = Reload::default();
+            let mut pass = shared.with(|client| client.journal().begin_reload());
             store
                 .read(|entry| shared.with(|client| client.journal().reload(&mut pass, entry)))
                 .await?;

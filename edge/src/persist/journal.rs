@@ -225,6 +225,10 @@ impl<'c, 'd> Journal<'c, 'd> {
         self.producer.handle_synced(self.cx, self.state.pressure(self.consumer));
     }
 
+    pub(crate) fn begin_reload(&mut self) -> Reload {
+        self.producer.begin_reload()
+    }
+
     /// Offers an entry to the producer. Breaks if it has no more room.
     pub(crate) fn reload(&mut self, pass: &mut Reload, entry: &[u8]) -> ControlFlow<()> {
         let Some(record) = format::decode_entry(entry) else { return ControlFlow::Continue(()) };

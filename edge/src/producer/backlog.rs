@@ -32,7 +32,6 @@ pub(crate) enum Pressure {
 }
 
 /// The progress of one pass through the store.
-#[derive(Default)]
 pub(crate) struct Reload {
     /// `true` once a record was passed over. From then on, a gap in the numbers does not mean that the store has lost any.
     has_skipped: bool,
@@ -115,7 +114,17 @@ impl Producer<'_> {
 
     /// Returns `true` if the store may have records to send, and there is room for them.
     pub(crate) fn wants_reload(&self, pressure: Pressure) -> bool {
-        self.backlog.has_spilled && !self.backlog.lacks_room && self.has_room_for_stored(pressure)
+        self.may_have_spilled() && !self.backlog.lacks_room && self.has_room_for_stored(pressure)
+    }
+
+    fn may_have_spilled(&self) -> bool {
+        self.backlog.has_spilled || self.backlog.is_reloading
+    }
+
+    /// Begins a pass through the store. Responses that arrive meanwhile can make another one necessary.
+    pub(crate) fn begin_reload(&mut self) -> Reload {
+        (self.backlog.has_spilled, self.backlog.is_reloading) = (false, true);
+        Reload { has_skipped: false, is_cut_short: false }
     }
 
     /// Takes a record back from the store, if it continues the queue of its partition. Breaks if there is no room.
@@ -156,12 +165,13 @@ impl Producer<'_> {
     }
 
     pub(crate) fn end_reload(&mut self, pass: &Reload) {
-        self.backlog.has_spilled = pass.is_cut_short;
+        self.backlog.has_spilled |= pass.is_cut_short;
+        self.backlog.is_reloading = false;
     }
 
     /// If stored records find no room, removes those from memory that cannot be sent at the moment.
     pub(crate) fn spill_stalled(&mut self, pressure: Pressure) {
-        if !self.backlog.has_spilled || self.wants_reload(pressure) {
+        if !self.may_have_spilled() || self.wants_reload(pressure) {
             return;
         }
         for partition in self.partitions.values_mut() {

@@ -1,5 +1,6 @@
 //! Cases that a simulated cluster rarely reaches.
 
+use super::backlog::Pressure;
 use super::leaders::StickyChoice;
 use super::record::{Record, SendError, Target};
 use super::*;
@@ -88,4 +89,20 @@ fn a_key_chooses_its_partition_also_without_a_leader() {
     let id = producer.add_partition(&mut cx, topic, Target::Hash(7)).unwrap();
     producer.handle_metadata(&mut cx, topic, 3, &StickyChoice::default());
     assert_eq!(producer.partitions.get(id).unwrap().index(), 1);
+}
+
+/// The pass has skipped the records of partitions that had no leader then.
+#[test]
+fn metadata_that_arrives_during_a_reload_causes_another_one() {
+    let (mut producer, mut cx, topic) = start();
+    producer.start_durable(&mut cx, 100);
+    for has_metadata in [true, false] {
+        let pass = producer.begin_reload();
+        assert!(producer.wants_reload(Pressure::Normal), "a pass that is dropped is repeated");
+        if has_metadata {
+            producer.handle_metadata(&mut cx, topic, 1, &StickyChoice::default());
+        }
+        producer.end_reload(&pass);
+        assert_eq!(producer.wants_reload(Pressure::Normal), has_metadata);
+    }
 }

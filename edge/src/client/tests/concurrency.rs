@@ -203,7 +203,7 @@ fn work(
 }
 
 #[test]
-fn records_arrive_once_over_several_connections() {
+fn records_arrive_once_over_several_connections_despite_faults() {
     seeds::live(life);
 }
 
