@@ -1,11 +1,19 @@
 //! The asynchronous client.
 
+#[path = "cluster/disk.rs"]
+#[allow(dead_code, reason = "no power fails here")]
+mod disk;
+
+use disk::Disk;
 use embassy_futures::select::{Either, select};
 use embassy_futures::{block_on, poll_once, yield_now};
 use embassy_time::with_timeout;
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
 use kafka_codec::ApiKey;
-use kafka_edge::{Config, Connect, Memory, Next, Ram, Record, Runner, SendError, Start};
+use kafka_edge::{
+    Config, Connect, Memory, Next, Ram, Record, Runner, SendError, Start, Store, StoreError,
+    Trouble,
+};
 use kafka_sim::{Cluster, Effect, Fault, Stream};
 use std::cell::Cell;
 use std::future::pending;
@@ -209,4 +217,47 @@ fn resend_over_three_connections(run_before: impl AsyncFnOnce(&mut Runner<'_>, &
         assert_eq!(kafka.flush().await.delivered, 7);
     });
     assert_eq!(cluster.values("readings", 0).len(), 7);
+}
+
+/// Returns a store with these records, of a device that has never connected.
+fn store_with(records: &[Record<'_>]) -> Disk {
+    let (mut memory, mut disk) = (Memory::<4096>::new(), Disk::default());
+    let (kafka, runner) = kafka_edge::new(&mut memory, Config::new("localhost:9092"));
+    for record in records {
+        kafka.try_send("readings", *record).unwrap();
+    }
+    block_on(runner.into_steps().keep(&mut disk));
+    disk
+}
+
+#[test]
+fn a_stored_record_that_fits_no_request_does_not_block_the_executor() {
+    let (cluster, disk) = (Cluster::default(), store_with(&[Record::new(&[7; 450])]));
+    let mut memory: Memory<2048> = Memory::new();
+    let (kafka, mut runner) = kafka_edge::new(&mut memory, Config::new("localhost:9092"));
+    finish(runner.run_on([Simulation(&cluster)], disk), async {
+        while kafka.report().trouble != Some(Trouble::Memory) {
+            yield_now().await;
+        }
+    });
+    assert_eq!(kafka.report().waiting(), 1);
+}
+
+#[test]
+fn a_leader_is_visited_although_the_store_has_lost_its_next_record() {
+    for partition in 0..3 {
+        let cluster = Cluster::default();
+        cluster.create_topic("readings", 3);
+        let mut disk = store_with(
+            &[b"20.5", b"20.6"]
+                .map(|value| Record { partition: Some(partition), ..Record::new(value) }),
+        );
+        disk.entries.remove(0);
+        let mut memory: Memory<4096> = Memory::new();
+        let (kafka, mut runner) = kafka_edge::new(&mut memory, Config::new("localhost:9092"));
+        finish(runner.run_on([&cluster; 2].map(Simulation), disk), async {
+            assert_eq!(kafka.flush().await.refused, 1);
+        });
+        assert_eq!(cluster.values("readings", partition), [b"20.6"]);
+    }
 }

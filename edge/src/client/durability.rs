@@ -6,8 +6,7 @@ use crate::persist::journal::Journal;
 use crate::persist::recovery::RecoveryRequest;
 
 static HOOKS: Hooks<RecoveryRequest> = Hooks {
-    // Recovery is due whenever the partition's batch is.
-    schedule: |_, _| {},
+    schedule: |client, schedule| client.producer.schedule_recovery(&client.cx, schedule),
     poll_request: |client, route, out| {
         let node = route.node()?;
         route.recovery.poll_request(&mut client.cx, &mut client.producer, node, out)

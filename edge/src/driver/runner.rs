@@ -53,8 +53,8 @@ impl<'d> Runner<'d> {
     /// connections share the memory for messages equally, so batches are smaller, and so is the limit of
     /// [`SendError::TooLarge`](crate::SendError::TooLarge).
     ///
-    /// Larger records that were accepted or stored before this call are still delivered: for them, the client uses only the
-    /// first network for a moment.
+    /// Larger records that were accepted or stored before this call are still delivered: the client uses only the first
+    /// network until it has sent them, and has no batch in flight.
     pub async fn run_on<C: Connect, const N: usize>(
         &mut self,
         mut networks: [C; N],
@@ -64,7 +64,7 @@ impl<'d> Runner<'d> {
         kafka.with(|client| client.set_connections(N, share));
         let connections = async {
             while let Some(first) = networks.first_mut() {
-                if self.batch_room > share {
+                if self.batch_room > share || kafka.with(|client| client.has_oversized_record()) {
                     // A retry has to be the same batch, so it needs at least the same room.
                     self.batch_room = self.buffer.len();
                     let fits = until(kafka, |client| {
@@ -80,7 +80,6 @@ impl<'d> Runner<'d> {
                 });
                 select(until(kafka, |client| client.has_oversized_record()), join_array(sessions))
                     .await;
-                self.batch_room = self.buffer.len();
             }
         };
         join(connections, store.serve(kafka)).await.1

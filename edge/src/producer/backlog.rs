@@ -9,6 +9,7 @@ use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::entry::{Entry, Position, State};
 use crate::producer::record::{PartitionId, Ticket, TicketKind};
+use crate::schedule::Schedule;
 use crate::status::cause::Cause;
 use core::ops::ControlFlow;
 
@@ -115,6 +116,19 @@ impl Producer<'_> {
     /// Returns `true` if the store may have records to send, and there is room for them.
     pub(crate) fn wants_reload(&self, pressure: Pressure) -> bool {
         self.may_have_spilled() && !self.backlog.lacks_room && self.has_room_for_stored(pressure)
+    }
+
+    /// Schedules the recovery of restored partitions whose next record the store has lost. They have no batch that would lead a
+    /// connection to their leader, and only recovery lets them skip the gap.
+    pub(crate) fn schedule_recovery(&self, cx: &Context<'_>, schedule: &mut Schedule) {
+        if self.may_have_spilled() {
+            return;
+        }
+        for partition in self.partitions.values().filter(|known| known.leader.is_some()) {
+            if matches!(partition.restored, Some(1..)) && partition.queue.is_empty() {
+                schedule.add(cx, partition.leader, partition.retry_at);
+            }
+        }
     }
 
     fn may_have_spilled(&self) -> bool {
