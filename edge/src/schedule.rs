@@ -17,7 +17,7 @@ pub(crate) struct Schedule {
     elsewhere_at: Time,
     /// `true` if a closed connection is ready to serve that broker.
     has_spare: bool,
-    /// `true` if a request is due at the current broker, or at any broker.
+    /// `true` if a request is due that the current broker can take.
     is_due_here: bool,
     /// `true` if a request is due at a broker that no other connection serves.
     is_due_unserved: bool,

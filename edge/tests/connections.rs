@@ -1,4 +1,4 @@
-//! When the client opens and closes its connection.
+//! The opening and closing of connections.
 
 mod device;
 #[path = "cluster/disk.rs"]

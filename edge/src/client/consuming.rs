@@ -111,7 +111,7 @@ fn poll_request(
 /// Returns the time for which a Fetch request may block the connection to a broker, which has to be free at `needed_at`.
 fn max_wait(client: &Client<'_>, node: NodeId, needed_at: Time) -> MaxWait {
     let Client { cx, producer, consumer, journal, .. } = client;
-    let produce_at = if journal.is_reloading(producer, consumer) {
+    let produce_at = if journal.is_reloading(cx, producer, consumer) {
         cx.now() + RELOAD_WAIT
     } else {
         producer.next_request_at(Some(node)).filter(|_| !journal.is_saving()).unwrap_or(NEVER)

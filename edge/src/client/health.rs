@@ -47,26 +47,28 @@ impl Client<'_> {
 
     /// Ends the problems that a response to `api` disproves, and those that have expired.
     pub(super) fn review_problems(&mut self, from: Endpoint, api: ApiKey) {
-        while let Some(scope) = self.cx.problems.find_ended(self.cx.now(), |scope| match scope {
-            // Any broker can answer these.
-            Scope::Connection(
-                _,
-                Some(
-                    failed @ (ApiKey::METADATA
-                    | ApiKey::INIT_PRODUCER_ID
-                    | ApiKey::FIND_COORDINATOR),
-                ),
-            ) => failed == api,
-            Scope::Connection(Endpoint::Bootstrap(_), _) => true,
-            // A broker that responds to one API may still fail at each request of another.
-            Scope::Connection(endpoint @ Endpoint::Broker(node), failed) => {
-                endpoint == from && failed.is_none_or(|failed| failed == api)
-                    || !self.may_need_broker(node, failed)
-            }
-            _ => false,
-        }) {
+        while let Some(scope) =
+            self.cx.problems.find_ended(self.cx.now(), |scope| self.is_disproved(scope, from, api))
+        {
             self.cx.resolve(scope);
         }
+    }
+
+    /// Returns `true` if a response to `api` ends the problem of a connection.
+    fn is_disproved(&self, scope: Scope, from: Endpoint, api: ApiKey) -> bool {
+        let Scope::Connection(endpoint, failed) = scope else { return false };
+        if matches!(
+            failed,
+            Some(ApiKey::METADATA | ApiKey::INIT_PRODUCER_ID | ApiKey::FIND_COORDINATOR)
+        ) {
+            // Any broker can answer these.
+            return failed == Some(api);
+        }
+        // Any response shows that bootstrapping has worked.
+        let Endpoint::Broker(node) = endpoint else { return true };
+        // A broker that responds to one API may still fail at each request of another.
+        let works = endpoint == from && failed.is_none_or(|failed| failed == api);
+        works || !self.may_need_broker(node, failed)
     }
 
     /// Returns `true` if a part has work for a broker, with this API if one is given, or still looks for a leader in its place.

@@ -16,8 +16,9 @@ use core::time::Duration;
 ///     .linger(Duration::from_secs(60))
 ///     .compression(Compression::LZ4);
 ///
+/// # let serial_number = || 4711;
 /// let mut memory: Memory<4096> = Memory::new();
-/// let (kafka, runner) = kafka_edge::with_options(&mut memory, OPTIONS.seed(4711));
+/// let (kafka, runner) = kafka_edge::with_options(&mut memory, OPTIONS.seed(serial_number()));
 /// ```
 ///
 /// The client copies the strings, so they need not outlive its start.

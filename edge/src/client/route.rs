@@ -79,7 +79,7 @@ impl Route {
 
     /// Offers the connection, which is closed, for the next broker that needs one.
     pub(super) fn stand_by(&self, cx: &mut Context<'_>) {
-        cx.brokers.set_peer(self.id, Peer::Awaited);
+        cx.brokers.set_peer(self.id, Peer::Spare);
     }
 
     pub(super) fn begin_turn(&mut self, now: Time) {

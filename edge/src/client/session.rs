@@ -17,20 +17,20 @@ use crate::status::problems::Scope;
 const MAX_STALL: Time = 60_000;
 
 /// The time for which such a response may hold up other requests.
-const MIN_STALL: Time = 1_000;
+const MAX_BLOCKING_STALL: Time = 1_000;
 
 /// The time after which a connection checks again whether the store has saved a value.
 const STORE_POLL: Time = 1_000;
 
 /// The backoff after a malformed address.
-const ADDRESS_BACKOFF: Time = 10_000;
+const ADDRESS_BACKOFF: u32 = 10_000;
 
 /// The backoff after a failed authentication. Jitter adds up to as much again.
 const AUTHENTICATION_BACKOFF: u32 = 60_000;
 
 /// One of the client's connections, through all of its reconnects.
 ///
-/// Each method takes `now`, a reading of the driver's millisecond counter.
+/// The argument `now` is a reading of the driver's millisecond counter.
 pub(crate) struct Session {
     socket: Socket,
     connection: Connection<Request>,
@@ -123,7 +123,7 @@ impl Session {
         }
         if self.route.choose(&mut client.cx, schedule.next_broker(), self.failures).is_none() {
             client.cx.raise(self.scope(), Cause::InvalidAddress);
-            return Action::Wait(ADDRESS_BACKOFF as u32);
+            return Action::Wait(ADDRESS_BACKOFF);
         }
         self.socket = Socket::Opening;
         Action::Open
@@ -190,7 +190,7 @@ impl Session {
         // The response blocks batches, heartbeats and commits, and the program may be waiting for one of them. The rest of it is
         // fetched again later.
         let needed_at = if client.producer.is_idle() { self.needed_at(client) } else { 0 };
-        match until(client, needed_at.max(since + MIN_STALL).min(since + MAX_STALL)) {
+        match until(client, needed_at.max(since + MAX_BLOCKING_STALL).min(since + MAX_STALL)) {
             0 => Action::Close,
             time => Action::Wait(time),
         }

@@ -18,7 +18,7 @@ pub(crate) enum Peer {
     /// The connection is closed.
     None,
     /// The connection is closed, and will open as soon as there is work for it.
-    Awaited,
+    Spare,
     Unidentified,
     Broker(NodeId),
 }
@@ -96,6 +96,6 @@ impl Brokers {
     }
 
     pub(crate) fn has_spare_connection(&self) -> bool {
-        self.peers.iter().any(|peer| matches!(peer, Peer::Awaited))
+        self.peers.iter().any(|peer| matches!(peer, Peer::Spare))
     }
 }

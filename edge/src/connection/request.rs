@@ -93,15 +93,13 @@ impl<'b> RequestWriter<'b> {
 
     /// Returns the newest version of an API that both the client and the broker support.
     pub(crate) fn version(&self, api: &Api) -> Option<u8> {
-        let theirs = self.supported.get(api.response.api_key);
-        let version = theirs.last.min(api.versions.last);
-        (version >= theirs.first.max(api.versions.first)).then_some(version)
+        let common = self.supported.get(api.response.api_key).and(api.versions);
+        (!common.is_empty()).then_some(common.last)
     }
 
     /// Returns `true` if the broker supports this version of an API.
     pub(crate) fn supports(&self, key: ApiKey, version: u8) -> bool {
-        let theirs = self.supported.get(key);
-        (theirs.first..=theirs.last).contains(&version)
+        self.supported.get(key).contains(version)
     }
 
     /// Writes the request header, in place of anything written before.

@@ -39,7 +39,6 @@ pub(crate) struct JournalState {
     is_full: bool,
     /// `true` if a trim has begun and not ended, so that it has to be repeated.
     is_trimming: bool,
-    is_failing: bool,
 }
 
 /// An operation on the store.
@@ -61,8 +60,13 @@ impl JournalState {
     }
 
     /// Returns `true` if the store is about to provide records to send.
-    pub(crate) fn is_reloading(&self, producer: &Producer<'_>, consumer: &Consumer<'_>) -> bool {
-        !self.is_failing && producer.wants_reload(self.pressure(consumer))
+    pub(crate) fn is_reloading(
+        &self,
+        cx: &Context<'_>,
+        producer: &Producer<'_>,
+        consumer: &Consumer<'_>,
+    ) -> bool {
+        !cx.problems.contains(Scope::Store) && producer.wants_reload(self.pressure(consumer))
     }
 
     fn pressure(&self, consumer: &Consumer<'_>) -> Pressure {
@@ -262,7 +266,6 @@ impl<'c, 'd> Journal<'c, 'd> {
 
     /// Notes whether the store works.
     pub(crate) fn handle_result(&mut self, result: Result<(), Cause>) {
-        self.state.is_failing = result.is_err();
         match result {
             Ok(()) => self.cx.resolve(Scope::Store),
             Err(cause) => self.cx.raise(Scope::Store, cause),

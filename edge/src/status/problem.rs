@@ -11,8 +11,8 @@ pub(crate) type Name = heapless::String<260>;
 
 /// Something that fails: what the client was doing, where, and why. The client keeps trying by itself.
 ///
-/// A problem ends when the same activity succeeds, or is no longer needed. Other successes do not end it. One that is never
-/// retried, such as a refused record, also ends with the first response after five minutes.
+/// A problem ends when the same activity succeeds, or is no longer needed. Other successes do not end it. A single event,
+/// such as a refused record, also ends with the first response after five minutes. A subscription without room stays a problem.
 ///
 /// Some problems are usual for a moment: for example, a topic that is being created is unknown at first.
 #[derive(Clone, PartialEq, Eq)]

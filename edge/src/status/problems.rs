@@ -21,7 +21,7 @@ struct Entry {
     expires_at: Time,
 }
 
-/// The activity that has a problem. Only the part that does it raises and resolves its problems.
+/// The activity that has a problem. A success resolves only the problem of its own scope.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Scope {
     /// Using a connection. If it failed after its handshake, with the request that it failed at.
@@ -106,7 +106,6 @@ impl Problems {
         ended.map(|entry| entry.scope)
     }
 
-    #[inline(never)]
     fn position(&self, scope: Scope) -> Option<usize> {
         self.0.iter().position(|entry| entry.scope == scope)
     }
