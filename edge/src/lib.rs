@@ -64,7 +64,7 @@ pub use kafka_codec::{ApiKey, ErrorCode};
 pub use producer::compression::Compression;
 pub use producer::record::{Record, SendError, Ticket};
 pub use status::Status;
-pub use status::cause::{Cause, Limit, TlsFault};
+pub use status::cause::{Cause, Limit, StoreFault, TlsFault};
 pub use status::problem::{Activity, Problem};
 pub use status::report::{Fate, Promise, Reason, Report, Trouble};
 #[cfg(feature = "std")]
@@ -72,7 +72,7 @@ pub use store::file::FileStore;
 #[cfg(feature = "flash")]
 pub use store::flash::{FlashStore, error::FlashError};
 pub use store::ram::Ram;
-pub use store::{Store, StoreError};
+pub use store::{Store, StoreError, StoreInfo};
 pub use transport::connect::{Connect, Tcp};
 #[cfg(feature = "tls")]
 pub use transport::tls::{self, Tls};

@@ -22,6 +22,9 @@ use embassy_time::Timer;
 /// The client calls a store one method at a time. If the power fails during a call, or the future is dropped, the
 /// entry or value may be stored or not, but never in part. The client then makes the same call again, so an entry
 /// can be there twice.
+///
+/// The required methods are enough. A store that overrides the others reads less, syncs less often, holds more values, and
+/// reuses the room behind a record that cannot be delivered. A wrapper around another store should forward all of them.
 pub trait Store {
     /// The error of the device.
     type Error: Debug;
@@ -42,7 +45,7 @@ pub trait Store {
         fill: impl FnOnce(&mut [u8]) -> usize,
     ) -> Result<(), StoreError<Self::Error>>;
 
-    /// Returns once all entries that have been pushed survive a loss of power.
+    /// Returns once all entries that have been pushed, and all deferred values, survive a loss of power.
     ///
     /// # Errors
     /// The errors of the device.
@@ -75,6 +78,94 @@ pub trait Store {
     /// The errors of the device.
     async fn load(&mut self, key: u8, value: &mut [u8]) -> Result<usize, Self::Error>;
 
+    /// Checks that the store can be used, and describes it. The client calls this first.
+    ///
+    /// # Errors
+    /// The reason why the store cannot be used. Its contents are left untouched.
+    async fn open_store(&mut self) -> Result<StoreInfo, Cause> {
+        Ok(StoreInfo::default())
+    }
+
+    /// Returns the cause that the status shows for an error.
+    fn cause_of(&self, _error: &Self::Error) -> Cause {
+        Cause::StoreFailed
+    }
+
+    /// Asks the store to keep room for `count` values of `bytes` in total, however many entries it holds. A full store drains
+    /// only if values can still be saved.
+    fn reserve_values(&mut self, _count: usize, _bytes: usize) {}
+
+    /// Appends an entry like [`push`](Self::push), with a number for [`read_from`](Self::read_from) and
+    /// [`forget_before`](Self::forget_before). Numbers never decrease, and usually rise by 1. An entry from `push` has the
+    /// number of the one before it, or 0.
+    ///
+    /// # Errors
+    /// Those of `push`.
+    async fn push_numbered(
+        &mut self,
+        _number: u64,
+        fill: impl FnOnce(&mut [u8]) -> usize,
+    ) -> Result<(), StoreError<Self::Error>> {
+        self.push(fill).await
+    }
+
+    /// Does the same as [`read`](Self::read), but may skip entries with a lower number.
+    ///
+    /// A store that overrides [`compact_entries`](Self::compact_entries) passes an empty entry wherever it skips damaged bytes,
+    /// so that the client can tell lost entries from removed ones.
+    ///
+    /// # Errors
+    /// The errors of the device.
+    async fn read_from(
+        &mut self,
+        _number: u64,
+        each: impl FnMut(&[u8]) -> ControlFlow<()>,
+    ) -> Result<(), Self::Error> {
+        self.read(each).await
+    }
+
+    /// Forgets the entries with a lower number, as [`forget`](Self::forget) does. A store that does not know the numbers forgets
+    /// those before the first one that `is_needed`.
+    ///
+    /// # Errors
+    /// The errors of the device.
+    async fn forget_before(
+        &mut self,
+        _number: u64,
+        is_needed: impl FnMut(&[u8]) -> bool,
+    ) -> Result<(), Self::Error> {
+        forget_unneeded(self, is_needed).await
+    }
+
+    /// Frees the room of entries that are not needed, wherever they are, as far as that pays off. The others keep their order,
+    /// also if the power fails. `is_needed` may be called several times for an entry, and gives the same answer each time.
+    ///
+    /// # Errors
+    /// The errors of the device.
+    async fn compact_entries(
+        &mut self,
+        _is_needed: impl FnMut(&[u8]) -> bool,
+    ) -> Result<(), Self::Error> {
+        Ok(())
+    }
+
+    /// Replaces the value of a key up to [`StoreInfo::max_key`]. It survives a loss of power after the next
+    /// [`sync`](Self::sync). Until then, it survives only if all values that were saved before it do.
+    ///
+    /// # Errors
+    /// The errors of the device.
+    async fn save_deferred(&mut self, key: u16, value: &[u8]) -> Result<(), Self::Error> {
+        self.save(key as u8, value).await
+    }
+
+    /// Does the same as [`load`](Self::load) for a key up to [`StoreInfo::max_key`].
+    ///
+    /// # Errors
+    /// The errors of the device.
+    async fn load_value(&mut self, key: u16, value: &mut [u8]) -> Result<usize, Self::Error> {
+        self.load(key as u8, value).await
+    }
+
     /// Does the work of a client with this store. A method, so that programs with [`Ram`](crate::Ram) contain none of it.
     #[doc(hidden)]
     async fn serve(&mut self, kafka: Kafka<'_>) -> !
@@ -86,6 +177,42 @@ pub trait Store {
             // If the store has failed, the timer brings the next attempt.
             select(kafka.notified(Interest::Store), Timer::after_secs(10)).await;
         }
+    }
+}
+
+/// Forgets the entries before the first one that is needed.
+async fn forget_unneeded<S: Store + ?Sized>(
+    store: &mut S,
+    mut is_needed: impl FnMut(&[u8]) -> bool,
+) -> Result<(), S::Error> {
+    let mut count = 0;
+    let count_unneeded = |entry: &[u8]| {
+        if is_needed(entry) {
+            return ControlFlow::Break(());
+        }
+        count += 1;
+        ControlFlow::Continue(())
+    };
+    store.read(count_unneeded).await?;
+    store.forget(count).await
+}
+
+/// The description of a store, from [`Store::open_store`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StoreInfo {
+    /// The highest key for [`Store::save_deferred`] and [`Store::load_value`]. Defaults to 255.
+    pub max_key: u16,
+    /// The number after that of the newest synced entry from [`Store::push_numbered`], even if that entry is damaged. Defaults
+    /// to 0, for unknown.
+    pub synced_end: u64,
+    /// `true` if a synced value may be missing or out of date, since the medium is damaged. An interrupted write is no damage.
+    pub has_lost_values: bool,
+}
+
+impl Default for StoreInfo {
+    fn default() -> Self {
+        Self { max_key: u8::MAX.into(), synced_end: 0, has_lost_values: false }
     }
 }
 
@@ -141,6 +268,65 @@ impl<S: Store> Store for &mut S {
 
     async fn load(&mut self, key: u8, value: &mut [u8]) -> Result<usize, Self::Error> {
         S::load(self, key, value).await
+    }
+
+    fn open_store(&mut self) -> impl Future<Output = Result<StoreInfo, Cause>> {
+        S::open_store(self)
+    }
+
+    fn cause_of(&self, error: &Self::Error) -> Cause {
+        S::cause_of(self, error)
+    }
+
+    fn reserve_values(&mut self, count: usize, bytes: usize) {
+        S::reserve_values(self, count, bytes);
+    }
+
+    fn push_numbered(
+        &mut self,
+        number: u64,
+        fill: impl FnOnce(&mut [u8]) -> usize,
+    ) -> impl Future<Output = Result<(), StoreError<Self::Error>>> {
+        S::push_numbered(self, number, fill)
+    }
+
+    fn read_from(
+        &mut self,
+        number: u64,
+        each: impl FnMut(&[u8]) -> ControlFlow<()>,
+    ) -> impl Future<Output = Result<(), Self::Error>> {
+        S::read_from(self, number, each)
+    }
+
+    fn forget_before(
+        &mut self,
+        number: u64,
+        is_needed: impl FnMut(&[u8]) -> bool,
+    ) -> impl Future<Output = Result<(), Self::Error>> {
+        S::forget_before(self, number, is_needed)
+    }
+
+    fn compact_entries(
+        &mut self,
+        is_needed: impl FnMut(&[u8]) -> bool,
+    ) -> impl Future<Output = Result<(), Self::Error>> {
+        S::compact_entries(self, is_needed)
+    }
+
+    fn save_deferred(
+        &mut self,
+        key: u16,
+        value: &[u8],
+    ) -> impl Future<Output = Result<(), Self::Error>> {
+        S::save_deferred(self, key, value)
+    }
+
+    fn load_value(
+        &mut self,
+        key: u16,
+        value: &mut [u8],
+    ) -> impl Future<Output = Result<usize, Self::Error>> {
+        S::load_value(self, key, value)
     }
 
     async fn serve(&mut self, kafka: Kafka<'_>) -> ! {

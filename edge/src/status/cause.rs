@@ -36,6 +36,26 @@ pub enum Cause {
     StoreFailed,
     /// The store has lost records. They count as refused.
     RecordsLost,
+    /// The store cannot be used, for this reason. Records wait in memory meanwhile.
+    Store(StoreFault),
+}
+
+/// The reason why a store cannot be used.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+#[non_exhaustive]
+pub enum StoreFault {
+    /// A later release has written the store. It is left untouched.
+    NewerFormat,
+    /// The range of flash holds only a part of a store: it was shifted or shrunk, or has other page or word sizes. It is left
+    /// untouched.
+    RegionChanged,
+    /// The buffer of the store is too short for a value, or for an entry of an earlier firmware.
+    BufferTooSmall,
+    /// The store has no room for the state of the client's topics and partitions.
+    NoRoomForValues,
+    /// Too few pages of the flash keep what is written to them.
+    WornOut,
 }
 
 /// A capacity of the client. On a device, the parameters of [`Memory`](crate::Memory) set them.
@@ -97,7 +117,7 @@ impl From<Cause> for Trouble {
                 Self::Memory
             }
             Cause::Unreadable(kind) => Self::Unreadable(kind),
-            Cause::StoreFailed | Cause::RecordsLost => Self::Store,
+            Cause::StoreFailed | Cause::RecordsLost | Cause::Store(_) => Self::Store,
         }
     }
 }
@@ -123,7 +143,24 @@ impl fmt::Display for Cause {
             Self::Unreadable(kind) => write!(f, "records were skipped: {kind}"),
             Self::StoreFailed => f.write_str("the store fails"),
             Self::RecordsLost => f.write_str("the store has lost records"),
+            Self::Store(fault) => fault.fmt(f),
         }
+    }
+}
+
+impl fmt::Display for StoreFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::NewerFormat => {
+                "the store has a newer format: update the program, or erase the store"
+            }
+            Self::RegionChanged => {
+                "the store's region was shifted or shrunk: restore it, or erase the store"
+            }
+            Self::BufferTooSmall => "the store's buffer is too small",
+            Self::NoRoomForValues => "the store has no room for the client's state",
+            Self::WornOut => "the flash is worn out",
+        })
     }
 }
 
