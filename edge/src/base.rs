@@ -1,6 +1,7 @@
 //! Building blocks without protocol logic.
 
 pub(crate) mod bytes;
+pub(crate) mod fingerprint;
 pub(crate) mod ids;
 pub(crate) mod random;
 pub(crate) mod slots;

@@ -16,6 +16,7 @@ pub(crate) mod setup;
 #[cfg(test)]
 mod tests;
 
+use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::{ConnectionId, NodeId, TopicId};
 use crate::base::strings::StringRef;
 use crate::base::wakers::Interest;
@@ -34,6 +35,8 @@ use crate::persist::recovery::RecoveryRequest;
 use crate::producer::Producer;
 use crate::producer::record::{Record, SendError, Ticket};
 use crate::schedule::Schedule;
+use crate::status::cause::Cause;
+use crate::status::problems::Scope;
 use crate::status::report::{Fate, Report};
 use core::task::Waker;
 
@@ -56,7 +59,7 @@ pub(crate) struct Client<'d> {
 /// Only the function that enables a part names its table, so the linker drops the part unless the program calls that function.
 #[derive(Default)]
 struct OptionalParts {
-    recovery: Option<&'static Hooks<RecoveryRequest>>,
+    store: Option<&'static StoreHooks>,
     consumer: Option<&'static ConsumerHooks>,
     group: Option<&'static Hooks<GroupRequest>>,
 }
@@ -66,6 +69,15 @@ struct Hooks<R> {
     schedule: fn(&Client<'_>, &mut Schedule),
     poll_request: fn(&mut Client<'_>, &mut Route, &mut RequestWriter<'_>) -> Option<R>,
     handle_response: fn(&mut Client<'_>, &mut Route, &mut R, Response<'_>),
+    /// Forgets all that holds only in the cluster that was replaced.
+    forget_cluster: fn(&mut Client<'_>),
+}
+
+struct StoreHooks {
+    recovery: Hooks<RecoveryRequest>,
+    /// Takes a slot for a topic from those that the store has borrowed. Returns `true` if the topic has to wait for their names.
+    reclaim_topic: fn(&mut Client<'_>, &str) -> bool,
+    fate: fn(&Client<'_>, Ticket) -> Option<Fate>,
 }
 
 struct ConsumerHooks {
@@ -100,11 +112,19 @@ impl Client<'_> {
     }
 
     pub(crate) fn send(&mut self, topic: &str, record: &Record<'_>) -> Result<Ticket, SendError> {
+        if let Some(hooks) = self.optional.store
+            && (hooks.reclaim_topic)(self, topic)
+        {
+            return Err(SendError::Full);
+        }
         self.producer.append(&mut self.cx, topic, record)
     }
 
     pub(crate) fn fate(&self, ticket: Ticket) -> Option<Fate> {
-        self.producer.fate(ticket)
+        match self.optional.store {
+            Some(hooks) => (hooks.fate)(self, ticket),
+            None => self.producer.fate(ticket),
+        }
     }
 
     pub(crate) fn is_stored(&self, ticket: Ticket) -> bool {
@@ -123,7 +143,7 @@ impl Client<'_> {
     pub(crate) fn report(&self) -> Report {
         Report {
             trouble: self.cx.problems.iter().next().map(|(_, cause)| cause.into()),
-            ..self.producer.report()
+            ..self.producer.report(&self.cx)
         }
     }
 
@@ -165,8 +185,8 @@ impl Client<'_> {
             schedule.add_priority(&self.cx, None, time);
         }
         self.producer.schedule(&self.cx, &mut schedule);
-        if let Some(hooks) = self.optional.recovery {
-            (hooks.schedule)(self, &mut schedule);
+        if let Some(hooks) = self.optional.store {
+            (hooks.recovery.schedule)(self, &mut schedule);
         }
         if let Some(hooks) = self.optional.consumer {
             (hooks.requests.schedule)(self, &mut schedule);
@@ -191,6 +211,31 @@ impl Client<'_> {
                 || self.consumer.needs_broker(node)
                 || self.member.needs_broker(node)
         });
+    }
+
+    /// Notes the id of the cluster that a connection has reached, which is empty if it has none. If it replaces another one,
+    /// all connections close, this one too: the client knew its broker by the old cluster's node id.
+    fn learn_cluster(&mut self, route: &mut Route, id: Fingerprint) {
+        route.cluster = Some(self.cx.cluster.id());
+        if id.is_empty() || id == self.cx.cluster.id() {
+            return;
+        }
+        self.producer.save_identity(&mut self.cx);
+        if !self.cx.cluster.change_to(id) {
+            route.cluster = Some(id);
+            return;
+        }
+        self.cx.brokers.reset();
+        self.cx.topics.reset();
+        self.producer.forget_cluster(&mut self.cx);
+        let OptionalParts { store, consumer, group } = self.optional;
+        let parts = [
+            store.map(|hooks| hooks.recovery.forget_cluster),
+            consumer.map(|hooks| hooks.requests.forget_cluster),
+            group.map(|hooks| hooks.forget_cluster),
+        ];
+        parts.iter().flatten().for_each(|forget_cluster| forget_cluster(self));
+        self.cx.raise(Scope::Cluster, Cause::ClusterReplaced);
     }
 
     /// Lets all parts look for another broker, since this one cannot be reached.

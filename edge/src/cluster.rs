@@ -2,4 +2,5 @@
 
 pub(crate) mod address;
 pub(crate) mod brokers;
+pub(crate) mod identity;
 pub(crate) mod topics;

@@ -7,6 +7,7 @@ use crate::base::strings::Strings;
 use crate::base::time::{Clock, Time};
 use crate::base::wakers::{Interest, Wakers};
 use crate::cluster::brokers::Brokers;
+use crate::cluster::identity::ClusterIdentity;
 use crate::cluster::topics::{Topic, Topics};
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::{Problems, Scope};
@@ -19,6 +20,7 @@ pub(crate) struct Context<'d> {
     pub(crate) strings: Strings<'d>,
     pub(crate) wakers: Wakers,
     pub(crate) problems: Problems,
+    pub(crate) cluster: ClusterIdentity,
     pub(crate) brokers: Brokers,
     pub(crate) topics: Topics<'d>,
 }
@@ -33,6 +35,7 @@ impl<'d> Context<'d> {
         let mut strings = Strings::new(strings);
         Self {
             brokers: Brokers::new(strings.add(bootstrap.as_bytes()).unwrap_or_default()),
+            cluster: ClusterIdentity::default(),
             clock: Clock::default(),
             random: Random::new(seed),
             strings,
@@ -73,6 +76,14 @@ impl<'d> Context<'d> {
     /// Returns the topic with this name, and adds it if it is new.
     pub(crate) fn intern_topic(&mut self, name: &[u8]) -> Result<TopicId, Limit> {
         self.topics.intern(&mut self.strings, name)
+    }
+
+    /// Removes a topic that only the store has named, and its problems.
+    pub(crate) fn remove_topic(&mut self, topic: TopicId) {
+        self.topics.remove(&mut self.strings, topic);
+        while let Some(scope) = self.problems.find_ended(0, |scope| scope.topic() == Some(topic)) {
+            self.resolve(scope);
+        }
     }
 
     pub(crate) fn topic_name(&self, topic: TopicId) -> &[u8] {

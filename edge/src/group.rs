@@ -28,6 +28,9 @@ const HEARTBEAT_INTERVAL: Time = 5_000;
 /// The time in which members have to give up partitions, and to rejoin.
 const REBALANCE_TIMEOUT: i32 = 60_000;
 
+/// The size of the longest member id that is stored. After a restart, a member with a longer one times out instead of leaving.
+const MAX_STORED_ID_LEN: usize = 300;
+
 /// The client as a member of a group. It tells the consumer which partitions to read.
 pub(crate) struct Member<'d> {
     group_id: StringRef,
@@ -147,10 +150,26 @@ impl<'d> Member<'d> {
         self.id.is_unsaved()
     }
 
-    /// Returns the member id for the store.
-    pub(crate) fn checkpoint_id<'c>(&mut self, cx: &'c Context<'_>) -> &'c [u8] {
-        self.id.mark_saved();
-        self.id.get(cx)
+    /// Returns the member id for a store.
+    pub(crate) fn id<'c>(&self, cx: &'c Context<'_>) -> &'c [u8] {
+        Some(self.id.get(cx)).filter(|id| id.len() <= MAX_STORED_ID_LEN).unwrap_or_default()
+    }
+
+    pub(crate) fn mark_id_unsaved(&mut self, cx: &mut Context<'_>) {
+        self.id.mark_unsaved(cx);
+    }
+
+    /// Notes that the store has a member id. The member may have got another one meanwhile.
+    pub(crate) fn handle_id_saved(&mut self, cx: &Context<'_>, id: &[u8]) {
+        if id == self.id(cx) {
+            self.id.mark_saved();
+        }
+    }
+
+    /// Gives up the membership, since the cluster was replaced.
+    pub(crate) fn forget_cluster(&mut self, cx: &mut Context<'_>) {
+        (self.coordinator, self.protocol) = (None, Protocol::Consumer);
+        self.handle_left(cx);
     }
 
     /// Restores the member id from before a restart, in order to leave with it. Otherwise, its partitions would wait until its

@@ -6,6 +6,7 @@ use crate::base::wakers::Interest;
 use crate::client::Client;
 use crate::connection::login::Login;
 use crate::producer::record::{Record, SendError, Ticket};
+use crate::producer::spool::Inheritance;
 use crate::status::Status;
 use crate::status::problem::Problem;
 use crate::status::report::{Fate, Report};
@@ -128,6 +129,21 @@ impl<'d> Kafka<'d> {
     /// the device started.
     pub async fn resumed(&self) -> Report {
         self.wait(|client| client.is_started().then(|| client.report())).await
+    }
+
+    /// Sends the records that the store has [inherited](crate::Options::device_id) from another device, if there are any. Use this
+    /// if the store has moved here, for example from a broken gateway.
+    ///
+    /// The other device may have sent them too, so the promise becomes [`AtLeastOnce`](crate::Promise::AtLeastOnce).
+    pub fn send_inherited(&self) {
+        self.with(|client| client.decide_inheritance(Inheritance::Send));
+    }
+
+    /// Discards those records instead. Use this if devices start with copies of one image. They count as refused.
+    ///
+    /// Both methods can be called before the store is loaded.
+    pub fn discard_inherited(&self) {
+        self.with(|client| client.decide_inheritance(Inheritance::Discard));
     }
 
     /// Returns the counts of records, the delivery guarantee, and the newest problem.

@@ -1,8 +1,12 @@
 //! Keeps the client's state in a store, and continues after a loss of power.
 //!
-//! A record is stored with its number in its partition before it is sent. The number determines its sequence number, so nothing
-//! has to be stored for each batch. After a restart, [`recovery`] asks the leader which records it has.
+//! The [`journal`] decides what the store does next. If a batch is in doubt, [`recovery`] asks its leader about it.
 
-pub(crate) mod format;
+pub(crate) mod entry;
+pub(crate) mod format1;
 pub(crate) mod journal;
 pub(crate) mod recovery;
+mod scanner;
+pub(crate) mod state;
+pub(crate) mod value;
+mod varint;

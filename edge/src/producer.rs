@@ -1,6 +1,6 @@
 //! The idempotent producer.
 //!
-//! This file has its state. A record passes through [`accumulator`], [`backlog`] if there is a store, [`sender`] and
+//! This file has its state. A record passes through [`accumulator`], [`durable`] if there is a store, [`sender`] and
 //! [`delivery`].
 
 mod accumulator;
@@ -9,7 +9,9 @@ mod buffer;
 pub(crate) mod checkpoint;
 pub(crate) mod compression;
 mod delivery;
+pub(crate) mod durable;
 mod entry;
+pub(crate) mod identity;
 pub(crate) mod leaders;
 mod ledger;
 pub(crate) mod partition;
@@ -17,19 +19,23 @@ mod partitioner;
 mod queue;
 pub(crate) mod record;
 pub(crate) mod sender;
+pub(crate) mod spool;
 #[cfg(test)]
 mod tests;
 
-use crate::base::ids::TopicId;
+use crate::base::ids::{BacklogId, TopicId};
 use crate::base::slots::{SlotMemory, Slots};
 use crate::base::time::Time;
 use crate::context::Context;
+use crate::producer::backlog::Backlog;
 use crate::producer::buffer::RecordBuffer;
 use crate::producer::compression::Compression;
-use crate::producer::entry::Position;
+use crate::producer::identity::Identity;
 use crate::producer::ledger::Ledger;
 use crate::producer::partition::Partition;
 use crate::producer::record::PartitionId;
+use crate::producer::spool::Spool;
+use crate::status::problems::Scope;
 use crate::status::report::{Promise, Report};
 use kafka_codec::record::BATCH_HEADER_LEN;
 use managed::ManagedSlice;
@@ -41,12 +47,14 @@ const REQUEST_OVERHEAD: usize = 60 + BATCH_HEADER_LEN;
 pub(crate) struct Producer<'d> {
     settings: ProducerSettings,
     mode: Mode,
-    guarantee: Promise,
+    /// `true` once a batch in doubt had to be sent again, or would have to be.
+    may_duplicate: bool,
     identity: Identity,
     buffer: RecordBuffer<'d>,
     partitions: Slots<'d, PartitionId, Partition>,
     unpartitioned: Slots<'d, TopicId, Unpartitioned>,
-    backlog: Backlog,
+    backlogs: Slots<'d, BacklogId, Backlog>,
+    spool: Spool,
     ledger: Ledger,
     /// `true` if the program waits for room or for all records, so that batches do not linger.
     is_flushing: bool,
@@ -72,40 +80,13 @@ enum Mode {
     Durable { max_record: usize },
 }
 
-/// The producer as brokers know it.
-#[derive(Default)]
-struct Identity {
-    id: Option<i64>,
-    /// `true` if a store has to save the id before it is used.
-    is_unsaved: bool,
-    /// The highest epoch that a partition has used.
-    last_epoch: i16,
-}
-
-/// The records of a topic that had no partition when they were appended.
+/// The records of a topic that had no partition when they were appended, without a store.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Unpartitioned {
-    /// The number of those that are neither stored nor complete.
+    /// The number of those that are incomplete.
     outstanding: u32,
     /// `true` if some still have no partition. Later records wait too, to keep their order.
     is_blocked: bool,
-}
-
-/// The records on their way to the store, and back from it.
-#[derive(Default)]
-struct Backlog {
-    /// The oldest record that was not pushed to the store.
-    unpushed: Option<Position>,
-    /// The oldest record that was pushed, and that a loss of power could still take away.
-    unsynced: Option<Position>,
-    /// `true` if the store may have records to send that are not in memory, besides those that the current pass finds.
-    has_spilled: bool,
-    /// `true` if a pass through the store has begun and not ended, so that it has to be repeated.
-    is_reloading: bool,
-    /// `true` if the next stored record has not found room, and nothing has left the buffer since.
-    lacks_room: bool,
-    /// The number of records that have completed since the store was last trimmed.
-    trimmable: u32,
 }
 
 impl<'d> Producer<'d> {
@@ -114,18 +95,20 @@ impl<'d> Producer<'d> {
         records: ManagedSlice<'d, u8>,
         partitions: SlotMemory<'d, Partition>,
         unpartitioned: SlotMemory<'d, Unpartitioned>,
+        backlogs: SlotMemory<'d, Backlog>,
     ) -> Self {
         let room = settings.compression.limit(settings.request_size);
         settings.batch_size = settings.batch_size.min(room as u32);
         Self {
             settings,
             mode: Mode::Starting,
-            guarantee: Promise::OnceWhileRunning,
+            may_duplicate: false,
             identity: Identity::default(),
             buffer: RecordBuffer::new(records),
             partitions: Slots::new(partitions),
             unpartitioned: Slots::new(unpartitioned),
-            backlog: Backlog::default(),
+            backlogs: Slots::new(backlogs),
+            spool: Spool::default(),
             ledger: Ledger::default(),
             is_flushing: false,
         }
@@ -140,18 +123,23 @@ impl<'d> Producer<'d> {
         matches!(self.mode, Mode::Durable { .. })
     }
 
-    /// Returns `true` if all records that the producer knows are delivered or refused.
+    /// Returns `true` if all records that the producer knows are delivered, refused or held.
     pub(crate) fn is_idle(&self) -> bool {
-        self.ledger.accepted <= self.ledger.delivered + self.ledger.refused
+        let held = if self.spool.inheritance.is_none() { self.ledger.held } else { 0 };
+        self.ledger.accepted <= self.ledger.delivered + self.ledger.refused + held
+    }
+
+    pub(crate) fn accepted(&self) -> u64 {
+        self.ledger.accepted
+    }
+
+    pub(crate) fn held(&self) -> u64 {
+        self.ledger.held
     }
 
     /// Returns `true` if the program has ever sent a record.
     pub(crate) fn is_used(&self) -> bool {
         self.ledger.accepted > 0
-    }
-
-    pub(crate) fn id(&self) -> Option<i64> {
-        self.identity.id
     }
 
     pub(crate) fn linger(&self) -> Time {
@@ -163,20 +151,25 @@ impl<'d> Producer<'d> {
     }
 
     /// Returns the producer's part of the report, which is all but the trouble.
-    pub(crate) fn report(&self) -> Report {
+    pub(crate) fn report(&self, cx: &Context<'_>) -> Report {
         let Ledger { accepted, stored, delivered, refused, .. } = self.ledger;
         let in_flight = self.partitions.values().map(|known| u64::from(known.queue.sent())).sum();
-        let promise = match self.guarantee {
-            // Unpartitioned records are in memory only.
-            Promise::Once if self.has_unpartitioned() => Promise::OnceWhileRunning,
-            guarantee => guarantee,
+        let promise = if self.may_duplicate {
+            Promise::AtLeastOnce
+        } else if self.is_durable()
+            && !self.spool.lacks_backlog
+            && !cx.problems.contains(Scope::Store)
+        {
+            Promise::Once
+        } else {
+            Promise::OnceWhileRunning
         };
         Report { taken: accepted, stored, in_flight, delivered, refused, promise, trouble: None }
     }
 
     /// Gives up to `len` bytes of the record buffer away for good, but at most half. Returns `None` while records need them.
     pub(crate) fn cede_memory(&mut self, len: usize) -> Option<ManagedSlice<'d, u8>> {
-        // Reloaded records would fill what is left, and new ones could not get into the store.
+        // Loaded records would fill what is left, and new ones could not get into the store.
         if self.is_durable() && self.buffer.is_above(1, 0) {
             return None;
         }

@@ -25,7 +25,7 @@ use core::fmt;
 /// }
 /// ```
 ///
-/// It contains copies of names, and takes about 600 bytes.
+/// It contains copies of names, and takes about 650 bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
@@ -38,11 +38,23 @@ pub struct Status {
     pub stored: u64,
     /// The number of records that were sent, and are not acknowledged yet.
     pub in_flight: u64,
-    /// The number of records that the cluster has stored. After a start, it can be lower than before, until the client has
-    /// asked the cluster.
+    /// The number of records that the cluster has stored. With a store, it counts those whose acknowledgement is saved.
     pub delivered: u64,
-    /// The number of records that the cluster will never store: it refuses them, or the store has lost them.
+    /// The number of records that the cluster will never store: it refuses them, the store has lost them, or the program
+    /// has discarded them.
     pub refused: u64,
+    /// The number of refused records that the store has lost.
+    pub lost: u64,
+    /// The number of refused records that the program has [discarded](crate::Kafka::discard_inherited).
+    pub discarded: u64,
+    /// The number of records that were sent although the cluster may already have had them. A store keeps this count.
+    pub uncertain: u64,
+    /// The number of waiting records that are [another device's](crate::Options::device_id), and need the program's decision.
+    pub held: u64,
+    /// The number of times that the cluster was [replaced](crate::Cause::ClusterReplaced). A store keeps this count.
+    pub cluster_changes: u32,
+    /// `true` if new records wait in memory until the store has room.
+    pub is_store_full: bool,
     /// The promise for records that the client takes now.
     pub promise: Promise,
     /// The newest problem, if there is any. [`Kafka::problems`](crate::Kafka::problems) also returns the others.
@@ -50,11 +62,6 @@ pub struct Status {
 }
 
 impl Status {
-    pub(crate) fn new(report: Report, problem: Option<Problem>) -> Self {
-        let Report { taken, stored, in_flight, delivered, refused, promise, .. } = report;
-        Self { taken, stored, in_flight, delivered, refused, promise, problem }
-    }
-
     /// Returns the number of records that are neither delivered nor refused.
     pub fn waiting(&self) -> u64 {
         Report::from(self).waiting()

@@ -1,21 +1,21 @@
-//! The contract of a store, and the calls that the client makes under it.
+//! The contract of a store.
 
 #[cfg(feature = "std")]
 pub(crate) mod file;
 #[cfg(feature = "flash")]
 pub(crate) mod flash;
+mod info;
 pub(crate) mod ram;
+mod restore;
+pub(crate) mod worker;
 
-use crate::base::wakers::Interest;
-use crate::client::Client;
+pub use crate::store::info::StoreInfo;
+
 use crate::handle::Kafka;
-use crate::persist::format::{Key, MAX_VALUE_LEN, Section};
-use crate::persist::journal::StoreOp;
 use crate::status::cause::Cause;
+use crate::store::worker::{EntryVisitor, Medium, catch_up, wait_for_work};
 use core::fmt::Debug;
 use core::ops::ControlFlow;
-use embassy_futures::select::select;
-use embassy_time::Timer;
 
 /// Keeps records and a few small values over a loss of power.
 ///
@@ -174,8 +174,7 @@ pub trait Store {
     {
         loop {
             catch_up(&kafka, self).await;
-            // If the store has failed, the timer brings the next attempt.
-            select(kafka.notified(Interest::Store), Timer::after_secs(10)).await;
+            wait_for_work(kafka).await;
         }
     }
 }
@@ -186,34 +185,15 @@ async fn forget_unneeded<S: Store + ?Sized>(
     mut is_needed: impl FnMut(&[u8]) -> bool,
 ) -> Result<(), S::Error> {
     let mut count = 0;
-    let count_unneeded = |entry: &[u8]| {
+    let mut count_unneeded = |entry: &[u8]| {
         if is_needed(entry) {
             return ControlFlow::Break(());
         }
         count += 1;
         ControlFlow::Continue(())
     };
-    store.read(count_unneeded).await?;
+    store.read_from(0, &mut count_unneeded as &mut EntryVisitor<'_>).await?;
     store.forget(count).await
-}
-
-/// The description of a store, from [`Store::open_store`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct StoreInfo {
-    /// The highest key for [`Store::save_deferred`] and [`Store::load_value`]. Defaults to 255.
-    pub max_key: u16,
-    /// The number after that of the newest synced entry from [`Store::push_numbered`], even if that entry is damaged. Defaults
-    /// to 0, for unknown.
-    pub synced_end: u64,
-    /// `true` if a synced value may be missing or out of date, since the medium is damaged. An interrupted write is no damage.
-    pub has_lost_values: bool,
-}
-
-impl Default for StoreInfo {
-    fn default() -> Self {
-        Self { max_key: u8::MAX.into(), synced_end: 0, has_lost_values: false }
-    }
 }
 
 /// The reason why an entry was not stored.
@@ -334,117 +314,60 @@ impl<S: Store> Store for &mut S {
     }
 }
 
-/// A client that other tasks or threads can use between two calls of the store.
-pub(crate) trait SharedClient {
-    fn with<T>(&self, f: impl FnOnce(&mut Client<'_>) -> T) -> T;
-}
-
-impl SharedClient for Kafka<'_> {
-    fn with<T>(&self, f: impl FnOnce(&mut Client<'_>) -> T) -> T {
-        Kafka::with(self, f)
+impl<S: Store> Medium for S {
+    fn open(&mut self) -> impl Future<Output = Result<StoreInfo, Cause>> {
+        self.open_store()
     }
-}
 
-/// Loads the store if the client has not started, and does all that the journal asks for. Returns `false` after a failure.
-pub(crate) async fn catch_up(shared: &impl SharedClient, store: &mut impl Store) -> bool {
-    let mut result = Ok(());
-    if !shared.with(|client| client.is_started()) {
-        result = restore(shared, store).await;
+    fn max_entry(&self) -> usize {
+        self.longest()
     }
-    while result.is_ok()
-        && let Some(op) = shared.with(|client| client.journal().poll_op())
-    {
-        result = execute(shared, store, op).await.map_err(|_| Cause::StoreFailed);
-    }
-    shared.with(|client| client.journal().handle_result(result));
-    result.is_ok()
-}
 
-/// Starts the client with the contents of the store.
-async fn restore(shared: &impl SharedClient, store: &mut impl Store) -> Result<(), Cause> {
-    let mut value = [0; MAX_VALUE_LEN];
-    shared.with(|client| client.journal().begin_restore());
-    for section in Section::ALL {
-        for key in section.keys() {
-            let len = store.load(key, &mut value).await.map_err(|_| Cause::StoreFailed)?;
-            let value = value.get(..len).unwrap_or_default();
-            if !shared.with(|client| client.journal().restore_value(section, value))? {
-                break;
-            }
+    fn reserve(&mut self, count: usize, bytes: usize) {
+        self.reserve_values(count, bytes);
+    }
+
+    async fn append(
+        &mut self,
+        number: u64,
+        fill: impl FnOnce(&mut [u8]) -> usize,
+    ) -> Result<bool, Cause> {
+        match self.push_numbered(number, fill).await {
+            Ok(()) => Ok(true),
+            Err(StoreError::Full) => Ok(false),
+            Err(StoreError::Device(error)) => Err(self.cause_of(&error)),
         }
     }
-    let restore_entry = |entry: &[u8]| {
-        shared.with(|client| client.journal().restore_entry(entry));
-        ControlFlow::Continue(())
-    };
-    store.read(restore_entry).await.map_err(|_| Cause::StoreFailed)?;
-    let max_entry = store.longest();
-    shared.with(|client| client.start_durable(max_entry));
-    Ok(())
-}
 
-async fn execute<S: Store>(
-    shared: &impl SharedClient,
-    store: &mut S,
-    op: StoreOp,
-) -> Result<(), S::Error> {
-    match op {
-        StoreOp::Save(key) => save(shared, store, key).await?,
-        StoreOp::Push => {
-            match store.push(|out| shared.with(|client| client.journal().write_entry(out))).await {
-                Ok(()) => shared.with(|client| client.journal().handle_pushed()),
-                Err(StoreError::Full) => shared.with(|client| client.journal().handle_full()),
-                Err(StoreError::Device(error)) => return Err(error),
-            }
-        }
-        StoreOp::Sync => {
-            store.sync().await?;
-            shared.with(|client| client.journal().handle_synced());
-        }
-        StoreOp::Trim => trim(shared, store).await?,
-        StoreOp::Reload => {
-            let mut pass = shared.with(|client| client.journal().begin_reload());
-            store
-                .read(|entry| shared.with(|client| client.journal().reload(&mut pass, entry)))
-                .await?;
-            shared.with(|client| client.journal().end_reload(&pass));
-        }
+    async fn commit(&mut self) -> Result<(), Cause> {
+        self.sync().await.map_err(|error| self.cause_of(&error))
     }
-    Ok(())
-}
 
-async fn save<S: Store>(
-    shared: &impl SharedClient,
-    store: &mut S,
-    key: Key,
-) -> Result<(), S::Error> {
-    let mut value = [0; MAX_VALUE_LEN];
-    let len = shared.with(|client| client.journal().begin_save(key, &mut value));
-    store.save(key.encode(), len.and_then(|len| value.get(..len)).unwrap_or_default()).await?;
-    shared.with(|client| client.journal().end_save());
-    Ok(())
-}
-
-/// Forgets the oldest records, as far as they are complete.
-async fn trim<S: Store>(shared: &impl SharedClient, store: &mut S) -> Result<(), S::Error> {
-    let partitions = shared.with(|client| client.journal().begin_trim());
-    let mut count = 0;
-    let count_complete = |entry: &[u8]| {
-        if !shared.with(|client| client.journal().is_complete(entry)) {
-            return ControlFlow::Break(());
-        }
-        count += 1;
-        ControlFlow::Continue(())
-    };
-    store.read(count_complete).await?;
-    // Without its records, only the checkpoint says how far a partition has counted. More can complete meanwhile, so the
-    // records were counted first.
-    for id in partitions {
-        if !shared.with(|client| client.journal().is_saved(id)) {
-            save(shared, store, Key::Producer(id)).await?;
-        }
+    async fn scan(&mut self, start: u64, each: &mut EntryVisitor<'_>) -> Result<(), Cause> {
+        self.read_from(start, each).await.map_err(|error| self.cause_of(&error))
     }
-    store.forget(count).await?;
-    shared.with(|client| client.journal().end_trim());
-    Ok(())
+
+    async fn trim(
+        &mut self,
+        end: Option<u64>,
+        is_needed: impl FnMut(&[u8]) -> bool,
+    ) -> Result<(), Cause> {
+        let result = match end {
+            Some(end) => self.forget_before(end, is_needed).await,
+            None => forget_unneeded(self, is_needed).await,
+        };
+        result.map_err(|error| self.cause_of(&error))
+    }
+
+    async fn compact(&mut self, is_needed: impl FnMut(&[u8]) -> bool) -> Result<(), Cause> {
+        self.compact_entries(is_needed).await.map_err(|error| self.cause_of(&error))
+    }
+
+    async fn put(&mut self, key: u16, value: &[u8]) -> Result<(), Cause> {
+        self.save_deferred(key, value).await.map_err(|error| self.cause_of(&error))
+    }
+
+    async fn get(&mut self, key: u16, value: &mut [u8]) -> Result<usize, Cause> {
+        self.load_value(key, value).await.map_err(|error| self.cause_of(&error))
+    }
 }

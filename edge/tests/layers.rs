@@ -21,14 +21,19 @@ const LAYERS: [&[&str]; 12] = [
 ];
 
 /// Structs that carry values from one module to another, and have no state of their own.
-const CARRIERS: [&str; 7] = [
-    "Checkpoint",
+const CARRIERS: [&str; 12] = [
+    "BacklogSnapshot",
     "ConsumerSettings",
     "Context",
     "MaxWait",
+    "PartitionSnapshot",
+    "ProducerEpoch",
     "ProducerSettings",
     "Resources",
+    "Routing",
     "StoredRecord",
+    "Survey",
+    "Totals",
 ];
 
 /// The code of each module by its path, without comments and unit tests.

@@ -1,12 +1,20 @@
 //! Identifiers that the parts of the client share.
 
 use crate::base::slots::SlotId;
-use core::num::NonZeroU32;
+use core::num::{NonZeroU16, NonZeroU32};
 
 /// A topic, by its slot in the client's memory. This is not the UUID that the cluster gives it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub(crate) struct TopicId(u16);
+
+impl TopicId {
+    /// No topic.
+    pub(crate) const NONE: Self = Self(u16::MAX);
+
+    /// The slot that only a store may use, so that its records drain although the program has taken all others.
+    pub(crate) const SPARE: Self = Self(u16::MAX - 1);
+}
 
 impl SlotId for TopicId {
     fn from_slot(slot: u16) -> Self {
@@ -17,6 +25,28 @@ impl SlotId for TopicId {
         self.0
     }
 }
+
+/// The stored records of a topic, by their slot in the client's memory.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(crate) struct BacklogId(u16);
+
+impl BacklogId {
+    /// No backlog.
+    pub(crate) const NONE: Self = Self(u16::MAX);
+}
+
+impl SlotId for BacklogId {
+    fn from_slot(slot: u16) -> Self {
+        Self(slot)
+    }
+
+    fn slot(self) -> u16 {
+        self.0
+    }
+}
+
+/// The key of a value in the store. Key 0 has a fixed use.
+pub(crate) type ValueKey = NonZeroU16;
 
 /// The node id of a broker.
 // Holds the id plus 1, so that an `Option` takes 4 bytes, as Kafka's -1 does.

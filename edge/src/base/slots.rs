@@ -4,6 +4,9 @@ use core::marker::PhantomData;
 use kafka_codec::tuned;
 use managed::ManagedSlice;
 
+/// The highest ids have other uses.
+const MAX_CAPACITY: usize = u16::MAX as usize - 1;
+
 /// A table whose values keep their slot, and so their id `I`, until they are removed.
 pub(crate) struct Slots<'d, I, T> {
     slots: SlotMemory<'d, T>,
@@ -34,11 +37,15 @@ pub(crate) trait SlotId: Copy {
 impl<'d, I: SlotId, T> Slots<'d, I, T> {
     /// Returns an empty table. All `slots` must be free.
     pub(crate) fn new(slots: SlotMemory<'d, T>) -> Self {
-        let capacity = slots.len().try_into().unwrap_or(u16::MAX);
+        let capacity = slots.len().min(MAX_CAPACITY) as u16;
         Self { slots, end: 0, capacity, id: PhantomData }
     }
 
-    /// Lowers the capacity.
+    pub(crate) fn capacity(&self) -> usize {
+        self.capacity.into()
+    }
+
+    /// Lowers the capacity. Values beyond it stay until they are removed.
     pub(crate) fn limit(&mut self, capacity: u16) {
         self.capacity = self.capacity.min(capacity);
     }

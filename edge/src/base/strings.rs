@@ -1,12 +1,14 @@
 //! Names, addresses and credentials, copied into the client's memory.
 
-use crate::base::bytes::copy;
+use crate::base::bytes::{copy, shift};
 use managed::ManagedSlice;
 
-/// An arena of strings. Their room is never freed.
+/// An arena of strings. Lasting ones fill it from the start, and removable ones from the end.
 pub(crate) struct Strings<'d> {
     bytes: ManagedSlice<'d, u8>,
     used: u16,
+    /// The start of the removable strings.
+    top: u16,
 }
 
 /// A string in [`Strings`].
@@ -18,8 +20,8 @@ pub(crate) struct StringRef {
 }
 
 impl<'d> Strings<'d> {
-    pub(crate) const fn new(bytes: ManagedSlice<'d, u8>) -> Self {
-        Self { bytes, used: 0 }
+    pub(crate) fn new(bytes: ManagedSlice<'d, u8>) -> Self {
+        Self { top: bytes.len().try_into().unwrap_or(u16::MAX), bytes, used: 0 }
     }
 
     pub(crate) fn get(&self, string: StringRef) -> &[u8] {
@@ -30,8 +32,7 @@ impl<'d> Strings<'d> {
     /// Returns an empty string that can grow to `capacity` bytes, or `None` if there is no room.
     pub(crate) fn reserve(&mut self, capacity: usize) -> Option<StringRef> {
         let (start, capacity) = (self.used, u16::try_from(capacity).ok()?);
-        self.used =
-            start.checked_add(capacity).filter(|end| usize::from(*end) <= self.bytes.len())?;
+        self.used = start.checked_add(capacity).filter(|end| *end <= self.top)?;
         Some(StringRef { start, len: 0, capacity })
     }
 
@@ -40,6 +41,30 @@ impl<'d> Strings<'d> {
         let mut string = self.reserve(text.len())?;
         self.append(&mut string, text)?;
         Some(string)
+    }
+
+    /// Copies a string that can be removed. Returns `None` if there is no room.
+    pub(crate) fn add_removable(&mut self, text: &[u8]) -> Option<StringRef> {
+        let capacity = u16::try_from(text.len()).ok()?;
+        self.top = self.top.checked_sub(capacity).filter(|start| *start >= self.used)?;
+        let mut string = StringRef { start: self.top, len: 0, capacity };
+        self.append(&mut string, text)?;
+        Some(string)
+    }
+
+    /// Frees the room of a removable string. `others` must be all other removable strings, since they can move.
+    pub(crate) fn remove<'s>(
+        &mut self,
+        string: StringRef,
+        others: impl Iterator<Item = &'s mut StringRef>,
+    ) {
+        for from in (self.top..string.start).rev() {
+            shift(&mut self.bytes, from.into(), (from + string.capacity).into(), 1);
+        }
+        self.top += string.capacity;
+        others
+            .filter(|other| other.start < string.start)
+            .for_each(|other| other.start += string.capacity);
     }
 
     /// Appends to a string. Returns `None` if that exceeds its capacity.

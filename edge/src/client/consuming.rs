@@ -25,6 +25,7 @@ static HOOKS: ConsumerHooks = ConsumerHooks {
     requests: Hooks {
         schedule: |client, schedule| client.consumer.schedule(&client.cx, schedule),
         poll_request,
+        forget_cluster: |client| client.consumer.forget_cluster(&mut client.cx),
         handle_response: |client, _, request, response| {
             client.consumer.handle_response(&mut client.cx, request, response)
         },
@@ -38,6 +39,9 @@ impl Client<'_> {
     /// Subscribes to a topic. Returns `None` if there is no room for it.
     pub(crate) fn subscribe(&mut self, name: &str, start: Start) -> Option<TopicId> {
         self.optional.consumer = Some(&HOOKS);
+        if let Some(hooks) = self.optional.store {
+            (hooks.reclaim_topic)(self, name);
+        }
         let topic = self.cx.intern_topic(name.as_bytes());
         let topic =
             topic.map_err(|limit| self.cx.raise(Scope::Subscribe, Cause::Limit(limit))).ok()?;
@@ -46,6 +50,7 @@ impl Client<'_> {
         review_topics(self);
         self.provide_fetch_buffer();
         self.cx.wake(Interest::Network);
+        self.cx.wake(Interest::Store);
         Some(topic)
     }
 
@@ -102,6 +107,9 @@ fn poll_request(
     review_topics(client);
     client.consumer.auto_commit_to_store(&mut client.cx);
     let node = route.node()?;
+    if client.awaits_store(Some(node)) {
+        return None;
+    }
     let max_wait = max_wait(client, node, leave_at.min(schedule.priority_at()));
     let request = client.consumer.poll_request(&mut client.cx, route.id(), node, max_wait, out)?;
     route.has_fetched = true;
@@ -110,11 +118,11 @@ fn poll_request(
 
 /// Returns the time for which a Fetch request may block the connection to a broker, which has to be free at `needed_at`.
 fn max_wait(client: &Client<'_>, node: NodeId, needed_at: Time) -> MaxWait {
-    let Client { cx, producer, consumer, journal, .. } = client;
-    let produce_at = if journal.is_reloading(cx, producer, consumer) {
+    let Client { cx, producer, consumer, .. } = client;
+    let produce_at = if client.has_store_work() && !producer.is_idle() {
         cx.now() + RELOAD_WAIT
     } else {
-        producer.next_request_at(Some(node)).filter(|_| !journal.is_saving()).unwrap_or(NEVER)
+        producer.next_request_at(Some(node)).filter(|_| !client.is_store_failing()).unwrap_or(NEVER)
     };
     let longest = consumer.max_wait().min(needed_at.min(produce_at).saturating_sub(cx.now()));
     let shared = longest.min(SHARED_WAIT.max(producer.linger()));

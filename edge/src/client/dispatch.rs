@@ -38,7 +38,7 @@ impl Request {
         is_idle: bool,
         out: &mut RequestWriter<'_>,
     ) -> Option<Self> {
-        if let Some(request) = MetadataRequest::poll(client, out) {
+        if let Some(request) = MetadataRequest::poll(client, route, out) {
             return Some(Self::Metadata(request));
         }
         if let Some(hooks) = client.optional.group.filter(|_| is_idle)
@@ -49,14 +49,15 @@ impl Request {
         if let Some(request) = client.producer.poll_producer_id(&client.cx, out) {
             return Some(Self::ProducerId(request));
         }
-        if let Some(hooks) = client.optional.recovery
-            && let Some(request) = (hooks.poll_request)(client, route, out)
+        if let Some(hooks) = client.optional.store
+            && let Some(request) = (hooks.recovery.poll_request)(client, route, out)
         {
             return Some(Self::Recovery(request));
         }
-        if let Some(node) = route.node().filter(|_| !client.journal.is_saving())
+        if let Some(node) = route.node()
             && let Some(request) = client.producer.poll_produce(&mut client.cx, node, out)
         {
+            route.has_produced = true;
             return Some(Self::Produce(request));
         }
         let hooks = client.optional.consumer.filter(|_| is_idle)?;
@@ -82,8 +83,8 @@ impl Request {
                 (hooks.handle_response)(client, route, request, response);
             }
             Self::Recovery(request) => {
-                let Some(hooks) = client.optional.recovery else { return };
-                (hooks.handle_response)(client, route, request, response);
+                let Some(hooks) = client.optional.store else { return };
+                (hooks.recovery.handle_response)(client, route, request, response);
             }
             Self::Consumer(request) => {
                 let Some(hooks) = client.optional.consumer else { return };

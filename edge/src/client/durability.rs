@@ -1,19 +1,34 @@
 //! Connects the journal and the recovery to the other parts. A program contains them only if it has a store.
 
-use crate::client::{Client, Hooks};
+use crate::base::ids::{NodeId, TopicId};
+use crate::base::wakers::Interest;
+use crate::client::{Client, Hooks, StoreHooks};
 use crate::consumer::OffsetStore;
 use crate::persist::journal::Journal;
-use crate::persist::recovery::RecoveryRequest;
+use crate::persist::state::Survey;
+use crate::producer::spool::Inheritance;
+use crate::status::cause::Limit;
+use crate::status::problems::Scope;
 
-static HOOKS: Hooks<RecoveryRequest> = Hooks {
-    schedule: |client, schedule| client.producer.schedule_recovery(&client.cx, schedule),
-    poll_request: |client, route, out| {
-        let node = route.node()?;
-        route.recovery.poll_request(&mut client.cx, &mut client.producer, node, out)
+static HOOKS: StoreHooks = StoreHooks {
+    recovery: Hooks {
+        schedule: |client, schedule| client.producer.schedule_recovery(&client.cx, schedule),
+        poll_request: |client, route, out| {
+            let node = route.node()?;
+            route.recovery.poll_request(&mut client.cx, &mut client.producer, node, out)
+        },
+        handle_response: |client, route, request, response| {
+            route.recovery.handle_response(&mut client.cx, &mut client.producer, request, response);
+        },
+        forget_cluster: |client| client.journal.forget_cluster(),
     },
-    handle_response: |client, route, request, response| {
-        route.recovery.handle_response(&mut client.cx, &mut client.producer, request, response);
+    reclaim_topic: |Client { cx, producer, .. }, name| loop {
+        match cx.intern_topic(name.as_bytes()) {
+            Err(Limit::Topics) if producer.return_any_topic(cx) => {}
+            result => return result == Err(Limit::TopicNames) && cx.topics.lent().next().is_some(),
+        }
     },
+    fate: |client, ticket| client.producer.stored_fate(ticket),
 };
 
 impl<'d> Client<'d> {
@@ -22,15 +37,40 @@ impl<'d> Client<'d> {
         Journal::new(journal, cx, producer, consumer, member)
     }
 
-    /// Starts with a store whose entries can have `max_entry` bytes, after the journal has restored its contents.
-    pub(crate) fn start_durable(&mut self, max_entry: usize) {
-        self.optional.recovery = Some(&HOOKS);
-        self.journal().end_restore(max_entry);
+    /// Starts with a store, after the journal has restored its contents. `member` is the value with the member id.
+    pub(crate) fn start_durable(&mut self, survey: &Survey, member: &[u8]) {
+        self.optional.store = Some(&HOOKS);
+        self.journal().end_restore(survey, member);
         self.start_consumer(OffsetStore::Store);
+    }
+
+    /// Lets the consumer read a topic, which had `count` partitions if the store has offsets in it.
+    pub(crate) fn handle_offsets_restored(&mut self, topic: TopicId, count: Option<i32>) {
+        self.consumer.end_restore(topic);
         if let Some(hooks) = self.optional.consumer {
-            // This comes before the next Metadata response, so that partitions that were added since the last run are
-            // recognized, and read from their oldest record on.
-            (hooks.review_topics)(self);
+            // Partitions that were added since then are read from their oldest record on.
+            (hooks.assign_topic)(self, topic, count.unwrap_or(0));
         }
+        self.cx.topics.invalidate(topic);
+        self.cx.wake(Interest::Network);
+    }
+
+    /// Returns `true` if the store may have work, so that its task is about to run.
+    pub(crate) fn has_store_work(&self) -> bool {
+        self.producer.is_durable() && self.cx.wakers.has_store_work() && !self.is_store_failing()
+    }
+
+    /// Returns `true` if a batch for a broker is due, and the store is about to let it go.
+    pub(super) fn awaits_store(&self, node: Option<NodeId>) -> bool {
+        self.has_store_work()
+            && self.producer.next_request_at(node).is_some_and(|time| time <= self.cx.now())
+    }
+
+    pub(super) fn is_store_failing(&self) -> bool {
+        self.cx.problems.contains(Scope::Store)
+    }
+
+    pub(crate) fn decide_inheritance(&mut self, decision: Inheritance) {
+        self.producer.decide_inheritance(&mut self.cx, decision);
     }
 }

@@ -2,18 +2,33 @@
 
 use crate::base::ids::{Endpoint, NodeId};
 use crate::client::Client;
+use crate::producer::spool::Totals;
 use crate::status::Status;
 use crate::status::cause::Cause;
 use crate::status::problem::{Name, Problem};
 use crate::status::problems::Scope;
+use crate::status::report::Report;
 use kafka_codec::ApiKey;
 
 impl Client<'_> {
     pub(crate) fn status(&self) -> Status {
-        Status::new(
-            self.report(),
-            self.cx.problems.iter().next().map(|problem| self.describe(problem)),
-        )
+        let Report { taken, stored, in_flight, delivered, refused, promise, .. } = self.report();
+        let Totals { lost, discarded, uncertain, .. } = *self.producer.totals();
+        Status {
+            taken,
+            stored,
+            in_flight,
+            delivered,
+            refused,
+            lost,
+            discarded,
+            uncertain,
+            held: self.producer.held(),
+            cluster_changes: self.cx.cluster.changes(),
+            is_store_full: self.journal.is_full(),
+            promise,
+            problem: self.cx.problems.iter().next().map(|problem| self.describe(problem)),
+        }
     }
 
     /// Returns a snapshot of the problems, newest first.

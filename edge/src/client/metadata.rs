@@ -1,5 +1,6 @@
 //! Refreshes the metadata of a topic, and passes it on to the parts.
 
+use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::{NodeId, TopicId};
 use crate::base::wakers::Interest;
 use crate::client::Client;
@@ -29,7 +30,10 @@ const fn api(first: u8, last: u8) -> Api {
 
 /// A Metadata request in flight, and what its response has said so far.
 pub(super) struct MetadataRequest {
+    /// The topic, or [`TopicId::NONE`].
     topic: TopicId,
+    serial: Option<u16>,
+    cluster: Fingerprint,
     /// `true` if the consumer should fetch from the connected broker wherever that is in sync.
     prefers_local_replica: bool,
     /// The broker that the response is at.
@@ -41,19 +45,27 @@ pub(super) struct MetadataRequest {
 }
 
 impl MetadataRequest {
-    /// Asks for a topic whose metadata is stale and needed.
-    pub(super) fn poll(client: &mut Client<'_>, out: &mut RequestWriter<'_>) -> Option<Self> {
+    /// Asks for a topic whose metadata is stale and needed. A new connection asks in any case, for the cluster id.
+    pub(super) fn poll(
+        client: &mut Client<'_>,
+        route: &Route,
+        out: &mut RequestWriter<'_>,
+    ) -> Option<Self> {
         let now = client.cx.now();
-        let (topic, _) = client
+        let due = client
             .cx
             .topics
             .stale()
-            .find(|(topic, time)| *time <= now && client.needs_topic(*topic))?;
+            .find(|(topic, time)| *time <= now && client.needs_topic(*topic));
+        let topic =
+            due.map(|(topic, _)| topic).or(route.cluster.is_none().then_some(TopicId::NONE))?;
         client.cx.topics.begin_refresh(topic, now);
 
         let (cx, name) = (&client.cx, client.cx.topic_name(topic));
         let (allow_auto_topic_creation, include_topic_authorized_operations) = (1, 0);
-        if client.optional.group.is_some() && out.version(&METADATA_WITH_IDS).is_some() {
+        if topic == TopicId::NONE {
+            out.begin(cx, &METADATA).array(0).i8(allow_auto_topic_creation);
+        } else if client.optional.group.is_some() && out.version(&METADATA_WITH_IDS).is_some() {
             out.begin(cx, &METADATA_WITH_IDS).array(1).put(&Uuid::default().0).string(name).end();
             out.i8(allow_auto_topic_creation).i8(include_topic_authorized_operations).end();
         } else {
@@ -64,6 +76,8 @@ impl MetadataRequest {
             client.has_single_connection && out.supports(ApiKey::FETCH, FETCH_FROM_FOLLOWER);
         Some(Self {
             topic,
+            serial: cx.topics.serial(topic),
+            cluster: Fingerprint::default(),
             prefers_local_replica,
             broker: None,
             partition_count: 0,
@@ -78,8 +92,13 @@ impl MetadataRequest {
         route: &mut Route,
         response: Response<'_>,
     ) {
+        if client.cx.topics.serial(self.topic) != self.serial {
+            // Another topic has its slot now.
+            self.topic = TopicId::NONE;
+        }
         match response {
             Response::Field(field) => self.handle_field(client, route, field),
+            Response::Complete(_) if self.topic == TopicId::NONE => {}
             Response::Complete(error) => self.complete(client, error),
             Response::Lost => {}
         }
@@ -100,6 +119,14 @@ impl MetadataRequest {
                     client.learn_broker(route, node);
                 }
             }
+            EventKind::Str(MetadataResponse::cluster_id, chunk) => {
+                self.cluster = self.cluster.extend(chunk.bytes)
+            }
+            // This follows the cluster id, even if that is null.
+            EventKind::I32(MetadataResponse::controller_id, _) => {
+                client.learn_cluster(route, self.cluster)
+            }
+            _ if topic == TopicId::NONE => {}
             EventKind::Uuid(MetadataResponseTopic::topic_id, uuid) => {
                 client.cx.topics.set_uuid(topic, uuid)
             }
@@ -114,8 +141,8 @@ impl MetadataRequest {
             EventKind::I32(MetadataResponsePartition::leader_id, id) => {
                 let leader = NodeId::new(id);
                 client.consumer.set_leader(topic, index, leader);
-                let has_slot = client.producer.set_leader(topic, index, leader);
-                if !has_slot && let Some(node) = leader {
+                let is_candidate = client.producer.set_leader(topic, index, leader);
+                if is_candidate && let Some(node) = leader {
                     self.sticky.offer(&mut client.cx, index, node, leader == route.node());
                 }
             }

@@ -37,6 +37,7 @@ pub struct Options<'o> {
     pub(super) group: Group<'o>,
     pub(super) fetch_max_bytes: u32,
     pub(super) seed: u32,
+    pub(super) device_id: &'o [u8],
 }
 
 impl<'o> Options<'o> {
@@ -54,6 +55,7 @@ impl<'o> Options<'o> {
             group: Group::NONE,
             fetch_max_bytes: u32::MAX,
             seed: 1,
+            device_id: &[],
         }
     }
 
@@ -109,6 +111,16 @@ impl<'o> Options<'o> {
     /// Kafka's clients have no such setting, since they get random numbers from the operating system. So does `host::Client`.
     pub const fn seed(self, seed: u32) -> Self {
         Self { seed, ..self }
+    }
+
+    /// Binds the store to this device, given bytes that no other device has, such as the chip's unique id or a MAC address. By
+    /// default, a store is not bound, and devices with copies of one store can lose each other's records.
+    ///
+    /// A device that finds the store of another one takes its own producer id and member id. It holds the records in that store
+    /// until the program calls [`send_inherited`](crate::Kafka::send_inherited) or
+    /// [`discard_inherited`](crate::Kafka::discard_inherited). An unbound store becomes this device's, with its records.
+    pub const fn device_id(self, device_id: &'o [u8]) -> Self {
+        Self { device_id, ..self }
     }
 
     /// Mixes random numbers into the seed and into SCRAM's nonce.

@@ -1,5 +1,6 @@
 //! The broker that a connection serves.
 
+use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::{ConnectionId, Endpoint, NodeId};
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
@@ -20,6 +21,10 @@ pub(super) struct Route {
     turn_ends_at: Time,
     /// `true` if the consumer has had a request in this turn.
     pub(super) has_fetched: bool,
+    /// `true` if the producer has sent a batch in this turn.
+    pub(super) has_produced: bool,
+    /// The cluster that the connection has reached. Until that is known, it only asks for metadata.
+    pub(super) cluster: Option<Fingerprint>,
     pub(super) recovery: Recovery,
     /// The address of the broker that a response is describing.
     pub(super) advertised: Address,
@@ -34,6 +39,8 @@ impl Route {
             node: None,
             turn_ends_at: 0,
             has_fetched: false,
+            has_produced: false,
+            cluster: None,
             recovery: Recovery::default(),
             advertised: Address::default(),
         }
@@ -83,7 +90,12 @@ impl Route {
     }
 
     pub(super) fn begin_turn(&mut self, now: Time) {
-        (self.turn_ends_at, self.has_fetched) = (now + TURN, false);
+        (self.turn_ends_at, self.has_fetched, self.has_produced) = (now + TURN, false, false);
+    }
+
+    /// Returns `true` if the connection has to close, since the client has moved on to another cluster.
+    pub(super) fn is_obsolete(&self, cx: &Context<'_>) -> bool {
+        self.cluster.is_some_and(|id| id != cx.cluster.id())
     }
 
     /// Serves `node` from now on, if the advertised address is that of the connection.
@@ -105,6 +117,7 @@ impl Route {
 
     pub(super) fn handle_disconnect(&mut self, cx: &mut Context<'_>) {
         self.recovery.handle_disconnect();
+        self.cluster = None;
         self.announce(cx, Peer::None);
     }
 

@@ -22,6 +22,9 @@ const MAX_BLOCKING_STALL: Time = 1_000;
 /// The time after which a connection checks again whether the store has saved a value.
 const STORE_POLL: Time = 1_000;
 
+/// The same while the connection stays at its broker only for that.
+const STORE_WAIT: u32 = 10;
+
 /// The backoff after a malformed address.
 const ADDRESS_BACKOFF: u32 = 10_000;
 
@@ -97,7 +100,9 @@ impl Session {
         match self.socket {
             Socket::Closed { retry_at } => self.poll_connect(client, retry_at),
             Socket::Opening => Action::Open,
-            Socket::Open if self.failure().is_some() => Action::Close,
+            Socket::Open if self.failure().is_some() || self.route.is_obsolete(&client.cx) => {
+                Action::Close
+            }
             Socket::Open if client.cx.now() < paused_until && self.connection.is_idle() => {
                 Action::Wait(until(client, paused_until))
             }
@@ -167,6 +172,10 @@ impl Session {
         let schedule = self.schedule(client);
         let close_at =
             self.connection.idle_deadline().min(schedule.leave_at(self.route.turn_ends_at()));
+        // Otherwise, each turn could end while the store saves the sequence numbers of its first batch.
+        if !self.route.has_produced && client.awaits_store(self.route.node()) {
+            return Action::Wait(STORE_WAIT);
+        }
         if now >= close_at {
             return Action::Close;
         }
@@ -174,7 +183,7 @@ impl Session {
             client.cx.wake(Interest::Network);
         }
         let wake_at = match schedule.is_due_here() {
-            true if client.journal.is_saving() => now + STORE_POLL,
+            true if client.has_store_work() || client.is_store_failing() => now + STORE_POLL,
             true => now + 1,
             false => schedule.wake_at(),
         };
@@ -219,8 +228,13 @@ impl Session {
         while let Some(rest @ [_, ..]) = input.get(consumed..) {
             let chunk = rest.get(..self.poll_room(client)).unwrap_or(rest);
             let len = self.connection.receive(now, chunk, |request, field| {
-                request.handle_response(client, &mut self.route, Response::Field(field));
+                if !self.route.is_obsolete(&client.cx) {
+                    request.handle_response(client, &mut self.route, Response::Field(field));
+                }
             })?;
+            if self.route.is_obsolete(&client.cx) {
+                return Err(ProtocolError);
+            }
             consumed += len;
             if let Some(completion) =
                 self.connection.poll_completion(&mut client.cx, &client.credentials)
@@ -258,6 +272,9 @@ impl Session {
         failure: Option<Cause>,
     ) {
         client.cx.clock.advance(now);
+        let failure = failure.map(|cause| {
+            if self.route.is_obsolete(&client.cx) { Cause::ClusterReplaced } else { cause }
+        });
         let (failure, was_ready) = (self.failure().or(failure), self.connection.is_ready());
         let scope = self.scope();
         self.connection

@@ -11,17 +11,20 @@ use crate::consumer::{Consumer, ConsumerSettings};
 use crate::context::Context;
 use crate::group::Member;
 use crate::group::assignor::Subscribers;
+use crate::persist::journal::JournalState;
+use crate::producer::backlog::Backlog;
 use crate::producer::partition::Partition;
 use crate::producer::{Producer, ProducerSettings, Unpartitioned};
 use core::time::Duration;
 use managed::ManagedSlice;
 
-/// The memory that a driver provides. The first four tables have a slot for each topic.
+/// The memory that a driver provides. The first five tables have a slot for each topic.
 pub(crate) struct Resources<'d> {
     pub(crate) topics: SlotMemory<'d, Topic>,
     pub(crate) unpartitioned: SlotMemory<'d, Unpartitioned>,
     pub(crate) subscriptions: SlotMemory<'d, Subscription>,
     pub(crate) subscribers: SlotMemory<'d, Subscribers>,
+    pub(crate) backlogs: SlotMemory<'d, Backlog>,
     pub(crate) produced: SlotMemory<'d, Partition>,
     pub(crate) consumed: SlotMemory<'d, AssignedPartition>,
     pub(crate) strings: ManagedSlice<'d, u8>,
@@ -54,6 +57,7 @@ impl Resources<'static> {
             unpartitioned: vec![Slot::Free; slots].into(),
             subscriptions: vec![Slot::Free; slots].into(),
             subscribers: vec![Slot::Free; slots].into(),
+            backlogs: vec![Slot::Free; slots].into(),
             produced: vec![Slot::Free; slots].into(),
             consumed: vec![Slot::Free; slots].into(),
             strings: vec![0; u16::MAX.into()].into(),
@@ -94,10 +98,11 @@ impl<'d> Client<'d> {
                 memory.records,
                 memory.produced,
                 memory.unpartitioned,
+                memory.backlogs,
             ),
             consumer: Consumer::new(consumer, memory.subscriptions, memory.consumed),
             member,
-            journal: Default::default(),
+            journal: JournalState::new(options.device_id),
             optional: OptionalParts { group: options.group.hooks, ..Default::default() },
             has_single_connection: true,
         }

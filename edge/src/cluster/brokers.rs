@@ -51,6 +51,11 @@ impl Brokers {
         }
     }
 
+    /// Forgets all addresses but the bootstrap list.
+    pub(crate) fn reset(&mut self) {
+        self.known.clear();
+    }
+
     /// Returns an endpoint to try, another one for each attempt: the known brokers, then the bootstrap list.
     pub(crate) fn candidate(&self, strings: &Strings<'_>, attempt: usize) -> Endpoint {
         let index = attempt % (self.known.len() + self.bootstrap(strings).count()).max(1);

@@ -1,5 +1,6 @@
 //! The topics that the client uses, and the age of their metadata.
 
+use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::TopicId;
 use crate::base::random::Random;
 use crate::base::slots::{SlotMemory, Slots};
@@ -15,12 +16,22 @@ const MAX_AGE: Time = 5 * 60_000;
 const REFRESH_CLAIM: Time = 1_000;
 
 /// The topics that the program, its store or its group have named.
-pub(crate) struct Topics<'d>(Slots<'d, TopicId, Topic>);
+pub(crate) struct Topics<'d> {
+    slots: Slots<'d, TopicId, Topic>,
+    /// The topic with the id [`TopicId::SPARE`].
+    spare: Option<Topic>,
+    /// Changes whenever a topic is added or removed.
+    version: u16,
+}
 
 /// The metadata of a topic.
 #[derive(Clone, Copy)]
 pub(crate) struct Topic {
     name: StringRef,
+    /// The version of the table that added the topic. It tells the topics of a slot apart.
+    serial: u16,
+    /// `true` if only the store has named it. No other topic is ever removed.
+    is_lent: bool,
     /// The id, which differs from that of an earlier topic with this name.
     uuid: Uuid,
     /// The number of partitions, or 0 until it is known.
@@ -32,13 +43,28 @@ pub(crate) struct Topic {
     failures: u8,
 }
 
+impl Topic {
+    fn new(name: StringRef, serial: u16, is_lent: bool) -> Self {
+        Self {
+            name,
+            serial,
+            is_lent,
+            uuid: Uuid::default(),
+            partition_count: 0,
+            is_stale: true,
+            refresh_at: 0,
+            failures: 0,
+        }
+    }
+}
+
 impl<'d> Topics<'d> {
     pub(crate) fn new(memory: SlotMemory<'d, Topic>) -> Self {
-        Self(Slots::new(memory))
+        Self { slots: Slots::new(memory), spare: None, version: 0 }
     }
 
     pub(crate) fn ids(&self) -> impl Iterator<Item = TopicId> + use<> {
-        self.0.ids()
+        self.slots.ids()
     }
 
     /// Returns the topic with this name, and adds it if it is new.
@@ -47,67 +73,140 @@ impl<'d> Topics<'d> {
         strings: &mut Strings<'_>,
         name: &[u8],
     ) -> Result<TopicId, Limit> {
-        if let Some(known) = self.0.position(|topic| strings.get(topic.name) == name) {
-            return Ok(known);
+        let id = self.find_or_add(strings, name, None)?;
+        if let Some(topic) = self.get_mut(id) {
+            topic.is_lent = false;
         }
-        let id = self.0.vacancy().ok_or(Limit::Topics)?;
-        let topic = Topic {
-            name: strings.add(name).ok_or(Limit::TopicNames)?,
-            uuid: Uuid::default(),
-            partition_count: 0,
-            is_stale: true,
-            refresh_at: 0,
-            failures: 0,
-        };
-        self.0.insert(id, topic);
         Ok(id)
     }
 
+    /// Does the same for the store, which may also use the spare slot.
+    pub(crate) fn lend(
+        &mut self,
+        strings: &mut Strings<'_>,
+        name: &[u8],
+    ) -> Result<TopicId, Limit> {
+        self.find_or_add(strings, name, self.spare.is_none().then_some(TopicId::SPARE))
+    }
+
+    fn find_or_add(
+        &mut self,
+        strings: &mut Strings<'_>,
+        name: &[u8],
+        spare: Option<TopicId>,
+    ) -> Result<TopicId, Limit> {
+        if let Some(known) = self.slots.position(|topic| strings.get(topic.name) == name) {
+            return Ok(known);
+        }
+        let id = self.slots.vacancy().or(spare).ok_or(Limit::Topics)?;
+        let topic =
+            Topic::new(strings.add_removable(name).ok_or(Limit::TopicNames)?, self.version, true);
+        match id {
+            TopicId::SPARE => self.spare = Some(topic),
+            _ => self.slots.insert(id, topic),
+        }
+        self.version = self.version.wrapping_add(1);
+        Ok(id)
+    }
+
+    /// Returns the topic whose name has this hash, unless it is in the spare slot.
+    pub(crate) fn find(&self, strings: &Strings<'_>, name: Fingerprint) -> Option<TopicId> {
+        self.slots.position(|topic| Fingerprint::of(strings.get(topic.name)) == name)
+    }
+
+    /// Returns the topics that only the store has named.
+    pub(crate) fn lent(&self) -> impl Iterator<Item = TopicId> {
+        self.iter().filter(|(_, topic)| topic.is_lent).map(|(id, _)| id)
+    }
+
+    pub(crate) fn remove(&mut self, strings: &mut Strings<'_>, id: TopicId) {
+        let Some(&Topic { name, .. }) = self.get(id) else { return };
+        match id {
+            TopicId::SPARE => self.spare = None,
+            _ => self.slots.remove(id),
+        }
+        strings.remove(name, self.values_mut().map(|topic| &mut topic.name));
+        self.version = self.version.wrapping_add(1);
+    }
+
+    /// Forgets all metadata.
+    pub(crate) fn reset(&mut self) {
+        for topic in self.values_mut() {
+            *topic = Topic::new(topic.name, topic.serial, topic.is_lent);
+        }
+    }
+
+    pub(crate) fn version(&self) -> u16 {
+        self.version
+    }
+
+    pub(crate) fn serial(&self, id: TopicId) -> Option<u16> {
+        self.get(id).map(|topic| topic.serial)
+    }
+
+    #[inline(never)]
+    fn get(&self, id: TopicId) -> Option<&Topic> {
+        if id == TopicId::SPARE { self.spare.as_ref() } else { self.slots.get(id) }
+    }
+
+    #[inline(never)]
+    fn get_mut(&mut self, id: TopicId) -> Option<&mut Topic> {
+        if id == TopicId::SPARE { self.spare.as_mut() } else { self.slots.get_mut(id) }
+    }
+
+    fn iter(&self) -> impl Iterator<Item = (TopicId, &Topic)> {
+        self.ids().chain([TopicId::SPARE]).filter_map(|id| Some((id, self.get(id)?)))
+    }
+
+    fn values_mut(&mut self) -> impl Iterator<Item = &mut Topic> {
+        self.slots.values_mut().chain(&mut self.spare)
+    }
+
     pub(crate) fn name(&self, id: TopicId) -> StringRef {
-        self.0.get(id).map(|topic| topic.name).unwrap_or_default()
+        self.get(id).map(|topic| topic.name).unwrap_or_default()
     }
 
     pub(crate) fn uuid(&self, id: TopicId) -> Uuid {
-        self.0.get(id).map(|topic| topic.uuid).unwrap_or_default()
+        self.get(id).map(|topic| topic.uuid).unwrap_or_default()
     }
 
     pub(crate) fn set_uuid(&mut self, id: TopicId, uuid: Uuid) {
-        if let Some(topic) = self.0.get_mut(id) {
+        if let Some(topic) = self.get_mut(id) {
             topic.uuid = uuid;
         }
     }
 
     /// Returns the number of partitions, or 0 until it is known.
     pub(crate) fn partition_count(&self, id: TopicId) -> i32 {
-        self.0.get(id).map_or(0, |topic| topic.partition_count)
+        self.get(id).map_or(0, |topic| topic.partition_count)
     }
 
     pub(crate) fn set_partition_count(&mut self, id: TopicId, count: i32) {
-        if let Some(topic) = self.0.get_mut(id) {
+        if let Some(topic) = self.get_mut(id) {
             topic.partition_count = count;
         }
     }
 
     /// Marks the metadata of a topic as stale. It is refreshed as soon as a part needs the topic.
     pub(crate) fn invalidate(&mut self, id: TopicId) {
-        if let Some(topic) = self.0.get_mut(id) {
+        if let Some(topic) = self.get_mut(id) {
             topic.is_stale = true;
         }
     }
 
     pub(crate) fn invalidate_if_expired(&mut self, id: TopicId, now: Time) {
-        if let Some(topic) = self.0.get_mut(id) {
+        if let Some(topic) = self.get_mut(id) {
             topic.is_stale |= now >= topic.refresh_at + MAX_AGE;
         }
     }
 
     /// Returns the topics with stale metadata, and the times at which it may be refreshed.
     pub(crate) fn stale(&self) -> impl Iterator<Item = (TopicId, Time)> {
-        self.0.iter().filter(|(_, topic)| topic.is_stale).map(|(id, topic)| (id, topic.refresh_at))
+        self.iter().filter(|(_, topic)| topic.is_stale).map(|(id, topic)| (id, topic.refresh_at))
     }
 
     pub(crate) fn begin_refresh(&mut self, id: TopicId, now: Time) {
-        if let Some(topic) = self.0.get_mut(id) {
+        if let Some(topic) = self.get_mut(id) {
             topic.refresh_at = now + REFRESH_CLAIM;
         }
     }
@@ -120,7 +219,7 @@ impl<'d> Topics<'d> {
         now: Time,
         random: &mut Random,
     ) {
-        if let Some(topic) = self.0.get_mut(id) {
+        if let Some(topic) = self.get_mut(id) {
             topic.is_stale = !is_complete;
             topic.failures = if is_complete { 0 } else { topic.failures.saturating_add(1) };
             topic.refresh_at = now + random.backoff(topic.failures);

@@ -29,13 +29,15 @@ impl Consumer<'_> {
     /// continues without those.
     pub(crate) fn assign_topic(&mut self, cx: &mut Context<'_>, topic: TopicId, count: i32) {
         let Some(subscription) = self.subscriptions.get(topic) else { return };
-        // Before the start, a store may still bring positions.
-        let assigns_itself = self.offset_store.is_some_and(|store| store != OffsetStore::Group);
+        let assigns_itself =
+            self.offset_store == Some(OffsetStore::Nowhere) || subscription.is_restored;
         if !assigns_itself || count <= subscription.partition_count.unwrap_or(0) {
             return;
         }
-        let assigned = self.partitions().filter(|known| known.topic() == topic).count();
-        for index in assigned as i32..count {
+        for index in 0..count {
+            if self.partitions.find_mut(topic, index).is_some() {
+                continue;
+            }
             let Some(partition) = self.add_partition(cx, topic, index) else { return };
             partition.wants_commit = true;
         }
@@ -109,6 +111,16 @@ impl Consumer<'_> {
     /// Gives up all partitions without a commit, since other members have them already.
     pub(crate) fn release_all(&mut self, cx: &mut Context<'_>) {
         self.partitions.remove_if(cx, |_| true);
+    }
+
+    /// Gives up all positions, since the cluster was replaced.
+    pub(crate) fn forget_cluster(&mut self, cx: &mut Context<'_>) {
+        self.release_all(cx);
+        self.end_long_record(cx);
+        self.subscriptions
+            .values_mut()
+            .for_each(|subscription| subscription.partition_count = None);
+        self.topics().for_each(|topic| cx.resolve(Scope::Assign(topic)));
     }
 
     pub(crate) fn set_leader(&mut self, topic: TopicId, index: i32, leader: Option<NodeId>) {

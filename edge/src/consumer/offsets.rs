@@ -1,6 +1,6 @@
 //! Tracks which offsets have to be committed, and which ones the store or the group has.
 
-use crate::base::ids::TopicId;
+use crate::base::ids::{TopicId, ValueKey};
 use crate::base::random::longest_backoff;
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
@@ -45,42 +45,70 @@ impl Consumer<'_> {
         }
     }
 
-    /// Returns a partition whose offset the store has to save.
-    pub(crate) fn next_store_commit(&self) -> Option<AssignmentId> {
+    /// Returns a partition whose offset the store has to save, and its key.
+    pub(crate) fn next_store_commit(&self) -> Option<(AssignmentId, Option<ValueKey>)> {
         self.offset_store.filter(|store| *store == OffsetStore::Store)?;
-        self.partitions().find(|known| known.wants_commit).map(AssignedPartition::id)
+        self.partitions()
+            .find(|known| known.wants_commit && known.committing.is_none())
+            .map(|known| (known.id(), known.key))
     }
 
     /// Returns a partition with the offset for the store in [`AssignedPartition::committing`].
-    pub(crate) fn begin_store_commit(&mut self, id: AssignmentId) -> Option<&AssignedPartition> {
+    pub(crate) fn begin_store_commit(
+        &mut self,
+        id: AssignmentId,
+        key: ValueKey,
+    ) -> Option<&AssignedPartition> {
         let partition = self.partitions.get_mut(id)?;
-        (partition.committing, partition.wants_commit) =
-            (Offset::new(partition.processed()), false);
+        (partition.committing, partition.wants_commit, partition.key) =
+            (Offset::new(partition.processed()), false, Some(key));
         Some(partition)
     }
 
-    pub(crate) fn end_store_commit(&mut self, id: AssignmentId) {
-        if let Some(partition) = self.partitions.get_mut(id)
-            && let Some(offset) = partition.committing.take().map(Offset::get)
-        {
-            partition.committed = offset;
+    /// Notes that the store has synced the offsets that it has saved.
+    pub(crate) fn end_store_commits(&mut self) {
+        for partition in self.partitions.values_mut().filter(|known| known.key.is_some()) {
+            if let Some(offset) = partition.committing.take().map(Offset::get) {
+                partition.committed = offset;
+                partition.wants_commit &= offset != partition.processed();
+            }
         }
     }
 
-    /// Prepares to load a store that has room for `max_partitions`. Forgets what an earlier attempt has restored.
-    pub(crate) fn begin_restore(&mut self, max_partitions: u16) {
-        self.partitions.reset(max_partitions);
+    /// Lowers the number of partitions that the consumer can read.
+    pub(crate) fn limit(&mut self, max_partitions: u16) {
+        self.partitions.limit(max_partitions);
     }
 
-    /// Restores the partition of the next slot. Returns `None` if there is no slot left.
+    pub(crate) fn capacity(&self) -> usize {
+        self.partitions.capacity()
+    }
+
+    /// Returns a subscribed topic whose offsets have to be loaded from the store. Those of other topics take no memory.
+    pub(crate) fn next_unrestored(&self) -> Option<TopicId> {
+        self.offset_store.filter(|store| *store == OffsetStore::Store)?;
+        self.subscriptions.position(|known| !known.is_restored)
+    }
+
+    /// Restores a partition. If there is no slot, the assignment reports that.
     pub(crate) fn restore_partition(
         &mut self,
         topic: TopicId,
         index: i32,
         offset: i64,
-    ) -> Option<()> {
-        self.partitions.add(topic, index, offset)?.committed = offset;
-        Some(())
+        key: ValueKey,
+    ) {
+        if self.partitions.find_mut(topic, index).is_none()
+            && let Some(partition) = self.partitions.add(topic, index, offset)
+        {
+            (partition.committed, partition.key) = (offset, Some(key));
+        }
+    }
+
+    pub(crate) fn end_restore(&mut self, topic: TopicId) {
+        if let Some(subscription) = self.subscriptions.get_mut(topic) {
+            subscription.is_restored = true;
+        }
     }
 
     /// Has the group learn the offsets that have changed.

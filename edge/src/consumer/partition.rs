@@ -1,6 +1,6 @@
 //! The partitions that the consumer reads.
 
-use crate::base::ids::{NodeId, TopicId};
+use crate::base::ids::{NodeId, TopicId, ValueKey};
 use crate::base::slots::{SlotId, SlotMemory, Slots};
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
@@ -48,6 +48,8 @@ pub(crate) struct AssignedPartition {
     /// The offset that is being committed.
     pub(super) committing: Option<Offset>,
     pub(super) wants_commit: bool,
+    /// The key of the offset in a store.
+    pub(super) key: Option<ValueKey>,
     /// The number of consecutive commits that the group has refused.
     pub(super) commit_failures: u8,
     /// The earliest time at which the client commits again by itself: after a refusal, or after an automatic commit to a store.
@@ -201,10 +203,6 @@ impl SlotId for AssignmentSlot {
 }
 
 impl AssignmentId {
-    pub(crate) fn slot(self) -> u16 {
-        self.slot.0
-    }
-
     /// Marks a buffered batch with its partition. The mark replaces the leader epoch, which the checksum does not cover.
     pub(super) fn mark(self, header: &mut BatchHeader) {
         header.partition_leader_epoch = i32::from(self.generation) << 16 | i32::from(self.slot.0);
@@ -253,6 +251,7 @@ impl<'d> AssignedPartitions<'d> {
             committed: -1,
             committing: None,
             wants_commit: false,
+            key: None,
             commit_failures: 0,
             next_commit_at: 0,
         };
@@ -275,10 +274,12 @@ impl<'d> AssignedPartitions<'d> {
         }
     }
 
-    /// Removes all partitions, and lowers the capacity.
-    pub(super) fn reset(&mut self, capacity: u16) {
-        self.slots.clear();
+    pub(super) fn limit(&mut self, capacity: u16) {
         self.slots.limit(capacity);
+    }
+
+    pub(super) fn capacity(&self) -> usize {
+        self.slots.capacity()
     }
 
     /// Returns the number of slots up to the last one that has been used.

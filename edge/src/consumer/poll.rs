@@ -191,7 +191,7 @@ impl Consumer<'_> {
     }
 
     /// Continues after the long record, if there is one.
-    fn end_long_record(&mut self, cx: &mut Context<'_>) {
+    pub(super) fn end_long_record(&mut self, cx: &mut Context<'_>) {
         let Some(long) = self.long_record.take() else { return };
         if !long.needs_refetch {
             self.pass_record(cx, long.left);

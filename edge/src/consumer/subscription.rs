@@ -6,6 +6,8 @@ use crate::consumer::partition::{AssignmentId, EARLIEST, LATEST};
 #[derive(Clone, Copy)]
 pub(crate) struct Subscription {
     pub(super) start: Start,
+    /// `true` once the offsets that a store has in the topic are loaded.
+    pub(super) is_restored: bool,
     /// The number of partitions when all of them last had a slot, or `None` before that. Not used in a group.
     pub(super) partition_count: Option<i32>,
     /// The partition of the last record that the program got, until it has processed it.
@@ -26,7 +28,7 @@ pub enum Start {
 
 impl Subscription {
     pub(super) const fn new(start: Start) -> Self {
-        Self { start, partition_count: None, unprocessed: None, missed: None }
+        Self { start, is_restored: false, partition_count: None, unprocessed: None, missed: None }
     }
 
     /// Returns the position of a partition without a committed offset.

@@ -17,11 +17,13 @@ use crate::consumer::received::Next;
 use crate::consumer::subscription::Start;
 use crate::driver::host::threads::{Encrypt, REQUEST_SIZE, Shared};
 use crate::producer::record::{Record, SendError, Ticket};
+use crate::producer::spool::Inheritance;
 use crate::status::Status;
 use crate::status::problem::Problem;
 use crate::status::report::{Fate, Report};
+use crate::store::Store;
 use crate::store::ram::Ram;
-use crate::store::{SharedClient, Store};
+use crate::store::worker::SharedClient;
 use std::fmt;
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
@@ -172,6 +174,21 @@ impl Client {
     /// A client that is dropped does the same, but waits for a second at most.
     pub fn leave(&self) {
         self.0.wait(Interest::Progress, Core::poll_leave);
+    }
+
+    /// Sends the records that the store has [inherited](crate::Options::device_id) from another device, if there are any. Use this
+    /// if the store has moved here, for example from a broken gateway.
+    ///
+    /// The other device may have sent them too, so the promise becomes [`AtLeastOnce`](crate::Promise::AtLeastOnce).
+    pub fn send_inherited(&self) {
+        self.0.with(|client| client.decide_inheritance(Inheritance::Send));
+    }
+
+    /// Discards those records instead. Use this if devices start with copies of one image. They count as refused.
+    ///
+    /// Both methods can be called before the store is loaded.
+    pub fn discard_inherited(&self) {
+        self.0.with(|client| client.decide_inheritance(Inheritance::Discard));
     }
 
     /// Returns the counts of records, the delivery guarantee, and the newest problem.

@@ -12,6 +12,7 @@ use crate::driver::runner::Runner;
 use crate::group::assignor::Subscribers;
 use crate::handle::Kafka;
 use crate::producer::Unpartitioned;
+use crate::producer::backlog::Backlog;
 use crate::producer::partition::Partition;
 use core::cell::RefCell;
 use core::mem::ManuallyDrop;
@@ -46,6 +47,7 @@ pub struct Memory<'d, const N: usize, const PARTITIONS: usize = 8, const FOLLOWE
     unpartitioned: [Slot<Unpartitioned>; PARTITIONS],
     subscriptions: [Slot<Subscription>; PARTITIONS],
     subscribers: [Slot<Subscribers>; PARTITIONS],
+    backlogs: [Slot<Backlog>; PARTITIONS],
     produced: [Slot<Partition>; PARTITIONS],
     consumed: [Slot<AssignedPartition>; FOLLOWED],
     bytes: [u8; N],
@@ -62,6 +64,7 @@ impl<const N: usize, const PARTITIONS: usize, const FOLLOWED: usize>
             unpartitioned: [Slot::Free; PARTITIONS],
             subscriptions: [Slot::Free; PARTITIONS],
             subscribers: [Slot::Free; PARTITIONS],
+            backlogs: [Slot::Free; PARTITIONS],
             produced: [Slot::Free; PARTITIONS],
             consumed: [Slot::Free; FOLLOWED],
             bytes: [0; N],
@@ -97,6 +100,7 @@ pub fn with_options<'d, const N: usize, const PARTITIONS: usize, const FOLLOWED:
         unpartitioned: memory.unpartitioned.as_mut_slice().into(),
         subscriptions: memory.subscriptions.as_mut_slice().into(),
         subscribers: memory.subscribers.as_mut_slice().into(),
+        backlogs: memory.backlogs.as_mut_slice().into(),
         produced: memory.produced.as_mut_slice().into(),
         consumed: memory.consumed.as_mut_slice().into(),
         strings: strings.into(),

@@ -9,9 +9,13 @@ use crate::driver::steps::Steps;
 use crate::handle::Kafka;
 use crate::status::cause::Cause;
 use crate::store::Store;
+use crate::store::worker::{catch_up, wait_for_work};
 use crate::transport::connect::Connect;
+use core::cell::Cell;
+use core::convert::Infallible;
+use core::future::pending;
 use embassy_futures::join::{join, join_array};
-use embassy_futures::select::select;
+use embassy_futures::select::{Either, select};
 use embassy_time::{Duration, Instant, Timer, with_timeout};
 use embedded_io_async::{Error as _, Read, Write};
 
@@ -40,13 +44,42 @@ impl<'d> Runner<'d> {
     /// Connects to the cluster when there is work, and sends the records. Never ends: after a failure, it tries again.
     ///
     /// # Cancellation
-    /// The future can be dropped at any time, for example to switch a radio off. Call this again to continue, with the same store,
-    /// and with the same network or another one.
+    /// The client loses nothing if the future is dropped, but that also drops the store's current call, which some flash drivers
+    /// do not allow. To switch a radio off, use [`run_until`](Self::run_until).
     pub async fn run(&mut self, mut network: impl Connect, mut store: impl Store) -> ! {
         self.use_one_connection();
         // Without an array, the futures take less of the stack than in `run_on`.
         let session = serve(self.kafka, 0, &mut network, self.buffer);
         join(session, store.serve(self.kafka)).await.1
+    }
+
+    /// Does the same as [`run`](Self::run) until `stop` is ready, and returns its output.
+    ///
+    /// The connection closes at once. The store finishes its current call, and takes all records that were accepted before the
+    /// stop, unless it is full or fails. Then the power can go. To continue instead, call this again with the same store, and with
+    /// the same network or another one.
+    ///
+    /// ```
+    /// use embassy_time::{Duration, Timer, with_timeout};
+    /// use kafka_edge::{Connect, Kafka, Runner, Store};
+    ///
+    /// async fn upload_hourly<C: Connect>(kafka: Kafka<'_>, mut runner: Runner<'_>, radio_on: impl Fn() -> C, mut store: impl Store) {
+    ///     loop {
+    ///         let uploaded = with_timeout(Duration::from_secs(60), kafka.flush());
+    ///         let _ = runner.run_until(radio_on(), &mut store, uploaded).await;
+    ///         runner.hold_until(&mut store, Timer::after_secs(3_600)).await;
+    ///     }
+    /// }
+    /// ```
+    pub async fn run_until<T>(
+        &mut self,
+        mut network: impl Connect,
+        mut store: impl Store,
+        stop: impl Future<Output = T>,
+    ) -> T {
+        self.use_one_connection();
+        keep_until(self.kafka, &mut store, serve(self.kafka, 0, &mut network, self.buffer), stop)
+            .await
     }
 
     /// Does the same as [`run`](Self::run) with a connection for each network, if several brokers lead the partitions. The
@@ -60,29 +93,41 @@ impl<'d> Runner<'d> {
         mut networks: [C; N],
         mut store: impl Store,
     ) -> ! {
+        let kafka = self.kafka;
+        join(self.serve_all(&mut networks), store.serve(kafka)).await.1
+    }
+
+    /// Does the same as [`run_on`](Self::run_on), and ends as [`run_until`](Self::run_until) does.
+    pub async fn run_on_until<C: Connect, const N: usize, T>(
+        &mut self,
+        mut networks: [C; N],
+        mut store: impl Store,
+        stop: impl Future<Output = T>,
+    ) -> T {
+        keep_until(self.kafka, &mut store, self.serve_all(&mut networks), stop).await
+    }
+
+    async fn serve_all<C: Connect, const N: usize>(&mut self, networks: &mut [C; N]) {
         let (kafka, share) = (self.kafka, self.buffer.len() / N.max(1));
         kafka.with(|client| client.set_connections(N, share));
-        let connections = async {
-            while let Some(first) = networks.first_mut() {
-                if self.batch_room > share || kafka.with(|client| client.has_oversized_record()) {
-                    // A retry has to be the same batch, so it needs at least the same room.
-                    self.batch_room = self.buffer.len();
-                    let fits = until(kafka, |client| {
-                        !client.has_oversized_record() && !client.has_unacknowledged_batch()
-                    });
-                    select(fits, serve(kafka, 0, first, self.buffer)).await;
-                }
-                self.batch_room = share;
-                let mut shares = (0..).zip(self.buffer.chunks_exact_mut(share.max(1)));
-                let sessions = networks.each_mut().map(|network| {
-                    let (index, buffer) = shares.next().unwrap_or_default();
-                    serve(kafka, index, network, buffer)
+        while let Some(first) = networks.first_mut() {
+            if self.batch_room > share || kafka.with(|client| client.has_oversized_record()) {
+                // A retry has to be the same batch, so it needs at least the same room.
+                self.batch_room = self.buffer.len();
+                let fits = until(kafka, |client| {
+                    !client.has_oversized_record() && !client.has_unacknowledged_batch()
                 });
-                select(until(kafka, |client| client.has_oversized_record()), join_array(sessions))
-                    .await;
+                select(fits, serve(kafka, 0, first, self.buffer)).await;
             }
-        };
-        join(connections, store.serve(kafka)).await.1
+            self.batch_room = share;
+            let mut shares = (0..).zip(self.buffer.chunks_exact_mut(share.max(1)));
+            let sessions = networks.each_mut().map(|network| {
+                let (index, buffer) = shares.next().unwrap_or_default();
+                serve(kafka, index, network, buffer)
+            });
+            select(until(kafka, |client| client.has_oversized_record()), join_array(sessions))
+                .await;
+        }
     }
 
     fn use_one_connection(&mut self) {
@@ -93,10 +138,50 @@ impl<'d> Runner<'d> {
     /// Keeps the store up to date while there is no network. Never ends.
     ///
     /// # Cancellation
-    /// The future can be dropped at any time.
+    /// As for [`run`](Self::run).
     pub async fn hold(&mut self, mut store: impl Store) -> ! {
         store.serve(self.kafka).await
     }
+
+    /// Does the same as [`hold`](Self::hold), and ends as [`run_until`](Self::run_until) does.
+    pub async fn hold_until<T>(
+        &mut self,
+        mut store: impl Store,
+        stop: impl Future<Output = T>,
+    ) -> T {
+        keep_until(self.kafka, &mut store, async {}, stop).await
+    }
+}
+
+/// Runs `connections` until `stop` is ready, and keeps the store up to date for one more round after that.
+async fn keep_until<S: Store, T>(
+    kafka: Kafka<'_>,
+    store: &mut S,
+    connections: impl Future,
+    stop: impl Future<Output = T>,
+) -> T {
+    let is_stopped = Cell::new(false);
+    let network = async {
+        let Either::First(output) = select(stop, join(connections, pending::<Infallible>())).await;
+        is_stopped.set(true);
+        output
+    };
+    let rounds = async {
+        if !S::LASTS {
+            return kafka.with(|client| client.start());
+        }
+        loop {
+            let is_last = is_stopped.get();
+            catch_up(&kafka, store).await;
+            if is_last {
+                break;
+            } else if !is_stopped.get() {
+                wait_for_work(kafka).await;
+            }
+        }
+    };
+    // In this order, the store notices the stop in the same poll.
+    join(network, rounds).await.0
 }
 
 /// Waits until a condition holds. It is checked before each step of the connections in the same task.

@@ -6,7 +6,8 @@ use crate::client::session::{Action, Session};
 use crate::connection::CONNECT_TIMEOUT;
 use crate::handle::Kafka;
 use crate::status::cause::Cause;
-use crate::store::{self, Store};
+use crate::store::Store;
+use crate::store::worker::catch_up;
 use core::ops::Range;
 use core::time::Duration;
 use embedded_io_async::ErrorKind;
@@ -125,7 +126,7 @@ impl<'d> Steps<'d> {
     pub async fn keep<S: Store>(&mut self, store: &mut S) {
         if S::LASTS {
             self.has_store = true;
-            store::catch_up(&self.kafka, store).await;
+            catch_up(&self.kafka, store).await;
         }
     }
 
@@ -196,6 +197,9 @@ impl<'d> Steps<'d> {
             Action::Close => Line::Close,
             _ => Line::Keep,
         };
+        // An acknowledgement is reported only after the next call of `keep`.
+        let pause =
+            if self.kafka.with(|client| client.has_store_work()) { pause.min(1) } else { pause };
         let pause = if self.unsent.is_empty() { pause } else { 0 };
         let wake = now.saturating_add(Duration::from_millis(pause.into()));
         Step { read, write, line, wake }

@@ -1,80 +1,118 @@
-//! Decides what the store does next, and carries state between it and the parts. It does no I/O.
+//! Decides what the store does next. It does no I/O.
 
+use crate::base::fingerprint::Fingerprint;
+use crate::base::ids::{BacklogId, TopicId, ValueKey};
 use crate::base::wakers::Interest;
 use crate::consumer::Consumer;
+use crate::consumer::partition::AssignmentId;
 use crate::context::Context;
 use crate::group::Member;
-use crate::persist::format::{self, ENTRY_HEADER_LEN, Key, PartitionValue, Section, ValueBuffer};
+use crate::persist::entry;
 use crate::producer::Producer;
-use crate::producer::backlog::{Pressure, Reload};
-use crate::producer::partition::Saved;
-use crate::producer::record::PartitionId;
-use crate::status::cause::{Cause, Limit};
+use crate::producer::durable::census::Census;
+use crate::producer::durable::load::{Load, Pressure};
+use crate::producer::durable::migrated::Comparison;
+use crate::producer::durable::snapshot::Part;
+use crate::status::cause::Cause;
 use crate::status::problems::Scope;
 use core::ops::ControlFlow;
 
 /// The number of records that are pushed before they are synced.
 const MAX_UNSYNCED: u16 = 1_000;
 
-/// The number of completed records after which the store is trimmed. Each time saves checkpoints, which wears flash out.
-const TRIM_AFTER: u32 = 1_000;
+/// The number of completed records after which the store is trimmed.
+const TRIM_AFTER: u64 = 64;
+
+/// The number of complete records behind an incomplete one from which a store is compacted, although it is not full.
+const COMPACT_AFTER: u64 = 4_096;
 
 /// The journal at work: its own state, and the parts whose state it saves and restores.
 pub(crate) struct Journal<'c, 'd> {
-    state: &'c mut JournalState,
-    cx: &'c mut Context<'d>,
-    producer: &'c mut Producer<'d>,
-    consumer: &'c mut Consumer<'d>,
-    member: &'c mut Member<'d>,
+    pub(super) state: &'c mut JournalState,
+    pub(super) cx: &'c mut Context<'d>,
+    pub(super) producer: &'c mut Producer<'d>,
+    pub(super) consumer: &'c mut Consumer<'d>,
+    pub(super) member: &'c mut Member<'d>,
 }
 
 /// The client's view of its store.
 #[derive(Default)]
 pub(crate) struct JournalState {
+    /// The id of this device. It is empty if neither the program nor the store has one.
+    pub(super) device: Fingerprint,
+    pub(super) identity_key: Option<ValueKey>,
+    pub(super) max_key: u16,
+    /// No key up to this one is free.
+    pub(super) used_keys: u16,
+    /// The number of values that are consumer offsets.
+    pub(super) offsets: u16,
+    pub(super) max_entry: usize,
+
     /// The value that is being saved. It stays here if that fails, or if the future is dropped.
-    saving: Option<Key>,
-    /// The number of records that were pushed since the last sync.
-    unsynced: u16,
-    /// `true` if the store takes no records until it is trimmed.
-    is_full: bool,
-    /// `true` if a trim has begun and not ended, so that it has to be repeated.
-    is_trimming: bool,
+    pub(super) saving: Option<(Item, ValueKey)>,
+    pub(super) has_unsynced_values: bool,
+    unsynced_entries: u16,
+    /// `true` if new records come before further values, so that acknowledgements do not starve them.
+    is_push_turn: bool,
+    room: Room,
+    /// The numbers of complete records at the last trim and at the last compaction.
+    trimmed_at: u64,
+    compacted_at: u64,
+}
+
+#[derive(Clone, Copy, Default, PartialEq)]
+enum Room {
+    #[default]
+    Enough,
+    Full,
+    /// The store was full, and the next push shows whether it still is.
+    Unknown,
+}
+
+/// Something that has a value in the store.
+#[derive(Clone, Copy)]
+pub(crate) enum Item {
+    Producer(Part),
+    Offset(AssignmentId),
 }
 
 /// An operation on the store.
 pub(crate) enum StoreOp {
-    Save(Key),
-    /// Push the oldest record that the store does not have.
-    Push,
+    /// Save a value. Without a key, it needs a free one.
+    Save(Item, Option<ValueKey>),
+    SaveMember,
+    /// Push the record with this number.
+    Push(u64),
     Sync,
-    /// Forget the oldest records, as far as they are complete.
-    Trim,
-    /// Read records back to send them.
-    Reload,
+    /// Read the entries from this number on.
+    Read(Pass, u64),
+    /// Load the name of a backlog's topic.
+    LoadName(BacklogId, ValueKey),
+    LoadOffsets(TopicId),
+    /// Forget the entries before this number or, without one, those before the first that is needed.
+    Trim(Option<u64>),
+    Compact,
+}
+
+/// A pass through the entries.
+pub(crate) enum Pass {
+    Census(Census),
+    Load(Load),
+    Comparison(Comparison),
 }
 
 impl JournalState {
-    /// Returns `true` while a value is being saved. No batch may be sent meanwhile, since it could depend on the value.
-    pub(crate) fn is_saving(&self) -> bool {
-        self.saving.is_some()
+    pub(crate) fn new(device_id: &[u8]) -> Self {
+        Self { device: Fingerprint::of(device_id), ..Self::default() }
     }
 
-    /// Returns `true` if the store is about to provide records to send.
-    pub(crate) fn is_reloading(
-        &self,
-        cx: &Context<'_>,
-        producer: &Producer<'_>,
-        consumer: &Consumer<'_>,
-    ) -> bool {
-        !cx.problems.contains(Scope::Store) && producer.wants_reload(self.pressure(consumer))
+    pub(crate) fn is_full(&self) -> bool {
+        self.room != Room::Enough
     }
 
-    fn pressure(&self, consumer: &Consumer<'_>) -> Pressure {
-        match consumer.wanted_memory() {
-            _ if self.is_full => Pressure::StoreFull,
-            Some(_) => Pressure::ConsumerWaiting,
-            None => Pressure::Normal,
-        }
+    /// Notes that the keys of stored offsets are free, since the cluster was replaced.
+    pub(crate) fn forget_cluster(&mut self) {
+        (self.used_keys, self.offsets) = (0, 0);
     }
 }
 
@@ -89,186 +127,224 @@ impl<'c, 'd> Journal<'c, 'd> {
         Self { state, cx, producer, consumer, member }
     }
 
-    /// Prepares to load the store. An earlier attempt may have been dropped halfway.
-    pub(crate) fn begin_restore(&mut self) {
-        self.producer.begin_restore(Section::Producer.keys().len() as u16);
-        self.consumer.begin_restore(Section::Consumer.keys().len() as u16);
+    /// Begins a round of operations, and returns the number of records so far. Later ones wait for the next round.
+    pub(crate) fn begin_round(&mut self) -> u64 {
+        // Others may have made room on the disk.
+        self.retry_push();
+        self.producer.accepted()
     }
 
-    /// Restores the next value of a section. Returns `false` at the end of the section.
-    ///
-    /// # Errors
-    /// If the client cannot start with this store.
-    pub(crate) fn restore_value(&mut self, section: Section, value: &[u8]) -> Result<bool, Cause> {
-        match self.restore(section, value) {
-            Ok(()) => Ok(true),
-            // The consumer reports the lack of slots when it needs them.
-            Err(_) if value.is_empty() || section == Section::Consumer => Ok(false),
-            // Another partition would get this one's key, and its records.
-            Err(cause) => Err(cause),
+    fn retry_push(&mut self) {
+        if self.state.room == Room::Full {
+            self.state.room = Room::Unknown;
         }
     }
 
-    fn restore(&mut self, section: Section, value: &[u8]) -> Result<(), Cause> {
-        if section == Section::Identity {
-            let (producer_id, member_id) =
-                format::decode_identity(value).ok_or(Cause::StoreFailed)?;
-            self.producer.restore_id(producer_id);
-            self.member.restore_id(self.cx, member_id);
-            return Ok(());
-        }
-        let value = PartitionValue::decode(value).ok_or(Cause::StoreFailed)?;
-        let topic = self.cx.intern_topic(value.topic).map_err(Cause::Limit)?;
-        self.cx.topics.set_partition_count(topic, value.partition_count);
-        // The metadata may have arrived before this partition was known.
-        self.cx.topics.invalidate(topic);
-        if section == Section::Producer {
-            let restored = self.producer.restore_partition(&value.to_checkpoint(topic));
-            restored.ok_or(Cause::Limit(Limit::ProducerPartitions))
-        } else {
-            let (index, offset) = value.to_offset();
-            let restored = self.consumer.restore_partition(topic, index, offset);
-            restored.ok_or(Cause::Limit(Limit::ConsumerPartitions))
-        }
-    }
-
-    pub(crate) fn restore_entry(&mut self, entry: &[u8]) {
-        if let Some(record) = format::decode_entry(entry) {
-            self.producer.restore_record(record);
-        }
-    }
-
-    /// Starts the producer with a store whose entries can have `max_entry` bytes.
-    pub(crate) fn end_restore(&mut self, max_entry: usize) {
-        self.producer.start_durable(self.cx, max_entry.saturating_sub(ENTRY_HEADER_LEN));
-    }
-
-    /// Returns the next operation, if there is one.
-    pub(crate) fn poll_op(&mut self) -> Option<StoreOp> {
-        let pressure = self.state.pressure(self.consumer);
-        self.producer.spill_stalled(pressure);
-        let JournalState { unsynced, is_full, .. } = *self.state;
-        if let Some(key) = self.state.saving.or_else(|| self.next_unsaved()) {
-            Some(StoreOp::Save(key))
-        } else if !is_full && unsynced < MAX_UNSYNCED && self.producer.next_unpushed().is_some() {
-            Some(StoreOp::Push)
-        } else if unsynced > 0 {
-            Some(StoreOp::Sync)
-        } else if self.producer.trimmable() >= if is_full { 1 } else { TRIM_AFTER } {
-            Some(StoreOp::Trim)
-        } else if self.producer.wants_reload(pressure) {
-            Some(StoreOp::Reload)
-        } else {
-            self.state.is_trimming.then_some(StoreOp::Trim)
-        }
-    }
-
-    fn next_unsaved(&self) -> Option<Key> {
-        if self.producer.has_unsaved_id() || self.member.has_unsaved_id() {
-            return Some(Key::Identity);
-        }
-        let invalid = self.producer.partitions().position(|known| known.saved() == Saved::Invalid);
-        invalid.map(Key::Producer).or_else(|| self.consumer.next_store_commit().map(Key::Consumer))
-    }
-
-    /// Writes the current value of a key, and returns its size. If it changes meanwhile, it is saved once more.
-    pub(crate) fn begin_save(&mut self, key: Key, out: &mut ValueBuffer) -> Option<usize> {
-        self.state.saving = Some(key);
-        let value = match key {
-            Key::Identity => {
-                let member_id = self.member.checkpoint_id(self.cx);
-                return Some(format::encode_identity(
-                    self.producer.checkpoint_id(),
-                    member_id,
-                    out,
-                ));
+    /// Returns the next operation of the round that ends before the record `end`, if there is one.
+    pub(crate) fn poll_op(&mut self, end: u64) -> Option<StoreOp> {
+        let op = self.next_op();
+        match op {
+            Some(StoreOp::Push(number)) if number >= end && self.state.unsynced_entries == 0 => {
+                self.state.is_push_turn = true;
+                self.cx.wake(Interest::Store);
+                return None;
             }
-            Key::Producer(id) => {
-                PartitionValue::from_checkpoint(self.cx, &self.producer.checkpoint(id)?)
+            Some(StoreOp::Push(_)) => self.state.is_push_turn = false,
+            Some(_) => {}
+            None => self.cx.wakers.end_store_work(),
+        }
+        op
+    }
+
+    fn next_op(&mut self) -> Option<StoreOp> {
+        loop {
+            if self.state.unsynced_entries > 0 {
+                let push = self.next_push().filter(|_| self.state.unsynced_entries < MAX_UNSYNCED);
+                return push.or(Some(StoreOp::Sync));
             }
-            Key::Consumer(id) => {
-                let partition = self.consumer.begin_store_commit(id)?;
-                PartitionValue::from_offset(
-                    self.cx,
-                    partition.topic(),
-                    partition.index(),
-                    partition.committing()?,
-                )
+            if let Some(op) = self.next_write().or_else(|| self.next_read()) {
+                return Some(op);
             }
+            if !self.producer.advance_durable(self.cx) && !self.refuse_oversized() {
+                return self.next_cleanup().or_else(|| self.next_push());
+            }
+        }
+    }
+
+    fn next_write(&mut self) -> Option<StoreOp> {
+        if self.producer.needs_census() {
+            // Values and reports depend on its counts.
+            return Some(self.begin_census());
+        }
+        if let Some((item, key)) = self.state.saving {
+            return Some(StoreOp::Save(item, Some(key)));
+        }
+        if self.state.is_push_turn
+            && !self.state.has_unsynced_values
+            && let Some(push) = self.next_push()
+        {
+            return Some(push);
+        }
+        // A clone must forget the member id before the store becomes its own.
+        if self.member.has_unsaved_id() {
+            return Some(StoreOp::SaveMember);
+        }
+        if let Some((part, key)) = self.producer.next_unsaved() {
+            let key = if matches!(part, Part::Identity) { self.state.identity_key } else { key };
+            return Some(StoreOp::Save(Item::Producer(part), key));
+        }
+        if let Some((id, key)) = self.consumer.next_store_commit() {
+            return Some(StoreOp::Save(Item::Offset(id), key));
+        }
+        self.state.has_unsynced_values.then_some(StoreOp::Sync)
+    }
+
+    fn next_read(&mut self) -> Option<StoreOp> {
+        if let Some((id, key)) = self.producer.poll_unnamed(self.cx) {
+            return Some(StoreOp::LoadName(id, key));
+        }
+        if let Some(topic) = self.consumer.next_unrestored() {
+            return Some(StoreOp::LoadOffsets(topic));
+        }
+        if let Some(comparison) = self.producer.next_comparison() {
+            return Some(StoreOp::Read(Pass::Comparison(comparison), 0));
+        }
+        let pressure = match self.consumer.wanted_memory() {
+            _ if self.state.is_full() => Pressure::StoreFull,
+            Some(_) => Pressure::ConsumerWaiting,
+            None => Pressure::Normal,
         };
-        Some(value.encode(out))
+        self.producer.poll_load(self.cx, pressure).then(|| {
+            let (load, start) = self.producer.begin_load(self.cx, pressure);
+            StoreOp::Read(Pass::Load(load), start)
+        })
     }
 
-    pub(crate) fn end_save(&mut self) {
-        if let Some(Key::Consumer(id)) = self.state.saving.take() {
-            self.consumer.end_store_commit(id);
+    fn next_cleanup(&self) -> Option<StoreOp> {
+        let (totals, completed, is_full) =
+            (self.producer.totals(), self.completed(), self.state.room == Room::Full);
+        let (pending, has_format_1) =
+            (totals.stored.saturating_sub(completed), self.producer.has_format_1());
+        if completed >= self.state.trimmed_at + if is_full { 1 } else { TRIM_AFTER } {
+            return Some(StoreOp::Trim(Some(totals.oldest).filter(|_| !has_format_1)));
         }
-        self.cx.wake(Interest::Network);
-        self.cx.wake(Interest::Progress);
+        let garbage = completed.saturating_sub(self.state.compacted_at.max(if has_format_1 {
+            0
+        } else {
+            totals.oldest
+        }));
+        let is_pinned = is_full && !self.producer.is_draining_store();
+        (garbage >= if is_pinned { 1 } else { pending.max(COMPACT_AFTER) })
+            .then_some(StoreOp::Compact)
+    }
+
+    fn completed(&self) -> u64 {
+        let totals = self.producer.totals();
+        totals.delivered + totals.refused + totals.lost + totals.discarded
+    }
+
+    /// Returns the number of the next record to push, and `true` if an entry has room for it.
+    fn unpushed(&self) -> Option<(u64, bool)> {
+        let record = self.producer.next_unpushed()?;
+        Some((record.number, entry::encode(&record, &mut []) <= self.state.max_entry))
+    }
+
+    fn next_push(&self) -> Option<StoreOp> {
+        let (number, fits) = self.unpushed()?;
+        (fits && self.state.room != Room::Full).then_some(StoreOp::Push(number))
+    }
+
+    fn refuse_oversized(&mut self) -> bool {
+        self.unpushed()
+            .filter(|(_, fits)| !fits)
+            .map(|_| self.producer.refuse_unpushed(self.cx))
+            .is_some()
     }
 
     /// Writes the entry for [`StoreOp::Push`], and returns its size.
     pub(crate) fn write_entry(&self, out: &mut [u8]) -> usize {
-        self.producer
-            .next_unpushed()
-            .and_then(|record| format::encode_entry(record, out))
-            .unwrap_or(0)
+        let len = self.producer.next_unpushed().map(|record| entry::encode(&record, out));
+        len.filter(|len| *len <= out.len()).unwrap_or(0)
     }
 
     pub(crate) fn handle_pushed(&mut self) {
-        self.state.unsynced += 1;
-        self.producer.handle_pushed();
+        (self.state.unsynced_entries, self.state.room) =
+            (self.state.unsynced_entries + 1, Room::Enough);
+        self.producer.handle_pushed(self.cx);
     }
 
     pub(crate) fn handle_full(&mut self) {
-        self.state.is_full = true;
+        if core::mem::replace(&mut self.state.room, Room::Full) == Room::Enough {
+            self.cx.wake(Interest::Status);
+        }
     }
 
     pub(crate) fn handle_synced(&mut self) {
-        self.state.unsynced = 0;
-        self.producer.handle_synced(self.cx, self.state.pressure(self.consumer));
+        self.state.is_push_turn = core::mem::take(&mut self.state.has_unsynced_values);
+        self.state.unsynced_entries = 0;
+        self.consumer.end_store_commits();
+        self.producer.handle_synced(self.cx);
     }
 
-    pub(crate) fn begin_reload(&mut self) -> Reload {
-        self.producer.begin_reload()
+    pub(crate) fn begin_census(&mut self) -> StoreOp {
+        let (census, start) = self.producer.begin_census();
+        StoreOp::Read(Pass::Census(census), start)
     }
 
-    /// Offers an entry to the producer. Breaks if it has no more room.
-    pub(crate) fn reload(&mut self, pass: &mut Reload, entry: &[u8]) -> ControlFlow<()> {
-        let Some(record) = format::decode_entry(entry) else { return ControlFlow::Continue(()) };
-        self.producer.reload(self.cx, pass, record, self.state.pressure(self.consumer))
+    /// Takes the next entry of a pass. Breaks if no more are needed.
+    pub(crate) fn visit(&mut self, pass: &mut Pass, entry: &[u8]) -> ControlFlow<()> {
+        let record = entry::decode(entry);
+        match pass {
+            Pass::Census(census) => {
+                self.producer.count(census, record.as_ref());
+                ControlFlow::Continue(())
+            }
+            Pass::Load(load) => self.producer.load(self.cx, load, record.as_ref()),
+            Pass::Comparison(comparison) => comparison.add(record.as_ref()),
+        }
     }
 
-    pub(crate) fn end_reload(&mut self, pass: &Reload) {
-        self.producer.end_reload(pass);
+    pub(crate) fn end_pass(&mut self, pass: &mut Pass) {
+        match pass {
+            Pass::Census(census) => self.producer.end_census(self.cx, census),
+            Pass::Load(load) => self.producer.end_load(load),
+            Pass::Comparison(comparison) => _ = self.producer.end_comparison(self.cx, comparison),
+        }
+        self.cx.wake(Interest::Network);
     }
 
-    /// Begins to trim the store, and returns the partitions that have records in it.
-    pub(crate) fn begin_trim(&mut self) -> impl Iterator<Item = PartitionId> + use<> {
-        self.state.is_trimming = true;
-        self.producer.begin_trim();
-        self.producer.partitions().ids()
+    /// Returns `true` if [`StoreOp::Trim`] has to stop at an entry.
+    pub(crate) fn ends_trim(&self, entry: &[u8]) -> bool {
+        entry::decode(entry).is_some_and(|record| match record.target {
+            Some(_) => record.number >= self.producer.totals().oldest,
+            None => self.producer.is_needed(&record),
+        })
     }
 
-    /// Returns `true` if an entry is no longer needed.
-    pub(crate) fn is_complete(&self, entry: &[u8]) -> bool {
-        format::decode_entry(entry).is_none_or(|record| self.producer.is_complete(record))
+    pub(crate) fn handle_trimmed(&mut self) {
+        self.state.trimmed_at = self.completed();
+        self.retry_push();
     }
 
-    /// Returns `true` if the checkpoint of a partition is up to date.
-    pub(crate) fn is_saved(&self, id: PartitionId) -> bool {
-        self.producer.partitions().get(id).is_none_or(|known| known.saved() == Saved::Current)
+    /// Returns `true` if [`StoreOp::Compact`] has to keep an entry.
+    pub(crate) fn survives_compaction(&mut self, entry: &[u8]) -> bool {
+        self.producer.handle_compaction();
+        entry::decode(entry).is_some_and(|record| self.producer.is_needed(&record))
     }
 
-    pub(crate) fn end_trim(&mut self) {
-        (self.state.is_full, self.state.is_trimming) = (false, false);
+    pub(crate) fn handle_compacted(&mut self) {
+        self.state.compacted_at = self.completed();
+        self.retry_push();
     }
 
     /// Notes whether the store works.
-    pub(crate) fn handle_result(&mut self, result: Result<(), Cause>) {
+    pub(crate) fn end_round(&mut self, result: Result<(), Cause>) {
         match result {
             Ok(()) => self.cx.resolve(Scope::Store),
-            Err(cause) => self.cx.raise(Scope::Store, cause),
+            Err(cause) => {
+                self.cx.wakers.end_store_work();
+                self.cx.raise(Scope::Store, cause);
+            }
         }
     }
 }

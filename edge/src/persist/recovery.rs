@@ -1,23 +1,27 @@
 //! Finds out which of the producer's records a leader has.
 //!
-//! With a store, this is necessary after each start, on each new connection, and after a batch that the broker did not expect:
-//! a broker forgets producers, and then stores a batch twice, without an error. [`Step`] lists the requests.
+//! A broker forgets producers, and then stores a batch twice, without an error. So a batch in doubt is sent again only after
+//! all of the requests in [`Step`]. A partition's first batch needs the first two: they find the offset from which a later
+//! search begins, and show whether a copy of the store has used the producer id.
 
 use crate::base::ids::NodeId;
 use crate::base::time::Time;
 use crate::connection::request::{Api, RequestWriter};
 use crate::connection::response::Response;
 use crate::context::Context;
+use crate::persist::scanner::Scanner;
 use crate::producer::Producer;
+use crate::producer::checkpoint::{Doubt, Verdict};
+use crate::producer::identity::ProducerEpoch;
 use crate::producer::partition::Partition;
 use crate::producer::record::PartitionId;
 use crate::status::cause::Cause;
+use core::cmp::Ordering;
 use kafka_codec::api::describe_producers::{
     DescribeProducersResponse, PartitionResponse, ProducerState,
 };
 use kafka_codec::api::fetch::{FetchResponse, PartitionData};
 use kafka_codec::api::list_offsets::{ListOffsetsPartitionResponse, ListOffsetsResponse};
-use kafka_codec::record::{BATCH_HEADER_LEN, BatchHeader};
 use kafka_codec::{ErrorCode, EventKind, Message};
 
 /// The number of bytes that a scan fetches at once.
@@ -29,8 +33,8 @@ const REPLICATION_POLL: Time = 50;
 /// The time after which recovery begins again if a request was refused.
 const RETRY_BACKOFF: Time = 100;
 
-/// The number of bytes of a batch header that the batch's length counts.
-const COUNTED_HEADER_LEN: u32 = BATCH_HEADER_LEN as u32 - 12;
+/// The number of records in a log from which only the last batch of store format 1 is compared, if the leader knows its time.
+const MAX_MIGRATION_SCAN: i64 = 10_000;
 
 const READ_UNCOMMITTED: i8 = 0;
 
@@ -54,13 +58,14 @@ static FETCH: Api = Api::new(&FetchResponse::SCHEMA, 9, 10)
 #[derive(Default)]
 pub(crate) struct Recovery {
     partition: Option<PartitionId>,
+    check_id: u8,
     step: Step,
-    /// The number after the last record that the leader has, as far as it is known.
-    found: Option<u64>,
+    /// The result of DescribeProducers, if it lists the producer.
+    described: Option<Verdict>,
+    /// The time of the producer's last batch, or -1.
+    last_timestamp: i64,
     log_end: i64,
-    /// The offset of the next batch to scan.
-    scan_offset: i64,
-    scanner: HeaderScanner,
+    scanner: Scanner,
 }
 
 /// The next request, in their usual order.
@@ -75,7 +80,10 @@ enum Step {
     FindLogEnd,
     /// Ask for the high watermark, until it has reached that end.
     AwaitReplication,
-    /// If the leader has forgotten the producer, read the headers of the batches after the last one known to be acknowledged.
+    /// Ask for the offset at the time of the producer's last batch.
+    FindLastBatch,
+    /// If the leader has forgotten the producer, or the records are of store format 1, read the batches after the last one known
+    /// to be acknowledged.
     Scan,
     /// If those were deleted, ask for the first one that is left.
     FindLogStart,
@@ -84,7 +92,7 @@ enum Step {
 /// A request of the recovery in flight, and what its response has said so far.
 #[derive(Default)]
 pub(crate) struct RecoveryRequest {
-    /// The result of ListOffsets.
+    /// The result of ListOffsets, or the offset that Fetch asks for.
     offset: i64,
     /// `true` if DescribeProducers is at this client's producer id.
     is_own_producer: bool,
@@ -101,17 +109,19 @@ impl Recovery {
         out: &mut RequestWriter<'_>,
     ) -> Option<RecoveryRequest> {
         let partitions = producer.partitions();
-        let is_pending = |known: &Partition| known.needs_recovery_at(node);
-        if !self.partition.and_then(|id| partitions.get(id)).is_some_and(is_pending) {
-            *self = Self { partition: partitions.position(is_pending), ..Self::default() };
+        let is_pending = |known: &Partition| known.recovers_at() == Some(node);
+        if !self.pending(producer).is_some_and(is_pending) {
+            let (id, partition) = partitions
+                .iter()
+                .find(|(_, known)| is_pending(known) && known.retry_at() <= cx.now())?;
+            *self = Self { partition: Some(id), check_id: partition.check_id(), ..Self::default() };
         }
         let id = self.partition?;
         let partition = partitions.get(id).filter(|known| known.retry_at() <= cx.now())?;
         let (topic, index) = (cx.topic_name(partition.topic()), partition.index());
         match self.step {
             Step::DescribeProducers if out.version(&DESCRIBE_PRODUCERS).is_none() => {
-                self.partition = None;
-                producer.resume_unverified(cx, id);
+                self.give_up(cx, producer, id);
                 return None;
             }
             Step::DescribeProducers => {
@@ -124,15 +134,13 @@ impl Recovery {
                     .end();
             }
             Step::Scan => {
-                // A batch that the last response has cut comes again.
-                self.scanner = HeaderScanner::default();
                 let (max_wait_ms, min_bytes, session_id, session_epoch) = (0, 0, 0, -1);
                 let (current_leader_epoch, log_start_offset) = (-1, -1);
                 out.begin(cx, &FETCH).i32(CONSUMER).i32(max_wait_ms).i32(min_bytes).i32(SCAN_BYTES);
                 out.i8(READ_UNCOMMITTED).i32(session_id).i32(session_epoch);
                 out.array(1).string(topic).array(1).i32(index).i32(current_leader_epoch);
                 // No topics are forgotten.
-                out.i64(self.scan_offset).i64(log_start_offset).i32(SCAN_BYTES).array(0);
+                out.i64(self.scanner.offset).i64(log_start_offset).i32(SCAN_BYTES).array(0);
             }
             step => {
                 let (latest, earliest) = (-1, -2);
@@ -140,10 +148,14 @@ impl Recovery {
                     if step == Step::FindLogEnd { DEBUGGING_CONSUMER } else { CONSUMER };
                 out.begin(cx, &LIST_OFFSETS).i32(replica_id).i8(READ_UNCOMMITTED);
                 out.array(1).string(topic).array(1).i32(index).i32(partition.leader_epoch());
-                out.i64(if step == Step::FindLogStart { earliest } else { latest });
+                out.i64(match step {
+                    Step::FindLogStart => earliest,
+                    Step::FindLastBatch => self.last_timestamp,
+                    _ => latest,
+                });
             }
         }
-        Some(RecoveryRequest::default())
+        Some(RecoveryRequest { offset: self.scanner.offset, ..RecoveryRequest::default() })
     }
 
     pub(crate) fn handle_response(
@@ -154,16 +166,28 @@ impl Recovery {
         response: Response<'_>,
     ) {
         let Some(id) = self.partition else { return };
-        let Some(partition) = producer.partitions().get(id) else { return };
+        if !matches!(response, Response::Field(_)) {
+            self.scanner.end_response(producer, id);
+        }
+        let Some(partition) = self.pending(producer) else { return };
         match response {
-            Response::Field(field) => self.handle_field(producer.id(), partition, request, field),
-            Response::Complete(ErrorCode::None) => self.advance(cx, producer, id, request.offset),
+            Response::Field(EventKind::Records(_, chunk)) => {
+                _ = self.scanner.scan(producer, id, chunk.bytes)
+            }
+            Response::Field(field) => {
+                self.handle_field(producer.producer_of(partition), partition, request, field)
+            }
+            Response::Complete(ErrorCode::None) => {
+                if let Some(verdict) = self.advance(cx, producer, id, request.offset) {
+                    self.partition = None;
+                    producer.handle_verdict(cx, id, verdict);
+                }
+            }
             Response::Complete(ErrorCode::OffsetOutOfRange) if self.step == Step::Scan => {
                 self.step = Step::FindLogStart
             }
             Response::Complete(ErrorCode::TopicAuthorizationFailed) => {
-                self.partition = None;
-                producer.resume_unverified(cx, id);
+                self.give_up(cx, producer, id)
             }
             Response::Complete(error) => {
                 self.partition = None;
@@ -180,9 +204,24 @@ impl Recovery {
         self.partition = None;
     }
 
+    /// Returns the partition, unless its recovery has been overtaken.
+    fn pending<'p>(&self, producer: &'p Producer<'_>) -> Option<&'p Partition> {
+        producer
+            .partitions()
+            .get(self.partition?)
+            .filter(|known| known.recovers_at().is_some() && known.check_id() == self.check_id)
+    }
+
+    /// Lets a partition go on, although the leader does not say which records it has.
+    fn give_up(&mut self, cx: &mut Context<'_>, producer: &mut Producer<'_>, id: PartitionId) {
+        self.partition = None;
+        producer.risk_duplicates(cx, 0);
+        producer.handle_verdict(cx, id, Verdict::UNKNOWN);
+    }
+
     fn handle_field(
         &mut self,
-        producer_id: Option<i64>,
+        own: ProducerEpoch,
         partition: &Partition,
         request: &mut RecoveryRequest,
         field: &EventKind<'_>,
@@ -190,81 +229,108 @@ impl Recovery {
         match *field {
             EventKind::I64(ListOffsetsPartitionResponse::offset, offset) => request.offset = offset,
             EventKind::I64(ProducerState::producer_id, id) => {
-                request.is_own_producer = Some(id) == producer_id
+                request.is_own_producer = id == own.id
             }
+            _ if !request.is_own_producer => {}
             EventKind::I32(ProducerState::producer_epoch, epoch) => {
                 request.producer_epoch = epoch as i16
             }
-            EventKind::I32(ProducerState::last_sequence, last) if request.is_own_producer => {
-                self.found = partition.number_after(request.producer_epoch, last);
+            EventKind::I32(ProducerState::last_sequence, last @ 0..) => {
+                self.described = Some(
+                    match (
+                        request.producer_epoch.cmp(&own.epoch),
+                        u32::try_from(partition.distance_to(last) + 1),
+                    ) {
+                        (Ordering::Less, _) => Verdict::Has { count: 0, is_exact: true },
+                        (Ordering::Equal, Ok(count)) if count <= partition.reserved() => {
+                            Verdict::Has { count, is_exact: true }
+                        }
+                        (Ordering::Equal, Err(_)) => Verdict::Behind,
+                        _ => Verdict::Foreign,
+                    },
+                );
             }
-            EventKind::Records(_, chunk) => {
-                let mut bytes = chunk.bytes;
-                while let Some(header) = self.scanner.next(&mut bytes) {
-                    self.scan_offset = header.last_offset().saturating_add(1);
-                    if Some(header.producer_id) == producer_id && header.base_sequence >= 0 {
-                        let last =
-                            header.base_sequence.wrapping_add(header.last_offset_delta) & i32::MAX;
-                        self.found =
-                            self.found.max(partition.number_after(header.producer_epoch, last));
-                    }
-                }
+            EventKind::I64(ProducerState::last_timestamp, timestamp) => {
+                self.last_timestamp = timestamp
             }
             _ => {}
         }
     }
 
-    /// Goes to the next step after a response without an error. `offset` is the result of ListOffsets.
+    /// Goes to the next step after a response without an error, or returns the result.
     fn advance(
         &mut self,
         cx: &mut Context<'_>,
         producer: &mut Producer<'_>,
         id: PartitionId,
         offset: i64,
-    ) {
-        let Some(acknowledged) = producer.partitions().get(id).map(Partition::log_offset) else {
-            return;
-        };
+    ) -> Option<Verdict> {
+        let partition = producer.partitions().get(id)?;
         match self.step {
             Step::ConfirmLeader => {
-                producer.observe_log_end(cx, id, offset);
+                producer.observe_log_end(id, offset);
                 self.step = Step::DescribeProducers;
+            }
+            Step::DescribeProducers if partition.doubt() == Doubt::None => {
+                return Some(match self.described {
+                    Some(Verdict::Has { count: 1.., .. }) => Verdict::Foreign,
+                    described => described.unwrap_or(Verdict::Has { count: 0, is_exact: true }),
+                });
             }
             Step::DescribeProducers => self.step = Step::FindLogEnd,
             Step::FindLogEnd => (self.log_end, self.step) = (offset, Step::AwaitReplication),
             Step::AwaitReplication if offset < self.log_end => {
                 producer.postpone(id, cx.now() + REPLICATION_POLL)
             }
-            Step::AwaitReplication if self.found.is_none() && acknowledged < self.log_end => {
-                (self.scan_offset, self.step) = (acknowledged, Step::Scan);
+            Step::AwaitReplication => return self.begin_scan(partition),
+            Step::FindLastBatch => {
+                (self.scanner.offset, self.step) = (offset.max(self.scanner.offset), Step::Scan)
             }
-            Step::FindLogStart => (self.scan_offset, self.step) = (offset, Step::Scan),
-            Step::Scan if self.scan_offset < self.log_end => {}
-            Step::AwaitReplication | Step::Scan => {
-                self.partition = None;
-                producer.resume(cx, id, self.found);
+            Step::FindLogStart if offset > self.scanner.offset => {
+                (self.scanner.offset, self.scanner.has_hole, self.step) =
+                    (offset, true, Step::Scan);
+                return self.end_scan(partition);
+            }
+            Step::Scan if self.scanner.offset > offset => return self.end_scan(partition),
+            // The rest of the log was truncated or compacted away.
+            Step::FindLogStart | Step::Scan => {
+                (self.scanner.offset, self.scanner.has_hole) = (self.log_end, true);
+                return self.end_scan(partition);
             }
         }
+        None
     }
-}
 
-/// Picks the batch headers out of records that arrive in chunks.
-#[derive(Default)]
-struct HeaderScanner {
-    header: heapless::Vec<u8, BATCH_HEADER_LEN>,
-    /// The number of bytes before the next header.
-    skip: u32,
-}
+    /// Returns the result if it needs no search.
+    fn begin_scan(&mut self, partition: &Partition) -> Option<Verdict> {
+        let start = partition.log_offset();
+        self.step = match self.described {
+            Some(Verdict::Has { count: 1.., .. }) if partition.doubt() == Doubt::Migrated => {
+                let is_far = self.log_end.saturating_sub(start) > MAX_MIGRATION_SCAN
+                    && self.last_timestamp >= 0;
+                if is_far { Step::FindLastBatch } else { Step::Scan }
+            }
+            Some(verdict) => return Some(verdict),
+            None => Step::Scan,
+        };
+        // A log that ends before the start was truncated or recreated, and can have the batch anywhere.
+        (self.scanner.offset, self.scanner.has_hole) = (start, (1..start).contains(&self.log_end));
+        self.end_scan(partition)
+    }
 
-impl HeaderScanner {
-    /// Consumes `bytes` up to the end of the next header, and returns it if it is complete.
-    fn next(&mut self, bytes: &mut &[u8]) -> Option<BatchHeader> {
-        self.skip -= bytes.split_off(..bytes.len().min(self.skip as usize))?.len() as u32;
-        let missing = BATCH_HEADER_LEN - self.header.len();
-        self.header.extend_from_slice(bytes.split_off(..bytes.len().min(missing))?).ok()?;
-        let header = BatchHeader::read(self.header.first_chunk()?);
-        self.header.clear();
-        self.skip = (header.batch_length as u32).saturating_sub(COUNTED_HEADER_LEN);
-        Some(header)
+    /// Returns the result if the search is complete.
+    fn end_scan(&self, partition: &Partition) -> Option<Verdict> {
+        let (most, is_described) = match self.described {
+            Some(Verdict::Has { count, .. }) => (count, true),
+            _ => (partition.reserved(), false),
+        };
+        match self.scanner.count().cmp(&most) {
+            Ordering::Greater => Some(Verdict::Foreign),
+            Ordering::Equal => Some(self.scanner.verdict(partition.doubt(), true)),
+            Ordering::Less if self.scanner.offset < self.log_end => None,
+            Ordering::Less => Some(
+                self.scanner.verdict(partition.doubt(), !self.scanner.has_hole && !is_described),
+            ),
+        }
     }
 }

@@ -1,12 +1,10 @@
 //! Accepts records, and queues them by partition.
 
-use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::entry::{Entry, Position, State};
 use crate::producer::record::{PartitionId, Record, SendError, Target, Ticket, TicketKind};
 use crate::producer::{Mode, Producer, Unpartitioned};
-use crate::status::report::Reason;
 use kafka_codec::record;
 
 impl Producer<'_> {
@@ -30,7 +28,8 @@ impl Producer<'_> {
         topic: &str,
         record: &Record<'_>,
     ) -> Result<Ticket, SendError> {
-        let (target, Record { key, value, headers, .. }) = (Target::of(record), *record);
+        let (target, Record { key, value, headers, .. }) =
+            (Target::of(record.partition, record.key), *record);
         let record = record::Record { key, value, headers: headers.into(), ..Default::default() };
         let len = record.packed_len();
         self.admit(topic, len)?;
@@ -49,15 +48,24 @@ impl Producer<'_> {
             let number = self.assign(cx, position, entry, partition);
             return Ok(Ticket(TicketKind::Record { partition, number }));
         }
-        let outstanding = self.unpartitioned(topic).outstanding + 1;
-        self.unpartitioned.insert(topic, Unpartitioned { outstanding, is_blocked: true });
-        cx.wake(Interest::Network);
-        Ok(Ticket(TicketKind::Topic(topic)))
+        if !self.is_durable() {
+            let outstanding = self.unpartitioned(topic).outstanding + 1;
+            self.unpartitioned.insert(topic, Unpartitioned { outstanding, is_blocked: true });
+            cx.wake(Interest::Network);
+        } else if self.spool.unpushed.is_none() {
+            self.spool.unpushed = Some(position);
+            cx.wake(Interest::Store);
+        }
+        Ok(Ticket(TicketKind::Unpartitioned {
+            topic,
+            target,
+            index: self.ledger.accepted - 1 - self.spool.first,
+        }))
     }
 
     /// Checks that a record of `len` bytes can be buffered, stored and sent.
     fn admit(&self, topic: &str, len: usize) -> Result<(), SendError> {
-        // With a store, new records use half of the buffer, and none is larger than a quarter. So a reloaded record finds
+        // With a store, new records use half of the buffer, and none is larger than a quarter. So a loaded record finds
         // room even between gaps. Without that, the store would stay full.
         let longest = match self.mode {
             Mode::Durable { max_record } => self.buffer.longest(4).min(max_record),
@@ -82,21 +90,15 @@ impl Producer<'_> {
         id: PartitionId,
     ) -> u64 {
         let Some(partition) = self.partitions.get_mut(id) else { return 0 };
+        let is_pinned =
+            matches!(entry.state, State::Unpartitioned { target: Target::Index(_), .. });
+        partition.is_pinned = is_pinned || partition.is_pinned && partition.has_records();
+        if partition.leader.is_none() {
+            cx.topics.invalidate(partition.topic);
+        }
         let number = partition.appended;
         partition.appended += 1;
-        if entry.has_topic_ticket {
-            partition.topic_tickets_end = partition.appended;
-        }
-        if !self.is_durable() {
-            self.enqueue(cx, position, entry, id);
-            return number;
-        }
-        let state = State::Unsaved { partition: id, number: number as u32 };
-        self.buffer.set(position, Entry { state, ..entry });
-        if self.backlog.unpushed.is_none() {
-            self.backlog.unpushed = Some(position);
-            cx.wake(Interest::Store);
-        }
+        self.enqueue(cx, position, entry, id);
         number
     }
 
@@ -143,38 +145,21 @@ impl Producer<'_> {
 
     /// Gives partitions to the records that have none, as far as that is possible now.
     pub(crate) fn assign_unpartitioned(&mut self, cx: &mut Context<'_>) {
-        // The store's cursors only move forward, so they would miss older records.
-        let is_storing = self.backlog.unpushed.is_some() || self.backlog.unsynced.is_some();
-        if !self.is_started() || is_storing || !self.has_unpartitioned() {
+        if !self.is_started() || !self.has_unpartitioned() {
             return;
         }
         self.unpartitioned.values_mut().for_each(|topic| topic.is_blocked = false);
-        // The guarantee can change, and records can be refused.
-        cx.wake(Interest::Progress);
         let mut next = self.buffer.oldest();
         while let Some(position) = next
             && let Some(entry) = self.buffer.get(position)
         {
             next = self.buffer.following(position);
             let State::Unpartitioned { topic, target } = entry.state else { continue };
-            if matches!(self.mode, Mode::Durable { max_record } if entry.len as usize > max_record)
-            {
-                // It was accepted before the store's limit was known.
-                self.buffer.remove(position);
-                self.ledger.refuse(Ticket(TicketKind::Topic(topic)), Reason::TooLarge);
-                self.settle_topic_ticket(topic);
-            } else if let Ok(Some(partition)) = self.choose_partition(cx, topic, target) {
+            if let Ok(Some(partition)) = self.choose_partition(cx, topic, target) {
                 self.assign(cx, position, entry, partition);
             } else if let Some(topic) = self.unpartitioned.get_mut(topic) {
                 topic.is_blocked = true;
             }
-        }
-    }
-
-    /// Notes that a record with a topic ticket is stored or complete.
-    pub(super) fn settle_topic_ticket(&mut self, topic: TopicId) {
-        if let Some(topic) = self.unpartitioned.get_mut(topic) {
-            topic.outstanding -= 1;
         }
     }
 
@@ -195,8 +180,7 @@ impl Producer<'_> {
     fn compact(&mut self) {
         self.partitions.values_mut().for_each(|partition| partition.queue.begin_compaction());
         self.buffer.compact(|buffer, from, to| {
-            from.forward(&mut self.backlog.unpushed, to);
-            from.forward(&mut self.backlog.unsynced, to);
+            from.forward(&mut self.spool.unpushed, to);
             if let Some(Entry { state: State::Queued { partition, .. }, .. }) = buffer.get(to)
                 && let Some(partition) = self.partitions.get_mut(partition)
             {

@@ -108,6 +108,18 @@ impl<'d> RecordBuffer<'d> {
         Some((entry, self.bytes.get(start..start + entry.len as usize)?))
     }
 
+    pub(super) fn record_mut(&mut self, position: Position) -> Option<&mut [u8]> {
+        let (start, len) =
+            (position.offset() as usize + Entry::SIZE, self.get(position)?.len as usize);
+        self.bytes.get_mut(start..start + len)
+    }
+
+    /// Returns the number that a record has in the store, if it was loaded from there.
+    pub(super) fn number(&self, position: Position) -> Option<u64> {
+        let end = position.offset() + self.get(position).filter(|entry| entry.is_numbered)?.size();
+        self.bytes.get(..end as usize)?.last_chunk().copied().map(u64::from_ne_bytes)
+    }
+
     /// Removes an entry, and returns it.
     pub(super) fn remove(&mut self, position: Position) -> Option<Entry> {
         let entry = self.get(position)?;
@@ -127,12 +139,6 @@ impl<'d> RecordBuffer<'d> {
     fn offset_after(&self, offset: u32, entry: Entry) -> u32 {
         let after = offset + entry.size();
         if self.wrap == Some(after) { 0 } else { after }
-    }
-
-    /// Returns `true` if the entry at `position` was appended after the one at `other`.
-    pub(super) fn is_newer(&self, position: Position, other: Position) -> bool {
-        let age = |position: Position| (position.offset() < self.start, position.offset());
-        age(position) > age(other)
     }
 
     pub(super) fn oldest(&self) -> Option<Position> {
@@ -194,7 +200,7 @@ mod tests {
     use std::vec::Vec;
 
     fn entry(number: u32, len: usize) -> Entry {
-        Entry::new(State::Unsaved { partition: SlotId::from_slot(0), number }, len)
+        Entry::new(State::Scratch { partition: SlotId::from_slot(number as u16) }, len)
     }
 
     /// Appends and removes entries at random, and compares the buffer with a list.
@@ -254,8 +260,7 @@ mod tests {
             let next = buffer
                 .append(entry(0, 10))
                 .expect("room after the newest or before the oldest entry");
-            assert!(buffer.is_newer(next, newest) && !buffer.is_newer(newest, next));
-            assert!(buffer.is_newer(newest, oldest) && !buffer.is_newer(newest, newest));
+            assert_eq!(buffer.following(newest), Some(next));
             buffer.remove(oldest);
             (oldest, newest) = (newest, next);
         }

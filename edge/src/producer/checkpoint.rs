@@ -1,135 +1,155 @@
-//! The producer's state across a restart: what it saves, how it is restored, and how it resumes.
+//! The progress of a partition through the stored records.
 
-use crate::base::ids::TopicId;
-use crate::base::time::Time;
-use crate::base::wakers::Interest;
-use crate::context::Context;
-use crate::producer::backlog::StoredRecord;
-use crate::producer::partition::{Partition, Saved};
-use crate::producer::record::{PartitionId, Target};
-use crate::producer::{Mode, Producer};
-use crate::status::report::{Fate, Promise};
+use crate::base::ids::{BacklogId, ValueKey};
 
-/// The fields of a [`Partition`] that survive a restart.
-pub(crate) struct Checkpoint {
-    pub(crate) topic: TopicId,
-    pub(crate) target: Target,
-    pub(crate) is_sticky: bool,
-    pub(crate) epoch: i16,
-    pub(crate) sequence_base: u64,
-    pub(crate) completed: u64,
-    pub(crate) log_offset: i64,
+/// The part of a partition that matters only with a store. Its positions are the numbers of stored records.
+///
+/// The partition owns the records of its backlog that have its `source`, from `done` up to the backlog's cursor. The oldest of
+/// them are *reserved*: they have sequence numbers, and may be sent once the store knows that.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Checkpoint {
+    pub(super) backlog: BacklogId,
+    pub(super) source: Source,
+    pub(super) key: Option<ValueKey>,
+    pub(super) saved: Saved,
+    /// `true` if the slot is freed once the store knows that.
+    pub(super) is_retired: bool,
+
+    /// All of the partition's records before this one are complete.
+    pub(super) done: u64,
+    /// The value of `done` that the store has. The program learns of no later records.
+    pub(super) reported: u64,
+    /// The records that have completed since the last save.
+    pub(super) unsaved_delivered: u32,
+    pub(super) unsaved_refused: u8,
+    /// The records from this one on are not in memory.
+    pub(super) next: u64,
+    /// `true` while a pass through the store has loaded each of the partition's records that it has met.
+    pub(super) is_loading: bool,
+
+    pub(super) reserved: u32,
+    /// The position after the newest record that is or was reserved.
+    pub(super) reserved_end: u64,
+    /// The number of reserved records that the store has lost.
+    pub(super) missing: u32,
+    /// `true` if a batch is due, and has no reserved records.
+    pub(super) wants_reservation: bool,
+    /// A log offset before all reserved records that the leader has.
+    pub(super) log_offset: i64,
+
+    pub(super) doubt: Doubt,
+    pub(super) check: Check,
+    /// Changes whenever a recovery that is under way becomes obsolete.
+    pub(super) check_id: u8,
+    /// `true` if records are sent again although the log may have them.
+    pub(super) is_uncertain: bool,
 }
 
-impl Producer<'_> {
-    pub(crate) fn has_unsaved_id(&self) -> bool {
-        self.identity.is_unsaved
+/// The stored records that belong to a partition.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(crate) enum Source {
+    /// Those that the backlog routes to this index.
+    Index(i32),
+    /// Entries of store format 1 with the key of the checkpoint. They have their own numbers.
+    #[default]
+    Format1,
+}
+
+/// The state of a value in the store.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) enum Saved {
+    #[default]
+    Current,
+    Behind,
+    /// It is current after the next sync.
+    Unsynced,
+}
+
+impl Saved {
+    /// Notes a sync. Returns `true` if that makes the value current.
+    pub(super) fn sync(&mut self) -> bool {
+        let is_synced = *self == Self::Unsynced;
+        if is_synced {
+            *self = Self::Current;
+        }
+        is_synced
+    }
+}
+
+/// The reason why the log may have reserved records.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(crate) enum Doubt {
+    #[default]
+    None,
+    /// A batch was sent, or may have been before a restart, and is not acknowledged.
+    Sent,
+    /// The same, and the leader did not expect its sequence number or epoch.
+    Rejected,
+    /// They are from store format 1, so the producer id may belong to another cluster.
+    Migrated,
+}
+
+/// The progress of finding out which reserved records the leader has. No batch is sent until it has passed.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) enum Check {
+    #[default]
+    Pending,
+    Answered(Verdict),
+    /// This number of the oldest records are in the log. They complete as they are loaded.
+    Skipping(u32),
+    Passed,
+}
+
+/// The result of a recovery.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Verdict {
+    /// The log has the first `count` reserved records. It may have more, unless that `is_exact`.
+    Has { count: u32, is_exact: bool },
+    /// The same, provided that the stored records from `first` to `count` have this digest.
+    HasIfEqual { first: u32, count: u32, digest: u32, is_exact: bool },
+    /// The cluster has lost acknowledged records, so the leader expects an earlier sequence number.
+    Behind,
+    /// A copy of the store has used the producer id too.
+    Foreign,
+}
+
+impl Verdict {
+    /// Nothing is known.
+    pub(crate) const UNKNOWN: Self = Self::Has { count: 0, is_exact: false };
+}
+
+impl Checkpoint {
+    /// Returns the checkpoint of a partition whose first record is at `first`.
+    pub(super) fn new(backlog: BacklogId, source: Source, first: u64) -> Self {
+        Self { backlog, source, done: first, reported: first, next: first, ..Self::default() }
     }
 
-    /// Returns the producer id for the store. No batch may be sent until it is saved.
-    pub(crate) fn checkpoint_id(&mut self) -> Option<i64> {
-        self.identity.is_unsaved = false;
-        self.identity.id
-    }
-
-    /// Returns the state of a partition for the store. No batch may be sent until it is saved.
-    pub(crate) fn checkpoint(&mut self, id: PartitionId) -> Option<Checkpoint> {
-        let partition = self.partitions.get_mut(id)?;
-        partition.saved = Saved::Current;
-        let Partition {
-            topic, target, is_sticky, epoch, sequence_base, completed, log_offset, ..
-        } = *partition;
-        Some(Checkpoint { topic, target, is_sticky, epoch, sequence_base, completed, log_offset })
-    }
-
-    /// Prepares to load a store that has room for `max_partitions`. Forgets what an earlier attempt has restored.
-    pub(crate) fn begin_restore(&mut self, max_partitions: u16) {
-        self.partitions.clear();
-        self.partitions.limit(max_partitions);
-    }
-
-    pub(crate) fn restore_id(&mut self, id: Option<i64>) {
-        self.identity.id = id;
-    }
-
-    /// Restores the partition of the next slot. Returns `None` if there is no slot left.
-    pub(crate) fn restore_partition(&mut self, checkpoint: &Checkpoint) -> Option<()> {
-        let Checkpoint { topic, target, is_sticky, epoch, sequence_base, completed, log_offset } =
-            *checkpoint;
-        let new = Partition::new(topic, target, epoch, completed, self.settings.batch_size);
-        let partition =
-            Partition { is_sticky, sequence_base, log_offset, saved: Saved::Current, ..new };
-        self.identity.last_epoch = self.identity.last_epoch.max(epoch);
-        self.partitions.insert(self.partitions.vacancy()?, partition);
-        Some(())
-    }
-
-    /// Counts a record that is in the store, without loading it.
-    pub(crate) fn restore_record(&mut self, record: StoredRecord<'_>) {
-        if let Some(partition) = self.partitions.get_mut(record.partition) {
-            partition.appended = partition.appended.max(record.number + 1);
-            partition.restored = Some((partition.appended - partition.completed) as u32);
+    /// Has the leader asked before the next batch, if one is in doubt.
+    pub(super) fn recheck(&mut self) {
+        self.check_id = self.check_id.wrapping_add(1);
+        if self.doubt != Doubt::None && self.check == Check::Passed {
+            self.check = Check::Pending;
         }
     }
 
-    /// Starts with a store that takes records of up to `max_record` bytes, after everything in it was restored.
-    pub(crate) fn start_durable(&mut self, cx: &mut Context<'_>, max_record: usize) {
-        for partition in self.partitions.values() {
-            self.ledger.accepted += partition.appended;
-            self.ledger.stored += partition.appended;
-            self.ledger.delivered += partition.completed;
-        }
-        (self.mode, self.guarantee) = (Mode::Durable { max_record }, Promise::Once);
-        // The store may contain records to send, and records that the cluster has.
-        (self.backlog.has_spilled, self.backlog.trimmable) = (true, 1);
-        self.start(cx);
+    /// Notes that the oldest record, which is at `number`, is complete.
+    pub(super) fn complete(&mut self, number: u64, is_delivered: bool) {
+        (self.done, self.saved) = (number + 1, Saved::Behind);
+        self.reserved = self.reserved.saturating_sub(1);
+        self.is_uncertain &= self.reserved > 0;
+        self.unsaved_delivered += u32::from(is_delivered);
+        self.unsaved_refused += u8::from(!is_delivered);
     }
 
-    /// Notes the end of a partition's log. If the producer has never written to it, its records will come after that.
-    pub(crate) fn observe_log_end(&mut self, cx: &mut Context<'_>, id: PartitionId, offset: i64) {
-        if let Some(partition) = self.partitions.get_mut(id).filter(|known| known.log_offset < 0) {
-            (partition.log_offset, partition.saved) = (offset, Saved::Invalid);
-            cx.wake(Interest::Store);
+    pub(super) fn cancel_reservation(&mut self) {
+        (self.reserved, self.doubt, self.saved) = (0, Doubt::None, Saved::Behind);
+        self.recheck();
+        if self.check != Check::Passed {
+            self.check = Check::Pending;
         }
     }
 
-    /// Holds the next request of a partition back until `time`.
-    pub(crate) fn postpone(&mut self, id: PartitionId, time: Time) {
-        if let Some(partition) = self.partitions.get_mut(id) {
-            partition.schedule_retry(time);
-        }
-    }
-
-    /// Resumes a partition after recovery. `found` is the number after the last record that the leader has, if it has any.
-    pub(crate) fn resume(&mut self, cx: &mut Context<'_>, id: PartitionId, found: Option<u64>) {
-        let Some(partition) = self.partitions.get_mut(id) else { return };
-        // If the leader has more, the store has lost them, and their numbers now stand for other records.
-        let most = partition.restored.take().unwrap_or(u32::MAX);
-        let end = found.unwrap_or(0).min(partition.completed + u64::from(most));
-        self.complete(cx, id, end, Fate::Delivered);
-
-        let Some(partition) = self.partitions.get_mut(id) else { return };
-        partition.rewind();
-        partition.is_recovered = true;
-        if let Some(spilled) = end.checked_sub(partition.completed) {
-            self.ledger.delivered += spilled;
-            self.backlog.trimmable += spilled as u32;
-            partition.completed = end;
-        }
-        if !partition.has_records() {
-            // No acknowledgement will follow.
-            cx.resolve(partition.scope());
-        }
-        if found.is_some_and(|found| found != partition.completed) {
-            self.bump_epoch(cx, id);
-        }
-        // Its slot may be free for another partition.
-        self.assign_unpartitioned(cx);
-    }
-
-    /// Resumes a partition after its last acknowledged record, since the leader does not say which ones it has.
-    pub(crate) fn resume_unverified(&mut self, cx: &mut Context<'_>, id: PartitionId) {
-        self.guarantee = Promise::AtLeastOnce;
-        self.resume(cx, id, None);
+    pub(super) fn is_format_1(&self) -> bool {
+        self.source == Source::Format1
     }
 }

@@ -4,11 +4,13 @@ use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::Producer;
+use crate::producer::checkpoint::{Check, Doubt, Saved};
 use crate::producer::compression::Compression;
-use crate::producer::partition::{Pipeline, Saved};
+use crate::producer::ledger::Subject;
+use crate::producer::partition::{Partition, Pipeline};
 use crate::producer::record::{PartitionId, Ticket, TicketKind};
 use crate::status::cause::Cause;
-use crate::status::report::{Fate, Promise, Reason};
+use crate::status::report::{Fate, Reason};
 use kafka_codec::ErrorCode;
 
 /// The time for which a broker surely remembers a producer whose records have timestamps.
@@ -23,12 +25,15 @@ impl Producer<'_> {
         end: u64,
         result: Result<i64, ErrorCode>,
     ) {
+        let is_durable = self.is_durable();
         let Some(partition) = self.partitions.get_mut(id) else { return };
         partition.in_flight -= 1;
+        cx.wake(Interest::Store);
         match result {
             Ok(base_offset) => {
                 let count = end.saturating_sub(partition.completed);
-                partition.log_offset = base_offset.saturating_add_unsigned(count);
+                partition.checkpoint.log_offset = base_offset.saturating_add_unsigned(count);
+                partition.checkpoint.doubt = Doubt::None;
                 partition.remembered_until = cx.now() + PRODUCER_MEMORY;
                 partition.failures = 0;
                 if partition.pipeline == Pipeline::InDoubt {
@@ -42,7 +47,7 @@ impl Producer<'_> {
             // Either the broker has this batch, and remembers only later ones, or it lacks an earlier one. With a store,
             // recovery asks the broker, if it may.
             Err(ErrorCode::OutOfOrderSequenceNumber | ErrorCode::UnknownProducerId)
-                if self.guarantee != Promise::Once =>
+                if !is_durable =>
             {
                 partition.pipeline = Pipeline::InDoubt;
             }
@@ -81,9 +86,10 @@ impl Producer<'_> {
         end: u64,
         error: ErrorCode,
     ) {
+        let is_durable = self.is_durable();
         let Some(partition) = self.partitions.get_mut(id) else { return };
         cx.raise(partition.scope(), Cause::Refused(error));
-        partition.is_recovered = false;
+        partition.checkpoint.recheck();
         partition.batch_size = self.settings.batch_size;
         partition.failures = partition.failures.saturating_add(1);
 
@@ -91,7 +97,13 @@ impl Producer<'_> {
             partition.pipeline = Pipeline::Renumbering;
             partition.schedule_retry(cx.now());
             match end.saturating_sub(partition.completed) {
-                1 => self.complete(cx, id, end, Fate::Refused(reason)),
+                1 => {
+                    self.complete(cx, id, end, Fate::Refused(reason));
+                    // The store says that its sequence number stands for this record.
+                    if is_durable {
+                        self.bump_epoch(cx, id);
+                    }
+                }
                 // Smaller batches find the record at fault.
                 count => {
                     let size = partition.queue.dissolve_batches(&mut self.buffer, count);
@@ -104,6 +116,13 @@ impl Producer<'_> {
         partition.schedule_retry(cx.retry_at(partition.failures));
         match error {
             ErrorCode::UnsupportedCompressionType => self.settings.compression = Compression::NONE,
+            ErrorCode::OutOfOrderSequenceNumber
+            | ErrorCode::UnknownProducerId
+            | ErrorCode::InvalidProducerEpoch
+                if is_durable =>
+            {
+                partition.checkpoint.doubt = Doubt::Rejected;
+            }
             // Another client has the same producer id.
             ErrorCode::InvalidProducerEpoch => self.bump_epoch(cx, id),
             ErrorCode::InvalidTimestamp => cx.clock.forget_unix_time(),
@@ -119,6 +138,7 @@ impl Producer<'_> {
         partition.rewind();
         partition.schedule_retry(cx.now());
         cx.wake(Interest::Status);
+        cx.wake(Interest::Store);
         if was_renumbered {
             // The batch can still arrive, when its sequence numbers stand for other records.
             self.bump_epoch(cx, id);
@@ -127,66 +147,103 @@ impl Producer<'_> {
 
     /// Lets the sequence numbers of a partition begin at 0 again.
     pub(super) fn bump_epoch(&mut self, cx: &mut Context<'_>, id: PartitionId) {
-        self.identity.last_epoch = self.identity.last_epoch.saturating_add(1);
         if let Some(partition) = self.partitions.get_mut(id) {
-            partition.begin_epoch(self.identity.last_epoch);
+            partition.drop_producer(&mut self.identity);
             cx.wake(Interest::Store);
         }
     }
 
-    /// Removes the queued records of a partition before the number `end`, and reports their fate.
-    pub(super) fn complete(&mut self, cx: &mut Context<'_>, id: PartitionId, end: u64, fate: Fate) {
-        let is_durable = self.is_durable();
+    /// Does the same for a partition whose log is out of reach for good, with or without the batch that was sent to it.
+    pub(super) fn abandon_attempt(&mut self, cx: &mut Context<'_>, id: PartitionId) {
         let Some(partition) = self.partitions.get_mut(id) else { return };
-        let first = partition.completed;
+        partition.set_leader(None);
+        (partition.checkpoint.check, partition.checkpoint.saved) = (Check::Pending, Saved::Behind);
+        if partition.has_attempt() {
+            self.distrust(cx, id, 0);
+        }
+        self.bump_epoch(cx, id);
+    }
+
+    /// Reports that the unacknowledged records of a partition, but for the first `known`, may be written twice.
+    pub(super) fn distrust(&mut self, cx: &mut Context<'_>, id: PartitionId, known: u32) {
+        let Some(Partition { checkpoint, queue, .. }) = self.partitions.get_mut(id) else { return };
+        if !core::mem::replace(&mut checkpoint.is_uncertain, true) {
+            checkpoint.saved = Saved::Behind;
+            let count = checkpoint.reserved.max(queue.tried()).saturating_sub(known);
+            self.risk_duplicates(cx, count.into());
+        }
+    }
+
+    /// Weakens the promise for the rest of the run, and counts the records that may be written twice so far.
+    pub(crate) fn risk_duplicates(&mut self, cx: &mut Context<'_>, count: u64) {
+        self.may_duplicate = true;
+        self.spool.totals.uncertain += count;
+        cx.wake(Interest::Status);
+    }
+
+    /// Has a store save the producer id, along with the cluster id and the totals.
+    pub(crate) fn save_identity(&mut self, cx: &mut Context<'_>) {
+        self.identity.saved = Saved::Behind;
+        cx.wake(Interest::Store);
+    }
+
+    /// Removes the queued records of a partition before the number `end`. A store saves their fate before it is reported.
+    pub(super) fn complete(&mut self, cx: &mut Context<'_>, id: PartitionId, end: u64, fate: Fate) {
+        let Some(partition) = self.partitions.get_mut(id) else { return };
+        let is_delivered = fate == Fate::Delivered;
         while partition.completed < end
+            && let stored = partition.queue.first().and_then(|first| self.buffer.number(first))
             && let Some(entry) = partition.queue.pop(&mut self.buffer)
         {
-            let mut ticket = TicketKind::Record { partition: id, number: partition.completed };
+            let mut subject = Subject::Queued(id, partition.completed);
+            partition.advance(is_delivered);
+            match stored {
+                Some(number) => {
+                    subject = Subject::Stored(number);
+                    partition.checkpoint.complete(number, is_delivered);
+                }
+                None if is_delivered => self.ledger.delivered += 1,
+                None => self.ledger.refused += 1,
+            }
             if entry.has_topic_ticket
                 && let Some(topic) = self.unpartitioned.get_mut(partition.topic)
             {
                 topic.outstanding -= 1;
-                ticket = TicketKind::Topic(partition.topic);
+                subject = Subject::Topic(partition.topic);
             }
-            match fate {
-                Fate::Delivered => {
-                    partition.completed += 1;
-                    self.ledger.delivered += 1;
-                }
-                Fate::Refused(reason) => {
-                    partition.skip(1);
-                    self.ledger.refuse(Ticket(ticket), reason);
-                }
+            if let Fate::Refused(reason) = fate {
+                self.ledger.remember_refusal(subject, reason);
             }
         }
-        partition.saved = partition.saved.max(Saved::Behind);
-        if is_durable {
-            self.backlog.trimmable += (partition.completed - first) as u32;
-            self.backlog.has_spilled |= partition.next_to_queue() != partition.appended;
-            self.backlog.lacks_room = false;
-            cx.wake(Interest::Store);
-        }
+        self.spool.lacks_room = false;
         // Tasks that still wait for room, or for all records, flush again.
         self.is_flushing = false;
         cx.wake(Interest::Room);
         cx.wake(Interest::Progress);
     }
 
-    /// Returns what became of a record, or `None` while it waits.
+    /// Returns what became of a record without a store, or `None` while it waits.
     pub(crate) fn fate(&self, ticket: Ticket) -> Option<Fate> {
-        let is_complete = match ticket.0 {
-            TicketKind::Record { partition, number } => {
-                number < self.partitions.get(partition)?.completed
-            }
-            TicketKind::Topic(topic) => {
-                self.unpartitioned.get(topic)?.outstanding == 0
-                    && self.partitions.values().all(|known| {
-                        known.topic != topic || known.completed >= known.topic_tickets_end
-                    })
+        let (subject, is_complete) = match ticket.0 {
+            TicketKind::Record { partition, number } => (
+                Subject::Queued(partition, number),
+                number < self.partitions.get(partition)?.completed,
+            ),
+            TicketKind::Unpartitioned { topic, .. } => {
+                (Subject::Topic(topic), self.unpartitioned.get(topic)?.outstanding == 0)
             }
         };
-        is_complete.then(|| self.ledger.refusal(ticket).map_or(Fate::Delivered, Fate::Refused))
+        is_complete.then(|| self.ledger.refusal(subject).map_or(Fate::Delivered, Fate::Refused))
+    }
+
+    /// Returns `true` if no loss of power can take a record away, since the store or the cluster has it, or if it was refused.
+    pub(crate) fn is_stored(&self, ticket: Ticket) -> bool {
+        match ticket.0 {
+            TicketKind::Unpartitioned { index, .. } if self.is_durable() => {
+                self.spool.first + index < self.ledger.stored
+            }
+            _ => self.fate(ticket).is_some(),
+        }
     }
 }
 

@@ -15,20 +15,17 @@ pub(super) struct Entry {
     pub(super) ends_batch: bool,
     /// `true` if the record's ticket names only its topic, since it had no partition when it was appended.
     pub(super) has_topic_ticket: bool,
+    /// `true` if the record is followed by its number in the store.
+    pub(super) is_numbered: bool,
 }
 
-/// The stages of a record, in their order. It can skip the first two.
+/// The stages of a record, in their order. It can skip the first.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum State {
-    /// It waits for the store to load, for the topic's metadata, or for a partition slot.
+    /// It waits for the store, for the topic's metadata, or for a partition slot.
     Unpartitioned {
         topic: TopicId,
         target: Target,
-    },
-    /// It waits for the store. `number` is the lower half of its number in the partition.
-    Unsaved {
-        partition: PartitionId,
-        number: u32,
     },
     /// It is in the queue of its partition.
     Queued {
@@ -36,6 +33,10 @@ pub(super) enum State {
         next: Option<Position>,
     },
     Removed,
+    /// It is no record, but memory that the recovery of a partition has borrowed.
+    Scratch {
+        partition: PartitionId,
+    },
 }
 
 /// The position of an entry in the buffer.
@@ -46,11 +47,12 @@ pub(super) struct Position(NonZeroU32);
 // The byte with the state and the flags.
 const STATE: u8 = 0b11;
 const UNPARTITIONED: u8 = 0;
-const UNSAVED: u8 = 1;
+const SCRATCH: u8 = 1;
 const QUEUED: u8 = 2;
 const REMOVED: u8 = 3;
 const ENDS_BATCH: u8 = 0b100;
 const TOPIC_TICKET: u8 = 0b1000;
+const NUMBERED: u8 = 0b1_0000;
 
 impl Entry {
     /// The size of a packed entry. Unpacked, it takes 20 bytes, as much as a typical reading.
@@ -60,12 +62,18 @@ impl Entry {
     pub(super) const MAX_LEN: usize = 0xff_ffff;
 
     pub(super) fn new(state: State, len: usize) -> Self {
-        Self { state, len: len as u32, ends_batch: false, has_topic_ticket: false }
+        Self {
+            state,
+            len: len as u32,
+            ends_batch: false,
+            has_topic_ticket: false,
+            is_numbered: false,
+        }
     }
 
     /// Returns the size of the entry with its record.
     pub(super) fn size(&self) -> u32 {
-        Self::SIZE as u32 + self.len
+        Self::SIZE as u32 + self.len + if self.is_numbered { size_of::<u64>() as u32 } else { 0 }
     }
 
     pub(super) fn is_removed(&self) -> bool {
@@ -85,15 +93,17 @@ impl Entry {
             State::Unpartitioned { topic, target } => {
                 (UNPARTITIONED, topic.slot(), target.pack() as u32)
             }
-            State::Unsaved { partition, number } => (UNSAVED, partition.slot(), number),
+            State::Scratch { partition } => (SCRATCH, partition.slot(), 0),
             State::Queued { partition, next } => {
                 (QUEUED, partition.slot(), next.map_or(0, |next| next.0.get()))
             }
             State::Removed => (REMOVED, 0, 0),
         };
         let flag = |is_set, bit| if is_set { bit } else { 0 };
-        let flags =
-            state | flag(self.ends_batch, ENDS_BATCH) | flag(self.has_topic_ticket, TOPIC_TICKET);
+        let flags = state
+            | flag(self.ends_batch, ENDS_BATCH)
+            | flag(self.has_topic_ticket, TOPIC_TICKET)
+            | flag(self.is_numbered, NUMBERED);
         let ([a, b, c, d], [e, f, g, _]) = (value.to_le_bytes(), self.len.to_le_bytes());
         let [h, i] = slot.to_le_bytes();
         [a, b, c, d, e, f, g, flags, h, i]
@@ -105,7 +115,7 @@ impl Entry {
         let (topic, partition) = (TopicId::from_slot(slot), PartitionId::from_slot(slot));
         let state = match flags & STATE {
             UNPARTITIONED => State::Unpartitioned { topic, target: Target::unpack(value as i32) },
-            UNSAVED => State::Unsaved { partition, number: value },
+            SCRATCH => State::Scratch { partition },
             QUEUED => State::Queued { partition, next: NonZeroU32::new(value).map(Position) },
             _ => State::Removed,
         };
@@ -114,6 +124,7 @@ impl Entry {
             len: u32::from_le_bytes([e, f, g, 0]),
             ends_batch: flags & ENDS_BATCH != 0,
             has_topic_ticket: flags & TOPIC_TICKET != 0,
+            is_numbered: flags & NUMBERED != 0,
         }
     }
 }
@@ -144,7 +155,7 @@ mod tests {
         let (topic, partition) = (TopicId::from_slot(0xf012), PartitionId::from_slot(0xe034));
         let targets = [Target::Any, Target::Hash(1), Target::Hash(i32::MAX), Target::Index(0)];
         let others = [
-            State::Unsaved { partition, number: u32::MAX },
+            State::Scratch { partition },
             State::Queued { partition, next: None },
             State::Queued { partition, next: Some(Position::new(0)) },
             State::Removed,
@@ -152,8 +163,13 @@ mod tests {
         for state in [targets.map(|target| State::Unpartitioned { topic, target }), others].concat()
         {
             for ends_batch in [false, true] {
-                let entry =
-                    Entry { state, len: 0x9a_bcde, ends_batch, has_topic_ticket: !ends_batch };
+                let entry = Entry {
+                    state,
+                    len: 0x9a_bcde,
+                    ends_batch,
+                    has_topic_ticket: !ends_batch,
+                    is_numbered: ends_batch,
+                };
                 assert_eq!(Entry::unpack(&entry.pack()), entry);
             }
         }

@@ -1,9 +1,11 @@
 //! Keeps the producer's partitions in line with the cluster's metadata.
 
 use crate::base::ids::{NodeId, TopicId};
+use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::partition::{Partition, Pipeline, Saved};
+use crate::producer::checkpoint::Saved;
+use crate::producer::partition::Partition;
 use crate::producer::record::Target;
 
 /// Draws the partition for records without a key from a Metadata response, by reservoir sampling. It prefers those that the
@@ -37,38 +39,44 @@ impl StickyChoice {
 }
 
 impl Producer<'_> {
-    fn find_mut(&mut self, topic: TopicId, index: i32) -> Option<&mut Partition> {
-        self.partitions
-            .values_mut()
-            .find(|known| known.topic == topic && known.target == Target::Index(index))
-    }
-
-    /// Notes the leader of a partition. Returns `false` if the partition has no slot.
+    /// Notes the leader of a partition. Returns `true` if the partition could get the records without a key.
+    ///
+    /// If several slots have the index, they take turns, since they would fence each other. The others stay without a leader.
     pub(crate) fn set_leader(
         &mut self,
         topic: TopicId,
         index: i32,
         leader: Option<NodeId>,
     ) -> bool {
-        let Some(partition) = self.find_mut(topic, index) else { return false };
-        if partition.leader != leader {
-            (partition.leader, partition.is_recovered) = (leader, false);
-            // The new leader gets no batches before the old one has responded. Otherwise, it could refuse one that follows
-            // them, and the client would not know where they end.
-            if partition.in_flight > 0 && !partition.is_draining() {
-                partition.pipeline = Pipeline::Draining;
+        let precedence =
+            |known: &Partition| (known.has_attempt(), known.has_records(), known.is_closed);
+        let slots = self.partitions.iter().filter(|(_, known)| known.is(topic, index));
+        let Some((first, _)) = slots.max_by_key(|(_, known)| precedence(known)) else {
+            return true;
+        };
+        for id in self.partitions.ids() {
+            let Some(partition) =
+                self.partitions.get_mut(id).filter(|known| known.is(topic, index))
+            else {
+                continue;
+            };
+            partition.set_leader(leader.filter(|_| id == first));
+            partition.is_new = false;
+            if id != first && !partition.has_attempt() {
+                partition.drop_producer(&mut self.identity);
             }
         }
-        true
+        self.is_durable()
+            || self.partitions.values().all(|known| !known.is(topic, index) || known.is_closed)
     }
 
     pub(crate) fn set_leader_epoch(&mut self, topic: TopicId, index: i32, epoch: i32) {
-        if let Some(partition) = self.find_mut(topic, index) {
+        for partition in self.partitions.values_mut().filter(|known| known.is(topic, index)) {
             partition.leader_epoch = epoch;
         }
     }
 
-    /// Ends a Metadata response for a topic with `count` partitions: a partition that has no index yet gets one.
+    /// Ends a Metadata response for a topic with `count` partitions, which is 0 after an error.
     pub(crate) fn handle_metadata(
         &mut self,
         cx: &mut Context<'_>,
@@ -76,40 +84,65 @@ impl Producer<'_> {
         count: i32,
         sticky: &StickyChoice,
     ) {
-        // The store can have records for partitions that had no leader.
-        self.backlog.has_spilled |= self.is_durable();
-        let needs_index = |known: &&mut Partition| match known.target {
-            _ if known.topic != topic || count <= 0 => false,
-            // A topic that was recreated can have fewer partitions.
-            Target::Index(index) => known.is_sticky && index >= count && known.in_flight == 0,
-            Target::Any | Target::Hash(_) => true,
-        };
-        let Some(partition) = self.partitions.values_mut().find(needs_index) else { return };
-        cx.resolve(partition.scope());
-        (partition.target, partition.leader) = match (partition.target, sticky.chosen) {
-            // The next refresh finds its leader.
-            (Target::Hash(_), _) => (partition.target.resolve(count), None),
-            (_, Some((index, leader))) => (Target::Index(index), Some(leader)),
-            (_, None) => return,
-        };
-        // The broker does not check this epoch.
-        partition.leader_epoch = -1;
-        (partition.is_recovered, partition.saved) = (false, Saved::Invalid);
+        for backlog in self.backlogs.values_mut().filter(|known| known.topic == topic) {
+            backlog.candidate = sticky.chosen.filter(|(index, _)| (0..count).contains(index));
+        }
+        let takes_turns = self.partitions.values().any(|known| known.is_closed);
+        for id in self.partitions.ids() {
+            let Some(partition) = self.partitions.get_mut(id).filter(|known| known.topic == topic)
+            else {
+                continue;
+            };
+            partition.is_new &= partition.index() < count;
+            match (partition.target, sticky.chosen) {
+                _ if count <= 0 => continue,
+                // A topic that was recreated, or one of another cluster, can have fewer partitions.
+                (Target::Index(index), _) if index >= count && partition.may_redirect() => {
+                    cx.resolve(partition.scope());
+                    (partition.target, partition.is_closed, partition.is_sticky) =
+                        (Target::Index(index % count), true, false);
+                    self.abandon_attempt(cx, id);
+                    continue;
+                }
+                // The next refresh finds its leader.
+                (Target::Hash(_), _) => partition.target = partition.target.resolve(count),
+                (Target::Any, Some((index, leader))) => {
+                    (partition.target, partition.leader) =
+                        (Target::Index(index), Some(leader).filter(|_| !takes_turns));
+                }
+                _ => continue,
+            }
+            // The broker does not check this epoch.
+            (partition.leader_epoch, partition.checkpoint.saved) = (-1, Saved::Behind);
+        }
     }
 
     /// Notes that the connection to a broker has closed, so that it is no longer known which records it has.
     pub(crate) fn handle_disconnect(&mut self, node: Option<NodeId>) {
         for partition in self.partitions.values_mut().filter(|known| known.leader == node) {
-            partition.is_recovered = false;
+            partition.checkpoint.recheck();
         }
     }
 
     /// Forgets that a broker leads partitions, since it cannot be reached.
     pub(crate) fn forget_broker(&mut self, cx: &mut Context<'_>, node: Option<NodeId>) {
         for partition in self.partitions.values_mut().filter(|known| known.leader == node) {
-            partition.leader = None;
+            partition.set_leader(None);
+            partition.is_new = false;
             cx.topics.invalidate(partition.topic);
+            // Records that get no partition during an outage get the right one after it.
+            if let Some(backlog) = self.backlogs.get_mut(partition.checkpoint.backlog) {
+                backlog.candidate = None;
+            }
         }
+        cx.wake(Interest::Store);
+    }
+
+    /// Gives up the producer id and all leaders, since the cluster was replaced.
+    pub(crate) fn forget_cluster(&mut self, cx: &mut Context<'_>) {
+        self.identity.renounce();
+        self.backlogs.values_mut().for_each(|backlog| backlog.candidate = None);
+        self.partitions.ids().for_each(|id| self.abandon_attempt(cx, id));
     }
 
     pub(crate) fn needs_broker(&self, node: NodeId) -> bool {
@@ -118,6 +151,7 @@ impl Producer<'_> {
 
     pub(crate) fn needs_topic(&self, topic: TopicId) -> bool {
         self.unpartitioned(topic).outstanding > 0
+            || self.backlogs.values().any(|known| known.topic == topic && known.unassigned > 0)
             || self.partitions.values().any(|known| known.topic == topic && known.has_records())
     }
 
@@ -128,11 +162,22 @@ impl Producer<'_> {
         partitions.map(Partition::index).find(|index| *index >= count)
     }
 
-    /// Returns `true` if a partition of a topic has no leader, or has records for one whose address is unknown.
+    /// Returns `true` if records of a topic have no leader, or one whose address is unknown.
     pub(crate) fn lacks_leader(&self, cx: &Context<'_>, topic: TopicId) -> bool {
-        let mut partitions = self.partitions.values().filter(|known| known.topic == topic);
-        partitions.any(|known| {
-            known.leader.is_none() || known.has_records() && !cx.has_address(known.leader)
-        })
+        self.backlogs.values().any(|known| known.topic == topic && known.candidate.is_none())
+            || self.partitions.values().any(|known| {
+                known.topic == topic && known.has_records() && !cx.has_address(known.leader)
+            })
+    }
+}
+
+impl Partition {
+    pub(super) fn is(&self, topic: TopicId, index: i32) -> bool {
+        self.topic == topic && self.target == Target::Index(index)
+    }
+
+    /// Returns `true` if the records may go to another index.
+    fn may_redirect(&self) -> bool {
+        self.in_flight == 0 && !(self.is_pinned && self.has_records())
     }
 }

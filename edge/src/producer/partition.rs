@@ -2,13 +2,15 @@
 
 use crate::base::ids::{NodeId, TopicId};
 use crate::base::time::Time;
+use crate::producer::checkpoint::{Checkpoint, Doubt};
+use crate::producer::identity::{Identity, ProducerEpoch};
 use crate::producer::queue::Queue;
 use crate::producer::record::Target;
 use crate::status::problems::Scope;
 
 /// A partition that has, or had, records to send.
 ///
-/// Its records are numbered from 0. A record's sequence number is its number less `sequence_base`.
+/// It numbers its records from 0. A store has other numbers, which only the checkpoint uses.
 #[derive(Clone, Copy)]
 pub(crate) struct Partition {
     pub(super) topic: TopicId,
@@ -16,19 +18,22 @@ pub(crate) struct Partition {
     pub(super) target: Target,
     /// `true` if this partition gets the topic's records without a key.
     pub(super) is_sticky: bool,
+    /// `true` if a waiting record has asked for this index.
+    pub(super) is_pinned: bool,
+    /// `true` if the slot takes no more records, since it was redirected or migrated. Another one can have the same index.
+    pub(super) is_closed: bool,
+    /// `true` if the slot was added for a stored record, and has not seen metadata yet.
+    pub(super) is_new: bool,
     pub(super) leader: Option<NodeId>,
     pub(super) leader_epoch: i32,
 
-    /// The producer epoch in this partition.
-    pub(super) epoch: i16,
-    /// The number of the record with sequence number 0.
-    pub(super) sequence_base: u64,
+    pub(super) producer: ProducerEpoch,
+    /// The sequence number of the oldest incomplete record.
+    pub(super) sequence: i32,
     /// The number of the oldest record that is neither delivered nor refused.
     pub(super) completed: u64,
     /// The number for the next record.
     pub(super) appended: u64,
-    /// The number after the last record whose ticket names only the topic.
-    pub(super) topic_tickets_end: u64,
     /// The records from `completed` on. With a store, the newer ones may be missing.
     pub(super) queue: Queue,
 
@@ -46,14 +51,7 @@ pub(crate) struct Partition {
     /// The time until which the leader surely remembers the producer.
     pub(super) remembered_until: Time,
 
-    // The rest matters only with a store.
-    pub(super) saved: Saved,
-    /// `true` if it is known which records the leader has.
-    pub(super) is_recovered: bool,
-    /// The number of incomplete records in the store at the start, until the first recovery. The leader can have no others.
-    pub(super) restored: Option<u32>,
-    /// A log offset before all records from `completed` on that the leader has, or -1.
-    pub(super) log_offset: i64,
+    pub(super) checkpoint: Checkpoint,
 }
 
 /// The batches that a partition may send.
@@ -68,36 +66,22 @@ pub(super) enum Pipeline {
     Renumbering,
 }
 
-/// The state of the partition's checkpoint in the store.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Saved {
-    Current,
-    /// Records have completed since. It must be saved before the store forgets them.
-    Behind,
-    /// It must be saved before the next batch is sent.
-    Invalid,
-}
-
 impl Partition {
     /// Returns a partition whose first record gets the number `first`.
-    pub(super) fn new(
-        topic: TopicId,
-        target: Target,
-        epoch: i16,
-        first: u64,
-        batch_size: u32,
-    ) -> Self {
+    pub(super) fn new(topic: TopicId, target: Target, first: u64, batch_size: u32) -> Self {
         Self {
             topic,
             target,
             is_sticky: target == Target::Any,
+            is_pinned: false,
+            is_closed: false,
+            is_new: false,
             leader: None,
             leader_epoch: 0,
-            epoch,
-            sequence_base: first,
+            producer: ProducerEpoch::default(),
+            sequence: 0,
             completed: first,
             appended: first,
-            topic_tickets_end: 0,
             queue: Queue::default(),
             pipeline: Pipeline::Open,
             in_flight: 0,
@@ -106,10 +90,7 @@ impl Partition {
             linger_until: None,
             retry_at: 0,
             remembered_until: 0,
-            saved: Saved::Invalid,
-            is_recovered: false,
-            restored: Some(0),
-            log_offset: -1,
+            checkpoint: Checkpoint::default(),
         }
     }
 
@@ -129,21 +110,13 @@ impl Partition {
         self.leader_epoch
     }
 
-    pub(crate) fn log_offset(&self) -> i64 {
-        self.log_offset
-    }
-
-    pub(crate) fn saved(&self) -> Saved {
-        self.saved
-    }
-
     pub(crate) fn scope(&self) -> Scope {
         Scope::Produce(self.topic, self.index())
     }
 
     /// Returns `true` if there are incomplete records, in memory or in the store.
     pub(super) fn has_records(&self) -> bool {
-        self.appended != self.completed
+        self.appended != self.completed || self.checkpoint.reserved > 0
     }
 
     pub(super) fn is_idle(&self) -> bool {
@@ -154,15 +127,26 @@ impl Partition {
         matches!(self.pipeline, Pipeline::Draining | Pipeline::Renumbering)
     }
 
-    /// Returns `true` if a broker leads the partition, and has to be asked which records it has.
-    pub(crate) fn needs_recovery_at(&self, node: NodeId) -> bool {
-        self.leader == Some(node) && self.has_records() && !self.is_recovered && self.in_flight == 0
+    pub(super) fn keeps_failing(&self) -> bool {
+        self.failures >= 3
     }
 
-    /// Returns `true` if records may come back from the store. Of those that a broker keeps refusing, only one does, to find
-    /// out when it accepts them.
-    pub(super) fn accepts_reload(&self) -> bool {
-        self.leader.is_some() && (self.failures < 3 || self.queue.is_empty())
+    /// Returns `true` if a batch was sent, and may be in the log without an acknowledgement.
+    pub(super) fn has_attempt(&self) -> bool {
+        self.producer.is_valid()
+            && (self.queue.tried() > 0
+                || self.checkpoint.reserved > 0 && self.checkpoint.doubt != Doubt::None)
+    }
+
+    pub(super) fn set_leader(&mut self, leader: Option<NodeId>) {
+        if core::mem::replace(&mut self.leader, leader) != leader {
+            self.checkpoint.recheck();
+            // The new leader gets no batches before the old one has responded. Otherwise, it could refuse one that follows
+            // them, and the client would not know where they end.
+            if self.in_flight > 0 && !self.is_draining() {
+                self.pipeline = Pipeline::Draining;
+            }
+        }
     }
 
     pub(crate) fn retry_at(&self) -> Time {
@@ -176,7 +160,10 @@ impl Partition {
 
     /// Returns the time of the next batch. It does not linger if it is a retry, if it fills `room`, or during a flush.
     pub(super) fn batch_due_at(&self, is_flushing: bool, room: usize) -> Time {
-        let lingers = !(self.queue.is_retry() || is_flushing || self.has_full_batch(room));
+        let lingers = !(self.queue.is_retry()
+            || self.checkpoint.reserved > 0
+            || is_flushing
+            || self.has_full_batch(room));
         self.linger_until.filter(|_| lingers).unwrap_or(0).max(self.retry_at)
     }
 
@@ -196,34 +183,23 @@ impl Partition {
 
     pub(super) fn next_sequence(&self) -> i32 {
         // The sequence number after 2^31 - 1 is 0.
-        (self.next_to_send() - self.sequence_base) as i32 & i32::MAX
+        self.sequence.wrapping_add_unsigned(self.queue.sent()) & i32::MAX
     }
 
-    /// Returns the number of an incomplete record, given its lower half.
-    pub(super) fn widen(&self, number: u32) -> u64 {
-        self.completed + u64::from(number.wrapping_sub(self.completed as u32))
+    /// Moves past the oldest record. After a refused one, the broker still expects its sequence number.
+    pub(super) fn advance(&mut self, is_delivered: bool) {
+        self.completed += 1;
+        self.sequence = self.sequence.wrapping_add(is_delivered.into()) & i32::MAX;
     }
 
-    /// Returns the number after the record with this epoch and sequence number, or `None` if it is from another epoch.
-    pub(crate) fn number_after(&self, epoch: i16, sequence: i32) -> Option<u64> {
-        // Sequence numbers wrap around. The record is the one with this sequence number that is nearest to the newest.
-        let newest = ((self.appended - self.sequence_base) as i32).wrapping_sub(1);
-        let distance = sequence.wrapping_sub(newest) << 1 >> 1;
-        (epoch == self.epoch && sequence >= 0)
-            .then(|| self.appended.saturating_add_signed(distance.into()))
-    }
-
-    /// Begins again at sequence number 0.
-    pub(super) fn begin_epoch(&mut self, epoch: i16) {
-        (self.epoch, self.sequence_base, self.saved) = (epoch, self.completed, Saved::Invalid);
-    }
-
-    /// Skips records that the broker will never have. The next record gets the sequence number that the broker expects.
-    pub(super) fn skip(&mut self, count: u64) {
-        self.completed += count;
-        self.sequence_base += count;
-        // With the old base, a client that has lost its power would not know which records the broker has.
-        self.saved = Saved::Invalid;
+    /// Gives up the sequence numbers. The next batch begins at 0, in an epoch that the partition has not seen.
+    #[inline(never)]
+    pub(super) fn drop_producer(&mut self, identity: &mut Identity) {
+        if core::mem::take(&mut self.producer).is_valid() {
+            (self.sequence, self.remembered_until) = (0, 0);
+            self.checkpoint.cancel_reservation();
+            identity.bump();
+        }
     }
 
     /// Goes back to the oldest record, so that all are sent again.

@@ -1,10 +1,10 @@
-//! Chooses the partition of a record, and finds a slot for it.
+//! Chooses the partition of a record, and finds a slot for it, if there is no store.
 
 use crate::base::ids::TopicId;
 use crate::context::Context;
-use crate::producer::Producer;
-use crate::producer::partition::{Partition, Saved};
+use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, SendError, Target};
+use crate::producer::{Mode, Producer};
 
 impl Producer<'_> {
     /// Returns the partition for a record, or `None` if it cannot be known yet.
@@ -17,7 +17,7 @@ impl Producer<'_> {
         topic: TopicId,
         target: Target,
     ) -> Result<Option<PartitionId>, SendError> {
-        if !self.is_started() || self.unpartitioned(topic).is_blocked {
+        if self.mode != Mode::Volatile || self.unpartitioned(topic).is_blocked {
             return Ok(None);
         }
         if target == Target::Any {
@@ -26,11 +26,13 @@ impl Producer<'_> {
         let count = cx.topics.partition_count(topic);
         let target = target.resolve(count);
         let found = self.partitions.position(|known| {
-            known.topic == topic && (known.target == target || known.target == Target::Any)
+            known.topic == topic
+                && !known.is_closed
+                && (known.target == target || known.target == Target::Any)
         });
         if let Some(known) = found.and_then(|id| self.partitions.get_mut(id)) {
             if known.target == Target::Any {
-                (known.target, known.saved) = (target, Saved::Invalid);
+                known.target = target;
                 cx.topics.invalidate(topic);
             }
             return Ok(found);
@@ -52,7 +54,8 @@ impl Producer<'_> {
         topic: TopicId,
     ) -> Result<PartitionId, SendError> {
         let sticky = self.partitions.position(|known| known.topic == topic && known.is_sticky);
-        let Some(id) = sticky.or_else(|| self.partitions.position(|known| known.topic == topic))
+        let Some(id) = sticky
+            .or_else(|| self.partitions.position(|known| known.topic == topic && !known.is_closed))
         else {
             return self.add_partition(cx, topic, Target::Any);
         };
@@ -70,26 +73,18 @@ impl Producer<'_> {
     ) -> Result<PartitionId, SendError> {
         let id =
             self.partitions.vacancy().or_else(|| self.reclaim_slot()).ok_or(SendError::Full)?;
-        // Numbers continue in a slot, so that old tickets and stored records stay complete.
+        // Numbers continue in a slot, so that old tickets stay complete.
         let first = self.partitions.get(id).map_or(0, |old| old.completed);
-        let (epoch, batch_size) = (self.identity.last_epoch, self.settings.batch_size);
-        self.partitions.insert(id, Partition::new(topic, target, epoch, first, batch_size));
+        self.partitions.insert(id, Partition::new(topic, target, first, self.settings.batch_size));
         cx.topics.invalidate(topic);
         Ok(id)
     }
 
     /// Returns the slot of an idle partition, for another one.
     fn reclaim_slot(&mut self) -> Option<PartitionId> {
-        if self.identity.last_epoch == i16::MAX {
-            if !self.partitions.values().all(Partition::is_idle) {
-                return None;
-            }
-            (self.identity.id, self.identity.last_epoch) = (None, 0);
-            self.partitions.values_mut().for_each(|partition| partition.begin_epoch(0));
-        }
         let id = self.partitions.position(|known| known.is_idle() && !known.is_sticky)?;
         // If the new partition had a slot before, its sequence numbers are forgotten. In a new epoch, they begin at 0.
-        self.identity.last_epoch += 1;
+        self.identity.bump();
         Some(id)
     }
 }

@@ -29,6 +29,14 @@ impl Queue {
         self.len == 0
     }
 
+    pub(super) fn first(&self) -> Option<Position> {
+        self.first
+    }
+
+    pub(super) fn tried(&self) -> u32 {
+        self.tried
+    }
+
     pub(super) fn last(&self) -> Option<Position> {
         self.last
     }

@@ -50,8 +50,13 @@ pub(super) enum TicketKind {
         partition: PartitionId,
         number: u64,
     },
-    /// Stands for all records of a topic that had no partition when they were appended.
-    Topic(TopicId),
+    /// A record that had no partition when it was appended, after `index` others in this run. Without a store, the ticket stands
+    /// for all such records of the topic.
+    Unpartitioned {
+        topic: TopicId,
+        target: Target,
+        index: u64,
+    },
 }
 
 /// The reason why a record was not taken. The network is never a reason.
@@ -84,7 +89,8 @@ impl fmt::Display for SendError {
 impl core::error::Error for SendError {}
 
 /// The partition that a record asks for.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub(crate) enum Target {
     /// Any partition.
     Any,
@@ -94,8 +100,8 @@ pub(crate) enum Target {
 }
 
 impl Target {
-    pub(super) fn of(record: &Record<'_>) -> Self {
-        match (record.partition, record.key) {
+    pub(crate) fn of(partition: Option<i32>, key: Option<&[u8]>) -> Self {
+        match (partition, key) {
             (Some(index @ 0..), _) => Self::Index(index),
             // Java clears the sign in the same way.
             (_, Some(key)) => match murmur2(key, SEED) as i32 & i32::MAX {

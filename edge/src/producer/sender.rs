@@ -8,7 +8,9 @@ use crate::connection::request::{Api, RequestWriter};
 use crate::connection::response::Response;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::partition::{Pipeline, Saved};
+use crate::producer::checkpoint::{Check, Checkpoint, Doubt, Saved};
+use crate::producer::identity::ProducerEpoch;
+use crate::producer::partition::Pipeline;
 use crate::producer::record::PartitionId;
 use crate::schedule::Schedule;
 use crate::status::cause::{Cause, Limit};
@@ -99,7 +101,7 @@ impl Producer<'_> {
         cx: &Context<'_>,
         out: &mut RequestWriter<'_>,
     ) -> Option<ProducerIdRequest> {
-        if self.identity.id.is_some() || self.is_idle() {
+        if self.identity.current.is_valid() || self.is_idle() || !self.is_started() {
             return None;
         }
         // There is no transactional id, and no transaction timeout.
@@ -119,9 +121,9 @@ impl Producer<'_> {
             }
             Response::Field(_) | Response::Lost => {}
             // Another connection has asked too.
-            Response::Complete(_) if self.identity.id.is_some() => {}
+            Response::Complete(_) if self.identity.current.is_valid() => {}
             Response::Complete(ErrorCode::None) => {
-                (self.identity.id, self.identity.is_unsaved) = (request.id, true);
+                self.identity.set(ProducerEpoch { id: request.id.unwrap_or(-1), epoch: 0 });
                 cx.resolve(Scope::ProducerId);
                 cx.wake(Interest::Store);
             }
@@ -156,6 +158,7 @@ impl Producer<'_> {
             return None;
         }
         partition.in_flight += 1;
+        partition.checkpoint.doubt = Doubt::Sent;
         partition.linger_until = None;
         cx.wake(Interest::Status);
         Some(ProduceRequest { partition: id, end, base_offset: None, log_append_time: -1 })
@@ -163,7 +166,7 @@ impl Producer<'_> {
 
     /// Returns `true` if a partition has a batch for a broker now. Linger begins once nothing else holds the batch back.
     #[inline(never)]
-    fn poll_due(&mut self, cx: &Context<'_>, id: PartitionId, node: NodeId) -> bool {
+    fn poll_due(&mut self, cx: &mut Context<'_>, id: PartitionId, node: NodeId) -> bool {
         let is_durable = self.is_durable();
         let Some(partition) = self.partitions.get_mut(id) else { return false };
         if !partition.queue.has_unsent() || partition.leader != Some(node) {
@@ -175,8 +178,8 @@ impl Producer<'_> {
             Pipeline::Draining | Pipeline::Renumbering => false,
         };
         let is_safe = if is_durable {
-            let is_saved = !self.identity.is_unsaved && partition.saved != Saved::Invalid;
-            partition.in_flight == 0 && partition.is_recovered && is_saved
+            let Checkpoint { check, saved, .. } = partition.checkpoint;
+            partition.in_flight == 0 && check == Check::Passed && saved == Saved::Current
         } else {
             // A broker that does not know the producer accepts any batch as the first one, so the first must be acknowledged
             // before others follow. It can forget a producer whose records have no timestamp at any moment.
@@ -187,24 +190,39 @@ impl Producer<'_> {
             return false;
         }
         partition.linger_until.get_or_insert(cx.now() + self.settings.linger);
-        cx.now() >= partition.batch_due_at(self.is_flushing, self.settings.request_size)
+        if cx.now() < partition.batch_due_at(self.is_flushing, self.settings.request_size) {
+            return false;
+        }
+        if is_durable && partition.checkpoint.reserved == 0 {
+            if !core::mem::replace(&mut partition.checkpoint.wants_reservation, true) {
+                cx.wake(Interest::Store);
+            }
+            return false;
+        }
+        if !partition.producer.is_valid() {
+            (partition.producer, partition.sequence) = (self.identity.current, 0);
+        }
+        partition.producer.is_valid()
     }
 
     /// Builds the next batch of a partition at the start of `room`, and returns its size.
     #[inline(never)]
     fn build_batch(&mut self, cx: &Context<'_>, id: PartitionId, room: &mut [u8]) -> Option<usize> {
+        let is_durable = self.is_durable();
         let partition = self.partitions.get_mut(id)?;
+        let mut allowed = 0..if is_durable { partition.checkpoint.reserved } else { u32::MAX };
         let compression = self.settings.compression;
         let limit = compression.limit(room.len()).min(partition.batch_size as usize);
         let timestamp = cx.clock.unix_time().unwrap_or(-1);
         let options = BatchOptions {
             base_sequence: partition.next_sequence(),
-            ..BatchOptions::idempotent(self.identity.id?, partition.epoch)
+            ..BatchOptions::idempotent(partition.producer.id, partition.producer.epoch)
         };
         let mut batch = BatchBuilder::new(&mut *room, options).ok()?;
         partition.queue.take_batch(&mut self.buffer, |record| {
             let is_first = batch.len() <= BATCH_HEADER_LEN;
-            (is_first || batch.len() + record.len() <= limit)
+            allowed.next().is_some()
+                && (is_first || batch.len() + record.len() <= limit)
                 && batch.append_packed(timestamp, record).is_ok()
         });
         let len = batch.finish();

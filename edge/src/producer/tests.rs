@@ -1,8 +1,8 @@
 //! Cases that a simulated cluster rarely reaches.
 
-use super::backlog::Pressure;
+use super::identity::ProducerEpoch;
 use super::leaders::StickyChoice;
-use super::record::{Record, SendError, Target};
+use super::record::{Record, Target};
 use super::*;
 use crate::base::ids::NodeId;
 use crate::base::slots::Slot;
@@ -27,6 +27,7 @@ fn start() -> (Producer<'static>, Context<'static>, TopicId) {
         settings,
         vec![0; 1_000].into(),
         vec![Slot::Free; 2].into(),
+        vec![Slot::Free].into(),
         vec![Slot::Free].into(),
     );
     producer.start(&mut cx);
@@ -57,16 +58,16 @@ fn after_the_last_epoch_the_producer_gets_a_new_id() {
     let (mut producer, mut cx, topic) = start();
     let [first, second] =
         [0, 1].map(|index| producer.add_partition(&mut cx, topic, Target::Index(index)).unwrap());
-    (producer.identity.id, producer.identity.last_epoch) = (Some(7), i16::MAX);
-    let busy = producer.partitions.get_mut(second).unwrap();
-    (busy.epoch, busy.completed, busy.appended) = (3, 5, 6);
-    // A record waits, which needs the old id.
-    assert_eq!(producer.add_partition(&mut cx, topic, Target::Index(2)), Err(SendError::Full));
-    producer.partitions.get_mut(second).unwrap().completed = 6;
+    producer.identity.set(ProducerEpoch { id: 7, epoch: i16::MAX });
+    let (busy, old) =
+        (producer.partitions.get_mut(second).unwrap(), ProducerEpoch { id: 7, epoch: 3 });
+    (busy.producer, busy.appended) = (old, 1);
     assert_eq!(producer.add_partition(&mut cx, topic, Target::Index(2)), Ok(first));
-    let other = producer.partitions.get(second).unwrap();
-    assert_eq!((producer.id(), producer.identity.last_epoch), (None, 1));
-    assert_eq!((other.epoch, other.sequence_base), (0, 6));
+    // A record waits, which needs the old id.
+    assert_eq!(
+        (producer.identity.current.is_valid(), producer.partitions.get(second).unwrap().producer),
+        (false, old)
+    );
 }
 
 #[test]
@@ -89,20 +90,4 @@ fn a_key_chooses_its_partition_also_without_a_leader() {
     let id = producer.add_partition(&mut cx, topic, Target::Hash(7)).unwrap();
     producer.handle_metadata(&mut cx, topic, 3, &StickyChoice::default());
     assert_eq!(producer.partitions.get(id).unwrap().index(), 1);
-}
-
-/// The pass has skipped the records of partitions that had no leader then.
-#[test]
-fn metadata_that_arrives_during_a_reload_causes_another_one() {
-    let (mut producer, mut cx, topic) = start();
-    producer.start_durable(&mut cx, 100);
-    for has_metadata in [true, false] {
-        let pass = producer.begin_reload();
-        assert!(producer.wants_reload(Pressure::Normal), "a pass that is dropped is repeated");
-        if has_metadata {
-            producer.handle_metadata(&mut cx, topic, 1, &StickyChoice::default());
-        }
-        producer.end_reload(&pass);
-        assert_eq!(producer.wants_reload(Pressure::Normal), has_metadata);
-    }
 }

@@ -38,6 +38,12 @@ pub enum Cause {
     RecordsLost,
     /// The store cannot be used, for this reason. Records wait in memory meanwhile.
     Store(StoreFault),
+    /// The store is a copy of another device's, and has records that wait for
+    /// [`send_inherited`](crate::Kafka::send_inherited) or [`discard_inherited`](crate::Kafka::discard_inherited).
+    InheritedRecords,
+    /// The brokers have another cluster id than before. The client takes a new producer id, sends them the records that wait,
+    /// and reads each topic from its [`Start`](crate::Start), or from the group's offsets there.
+    ClusterReplaced,
 }
 
 /// The reason why a store cannot be used.
@@ -67,9 +73,9 @@ pub enum Limit {
     Topics,
     /// The room for the names of topics: what [`Credentials`](Self::Credentials) leave free.
     TopicNames,
-    /// The slots for partitions to produce to: `PARTITIONS`, and at most 127 with a store.
+    /// The slots for partitions to produce to: `PARTITIONS`.
     ProducerPartitions,
-    /// The slots for partitions to consume: `FOLLOWED`, and at most 128 with a store.
+    /// The slots for partitions to consume: `FOLLOWED`, and at most 128 with a store that has only 256 keys.
     ConsumerPartitions,
     /// The room for the user name and the password: a sixteenth of `N`, less the bootstrap list and the client id.
     Credentials,
@@ -117,7 +123,10 @@ impl From<Cause> for Trouble {
                 Self::Memory
             }
             Cause::Unreadable(kind) => Self::Unreadable(kind),
-            Cause::StoreFailed | Cause::RecordsLost | Cause::Store(_) => Self::Store,
+            Cause::StoreFailed | Cause::RecordsLost | Cause::Store(_) | Cause::InheritedRecords => {
+                Self::Store
+            }
+            Cause::ClusterReplaced => Self::Refused(ErrorCode::InconsistentClusterId),
         }
     }
 }
@@ -144,6 +153,12 @@ impl fmt::Display for Cause {
             Self::StoreFailed => f.write_str("the store fails"),
             Self::RecordsLost => f.write_str("the store has lost records"),
             Self::Store(fault) => fault.fmt(f),
+            Self::InheritedRecords => {
+                f.write_str("the store has records of another device: send or discard them")
+            }
+            Self::ClusterReplaced => {
+                f.write_str("the cluster was replaced: producer id and offsets begin anew")
+            }
         }
     }
 }

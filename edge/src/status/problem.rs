@@ -63,14 +63,18 @@ impl Problem {
     pub fn activity(&self) -> Activity {
         match self.scope {
             Scope::Connection(..) => Activity::Connection,
-            Scope::Metadata(_) => Activity::Metadata,
+            Scope::Metadata(_) | Scope::Cluster => Activity::Metadata,
             Scope::ProducerId | Scope::Produce(..) => Activity::Produce,
             Scope::Subscribe | Scope::Assign(_) | Scope::Fetch(..) | Scope::Decode(..) => {
                 Activity::Consume
             }
             Scope::Commit(..) => Activity::Commit,
             Scope::Group | Scope::GroupLeader => Activity::Group,
-            Scope::Store => Activity::Store,
+            Scope::Store
+            | Scope::Intake
+            | Scope::StoredTopics
+            | Scope::Damage
+            | Scope::Inheritance => Activity::Store,
         }
     }
 

@@ -48,6 +48,16 @@ pub(crate) enum Scope {
     GroupLeader,
     /// Using the store.
     Store,
+    /// Finding a backlog slot for the topic of a new record.
+    Intake,
+    /// Finding room for the topics of stored records.
+    StoredTopics,
+    /// Finding all stored records.
+    Damage,
+    /// Sending the records that a cloned store has inherited.
+    Inheritance,
+    /// Reaching the same cluster as before.
+    Cluster,
 }
 
 impl Scope {
@@ -73,7 +83,15 @@ impl Problems {
     /// Records a problem. Returns `false` if it is a lasting one that is known already.
     pub(crate) fn raise(&mut self, scope: Scope, cause: Cause, now: Time) -> bool {
         // No retry would bring these back.
-        let is_lasting = matches!(scope, Scope::Subscribe | Scope::Assign(_) | Scope::GroupLeader);
+        let is_lasting = matches!(
+            scope,
+            Scope::Subscribe
+                | Scope::Assign(_)
+                | Scope::GroupLeader
+                | Scope::Intake
+                | Scope::StoredTopics
+                | Scope::Inheritance
+        );
         if is_lasting && self.contains(scope) {
             return false;
         }

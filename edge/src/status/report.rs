@@ -19,7 +19,7 @@ pub enum Fate {
 pub enum Reason {
     /// It is larger than the topic accepts.
     TooLarge,
-    /// The topic does not accept it. For example, compacted topics need a key.
+    /// The topic does not accept it. For example, compacted topics need a key. Also the reason for a record that the store has lost.
     Invalid,
 }
 
@@ -35,10 +35,10 @@ pub struct Report {
     pub stored: u64,
     /// The number of records that were sent, and are not acknowledged yet.
     pub in_flight: u64,
-    /// The number of records that the cluster has stored. After a start, it can be lower than before, until the client has
-    /// asked the cluster.
+    /// The number of records that the cluster has stored. With a store, it counts those whose acknowledgement is saved.
     pub delivered: u64,
-    /// The number of records that the cluster will never store: it refuses them, or the store has lost them.
+    /// The number of records that the cluster will never store: it refuses them, the store has lost them, or the program
+    /// has discarded them.
     pub refused: u64,
     /// The promise for records that the client takes now.
     pub promise: Promise,
@@ -76,7 +76,7 @@ pub enum Promise {
     Once,
     /// Exactly once, unless the power fails.
     OnceWhileRunning,
-    /// At least once. It can be there twice if the device was offline for minutes.
+    /// At least once. The client cannot always find out whether an unacknowledged batch was written, or has had to resend one.
     AtLeastOnce,
 }
 

@@ -12,6 +12,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
+use unsigned_varint::{decode, encode};
 
 /// The number of records.
 const COUNT: u64 = 200;
@@ -42,13 +43,25 @@ impl Flaw {
     fn plant(self, disk: &mut Disk) {
         match self {
             Self::None => {}
-            Self::NewId => drop(disk.values.remove(&0)),
-            // The value of a partition contains the number of the next record that is not delivered.
-            Self::LostSequence => {
-                let partitions = disk.values.range_mut(1..128);
-                partitions.for_each(|(_, value)| value[8] = value[8].wrapping_add(1));
-            }
+            Self::NewId => change_partitions(disk, PRODUCER_ID, 1_000),
+            Self::LostSequence => change_partitions(disk, DONE, 1),
         }
+    }
+}
+
+// The positions of numbers in the value of a partition, as in `docs/store-format.md`.
+const PRODUCER_ID: usize = 8;
+pub(crate) const SEQUENCE: usize = 10;
+const DONE: usize = 14;
+
+/// Adds to a number in the value of each partition.
+pub(crate) fn change_partitions(disk: &mut Disk, position: usize, add: u64) {
+    for value in disk.values.values_mut().filter(|value| value.ends_with(&[0xfb])) {
+        let mut numbers: Vec<_> = value.split_inclusive(|byte| *byte < 0x80).collect();
+        let mut buffer = encode::u64_buffer();
+        numbers[position] =
+            encode::u64(decode::u64(numbers[position]).unwrap().0 + add, &mut buffer);
+        *value = numbers.concat();
     }
 }
 
@@ -57,9 +70,6 @@ struct Life {
     cluster: Cluster,
     config: Config<'static>,
     has_store: bool,
-    /// `true` if the next record has to wait until the last one is stored. Otherwise, records of several topics could be
-    /// stored in another order, and the device would continue at the wrong one after a loss of power.
-    is_careful: bool,
     topics: &'static [&'static str],
     /// The times at which topics are created or grow, the last one first, with the number of new partitions.
     changes: RefCell<Vec<(Duration, &'static str, i32)>>,
@@ -93,7 +103,6 @@ pub(crate) fn life(seed: u64, flaw: Flaw, faults: Vec<Fault>) -> Result<BTreeSet
             ..Config::new("localhost:9092,localhost:9093")
         },
         has_store,
-        is_careful: has_store && topics.len() > 1,
         topics,
         changes: RefCell::default(),
         commands: RefCell::default(),
@@ -131,7 +140,7 @@ pub(crate) fn life(seed: u64, flaw: Flaw, faults: Vec<Fault>) -> Result<BTreeSet
         if let Some(report) = report? {
             // Late requests arrive.
             life.cluster.advance(Duration::from_secs(20));
-            life.check((!has_store).then_some(report.refused))?;
+            life.check(report.refused)?;
             break;
         }
         // In half an hour, brokers forget a producer whose records have no time.
@@ -189,7 +198,7 @@ impl Life {
             let is_done = report.taken == COUNT && report.waiting() == 0;
             if is_done && self.commands.borrow().is_empty() {
                 return Ok(Some(report));
-            } else if report.taken < COUNT && !(self.is_careful && report.stored < report.taken) {
+            } else if report.taken < COUNT {
                 self.send(device.kafka, report.taken);
             }
             device.step(self.pause);
@@ -264,8 +273,8 @@ impl Life {
     }
 
     /// Checks that the cluster has each record once and in order, and that the client did nothing wrong. `refused` is the
-    /// number of records that the client has given up, if it is known.
-    fn check(&self, refused: Option<u64>) -> Result<(), String> {
+    /// number of records that the client has given up.
+    fn check(&self, refused: u64) -> Result<(), String> {
         let mut found = BTreeSet::new();
         for (topic, partition) in
             TOPICS.into_iter().flat_map(|topic| (0..6).map(move |index| (topic, index)))
@@ -288,8 +297,8 @@ impl Life {
         let missing: Vec<_> = (0..COUNT).filter(|number| !found.contains(number)).collect();
         if let Some(lost) = missing.iter().find(|number| self.value(**number).len() <= LARGEST) {
             return Err(format!("lost: {lost} of {missing:?}"));
-        } else if refused.is_some_and(|refused| refused != missing.len() as u64) {
-            return Err(format!("{refused:?} refused instead of {missing:?}"));
+        } else if refused != missing.len() as u64 {
+            return Err(format!("{refused} refused instead of {missing:?}"));
         }
         match self.cluster.complaints() {
             complaints if complaints.is_empty() => Ok(()),

@@ -18,7 +18,7 @@ use kafka_edge::{
     StoreError, Trouble,
 };
 use kafka_sim::{Cluster, Effect, Fault, Settings};
-use life::{Flaw, POWER, kind, life};
+use life::{Flaw, POWER, SEQUENCE, change_partitions, kind, life};
 use std::collections::BTreeSet;
 use std::pin::pin;
 use std::sync::Arc;
@@ -216,8 +216,7 @@ fn a_device_goes_on_if_the_cluster_has_lost_records() {
         block_on(device.steps.keep(&mut store));
         device.kafka.try_send("readings", Record::new(&[number])).unwrap();
         deliver(&mut device, &mut store);
-        // The value of the partition contains the number of records that the cluster has acknowledged.
-        store.values.get_mut(&1).unwrap()[8] = 100;
+        change_partitions(&mut store, SEQUENCE, 100);
     }
     assert_eq!(cluster.values("readings", 0), [[0], [1]]);
 }

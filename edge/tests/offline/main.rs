@@ -75,9 +75,9 @@ fn records_for_several_partitions_survive_before_the_first_contact() {
     assert_eq!([0, 1, 2].map(|index| cluster.values("readings", index).len()), [2; 3]);
 }
 
-/// Records with different keys can belong to different partitions. They are stored once it is known how many there are.
+/// Records with different keys can belong to different partitions. They get them after they are stored.
 #[test]
-fn the_promise_is_weaker_while_records_cannot_be_stored() {
+fn records_with_different_keys_are_stored_before_the_first_contact() {
     let (cluster, mut store) = (Cluster::default(), Disk::default());
     let mut memory: Memory<4096> = Memory::new();
     let mut device = Device::new(&cluster, &mut memory, Config::new(NOWHERE));
@@ -86,7 +86,7 @@ fn the_promise_is_weaker_while_records_cannot_be_stored() {
         work(&mut device, &mut store, 2);
         (device.kafka.is_stored(ticket), device.kafka.report().promise)
     });
-    assert_eq!(promises, [(true, Promise::Once), (false, Promise::OnceWhileRunning)]);
+    assert_eq!(promises, [(true, Promise::Once); 2]);
 }
 
 #[test]

@@ -2,7 +2,8 @@
 
 use super::*;
 use crate::status::cause::Cause;
-use crate::store::{SharedClient, Store, StoreError, catch_up};
+use crate::store::worker::{SharedClient, catch_up};
+use crate::store::{Store, StoreError};
 use core::cell::RefCell;
 use core::future::pending;
 use core::pin::pin;
@@ -128,8 +129,7 @@ fn life(seed: u64) -> Result<(), String> {
     cluster.plan(Fault::of_seed(seed));
     let mut disk = random.bool().then(Disk::default);
     let mut losses = random.u8(..4);
-    // With several topics, a loss of power can take away a record that is older than one that is stored.
-    let topics = if losses == 0 { &TOPICS[..] } else { &TOPICS[..1] };
+    let topics = &TOPICS[..random.usize(1..=2)];
     let sent: Vec<_> = (0..COUNT)
         .map(|number| {
             let mut value = number.to_string().into_bytes();

@@ -7,7 +7,8 @@ use crate::client::session::{Action, Session};
 use crate::cluster::address::Address;
 use crate::connection::CONNECT_TIMEOUT;
 use crate::status::cause::Cause;
-use crate::store::{self, SharedClient, Store};
+use crate::store::Store;
+use crate::store::worker::{SharedClient, catch_up};
 use embassy_futures::block_on;
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{TcpStream, ToSocketAddrs};
@@ -23,6 +24,9 @@ pub(super) const REQUEST_SIZE: usize = 1 << 20;
 const COALESCE: usize = 64 << 10;
 
 const IO_TIMEOUT: Duration = Duration::from_millis(CONNECT_TIMEOUT);
+
+/// The time after which a store is tried again if it has failed, or is full.
+const STORE_RETRY: Duration = Duration::from_secs(1);
 
 /// The target of log messages. Programs filter by it, so it does not follow the module's path.
 const LOG_TARGET: &str = "kafka_edge::host";
@@ -153,9 +157,12 @@ impl Shared {
 
     /// Keeps the store up to date, until the client is dropped.
     fn serve_store(&self, mut store: impl Store) {
-        while self.wait_for_store_work() {
-            if !block_on(store::catch_up(self, &mut store)) {
-                thread::sleep(Duration::from_secs(1));
+        loop {
+            if !block_on(catch_up(self, &mut store)) {
+                thread::sleep(STORE_RETRY / 2);
+            }
+            if !self.wait_for_store_work() {
+                break;
             }
         }
         drop(store);
@@ -166,11 +173,8 @@ impl Shared {
     /// Returns `false` if the client was dropped.
     fn wait_for_store_work(&self) -> bool {
         let mut inner = self.lock();
-        while !inner.is_closed
-            && inner.client.is_started()
-            && inner.client.journal().poll_op().is_none()
-        {
-            inner = self.workers.wait(inner, Interest::Store, Duration::MAX);
+        if !inner.is_closed && !inner.client.has_store_work() {
+            inner = self.workers.wait(inner, Interest::Store, STORE_RETRY);
         }
         !inner.is_closed
     }

@@ -1,0 +1,79 @@
+//! The entries of a store: one record each. `docs/store-format.md` specifies them.
+
+use crate::base::bytes::copy;
+use crate::base::ids::ValueKey;
+use crate::persist::varint::{self, MAX_COUNT};
+use crate::producer::record::Target;
+use crate::producer::spool::StoredRecord;
+
+/// The room that an entry usually has to have before its record.
+pub(super) const HEADER_LEN: usize = 9;
+
+// The flags in the first byte. In format 1, that is a key below 128.
+const FORMAT_2: u8 = 0x80;
+const HAS_PARTITION: u8 = 1;
+
+/// Writes the entry of a record, and returns its size. That is more than `out` has if it does not fit.
+pub(crate) fn encode(record: &StoredRecord<'_>, out: &mut [u8]) -> usize {
+    let (mut flags, mut len) =
+        (FORMAT_2, varint::put(&[record.owner.get().into(), record.number], out, 1));
+    if let Some(Target::Index(index)) = record.target {
+        (flags, len) = (flags | HAS_PARTITION, varint::put(&[index as u64], out, len));
+    }
+    copy(&[flags], out);
+    len + copy(record.bytes, out.get_mut(len..).unwrap_or_default())
+}
+
+/// Returns the record of an entry in either format, or `None` if it is malformed.
+#[inline(never)]
+pub(crate) fn decode(entry: &[u8]) -> Option<StoredRecord<'_>> {
+    let (&flags, mut bytes) = entry.split_first()?;
+    let (owner, number, target) = if flags & FORMAT_2 == 0 {
+        let number;
+        (number, bytes) = bytes.split_first_chunk()?;
+        (flags.into(), u64::from_le_bytes(*number), None)
+    } else {
+        let (owner, number) = (varint::take(&mut bytes)?, varint::take(&mut bytes)?);
+        let partition =
+            if flags & HAS_PARTITION == 0 { None } else { Some(varint::take(&mut bytes)? as i32) };
+        (owner as u16, number, Some(Target::of(partition, key_of(bytes))))
+    };
+    (number < MAX_COUNT).then_some(StoredRecord {
+        owner: ValueKey::new(owner)?,
+        number,
+        target,
+        bytes,
+    })
+}
+
+fn key_of(mut record: &[u8]) -> Option<&[u8]> {
+    // In zigzag encoding, null is odd.
+    let len = varint::take(&mut record).filter(|len| len % 2 == 0)? / 2;
+    record.get(..len as usize)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_entry_has_the_specified_bytes() {
+        let (bytes, owner) = (b"\x0cgarden\x023\x00", ValueKey::new(2).unwrap());
+        let keyed = (Target::of(None, Some(b"garden")), &b"\x80\x02\xac\x02"[..]);
+        for (target, header) in [keyed, (Target::Index(7), b"\x81\x02\xac\x02\x07")] {
+            let (record, mut out) =
+                (StoredRecord { owner, number: 300, target: Some(target), bytes }, [0xa5; 20]);
+            let len = encode(&record, &mut out);
+            assert_eq!(
+                (&out[..len], encode(&record, &mut [])),
+                (&[header, bytes].concat()[..], len)
+            );
+            let read = decode(&out[..len]).unwrap();
+            assert_eq!(
+                (read.owner, read.number, read.target, read.bytes),
+                (owner, 300, Some(target), &bytes[..])
+            );
+            assert!((0..header.len()).all(|len| decode(&out[..len]).is_none()));
+        }
+    }
+}

@@ -1,0 +1,257 @@
+//! Carries the state of the parts to the values of a store, and back.
+
+use crate::base::fingerprint::Fingerprint;
+use crate::base::ids::{BacklogId, TopicId, ValueKey};
+use crate::persist::entry::HEADER_LEN;
+use crate::persist::format1::{FIRST_OFFSET_KEY, Slot};
+use crate::persist::journal::{Item, Journal};
+use crate::persist::value::{self, IdentitySnapshot, OffsetSnapshot, Value, ValueBuffer};
+use crate::producer::durable::snapshot::Part;
+use crate::producer::spool::Totals;
+use crate::status::cause::{Cause, StoreFault};
+
+/// The usual size of a value, with a short name.
+const TYPICAL_VALUE_LEN: usize = 48;
+
+/// The findings of the first pass through the values.
+#[derive(Default)]
+pub(crate) struct Survey {
+    pub(crate) totals: Totals,
+    pub(crate) device: Fingerprint,
+    pub(crate) has_lost_values: bool,
+    pub(crate) has_format_1: bool,
+}
+
+impl Journal<'_, '_> {
+    /// Prepares to load the store. Returns the number of values that the client can have, and their size.
+    pub(crate) fn begin_restore(&mut self, max_key: u16, max_entry: usize) -> (usize, usize) {
+        (self.state.max_key, self.state.max_entry, self.state.offsets) = (max_key, max_entry, 0);
+        self.producer.begin_restore();
+        self.consumer.limit(max_key / 2 + 1);
+        let count = 2 + 2 * self.producer.capacity() + self.consumer.capacity();
+        (count, count * TYPICAL_VALUE_LEN)
+    }
+
+    /// Restores a value that depends on no other.
+    pub(crate) fn survey(
+        &mut self,
+        survey: &mut Survey,
+        key: ValueKey,
+        value: &[u8],
+    ) -> Result<(), Cause> {
+        if value::is_newer(value) {
+            return Err(Cause::Store(StoreFault::NewerFormat));
+        }
+        value::merge_totals(value, &mut survey.totals);
+        match Value::decode(value) {
+            Some(Value::Identity(identity)) => {
+                (self.state.identity_key, survey.device) = (Some(key), identity.device);
+                self.cx.cluster.restore(identity.cluster, identity.cluster_changes);
+                self.producer.restore_identity(identity.producer);
+            }
+            Some(Value::Backlog(backlog)) => {
+                self.producer
+                    .restore_backlog(key, value::name_of(value), &backlog)
+                    .map_err(Cause::Limit)?;
+            }
+            Some(_) => {}
+            None if Slot::decode(value).is_some() => {
+                survey.has_format_1 |= key.get() < FIRST_OFFSET_KEY
+            }
+            None => survey.has_lost_values = true,
+        }
+        Ok(())
+    }
+
+    /// Restores a value in the second pass.
+    pub(crate) fn restore(&mut self, key: ValueKey, value: &[u8]) -> Result<(), Cause> {
+        self.state.offsets += u16::from(self.offset_in(value).is_some());
+        match Value::decode(value) {
+            Some(Value::Partition(partition)) => {
+                self.producer.restore_partition(self.cx, key, &partition).map_err(Cause::Limit)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Restores the totals, before the second pass. The store has synced the records before `synced_end`, if that is not 0.
+    pub(crate) fn restore_totals(&mut self, totals: &Totals, synced_end: u64) {
+        // Only a store that knows the numbers of its entries compacts them.
+        self.producer.restore_totals(
+            Totals { stored: totals.stored.max(synced_end), ..*totals },
+            synced_end > 0,
+        );
+    }
+
+    /// Starts the producer after the first census. `member` is the value with the member id.
+    pub(crate) fn end_restore(&mut self, survey: &Survey, member: &[u8]) {
+        if self.state.device.is_empty() {
+            self.state.device = survey.device;
+        }
+        let (_, member_id) = value::decode_member(member);
+        if self.state.device == survey.device {
+            self.member.restore_id(self.cx, member_id);
+        } else {
+            // Without a device id, the store may or may not be a copy.
+            if survey.device.is_empty() {
+                self.producer.renounce_id()
+            } else {
+                self.producer.disown()
+            }
+            if !member_id.is_empty() {
+                self.member.mark_id_unsaved(self.cx);
+            }
+        }
+        if survey.has_lost_values {
+            self.producer.distrust_store(self.cx);
+        }
+        self.producer.start_durable(
+            self.cx,
+            self.state.max_entry.saturating_sub(HEADER_LEN),
+            self.state.max_key / 4,
+        );
+    }
+
+    pub(crate) fn handle_name(&mut self, id: BacklogId, value: &[u8]) {
+        self.producer.handle_name(self.cx, id, value::name_of(value));
+    }
+
+    /// Returns the offset in a value and the name of its topic, unless it belongs to an earlier cluster.
+    fn offset_in<'v>(&self, value: &'v [u8]) -> Option<(OffsetSnapshot, &'v [u8])> {
+        let (offset, name) = match Value::decode(value) {
+            Some(Value::Offset(offset)) => (offset, value::name_of(value)),
+            _ => Slot::decode(value).map(|(slot, name)| (slot.to_offset(), name))?,
+        };
+        (offset.cluster_changes == self.cx.cluster.changes()).then_some((offset, name))
+    }
+
+    /// Restores a value if it is an offset in a topic. Returns the number of partitions that the topic had then.
+    pub(crate) fn restore_offset(
+        &mut self,
+        topic: TopicId,
+        key: ValueKey,
+        value: &[u8],
+    ) -> Option<i32> {
+        let (offset, _) =
+            self.offset_in(value).filter(|(_, name)| *name == self.cx.topic_name(topic))?;
+        self.consumer.restore_partition(topic, offset.index, offset.offset, key);
+        Some(offset.partition_count)
+    }
+
+    pub(crate) fn max_key(&self) -> u16 {
+        self.state.max_key
+    }
+
+    /// Returns `true` if an item replaces an offset in a topic that the program no longer reads.
+    fn evicts_offset(&self, item: Item) -> bool {
+        matches!(item, Item::Offset(_))
+            && usize::from(self.state.offsets) >= self.consumer.capacity()
+    }
+
+    /// Returns the first key that may be free for an item.
+    pub(crate) fn first_candidate_key(&self, item: Item) -> u16 {
+        if self.evicts_offset(item) { 1 } else { self.state.used_keys.saturating_add(1) }
+    }
+
+    /// Returns `true` if an item may take the key of a value.
+    pub(crate) fn may_replace(&self, item: Item, value: &[u8]) -> bool {
+        match self.offset_in(value) {
+            Some((_, name)) => {
+                self.evicts_offset(item)
+                    && self.consumer.topics().all(|topic| self.cx.topic_name(topic) != name)
+            }
+            None => {
+                !self.evicts_offset(item)
+                    && matches!(Value::decode(value), None | Some(Value::Free | Value::Offset(_)))
+            }
+        }
+    }
+
+    /// Gives a key to an item that had none.
+    pub(crate) fn claim_key(&mut self, item: Item, key: ValueKey) {
+        if !self.evicts_offset(item) {
+            self.state.used_keys = key.get();
+            self.state.offsets += u16::from(matches!(item, Item::Offset(_)));
+        }
+        self.state.saving = Some((item, key));
+    }
+
+    /// Writes the current value of an item, and returns its size. If it changes meanwhile, it is saved once more.
+    ///
+    /// For a backlog, `out` has to begin with the `name_len` bytes of the name that it has in the store, if any.
+    pub(crate) fn begin_save(
+        &mut self,
+        item: Item,
+        key: ValueKey,
+        name_len: usize,
+        out: &mut ValueBuffer,
+    ) -> usize {
+        (self.state.saving, self.state.has_unsynced_values) = (Some((item, key)), true);
+        let (value, name_len) = match self.snapshot(item, key) {
+            Some((value, TopicId::NONE)) => (value, name_len),
+            Some((value, topic)) => (value, value::put_name(self.cx.topic_name(topic), out)),
+            None => {
+                self.state.used_keys = self.state.used_keys.min(key.get() - 1);
+                (Value::Free, 0)
+            }
+        };
+        value.encode(self.producer.totals(), name_len, out)
+    }
+
+    /// Returns the value of an item and the topic that it names, or `None` if the item is gone.
+    fn snapshot(&mut self, item: Item, key: ValueKey) -> Option<(Value, TopicId)> {
+        let (cluster, cluster_changes) = (self.cx.cluster.id(), self.cx.cluster.changes());
+        Some(match item {
+            Item::Producer(Part::Identity) => {
+                self.state.identity_key = Some(key);
+                let (producer, device) = (self.producer.snapshot_identity(), self.state.device);
+                (
+                    Value::Identity(IdentitySnapshot {
+                        producer,
+                        cluster,
+                        cluster_changes,
+                        device,
+                    }),
+                    TopicId::NONE,
+                )
+            }
+            Item::Producer(Part::Backlog(id)) => {
+                let (backlog, topic) = self.producer.snapshot_backlog(id, key)?;
+                (Value::Backlog(backlog), topic)
+            }
+            Item::Producer(Part::Partition(id)) => (
+                Value::Partition(self.producer.snapshot_partition(self.cx, id, key)?),
+                TopicId::NONE,
+            ),
+            Item::Offset(id) => {
+                let partition = self.consumer.begin_store_commit(id, key)?;
+                let (topic, index, offset) =
+                    (partition.topic(), partition.index(), partition.committing()?);
+                let partition_count = self.cx.topics.partition_count(topic);
+                (
+                    Value::Offset(OffsetSnapshot {
+                        index,
+                        partition_count,
+                        offset,
+                        cluster_changes,
+                    }),
+                    topic,
+                )
+            }
+        })
+    }
+
+    pub(crate) fn end_save(&mut self) {
+        self.state.saving = None;
+    }
+
+    /// Writes the value with the member id, and returns its size.
+    pub(crate) fn begin_save_member(&mut self, out: &mut ValueBuffer) -> usize {
+        self.state.has_unsynced_values = true;
+        value::encode_member(self.member.id(self.cx), out)
+    }
+
+    pub(crate) fn end_save_member(&mut self, value: &[u8]) {
+        self.member.handle_id_saved(self.cx, value::decode_member(value).1);
+    }
+}

@@ -1,0 +1,288 @@
+//! The values of store format 2. `docs/store-format.md` specifies them.
+
+use crate::base::bytes::copy;
+use crate::base::fingerprint::Fingerprint;
+use crate::base::ids::ValueKey;
+use crate::persist::varint::{self, MAX_COUNT};
+use crate::producer::backlog::{Origin, Routing};
+use crate::producer::checkpoint::Source;
+use crate::producer::durable::snapshot::{BacklogSnapshot, PartitionSnapshot};
+use crate::producer::identity::ProducerEpoch;
+use crate::producer::record::Target;
+use crate::producer::spool::Totals;
+
+/// The key of the member id.
+pub(crate) const MEMBER_KEY: u16 = 0;
+
+/// The size of the longest name in a value. Kafka allows 249 bytes.
+const MAX_NAME_LEN: usize = 255;
+
+/// Room for any value.
+pub(crate) type ValueBuffer = [u8; MAX_NAME_LEN + 97];
+
+const TOTALS: usize = 7;
+const MAX_FIELDS: usize = 12;
+
+// The last byte. In format 1, that is 0 or a part of a name, and UTF-8 has none of these.
+pub(super) const FREE: u8 = 0xf8;
+const IDENTITY: u8 = 0xf9;
+const BACKLOG: u8 = 0xfa;
+const PARTITION: u8 = 0xfb;
+const OFFSET: u8 = 0xfc;
+
+// The flags of a partition.
+const MIGRATED: u64 = 1;
+const UNCERTAIN: u64 = 2;
+
+/// The contents of a value, besides a topic's name and the totals.
+pub(crate) enum Value {
+    /// The key can be used again.
+    Free,
+    Identity(IdentitySnapshot),
+    Backlog(BacklogSnapshot),
+    Partition(PartitionSnapshot),
+    Offset(OffsetSnapshot),
+}
+
+/// The cluster and the device to which a store belongs, and its producer id.
+pub(crate) struct IdentitySnapshot {
+    pub(super) producer: ProducerEpoch,
+    pub(super) cluster: Fingerprint,
+    pub(super) cluster_changes: u32,
+    pub(super) device: Fingerprint,
+}
+
+/// The committed offset of a consumer without a group.
+pub(crate) struct OffsetSnapshot {
+    pub(super) index: i32,
+    pub(super) partition_count: i32,
+    pub(super) offset: i64,
+    pub(super) cluster_changes: u32,
+}
+
+/// Copies a name to where [`Value::encode`] expects it, and returns its size.
+pub(crate) fn put_name(name: &[u8], out: &mut ValueBuffer) -> usize {
+    // No cluster has a topic with a longer name, or with what is left of it.
+    copy(name.get(..MAX_NAME_LEN).unwrap_or(name), out)
+}
+
+/// Returns the name in a value.
+pub(crate) fn name_of(value: &[u8]) -> &[u8] {
+    let [body @ .., len, _] = value else { return &[] };
+    body.get(..usize::from(*len)).unwrap_or_default()
+}
+
+/// Returns `true` if a later release has written a value.
+pub(crate) fn is_newer(value: &[u8]) -> bool {
+    value.last().is_some_and(|kind| *kind > OFFSET)
+}
+
+/// Raises `totals` to the counts in a value.
+pub(crate) fn merge_totals(value: &[u8], totals: &mut Totals) {
+    let Totals { oldest, stored, delivered, refused, lost, discarded, uncertain } = totals;
+    let numbers = numbers_of(value).unwrap_or_default();
+    for (total, number) in
+        [oldest, stored, delivered, refused, lost, discarded, uncertain].iter_mut().zip(&numbers)
+    {
+        **total = count(*number).max(**total);
+    }
+}
+
+/// Returns the totals and the fields of a value. Missing ones are 0, and further ones are ignored.
+#[inline(never)]
+fn numbers_of(value: &[u8]) -> Option<[u64; TOTALS + MAX_FIELDS]> {
+    let [body @ .., name_len, FREE..=OFFSET] = value else { return None };
+    let (mut bytes, mut numbers) = (body.get(usize::from(*name_len)..)?, [0; TOTALS + MAX_FIELDS]);
+    for number in &mut numbers {
+        if !bytes.is_empty() {
+            *number = varint::take(&mut bytes)?;
+        }
+    }
+    Some(numbers)
+}
+
+impl Value {
+    /// Completes a value that begins with a name of `name_len` bytes, and returns its size.
+    #[inline(never)]
+    pub(crate) fn encode(&self, totals: &Totals, name_len: usize, out: &mut ValueBuffer) -> usize {
+        let Totals { oldest, stored, delivered, refused, lost, discarded, uncertain } = *totals;
+        let len = varint::put(
+            &[oldest, stored, delivered, refused, lost, discarded, uncertain],
+            out,
+            name_len,
+        );
+        let (kind, fields): (u8, &[u64]) = match self {
+            Self::Free => (FREE, &[]),
+            Self::Identity(IdentitySnapshot { producer, cluster, cluster_changes, device }) => (
+                IDENTITY,
+                &[
+                    (*cluster_changes).into(),
+                    bias(producer.id),
+                    producer.epoch as u64,
+                    cluster.pack(),
+                    device.pack(),
+                ],
+            ),
+            Self::Backlog(BacklogSnapshot { origin, cursor, routing }) => (
+                BACKLOG,
+                &[*origin as u64, *cursor, routing.count as u64, bias(routing.sticky.into())],
+            ),
+            Self::Partition(partition) => (PARTITION, &partition_fields(partition)),
+            Self::Offset(OffsetSnapshot { index, partition_count, offset, cluster_changes }) => (
+                OFFSET,
+                &[(*cluster_changes).into(), *index as u64, *partition_count as u64, bias(*offset)],
+            ),
+        };
+        let len = varint::put(fields, out, len);
+        len + copy(&[name_len as u8, kind], out.get_mut(len..).unwrap_or_default())
+    }
+
+    /// Returns `None` if the value has another format, or is malformed.
+    #[inline(never)]
+    pub(crate) fn decode(value: &[u8]) -> Option<Self> {
+        let numbers = numbers_of(value)?;
+        Some(match (*value.last()?, numbers.last_chunk::<MAX_FIELDS>()?) {
+            (FREE, _) => Self::Free,
+            (IDENTITY, &[changes, id, epoch, cluster, device, ..]) => {
+                Self::Identity(IdentitySnapshot {
+                    producer: ProducerEpoch { id: unbias(id), epoch: epoch as i16 },
+                    cluster: Fingerprint::unpack(cluster),
+                    cluster_changes: changes as u32,
+                    device: Fingerprint::unpack(device),
+                })
+            }
+            (BACKLOG, &[origin, cursor, partitions, sticky, ..]) => {
+                Self::Backlog(BacklogSnapshot {
+                    origin: *[Origin::Own, Origin::Held, Origin::Released].get(origin as usize)?,
+                    cursor: count(cursor),
+                    routing: Routing { count: partitions as i32, sticky: unbias(sticky) as i32 },
+                })
+            }
+            (PARTITION, fields) => Self::Partition(partition_of(fields)?),
+            (OFFSET, &[changes, index, partitions, offset, ..]) => Self::Offset(OffsetSnapshot {
+                index: index as i32,
+                partition_count: partitions as i32,
+                offset: unbias(offset),
+                cluster_changes: changes as u32,
+            }),
+            _ => return None,
+        })
+    }
+}
+
+fn partition_fields(partition: &PartitionSnapshot) -> [u64; MAX_FIELDS] {
+    let flag = |is_set, bit| if is_set { bit } else { 0 };
+    [
+        partition.cluster_changes.into(),
+        bias(partition.producer.id),
+        partition.producer.epoch as u64,
+        partition.sequence as u64,
+        partition.backlog.get().into(),
+        match partition.source {
+            Source::Index(index) => bias(index.into()),
+            Source::Format1 => 0,
+        },
+        (partition.target.pack() as u32).into(),
+        partition.done,
+        partition.reserved.into(),
+        partition.reserved_end,
+        bias(partition.log_offset),
+        flag(partition.is_migrated, MIGRATED) | flag(partition.is_uncertain, UNCERTAIN),
+    ]
+}
+
+fn partition_of(fields: &[u64; MAX_FIELDS]) -> Option<PartitionSnapshot> {
+    let [
+        changes,
+        id,
+        epoch,
+        sequence,
+        backlog,
+        source,
+        target,
+        done,
+        reserved,
+        reserved_end,
+        log_offset,
+        flags,
+    ] = *fields;
+    Some(PartitionSnapshot {
+        cluster_changes: changes as u32,
+        producer: ProducerEpoch { id: unbias(id), epoch: epoch as i16 },
+        sequence: sequence as i32,
+        backlog: ValueKey::new(backlog as u16)?,
+        source: if source == 0 { Source::Format1 } else { Source::Index(unbias(source) as i32) },
+        target: Target::unpack(target as i32),
+        done: count(done),
+        reserved: reserved as u32,
+        reserved_end: count(reserved_end),
+        log_offset: unbias(log_offset),
+        is_migrated: flags & MIGRATED != 0,
+        is_uncertain: flags & UNCERTAIN != 0,
+    })
+}
+
+fn count(number: u64) -> u64 {
+    number % MAX_COUNT
+}
+
+/// Adds 2, so that Kafka's -1 and -2 take one byte.
+fn bias(number: i64) -> u64 {
+    number.wrapping_add(2) as u64
+}
+
+fn unbias(number: u64) -> i64 {
+    (number as i64).wrapping_sub(2)
+}
+
+/// Writes the value of [`MEMBER_KEY`], and returns its size.
+pub(super) fn encode_member(member_id: &[u8], out: &mut ValueBuffer) -> usize {
+    let (producer, member) = out.split_at_mut(size_of::<i64>());
+    copy(&(-1_i64).to_le_bytes(), producer) + copy(member_id, member)
+}
+
+/// Returns the producer id of format 1, or -1, and the member id.
+pub(crate) fn decode_member(value: &[u8]) -> (i64, &[u8]) {
+    value
+        .split_first_chunk()
+        .map_or((-1, &[]), |(producer, member)| (i64::from_le_bytes(*producer), member))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_value_has_the_specified_bytes() {
+        let mut out: ValueBuffer = [0xa5; _];
+        let totals =
+            Totals { oldest: 5, stored: 300, delivered: 4, refused: 1, ..Totals::default() };
+        let value = Value::Backlog(BacklogSnapshot {
+            origin: Origin::Own,
+            cursor: 3,
+            routing: Routing { count: 6, sticky: 2 },
+        });
+        let len = value.encode(&totals, put_name(b"rain", &mut out), &mut out);
+        assert_eq!(out[..len], *b"rain\x05\xac\x02\x04\x01\0\0\0\0\x03\x06\x04\x04\xfa");
+    }
+
+    #[test]
+    fn each_kind_survives_decoding_and_encoding() {
+        let partition = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 3];
+        for (kind, fields) in [(FREE, 0), (IDENTITY, 5), (BACKLOG, 4), (PARTITION, 12), (OFFSET, 4)]
+        {
+            let bytes =
+                [b"rain", &[21, 22, 23, 24, 25, 26, 27][..], &partition[..fields], &[4, kind]]
+                    .concat();
+            let (mut totals, mut out): (_, ValueBuffer) = (Totals::default(), [0xa5; _]);
+            merge_totals(&bytes, &mut totals);
+            let len = Value::decode(&bytes).unwrap().encode(
+                &totals,
+                put_name(name_of(&bytes), &mut out),
+                &mut out,
+            );
+            assert_eq!(out[..len], bytes);
+            assert!((0..len).all(|len| Value::decode(&bytes[..len]).is_none()));
+        }
+    }
+}

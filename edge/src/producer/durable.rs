@@ -1,0 +1,33 @@
+//! The producer with a store.
+//!
+//! A record goes to the store as it is ([`intake`]), and leaves memory. Once its topic's metadata is known, it is read back and
+//! gets its partition ([`load`], [`routing`]). Its sequence number is saved before it is sent ([`reservation`]), and its
+//! acknowledgement before it is reported ([`snapshot`]).
+//!
+//! Only the store's task assigns records, reserves them and frees slots, and only while all values are synced. So the values
+//! that survive a loss of power always agree.
+
+pub(crate) mod census;
+mod inheritance;
+pub(crate) mod intake;
+pub(crate) mod load;
+pub(crate) mod migrated;
+mod names;
+mod reservation;
+mod routing;
+pub(crate) mod snapshot;
+mod whereabouts;
+
+use crate::context::Context;
+use crate::producer::Producer;
+
+impl Producer<'_> {
+    /// Makes the next change that needs all values to be synced. Returns `false` if there is none.
+    pub(crate) fn advance_durable(&mut self, cx: &mut Context<'_>) -> bool {
+        self.advance_reservations(cx)
+            || self.settle_inheritance(cx)
+            || self.advance_routing(cx)
+            || self.return_unneeded_topic(cx)
+            || self.prepare_intake(cx).is_some()
+    }
+}

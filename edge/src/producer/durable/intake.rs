@@ -1,0 +1,103 @@
+//! Hands new records to the store, in the order in which they were accepted.
+
+use crate::base::ids::{BacklogId, TopicId};
+use crate::base::wakers::Interest;
+use crate::context::Context;
+use crate::producer::Producer;
+use crate::producer::backlog::Backlog;
+use crate::producer::checkpoint::Saved;
+use crate::producer::entry::State;
+use crate::producer::ledger::Subject;
+use crate::producer::record::Target;
+use crate::producer::spool::StoredRecord;
+use crate::status::cause::{Cause, Limit};
+use crate::status::problems::Scope;
+use crate::status::report::Reason;
+
+impl Producer<'_> {
+    fn unpushed(&self) -> Option<(TopicId, Target, &[u8])> {
+        let (entry, bytes) = self.buffer.record(self.spool.unpushed?)?;
+        let State::Unpartitioned { topic, target } = entry.state else { return None };
+        Some((topic, target, bytes))
+    }
+
+    /// Returns the oldest record that the store does not have, once the store knows its topic.
+    pub(crate) fn next_unpushed(&self) -> Option<StoredRecord<'_>> {
+        let (topic, target, bytes) = self.unpushed()?;
+        let backlog = self
+            .backlogs
+            .get(self.own_backlog(topic)?)
+            .filter(|known| known.saved == Saved::Current)?;
+        Some(StoredRecord {
+            owner: backlog.key?,
+            number: self.spool.pushed_end,
+            target: Some(target),
+            bytes,
+        })
+    }
+
+    /// Adds a backlog for the next record if it has none, or frees a slot for that. Returns `None` if nothing changes.
+    pub(super) fn prepare_intake(&mut self, cx: &mut Context<'_>) -> Option<()> {
+        let (topic, ..) = self.unpushed()?;
+        let lacked_backlog = core::mem::take(&mut self.spool.lacks_backlog);
+        if self.own_backlog(topic).is_some() {
+            return None;
+        }
+        if let Some(id) = self.backlogs.vacancy() {
+            let backlog = Backlog::new(cx.topic_name(topic), self.spool.pushed_end);
+            self.backlogs.insert(id, Backlog { topic, saved: Saved::Behind, ..backlog });
+            cx.resolve(Scope::Intake);
+        } else if let Some(id) = self.spare_backlog() {
+            self.retire_backlog(id);
+        } else {
+            self.spool.lacks_backlog = true;
+            self.flush(cx);
+            cx.raise(Scope::Intake, Cause::Limit(Limit::Topics));
+            // Stored records may use more memory now.
+            return (!lacked_backlog).then_some(());
+        }
+        Some(())
+    }
+
+    /// Returns an empty backlog, if possible of a topic that the program does not use.
+    fn spare_backlog(&self) -> Option<BacklogId> {
+        let empty = self.backlogs.iter().filter(|(id, _)| self.pending(*id) == 0);
+        empty.min_by_key(|(_, known)| known.topic != TopicId::NONE).map(|(id, _)| id)
+    }
+
+    /// Notes that the record of [`next_unpushed`](Self::next_unpushed) was pushed.
+    pub(crate) fn handle_pushed(&mut self, cx: &mut Context<'_>) {
+        let id = self.unpushed().and_then(|(topic, ..)| self.own_backlog(topic));
+        let Some(backlog) = id.and_then(|id| self.backlogs.get_mut(id)) else { return };
+        if backlog.unassigned == 0 {
+            backlog.cursor = self.spool.pushed_end;
+            cx.resolve(Scope::Intake);
+        }
+        backlog.unassigned += 1;
+        if backlog.candidate.is_none() {
+            cx.topics.invalidate(backlog.topic);
+        }
+        self.remove_unpushed();
+    }
+
+    /// Refuses that record instead, since it was accepted before the store's limit was known. All others must be synced.
+    pub(crate) fn refuse_unpushed(&mut self, cx: &mut Context<'_>) {
+        self.ledger.remember_refusal(Subject::Stored(self.spool.pushed_end), Reason::TooLarge);
+        self.remove_unpushed();
+        self.spool.totals.stored = self.spool.pushed_end;
+        self.spool.totals.refused += 1;
+        self.save_identity(cx);
+        cx.wake(Interest::Room);
+    }
+
+    fn remove_unpushed(&mut self) {
+        let Some(position) = self.spool.unpushed else { return };
+        let mut newer = self.buffer.entries(self.buffer.following(position));
+        let next = newer.find(|(_, entry)| matches!(entry.state, State::Unpartitioned { .. }));
+        drop(newer);
+        self.spool.unpushed = next.map(|(position, _)| position);
+        self.spool.pushed_end += 1;
+        self.spool.lacks_room = false;
+        self.buffer.remove(position);
+    }
+}

@@ -1,0 +1,294 @@
+//! Reads stored records back to send them.
+//!
+//! The records of a partition that cannot send stay in the store, and a later pass picks them up.
+
+use crate::base::bytes::copy;
+use crate::base::ids::BacklogId;
+use crate::context::Context;
+use crate::producer::Producer;
+use crate::producer::checkpoint::{Check, Doubt, Saved};
+use crate::producer::durable::census::Numbering;
+use crate::producer::durable::whereabouts::Owner;
+use crate::producer::entry::{Entry, State};
+use crate::producer::partition::Partition;
+use crate::producer::record::{PartitionId, Target};
+use crate::producer::spool::{CensusState, StoredRecord};
+use core::ops::ControlFlow;
+
+/// The other demands on the buffer, as the eighths of it that loaded records may use.
+#[derive(Clone, Copy)]
+pub(crate) enum Pressure {
+    /// The consumer waits for its share of the memory.
+    ConsumerWaiting = 1,
+    /// New records need room on their way to the store.
+    Normal = 2,
+    /// New records wait until stored ones are delivered.
+    StoreFull = 6,
+}
+
+/// The progress of one pass through the store.
+pub(crate) struct Load {
+    numbering: Numbering,
+    pressure: Pressure,
+    /// The number of backlogs and partitions that still take records.
+    takers: u32,
+    /// Each of them has got all of its records before this one.
+    reached: u64,
+    is_cut_short: bool,
+}
+
+impl Partition {
+    /// Returns `true` if the store has records of the partition that are not in memory.
+    fn has_spilled(&self) -> bool {
+        self.appended > self.next_to_queue()
+    }
+
+    /// Returns `true` if records may be loaded. Of those that a broker keeps refusing, only one is, to find out when it
+    /// accepts them.
+    fn accepts_load(&self) -> bool {
+        match self.checkpoint.check {
+            Check::Skipping(1..) => true,
+            _ if self.checkpoint.doubt == Doubt::Migrated => false,
+            _ => {
+                (self.leader.is_some() || self.is_new)
+                    && (!self.keeps_failing() || self.queue.is_empty())
+            }
+        }
+    }
+
+    fn wants_load(&self) -> bool {
+        self.has_spilled() && self.accepts_load()
+    }
+}
+
+impl Producer<'_> {
+    /// Returns `true` if the store has records to send, and there is room for them.
+    pub(crate) fn poll_load(&mut self, cx: &mut Context<'_>, pressure: Pressure) -> bool {
+        let pressure = self.adjust(pressure);
+        if !self.has_room(pressure) {
+            self.spill_stalled();
+        }
+        let is_wanted = self.partitions.values().any(Partition::wants_load)
+            || self.backlogs.ids().any(|id| self.can_assign(cx, id));
+        if is_wanted && !self.has_room(pressure) {
+            // Batches cannot grow any more.
+            self.flush(cx);
+            return false;
+        }
+        is_wanted
+    }
+
+    fn adjust(&self, pressure: Pressure) -> Pressure {
+        // A broker recognizes a batch only if it is sent again whole.
+        let lacks_reserved =
+            |known: &Partition| known.checkpoint.reserved > known.queue.len() && known.wants_load();
+        let needs_more = self.spool.lacks_backlog || self.partitions.values().any(lacks_reserved);
+        if needs_more { Pressure::StoreFull } else { pressure }
+    }
+
+    fn has_room(&self, pressure: Pressure) -> bool {
+        !self.spool.lacks_room && !self.buffer.is_above(pressure as usize, 0)
+    }
+
+    /// Removes the records from memory that cannot be sent at the moment.
+    fn spill_stalled(&mut self) {
+        for partition in self.partitions.values_mut() {
+            // With a leader, one record would be loaded again at once.
+            let probes = u32::from(partition.leader.is_some());
+            if !partition.accepts_load()
+                && partition.queue.len() > probes
+                && partition.in_flight == 0
+            {
+                while partition.queue.pop(&mut self.buffer).is_some() {}
+                partition.rewind();
+                partition.checkpoint.next = partition.checkpoint.done;
+                self.spool.lacks_room = false;
+            }
+        }
+    }
+
+    /// Returns `true` if records are on their way to a broker that takes them.
+    pub(crate) fn is_draining_store(&self) -> bool {
+        self.partitions
+            .values()
+            .any(|known| !known.queue.is_empty() && known.leader.is_some() && known.failures == 0)
+    }
+
+    /// Begins a pass. Also returns the number from which the store has to be read.
+    pub(crate) fn begin_load(&mut self, cx: &Context<'_>, pressure: Pressure) -> (Load, u64) {
+        let (mut start, mut takers, mut has_format_1) = (self.spool.totals.stored, 0, false);
+        for id in self.backlogs.ids() {
+            let can_assign = self.can_assign(cx, id);
+            let Some(backlog) = self.backlogs.get_mut(id) else { continue };
+            backlog.is_loading = can_assign;
+            if can_assign {
+                (start, takers) = (start.min(backlog.cursor), takers + 1);
+            }
+        }
+        for partition in self.partitions.values_mut() {
+            partition.checkpoint.is_loading = partition.wants_load();
+            if partition.checkpoint.is_loading {
+                (start, takers) = (start.min(partition.checkpoint.next), takers + 1);
+                has_format_1 |= partition.checkpoint.is_format_1();
+            }
+        }
+        let start = start.max(self.spool.totals.oldest);
+        let pass = Load {
+            numbering: Numbering::new(start),
+            pressure: self.adjust(pressure),
+            takers,
+            reached: start,
+            is_cut_short: false,
+        };
+        (pass, if has_format_1 { 0 } else { start })
+    }
+
+    /// Takes an entry, which is `None` if it is damaged. Breaks if no more are wanted.
+    pub(crate) fn load(
+        &mut self,
+        cx: &mut Context<'_>,
+        pass: &mut Load,
+        entry: Option<&StoredRecord<'_>>,
+    ) -> ControlFlow<()> {
+        let Some((record, gap)) = pass.numbering.next(entry, self.spool.compacted_end) else {
+            return ControlFlow::Continue(());
+        };
+        if record.target.is_some() && record.number >= self.spool.totals.stored {
+            return ControlFlow::Break(());
+        }
+        let passed = self.pass_gap(!gap.is_empty()).and_then(|()| match self.owner(record) {
+            Some(Owner::Backlog(id, index)) => self.assign_stored(cx, pass, record, id, index),
+            Some(Owner::Partition(id)) => self.load_spilled(cx, pass, record, id),
+            None => Some(()),
+        });
+        if passed.is_some() {
+            pass.reached = pass.numbering.expected;
+        }
+        pass.is_cut_short = passed.is_none() || pass.takers == 0;
+        if pass.is_cut_short { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    }
+
+    /// Returns `None` if there is a gap that a census has to account for first.
+    fn pass_gap(&mut self, is_gap: bool) -> Option<()> {
+        if is_gap && self.spool.census != CensusState::Fresh {
+            self.spool.census = CensusState::Needed;
+            return None;
+        }
+        Some(())
+    }
+
+    /// Gives the record at the cursor of a backlog to its partition. Returns `None` to end the pass.
+    fn assign_stored(
+        &mut self,
+        cx: &mut Context<'_>,
+        pass: &mut Load,
+        record: &StoredRecord<'_>,
+        backlog: BacklogId,
+        index: i32,
+    ) -> Option<()> {
+        if !self.backlogs.get(backlog)?.is_loading {
+            return Some(());
+        }
+        let id = self
+            .routed_partition(backlog, index)
+            .or_else(|| self.add_routed_partition(cx, backlog, index, record.number))?;
+        let partition = self.partitions.get_mut(id)?;
+        if !partition.has_records() {
+            partition.is_pinned = false;
+            partition.checkpoint.done = record.number;
+            if partition.checkpoint.saved == Saved::Current {
+                partition.checkpoint.reported = record.number;
+            }
+        }
+        if partition.leader.is_none() {
+            cx.topics.invalidate(partition.topic);
+        }
+        partition.is_pinned |= matches!(record.target, Some(Target::Index(_)));
+        if !partition.has_spilled() {
+            partition.checkpoint.next = record.number;
+            if partition.accepts_load() {
+                self.enqueue_stored(cx, pass, record, id)?;
+            }
+        }
+        self.partitions.get_mut(id)?.appended += 1;
+
+        let backlog = self.backlogs.get_mut(backlog)?;
+        (backlog.cursor, backlog.unassigned) = (record.number + 1, backlog.unassigned - 1);
+        backlog.is_loading = backlog.unassigned > 0 && backlog.candidate.is_some();
+        pass.takers -= u32::from(!backlog.is_loading);
+        Some(())
+    }
+
+    /// Loads a record that already has its partition. Returns `None` to end the pass.
+    fn load_spilled(
+        &mut self,
+        cx: &mut Context<'_>,
+        pass: &mut Load,
+        record: &StoredRecord<'_>,
+        id: PartitionId,
+    ) -> Option<()> {
+        let checkpoint = &self.partitions.get(id)?.checkpoint;
+        if !checkpoint.is_loading || record.number < checkpoint.next {
+            return Some(());
+        }
+        self.pass_gap(checkpoint.is_format_1() && record.number > checkpoint.next)?;
+        let partition = self.partitions.get_mut(id)?;
+        if let Check::Skipping(count @ 1..) = &mut partition.checkpoint.check {
+            *count -= 1;
+            partition.checkpoint.next = record.number + 1;
+            partition.checkpoint.complete(record.number, true);
+            partition.advance(true);
+        } else {
+            self.enqueue_stored(cx, pass, record, id)?;
+        }
+        let partition = self.partitions.get_mut(id)?;
+        partition.checkpoint.is_loading = partition.wants_load();
+        pass.takers -= u32::from(!partition.checkpoint.is_loading);
+        Some(())
+    }
+
+    /// Copies a record to the queue of its partition. Returns `None` if there is no room.
+    fn enqueue_stored(
+        &mut self,
+        cx: &mut Context<'_>,
+        pass: &Load,
+        record: &StoredRecord<'_>,
+        id: PartitionId,
+    ) -> Option<()> {
+        if !self.has_room(pass.pressure) {
+            return None;
+        }
+        let entry = Entry {
+            is_numbered: true,
+            ..Entry::new(State::Queued { partition: id, next: None }, record.bytes.len())
+        };
+        let position = self.allocate(entry);
+        self.spool.lacks_room = position.is_none();
+        let (bytes, number) = self.buffer.room(position?).split_last_chunk_mut()?;
+        copy(record.bytes, bytes);
+        *number = record.number.to_ne_bytes();
+        self.enqueue(cx, position?, entry, id);
+        self.partitions.get_mut(id)?.checkpoint.next = record.number + 1;
+        Some(())
+    }
+
+    pub(crate) fn end_load(&mut self, pass: &Load) {
+        if !pass.is_cut_short && pass.takers > 0 {
+            // The store has fewer records than were counted.
+            self.spool.census = CensusState::Needed;
+            return;
+        }
+        if self.spool.census == CensusState::Fresh {
+            self.spool.census = CensusState::Old;
+        }
+        // The next pass need not read the records of others again.
+        for backlog in self.backlogs.values_mut().filter(|known| known.is_loading) {
+            backlog.cursor = backlog.cursor.max(pass.reached);
+        }
+        for checkpoint in self.partitions.values_mut().map(|known| &mut known.checkpoint) {
+            if checkpoint.is_loading && !checkpoint.is_format_1() {
+                checkpoint.next = checkpoint.next.max(pass.reached);
+            }
+        }
+    }
+}

@@ -1,0 +1,195 @@
+//! Reserves sequence numbers for records, and acts on what the leader says about those in doubt.
+
+use crate::base::ids::NodeId;
+use crate::base::time::Time;
+use crate::base::wakers::Interest;
+use crate::context::Context;
+use crate::producer::Producer;
+use crate::producer::checkpoint::{Check, Doubt, Saved, Verdict};
+use crate::producer::identity::ProducerEpoch;
+use crate::producer::partition::Partition;
+use crate::producer::record::PartitionId;
+use crate::schedule::Schedule;
+use crate::status::report::Fate;
+
+impl Partition {
+    /// Returns the leader, if it has to be asked which records it has.
+    pub(crate) fn recovers_at(&self) -> Option<NodeId> {
+        self.leader.filter(|_| {
+            self.has_records() && self.checkpoint.check == Check::Pending && self.in_flight == 0
+        })
+    }
+
+    pub(crate) fn check_id(&self) -> u8 {
+        self.checkpoint.check_id
+    }
+
+    pub(crate) fn doubt(&self) -> Doubt {
+        self.checkpoint.doubt
+    }
+
+    pub(crate) fn reserved(&self) -> u32 {
+        self.checkpoint.reserved
+    }
+
+    pub(crate) fn log_offset(&self) -> i64 {
+        self.checkpoint.log_offset
+    }
+
+    /// Returns the distance from the oldest incomplete record to the one with a sequence number.
+    pub(crate) fn distance_to(&self, sequence: i32) -> i32 {
+        // Sequence numbers have 31 bits, and wrap around.
+        sequence.wrapping_sub(self.sequence) << 1 >> 1
+    }
+}
+
+impl Producer<'_> {
+    /// Returns the producer id and epoch that a partition has, or would get.
+    pub(crate) fn producer_of(&self, partition: &Partition) -> ProducerEpoch {
+        if partition.producer.is_valid() { partition.producer } else { self.identity.current }
+    }
+
+    /// Schedules the recovery of partitions that have no batch that would lead a connection to their leader.
+    pub(crate) fn schedule_recovery(&self, cx: &Context<'_>, schedule: &mut Schedule) {
+        for partition in self.partitions.values().filter(|known| known.recovers_at().is_some()) {
+            if partition.reserved() > 0 && partition.queue.is_empty() {
+                schedule.add(cx, partition.leader, partition.retry_at);
+            }
+        }
+    }
+
+    /// Notes the end of a partition's log. Unless a batch is in doubt, its records will come after that.
+    pub(crate) fn observe_log_end(&mut self, id: PartitionId, offset: i64) {
+        if let Some(partition) =
+            self.partitions.get_mut(id).filter(|known| known.doubt() == Doubt::None)
+        {
+            partition.checkpoint.log_offset = offset;
+        }
+    }
+
+    /// Holds the next request of a partition back until `time`.
+    pub(crate) fn postpone(&mut self, id: PartitionId, time: Time) {
+        if let Some(partition) = self.partitions.get_mut(id) {
+            partition.schedule_retry(time);
+        }
+    }
+
+    /// Takes the result of a recovery. The store's task acts on it.
+    pub(crate) fn handle_verdict(
+        &mut self,
+        cx: &mut Context<'_>,
+        id: PartitionId,
+        verdict: Verdict,
+    ) {
+        if let Some(partition) = self.partitions.get_mut(id) {
+            partition.checkpoint.check = Check::Answered(verdict);
+            cx.wake(Interest::Store);
+        }
+    }
+
+    /// Takes each partition a step closer to its next batch. Returns `false` if none has moved.
+    pub(super) fn advance_reservations(&mut self, cx: &mut Context<'_>) -> bool {
+        self.partitions.ids().filter_map(|id| self.advance_reservation(cx, id)).count() > 0
+    }
+
+    fn advance_reservation(&mut self, cx: &mut Context<'_>, id: PartitionId) -> Option<()> {
+        let partition = self.partitions.get_mut(id).filter(|known| known.in_flight == 0)?;
+        match partition.checkpoint.check {
+            Check::Passed if partition.checkpoint.wants_reservation => self.reserve(id),
+            Check::Answered(Verdict::Has { count, is_exact }) => {
+                self.skip_delivered(cx, id, count, is_exact)
+            }
+            Check::Answered(Verdict::Behind) => self.pass_check(cx, id, true),
+            Check::Answered(Verdict::Foreign) => {
+                self.identity.renounce();
+                self.distrust(cx, id, 0);
+                self.pass_check(cx, id, true)
+            }
+            Check::Skipping(count) if count == 0 || partition.appended == partition.completed => {
+                let checkpoint = &partition.checkpoint;
+                let must_renumber = checkpoint.missing > 0
+                    || matches!(checkpoint.doubt, Doubt::Rejected | Doubt::Migrated);
+                self.pass_check(cx, id, must_renumber)
+            }
+            _ => None,
+        }
+    }
+
+    /// Reserves the records in memory. Their batches end at the same records after a restart.
+    fn reserve(&mut self, id: PartitionId) -> Option<()> {
+        let (partition, current) = (self.partitions.get_mut(id)?, self.identity.current);
+        if !current.is_valid() || self.identity.saved != Saved::Current {
+            return None;
+        }
+        partition.checkpoint.wants_reservation = false;
+        partition.checkpoint.reserved_end = self.buffer.number(partition.queue.last()?)? + 1;
+        (partition.checkpoint.reserved, partition.checkpoint.saved) =
+            (partition.queue.len(), Saved::Behind);
+        if partition.producer.id != current.id {
+            (partition.producer, partition.sequence) = (current, 0);
+        }
+        Some(())
+    }
+
+    /// Completes the records that have the first `count` reserved sequence numbers.
+    fn skip_delivered(
+        &mut self,
+        cx: &mut Context<'_>,
+        id: PartitionId,
+        count: u32,
+        is_exact: bool,
+    ) -> Option<()> {
+        let partition = self.partitions.get_mut(id)?;
+        let checkpoint = &mut partition.checkpoint;
+        // It is not known which sequence numbers the missing records had.
+        let (sure, is_all) =
+            (count.saturating_sub(checkpoint.missing), count == checkpoint.reserved);
+        let is_ambiguous =
+            checkpoint.doubt != Doubt::None && !is_all && (!is_exact || sure < count);
+        if checkpoint.doubt == Doubt::Rejected && count > 0 {
+            // That explains the rejection.
+            checkpoint.doubt = Doubt::Sent;
+        }
+        if is_all && checkpoint.missing > 0 {
+            // They were delivered before the store lost them.
+            let missing = core::mem::take(&mut checkpoint.missing);
+            checkpoint.unsaved_delivered += missing;
+            (checkpoint.reserved, checkpoint.saved) = (sure, Saved::Behind);
+            partition.sequence = partition.sequence.wrapping_add_unsigned(missing) & i32::MAX;
+        }
+        checkpoint.check = Check::Skipping(sure.saturating_sub(partition.queue.len()));
+        let end = partition.completed + u64::from(sure);
+        if is_ambiguous {
+            self.distrust(cx, id, sure);
+        }
+        if sure > 0 {
+            self.complete(cx, id, end, Fate::Delivered);
+        }
+        Some(())
+    }
+
+    /// Lets a partition send again.
+    fn pass_check(
+        &mut self,
+        cx: &mut Context<'_>,
+        id: PartitionId,
+        must_renumber: bool,
+    ) -> Option<()> {
+        let partition = self.partitions.get_mut(id)?;
+        // A migrated partition has yet to learn where the log ends.
+        let is_migrated = partition.doubt() == Doubt::Migrated;
+        partition.checkpoint.check = if is_migrated { Check::Pending } else { Check::Passed };
+        partition.rewind();
+        if must_renumber {
+            partition.drop_producer(&mut self.identity);
+        } else if partition.reserved() == 0 {
+            partition.checkpoint.doubt = Doubt::None;
+        }
+        if !partition.has_records() {
+            // No acknowledgement will follow.
+            cx.resolve(partition.scope());
+        }
+        cx.wake(Interest::Network);
+        Some(())
+    }
+}

@@ -1,0 +1,145 @@
+//! Gives slots to the partitions of stored records, frees them, and follows a topic's number of partitions.
+
+use crate::base::ids::BacklogId;
+use crate::context::Context;
+use crate::producer::Producer;
+use crate::producer::backlog::Origin;
+use crate::producer::checkpoint::{Checkpoint, Saved, Source};
+use crate::producer::partition::Partition;
+use crate::producer::record::{PartitionId, Target};
+
+impl Partition {
+    /// Returns `true` if a routing with up to `count` partitions can give records of a backlog to this one.
+    fn is_routed_by(&self, backlog: BacklogId, count: i32) -> bool {
+        self.checkpoint.backlog == backlog
+            && matches!(self.checkpoint.source, Source::Index(index) if index < count)
+    }
+}
+
+impl Producer<'_> {
+    /// Returns `true` if the records of a backlog can get their partitions now.
+    #[inline(never)]
+    pub(super) fn can_assign(&self, cx: &Context<'_>, id: BacklogId) -> bool {
+        let Some(backlog) = self.backlogs.get(id) else { return false };
+        if backlog.unassigned == 0 || backlog.candidate.is_none() || backlog.awaits_slot {
+            return false;
+        }
+        let (old, new) = (backlog.routing.count, cx.topics.partition_count(backlog.topic));
+        let mut is_stuck = false;
+        for partition in
+            self.partitions.values().filter(|known| known.is_routed_by(id, old.max(new)))
+        {
+            if partition.is_closed {
+                return false;
+            }
+            is_stuck |= partition.has_records()
+                && (partition.keeps_failing() || partition.is_pinned && partition.index() >= new);
+        }
+        // A new routing waits until the records of the old one are delivered, unless they cannot be.
+        old == new || is_stuck
+    }
+
+    /// Adds a partition whose first record is at `first`. Returns `None` if the backlog has to wait for a slot.
+    pub(super) fn add_routed_partition(
+        &mut self,
+        cx: &Context<'_>,
+        backlog: BacklogId,
+        index: i32,
+        first: u64,
+    ) -> Option<PartitionId> {
+        let (id, owner) = (self.partitions.vacancy(), self.backlogs.get_mut(backlog)?);
+        owner.awaits_slot = id.is_none();
+        let mut partition =
+            Partition::new(owner.topic, Target::Index(index), 0, self.settings.batch_size);
+        partition.checkpoint = Checkpoint {
+            saved: Saved::Behind,
+            ..Checkpoint::new(backlog, Source::Index(index), first)
+        };
+        match owner
+            .candidate
+            .filter(|_| !self.partitions.values().any(|known| known.is(owner.topic, index)))
+        {
+            // That saves a Metadata request. The broker does not check this epoch.
+            Some((candidate, leader)) if candidate == index && cx.brokers.contains(leader) => {
+                (partition.leader, partition.leader_epoch) = (Some(leader), -1)
+            }
+            _ => partition.is_new = true,
+        }
+        self.partitions.insert(id?, partition);
+        id
+    }
+
+    /// Frees slots, or changes a routing. Returns `false` if there is nothing to do.
+    pub(super) fn advance_routing(&mut self, cx: &mut Context<'_>) -> bool {
+        self.retire_idle(&mut |known| known.is_closed)
+            || self.backlogs.ids().any(|id| self.advance_backlog(cx, id))
+    }
+
+    fn advance_backlog(&mut self, cx: &mut Context<'_>, id: BacklogId) -> bool {
+        if self.backlogs.get(id).is_some_and(|known| known.origin == Origin::Released)
+            && self.pending(id) == 0
+        {
+            self.retire_backlog(id);
+            return true;
+        }
+        let Some(backlog) = self.backlogs.get_mut(id) else { return false };
+        let count = cx.topics.partition_count(backlog.topic);
+        if backlog.awaits_slot {
+            if self.partitions.vacancy().is_some() {
+                backlog.awaits_slot = false;
+                return true;
+            }
+            self.flush(cx);
+            let mut is_first = true;
+            return self.retire_idle(&mut |_| core::mem::take(&mut is_first));
+        }
+        let Some((candidate, _)) = backlog.candidate.filter(|_| count != backlog.routing.count)
+        else {
+            return false;
+        };
+        let widest = count.max(backlog.routing.count);
+        let mut is_affected = |known: &Partition| known.is_routed_by(id, widest);
+        if self.partitions.values().any(is_affected) {
+            let is_drained =
+                self.partitions.values().all(|known| !is_affected(known) || known.is_idle());
+            self.flush(cx);
+            return is_drained && self.retire_idle(&mut is_affected);
+        }
+        if !(0..count).contains(&backlog.routing.sticky) {
+            backlog.routing.sticky = candidate;
+        }
+        (backlog.routing.count, backlog.saved) = (count, Saved::Behind);
+        true
+    }
+
+    /// Frees the slots of the idle partitions that match. Returns `false` if there are none.
+    fn retire_idle(&mut self, matches: &mut dyn FnMut(&Partition) -> bool) -> bool {
+        let mut has_retired = false;
+        for partition in
+            self.partitions.values_mut().filter(|known| known.is_idle() && matches(known))
+        {
+            (partition.checkpoint.is_retired, partition.checkpoint.saved) = (true, Saved::Behind);
+            // From now on, only the cursor says that its records are complete.
+            if let Some(backlog) = self.backlogs.get_mut(partition.checkpoint.backlog) {
+                backlog.saved = Saved::Behind;
+            }
+            has_retired = true;
+        }
+        if has_retired {
+            self.identity.bump();
+        }
+        has_retired
+    }
+
+    /// Frees the slots of a backlog and of its partitions. Its records are discarded, and none may be in memory.
+    pub(super) fn retire_backlog(&mut self, id: BacklogId) {
+        if let Some(backlog) = self.backlogs.get_mut(id) {
+            (backlog.is_retired, backlog.saved) = (true, Saved::Behind);
+        }
+        for partition in self.partitions.values_mut().filter(|known| known.checkpoint.backlog == id)
+        {
+            (partition.checkpoint.is_retired, partition.checkpoint.saved) = (true, Saved::Behind);
+        }
+        self.identity.bump();
+    }
+}

@@ -1,0 +1,106 @@
+//! Tells where a stored record is on its way.
+
+use crate::base::ids::{BacklogId, TopicId};
+use crate::producer::Producer;
+use crate::producer::backlog::Origin;
+use crate::producer::checkpoint::Source;
+use crate::producer::ledger::Subject;
+use crate::producer::partition::Partition;
+use crate::producer::record::{PartitionId, Target, Ticket, TicketKind};
+use crate::producer::spool::StoredRecord;
+use crate::status::report::{Fate, Reason};
+
+/// The owner of a record that is incomplete, as far as the store knows.
+#[derive(Clone, Copy)]
+pub(super) enum Owner {
+    /// It has no partition yet, and would get this one.
+    Backlog(BacklogId, i32),
+    Partition(PartitionId),
+}
+
+impl Producer<'_> {
+    pub(super) fn owner(&self, record: &StoredRecord<'_>) -> Option<Owner> {
+        let key = Some(record.owner);
+        match record.target {
+            Some(target) => self.owner_in(
+                self.backlogs.position(|known| known.key == key)?,
+                target,
+                record.number,
+            ),
+            None => {
+                let owns = |Partition { checkpoint, .. }: &Partition| {
+                    checkpoint.key == key
+                        && checkpoint.is_format_1()
+                        && record.number >= checkpoint.reported
+                };
+                self.partitions.position(owns).map(Owner::Partition)
+            }
+        }
+    }
+
+    fn owner_in(&self, id: BacklogId, target: Target, number: u64) -> Option<Owner> {
+        let backlog = self.backlogs.get(id).filter(|_| number >= self.spool.totals.oldest)?;
+        let index = backlog.routing.index(target);
+        if number >= backlog.cursor {
+            return Some(Owner::Backlog(id, index));
+        }
+        let partition = self.routed_partition(id, index)?;
+        (number >= self.partitions.get(partition)?.checkpoint.reported)
+            .then_some(Owner::Partition(partition))
+    }
+
+    /// Returns the slot for the records that a backlog routes to `index`.
+    pub(super) fn routed_partition(&self, id: BacklogId, index: i32) -> Option<PartitionId> {
+        self.partitions.position(|known| {
+            known.checkpoint.backlog == id && known.checkpoint.source == Source::Index(index)
+        })
+    }
+
+    pub(super) fn partitions_of(&self, id: BacklogId) -> impl Iterator<Item = &Partition> {
+        self.partitions.values().filter(move |known| known.checkpoint.backlog == id)
+    }
+
+    /// Returns the backlog that takes the new records of a topic.
+    pub(super) fn own_backlog(&self, topic: TopicId) -> Option<BacklogId> {
+        self.backlogs.position(|known| known.topic == topic && known.origin == Origin::Own)
+    }
+
+    /// Returns the number of incomplete records of a backlog.
+    #[inline(never)]
+    pub(super) fn pending(&self, id: BacklogId) -> u64 {
+        let assigned = |known: &Partition| {
+            known.appended - known.completed + u64::from(known.checkpoint.missing)
+        };
+        self.backlogs.get(id).map_or(0, |known| known.unassigned)
+            + self.partitions_of(id).map(assigned).sum::<u64>()
+    }
+
+    /// Returns `true` if the store has to keep a record.
+    pub(crate) fn is_needed(&self, record: &StoredRecord<'_>) -> bool {
+        self.owner(record).is_some()
+    }
+
+    /// Returns `true` while entries of format 1 are needed. The store does not know their numbers.
+    pub(crate) fn has_format_1(&self) -> bool {
+        self.partitions.values().any(|known| known.checkpoint.is_format_1())
+    }
+
+    /// Returns what became of a record, or `None` while it waits.
+    pub(crate) fn stored_fate(&self, ticket: Ticket) -> Option<Fate> {
+        let TicketKind::Unpartitioned { topic, target, index } = ticket.0 else { return None };
+        let number = self.spool.first + index;
+        let refusal = self.ledger.refusal(Subject::Stored(number));
+        if self.spool.lost.contains(number) {
+            return Some(Fate::Refused(refusal.unwrap_or(Reason::Invalid)));
+        }
+        let owner = self.own_backlog(topic).and_then(|id| self.owner_in(id, target, number));
+        let is_complete = number < self.ledger.stored
+            && match owner {
+                None => true,
+                // It was too large for the store.
+                Some(Owner::Backlog(..)) => refusal.is_some(),
+                Some(Owner::Partition(_)) => false,
+            };
+        is_complete.then_some(refusal.map_or(Fate::Delivered, Fate::Refused))
+    }
+}

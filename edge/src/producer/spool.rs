@@ -1,0 +1,88 @@
+//! The store's queue of records, as the producer sees it.
+
+use crate::base::ids::ValueKey;
+use crate::producer::entry::Position;
+use crate::producer::record::Target;
+use core::ops::Range;
+
+/// The state of the queue. Records are numbered in the order in which they were accepted, over the life of the store.
+#[derive(Default)]
+pub(super) struct Spool {
+    /// The number of the first record of this run.
+    pub(super) first: u64,
+    /// The oldest record in memory that the store does not have, and its number.
+    pub(super) unpushed: Option<Position>,
+    pub(super) pushed_end: u64,
+    /// The counts as of the values that were saved so far.
+    pub(super) totals: Totals,
+    /// Before this record, compaction has left gaps that are no damage.
+    pub(super) compacted_end: u64,
+    pub(super) census: CensusState,
+    pub(super) lost: LostRanges,
+    /// `true` if the next record to load has not found room, and nothing has left the buffer since.
+    pub(super) lacks_room: bool,
+    /// `true` if the next record to push waits for a backlog slot.
+    pub(super) lacks_backlog: bool,
+    /// The program's decision on inherited records, until it is carried out.
+    pub(super) inheritance: Option<Inheritance>,
+}
+
+/// The counts of records over the life of a store. Each value has a copy, and the highest counts hold.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Totals {
+    /// All records before this one are complete.
+    pub(crate) oldest: u64,
+    /// The number after the newest record that the store has synced.
+    pub(crate) stored: u64,
+    pub(crate) delivered: u64,
+    pub(crate) refused: u64,
+    pub(crate) lost: u64,
+    pub(crate) discarded: u64,
+    pub(crate) uncertain: u64,
+}
+
+/// The age of the counts of records that are only in the store.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) enum CensusState {
+    #[default]
+    Needed,
+    /// They account for each gap that the next pass meets.
+    Fresh,
+    Old,
+}
+
+/// The program's decision on the records that a cloned store has inherited.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Inheritance {
+    Send,
+    Discard,
+}
+
+/// A record as the store keeps it.
+#[derive(Clone, Copy)]
+pub(crate) struct StoredRecord<'r> {
+    /// The key of its backlog or, in format 1, of its partition.
+    pub(crate) owner: ValueKey,
+    pub(crate) number: u64,
+    /// `None` in format 1.
+    pub(crate) target: Option<Target>,
+    pub(crate) bytes: &'r [u8],
+}
+
+/// The records of this run that the store has lost. If there are too many ranges, the last one grows to cover the rest.
+#[derive(Clone, Default)]
+pub(super) struct LostRanges([Range<u64>; 4]);
+
+impl LostRanges {
+    pub(super) fn add(&mut self, new: Range<u64>) {
+        let [others @ .., last] = &mut self.0;
+        let can_take =
+            |old: &&mut Range<u64>| old.is_empty() || old.start <= new.end && new.start <= old.end;
+        let old = others.iter_mut().find(can_take).unwrap_or(last);
+        *old = if old.is_empty() { new } else { old.start.min(new.start)..old.end.max(new.end) };
+    }
+
+    pub(super) fn contains(&self, number: u64) -> bool {
+        self.0.iter().any(|range| range.contains(&number))
+    }
+}
