@@ -3,8 +3,8 @@
 use crate::partition::Partition;
 use crate::state::State;
 use crate::{Complaint, Effect, Fault, Settings, Stream};
-use kafka_codec::Uuid;
 use kafka_codec::api::create_topics::CreatableTopic;
+use kafka_codec::{ApiKey, Uuid};
 use std::cell::RefCell;
 use std::io::Result;
 use std::rc::Rc;
@@ -27,6 +27,18 @@ impl Cluster {
     /// Starts a cluster.
     pub fn new(settings: Settings) -> Self {
         Self(Rc::new(RefCell::new(State::new(settings))))
+    }
+
+    /// Sets the cluster id, which defaults to `kafka-sim`. Two clusters with the same addresses and different ids simulate
+    /// a cluster that was rebuilt.
+    pub fn set_cluster_id(&self, id: &str) {
+        self.0.borrow_mut().cluster_id = id.into();
+    }
+
+    /// Removes an API, to simulate a service that lacks it. ApiVersions no longer lists it, and a request for it closes the
+    /// connection, with a [complaint](crate::Reason::Version).
+    pub fn disable_api(&self, api: ApiKey) {
+        self.0.borrow_mut().disabled_apis.push(api);
     }
 
     /// Connects to the broker at `address`, such as `localhost:9092`.
@@ -107,6 +119,34 @@ impl Cluster {
         let partition = topic.partitions.get_mut(partition as usize);
         let partition = partition.expect("the topic has the partition");
         partition.log.start = before.clamp(partition.log.start, partition.high_watermark);
+    }
+
+    /// Compacts a topic up to its high watermarks, like Kafka's log cleaner after the active segments have rolled.
+    ///
+    /// Only the newest record of each key remains, with its offset, even if it is a tombstone. A batch that loses all its
+    /// records disappears. Only its header remains if it is the last batch of a producer that has not expired, or the last
+    /// one before the high watermark.
+    ///
+    /// # Panics
+    /// If there is no such topic, or its `cleanup.policy` does not include `compact`.
+    pub fn compact(&self, topic: &str) {
+        let mut cluster = self.0.borrow_mut();
+        let topic = cluster.topics.0.get_mut(topic).expect("the cluster has the topic");
+        assert!(topic.config.is_compact, "the topic needs cleanup.policy=compact");
+        topic.partitions.iter_mut().for_each(Partition::compact);
+    }
+
+    /// Allows or denies READ on a topic for all clients, like an ACL. It is allowed by default.
+    ///
+    /// Without it, Fetch, DescribeProducers and OffsetCommit fail with `TopicAuthorizationFailed`. Produce, Metadata and
+    /// ListOffsets still work, as they do with only the WRITE permission, and so does [`values`](Self::values).
+    ///
+    /// # Panics
+    /// If there is no such topic.
+    pub fn set_readable(&self, topic: &str, is_readable: bool) {
+        let mut cluster = self.0.borrow_mut();
+        let topic = cluster.topics.0.get_mut(topic).expect("the cluster has the topic");
+        topic.is_readable = is_readable;
     }
 
     /// Plans faults. If several meet the same request, only the one that was planned first happens.

@@ -2,6 +2,7 @@
 
 use kafka_codec::Result;
 use kafka_codec::record::*;
+use std::collections::BTreeMap;
 
 /// The batches of a partition, one after another, as Fetch responses contain them.
 #[derive(Clone, Debug, Default)]
@@ -11,6 +12,8 @@ pub(crate) struct Log {
     bytes: Vec<u8>,
     /// The header of each batch, and its byte offset.
     batches: Vec<(BatchHeader, usize)>,
+    /// The headers of the batches that compaction has removed.
+    pub(crate) compacted: Vec<BatchHeader>,
 }
 
 impl Log {
@@ -41,6 +44,34 @@ impl Log {
         let keep = self.index_of(end);
         self.bytes.truncate(self.position(keep));
         self.batches.truncate(keep);
+    }
+
+    /// Keeps only the newest record of each key before the offset `end`. A batch that loses all its records is removed,
+    /// unless it is the last one before `end`, or `has_producer_state`.
+    pub(crate) fn compact(&mut self, end: i64, has_producer_state: impl Fn(&BatchHeader) -> bool) {
+        let (count, bytes) = (self.index_of(end), std::mem::take(&mut self.bytes));
+        let decode = |(_, at)| RecordBatch::decode_prefix(&bytes[at..]).expect("was checked").0;
+        let batches: Vec<_> = self.batches.drain(..).map(decode).collect();
+        let mut newest = BTreeMap::new();
+        for batch in &batches[..count] {
+            records(batch, |record| {
+                newest.extend(record.key.map(|key| (key.to_vec(), record.offset)))
+            })
+            .expect("was checked");
+        }
+        let is_kept = |record: &Record<'_>| {
+            record.offset >= end || record.key.is_some_and(|key| newest[key] == record.offset)
+        };
+        for (index, batch) in batches.iter().enumerate() {
+            let bytes = retain(batch, is_kept).expect("was checked");
+            let header = RecordBatch::decode(&bytes).expect("was just encoded").header();
+            if header.record_count > 0 || index + 1 == count || has_producer_state(&header) {
+                self.batches.push((header, self.bytes.len()));
+                self.bytes.extend(bytes);
+            } else {
+                self.compacted.push(header);
+            }
+        }
     }
 
     /// Returns the headers of the batches from the offset `from` on.
@@ -99,6 +130,47 @@ impl Log {
     fn position(&self, index: usize) -> usize {
         self.batches.get(index).map_or(self.bytes.len(), |(_, at)| *at)
     }
+}
+
+/// Returns a batch with only some of its records. It keeps its range of offsets and sequence numbers.
+fn retain(batch: &RecordBatch, is_kept: impl Fn(&Record<'_>) -> bool) -> Result<Vec<u8>> {
+    /// The maximum size of a record's length, attributes, timestamp and offset.
+    const RECORD_OVERHEAD: usize = 21;
+    /// Enough room for the framing of any codec.
+    const CODEC_OVERHEAD: usize = 1_024;
+
+    let (mut header, mut count, mut room) = (batch.header(), 0, BATCH_HEADER_LEN);
+    records(batch, |record| {
+        count += i32::from(is_kept(record));
+        room += record.packed_len() + RECORD_OVERHEAD;
+    })?;
+    if count == header.record_count {
+        return Ok(batch.bytes().to_vec());
+    }
+    if count == 0 {
+        // The length does not count itself and the base offset.
+        header.batch_length = BATCH_HEADER_LEN as i32 - 12;
+        (header.record_count, header.base_timestamp) = (0, -1);
+        header.attributes = header.attributes.with_compression(Compression::None);
+        let mut empty = [0; BATCH_HEADER_LEN];
+        header.write(&mut empty);
+        RecordBatchMut::decode(&mut empty)?.update_crc();
+        return Ok(empty.to_vec());
+    }
+    let mut plain = vec![0; room];
+    let mut builder = BatchBuilder::new(&mut plain, BatchOptions::of(&header))?;
+    records(batch, |record| {
+        if is_kept(record) {
+            builder.append_with_offset(record).expect("has room");
+        }
+    })?;
+    let len = builder.finish();
+    let mut kept = RecordBatchMut::decode(&mut plain[..len])?;
+    kept.set_last_offset_delta(header.last_offset_delta).update_crc();
+    let mut bytes = vec![0; 2 * len + CODEC_OVERHEAD];
+    let len = kept.as_batch()?.compress_into(batch.compression(), &mut bytes)?;
+    bytes.truncate(len);
+    Ok(bytes)
 }
 
 /// Calls `each` with the records of a batch, which may be compressed.

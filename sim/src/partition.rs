@@ -94,10 +94,18 @@ impl Partition {
         }
     }
 
-    /// Returns the newest stored batch of the producer of `batch` in its epoch.
+    /// Returns the newest stored batch of the producer of `batch` in its epoch, even if compaction has removed it.
     pub(crate) fn newest(&self, batch: &BatchHeader) -> Option<&BatchHeader> {
         let producer = |batch: &BatchHeader| (batch.producer_id, batch.producer_epoch);
-        self.log.headers_from(0).filter(|old| producer(old) == producer(batch)).last()
+        let stored = self.log.headers_from(0).chain(&self.log.compacted);
+        stored.filter(|old| producer(old) == producer(batch)).max_by_key(|old| old.base_offset)
+    }
+
+    /// Compacts the log up to the high watermark.
+    pub(crate) fn compact(&mut self) {
+        self.log.compact(self.high_watermark, |batch| {
+            self.producers.iter().any(|newest| newest.base_offset == batch.base_offset)
+        });
     }
 
     /// Checks the leader epoch that a client expects, or -1 for any, and that the broker `node` may answer.

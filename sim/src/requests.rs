@@ -24,8 +24,6 @@ use kafka_codec::{ApiKey, Array, ErrorCode, Message, Uuid};
 use std::cell::Cell;
 use std::collections::BTreeSet;
 
-const CLUSTER_ID: &str = "kafka-sim";
-
 /// The reaction of a broker to a request.
 #[derive(Debug)]
 pub(crate) enum Outcome {

@@ -7,6 +7,7 @@ use crate::consumer::Consumer;
 use crate::requests::Sessions;
 use crate::topic::Topics;
 use crate::{Complaint, Effect, Fault, Settings, Time};
+use kafka_codec::ApiKey;
 use std::collections::BTreeMap;
 
 /// The time until the others notice that a broker has crashed (`broker.session.timeout.ms`).
@@ -19,6 +20,8 @@ const EXPIRY_INTERVAL: Time = Time::from_secs(600);
 #[derive(Clone, Debug, Default)]
 pub(crate) struct State {
     pub(crate) settings: Settings,
+    pub(crate) cluster_id: String,
+    pub(crate) disabled_apis: Vec<ApiKey>,
     pub(crate) now: Time,
     pub(crate) brokers: Vec<Broker>,
     pub(crate) topics: Topics,
@@ -72,7 +75,7 @@ impl Broker {
 impl State {
     pub(crate) fn new(settings: Settings) -> Self {
         let brokers = settings.nodes().map(|node| new!(Broker { node }));
-        Self { brokers: brokers.collect(), settings, ..Self::default() }
+        new!(Self { brokers: brokers.collect(), settings, cluster_id: "kafka-sim".into() })
     }
 
     pub(crate) const fn next_id(&mut self) -> u64 {

@@ -1,7 +1,7 @@
 //! Topics: their names, partitions and settings.
 
-use crate::Result;
 use crate::partition::Partition;
+use crate::{Result, ensure};
 use kafka_codec::{ErrorCode, Uuid};
 use std::collections::BTreeMap;
 
@@ -18,6 +18,8 @@ pub(crate) struct Topic {
     pub(crate) id: Uuid,
     pub(crate) partitions: Vec<Partition>,
     pub(crate) config: TopicConfig,
+    /// `false` if an ACL denies READ.
+    pub(crate) is_readable: bool,
 }
 
 impl Topics {
@@ -35,6 +37,12 @@ impl Topics {
         partition.ok_or(ErrorCode::UnknownTopicOrPartition)
     }
 
+    /// Returns a partition for a request that needs the READ permission.
+    pub(crate) fn readable(&self, by_id: bool, key: Key<'_>, index: i32) -> Result<&Partition> {
+        ensure(self.find(by_id, key)?.is_readable, ErrorCode::TopicAuthorizationFailed)?;
+        self.partition(by_id, key, index)
+    }
+
     pub(crate) fn partitions_mut(&mut self) -> impl Iterator<Item = &mut Partition> {
         self.0.values_mut().flat_map(|topic| &mut topic.partitions)
     }
@@ -47,7 +55,7 @@ pub(crate) struct TopicConfig {
     pub(crate) max_message_bytes: usize,
     /// `min.insync.replicas`
     pub(crate) min_in_sync: usize,
-    /// `cleanup.policy`: records need a key. Nothing is removed.
+    /// `cleanup.policy`: records need a key. They are only removed on request.
     pub(crate) is_compact: bool,
     /// `message.timestamp.type`
     pub(crate) has_append_time: bool,

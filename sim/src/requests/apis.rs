@@ -7,8 +7,10 @@ use std::ops::RangeInclusive;
 /// The function that handles the requests of an API.
 type Handler = fn(&mut State, &Call) -> Handled;
 
-/// Each API with its versions in Kafka 3.9 and in Kafka 4.4.
-static APIS: [(ApiKey, [RangeInclusive<i16>; 2], Handler); 18] = [
+/// An API with its versions in Kafka 3.9 and in Kafka 4.4.
+type Api = (ApiKey, [RangeInclusive<i16>; 2], Handler);
+
+static APIS: [Api; 18] = [
     (ApiKey::PRODUCE, [0..=11, 0..=13], State::produce),
     (ApiKey::FETCH, [0..=17, 4..=18], State::fetch),
     (ApiKey::LIST_OFFSETS, [0..=9, 1..=11], State::list_offsets),
@@ -35,7 +37,7 @@ impl State {
         let (api, version, release) = (ids.api_key, ids.api_version, self.settings.release);
         // Kafka 4.4 lists the first versions of Produce only for the sake of old clients (KIP-896).
         let is_old = release == Release::V4_4 && api == ApiKey::PRODUCE && version < 3;
-        let found = APIS.iter().find(|(own, ..)| *own == api && !is_old);
+        let found = self.apis().find(|(own, ..)| *own == api && !is_old);
         match found.map(|(_, versions, handler)| (&versions[release as usize], handler)) {
             Some((versions, handler)) if versions.contains(&version) => Ok(*handler),
             Some((versions, _)) if api == ApiKey::API_VERSIONS => {
@@ -48,6 +50,11 @@ impl State {
                 Err(Outcome::Close)
             }
         }
+    }
+
+    /// Returns the APIs that are not disabled.
+    fn apis(&self) -> impl Iterator<Item = &'static Api> {
+        APIS.iter().filter(|(api, ..)| !self.disabled_apis.contains(api))
     }
 
     fn api_versions(&mut self, call: &Call) -> Handled {
@@ -63,9 +70,9 @@ impl State {
         let expected = (request.cluster_id, request.node_id);
         let is_half = expected.0.is_some() != (expected.1 != -1);
         ensure(has_names && !is_half, ErrorCode::InvalidRequest)?;
-        let is_here = [(None, -1), (Some(CLUSTER_ID), call.node)].contains(&expected);
+        let is_here = [(None, -1), (Some(&*self.cluster_id), call.node)].contains(&expected);
         ensure(is_here, ErrorCode::RebootstrapRequired)?;
-        let api_keys = call.list(APIS.iter().map(|(api, versions, _)| {
+        let api_keys = call.list(self.apis().map(|(api, versions, _)| {
             ApiVersion::new(*api, versions[self.settings.release as usize].clone())
         }));
         call.respond(&new!(ApiVersionsResponse { api_keys }))

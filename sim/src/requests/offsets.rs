@@ -46,7 +46,7 @@ impl State {
                 let partition_index = partition.partition_index;
                 let metadata = partition.committed_metadata.unwrap_or_default();
                 let is_short = metadata.len() <= MAX_METADATA;
-                let found = self.topics.partition(call.by_id, key, partition_index).and(allowed);
+                let found = self.topics.readable(call.by_id, key, partition_index).and(allowed);
                 let found = found.and(ensure(is_short, ErrorCode::OffsetMetadataTooLarge));
                 let found = found.and(self.topics.find(call.by_id, key));
                 if let Ok(topic) = found {

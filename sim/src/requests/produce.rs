@@ -162,7 +162,7 @@ impl State {
         let answer = |name: &str, partition_index| {
             let key = (name, Uuid::default());
             let partition = ensure(is_valid_name(name), ErrorCode::InvalidTopicException)
-                .and_then(|()| self.topics.partition(false, key, partition_index))
+                .and_then(|()| self.topics.readable(false, key, partition_index))
                 .and_then(|own| own.replica(call.node).map(|_| own));
             let producers = partition.iter().flat_map(|own| own.producers.iter());
             let active_producers = call.list(producers.map(|newest| {

@@ -67,7 +67,7 @@ impl State {
         wanted: &Wanted,
         size: usize,
     ) -> Result<PartitionData<'a>> {
-        let partition = self.topics.partition(call.by_id, wanted.key(), wanted.part.partition)?;
+        let partition = self.topics.readable(call.by_id, wanted.key(), wanted.part.partition)?;
         // Simulated followers copy without requests, so the client only pretends to be one.
         let is_follower = request.replica_id >= 0 || request.replica_state.replica_id >= 0;
         // Since version 11, consumers may read from followers (KIP-392).

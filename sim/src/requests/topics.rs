@@ -6,6 +6,9 @@ use crate::topic::{Topic, TopicConfig, is_valid_name};
 use kafka_codec::api::create_topics::*;
 use kafka_codec::api::metadata::*;
 
+/// The bit of READ in a set of authorized operations.
+const READ: i32 = 1 << 3;
+
 impl State {
     pub(super) fn metadata(&mut self, call: &Call) -> Handled {
         let request: MetadataRequest = call.decode()?;
@@ -34,7 +37,6 @@ impl State {
         }));
         // All operations on a topic and on the cluster, as sets of bits (KIP-430).
         let operations = |is_wanted, bits| if is_wanted { bits } else { i32::MIN };
-        let own = operations(request.include_topic_authorized_operations, 3_576);
         let all = operations(request.include_cluster_authorized_operations, 8_096);
         let is_down = |node: &i32| !is_listed(&self.brokers, *node);
         let partition = |(partition, partition_index): (&Partition, i32)| {
@@ -53,6 +55,8 @@ impl State {
         let topics = call.list(found.iter().map(|((name, topic_id), topic)| {
             let partitions = topic.iter().flat_map(|topic| &topic.partitions);
             let is_unknown_id = matches!(topic, Err(ErrorCode::UnknownTopicId));
+            let denied = if topic.is_ok_and(|own| !own.is_readable) { READ } else { 0 };
+            let own = operations(request.include_topic_authorized_operations, 3_576 & !denied);
             new!(MetadataResponseTopic {
                 error_code: call.code_of(topic),
                 name: topic.map_or(Some(*name).filter(|_| !is_unknown_id), |own| Some(&own.name)),
@@ -63,7 +67,7 @@ impl State {
         }));
         let answer = call.respond(&new!(MetadataResponse {
             brokers,
-            cluster_id: Some(CLUSTER_ID),
+            cluster_id: Some(&self.cluster_id),
             controller_id: brokers.get(0).map_or(-1, |broker| broker.node_id),
             topics,
             cluster_authorized_operations: all
@@ -111,7 +115,7 @@ impl State {
         let id = Uuid(fastrand::Rng::with_seed(self.next_id()).u128(1..).to_be_bytes());
         if !only_checks {
             let partitions = replicas.iter().map(|nodes| Partition::new(nodes)).collect();
-            let topic = Topic { name: name.into(), id, partitions, config };
+            let topic = Topic { name: name.into(), id, partitions, config, is_readable: true };
             self.topics.0.insert(name.into(), topic);
         }
         let (num_partitions, count) = (replicas.len() as i32, replicas[0].len() as i16);
