@@ -17,15 +17,14 @@ pub(crate) struct Disk {
     /// The number of entries that survive a loss of power.
     pub(crate) synced: usize,
     /// The number of entries that are removed when there is no room. After a loss of power, they are back.
-    forgotten: usize,
+    pub(crate) forgotten: usize,
+    /// The number of entries for which there is room.
+    pub(crate) room: usize,
     pub(crate) values: BTreeMap<u8, Vec<u8>>,
 }
 
 #[derive(Debug)]
 pub(crate) struct PowerLost;
-
-/// The number of entries for which there is room.
-const ROOM: usize = 100;
 
 /// The size of the longest entry and value.
 const LONGEST: usize = 700;
@@ -37,6 +36,7 @@ impl Default for Disk {
             entries: Vec::new(),
             synced: 0,
             forgotten: 0,
+            room: 100,
             values: BTreeMap::new(),
         }
     }
@@ -70,12 +70,12 @@ impl Store for Disk {
         fill: impl FnOnce(&mut [u8]) -> usize,
     ) -> Result<(), StoreError<PowerLost>> {
         self.begin().await?;
-        if self.entries.len() == ROOM {
+        if self.entries.len() == self.room {
             self.entries.drain(..self.forgotten);
             self.synced -= self.forgotten;
             self.forgotten = 0;
         }
-        if self.entries.len() == ROOM {
+        if self.entries.len() == self.room {
             return Err(StoreError::Full);
         }
         let mut entry = vec![0; LONGEST];

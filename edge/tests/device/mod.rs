@@ -3,7 +3,7 @@
 use kafka_codec::api;
 use kafka_codec::inspect::{self, Framing, Json, Subject};
 use kafka_codec::schema::{ApiKey, Role};
-use kafka_edge::{Config, Kafka, Line, Memory, Steps};
+use kafka_edge::{Kafka, Line, Memory, Options, Steps};
 use kafka_sim::{Cluster, Stream};
 use serde_json::Value;
 use std::io::{ErrorKind, Read, Write};
@@ -24,6 +24,8 @@ pub(crate) struct Device<'d> {
     /// The time for which it had run when its client started.
     pub(crate) uptime: Duration,
     cluster: Cluster,
+    /// `false` if attempts to connect fail.
+    is_online: bool,
     start: Duration,
     stream: Option<Stream>,
     /// The bytes that have arrived and that the client has not read yet.
@@ -35,17 +37,19 @@ pub(crate) struct Device<'d> {
 pub(crate) struct Traffic {
     pub(crate) is_wanted: bool,
     pub(crate) lines: Vec<String>,
+    /// The requests without their sizes, unless this is `None`.
+    pub(crate) frames: Option<Vec<Vec<u8>>>,
     /// The beginning of a request that has not been sent to its end.
     request: Vec<u8>,
 }
 
 impl<'d> Device<'d> {
-    pub(crate) fn new<const N: usize, const PARTITIONS: usize, const FOLLOWED: usize>(
+    pub(crate) fn new<'o, const N: usize, const PARTITIONS: usize, const FOLLOWED: usize>(
         cluster: &Cluster,
         memory: &'d mut Memory<'d, N, PARTITIONS, FOLLOWED>,
-        config: Config<'_>,
+        options: impl Into<Options<'o>>,
     ) -> Self {
-        let (kafka, runner) = kafka_edge::new(memory, config);
+        let (kafka, runner) = kafka_edge::with_options(memory, options.into());
         let (cluster, start) = (cluster.clone(), cluster.now());
         let (steps, unread, traffic) = (runner.into_steps(), Vec::new(), Traffic::default());
         Self {
@@ -56,9 +60,23 @@ impl<'d> Device<'d> {
             traffic,
             uptime: UPTIME,
             cluster,
+            is_online: true,
             start,
             stream: None,
             unread,
+        }
+    }
+
+    /// Cuts the connection. Later ones go to `cluster`, or fail if there is none.
+    #[allow(dead_code, reason = "most tests have one network")]
+    pub(crate) fn reroute(&mut self, cluster: Option<&Cluster>) {
+        if self.stream.take().is_some() {
+            self.unread.clear();
+            self.steps.connected(self.now(), false);
+        }
+        self.is_online = cluster.is_some();
+        if let Some(cluster) = cluster {
+            (self.uptime, self.start, self.cluster) = (self.now(), cluster.now(), cluster.clone());
         }
     }
 
@@ -81,7 +99,7 @@ impl<'d> Device<'d> {
                 self.traffic.note(now - self.uptime, &format!("opens {host}:{port}"));
                 // The cluster has a second name, which its brokers do not use themselves.
                 let address = format!("{host}:{port}").replace("kafka.local", "localhost");
-                self.stream = self.cluster.connect(&address).ok();
+                self.stream = self.is_online.then(|| self.cluster.connect(&address).ok()).flatten();
                 return self.steps.connected(now, self.stream.is_some());
             }
             Line::Close => {
@@ -119,7 +137,7 @@ impl Traffic {
 
     /// Adds the requests that end in `bytes`.
     fn send(&mut self, time: Duration, bytes: &[u8]) {
-        if !self.is_wanted {
+        if !self.is_wanted && self.frames.is_none() {
             return;
         }
         self.request.extend_from_slice(bytes);
@@ -128,7 +146,12 @@ impl Traffic {
             && size <= rest.len()
         {
             let request: Vec<u8> = self.request.drain(..4 + size).collect();
-            self.note(time, &describe(&request));
+            if self.is_wanted {
+                self.note(time, &describe(&request));
+            }
+            if let Some(frames) = &mut self.frames {
+                frames.push(request[4..].to_vec());
+            }
         }
     }
 }
