@@ -1,0 +1,111 @@
+//! Firmware updates that name other topics than those in the store.
+
+use crate::disk::Disk;
+use crate::rig::{RESPONSE_LOST, Rig};
+use crate::site::Site;
+use crate::{OPTIONS, assert_values, numbered};
+use kafka_edge::Start;
+
+/// What a version of the firmware does with its topics.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Role {
+    /// It delivers all its records.
+    Producer,
+    /// It leaves a backlog, of which one batch is written but not acknowledged.
+    Backlog,
+    Consumer,
+}
+use Role::{Backlog, Consumer, Producer};
+
+/// Runs a version for each role, with as many new topics as there are slots, and then the first version again as a producer.
+fn update<const SLOTS: usize>(roles: &[Role], waits_for_store: bool) {
+    println!("{SLOTS} slots, waits for the store: {waits_for_store}");
+    let (site, topics) = (Site::new("a", &[]), numbered("topic", 0..roles.len() * SLOTS));
+    topics.iter().for_each(|topic| site.cluster.create_topic(topic, 1));
+    let start = |disk| {
+        let mut rig = Rig::unloaded::<4_096, SLOTS, SLOTS>(&site, disk, OPTIONS);
+        if waits_for_store {
+            rig.keep();
+        }
+        rig
+    };
+    let mut rig = start(Disk::default());
+    for (role, topics) in roles.iter().zip(topics.chunks(SLOTS)) {
+        println!("{role:?} of {topics:?}");
+        for topic in topics {
+            let values = numbered(topic, 0..10);
+            if *role == Consumer {
+                site.produce(topic, 0, &values);
+                let mut follower = rig.kafka.follow(topic, Start::Oldest);
+                assert_values(&rig.consume(&mut follower, 10), &values);
+            } else {
+                rig.send(topic, &values);
+            }
+        }
+        if *role == Backlog {
+            rig.interrupt_batch(RESPONSE_LOST);
+        } else {
+            assert_eq!(rig.flush().problem, None);
+        }
+        rig = start(rig.store.image());
+    }
+    let status = rig.deliver(&topics[0], &numbered(&topics[0], 10..20));
+    for (index, topic) in topics.iter().enumerate() {
+        assert_values(
+            &site.values(topic, ""),
+            &numbered(topic, 0..if index == 0 { 20 } else { 10 }),
+        );
+    }
+    let taken = (10 * SLOTS * roles.iter().filter(|role| **role != Consumer).count() + 10) as u64;
+    assert_eq!((status.taken, status.delivered), (taken, taken));
+    site.check();
+}
+
+fn update_in_all_ways(roles: &[Role]) {
+    for waits_for_store in [true, false] {
+        update::<2>(roles, waits_for_store);
+        update::<1>(roles, waits_for_store);
+    }
+}
+
+#[test]
+fn delivered_topics_free_their_slots() {
+    update_in_all_ways(&[Producer; 4]);
+}
+
+#[test]
+fn the_backlog_of_old_topics_is_delivered_and_frees_their_slots() {
+    update_in_all_ways(&[Backlog; 4]);
+}
+
+#[test]
+fn topics_that_are_no_longer_consumed_free_their_slots() {
+    update_in_all_ways(&[Consumer; 4]);
+}
+
+#[test]
+fn slots_pass_between_produced_and_consumed_topics() {
+    update_in_all_ways(&[Producer, Consumer, Producer, Consumer]);
+}
+
+#[test]
+fn a_subscription_gets_its_slot_after_the_old_backlog() {
+    update_in_all_ways(&[Backlog, Consumer, Backlog, Consumer]);
+}
+
+#[test]
+fn a_topic_that_stays_keeps_its_offset() {
+    let site = Site::new("a", &[("c", 1)]);
+    let mut disk = Disk::default();
+    for topic in numbered("topic", 0..4) {
+        let values = numbered(&topic, 0..3);
+        site.cluster.create_topic(&topic, 1);
+        site.produce("c", 0, &values);
+        let mut rig = Rig::unloaded::<4_096, 2, 1>(&site, disk, OPTIONS);
+        // The new topic needs a slot before the program has subscribed.
+        rig.deliver(&topic, &values);
+        let mut commands = rig.kafka.follow("c", Start::Oldest);
+        assert_values(&rig.consume(&mut commands, 3), &values);
+        disk = rig.store.image();
+    }
+}

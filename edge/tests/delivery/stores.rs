@@ -1,0 +1,142 @@
+//! The stores of these tests.
+
+use crate::disk::{Disk, PowerLost};
+use crate::flash::Flash;
+use kafka_edge::{Cause, Store, StoreError, StoreInfo};
+use std::ops::ControlFlow;
+
+/// Returns erased flash with pages of `PAGE` bytes.
+pub(crate) fn erased_flash<const PAGE: usize>(pages: usize) -> Flash<4, PAGE> {
+    Flash::new(vec![0xff; pages * PAGE])
+}
+
+impl Disk {
+    pub(crate) fn with_room(room: usize) -> Self {
+        Self { room, ..Self::default() }
+    }
+
+    /// Returns what a device finds after a power cut: the values, and the synced entries.
+    pub(crate) fn image(&self) -> Self {
+        let (entries, values) = (self.entries[..self.synced].to_vec(), self.values.clone());
+        Self { entries, values, synced: self.synced, ..Self::with_room(self.room) }
+    }
+
+    /// Removes the entries of the record with this value. Returns `true` if there was one.
+    pub(crate) fn lose(&mut self, value: &str) -> bool {
+        let has_value =
+            |entry: &Vec<u8>| entry.windows(value.len()).any(|own| own == value.as_bytes());
+        let count = self.entries.len();
+        while let Some(index) = self.entries.iter().position(has_value) {
+            self.entries.remove(index);
+            self.synced -= usize::from(index < self.synced);
+            self.forgotten -= usize::from(index < self.forgotten);
+        }
+        self.entries.len() < count
+    }
+}
+
+/// A [`Disk`] that counts its unfinished calls, and can report [`StoreInfo::synced_end`].
+#[derive(Default)]
+pub(crate) struct Tracked {
+    pub(crate) disk: Disk,
+    /// The number of calls that have begun and not returned.
+    pub(crate) unfinished: u32,
+    pushed_end: u64,
+    /// `None` for a store that does not know the numbers of its entries.
+    synced_end: Option<u64>,
+}
+
+impl Tracked {
+    pub(crate) fn new(room: usize, reports_end: bool) -> Self {
+        Self {
+            disk: Disk::with_room(room),
+            synced_end: reports_end.then_some(0),
+            ..Self::default()
+        }
+    }
+
+    /// Returns what a device finds after a power cut.
+    pub(crate) fn image(&self) -> Self {
+        Self { disk: self.disk.image(), synced_end: self.synced_end, ..Self::default() }
+    }
+
+    /// Cuts the power, which a random number of unsynced entries survive.
+    pub(crate) fn restart(&mut self, random: &mut fastrand::Rng) {
+        self.disk.restart(random);
+        self.pushed_end = 0;
+    }
+}
+
+async fn track<T>(unfinished: &mut u32, call: impl Future<Output = T>) -> T {
+    *unfinished += 1;
+    let result = call.await;
+    *unfinished -= 1;
+    result
+}
+
+impl Store for Tracked {
+    type Error = PowerLost;
+
+    fn longest(&self) -> usize {
+        self.disk.longest()
+    }
+
+    async fn open_store(&mut self) -> Result<StoreInfo, Cause> {
+        let mut info = StoreInfo::default();
+        info.synced_end = self.synced_end.unwrap_or(0);
+        Ok(info)
+    }
+
+    async fn push(
+        &mut self,
+        fill: impl FnOnce(&mut [u8]) -> usize,
+    ) -> Result<(), StoreError<PowerLost>> {
+        track(&mut self.unfinished, self.disk.push(fill)).await
+    }
+
+    async fn push_numbered(
+        &mut self,
+        number: u64,
+        fill: impl FnOnce(&mut [u8]) -> usize,
+    ) -> Result<(), StoreError<PowerLost>> {
+        self.push(fill).await?;
+        self.pushed_end = number + 1;
+        Ok(())
+    }
+
+    async fn sync(&mut self) -> Result<(), PowerLost> {
+        track(&mut self.unfinished, self.disk.sync()).await?;
+        self.synced_end = self.synced_end.map(|end| end.max(self.pushed_end));
+        Ok(())
+    }
+
+    async fn read(&mut self, each: impl FnMut(&[u8]) -> ControlFlow<()>) -> Result<(), PowerLost> {
+        track(&mut self.unfinished, self.disk.read(each)).await
+    }
+
+    async fn forget(&mut self, count: usize) -> Result<(), PowerLost> {
+        track(&mut self.unfinished, self.disk.forget(count)).await
+    }
+
+    async fn save(&mut self, key: u8, value: &[u8]) -> Result<(), PowerLost> {
+        track(&mut self.unfinished, self.disk.save(key, value)).await
+    }
+
+    async fn load(&mut self, key: u8, value: &mut [u8]) -> Result<usize, PowerLost> {
+        track(&mut self.unfinished, self.disk.load(key, value)).await
+    }
+}
+
+/// Calls `run` with copies of `disk` whose power lasts for 0, 1, 2 and more calls, until it returns with power left.
+pub(crate) fn cut_at_every_call(disk: &Disk, mut run: impl FnMut(Disk)) {
+    for calls in 0.. {
+        println!("power for {calls} calls");
+        let disk = disk.image();
+        let power = disk.power.clone();
+        power.set(calls);
+        run(disk);
+        if power.get() > 0 {
+            return;
+        }
+    }
+}
