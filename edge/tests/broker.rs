@@ -1,6 +1,8 @@
 //! Tests against a real broker, which `tools/broker/test` starts. It sets `KAFKA_CODEC_SASL` to the address for clients that
 //! log in.
 
+#[path = "broker/delivery.rs"]
+mod delivery;
 #[path = "broker/device.rs"]
 mod device;
 #[path = "broker/tls.rs"]

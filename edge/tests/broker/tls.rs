@@ -96,9 +96,9 @@ impl Drop for Cluster<'_> {
     }
 }
 
-const CLUSTER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tools/broker/cluster");
+pub(crate) const CLUSTER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tools/broker/cluster");
 
-fn run(directory: &Path, command: &str) -> String {
+pub(crate) fn run(directory: &Path, command: &str) -> String {
     let output = Command::new("bash").args(["-euc", command]).current_dir(directory).output();
     let output = output.expect("bash is there");
     assert!(output.status.success(), "{command}: {}", String::from_utf8_lossy(&output.stderr));
