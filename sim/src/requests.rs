@@ -16,6 +16,7 @@ use crate::state::State;
 use crate::topic::Key;
 use crate::{Effect, Reason, Release, Result, Time, ensure, millis};
 use bumpalo::Bump;
+use kafka_codec::api::describe_producers::DescribeProducersRequest;
 use kafka_codec::api::fetch::FetchRequest;
 use kafka_codec::api::list_offsets::ListOffsetsRequest;
 use kafka_codec::api::produce::ProduceRequest;
@@ -153,6 +154,12 @@ impl<'a> Call<'a> {
                 let topic = request.topics.iter().last()?;
                 Some((topic.topic, topic.topic_id, topic.partitions.iter().last()?.partition))
             }),
+            ApiKey::DESCRIBE_PRODUCERS => {
+                self.request.decode::<DescribeProducersRequest>().ok().and_then(|request| {
+                    let topic = request.topics.iter().last()?;
+                    Some((topic.name, Uuid::default(), topic.partition_indexes.iter().last()?))
+                })
+            }
             _ => None,
         };
         format!("{last:?}")
