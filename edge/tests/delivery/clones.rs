@@ -78,6 +78,18 @@ fn inherited_records_are_sent_on_request() {
 }
 
 #[test]
+fn inherited_records_weaken_the_promise_of_the_run_that_sends_them() {
+    let (site, image) = original(5);
+    let mut clone = start(&site, image.image(), "clone");
+    start(&site, image, "original").flush();
+    clone.kafka.send_inherited();
+    clone.keep();
+    let status = start(&site, clone.store.image(), "clone").flush();
+    assert_eq!(site.values("t", "inherited").len(), 10);
+    assert_eq!((status.promise, status.uncertain), (Promise::AtLeastOnce, 5));
+}
+
+#[test]
 fn inherited_records_are_discarded_on_request() {
     let (site, image) = original(90);
     let mut clone = start(&site, image, "clone");

@@ -9,6 +9,7 @@ use kafka_edge::{ApiKey, Cause, Fate, Promise, Record, SendError, Status, Ticket
 use kafka_sim::{Effect, Fault};
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::catch_unwind;
+use std::time::Duration;
 
 /// The topics. The first one is compacted.
 const TOPICS: [&str; 3] = ["state", "readings", "alarms"];
@@ -100,6 +101,7 @@ impl World {
             store.disk.power.set(self.random.u32(..150));
             self.run(&mut store, is_small, false);
             store.restart(&mut self.random);
+            self.site().cluster.advance(Duration::from_secs(1));
             if let Some(event) = self.random.choice(self.events.clone()) {
                 self.apply(event, &mut store);
             }

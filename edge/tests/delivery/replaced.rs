@@ -124,10 +124,13 @@ fn repartition<S: Store>(partitions: i32, store: S, move_to: impl Fn(&mut Rig<S>
     send(&mut rig, &later);
     rig.flush();
     assert_values(&sorted(new.values("t", "")), &[&*backlog, &later, &unkeyed].concat());
-    let kept = backlog.iter().map(|key| (key, java_partition(key, 4) % partitions));
-    for (key, index) in kept.chain(later.iter().map(|key| (key, java_partition(key, partitions)))) {
-        assert!(new.partition("t", index).contains(key), "{key} is not in {index} of {partitions}");
+    let is_in = |key: &String, index| new.partition("t", index).contains(key);
+    for key in &backlog {
+        // A record keeps its partition if it had one. A stored record gets it only when it is about to be sent.
+        let is_late = S::LASTS && is_in(key, java_partition(key, partitions));
+        assert!(is_late || is_in(key, java_partition(key, 4) % partitions), "{key}");
     }
+    assert_eq!(later.iter().find(|key| !is_in(key, java_partition(key, partitions))), None);
     new.check();
 }
 
