@@ -176,7 +176,9 @@ impl World {
                 tickets.extend(self.send(&rig, topic));
             }
             rig.keep();
-            rig.kafka.send_inherited();
+            if rig.status().held > 0 {
+                rig.kafka.send_inherited();
+            }
             self.note_reports(&rig, &mut tickets);
             is_flushed = step >= 50 && rig.is_flushed();
             if is_flushed || rig.store.disk.power.get() == 0 {
@@ -260,6 +262,16 @@ impl World {
         self.written().map(|values| values.len() - BTreeSet::from_iter(&values).len()).sum()
     }
 
+    /// Returns the number of values that a cluster has appended more than once.
+    fn duplicated(&self) -> u64 {
+        let mut repeated = BTreeSet::new();
+        for values in self.written() {
+            let mut seen = BTreeSet::new();
+            repeated.extend(values.into_iter().filter(|value| !seen.insert(value.clone())));
+        }
+        repeated.len() as u64
+    }
+
     fn check(&self, status: &Status) -> Outcome {
         let written: BTreeSet<_> = self.written().flatten().collect();
         assert_eq!(self.delivered.difference(&written).next(), None, "reported as delivered");
@@ -271,9 +283,17 @@ impl World {
         assert_eq!((status.refused, status.delivered), (status.lost, status.taken - status.lost));
 
         let duplicates = self.duplicates();
+        assert!(self.duplicated() <= status.uncertain, "{status:?}");
         let hides_batches = [Event::DenyRead, Event::Compact, Event::ReplaceDevice];
         if !self.events.iter().any(|event| hides_batches.contains(event)) {
             assert_eq!(duplicates, 0, "duplicates that the log could have prevented");
+            // On a later cluster, the records of two partitions can share one.
+            for (topic, index) in
+                TOPICS.iter().flat_map(|topic| (0..3).map(move |index| (topic, index)))
+            {
+                let values = self.sites[0].0.partition(topic, index);
+                assert!(values.is_sorted(), "out of order in {topic}: {values:?}");
+            }
         }
         self.sites.iter().for_each(|(site, _)| site.check());
         Outcome { duplicates, missing: missing.len() }
