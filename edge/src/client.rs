@@ -76,7 +76,7 @@ struct Hooks<R> {
 struct StoreHooks {
     recovery: Hooks<RecoveryRequest>,
     /// Takes a slot for a topic from those that the store has borrowed. Returns `true` if the topic has to wait for their names.
-    reclaim_topic: fn(&mut Client<'_>, &str) -> bool,
+    reclaim_topic: fn(&mut Client<'_>, &str, can_wait: bool) -> bool,
     fate: fn(&Client<'_>, Ticket) -> Option<Fate>,
 }
 
@@ -113,7 +113,7 @@ impl Client<'_> {
 
     pub(crate) fn send(&mut self, topic: &str, record: &Record<'_>) -> Result<Ticket, SendError> {
         if let Some(hooks) = self.optional.store
-            && (hooks.reclaim_topic)(self, topic)
+            && (hooks.reclaim_topic)(self, topic, true)
         {
             return Err(SendError::Full);
         }

@@ -43,6 +43,9 @@ use managed::ManagedSlice;
 /// The size of a Produce request with one record, besides the record and the names of the client and the topic.
 const REQUEST_OVERHEAD: usize = 60 + BATCH_HEADER_LEN;
 
+/// The number of bytes by which a topic's name in a store needs more room than a record.
+const NAME_OVERHEAD: usize = 31;
+
 /// The records that the program has sent, until they are delivered or refused.
 pub(crate) struct Producer<'d> {
     settings: ProducerSettings,
@@ -200,6 +203,11 @@ impl<'d> Producer<'d> {
     fn room_in_request(&self, topic: &[u8]) -> usize {
         let overhead = REQUEST_OVERHEAD + self.settings.client_id_len + topic.len();
         self.settings.request_size.saturating_sub(overhead)
+    }
+
+    /// Returns `false` if the values of the store have no room for the name of a topic.
+    fn can_store_name(&self, topic: &[u8]) -> bool {
+        !matches!(self.mode, Mode::Durable { max_record } if topic.len() + NAME_OVERHEAD > max_record)
     }
 
     fn has_unpartitioned(&self) -> bool {

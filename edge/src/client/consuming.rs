@@ -40,7 +40,7 @@ impl Client<'_> {
     pub(crate) fn subscribe(&mut self, name: &str, start: Start) -> Option<TopicId> {
         self.optional.consumer = Some(&HOOKS);
         if let Some(hooks) = self.optional.store {
-            (hooks.reclaim_topic)(self, name);
+            (hooks.reclaim_topic)(self, name, false);
         }
         let topic = self.cx.intern_topic(name.as_bytes());
         let topic =

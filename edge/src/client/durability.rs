@@ -22,9 +22,10 @@ static HOOKS: StoreHooks = StoreHooks {
         },
         forget_cluster: |client| client.journal.forget_cluster(),
     },
-    reclaim_topic: |Client { cx, producer, .. }, name| loop {
+    reclaim_topic: |Client { cx, producer, .. }, name, can_wait| loop {
         match cx.intern_topic(name.as_bytes()) {
             Err(Limit::Topics) if producer.return_any_topic(cx) => {}
+            Err(Limit::TopicNames) if !can_wait && producer.return_any_topic(cx) => {}
             result => return result == Err(Limit::TopicNames) && cx.topics.lent().next().is_some(),
         }
     },
@@ -53,6 +54,11 @@ impl<'d> Client<'d> {
         }
         self.cx.topics.invalidate(topic);
         self.cx.wake(Interest::Network);
+    }
+
+    /// Returns `true` if the client has started without a store.
+    pub(crate) fn is_volatile(&self) -> bool {
+        self.is_started() && !self.producer.is_durable()
     }
 
     /// Returns `true` if the store may have work, so that its task is about to run.

@@ -20,7 +20,7 @@ const MAX_NAME_LEN: usize = 255;
 /// Room for any value.
 pub(crate) type ValueBuffer = [u8; MAX_NAME_LEN + 97];
 
-const TOTALS: usize = 7;
+const TOTALS: usize = 8;
 const MAX_FIELDS: usize = 12;
 
 // The last byte. In format 1, that is 0 or a part of a name, and UTF-8 has none of these.
@@ -79,10 +79,13 @@ pub(crate) fn is_newer(value: &[u8]) -> bool {
 
 /// Raises `totals` to the counts in a value.
 pub(crate) fn merge_totals(value: &[u8], totals: &mut Totals) {
-    let Totals { oldest, stored, delivered, refused, lost, discarded, uncertain } = totals;
+    let Totals { oldest, stored, delivered, refused, lost, discarded, uncertain, uncertain_end } =
+        totals;
     let numbers = numbers_of(value).unwrap_or_default();
     for (total, number) in
-        [oldest, stored, delivered, refused, lost, discarded, uncertain].iter_mut().zip(&numbers)
+        [oldest, stored, delivered, refused, lost, discarded, uncertain, uncertain_end]
+            .iter_mut()
+            .zip(&numbers)
     {
         **total = count(*number).max(**total);
     }
@@ -105,9 +108,18 @@ impl Value {
     /// Completes a value that begins with a name of `name_len` bytes, and returns its size.
     #[inline(never)]
     pub(crate) fn encode(&self, totals: &Totals, name_len: usize, out: &mut ValueBuffer) -> usize {
-        let Totals { oldest, stored, delivered, refused, lost, discarded, uncertain } = *totals;
+        let Totals {
+            oldest,
+            stored,
+            delivered,
+            refused,
+            lost,
+            discarded,
+            uncertain,
+            uncertain_end,
+        } = *totals;
         let len = varint::put(
-            &[oldest, stored, delivered, refused, lost, discarded, uncertain],
+            &[oldest, stored, delivered, refused, lost, discarded, uncertain, uncertain_end],
             out,
             name_len,
         );
@@ -263,7 +275,7 @@ mod tests {
             routing: Routing { count: 6, sticky: 2 },
         });
         let len = value.encode(&totals, put_name(b"rain", &mut out), &mut out);
-        assert_eq!(out[..len], *b"rain\x05\xac\x02\x04\x01\0\0\0\0\x03\x06\x04\x04\xfa");
+        assert_eq!(out[..len], *b"rain\x05\xac\x02\x04\x01\0\0\0\0\0\x03\x06\x04\x04\xfa");
     }
 
     #[test]
@@ -272,7 +284,7 @@ mod tests {
         for (kind, fields) in [(FREE, 0), (IDENTITY, 5), (BACKLOG, 4), (PARTITION, 12), (OFFSET, 4)]
         {
             let bytes =
-                [b"rain", &[21, 22, 23, 24, 25, 26, 27][..], &partition[..fields], &[4, kind]]
+                [b"rain", &[21, 22, 23, 24, 25, 26, 27, 28][..], &partition[..fields], &[4, kind]]
                     .concat();
             let (mut totals, mut out): (_, ValueBuffer) = (Totals::default(), [0xa5; _]);
             merge_totals(&bytes, &mut totals);

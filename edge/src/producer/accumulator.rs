@@ -72,6 +72,9 @@ impl Producer<'_> {
             Mode::Starting | Mode::Volatile => self.buffer.longest(1),
         };
         let limit = longest.min(self.room_in_request(topic.as_bytes()));
+        if !self.can_store_name(topic.as_bytes()) {
+            return Err(SendError::Topics);
+        }
         if len > limit {
             return Err(SendError::TooLarge { limit });
         }

@@ -177,7 +177,10 @@ impl Producer<'_> {
     /// Weakens the promise for the rest of the run, and counts the records that may be written twice so far.
     pub(crate) fn risk_duplicates(&mut self, cx: &mut Context<'_>, count: u64) {
         self.may_duplicate = true;
-        self.spool.totals.uncertain += count;
+        if count > 0 {
+            let totals = &mut self.spool.totals;
+            (totals.uncertain, totals.uncertain_end) = (totals.uncertain + count, totals.stored);
+        }
         cx.wake(Interest::Status);
     }
 

@@ -39,6 +39,8 @@ pub(crate) struct Totals {
     pub(crate) lost: u64,
     pub(crate) discarded: u64,
     pub(crate) uncertain: u64,
+    /// No record from this one on is uncertain.
+    pub(crate) uncertain_end: u64,
 }
 
 /// The age of the counts of records that are only in the store.

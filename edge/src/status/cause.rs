@@ -62,6 +62,9 @@ pub enum StoreFault {
     NoRoomForValues,
     /// Too few pages of the flash keep what is written to them.
     WornOut,
+    /// The client has started without a store, and does not use this one. Call [`Steps::keep`](crate::Steps::keep) before the
+    /// first step, and give [`Runner`](crate::Runner) the same store each time.
+    TooLate,
 }
 
 /// A capacity of the client. On a device, the parameters of [`Memory`](crate::Memory) set them.
@@ -175,6 +178,7 @@ impl fmt::Display for StoreFault {
             Self::BufferTooSmall => "the store's buffer is too small",
             Self::NoRoomForValues => "the store has no room for the client's state",
             Self::WornOut => "the flash is worn out",
+            Self::TooLate => "the client has started without the store",
         })
     }
 }

@@ -61,6 +61,8 @@ pub(crate) async fn catch_up(shared: &impl SharedClient, store: &mut impl Medium
     let mut result = Ok(());
     if !shared.with(|client| client.is_started()) {
         result = worker.restore().await;
+    } else if shared.with(|client| client.is_volatile()) {
+        result = Err(Cause::Store(StoreFault::TooLate));
     }
     let end = shared.journal(|journal| journal.begin_round());
     while result.is_ok()

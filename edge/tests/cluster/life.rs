@@ -50,9 +50,9 @@ impl Flaw {
 }
 
 // The positions of numbers in the value of a partition, as in `docs/store-format.md`.
-const PRODUCER_ID: usize = 8;
-pub(crate) const SEQUENCE: usize = 10;
-const DONE: usize = 14;
+const PRODUCER_ID: usize = 9;
+pub(crate) const SEQUENCE: usize = 11;
+const DONE: usize = 15;
 
 /// Adds to a number in the value of each partition.
 pub(crate) fn change_partitions(disk: &mut Disk, position: usize, add: u64) {

@@ -9,7 +9,10 @@ mod disk;
 use device::Device;
 use disk::Disk;
 use embassy_futures::block_on;
-use kafka_edge::{Config, ErrorCode, Memory, Promise, Record, Start, Store, StoreError, Trouble};
+use kafka_edge::{
+    Cause, Config, ErrorCode, Fate, Memory, Promise, Reason, Record, SendError, Start, Store,
+    StoreError, StoreFault, Trouble,
+};
 use kafka_sim::Cluster;
 use std::time::Duration;
 
@@ -134,4 +137,33 @@ fn a_partition_that_does_not_exist_is_reported() {
     assert_eq!(device.kafka.report().trouble, missing);
     // The client asks more and more rarely.
     assert!(device.sent < 1_000, "{} bytes in a minute", device.sent);
+}
+
+#[test]
+fn a_store_that_comes_after_the_start_is_reported_and_left_untouched() {
+    let (cluster, mut store, mut memory) =
+        (Cluster::default(), Disk::default(), Memory::<4096>::new());
+    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    device.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
+    device.step(Duration::ZERO);
+    work(&mut device, &mut store, 100);
+    let status = device.kafka.status();
+    assert_eq!((status.delivered, status.promise), (1, Promise::OnceWhileRunning));
+    assert_eq!(status.problem.unwrap().cause(), Cause::Store(StoreFault::TooLate));
+    assert!(store.values.is_empty() && store.entries.is_empty());
+}
+
+#[test]
+fn a_name_that_is_too_long_for_the_store_stops_no_other_topic() {
+    let (cluster, mut store, mut memory) =
+        (Cluster::default(), Disk::default(), Memory::<16_384>::new());
+    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    let (kafka, long, record) = (device.kafka, "x".repeat(690), Record::new(b"20.5"));
+    let tickets = [&long, "readings"].map(|topic| kafka.try_send(topic, record).unwrap());
+    work(&mut device, &mut store, 100);
+    assert_eq!(
+        tickets.map(|ticket| kafka.try_fate(ticket).unwrap()),
+        [Fate::Refused(Reason::TooLarge), Fate::Delivered]
+    );
+    assert_eq!(kafka.try_send(&long, record), Err(SendError::Topics));
 }

@@ -41,12 +41,14 @@ impl Producer<'_> {
         let (topic, ..) = self.unpushed()?;
         let lacked_backlog = core::mem::take(&mut self.spool.lacks_backlog);
         if self.own_backlog(topic).is_some() {
+            cx.resolve(Scope::Intake);
             return None;
         }
-        if let Some(id) = self.backlogs.vacancy() {
+        if !self.can_store_name(cx.topic_name(topic)) {
+            self.refuse_unpushed(cx);
+        } else if let Some(id) = self.backlogs.vacancy() {
             let backlog = Backlog::new(cx.topic_name(topic), self.spool.pushed_end);
             self.backlogs.insert(id, Backlog { topic, saved: Saved::Behind, ..backlog });
-            cx.resolve(Scope::Intake);
         } else if let Some(id) = self.spare_backlog() {
             self.retire_backlog(id);
         } else {
@@ -71,7 +73,6 @@ impl Producer<'_> {
         let Some(backlog) = id.and_then(|id| self.backlogs.get_mut(id)) else { return };
         if backlog.unassigned == 0 {
             backlog.cursor = self.spool.pushed_end;
-            cx.resolve(Scope::Intake);
         }
         backlog.unassigned += 1;
         if backlog.candidate.is_none() {

@@ -111,7 +111,7 @@ impl Producer<'_> {
     pub(crate) fn is_draining_store(&self) -> bool {
         self.partitions
             .values()
-            .any(|known| !known.queue.is_empty() && known.leader.is_some() && known.failures == 0)
+            .any(|known| !known.queue.is_empty() && known.accepts_load() && known.failures == 0)
     }
 
     /// Begins a pass. Also returns the number from which the store has to be read.

@@ -230,8 +230,15 @@ impl Producer<'_> {
         }
         let new = Partition::new(TopicId::NONE, target, 0, self.settings.batch_size);
         let is_closed = source != Source::Index(new.index());
+        // Format 1 does not say whether its records have asked for the index.
+        let is_sticky = self
+            .backlogs
+            .get(checkpoint.backlog)
+            .is_some_and(|known| known.routing.sticky == new.index());
+        let is_pinned = source == Source::Format1 && !is_sticky;
         let id = self.partitions.vacancy().ok_or(Limit::ProducerPartitions)?;
-        self.partitions.insert(id, Partition { producer, sequence, checkpoint, is_closed, ..new });
+        self.partitions
+            .insert(id, Partition { producer, sequence, checkpoint, is_closed, is_pinned, ..new });
 
         if is_uncertain {
             self.risk_duplicates(cx, 0);
@@ -283,5 +290,6 @@ impl Producer<'_> {
             (stored, stored, self.buffer.oldest());
         self.ledger.accepted += stored;
         self.handle_synced(cx);
+        self.may_duplicate |= self.spool.totals.oldest < self.spool.totals.uncertain_end;
     }
 }
