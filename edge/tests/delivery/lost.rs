@@ -121,3 +121,66 @@ fn an_unwritten_batch_that_loses_entries_does_not_pass_on_its_sequence_numbers()
     }
     lose(LONG, &[2], Some(REQUEST_LOST));
 }
+
+#[test]
+fn a_newer_record_does_not_take_the_place_of_one_that_a_batch_has_lost() {
+    let values = numbered("a", 0..12);
+    for effect in [RESPONSE_LOST, REQUEST_LOST] {
+        // The client meets a second gap at each point of its recovery.
+        for steps in 0..12 {
+            println!("{effect:?}, {steps} steps");
+            let site = Site::new("a", &[("t", 1)]);
+            let mut rig = Rig::start(&site, Tracked::default());
+            rig.send("t", &values[..5]);
+            rig.interrupt_batch(effect);
+            rig.send("t", &values[5..]);
+            assert!(rig.store.disk.lose(&values[0]));
+            let mut rig = Rig::start(&site, rig.store.image());
+            for _ in 0..steps {
+                rig.poll();
+                rig.keep();
+            }
+            rig.go_offline();
+            rig.send("t", &numbered("later", 0..3));
+            assert!(rig.store.disk.lose("later00001"));
+            rig.go_online(&site);
+            rig.flush();
+            assert_values(&site.values("t", "a"), &values[usize::from(effect == REQUEST_LOST)..]);
+            site.check();
+        }
+    }
+}
+
+#[test]
+fn a_batch_can_lose_an_entry_between_the_start_and_the_first_connection() {
+    let values = numbered("a", 0..10);
+    for (effect, reports_end) in
+        [(RESPONSE_LOST, false), (REQUEST_LOST, false), (RESPONSE_LOST, true), (REQUEST_LOST, true)]
+    {
+        println!("{effect:?}, reports the end: {reports_end}");
+        let site = Site::new("a", &[("t", 1)]);
+        let mut rig = Rig::start(&site, Tracked::new(LONG, reports_end));
+        rig.send("t", &values[..5]);
+        rig.interrupt_batch(effect);
+        rig.send("t", &values[5..]);
+        let mut rig = Rig::start(&site, rig.store.image());
+        assert!(rig.store.disk.lose(&values[0]));
+        rig.flush();
+        assert_values(&site.values("t", "a"), &values[usize::from(effect == REQUEST_LOST)..]);
+        site.check();
+    }
+}
+
+#[test]
+fn a_record_that_is_lost_before_the_first_connection_is_never_reported_as_delivered() {
+    let (site, values) = (Site::new("a", &[("t", 1)]), numbered("a", 0..LONG));
+    let mut rig = Rig::start(&site, Tracked::new(LONG, false));
+    rig.go_offline();
+    let ticket = rig.send("t", &values)[2];
+    assert!(rig.store.disk.lose(&values[2]));
+    rig.go_online(&site);
+    rig.until(|rig| rig.kafka.try_fate(ticket).is_some());
+    let is_written = site.values("t", "").contains(&values[2]);
+    assert_eq!(rig.kafka.try_fate(ticket) == Some(Fate::Delivered), is_written);
+    assert_eq!(rig.flush().lost, u64::from(!is_written));
+}
