@@ -6,18 +6,18 @@ use crate::stores::Tracked;
 use crate::{OPTIONS, assert_values, numbered};
 use embassy_futures::{block_on, yield_now};
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
-use kafka_edge::{Connect, Memory, Record, Runner};
+use kafka_edge::{Connect, Memory, Record, Report, Runner};
 use kafka_sim::Stream;
 use std::io;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-/// Calls `run` with a stop after 0, 1, 2 and more polls, until the client gets all its work done before the stop.
-fn stop_at_every_poll(
-    run: impl Fn(&mut Runner<'_>, &Site, &mut Tracked, u32),
-    is_done: fn(kafka_edge::Report) -> bool,
+/// Calls `run` with a stop during the first store call, the second one, and so on, until the work `is_done` before the stop.
+fn stop_during_every_call(
+    run: impl Fn(&mut Runner<'_>, &Site, &mut Tracked, &dyn Fn() -> bool),
+    is_done: fn(Report) -> bool,
 ) {
     let values = numbered("a", 0..5);
-    for polls in 0..1_000 {
+    for call in 1.. {
         let (site, mut store) = (Site::new("a", &[("t", 1)]), Tracked::default());
         let mut memory: Memory<4_096> = Memory::new();
         let (kafka, mut runner) =
@@ -25,40 +25,43 @@ fn stop_at_every_poll(
         for value in &values {
             kafka.try_send("t", Record::new(value.as_bytes())).unwrap();
         }
-        run(&mut runner, &site, &mut store, polls);
-        assert_eq!(store.unfinished, 0, "stopped after {polls} polls");
-        let was_done = is_done(kafka.report());
+        let calls = store.calls.clone();
+        run(&mut runner, &site, &mut store, &|| {
+            calls.begun.get() >= call || is_done(kafka.report())
+        });
+        assert_eq!(calls.finished, calls.begun, "stopped during call {call}");
+        let was_last = calls.begun.get() < call;
 
         // The runner can continue, and so can the next start.
-        block_on(runner.hold_until(&mut store, after(200)));
-        assert_eq!(kafka.status().stored, 5);
+        block_on(runner.hold_until(&mut store, until(|| kafka.report().stored == 5)));
         Rig::start(&site, store.image()).flush();
         assert_values(&site.values("t", ""), &values);
-        if was_done {
+        if was_last {
             return;
         }
     }
-    panic!("the client never gets its work done");
 }
 
-async fn after(polls: u32) {
-    for _ in 0..polls {
+async fn until(condition: impl Fn() -> bool) {
+    let start = Instant::now();
+    while !condition() {
+        assert!(start.elapsed() < Duration::from_secs(60), "the client is stuck");
         yield_now().await;
     }
 }
 
 #[test]
 fn run_until_never_drops_a_store_call() {
-    stop_at_every_poll(
-        |runner, site, store, polls| block_on(runner.run_until(site, store, after(polls))),
+    stop_during_every_call(
+        |runner, site, store, stop| block_on(runner.run_until(site, store, until(stop))),
         |report| report.delivered == 5,
     );
 }
 
 #[test]
 fn hold_until_never_drops_a_store_call() {
-    stop_at_every_poll(
-        |runner, _, store, polls| block_on(runner.hold_until(store, after(polls))),
+    stop_during_every_call(
+        |runner, _, store, stop| block_on(runner.hold_until(store, until(stop))),
         |report| report.stored == 5,
     );
 }

@@ -3,7 +3,9 @@
 use crate::disk::{Disk, PowerLost};
 use crate::flash::Flash;
 use kafka_edge::{Cause, Store, StoreError, StoreInfo};
+use std::cell::Cell;
 use std::ops::ControlFlow;
+use std::rc::Rc;
 
 /// Returns erased flash with pages of `PAGE` bytes.
 pub(crate) fn erased_flash<const PAGE: usize>(pages: usize) -> Flash<4, PAGE> {
@@ -35,12 +37,11 @@ impl Disk {
     }
 }
 
-/// A [`Disk`] that counts its unfinished calls, and can report [`StoreInfo::synced_end`].
+/// A [`Disk`] that counts its calls, and can report [`StoreInfo::synced_end`].
 #[derive(Default)]
 pub(crate) struct Tracked {
     pub(crate) disk: Disk,
-    /// The number of calls that have begun and not returned.
-    pub(crate) unfinished: u32,
+    pub(crate) calls: Rc<Calls>,
     pushed_end: u64,
     /// `None` for a store that does not know the numbers of its entries.
     synced_end: Option<u64>,
@@ -67,11 +68,19 @@ impl Tracked {
     }
 }
 
-async fn track<T>(unfinished: &mut u32, call: impl Future<Output = T>) -> T {
-    *unfinished += 1;
-    let result = call.await;
-    *unfinished -= 1;
-    result
+#[derive(Default)]
+pub(crate) struct Calls {
+    pub(crate) begun: Cell<u32>,
+    pub(crate) finished: Cell<u32>,
+}
+
+impl Calls {
+    async fn track<T>(&self, call: impl Future<Output = T>) -> T {
+        self.begun.set(self.begun.get() + 1);
+        let result = call.await;
+        self.finished.set(self.finished.get() + 1);
+        result
+    }
 }
 
 impl Store for Tracked {
@@ -91,7 +100,7 @@ impl Store for Tracked {
         &mut self,
         fill: impl FnOnce(&mut [u8]) -> usize,
     ) -> Result<(), StoreError<PowerLost>> {
-        track(&mut self.unfinished, self.disk.push(fill)).await
+        self.calls.track(self.disk.push(fill)).await
     }
 
     async fn push_numbered(
@@ -105,25 +114,25 @@ impl Store for Tracked {
     }
 
     async fn sync(&mut self) -> Result<(), PowerLost> {
-        track(&mut self.unfinished, self.disk.sync()).await?;
+        self.calls.track(self.disk.sync()).await?;
         self.synced_end = self.synced_end.map(|end| end.max(self.pushed_end));
         Ok(())
     }
 
     async fn read(&mut self, each: impl FnMut(&[u8]) -> ControlFlow<()>) -> Result<(), PowerLost> {
-        track(&mut self.unfinished, self.disk.read(each)).await
+        self.calls.track(self.disk.read(each)).await
     }
 
     async fn forget(&mut self, count: usize) -> Result<(), PowerLost> {
-        track(&mut self.unfinished, self.disk.forget(count)).await
+        self.calls.track(self.disk.forget(count)).await
     }
 
     async fn save(&mut self, key: u8, value: &[u8]) -> Result<(), PowerLost> {
-        track(&mut self.unfinished, self.disk.save(key, value)).await
+        self.calls.track(self.disk.save(key, value)).await
     }
 
     async fn load(&mut self, key: u8, value: &mut [u8]) -> Result<usize, PowerLost> {
-        track(&mut self.unfinished, self.disk.load(key, value)).await
+        self.calls.track(self.disk.load(key, value)).await
     }
 }
 
