@@ -153,7 +153,7 @@ fn a_newer_record_does_not_take_the_place_of_one_that_a_batch_has_lost() {
 
 #[test]
 fn a_batch_can_lose_an_entry_between_the_start_and_the_first_connection() {
-    let values = numbered("a", 0..10);
+    let values = numbered("a", 0..LONG);
     for (effect, reports_end) in
         [(RESPONSE_LOST, false), (REQUEST_LOST, false), (RESPONSE_LOST, true), (REQUEST_LOST, true)]
     {
