@@ -47,7 +47,7 @@ pub struct Status {
     pub lost: u64,
     /// The number of refused records that the program has [discarded](crate::Kafka::discard_inherited).
     pub discarded: u64,
-    /// The number of times that a record was sent although the cluster may already have had it. A store keeps this count.
+    /// The number of records that may be in the log more than once, or a higher one. A store keeps this count.
     pub uncertain: u64,
     /// The number of waiting records that are [another device's](crate::Options::device_id), and need the program's decision.
     pub held: u64,

@@ -131,6 +131,7 @@ impl<'c, 'd> Journal<'c, 'd> {
     pub(crate) fn begin_round(&mut self) -> u64 {
         // Others may have made room on the disk.
         self.retry_push();
+        self.producer.age_census();
         self.producer.accepted()
     }
 

@@ -212,11 +212,9 @@ impl Recovery {
             .filter(|known| known.recovers_at().is_some() && known.check_id() == self.check_id)
     }
 
-    /// Lets a partition go on, although the leader does not say which records it has.
     fn give_up(&mut self, cx: &mut Context<'_>, producer: &mut Producer<'_>, id: PartitionId) {
         self.partition = None;
-        producer.risk_duplicates(cx, 0);
-        producer.handle_verdict(cx, id, Verdict::UNKNOWN);
+        producer.handle_recovery_denied(cx, id);
     }
 
     fn handle_field(

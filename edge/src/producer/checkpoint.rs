@@ -41,7 +41,7 @@ pub(super) struct Checkpoint {
     pub(super) check: Check,
     /// Changes whenever a recovery that is under way becomes obsolete.
     pub(super) check_id: u8,
-    /// `true` if records are sent again although the log may have them.
+    /// `true` if the reserved records were counted as uncertain.
     pub(super) is_uncertain: bool,
 }
 
@@ -95,7 +95,7 @@ pub(super) enum Check {
     #[default]
     Pending,
     Answered(Verdict),
-    /// This number of the oldest records are in the log. They complete as they are loaded.
+    /// The log has this number of further sequence numbers. Their records complete as they are loaded.
     Skipping(u32),
     Passed,
 }
@@ -136,7 +136,6 @@ impl Checkpoint {
     pub(super) fn complete(&mut self, number: u64, is_delivered: bool) {
         (self.done, self.saved) = (number + 1, Saved::Behind);
         self.reserved = self.reserved.saturating_sub(1);
-        self.is_uncertain &= self.reserved > 0;
         self.unsaved_delivered += u32::from(is_delivered);
         self.unsaved_refused += u8::from(!is_delivered);
     }

@@ -63,6 +63,15 @@ impl Queue {
         self.sent < self.tried
     }
 
+    /// Returns the number of records whose number in the store is below `end`.
+    pub(super) fn count_before(&self, buffer: &RecordBuffer<'_>, end: u64) -> u32 {
+        let positions =
+            core::iter::successors(self.first, |position| buffer.get(*position)?.next());
+        positions
+            .take_while(|position| buffer.number(*position).is_some_and(|number| number < end))
+            .count() as u32
+    }
+
     /// Appends a record of `len` bytes.
     pub(super) fn push(&mut self, buffer: &mut RecordBuffer<'_>, position: Position, len: u32) {
         self.link(buffer, position);

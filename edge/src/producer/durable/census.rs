@@ -69,8 +69,9 @@ impl Producer<'_> {
         self.backlogs.values_mut().for_each(|backlog| backlog.unassigned = 0);
         for partition in self.partitions.values_mut() {
             partition.appended = partition.next_to_queue();
-            partition.checkpoint.missing =
-                partition.checkpoint.reserved.saturating_sub(partition.queue.len());
+            let loaded =
+                partition.queue.count_before(&self.buffer, partition.checkpoint.reserved_end);
+            partition.checkpoint.missing = partition.checkpoint.reserved.saturating_sub(loaded);
         }
         let oldest = self.spool.totals.oldest;
         let census = Census { numbering: Numbering::new(oldest), gaps: self.spool.lost.clone() };
@@ -159,6 +160,13 @@ impl Producer<'_> {
         }
         if self.spool.totals.lost != totals.lost {
             self.save_identity(cx);
+        }
+    }
+
+    /// Notes that time has passed since the last census, so that a gap may be newer.
+    pub(crate) fn age_census(&mut self) {
+        if self.spool.census == CensusState::Fresh {
+            self.spool.census = CensusState::Old;
         }
     }
 

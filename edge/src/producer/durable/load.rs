@@ -29,6 +29,8 @@ pub(crate) enum Pressure {
 /// The progress of one pass through the store.
 pub(crate) struct Load {
     numbering: Numbering,
+    /// Gaps before this record are taken for compaction, unless the store reports damage.
+    compacted_end: u64,
     pressure: Pressure,
     /// The number of backlogs and partitions that still take records.
     takers: u32,
@@ -46,14 +48,21 @@ impl Partition {
     /// Returns `true` if records may be loaded. Of those that a broker keeps refusing, only one is, to find out when it
     /// accepts them.
     fn accepts_load(&self) -> bool {
-        match self.checkpoint.check {
-            Check::Skipping(1..) => true,
-            _ if self.checkpoint.doubt == Doubt::Migrated => false,
-            _ => {
-                (self.leader.is_some() || self.is_new)
-                    && (!self.keeps_failing() || self.queue.is_empty())
-            }
-        }
+        let can_send =
+            (self.leader.is_some() || self.is_new) && self.checkpoint.doubt != Doubt::Migrated;
+        self.skips_next() || can_send && (!self.keeps_failing() || self.queue.is_empty())
+    }
+
+    /// Returns `true` if the log surely has the next record to load. It is not known which sequence numbers missing ones had.
+    pub(super) fn skips_next(&self) -> bool {
+        matches!(self.checkpoint.check, Check::Skipping(count) if count > self.checkpoint.missing)
+            && self.queue.is_empty()
+            && self.has_spilled()
+    }
+
+    /// Returns `true` if the next record to load already has a sequence number.
+    fn loads_reserved(&self) -> bool {
+        self.checkpoint.reserved > self.queue.len() && self.wants_load()
     }
 
     fn wants_load(&self) -> bool {
@@ -80,9 +89,8 @@ impl Producer<'_> {
 
     fn adjust(&self, pressure: Pressure) -> Pressure {
         // A broker recognizes a batch only if it is sent again whole.
-        let lacks_reserved =
-            |known: &Partition| known.checkpoint.reserved > known.queue.len() && known.wants_load();
-        let needs_more = self.spool.lacks_backlog || self.partitions.values().any(lacks_reserved);
+        let needs_more =
+            self.spool.lacks_backlog || self.partitions.values().any(Partition::loads_reserved);
         if needs_more { Pressure::StoreFull } else { pressure }
     }
 
@@ -135,6 +143,12 @@ impl Producer<'_> {
         let start = start.max(self.spool.totals.oldest);
         let pass = Load {
             numbering: Numbering::new(start),
+            // A gap among reserved records would shift their sequence numbers.
+            compacted_end: if self.partitions.values().any(Partition::loads_reserved) {
+                0
+            } else {
+                self.spool.compacted_end
+            },
             pressure: self.adjust(pressure),
             takers,
             reached: start,
@@ -150,7 +164,7 @@ impl Producer<'_> {
         pass: &mut Load,
         entry: Option<&StoredRecord<'_>>,
     ) -> ControlFlow<()> {
-        let Some((record, gap)) = pass.numbering.next(entry, self.spool.compacted_end) else {
+        let Some((record, gap)) = pass.numbering.next(entry, pass.compacted_end) else {
             return ControlFlow::Continue(());
         };
         if record.target.is_some() && record.number >= self.spool.totals.stored {
@@ -233,7 +247,9 @@ impl Producer<'_> {
         }
         self.pass_gap(checkpoint.is_format_1() && record.number > checkpoint.next)?;
         let partition = self.partitions.get_mut(id)?;
-        if let Check::Skipping(count @ 1..) = &mut partition.checkpoint.check {
+        if partition.skips_next()
+            && let Check::Skipping(count) = &mut partition.checkpoint.check
+        {
             *count -= 1;
             partition.checkpoint.next = record.number + 1;
             partition.checkpoint.complete(record.number, true);
@@ -278,9 +294,7 @@ impl Producer<'_> {
             self.spool.census = CensusState::Needed;
             return;
         }
-        if self.spool.census == CensusState::Fresh {
-            self.spool.census = CensusState::Old;
-        }
+        self.age_census();
         // The next pass need not read the records of others again.
         for backlog in self.backlogs.values_mut().filter(|known| known.is_loading) {
             backlog.cursor = backlog.cursor.max(pass.reached);

@@ -87,6 +87,19 @@ impl Producer<'_> {
         }
     }
 
+    /// Lets a partition go on, although its leader does not say which records it has.
+    pub(crate) fn handle_recovery_denied(&mut self, cx: &mut Context<'_>, id: PartitionId) {
+        if let Some(backlog) = self
+            .partitions
+            .get(id)
+            .and_then(|known| self.backlogs.get_mut(known.checkpoint.backlog))
+        {
+            backlog.is_write_only = true;
+        }
+        self.risk_duplicates(cx, 0);
+        self.handle_verdict(cx, id, Verdict::UNKNOWN);
+    }
+
     /// Takes each partition a step closer to its next batch. Returns `false` if none has moved.
     pub(super) fn advance_reservations(&mut self, cx: &mut Context<'_>) -> bool {
         self.partitions.ids().filter_map(|id| self.advance_reservation(cx, id)).count() > 0
@@ -105,12 +118,7 @@ impl Producer<'_> {
                 self.distrust(cx, id, 0);
                 self.pass_check(cx, id, true)
             }
-            Check::Skipping(count) if count == 0 || partition.appended == partition.completed => {
-                let checkpoint = &partition.checkpoint;
-                let must_renumber = checkpoint.missing > 0
-                    || matches!(checkpoint.doubt, Doubt::Rejected | Doubt::Migrated);
-                self.pass_check(cx, id, must_renumber)
-            }
+            Check::Skipping(count) if !partition.skips_next() => self.end_skipping(cx, id, count),
             _ => None,
         }
     }
@@ -121,7 +129,8 @@ impl Producer<'_> {
         if !current.is_valid() || self.identity.saved != Saved::Current {
             return None;
         }
-        partition.checkpoint.wants_reservation = false;
+        (partition.checkpoint.wants_reservation, partition.checkpoint.is_uncertain) =
+            (false, false);
         partition.checkpoint.reserved_end = self.buffer.number(partition.queue.last()?)? + 1;
         (partition.checkpoint.reserved, partition.checkpoint.saved) =
             (partition.queue.len(), Saved::Behind);
@@ -141,31 +150,38 @@ impl Producer<'_> {
     ) -> Option<()> {
         let partition = self.partitions.get_mut(id)?;
         let checkpoint = &mut partition.checkpoint;
-        // It is not known which sequence numbers the missing records had.
-        let (sure, is_all) =
-            (count.saturating_sub(checkpoint.missing), count == checkpoint.reserved);
         let is_ambiguous =
-            checkpoint.doubt != Doubt::None && !is_all && (!is_exact || sure < count);
+            !is_exact && checkpoint.doubt != Doubt::None && count < checkpoint.reserved;
         if checkpoint.doubt == Doubt::Rejected && count > 0 {
             // That explains the rejection.
             checkpoint.doubt = Doubt::Sent;
         }
-        if is_all && checkpoint.missing > 0 {
-            // They were delivered before the store lost them.
-            let missing = core::mem::take(&mut checkpoint.missing);
-            checkpoint.unsaved_delivered += missing;
-            (checkpoint.reserved, checkpoint.saved) = (sure, Saved::Behind);
-            partition.sequence = partition.sequence.wrapping_add_unsigned(missing) & i32::MAX;
-        }
-        checkpoint.check = Check::Skipping(sure.saturating_sub(partition.queue.len()));
-        let end = partition.completed + u64::from(sure);
+        let loaded = count.saturating_sub(checkpoint.missing).min(partition.queue.len());
+        checkpoint.check = Check::Skipping(count - loaded);
+        let (end, sure) =
+            (partition.completed + u64::from(loaded), count.saturating_sub(checkpoint.missing));
         if is_ambiguous {
             self.distrust(cx, id, sure);
         }
-        if sure > 0 {
+        if loaded > 0 {
             self.complete(cx, id, end, Fate::Delivered);
         }
         Some(())
+    }
+
+    /// Deals with the last `count` sequence numbers in the log, which may be those of missing records.
+    fn end_skipping(&mut self, cx: &mut Context<'_>, id: PartitionId, count: u32) -> Option<()> {
+        let checkpoint = &mut self.partitions.get_mut(id)?.checkpoint;
+        let must_renumber = count > 0
+            || checkpoint.missing > 0
+            || matches!(checkpoint.doubt, Doubt::Rejected | Doubt::Migrated);
+        if count == checkpoint.reserved && count == checkpoint.missing {
+            // They were delivered before the store lost them.
+            checkpoint.unsaved_delivered += core::mem::take(&mut checkpoint.missing);
+        } else if count > 0 && checkpoint.reserved > checkpoint.missing {
+            self.distrust(cx, id, 0);
+        }
+        self.pass_check(cx, id, must_renumber)
     }
 
     /// Lets a partition send again.

@@ -4,7 +4,7 @@ use crate::base::ids::BacklogId;
 use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::backlog::Origin;
-use crate::producer::checkpoint::{Checkpoint, Saved, Source};
+use crate::producer::checkpoint::{Check, Checkpoint, Saved, Source};
 use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Target};
 
@@ -53,6 +53,7 @@ impl Producer<'_> {
             Partition::new(owner.topic, Target::Index(index), 0, self.settings.batch_size);
         partition.checkpoint = Checkpoint {
             saved: Saved::Behind,
+            check: if owner.is_write_only { Check::Passed } else { Check::Pending },
             ..Checkpoint::new(backlog, Source::Index(index), first)
         };
         match owner

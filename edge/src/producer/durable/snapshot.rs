@@ -240,9 +240,6 @@ impl Producer<'_> {
         self.partitions
             .insert(id, Partition { producer, sequence, checkpoint, is_closed, is_pinned, ..new });
 
-        if is_uncertain {
-            self.risk_duplicates(cx, 0);
-        }
         if snapshot.cluster_changes != cx.cluster.changes() {
             self.abandon_attempt(cx, id);
         } else if !producer.is_valid() && self.identity.current.is_valid() {
@@ -290,6 +287,7 @@ impl Producer<'_> {
             (stored, stored, self.buffer.oldest());
         self.ledger.accepted += stored;
         self.handle_synced(cx);
-        self.may_duplicate |= self.spool.totals.oldest < self.spool.totals.uncertain_end;
+        let oldest = if self.has_format_1() { 0 } else { self.spool.totals.oldest };
+        self.may_duplicate |= oldest < self.spool.totals.uncertain_end;
     }
 }
