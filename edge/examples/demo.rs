@@ -5,7 +5,6 @@
 mod network;
 
 use embassy_executor::Spawner;
-use embassy_futures::select::select;
 use embassy_time::{Instant, Timer};
 use kafka_edge::host::Client;
 use kafka_edge::{Config, Kafka, Memory, Next, Ram, Record, Start, Tcp};
@@ -25,11 +24,11 @@ async fn main(spawner: Spawner) {
     let (kafka, mut runner) = kafka_edge::new(MEMORY.take(), Config::new(broker));
     spawner.spawn(measure(kafka).unwrap());
     spawner.spawn(obey(kafka).unwrap());
-    select(runner.run(Tcp::new(Network, Network), Ram), Timer::after_secs(4)).await;
+    runner.run_until(Tcp::new(Network, Network), Ram, Timer::after_secs(4)).await;
     say("the network goes away");
     Timer::after_secs(4).await;
     say("the network comes back");
-    select(runner.run(Tcp::new(Network, Network), Ram), Timer::after_secs(3)).await;
+    runner.run_until(Tcp::new(Network, Network), Ram, Timer::after_secs(3)).await;
     process::exit(0);
 }
 

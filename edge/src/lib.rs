@@ -1,7 +1,7 @@
 //! A Kafka client for devices.
 //!
-//! It needs no operating system and no allocator. It sends each record exactly once: also if the network fails, brokers
-//! crash or, with a [`Store`], the power goes.
+//! It needs no operating system and no allocator. It is an idempotent producer, and with a [`Store`] it stays one through
+//! losses of power. [`Status::promise`] tells its guarantee, and `docs/delivery.md` in the repository lists it for each fault.
 //!
 //! - [`Kafka`] is the handle that tasks use to [send](Kafka::send) records and to [follow](Kafka::follow) topics.
 //! - [`Runner`] does the work, on any executor and any network stack. [`Steps`] is for programs without an executor.

@@ -24,8 +24,8 @@ use core::mem::ManuallyDrop;
 /// rest is for records that wait, each with 10 to 20 bytes besides its value, and for names. Until a [`Store`](crate::Store) has
 /// taken them, records can use half of that.
 ///
-/// There are as many slots for topics as `PARTITIONS`: for those that get records, for those that the program follows, and for those
-/// that the store knows from before.
+/// There are as many slots for topics as `PARTITIONS`: for those that get records, and for those that the program follows. A store
+/// has records of that many topics, so a new topic may have to wait until those of an earlier firmware are delivered.
 ///
 /// A partition that gets records takes 264 bytes with its topic, and one that the program follows 104 bytes. Only partitions that
 /// have records to send at the same time need a slot each. If the program follows no topic, `FOLLOWED` can be 0.
