@@ -17,7 +17,7 @@ pub(crate) struct Disk {
     /// The number of entries that survive a loss of power.
     pub(crate) synced: usize,
     /// The number of entries that are removed when there is no room. After a loss of power, they are back.
-    pub(crate) forgotten: usize,
+    forgotten: usize,
     /// The number of entries for which there is room.
     pub(crate) room: usize,
     pub(crate) values: BTreeMap<u8, Vec<u8>>,
@@ -48,6 +48,14 @@ impl Disk {
         let synced = self.synced.min(self.entries.len());
         self.entries.truncate(random.usize(synced..=self.entries.len()));
         (self.synced, self.forgotten) = (self.entries.len(), 0);
+    }
+
+    /// Removes an entry, as damage does.
+    #[allow(dead_code, reason = "most tests damage nothing")]
+    pub(crate) fn remove(&mut self, index: usize) {
+        self.entries.remove(index);
+        self.synced -= usize::from(index < self.synced);
+        self.forgotten -= usize::from(index < self.forgotten);
     }
 
     /// Begins a call. The client does other things before the call has an effect.

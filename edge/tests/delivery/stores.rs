@@ -14,13 +14,17 @@ pub(crate) fn erased_flash<const PAGE: usize>(pages: usize) -> Flash<4, PAGE> {
 
 impl Disk {
     pub(crate) fn with_room(room: usize) -> Self {
-        Self { room, ..Self::default() }
+        let mut disk = Self::default();
+        disk.room = room;
+        disk
     }
 
     /// Returns what a device finds after a power cut: the values, and the synced entries.
     pub(crate) fn image(&self) -> Self {
-        let (entries, values) = (self.entries[..self.synced].to_vec(), self.values.clone());
-        Self { entries, values, synced: self.synced, ..Self::with_room(self.room) }
+        let mut image = Self::with_room(self.room);
+        (image.entries, image.values) = (self.entries[..self.synced].to_vec(), self.values.clone());
+        image.synced = self.synced;
+        image
     }
 
     /// Removes the entries of the record with this value. Returns `true` if there was one.
@@ -29,9 +33,7 @@ impl Disk {
             |entry: &Vec<u8>| entry.windows(value.len()).any(|own| own == value.as_bytes());
         let count = self.entries.len();
         while let Some(index) = self.entries.iter().position(has_value) {
-            self.entries.remove(index);
-            self.synced -= usize::from(index < self.synced);
-            self.forgotten -= usize::from(index < self.forgotten);
+            self.remove(index);
         }
         self.entries.len() < count
     }
