@@ -1,10 +1,10 @@
 //! Entries that disappear from a store.
 
 use crate::rig::{REQUEST_LOST, RESPONSE_LOST, Rig};
-use crate::site::Site;
+use crate::site::{KEY, Site};
 use crate::stores::Tracked;
-use crate::{assert_values, numbered};
-use kafka_edge::{Cause, Fate};
+use crate::{OPTIONS, assert_values, java_partition, numbered};
+use kafka_edge::{Cause, Fate, Record};
 use kafka_sim::Effect;
 
 /// The size of a backlog that does not fit into the client's memory.
@@ -183,4 +183,29 @@ fn a_record_that_is_lost_before_the_first_connection_is_never_reported_as_delive
     let is_written = site.values("t", "").contains(&values[2]);
     assert_eq!(rig.kafka.try_fate(ticket) == Some(Fate::Delivered), is_written);
     assert_eq!(rig.flush().lost, u64::from(!is_written));
+}
+
+#[test]
+fn an_entry_of_an_earlier_run_takes_no_intact_records_with_it() {
+    for reports_end in [false, true] {
+        println!("reports the end: {reports_end}");
+        let [old, new] = ["old", "new"].map(|id| Site::new(id, &[("t", 3)]));
+        let mut values = numbered("a", 0..20);
+        let mut rig = Rig::unloaded::<4_096, 1, 0>(&old, Tracked::new(LONG, reports_end), OPTIONS);
+        rig.send("t", &values[..5]);
+        rig.interrupt_batch(REQUEST_LOST);
+        rig.send("t", &values[5..]);
+        // With one slot, the client has to stop reading at this record.
+        let partition = Some((java_partition(KEY, 3) + 1) % 3);
+        rig.send_record("t", Record { partition, ..Record::new(b"elsewhere") });
+        rig.keep();
+
+        // On another cluster, the records of the batch keep their partition, but not their sequence numbers.
+        let mut rig = Rig::unloaded::<4_096, 1, 0>(&new, rig.store.image(), OPTIONS);
+        rig.keep();
+        assert!(rig.store.disk.lose(&values.remove(2)));
+        let status = rig.flush();
+        assert_values(&new.values("t", "a"), &values);
+        assert_eq!(status.lost, 1);
+    }
 }
