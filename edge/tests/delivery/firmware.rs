@@ -109,3 +109,17 @@ fn a_topic_that_stays_keeps_its_offset() {
         disk = rig.store.image();
     }
 }
+
+#[test]
+fn a_drained_store_opens_with_fewer_slots() {
+    let (site, values) = (Site::new("a", &[("a", 1), ("b", 1), ("c", 1)]), numbered("a", 0..3));
+    let mut rig = Rig::start(&site, Disk::default());
+    rig.deliver("a", &values);
+    rig.deliver("b", &values);
+    rig.idle();
+    Rig::unloaded::<4_096, 1, 0>(&site, rig.store.image(), OPTIONS).deliver("c", &values);
+    for topic in ["a", "b", "c"] {
+        assert_values(&site.values(topic, ""), &values);
+    }
+    site.check();
+}
