@@ -222,8 +222,11 @@ impl<'c, 'd> Journal<'c, 'd> {
     }
 
     fn next_cleanup(&self) -> Option<StoreOp> {
-        let (totals, completed, is_full) =
-            (self.producer.totals(), self.completed(), self.state.room == Room::Full);
+        let (totals, completed, is_full) = (
+            self.producer.totals(),
+            self.producer.totals().completed(),
+            self.state.room == Room::Full,
+        );
         let (pending, has_format_1) =
             (totals.stored.saturating_sub(completed), self.producer.has_format_1());
         if completed >= self.state.trimmed_at + if is_full { 1 } else { TRIM_AFTER } {
@@ -237,11 +240,6 @@ impl<'c, 'd> Journal<'c, 'd> {
         let is_pinned = is_full && !self.producer.is_draining_store();
         (garbage >= if is_pinned { 1 } else { pending.max(COMPACT_AFTER) })
             .then_some(StoreOp::Compact)
-    }
-
-    fn completed(&self) -> u64 {
-        let totals = self.producer.totals();
-        totals.delivered + totals.refused + totals.lost + totals.discarded
     }
 
     /// Returns the number of the next record to push, and `true` if an entry has room for it.
@@ -323,7 +321,7 @@ impl<'c, 'd> Journal<'c, 'd> {
     }
 
     pub(crate) fn handle_trimmed(&mut self) {
-        self.state.trimmed_at = self.completed();
+        self.state.trimmed_at = self.producer.totals().completed();
         self.retry_push();
     }
 
@@ -334,7 +332,7 @@ impl<'c, 'd> Journal<'c, 'd> {
     }
 
     pub(crate) fn handle_compacted(&mut self) {
-        self.state.compacted_at = self.completed();
+        self.state.compacted_at = self.producer.totals().completed();
         self.retry_push();
     }
 

@@ -8,7 +8,7 @@ use crate::persist::journal::{Item, Journal};
 use crate::persist::value::{self, IdentitySnapshot, OffsetSnapshot, Value, ValueBuffer};
 use crate::producer::durable::snapshot::Part;
 use crate::producer::spool::Totals;
-use crate::status::cause::{Cause, StoreFault};
+use crate::status::cause::{Cause, Limit, StoreFault};
 
 /// The usual size of a value, with a short name.
 const TYPICAL_VALUE_LEN: usize = 48;
@@ -20,6 +20,9 @@ pub(crate) struct Survey {
     pub(crate) device: Fingerprint,
     pub(crate) has_lost_values: bool,
     pub(crate) has_format_1: bool,
+    pub(crate) partitions: usize,
+    /// The slots that the client has too few of for these values.
+    pub(crate) limit: Option<Limit>,
 }
 
 impl Journal<'_, '_> {
@@ -50,10 +53,14 @@ impl Journal<'_, '_> {
                 self.producer.restore_identity(identity.producer);
             }
             Some(Value::Backlog(backlog)) => {
-                self.producer
-                    .restore_backlog(key, value::name_of(value), &backlog)
-                    .map_err(Cause::Limit)?;
+                survey.limit = survey
+                    .limit
+                    .or(self.producer.restore_backlog(key, value::name_of(value), &backlog).err());
             }
+            Some(Value::Partition(_)) if survey.partitions == self.producer.capacity() => {
+                survey.limit = Some(Limit::ProducerPartitions)
+            }
+            Some(Value::Partition(_)) => survey.partitions += 1,
             Some(_) => {}
             None if Slot::decode(value).is_some() => {
                 survey.has_format_1 |= key.get() < FIRST_OFFSET_KEY

@@ -105,6 +105,26 @@ fn numbers_of(value: &[u8]) -> Option<[u64; TOTALS + MAX_FIELDS]> {
 }
 
 impl Value {
+    /// Returns `true` if the value has a producer id for new partitions.
+    pub(crate) fn has_identity(&self) -> bool {
+        matches!(self, Self::Identity(identity) if identity.producer.is_valid())
+    }
+
+    /// Returns `true` if the value takes a slot of the producer.
+    pub(crate) fn takes_slot(&self) -> bool {
+        matches!(self, Self::Backlog(_) | Self::Partition(_))
+    }
+
+    /// Returns what is left of one of those if the producer begins anew.
+    pub(crate) fn reset(self) -> Self {
+        match self {
+            Self::Identity(identity) => {
+                Self::Identity(IdentitySnapshot { producer: ProducerEpoch::default(), ..identity })
+            }
+            _ => Self::Free,
+        }
+    }
+
     /// Completes a value that begins with a name of `name_len` bytes, and returns its size.
     #[inline(never)]
     pub(crate) fn encode(&self, totals: &Totals, name_len: usize, out: &mut ValueBuffer) -> usize {

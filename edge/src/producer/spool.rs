@@ -43,6 +43,12 @@ pub(crate) struct Totals {
     pub(crate) uncertain_end: u64,
 }
 
+impl Totals {
+    pub(crate) fn completed(&self) -> u64 {
+        self.delivered + self.refused + self.lost + self.discarded
+    }
+}
+
 /// The age of the counts of records that are only in the store.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(super) enum CensusState {

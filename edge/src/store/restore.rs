@@ -7,7 +7,7 @@ use crate::persist::format1::{FIRST_OFFSET_KEY, Slot};
 use crate::persist::state::Survey;
 use crate::persist::value::{self, MEMBER_KEY, Value};
 use crate::producer::spool::Totals;
-use crate::status::cause::{Cause, StoreFault};
+use crate::status::cause::{Cause, Limit, StoreFault};
 use crate::store::worker::{Medium, SharedClient, Worker};
 use core::ops::ControlFlow;
 
@@ -36,10 +36,11 @@ impl<C: SharedClient, S: Medium> Worker<'_, C, S> {
             .await?;
             // What a killed process has left behind may not be on the disk yet.
             self.store.commit().await?;
-            if !survey.has_format_1 {
-                break;
+            match survey.limit {
+                _ if survey.has_format_1 => self.migrate(&mut survey.totals).await?,
+                Some(limit) => self.free_slots(&mut survey.totals, limit).await?,
+                None => break,
             }
-            self.migrate(&mut survey.totals).await?;
         }
         shared.journal(|journal| journal.restore_totals(&survey.totals, info.synced_end));
         self.find_value(1, &mut |journal, key, value| journal.restore(key, value).map(|()| false))
@@ -65,6 +66,36 @@ impl<C: SharedClient, S: Medium> Worker<'_, C, S> {
                 for lost in core::mem::replace(&mut first_missing, key + 1)..key {
                     self.save(lost).await?;
                 }
+            }
+        }
+        Ok(())
+    }
+
+    /// Frees all slots of the producer, since an earlier program had more. Fails with `limit` if records still need them.
+    async fn free_slots(&mut self, totals: &mut Totals, limit: Limit) -> Result<(), Cause> {
+        let mut end = totals.stored;
+        self.store
+            .scan(end, &mut |entry| {
+                end = entry::decode(entry).map_or(0, |record| record.number + 1).max(end);
+                ControlFlow::Continue(())
+            })
+            .await?;
+        if totals.completed() < end {
+            return Err(Cause::Limit(limit));
+        }
+        totals.oldest = end;
+        // The producer id goes before the sequence numbers that it has used.
+        for matches in [Value::has_identity, Value::takes_slot] {
+            let mut first = 1;
+            while let Some(key) = self
+                .find_value(first, &mut |_, _, value| {
+                    Ok(Value::decode(value).as_ref().is_some_and(matches))
+                })
+                .await?
+                && let Some(value) = Value::decode(self.value()).filter(matches)
+            {
+                (first, self.len) = (key.get(), value.reset().encode(totals, 0, &mut self.buffer));
+                self.save(first).await?;
             }
         }
         Ok(())

@@ -163,14 +163,15 @@ fn six_brokers() {
 /// After 20 minutes, brokers do not know any more what the device has sent, and it has to look for its records.
 #[test]
 fn a_long_loss_of_power() {
-    for (name, deleted) in [("a_long_loss_of_power", 0), ("a_long_loss_of_power_and_records", 2)] {
+    for (name, deleted) in [("a_long_loss_of_power", 0), ("a_long_loss_of_power_and_records", 3)] {
         let cluster = cluster(1);
         let mut run = Run::new(&cluster, CONFIG);
         run.store = Some(Disk::default());
-        for value in ["20.5", "20.6", "20.7"] {
+        for value in ["20.5", "20.6"] {
             run.send(value);
             run.work(SECOND);
         }
+        send_unacknowledged(&cluster, &mut run, "20.7");
         cluster.advance(1_200 * SECOND);
         cluster.delete_records("readings", 0, deleted);
         let mut again = run.restart();
@@ -178,6 +179,13 @@ fn a_long_loss_of_power() {
         again.work(SECOND);
         check(name, &[&run, &again]);
     }
+}
+
+/// Sends a record that the broker stores, without a response so far.
+fn send_unacknowledged(cluster: &Cluster, run: &mut Run, value: &str) {
+    cluster.plan([Fault { lasts: 2 * SECOND, ..Fault::at(ApiKey::PRODUCE, Effect::Delay) }]);
+    run.send(value);
+    run.work(SECOND);
 }
 
 /// The device looks for its records among those of others, which are more than one answer can contain.
@@ -193,8 +201,7 @@ fn a_long_loss_of_power_with_other_devices() {
         other.send(&"x".repeat(800));
         other.work(SECOND / 100);
     }
-    run.send("20.6");
-    run.work(SECOND);
+    send_unacknowledged(&cluster, &mut run, "20.6");
     cluster.advance(1_200 * SECOND);
     let mut again = run.restart();
     again.send("20.7");

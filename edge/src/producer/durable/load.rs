@@ -207,6 +207,11 @@ impl Producer<'_> {
             .routed_partition(backlog, index)
             .or_else(|| self.add_routed_partition(cx, backlog, index, record.number))?;
         let partition = self.partitions.get_mut(id)?;
+        if partition.checkpoint.is_loading {
+            // The pass should have met all of its earlier records.
+            self.spool.census = CensusState::Needed;
+            return None;
+        }
         if !partition.has_records() {
             partition.is_pinned = false;
             partition.checkpoint.done = record.number;
