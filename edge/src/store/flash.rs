@@ -1,20 +1,47 @@
-//! A store in flash.
+//! A store in flash. docs/flash-format.md specifies its format.
 
+mod checksum;
+mod chip;
+mod compaction;
+mod cursor;
 pub(crate) mod error;
-mod log;
+mod frame;
+mod index;
+mod legacy;
+mod page;
+mod pool;
+mod queue;
+mod rank;
+mod recovery;
+mod space;
+mod survey;
+mod values;
 
 use crate::base::bytes::copy;
-use crate::store::flash::error::FlashError;
-use crate::store::flash::log::{Buffer, Log, Pages};
-use crate::store::{Store, StoreError};
+use crate::status::cause::{Cause, StoreFault};
+use crate::store::flash::checksum::CRC;
+use crate::store::flash::chip::Chip;
+use crate::store::flash::compaction::Compaction;
+use crate::store::flash::error::{Error, Fallible, FlashError};
+use crate::store::flash::frame::PAYLOAD;
+use crate::store::flash::page::Page;
+use crate::store::flash::pool::{Contents, Pool};
+use crate::store::flash::queue::Queue;
+use crate::store::flash::rank::rank_of_number;
+use crate::store::flash::recovery::{begin_erase, recover};
+use crate::store::flash::survey::Survey;
+use crate::store::flash::values::Values;
+use crate::store::{Store, StoreError, StoreInfo};
 use core::ops::{ControlFlow, Range};
 use embedded_storage_async::nor_flash::NorFlash;
-use heapless::LinearMap;
 
 /// A store in NOR flash, by any driver that implements [`NorFlash`].
 ///
-/// Two of its pages are for values, and the others for entries. When these are full, there is room again once all entries
-/// of the oldest page are forgotten. No word is written twice, so the flash may have error correction.
+/// Entries and values share all pages, which levels the wear. At least one page holds values, and at least one is a spare. Writes
+/// are verified, and bad places avoided. No word is written twice, so the flash may have error correction.
+///
+/// If the range holds a newer format, or only a part of a store, all calls fail and leave it untouched until
+/// [`erase`](Self::erase). A later version of the program may move the end of the range up.
 ///
 /// `N` is the size of the buffer. A record can have about `N` - 25 bytes, with its key, and must fit in a page. A later version of
 /// the program must not have a smaller `N`, as it could not read the records of this one.
@@ -30,18 +57,28 @@ use heapless::LinearMap;
 /// ```
 #[derive(Debug)]
 pub struct FlashStore<F, const N: usize> {
-    flash: F,
-    values: Pages,
-    entries: Pages,
-    /// The address of the oldest entry that is not forgotten, or of the next entry if there is none.
-    first: Option<u32>,
-    /// The address of an entry that may be incomplete, since its call failed or was dropped.
-    unsure: Option<u32>,
-    buffer: Buffer<N>,
+    pool: Pool<F>,
+    values: Values,
+    queue: Option<Queue>,
+    /// `false` at first and during a write, so that the next call reads the flash again if the write fails or is dropped.
+    is_mounted: bool,
+    /// The push that failed or was dropped. Its entry may be complete.
+    unsure: Option<Attempt>,
+    /// The cause of the last [`FlashError::Values`].
+    cause: Cause,
+    buffer: [u8; N],
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Attempt {
+    /// A hash of the entry and its rank.
+    hash: u32,
+    /// The end of the queue before it.
+    end: (u32, u32),
 }
 
 impl<F: NorFlash, const N: usize> FlashStore<F, N> {
-    /// Returns the store in a range of bytes of `flash`, whatever they contain at first.
+    /// Returns the store in a range of bytes of `flash`. Bytes that are no store are overwritten.
     ///
     /// # Panics
     /// If the range does not consist of at least four whole pages.
@@ -53,166 +90,250 @@ impl<F: NorFlash, const N: usize> FlashStore<F, N> {
         let page = F::ERASE_SIZE as u32;
         let whole = range.start.is_multiple_of(page) && range.end.is_multiple_of(page);
         assert!(whole, "a FlashStore must begin and end where pages of the flash do");
-        let split = range.start + 2 * page;
-        assert!(split + 2 * page <= range.end, "a FlashStore needs at least four pages");
+        assert!(range.start + 4 * page <= range.end, "a FlashStore needs at least four pages");
         FlashStore {
-            flash,
-            values: Pages::new(range.start..split),
-            entries: Pages::new(split..range.end),
-            first: None,
+            pool: Pool::new(Chip::new(flash, range)),
+            values: Values::new(),
+            queue: None,
+            is_mounted: false,
             unsure: None,
-            buffer: Buffer([0; N]),
+            cause: Cause::StoreFailed,
+            buffer: [0; N],
         }
     }
 
-    fn values(&mut self) -> Log<'_, F> {
-        Log { flash: &mut self.flash, pages: &mut self.values, buffer: &mut self.buffer.0 }
+    /// Erases all entries and values, also those of a newer format or another range. Call it before a client uses the store.
+    ///
+    /// If the power fails or the future is dropped, the store is as it was, or the next call completes the erase.
+    ///
+    /// # Errors
+    /// The errors of the driver, or [`FlashError::Values`] if the flash is worn out.
+    pub async fn erase(&mut self) -> Result<(), FlashError<F::Error>> {
+        self.distrust_blank();
+        (self.values, self.queue) = (Values::new(), None);
+        (self.is_mounted, self.unsure) = (false, None);
+        begin_erase(&mut self.pool).await.map_err(|error| self.fail(error))?;
+        self.prepare(Access::Read).await
     }
 
-    fn entries(&mut self) -> Log<'_, F> {
-        Log { flash: &mut self.flash, pages: &mut self.entries, buffer: &mut self.buffer.0 }
-    }
-
-    /// Returns the addresses of the oldest and of the next entry.
-    async fn bounds(&mut self) -> Result<(u32, u32), FlashError<F::Error>> {
-        if let (Some(first), Some(end)) = (self.first, self.entries.end) {
-            return Ok((first, end));
+    /// Lets a store appear in a region that seemed blank, as the caller starts anew.
+    fn distrust_blank(&mut self) {
+        if self.pool.contents == Contents::SeemsBlank {
+            (self.pool.contents, self.is_mounted) = (Contents::Unknown, false);
         }
-        let first = self.first;
-        let mut log = self.entries();
-        let end = log.start().await?;
-        let mut first = match first {
-            Some(first) => first,
-            None => log.oldest(end).await?,
+    }
+
+    /// Mounts the store if necessary. After [`Access::Write`], the caller has to [`finish`](Self::finish).
+    async fn prepare(&mut self, access: Access) -> Result<(), FlashError<F::Error>> {
+        if !self.is_mounted {
+            self.mount().await.map_err(|error| self.fail(error))?;
+        }
+        self.is_mounted = access == Access::Read;
+        if let (Access::Write, Some(queue)) = (access, &mut self.queue) {
+            queue.release(&mut self.pool).await.map_err(|error| self.fail(error))?;
+        }
+        Ok(())
+    }
+
+    async fn mount(&mut self) -> Fallible<(), F> {
+        let mut survey = Survey::default();
+        recover(&mut self.pool, &mut survey).await?;
+        self.values.mount(&mut self.pool, &survey, &mut self.buffer).await?;
+        Queue::mount(&mut self.queue, &mut self.pool, &survey, &mut self.buffer).await
+    }
+
+    fn finish<T>(&mut self, result: Fallible<T, F>) -> Result<T, FlashError<F::Error>> {
+        self.is_mounted = true;
+        result.map_err(|error| self.fail(error))
+    }
+
+    fn fail(&mut self, error: Error<F::Error>) -> FlashError<F::Error> {
+        self.is_mounted = false;
+        match error {
+            Error::Driver(error) => FlashError::Driver(error),
+            Error::Fault(StoreFault::BufferTooSmall) => FlashError::Buffer,
+            _ => {
+                self.cause = error.cause();
+                FlashError::Values
+            }
+        }
+    }
+
+    async fn push_ranked(
+        &mut self,
+        rank: u64,
+        fill: impl FnOnce(&mut [u8]) -> usize,
+    ) -> Result<(), StoreError<FlashError<F::Error>>> {
+        self.prepare(Access::Write).await?;
+        let longest = self.longest();
+        let len = fill(self.buffer.get_mut(..longest).unwrap_or_default()).min(longest);
+        let entry = self.buffer.get(..len).unwrap_or_default();
+        let hash = CRC.checksum(entry) ^ rank as u32;
+        let end = self.queue.as_ref().map_or((0, 0), |queue| queue.head().order());
+        let result = match (self.unsure.replace(Attempt { hash, end }), &self.queue) {
+            (Some(last), Some(queue)) if last.hash == hash && queue.has_entry_from(last.end) => {
+                Ok(true)
+            }
+            _ => Queue::push(&mut self.queue, &mut self.pool, rank, entry).await,
         };
-        log.next(&mut first, end).await?;
-        self.first = Some(first);
-        Ok((first, end))
+        let is_stored = self.finish(result)?;
+        self.unsure = None;
+        if is_stored { Ok(()) } else { Err(StoreError::Full) }
     }
+
+    async fn read_entries(
+        &mut self,
+        number: Option<u64>,
+        each: impl FnMut(&[u8]) -> ControlFlow<()>,
+    ) -> Result<(), FlashError<F::Error>> {
+        self.prepare(Access::Read).await?;
+        let Some(queue) = &mut self.queue else { return Ok(()) };
+        let result = queue.read(&mut self.pool, number, each, &mut self.buffer).await;
+        self.finish(result)
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Access {
+    Read,
+    Write,
 }
 
 impl<F: NorFlash, const N: usize> Store for FlashStore<F, N> {
     type Error = FlashError<F::Error>;
 
     fn longest(&self) -> usize {
-        // Values have a key as well.
-        Log::<F>::longest(N) - 1
+        // The first limit is that of format 1. Programs size their own buffers by it.
+        let (buffer, word) = (N.min(u16::MAX.into()), Chip::<F>::WORD as usize);
+        (buffer - buffer % word - 9).min(Page::capacity::<F>() as usize - PAYLOAD)
     }
 
-    async fn push(
+    fn push(
         &mut self,
         fill: impl FnOnce(&mut [u8]) -> usize,
-    ) -> Result<(), StoreError<Self::Error>> {
-        let longest = self.longest();
-        let (first, mut end) = self.bounds().await?;
-        let unsure = self.unsure;
-        let mut log = self.entries();
-        let written = match unsure {
-            Some(mut at) => log.find(&mut at).await?.map(|size| log.header(size)),
-            None => None,
-        };
-        let size = fill(log.contents(longest)).min(longest);
-        if written == Some(log.header(size)) {
-            self.unsure = None;
-            return Ok(());
-        }
-        let is_empty = first == end;
-        if !log.fits(end, size) {
-            if log.page(first) == log.page_after(end) {
-                return Err(StoreError::Full);
-            }
-            let page = log.erase_next(end).await?;
-            end = log.start_of(page);
-            log.open(page, end).await?;
-        }
-        self.unsure = Some(end);
-        self.entries().append(end, size).await?;
-        self.unsure = None;
-        if is_empty {
-            self.first = Some(end);
-        }
-        Ok(())
+    ) -> impl Future<Output = Result<(), StoreError<Self::Error>>> {
+        self.push_ranked(0, fill)
     }
 
-    async fn read(
-        &mut self,
-        mut each: impl FnMut(&[u8]) -> ControlFlow<()>,
-    ) -> Result<(), Self::Error> {
-        let (mut at, end) = self.bounds().await?;
-        let mut log = self.entries();
-        while let Some(size) = log.next(&mut at, end).await?
-            && each(log.contents(size)).is_continue()
-        {
-            at += log.space(size);
+    async fn sync(&mut self) -> Result<(), Self::Error> {
+        self.prepare(Access::Write).await?;
+        if let Some(queue) = &mut self.queue {
+            queue.commit(&mut self.pool).await.map_err(|error| self.fail(error))?;
         }
-        Ok(())
+        let result = self.values.sync(&mut self.pool, &mut self.buffer).await;
+        self.finish(result)
+    }
+
+    fn read(
+        &mut self,
+        each: impl FnMut(&[u8]) -> ControlFlow<()>,
+    ) -> impl Future<Output = Result<(), Self::Error>> {
+        self.read_entries(None, each)
     }
 
     async fn forget(&mut self, count: usize) -> Result<(), Self::Error> {
-        let (mut at, end) = self.bounds().await?;
-        let mut log = self.entries();
-        for _ in 0..count {
-            let Some(size) = log.next(&mut at, end).await? else { break };
-            at += log.space(size);
-        }
-        // If the page has no more entries, it may be erased.
-        log.next(&mut at, end).await?;
-        self.first = Some(at);
-        Ok(())
+        self.prepare(Access::Read).await?;
+        let Some(queue) = &mut self.queue else { return Ok(()) };
+        self.unsure = None;
+        let result = queue.forget(&mut self.pool, count).await;
+        self.finish(result)
     }
 
     async fn save(&mut self, key: u8, value: &[u8]) -> Result<(), Self::Error> {
-        let size = 1 + value.len();
-        if size > Log::<F>::longest(N) {
-            return Err(FlashError::Buffer);
-        }
-        let mut log = self.values();
-        let end = log.start().await?;
-        if log.fits(end, size) {
-            log.put_value(key, value);
-            return log.append(end, size).await;
-        }
-        // The page is full. Copies the other values to the next page, and adds the new one.
-        let mut others = LinearMap::<u8, (u32, u32), 32>::new();
-        let mut at = log.newest(end);
-        while let Some(size) = log.find(&mut at).await? {
-            let space = log.space(size);
-            if let Some(key) = log.contents(size).first() {
-                others.insert(*key, (at, space)).map_err(|_| FlashError::Values)?;
-            }
-            at += space;
-        }
-        others.remove(&key);
-        let needed = others.values().map(|(_, space)| space).sum::<u32>();
-        if !log.fits(log.start_of(0) + needed, size) {
-            return Err(FlashError::Values);
-        }
-        let page = log.erase_next(end).await?;
-        let mut end = log.start_of(page);
-        for (at, space) in others.values_mut() {
-            if let Some(size) = log.find(at).await? {
-                log.write(end, size).await?;
-                end += *space;
-            }
-        }
-        log.put_value(key, value);
-        log.write(end, size).await?;
-        // Until this is done, the old page counts.
-        log.open(page, end + log.space(size)).await
+        self.save_deferred(key.into(), value).await?;
+        self.sync().await
     }
 
-    async fn load(&mut self, key: u8, value: &mut [u8]) -> Result<usize, Self::Error> {
-        let mut log = self.values();
-        let end = log.start().await?;
-        let (mut at, mut loaded) = (log.newest(end), 0);
-        while let Some(size) = log.find(&mut at).await? {
-            if let Some((found, bytes)) = log.contents(size).split_first()
-                && *found == key
-            {
-                loaded = copy(bytes, value);
-            }
-            at += log.space(size);
+    fn load(
+        &mut self,
+        key: u8,
+        value: &mut [u8],
+    ) -> impl Future<Output = Result<usize, Self::Error>> {
+        self.load_value(key.into(), value)
+    }
+
+    async fn open_store(&mut self) -> Result<StoreInfo, Cause> {
+        self.distrust_blank();
+        self.prepare(Access::Read).await.map_err(|error| self.cause_of(&error))?;
+        Ok(StoreInfo {
+            max_key: u16::MAX,
+            synced_end: self.queue.as_ref().map_or(0, Queue::end_number),
+            has_lost_values: self.values.report_loss(),
+        })
+    }
+
+    fn cause_of(&self, error: &Self::Error) -> Cause {
+        match error {
+            FlashError::Driver(_) => Cause::StoreFailed,
+            FlashError::Buffer => Cause::Store(StoreFault::BufferTooSmall),
+            FlashError::Values => self.cause,
         }
-        Ok(loaded)
+    }
+
+    fn reserve_values(&mut self, count: usize, bytes: usize) {
+        let unit = Chip::<F>::UNIT as usize;
+        let total = count.saturating_mul(PAYLOAD + unit - 1).saturating_add(bytes);
+        // Frames do not span pages, so each page may leave the room of one frame unused.
+        let average = total / count.max(1);
+        let capacity = Page::capacity::<F>() as usize;
+        let usable = capacity.saturating_sub(unit + average).max(capacity / 2);
+        self.pool.space.reserve(total.div_ceil(usable).try_into().unwrap_or(u32::MAX));
+    }
+
+    fn push_numbered(
+        &mut self,
+        number: u64,
+        fill: impl FnOnce(&mut [u8]) -> usize,
+    ) -> impl Future<Output = Result<(), StoreError<Self::Error>>> {
+        self.push_ranked(rank_of_number(number), fill)
+    }
+
+    fn read_from(
+        &mut self,
+        number: u64,
+        each: impl FnMut(&[u8]) -> ControlFlow<()>,
+    ) -> impl Future<Output = Result<(), Self::Error>> {
+        self.read_entries(Some(number), each)
+    }
+
+    async fn forget_before(
+        &mut self,
+        number: u64,
+        is_needed: impl FnMut(&[u8]) -> bool,
+    ) -> Result<(), Self::Error> {
+        self.prepare(Access::Read).await?;
+        let Some(queue) = &mut self.queue else { return Ok(()) };
+        self.unsure = None;
+        let result = queue.forget_before(&mut self.pool, number, is_needed, &mut self.buffer).await;
+        self.finish(result)
+    }
+
+    async fn compact_entries(
+        &mut self,
+        is_needed: impl FnMut(&[u8]) -> bool,
+    ) -> Result<(), Self::Error> {
+        self.prepare(Access::Write).await?;
+        let Some(queue) = &self.queue else { return self.finish(Ok(())) };
+        self.unsure = None;
+        let (pool, buffer) = (&mut self.pool, &mut self.buffer);
+        let result = Compaction { pool, queue, buffer, is_needed }.run().await;
+        self.is_mounted = !self.finish(result)?;
+        Ok(())
+    }
+
+    async fn save_deferred(&mut self, key: u16, value: &[u8]) -> Result<(), Self::Error> {
+        if value.len() > self.longest() {
+            return Err(FlashError::Buffer);
+        }
+        self.prepare(Access::Write).await?;
+        let result = self.values.save(&mut self.pool, key, value, &mut self.buffer).await;
+        self.finish(result)
+    }
+
+    async fn load_value(&mut self, key: u16, value: &mut [u8]) -> Result<usize, Self::Error> {
+        self.prepare(Access::Read).await?;
+        let result = self.values.load(&mut self.pool, key, &mut self.buffer).await;
+        let result = result.map(|found| copy(found, value));
+        self.finish(result)
     }
 }

@@ -1,7 +1,6 @@
 //! The stores, checked by a client that knows what they must contain.
 
 mod file;
-mod flash;
 mod model;
 
 use core::ops::ControlFlow;

@@ -1,0 +1,317 @@
+//! The chain of entries.
+
+use crate::status::cause::StoreFault;
+use crate::store::flash::cursor::{Cursor, Item};
+use crate::store::flash::error::Fallible;
+use crate::store::flash::frame::Kind;
+use crate::store::flash::page::{MAX_RANK, Page};
+use crate::store::flash::pool::{Pool, State};
+use crate::store::flash::rank::{is_below, is_vague, rank_of, tag_of};
+use crate::store::flash::survey::Survey;
+use core::ops::ControlFlow;
+use embedded_storage_async::nor_flash::NorFlash;
+
+/// A chain of at least one page. The newest page stays live when its entries are forgotten, as it holds the newest rank.
+#[derive(Debug)]
+pub(super) struct Queue {
+    /// The oldest live page. Those before the tail are yet to be retired.
+    oldest: Page,
+    /// The position before the oldest entry that is not forgotten.
+    tail: Cursor,
+    /// The position of the next entry.
+    head: Cursor,
+    /// The rank of the newest entry.
+    rank: u64,
+    /// An address in the newest page after which no entry begins. It is that of the newest entry, unless that is damaged.
+    newest_at: u32,
+    /// A position shortly before the newest entry.
+    recent: Bookmark,
+    /// The position at which the last read by number began.
+    last_read: Bookmark,
+    /// `true` if a page may be missing at either end.
+    has_lost_page: bool,
+}
+
+/// A position, and a rank that no entry before it exceeds.
+#[derive(Clone, Copy, Debug)]
+struct Bookmark {
+    cursor: Cursor,
+    rank: u64,
+}
+
+impl Bookmark {
+    fn new<F: NorFlash>(page: &Page) -> Self {
+        Self { cursor: Cursor::new::<F>(page), rank: page.rank }
+    }
+}
+
+impl Queue {
+    /// Returns a queue of one empty page.
+    fn new<F: NorFlash>(page: &Page) -> Self {
+        let start = Bookmark::new::<F>(page);
+        Self {
+            oldest: *page,
+            tail: start.cursor,
+            head: start.cursor,
+            rank: page.rank,
+            newest_at: start.cursor.at - 1,
+            recent: start,
+            last_read: start,
+            has_lost_page: false,
+        }
+    }
+
+    /// Brings `queue` up to date with the flash. Entries that it has forgotten stay so.
+    pub(super) async fn mount<F: NorFlash>(
+        queue: &mut Option<Self>,
+        pool: &mut Pool<F>,
+        survey: &Survey,
+        buffer: &mut [u8],
+    ) -> Fallible<(), F> {
+        let Some(ends) = &survey.entries else {
+            *queue = None;
+            return Ok(());
+        };
+        let queue = queue.get_or_insert_with(|| Self::new::<F>(&ends.oldest));
+        let mut page = ends.oldest;
+        let state = pool.inspect(queue.tail.page.at, &mut page).await?;
+        if state != State::Live || page.stamp != queue.tail.page.stamp {
+            queue.tail = Cursor::new::<F>(&ends.oldest);
+        }
+        (queue.oldest, queue.has_lost_page) = (ends.oldest, survey.has_lost_entries);
+        queue.find_head(pool, &ends.newest, buffer).await
+    }
+
+    /// Makes `page` the newest page, and reads it to its end.
+    async fn find_head<F: NorFlash>(
+        &mut self,
+        pool: &mut Pool<F>,
+        page: &Page,
+        buffer: &mut [u8],
+    ) -> Fallible<(), F> {
+        let mut passed = Bookmark::new::<F>(page);
+        (self.recent, self.last_read) = (passed, passed);
+        self.head = passed.cursor;
+        self.head.skim(&mut pool.chip).await?;
+        self.newest_at = self.head.at - 1;
+        loop {
+            let tag = match self.head.next(&mut pool.chip, u32::MAX, buffer).await? {
+                Item::Data { at, tag, .. } => {
+                    (self.recent, self.newest_at) = (passed, at);
+                    tag
+                }
+                Item::Commit { tag } => tag,
+                Item::Damage => continue,
+                Item::End => break,
+            };
+            passed = Bookmark { cursor: self.head, rank: passed.rank.max(rank_of(page, tag)) };
+        }
+        self.rank = passed.rank;
+        Ok(())
+    }
+
+    pub(super) fn tail(&self) -> &Cursor {
+        &self.tail
+    }
+
+    pub(super) fn head(&self) -> &Cursor {
+        &self.head
+    }
+
+    pub(super) fn rank(&self) -> u64 {
+        self.rank
+    }
+
+    /// Returns `true` if an entry begins at or after a [`Cursor::order`].
+    pub(super) fn has_entry_from(&self, order: (u32, u32)) -> bool {
+        (self.head.page.last, self.newest_at) >= order
+    }
+
+    /// Returns the number after that of the newest entry, or 0 if it is unknown.
+    pub(super) fn end_number(&self) -> u64 {
+        if self.rank < MAX_RANK { self.rank } else { 0 }
+    }
+
+    /// Appends an entry with at least the rank of the one before it. Returns `false` if the store is full.
+    pub(super) async fn push<F: NorFlash>(
+        queue: &mut Option<Self>,
+        pool: &mut Pool<F>,
+        mut rank: u64,
+        entry: &[u8],
+    ) -> Fallible<bool, F> {
+        let mut draft = Cursor::new::<F>(&Page { first: 1, last: 1, ..Page::default() });
+        let mut replaces = false;
+        if let Some(queue) = queue {
+            rank = rank.max(queue.rank);
+            queue.recent = Bookmark { cursor: queue.head, rank: queue.rank };
+            if let Some(tag) = tag_of(&queue.head.page, rank)
+                && let Some(at) = queue.head.append(&mut pool.chip, Kind::Entry, tag, entry).await?
+            {
+                (queue.rank, queue.newest_at) = (rank, at);
+                return Ok(true);
+            }
+            // If all entries are forgotten, the new page replaces the newest, so it can be the spare.
+            let newest = &queue.head.page;
+            replaces = queue.tail.page.at == newest.at && queue.tail.at > queue.newest_at;
+            draft.page.last = newest.last.checked_add(1).ok_or(StoreFault::WornOut)?;
+            draft.page.first = if replaces { newest.first } else { draft.page.last };
+            draft.page.rank = queue.rank;
+        }
+        draft.page.rank = draft.page.rank.max(rank.saturating_sub(1));
+        for _ in 0..=pool.space.free() {
+            let has_room = replaces || pool.space.entries_can_grow();
+            match queue {
+                Some(queue) if has_room => _ = queue.commit(pool).await?,
+                Some(_) => return Ok(false),
+                None if has_room => {}
+                None => break,
+            }
+            pool.allocate(&mut draft).await?;
+            let tag = tag_of(&draft.page, rank).unwrap_or_default();
+            let at = draft.append(&mut pool.chip, Kind::Entry, tag, entry).await?;
+            if pool.publish(&mut draft, at.is_some()).await? {
+                if replaces && let Some(old) = queue {
+                    pool.retire(&old.head.page).await?;
+                    *queue = None;
+                }
+                let queue = queue.get_or_insert_with(|| Self::new::<F>(&draft.page));
+                (queue.head, queue.recent) = (draft, Bookmark::new::<F>(&draft.page));
+                (queue.rank, queue.newest_at) = (rank, at.unwrap_or_default());
+                return Ok(true);
+            }
+        }
+        Err(StoreFault::WornOut.into())
+    }
+
+    pub(super) fn commit<F: NorFlash>(
+        &mut self,
+        pool: &mut Pool<F>,
+    ) -> impl Future<Output = Fallible<Option<u32>, F>> {
+        let tag = tag_of(&self.head.page, self.rank).unwrap_or_default();
+        self.head.append(&mut pool.chip, Kind::Commit, tag, &[])
+    }
+
+    /// Calls `each` for the entries. With a `number`, skips those below it, and passes an empty entry for damage.
+    pub(super) async fn read<F: NorFlash>(
+        &mut self,
+        pool: &mut Pool<F>,
+        number: Option<u64>,
+        mut each: impl FnMut(&[u8]) -> ControlFlow<()>,
+        buffer: &mut [u8],
+    ) -> Fallible<(), F> {
+        let mut cursor = self.tail;
+        if let Some(number @ 1..) = number {
+            self.seek(pool, &mut cursor, number, buffer).await?;
+            self.last_read = Bookmark { cursor, rank: number.min(self.rank) };
+        }
+        let shows_loss = self.has_lost_page && number.is_some();
+        let mut flow = if shows_loss { each(&[]) } else { ControlFlow::Continue(()) };
+        while flow.is_continue() {
+            match pool.next(&mut cursor, &self.head, buffer).await? {
+                Item::Data { len, .. } => flow = each(payload(buffer, len)?),
+                Item::Damage if number.is_some() => flow = each(&[]),
+                Item::Damage | Item::Commit { .. } => {}
+                Item::End => break,
+            }
+        }
+        if shows_loss && flow.is_continue() {
+            _ = each(&[]);
+        }
+        Ok(())
+    }
+
+    /// Moves `cursor` past the entries that are known to be below `number`, but not past damage that may hide others.
+    async fn seek<F: NorFlash>(
+        &self,
+        pool: &mut Pool<F>,
+        cursor: &mut Cursor,
+        number: u64,
+        buffer: &mut [u8],
+    ) -> Fallible<(), F> {
+        for Bookmark { cursor: known, rank } in [&self.last_read, &self.recent] {
+            if is_below(*rank, number) && known.order() > cursor.order() {
+                *cursor = *known;
+            }
+        }
+        let mut ahead = *cursor;
+        while ahead.page.at != self.head.page.at {
+            pool.advance(&mut ahead.page).await?;
+            if !is_below(ahead.page.rank, number) {
+                break;
+            }
+            *cursor = Cursor::new::<F>(&ahead.page);
+        }
+        ahead = *cursor;
+        let mut is_damaged = false;
+        loop {
+            match pool.next(&mut ahead, &self.head, buffer).await? {
+                Item::Data { tag, .. } | Item::Commit { tag }
+                    if is_below(rank_of(&ahead.page, tag), number) =>
+                {
+                    (*cursor, is_damaged) = (ahead, false);
+                }
+                Item::Damage => is_damaged = true,
+                _ => break,
+            }
+        }
+        if !is_damaged && ahead.page.at != cursor.page.at {
+            *cursor = Cursor::new::<F>(&ahead.page);
+        }
+        Ok(())
+    }
+
+    /// Forgets `count` entries. It takes effect in one step, so a dropped call can be repeated.
+    pub(super) async fn forget<F: NorFlash>(
+        &mut self,
+        pool: &mut Pool<F>,
+        mut count: usize,
+    ) -> Fallible<(), F> {
+        let (mut tail, mut ahead) = (self.tail, self.tail);
+        loop {
+            match pool.next(&mut ahead, &self.head, &mut []).await? {
+                Item::Data { .. } if count > 0 => (tail, count) = (ahead, count - 1),
+                Item::Data { .. } | Item::End => break,
+                Item::Damage | Item::Commit { .. } => {}
+            }
+        }
+        self.tail =
+            if ahead.page.at == tail.page.at { tail } else { Cursor::new::<F>(&ahead.page) };
+        Ok(())
+    }
+
+    /// Forgets the entries below `number`. `is_needed` decides about those whose exact number is not stored.
+    pub(super) async fn forget_before<F: NorFlash>(
+        &mut self,
+        pool: &mut Pool<F>,
+        number: u64,
+        mut is_needed: impl FnMut(&[u8]) -> bool,
+        buffer: &mut [u8],
+    ) -> Fallible<(), F> {
+        let mut cursor = self.tail;
+        loop {
+            self.seek(pool, &mut cursor, number, buffer).await?;
+            self.tail = cursor;
+            match pool.next(&mut cursor, &self.head, buffer).await? {
+                Item::Data { tag, len, .. }
+                    if is_vague(&cursor.page, tag) && !is_needed(payload(buffer, len)?) => {}
+                Item::Commit { .. } => {}
+                _ => return Ok(()),
+            }
+        }
+    }
+
+    /// Retires the pages before the tail, from the oldest on.
+    pub(super) async fn release<F: NorFlash>(&mut self, pool: &mut Pool<F>) -> Fallible<(), F> {
+        while self.oldest.last < self.tail.page.first.min(self.tail.page.last) {
+            pool.retire(&self.oldest).await?;
+            pool.advance(&mut self.oldest).await?;
+            self.has_lost_page = false;
+        }
+        Ok(())
+    }
+}
+
+/// Returns the entry that was just read.
+pub(super) fn payload(buffer: &[u8], len: u16) -> Result<&[u8], StoreFault> {
+    buffer.get(..len.into()).ok_or(StoreFault::BufferTooSmall)
+}

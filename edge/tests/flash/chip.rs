@@ -1,0 +1,296 @@
+//! A model of NOR flash with the faults of real parts. It panics if the store breaks the rules of a driver.
+
+use embedded_storage_async::nor_flash::{ErrorType, NorFlash, NorFlashErrorKind, ReadNorFlash};
+use kafka_edge::FlashStore;
+use std::cell::{RefCell, RefMut};
+use std::collections::BTreeSet;
+use std::future::pending;
+use std::ops::Range;
+use std::rc::Rc;
+
+type Outcome = Result<(), NorFlashErrorKind>;
+const FAILURE: Outcome = Err(NorFlashErrorKind::Other);
+
+/// A handle to a chip with words of `W` bytes and pages of `P` bytes.
+#[derive(Clone)]
+pub(crate) struct Flash<const W: usize, const P: usize>(Rc<RefCell<Chip>>);
+
+#[derive(Clone, Default)]
+pub(crate) struct Chip {
+    pub(crate) bytes: Vec<u8>,
+    /// The addresses of the words that cannot be read.
+    pub(crate) unreadable: BTreeSet<usize>,
+    /// The address, mask and value of the bits that never change.
+    pub(crate) stuck: Vec<(usize, u8, u8)>,
+    /// `true` if the driver reports an error when a stuck bit spoils a write or an erase.
+    pub(crate) verifies: bool,
+    /// The next fault, and the number of opportunities that it lets pass.
+    pub(crate) fault: Option<(Fault, usize)>,
+    /// The number of operations that are yet to fail.
+    pub(crate) failing: usize,
+    /// The number of reads for which the chip stays busy, and the byte that they return.
+    pub(crate) busy: (usize, u8),
+    pub(crate) bytes_read: usize,
+    /// The number of writes and erases.
+    pub(crate) changes: usize,
+    /// The number of erases of each page.
+    pub(crate) wear: Vec<usize>,
+    pub(crate) random: fastrand::Rng,
+    /// The words that need an erase before they are written.
+    used: Vec<bool>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Fault {
+    /// The power fails during a write or an erase.
+    Cut(Tear),
+    /// A write or an erase never returns. The chip completes it, and meanwhile answers reads with this byte.
+    Busy(u8),
+    /// Any operation never begins.
+    Hang,
+    /// This many operations in a row fail without an effect.
+    Glitch(usize),
+}
+
+/// The state in which a power cut leaves a word.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Tear {
+    /// Each bit has its old or its new value.
+    Partial,
+    Undefined,
+    /// Error correction fails.
+    Unreadable,
+}
+
+/// The faults of writes and erases.
+pub(crate) const INTERRUPTIONS: [Fault; 5] = [
+    Fault::Cut(Tear::Partial),
+    Fault::Cut(Tear::Undefined),
+    Fault::Cut(Tear::Unreadable),
+    Fault::Busy(0),
+    Fault::Busy(0xff),
+];
+
+impl<const W: usize, const P: usize> Flash<W, P> {
+    pub(crate) fn blank(pages: usize) -> Self {
+        Self::with(vec![0xff; pages * P])
+    }
+
+    /// Returns a chip that holds random bytes.
+    pub(crate) fn foreign(pages: usize) -> Self {
+        let mut bytes = vec![0; pages * P];
+        fastrand::Rng::with_seed(1).fill(&mut bytes);
+        Self::with(bytes)
+    }
+
+    pub(crate) fn with(bytes: Vec<u8>) -> Self {
+        let used = bytes.chunks(W).map(|word| word != [0xff; W]).collect();
+        let (wear, random) = (vec![0; bytes.len() / P], fastrand::Rng::with_seed(0));
+        Self(Rc::new(RefCell::new(Chip { bytes, used, wear, random, ..Chip::default() })))
+    }
+
+    pub(crate) fn chip(&self) -> RefMut<'_, Chip> {
+        self.0.borrow_mut()
+    }
+
+    /// Returns an independent copy.
+    pub(crate) fn fork(&self) -> Self {
+        Self(Rc::new(RefCell::new(self.chip().clone())))
+    }
+
+    /// Restores the power, and returns a new store for the whole chip.
+    pub(crate) fn boot(&self) -> FlashStore<Self, 256> {
+        self.boot_in(0..self.capacity() / P)
+    }
+
+    pub(crate) fn boot_in(&self, pages: Range<usize>) -> FlashStore<Self, 256> {
+        self.chip().failing = 0;
+        FlashStore::new(self.clone(), (pages.start * P) as u32..(pages.end * P) as u32)
+    }
+
+    /// Returns the address of the last occurrence of `bytes`.
+    pub(crate) fn find(&self, bytes: &[u8]) -> usize {
+        self.chip().bytes.windows(bytes.len()).rposition(|window| window == bytes).unwrap()
+    }
+
+    /// Calls `run` with a copy of the chip for each operation at which `fault` can strike.
+    pub(crate) fn at_every_operation(&self, fault: Fault, seed: u64, run: impl Fn(&Self)) {
+        for operation in 0.. {
+            let _context = Context(format!("{W}/{P}, seed {seed}: {fault:?} at {operation}"));
+            let flash = self.fork();
+            flash.chip().fault = Some((fault, operation));
+            flash.chip().random.seed(seed << 32 | operation as u64);
+            run(&flash);
+            if flash.chip().fault.is_some() {
+                return assert!(operation > 0, "the run does nothing");
+            }
+        }
+    }
+
+    async fn change(&self, at: usize, data: Option<&[u8]>) -> Outcome {
+        let fault = self.chip().begin(true)?;
+        if fault == Some(Fault::Hang) {
+            pending::<()>().await;
+        }
+        let outcome = self.chip().change::<W, P>(at, data, fault);
+        if let Some(Fault::Busy(byte)) = fault {
+            let reads = self.chip().random.usize(1..if data.is_some() { 20 } else { 2250 });
+            self.chip().busy = (reads, byte);
+            pending::<()>().await;
+        }
+        outcome
+    }
+}
+
+impl Chip {
+    /// Returns the fault that strikes this operation.
+    fn begin(&mut self, is_change: bool) -> Result<Option<Fault>, NorFlashErrorKind> {
+        let fault = match &mut self.fault {
+            Some((Fault::Cut(_) | Fault::Busy(_), _)) if !is_change => None,
+            Some((_, left @ 1..)) => {
+                *left -= 1;
+                None
+            }
+            fault => fault.take().map(|(fault, _)| fault),
+        };
+        if let Some(Fault::Glitch(count)) = fault {
+            self.failing = count;
+        }
+        if self.failing > 0 {
+            self.failing -= 1;
+            FAILURE?;
+        }
+        Ok(fault)
+    }
+
+    /// Writes `data`, or erases a page.
+    fn change<const W: usize, const P: usize>(
+        &mut self,
+        at: usize,
+        data: Option<&[u8]>,
+        fault: Option<Fault>,
+    ) -> Outcome {
+        assert_eq!(self.busy.0, 0, "a command at {at:#x} while the chip is busy");
+        let new = data.unwrap_or(&[0xff; P]);
+        let (range, words) = (at..at + new.len(), at / W..(at + new.len()) / W);
+        assert!(
+            data.is_none() || !self.used[words.clone()].contains(&true),
+            "{at:#x} is written twice"
+        );
+        self.changes += 1;
+        self.wear[at / P] += usize::from(data.is_none());
+        let mut outcome = Ok(());
+        if let Some(Fault::Cut(tear)) = fault {
+            self.tear::<W>(at, new, tear);
+            (self.failing, outcome) = (usize::MAX, FAILURE);
+        } else {
+            self.bytes[range.clone()].copy_from_slice(new);
+            self.used[words.clone()].fill(data.is_some());
+            self.unreadable.retain(|at| !range.contains(at));
+        }
+        for &(at, mask, value) in self.stuck.iter().filter(|(at, ..)| range.contains(at)) {
+            self.bytes[at] = self.bytes[at] & !mask | value & mask;
+        }
+        if outcome.is_err() {
+            // No reader can tell a word that a cut has left blank from an erased one.
+            for word in words {
+                self.used[word] = self.bytes[word * W..][..W] != [0xff; W]
+                    || self.unreadable.contains(&(word * W));
+            }
+        }
+        if self.verifies && self.bytes[range] != *new { FAILURE } else { outcome }
+    }
+
+    /// Leaves each word old, torn or new: in ascending, descending or no order, or all alike.
+    fn tear<const W: usize>(&mut self, start: usize, new: &[u8], tear: Tear) {
+        let (order, edge) = (self.random.u8(..6), self.random.usize(..new.len() / W));
+        let share = [8, 128, 248][self.random.usize(..3)];
+        for (index, new) in new.chunks(W).enumerate() {
+            let at = start + index * W;
+            let progress = match order {
+                0 | 1 => edge.cmp(&index) as i8,
+                2 => index.cmp(&edge) as i8,
+                3 => self.random.i8(-1..=1),
+                4 => 0,
+                _ => 1,
+            };
+            let word = &mut self.bytes[at..at + W];
+            match (progress, tear) {
+                (-1, _) => {}
+                (0, Tear::Unreadable) => _ = self.unreadable.insert(at),
+                (0, Tear::Undefined) => self.random.fill(word),
+                (0, Tear::Partial) => {
+                    for bit in (0..8 * W).filter(|_| self.random.u8(..) < share) {
+                        word[bit / 8] ^= (word[bit / 8] ^ new[bit / 8]) & 1 << (bit % 8);
+                    }
+                }
+                _ => {
+                    word.copy_from_slice(new);
+                    self.unreadable.remove(&at);
+                }
+            }
+        }
+    }
+}
+
+impl<const W: usize, const P: usize> ErrorType for Flash<W, P> {
+    type Error = NorFlashErrorKind;
+}
+
+impl<const W: usize, const P: usize> ReadNorFlash for Flash<W, P> {
+    const READ_SIZE: usize = if W < 4 { W } else { 4 };
+
+    async fn read(&mut self, at: u32, bytes: &mut [u8]) -> Outcome {
+        assert_aligned(at, bytes, Self::READ_SIZE);
+        let fault = self.chip().begin(false)?;
+        if fault.is_some() {
+            pending::<()>().await;
+        }
+        let (chip, range) = (&mut *self.chip(), at as usize..at as usize + bytes.len());
+        chip.bytes_read += bytes.len();
+        if chip.busy.0 > 0 {
+            chip.busy.0 -= 1;
+            bytes.fill(chip.busy.1);
+        } else if !chip.unreadable.is_empty() && chip.unreadable.range(range.clone()).count() > 0 {
+            return FAILURE;
+        } else {
+            bytes.copy_from_slice(&chip.bytes[range]);
+        }
+        Ok(())
+    }
+
+    fn capacity(&self) -> usize {
+        self.chip().bytes.len()
+    }
+}
+
+impl<const W: usize, const P: usize> NorFlash for Flash<W, P> {
+    const WRITE_SIZE: usize = W;
+    const ERASE_SIZE: usize = P;
+
+    async fn erase(&mut self, from: u32, to: u32) -> Outcome {
+        assert!(from.is_multiple_of(P as u32) && to == from + P as u32, "erase of {from}..{to}");
+        self.change(from as usize, None).await
+    }
+
+    async fn write(&mut self, at: u32, bytes: &[u8]) -> Outcome {
+        assert_aligned(at, bytes, W);
+        self.change(at as usize, Some(bytes)).await
+    }
+}
+
+fn assert_aligned(at: u32, bytes: &[u8], word: usize) {
+    assert!(!bytes.is_empty() && (at as usize | bytes.len()).is_multiple_of(word), "at {at:#x}");
+    assert!(bytes.as_ptr().addr().is_multiple_of(4), "the buffer is not aligned");
+}
+
+/// Prints the circumstances if a test fails.
+pub(crate) struct Context(pub(crate) String);
+
+impl Drop for Context {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            eprintln!("{}", self.0);
+        }
+    }
+}

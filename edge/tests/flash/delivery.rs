@@ -1,0 +1,135 @@
+//! The client on faulty flash, with a simulated cluster.
+
+use crate::calls::attempt;
+use crate::chip::{Context, Fault, Flash, Tear};
+use crate::device::Device;
+use crate::seeds;
+use kafka_edge::{Config, FlashStore, Memory, Promise, Record};
+use kafka_sim::{Cluster, Settings};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// A device over several starts, and what it has reported.
+struct Sensor<const W: usize, const P: usize> {
+    flash: Flash<W, P>,
+    cluster: Cluster,
+    readings: usize,
+    stored: BTreeSet<Vec<u8>>,
+    refused: u64,
+    may_repeat: bool,
+}
+
+impl<const W: usize, const P: usize> Sensor<W, P> {
+    fn new(flash: &Flash<W, P>) -> Self {
+        let (flash, cluster) = (flash.clone(), Cluster::new(Settings::default()));
+        cluster.create_topic("readings", 2);
+        Self { flash, cluster, readings: 0, stored: BTreeSet::new(), refused: 0, may_repeat: false }
+    }
+
+    /// Starts the device, and takes bursts of readings. If it `is_online`, it delivers each burst. Returns `None` after a power cut.
+    fn wake(&mut self, bursts: &[usize], is_online: bool) -> Option<()> {
+        let mut memory = Memory::<4096>::new();
+        let device = &mut Device::new(&self.cluster, &mut memory, Config::new("localhost:9092"));
+        device.steps.set_time(device.uptime, self.cluster.timestamp());
+        let store = &mut self.flash.boot();
+        self.keep(device, store)?;
+        for burst in bursts {
+            for _ in 0..*burst {
+                self.readings += 1;
+                let value = format!("reading {:012}", self.readings).into_bytes();
+                let record =
+                    Record { partition: Some(self.readings as i32 % 2), ..Record::new(&value) };
+                let ticket = device.kafka.try_send("readings", record).unwrap();
+                let power = self.keep(device, store);
+                self.stored.extend(device.kafka.is_stored(ticket).then_some(value));
+                power?;
+            }
+            for step in 0.. {
+                if !is_online || device.kafka.report().waiting() == 0 {
+                    break;
+                }
+                assert!(step < 2000, "stuck: {:?}", device.kafka.report());
+                device.step(Duration::from_millis(100));
+                self.keep(device, store)?;
+            }
+        }
+        Some(())
+    }
+
+    fn keep(
+        &mut self,
+        device: &mut Device<'_>,
+        store: &mut FlashStore<Flash<W, P>, 256>,
+    ) -> Option<()> {
+        while attempt(device.steps.keep(store)).is_none() {}
+        let report = device.kafka.report();
+        self.refused = self.refused.max(report.refused);
+        self.may_repeat |= report.promise == Promise::AtLeastOnce;
+        (self.flash.chip().failing == 0).then_some(())
+    }
+
+    /// Delivers the rest and one more reading, and compares the topic with the reports. Returns the number of lost readings.
+    fn finish(&mut self) -> u64 {
+        while self.wake(&[0, 1], true).is_none() {}
+        let logs = [0, 1].map(|partition| self.cluster.values("readings", partition));
+        let is_once = logs.iter().all(|log| log.is_sorted_by(|a, b| a < b));
+        assert!(is_once || self.may_repeat, "repeated or reordered under `Once`");
+        assert!(self.stored.len() + 1 >= self.readings, "only {} stored", self.stored.len());
+        let lost = self.stored.difference(&logs.concat().into_iter().collect()).count() as u64;
+        assert_eq!(lost, self.refused, "lost, and counted as refused");
+        lost
+    }
+}
+
+fn sweep<const W: usize>(fault: Fault) {
+    for seed in seeds() {
+        Flash::<W, 512>::foreign(8).at_every_operation(fault, seed, |flash| {
+            let mut sensor = Sensor::new(flash);
+            sensor.wake(&[2], false);
+            sensor.wake(&[1, 8 + seed as usize % 4], true);
+            sensor.wake(&[2], false);
+            assert_eq!(sensor.finish(), 0);
+        });
+    }
+}
+
+#[test]
+fn a_future_dropped_while_the_chip_is_busy_loses_nothing() {
+    sweep::<1>(Fault::Busy(0xff));
+    sweep::<1>(Fault::Busy(0));
+}
+
+#[test]
+fn a_torn_word_that_cannot_be_read_is_skipped() {
+    sweep::<8>(Fault::Cut(Tear::Unreadable));
+}
+
+#[test]
+fn a_torn_word_with_undefined_bits_is_skipped() {
+    sweep::<4>(Fault::Cut(Tear::Undefined));
+}
+
+#[test]
+fn a_stuck_bit_in_a_page_header_loses_nothing() {
+    for page in 0..5 {
+        let flash = Flash::<8, 2048>::blank(32);
+        flash.chip().stuck.push((page * 2048, 1, 0));
+        let mut sensor = Sensor::new(&flash);
+        sensor.wake(&[120], false);
+        assert_eq!(sensor.finish(), 0);
+    }
+}
+
+#[test]
+fn a_damaged_record_is_counted() {
+    for reading in 3..=8 {
+        let (flash, _context) =
+            (Flash::<4, 512>::foreign(8), Context(format!("reading {reading}")));
+        let mut sensor = Sensor::new(&flash);
+        sensor.wake(&[2], true);
+        sensor.wake(&[6], false);
+        let at = flash.find(format!("reading {reading:012}").as_bytes());
+        flash.chip().bytes[at] ^= 1;
+        assert_eq!(sensor.finish(), 1);
+    }
+}

@@ -1,0 +1,22 @@
+//! `FlashStore` on a model of real flash. `FLASH_SEEDS=0..100` runs the seeded tests with more seeds than the first.
+
+mod calls;
+mod capacity;
+mod chip;
+mod cost;
+mod damage;
+mod delivery;
+#[allow(dead_code, reason = "other tests use the rest")]
+#[path = "../device/mod.rs"]
+mod device;
+mod erase;
+mod interruptions;
+mod migration;
+mod oracle;
+mod region;
+
+fn seeds() -> std::ops::Range<u64> {
+    let seeds = std::env::var("FLASH_SEEDS").unwrap_or("0..1".into());
+    let (first, end) = seeds.split_once("..").expect("a range such as 0..100");
+    first.parse().unwrap()..end.parse().unwrap()
+}
