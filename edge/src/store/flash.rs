@@ -23,7 +23,7 @@ use crate::store::flash::checksum::CRC;
 use crate::store::flash::chip::Chip;
 use crate::store::flash::compaction::Compaction;
 use crate::store::flash::error::{Error, Fallible, FlashError};
-use crate::store::flash::frame::PAYLOAD;
+use crate::store::flash::frame::{PAYLOAD, mark_span};
 use crate::store::flash::page::Page;
 use crate::store::flash::pool::{Contents, Pool};
 use crate::store::flash::queue::Queue;
@@ -276,7 +276,9 @@ impl<F: NorFlash, const N: usize> Store for FlashStore<F, N> {
         // Frames do not span pages, so each page may leave the room of one frame unused.
         let average = total / count.max(1);
         let capacity = Page::capacity::<F>() as usize;
-        let usable = capacity.saturating_sub(unit + average).max(capacity / 2);
+        let usable = capacity
+            .saturating_sub(average.saturating_add(mark_span::<F>() as usize))
+            .max(capacity / 2);
         self.pool.space.reserve(total.div_ceil(usable).try_into().unwrap_or(u32::MAX));
     }
 

@@ -83,6 +83,20 @@ fn a_torn_entry_is_no_damage() {
     }
 }
 
+/// About one random word in 250 is within one bit of a valid descriptor.
+#[test]
+fn a_torn_word_is_not_taken_for_a_commit_mark() {
+    let sample = Flash::<4, 128>::foreign(4);
+    push_all(&mut sample.boot(), 0..1);
+    let end =
+        sample.chip().bytes[..128].iter().rposition(|byte| *byte != 0xff).unwrap() / 4 * 4 + 4;
+    let mut random = fastrand::Rng::with_seed(0);
+    for _ in 0..5000 {
+        random.fill(&mut sample.chip().bytes[end..end + 4]);
+        assert_eq!(now(sample.boot().open_store()).unwrap().synced_end, 1);
+    }
+}
+
 #[test]
 fn a_chip_that_cannot_be_read_is_not_formatted() {
     let flash = Flash::<8, 256>::foreign(4);

@@ -82,7 +82,7 @@ fn a_grown_region_opens() {
     for (flash, entries) in (1..15).map(|written| legacy(8, written)).chain([(sample(), 0..20)]) {
         let flash = padded(&flash);
         let end = fill(&mut flash.boot_in(4..16), entries.end);
-        assert!(end > entries.end + 10);
+        assert!(end > entries.end + 5);
         let store = &mut flash.boot_in(4..16);
         assert_eq!(numbers(store), Vec::from_iter(entries.start..end));
         assert_eq!(load(store, 0), b"new");

@@ -43,7 +43,7 @@ impl<F: NorFlash> Chip<F> {
         );
         word as u32
     };
-    /// The alignment of frames, and the size of a mark.
+    /// The alignment of frames, and the size of a state mark.
     pub(super) const UNIT: u32 = if Self::WORD > 4 { Self::WORD } else { 4 };
 
     pub(super) const fn new(flash: F, region: Range<u32>) -> Self {

@@ -2,10 +2,9 @@
 //!
 //! The merged page covers the positions of the whole run, so it replaces the run at the moment when its header is written.
 
-use crate::store::flash::chip::Chip;
 use crate::store::flash::cursor::{Cursor, Item};
 use crate::store::flash::error::Fallible;
-use crate::store::flash::frame::{Kind, LOSS, span};
+use crate::store::flash::frame::{Kind, LOSS, mark_span, span};
 use crate::store::flash::page::Page;
 use crate::store::flash::pool::Pool;
 use crate::store::flash::queue::{Queue, payload};
@@ -57,7 +56,8 @@ impl<F: NorFlash, P: FnMut(&[u8]) -> bool> Compaction<'_, F, P> {
 
     /// Returns the longest run from `cursor` on that fits in a page, or else one page. Leaves `cursor` in the page after it.
     async fn measure(&mut self, cursor: &mut Cursor) -> Fallible<Run, F> {
-        let mut run = Run { last: cursor.page.last, rank: cursor.page.rank, size: Chip::<F>::UNIT };
+        let mut run =
+            Run { last: cursor.page.last, rank: cursor.page.rank, size: mark_span::<F>() };
         let (mut fitting, mut is_after_loss) = (None, false);
         loop {
             let item = self.pool.next(cursor, self.queue.head(), self.buffer).await?;
@@ -70,7 +70,7 @@ impl<F: NorFlash, P: FnMut(&[u8]) -> bool> Compaction<'_, F, P> {
             }
             match self.kept(item, &mut is_after_loss)? {
                 Some((Kind::Entry, _, len)) => run.size += span::<F>(len.into()),
-                Some(_) => run.size += Chip::<F>::UNIT,
+                Some(_) => run.size += mark_span::<F>(),
                 None => {}
             }
             match (fitting, item) {

@@ -4,7 +4,7 @@
 
 use crate::store::flash::chip::{Chip, u32_at};
 use crate::store::flash::error::Fallible;
-use crate::store::flash::frame::{Frame, Kind, LOSS, Place, read_place};
+use crate::store::flash::frame::{Frame, Kind, LOSS, Place, mark_span, read_place};
 use crate::store::flash::page::Page;
 use embedded_storage_async::nor_flash::NorFlash;
 
@@ -140,7 +140,7 @@ impl Cursor {
             let (at, span) = (self.at, frame.span::<F>());
             // Only a frame that needs the whole page takes the room of the last commit mark.
             let needs_mark = !frame.is_mark() && !self.is_at_start::<F>();
-            if span + u32::from(needs_mark) * Chip::<F>::UNIT > self.room::<F>() {
+            if span + u32::from(needs_mark) * mark_span::<F>() > self.room::<F>() {
                 break;
             }
             let parts = [&frame.encode(&self.page, payload), payload];

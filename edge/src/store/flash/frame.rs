@@ -60,14 +60,16 @@ impl Frame {
 
     /// Returns the number of bytes that the frame takes in format 2.
     pub(super) fn span<F: NorFlash>(&self) -> u32 {
-        if self.is_mark() { Chip::<F>::UNIT } else { span::<F>(self.len.into()) }
+        if self.is_mark() { mark_span::<F>() } else { span::<F>(self.len.into()) }
     }
 
     /// Returns the bytes before the payload.
     pub(super) fn encode(&self, page: &Page, payload: &[u8]) -> [u8; PAYLOAD] {
         let mut bytes = [0xff; PAYLOAD];
         copy(&self.descriptor().to_le_bytes(), &mut bytes);
-        if !self.is_mark() {
+        if self.is_mark() {
+            copy(&(self.descriptor() ^ salt(page)).to_le_bytes(), &mut bytes[CHECKSUM..]);
+        } else {
             let mut digest = CRC.digest();
             digest.update(&self.tag.to_le_bytes());
             digest.update(payload);
@@ -114,6 +116,11 @@ pub(super) fn span<F: NorFlash>(len: usize) -> u32 {
     ((PAYLOAD + len) as u32).next_multiple_of(Chip::<F>::UNIT)
 }
 
+/// Returns the number of bytes that a mark takes.
+pub(super) const fn mark_span<F: NorFlash>() -> u32 {
+    (TAG as u32).next_multiple_of(Chip::<F>::UNIT)
+}
+
 /// Reads the place at `at`, and returns it with its size. A payload is copied to `buffer` as far as it fits.
 pub(super) async fn read_place<F: NorFlash>(
     chip: &mut Chip<F>,
@@ -126,7 +133,6 @@ pub(super) async fn read_place<F: NorFlash>(
         return Ok((Place::Blank, Chip::<F>::UNIT));
     }
     let (mut frame, payload_at, span) = match Frame::begin::<F>(page, u32_at(bytes, 0)) {
-        Some((frame, _, span)) if frame.is_mark() => return Ok((Place::Valid(frame), span)),
         Some(begun @ (.., span)) if span <= page.end::<F>() - at => begun,
         _ => return Ok((Place::Junk, Chip::<F>::UNIT)),
     };
@@ -152,14 +158,17 @@ pub(super) async fn read_place<F: NorFlash>(
             return Ok((Place::Junk, span));
         }
     }
-    let found_salt = digest.finalize() ^ u32_at(&prefix, CHECKSUM);
+    let checksum = if frame.is_mark() { frame.descriptor() } else { digest.finalize() };
+    let found_salt = checksum ^ u32_at(&prefix, CHECKSUM);
     let syndrome = found_salt ^ salt(page);
     // Entries are not corrected: one that was written again because of a stuck bit would be there twice.
     let is_valid = match (prefix.get_mut(TAG..payload_at), buffer.get_mut(..frame.len.into())) {
         (Some(tag), Some(value)) if frame.kind == Kind::Value => correct(syndrome, tag, value),
-        _ => syndrome == 0,
+        _ => syndrome.count_ones() <= frame.is_mark().into(),
     };
-    frame.tag = u16::from_le_bytes([prefix[TAG], prefix[TAG + 1]]);
+    if !frame.is_mark() {
+        frame.tag = u16::from_le_bytes([prefix[TAG], prefix[TAG + 1]]);
+    }
     let mismatch = Place::Mismatch(frame.kind, found_salt.wrapping_mul(SALT_INVERSE));
     Ok((if is_valid { Place::Valid(frame) } else { mismatch }, span))
 }

@@ -22,7 +22,7 @@ pub(super) struct Queue {
     head: Cursor,
     /// The rank of the newest entry.
     rank: u64,
-    /// An address in the newest page after which no entry begins. It is that of the newest entry, unless that is damaged.
+    /// The address of the newest entry, or of the newest page if that has none.
     newest_at: u32,
     /// A position shortly before the newest entry.
     recent: Bookmark,
@@ -54,7 +54,7 @@ impl Queue {
             tail: start.cursor,
             head: start.cursor,
             rank: page.rank,
-            newest_at: start.cursor.at - 1,
+            newest_at: page.at,
             recent: start,
             last_read: start,
             has_lost_page: false,
@@ -93,7 +93,8 @@ impl Queue {
         (self.recent, self.last_read) = (passed, passed);
         self.head = passed.cursor;
         self.head.skim(&mut pool.chip).await?;
-        self.newest_at = self.head.at - 1;
+        let mut has_skimmed = !self.head.is_at_start::<F>();
+        self.newest_at = page.at;
         loop {
             let tag = match self.head.next(&mut pool.chip, u32::MAX, buffer).await? {
                 Item::Data { at, tag, .. } => {
@@ -102,6 +103,12 @@ impl Queue {
                 }
                 Item::Commit { tag } => tag,
                 Item::Damage => continue,
+                // The newest intact entry is among the skimmed frames.
+                Item::End if has_skimmed && self.newest_at == page.at => {
+                    (passed, has_skimmed) = (self.recent, false);
+                    self.head = passed.cursor;
+                    continue;
+                }
                 Item::End => break,
             };
             passed = Bookmark { cursor: self.head, rank: passed.rank.max(rank_of(page, tag)) };

@@ -10,7 +10,7 @@ use crate::store::flash::page::{Chain, GEOMETRY, HEADER_LEN, Header, MAGIC, Page
 use crate::store::flash::pool::{Contents, Pool, State};
 use embedded_storage_async::nor_flash::NorFlash;
 
-/// The distance by which the stamp of a page without a header may exceed all others. A damaged frame gives a random stamp.
+/// The distance by which the stamp of a page without a header may exceed all others. Older stores have other stamps.
 const MAX_STAMP_LEAD: u32 = 16;
 
 #[derive(Default)]
@@ -107,17 +107,18 @@ impl Survey {
 
     /// Examines a page without a valid header. It may be blank, foreign, torn, damaged, or of a newer format.
     async fn examine<F: NorFlash>(&mut self, chip: &mut Chip<F>, at: u32) -> Fallible<(), F> {
-        // No page has this stamp, so each entry or value reveals its own.
+        // No page has this stamp, so each frame reveals its own.
         let page = Page { at, stamp: u32::MAX, ..Page::default() };
         let (mut next, mut origin) = (page.start::<F>(), None);
         while next + Chip::<F>::UNIT <= page.end::<F>() {
             let (place, span) = read_place(chip, &page, next, &mut []).await?;
             match place {
                 Place::Blank | Place::Junk => break,
-                Place::Mismatch(kind, stamp) => origin = Some((kind, stamp)),
                 // Commit marks are written after the header, so the page had one.
-                Place::Valid(frame) if frame.kind == Kind::Commit => {
-                    if let Some((Kind::Value, stamp)) = origin {
+                Place::Mismatch(Kind::Commit, stamp)
+                    if origin.is_some_and(|(_, other)| other == stamp) =>
+                {
+                    if let Some((Kind::Value, _)) = origin {
                         self.orphaned_values = self.orphaned_values.max(stamp);
                     } else {
                         let mark = chip.read(at + HEADER_LEN, Chip::<F>::UNIT).await?;
@@ -125,7 +126,10 @@ impl Survey {
                     }
                     break;
                 }
-                Place::Valid(_) => {}
+                Place::Mismatch(kind @ (Kind::Entry | Kind::Value), stamp) => {
+                    origin = Some((kind, stamp))
+                }
+                _ => {}
             }
             next += span;
         }

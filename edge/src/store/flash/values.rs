@@ -6,7 +6,7 @@ use crate::status::cause::StoreFault;
 use crate::store::flash::chip::Chip;
 use crate::store::flash::cursor::{Cursor, Item};
 use crate::store::flash::error::{Error, Fallible};
-use crate::store::flash::frame::{Kind, LOSS, Place, read_place, span};
+use crate::store::flash::frame::{Kind, LOSS, Place, mark_span, read_place, span};
 use crate::store::flash::index::{Index, Lookup, Slot};
 use crate::store::flash::legacy::{legacy_header, legacy_page, legacy_prefix, legacy_span};
 use crate::store::flash::page::{Chain, Page};
@@ -174,7 +174,7 @@ impl Values {
         while let Some(slot) = self.next(pool, &mut from, buffer).await? {
             needed += if slot.key == key { 0 } else { span::<F>(slot.len.into()) };
         }
-        if needed >= Page::capacity::<F>()
+        if needed + mark_span::<F>() > Page::capacity::<F>()
             && pool.space.free() == 1
             && let Ok(key) = key.try_into()
             && self.save_in_legacy_page(pool, key, value, buffer).await?
@@ -341,7 +341,7 @@ impl Values {
         }
         if self.loss != Loss::None {
             // A page that is filled by one value has no room for the note, and is not bad for that.
-            has_rest &= draft.at == draft.page.end::<F>()
+            has_rest &= draft.at + mark_span::<F>() > draft.page.end::<F>()
                 || draft.append(&mut pool.chip, Kind::Note, LOSS, &[]).await?.is_some();
         }
         Ok((has_value, has_rest))
