@@ -1,0 +1,101 @@
+//! A `FlashStore` opens any bytes without a panic or a loop. It leaves a refused region untouched, and otherwise keeps what it takes.
+//!
+//! The input is a list of steps of four bytes, each of which uses the store or changes the flash.
+#![no_main]
+
+use embassy_futures::block_on;
+use embedded_storage_async::nor_flash::{ErrorType, NorFlash, NorFlashErrorKind, ReadNorFlash};
+use kafka_edge::{Cause, FlashStore, Store, StoreFault};
+use libfuzzer_sys::fuzz_target;
+use std::ops::ControlFlow;
+
+const PAGE: usize = 128;
+const SIZE: usize = 8 * PAGE;
+
+fuzz_target!(|input: &[u8]| {
+    let mut bytes = [0x55; SIZE];
+    let mut is_forged = false;
+    for (number, &[step, page, offset, byte]) in (0..64).zip(input.as_chunks().0) {
+        let page = usize::from(page) * PAGE % SIZE;
+        let (at, len) = (page + usize::from(offset) % PAGE, usize::from(byte) % 56);
+        let mut store = open(&mut bytes);
+        match step % 10 {
+            0 => _ = block_on(store.push_numbered(number, |_| len)),
+            1 => _ = block_on(store.save(offset % 4, &[byte; 56][..len])),
+            2 => _ = block_on(store.forget(len)).and(block_on(store.sync())),
+            3 => _ = block_on(store.compact_entries(|entry| entry.len() < len)),
+            4 | 5 => bytes[at] ^= byte,
+            6 => bytes[at..SIZE.min(at + len)].fill(0xff),
+            7 => bytes[at..page + PAGE].fill(byte),
+            8 => {
+                let number = byte as i8 as u32;
+                let header = [*b"kfk1", number.to_le_bytes(), (!number).to_le_bytes()];
+                bytes[page..page + 12].copy_from_slice(header.as_flattened());
+            }
+            _ => {
+                let crc =
+                    crc::Crc::<u32>::new(&crc::CRC_32_ISCSI).checksum(&bytes[page..page + 28]);
+                bytes[page + 28..page + 32].copy_from_slice(&crc.to_le_bytes());
+            }
+        }
+        is_forged |= step % 10 >= 8;
+    }
+    let before = bytes;
+    let mut store = open(&mut bytes);
+    if let Err(Cause::Store(StoreFault::NewerFormat | StoreFault::RegionChanged)) =
+        block_on(store.open_store())
+    {
+        assert!(block_on(store.save(0, b"value")).is_err());
+        return assert!(is_forged || bytes == before);
+    }
+    let is_saved = block_on(store.save(0, b"value")).is_ok();
+    let is_pushed = block_on(store.push(|entry| entry.len().min(60))).is_ok();
+    let (mut store, mut value, mut is_found) = (open(&mut bytes), [0; 5], false);
+    _ = block_on(store.load(0, &mut value));
+    _ = block_on(store.read_from(0, |entry| {
+        is_found |= entry.len() == 60;
+        ControlFlow::Continue(())
+    }));
+    // Headers with a valid checksum are trusted.
+    assert!(is_forged || (value == *b"value") == is_saved && is_found == is_pushed);
+});
+
+fn open(bytes: &mut [u8]) -> FlashStore<Flash<'_>, 128> {
+    FlashStore::new(Flash(bytes), 0..SIZE as u32)
+}
+
+struct Flash<'f>(&'f mut [u8]);
+
+impl ErrorType for Flash<'_> {
+    type Error = NorFlashErrorKind;
+}
+
+impl ReadNorFlash for Flash<'_> {
+    const READ_SIZE: usize = 1;
+
+    async fn read(&mut self, at: u32, bytes: &mut [u8]) -> Result<(), Self::Error> {
+        bytes.copy_from_slice(&self.0[at as usize..][..bytes.len()]);
+        Ok(())
+    }
+
+    fn capacity(&self) -> usize {
+        SIZE
+    }
+}
+
+impl NorFlash for Flash<'_> {
+    const WRITE_SIZE: usize = 2;
+    const ERASE_SIZE: usize = PAGE;
+
+    async fn erase(&mut self, from: u32, to: u32) -> Result<(), Self::Error> {
+        self.0[from as usize..to as usize].fill(0xff);
+        Ok(())
+    }
+
+    async fn write(&mut self, at: u32, bytes: &[u8]) -> Result<(), Self::Error> {
+        let place = &mut self.0[at as usize..][..bytes.len()];
+        assert!(place.iter().all(|byte| *byte == 0xff), "{at:#x} is written twice");
+        place.copy_from_slice(bytes);
+        Ok(())
+    }
+}
