@@ -3,6 +3,7 @@
 use crate::calls::attempt;
 use crate::chip::{Context, Fault, Flash, Tear};
 use crate::device::Device;
+use crate::migration::write_page;
 use crate::seeds;
 use kafka_edge::{Config, FlashStore, Memory, Promise, Record};
 use kafka_sim::{Cluster, Settings};
@@ -22,7 +23,7 @@ struct Sensor<const W: usize, const P: usize> {
 impl<const W: usize, const P: usize> Sensor<W, P> {
     fn new(flash: &Flash<W, P>) -> Self {
         let (flash, cluster) = (flash.clone(), Cluster::new(Settings::default()));
-        cluster.create_topic("readings", 2);
+        cluster.create_topic("readings", 8);
         Self { flash, cluster, readings: 0, stored: BTreeSet::new(), refused: 0, may_repeat: false }
     }
 
@@ -36,7 +37,7 @@ impl<const W: usize, const P: usize> Sensor<W, P> {
         for burst in bursts {
             for _ in 0..*burst {
                 self.readings += 1;
-                let value = format!("reading {:012}", self.readings).into_bytes();
+                let value = reading(self.readings);
                 let record =
                     Record { partition: Some(self.readings as i32 % 2), ..Record::new(&value) };
                 let ticket = device.kafka.try_send("readings", record).unwrap();
@@ -71,7 +72,8 @@ impl<const W: usize, const P: usize> Sensor<W, P> {
     /// Delivers the rest and one more reading, and compares the topic with the reports. Returns the number of lost readings.
     fn finish(&mut self) -> u64 {
         while self.wake(&[0, 1], true).is_none() {}
-        let logs = [0, 1].map(|partition| self.cluster.values("readings", partition));
+        let logs =
+            Vec::from_iter((0..8).map(|partition| self.cluster.values("readings", partition)));
         let is_once = logs.iter().all(|log| log.is_sorted_by(|a, b| a < b));
         assert!(is_once || self.may_repeat, "repeated or reordered under `Once`");
         assert!(self.stored.len() + 1 >= self.readings, "only {} stored", self.stored.len());
@@ -79,6 +81,10 @@ impl<const W: usize, const P: usize> Sensor<W, P> {
         assert_eq!(lost, self.refused, "lost, and counted as refused");
         lost
     }
+}
+
+fn reading(number: usize) -> Vec<u8> {
+    format!("reading {number:012}").into_bytes()
 }
 
 fn sweep<const W: usize>(fault: Fault) {
@@ -122,14 +128,70 @@ fn a_stuck_bit_in_a_page_header_loses_nothing() {
 
 #[test]
 fn a_damaged_record_is_counted() {
-    for reading in 3..=8 {
-        let (flash, _context) =
-            (Flash::<4, 512>::foreign(8), Context(format!("reading {reading}")));
+    for number in 3..=8 {
+        let (flash, _context) = (Flash::<4, 512>::foreign(8), Context(format!("reading {number}")));
         let mut sensor = Sensor::new(&flash);
         sensor.wake(&[2], true);
         sensor.wake(&[6], false);
-        let at = flash.find(format!("reading {reading:012}").as_bytes());
+        let at = flash.find(&reading(number));
         flash.chip().bytes[at] ^= 1;
         assert_eq!(sensor.finish(), 1);
     }
+}
+
+/// Returns a store of format 1 that a device has filled before its first connection, and the number of its readings.
+fn full_legacy_store(pages: usize, partitions: usize) -> (Flash<4, 512>, usize) {
+    let slot = |index| {
+        [&[index as u8 + 1, index as u8][..], &[0; 23], &[0xff; 8], &[0; 8], b"readings"].concat()
+    };
+    let entry = |index: usize| {
+        let (key, number) = ((index % partitions) as u8 + 1, (index / partitions) as u64);
+        [&[key][..], &number.to_le_bytes(), &[1, 40], &reading(index + 1), &[0]].concat()
+    };
+    let mut image = vec![[0xff; 512]; pages];
+    write_page::<4>(&mut image[0], 1, false, &Vec::from_iter((0..partitions).map(slot)));
+    for (index, page) in image[2..].iter_mut().enumerate() {
+        let entries = Vec::from_iter((12 * index..12 * index + 12).map(entry));
+        write_page::<4>(page, index as u32 + 1, index + 3 < pages, &entries);
+    }
+    (Flash::with(image.concat()), 12 * (pages - 2))
+}
+
+fn upgrade(flash: &Flash<4, 512>, readings: usize) {
+    let mut sensor = Sensor::new(flash);
+    (sensor.readings, sensor.stored) = (readings, (1..=readings).map(reading).collect());
+    assert_eq!(sensor.finish(), 0);
+}
+
+#[test]
+fn a_full_store_of_format_1_drains() {
+    for (pages, partitions) in
+        [4, 6, 16].into_iter().flat_map(|pages| (1..=7).map(move |count| (pages, count)))
+    {
+        let _context = Context(format!("{pages} pages, {partitions} partitions"));
+        let (flash, readings) = full_legacy_store(pages, partitions);
+        upgrade(&flash, readings);
+    }
+}
+
+#[test]
+fn the_power_can_fail_during_an_upgrade() {
+    let (flash, readings) = full_legacy_store(4, 2);
+    for seed in seeds() {
+        flash.at_every_operation(Fault::Cut(Tear::Partial), seed, |flash| upgrade(flash, readings));
+    }
+}
+
+#[test]
+fn a_wake_of_the_client_reads_less_than_16_kb() {
+    let flash = Flash::<4, 4096>::foreign(16);
+    let mut sensor = Sensor::new(&flash);
+    let wake = |_| {
+        sensor.wake(&[1], true);
+        std::mem::take(&mut flash.chip().bytes_read)
+    };
+    let max = (0..250).map(wake).max().unwrap();
+    println!("a wake of the client reads at most {max} bytes");
+    assert!(max < 16 * 1024);
+    assert_eq!(sensor.finish(), 0);
 }

@@ -9,7 +9,12 @@ use kafka_edge::{FlashError, Store};
 use std::ops::{ControlFlow, Range};
 
 /// Writes a page as docs/flash-format.md specifies it.
-fn write_page<const W: usize>(page: &mut [u8], number: u32, is_sealed: bool, payloads: &[Vec<u8>]) {
+pub(crate) fn write_page<const W: usize>(
+    page: &mut [u8],
+    number: u32,
+    is_sealed: bool,
+    payloads: &[Vec<u8>],
+) {
     let mut bytes = [*b"kfk1", number.to_le_bytes(), (!number).to_le_bytes()].concat();
     for payload in payloads {
         bytes.resize(bytes.len().next_multiple_of(W), 0xff);
