@@ -200,7 +200,7 @@ part_features() {
 part_small() {
     RUSTFLAGS="--cfg kafka_codec_small -D warnings" cargo test -p kafka-codec --all-features --lib \
         --test bad_input --test capture --test encoder --test transcode --test trailing \
-        --test skip --test patch --test session --test record_in_place -- --skip linear::
+        --test skip --test patch --test pinned --test session --test record_in_place -- --skip linear::
 }
 
 # Lengths and counts that overflow a `usize` of 32 bits. Checksums by the small table are tested here too.

@@ -130,14 +130,14 @@ macro_rules! structure {
                 type With<'b> = $name<'b>;
 
                 $crate::tuned! {
-                    fn read(
+                    fn read<__V: support::VersionSet>(
                         reader: &mut support::Reader<$a>,
                         cx: support::Context,
                         _: support::FieldId,
                     ) -> Self {
-                        let mut fields = support::Reading::begin(reader, cx, &STRUCT);
+                        let mut fields = support::Reading::begin::<__V, Self>(reader, cx);
                         let mut this = Self {
-                            $( $field: fields.next(), )*
+                            $( $field: fields.next::<__V, _>(), )*
                             unknown_tagged_fields: support::TaggedFields::None,
                         };
                         $crate::__if_tagged! { [$($(.$rule)*)*] {
@@ -147,7 +147,7 @@ macro_rules! structure {
                                     while let Some(index) = tags.next(reader) {
                                         $( $crate::__if_tagged! { [$(.$rule)*] {
                                             if index == Index::$field as u8 {
-                                                support::read_tag(
+                                                support::read_tag::<__V, _>(
                                                     &mut this.$field, reader, &mut tags,
                                                     cx.at(Index::$field as u8), &STRUCT,
                                                 );
@@ -158,40 +158,40 @@ macro_rules! structure {
                                 });
                             }
                         } else {
-                            this.unknown_tagged_fields = fields.unknown_tagged_fields();
+                            this.unknown_tagged_fields = fields.unknown_tagged_fields::<__V, Self>();
                         } }
                         this
                     }
                 }
 
-                $crate::tuned! {
-                    fn write(
-                        &self,
-                        writer: &mut support::Writer<'_>,
-                        cx: support::Context,
-                        at: support::FieldId,
-                    ) {
-                        let mut fields = support::Writing::begin(writer, cx, &STRUCT);
-                        $( fields.next(&self.$field); )*
-                        $crate::__if_tagged! { [$($(.$rule)*)*] {
-                            if !fields.no_tags(&self.unknown_tagged_fields) {
-                                fields.tags(|writer, own| {
-                                    let mut tags = support::TagWriter::begin(
-                                        writer, cx, &self.unknown_tagged_fields, own, &STRUCT, at,
+                #[inline(always)]
+                fn write_fields<__V: support::VersionSet>(
+                    &self,
+                    overrides: &mut impl support::Overrides<__V>,
+                    writer: &mut support::Writer<'_>,
+                    cx: support::Context,
+                    at: support::FieldId,
+                ) {
+                    let mut fields = support::Writing::begin::<__V, Self>(writer, cx);
+                    $( fields.next(Index::$field as u8, &self.$field, overrides); )*
+                    $crate::__if_tagged! { [$($(.$rule)*)*] {
+                        if !fields.no_tags::<__V>(&self.unknown_tagged_fields, at) {
+                            fields.tags(|writer, own| {
+                                let mut tags = support::TagWriter::begin(
+                                    writer, cx, &self.unknown_tagged_fields, own, &STRUCT, at,
+                                );
+                                $( $crate::__if_tagged! { [$(.$rule)*] {
+                                    support::write_tag::<__V, _>(
+                                        &self.$field, writer, &mut tags,
+                                        cx.at(Index::$field as u8), &STRUCT,
                                     );
-                                    $( $crate::__if_tagged! { [$(.$rule)*] {
-                                        support::write_tag(
-                                            &self.$field, writer, &mut tags,
-                                            cx.at(Index::$field as u8), &STRUCT,
-                                        );
-                                    } else {} } )*
-                                    tags.end(writer);
-                                });
-                            }
-                        } else {
-                            fields.unknown_tagged_fields(&self.unknown_tagged_fields, at);
-                        } }
-                    }
+                                } else {} } )*
+                                tags.end(writer);
+                            });
+                        }
+                    } else {
+                        fields.unknown_tagged_fields::<__V>(&self.unknown_tagged_fields, at);
+                    } }
                 }
             }
         };

@@ -32,6 +32,7 @@
 //! |---|---|---|
 //! | Talk to a broker | `Connection`, with the feature `std` or `embedded-io`; [`session`] does the same without I/O | 17 KB: a producer with its session |
 //! | Write messages, and read those that fit into memory | [`Message`] | 13 KB: three messages, both ways |
+//! | The same in versions that are known at compile time | [`Pinned`], [`compose!`] | 1 KB: writing two requests |
 //! | Read messages of any size, in pieces of any size | [`Decoder`], one [`Event`] at a time | 5 KB: three messages |
 //! | Read only a few fields of a message of any size | [`capture!`] | a little more than [`Decoder`] |
 //! | Change messages on their way, as proxies do | [`transcode`], [`Transcoder`]; [`patch`] to replace only numbers | 10 KB more than [`Decoder`] |
@@ -115,6 +116,7 @@ pub mod inspect;
 #[cfg(test)]
 mod linear;
 mod message;
+pub mod pinned;
 pub mod record;
 pub mod schema;
 pub mod session;
@@ -124,6 +126,7 @@ mod wire;
 
 pub use error::{BatchFault, Error, ErrorCode, ErrorKind, Remedy, Result, SessionFault};
 pub use message::{Array, ArrayIter, Message, Records, Request, TaggedField, TaggedFields, Uuid};
+pub use pinned::Pinned;
 pub use schema::{ApiKey, Field, FieldId};
 #[cfg(feature = "embedded-io-async")]
 pub use session::io::AsyncConnection;

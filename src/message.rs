@@ -6,20 +6,25 @@
 
 mod array;
 mod fields;
+mod reading;
 mod tags;
 mod values;
+mod writing;
 
 pub use array::{Array, ArrayIter};
 #[doc(hidden)]
-pub use fields::{Reading, Writing};
+pub use reading::Reading;
 #[doc(hidden)]
 pub use tags::{TagReader, TagWriter};
 pub use tags::{TaggedField, TaggedFields};
+pub(crate) use values::write_bytes;
 pub use values::{Records, Uuid};
+#[doc(hidden)]
+pub use writing::{Overrides, Writing};
 
 use crate::error::{Error, ErrorKind, Result};
 use crate::schema::{ApiSchema, Field, FieldId, FieldSchema, Kind, MessageSchema, Type};
-use crate::wire::{Context, Mode, Reader, What, WriteStatus, Writer};
+use crate::wire::{AllVersions, Context, Mode, Reader, VersionSet, What, WriteStatus, Writer};
 
 /// A Rust type that corresponds to a Kafka type.
 ///
@@ -53,11 +58,29 @@ pub trait FieldType<'a>: Copy + PartialEq {
 
     /// Reads the value of this field. If that fails, the reader keeps the error.
     #[doc(hidden)]
-    fn read(reader: &mut Reader<'a>, cx: Context, field: FieldId) -> Self;
+    fn read<V: VersionSet>(reader: &mut Reader<'a>, cx: Context, field: FieldId) -> Self;
 
-    /// Writes the value of this field.
+    /// Writes the value of this field. The default implementation is for structures.
     #[doc(hidden)]
-    fn write(&self, writer: &mut Writer<'_>, cx: Context, field: FieldId);
+    #[inline(always)]
+    fn write<V: VersionSet>(&self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+        if V::IS_PINNED {
+            writing::pinned_structure::<V, Self>(self, writer, cx, field);
+        } else {
+            writing::structure(self, writer, cx, field);
+        }
+    }
+
+    /// Writes the fields of a structure, of which `overrides` may replace some. Other types have no fields.
+    #[doc(hidden)]
+    fn write_fields<V: VersionSet>(
+        &self,
+        _overrides: &mut impl Overrides<V>,
+        _writer: &mut Writer<'_>,
+        _cx: Context,
+        _field: FieldId,
+    ) {
+    }
 
     /// Returns `true` if the values are the same bit for bit, also for NaN.
     #[doc(hidden)]
@@ -74,15 +97,20 @@ pub trait FieldType<'a>: Copy + PartialEq {
 
     /// Returns `true` if the value is the default of the field `row`.
     #[doc(hidden)]
+    #[inline]
     fn is_default(&self, _row: &FieldSchema) -> bool {
         self.is(&Self::DEFAULT)
     }
 
     /// Reads a value that may be null. The default implementation is for structures.
     #[doc(hidden)]
-    fn read_nullable(reader: &mut Reader<'a>, cx: Context, field: FieldId) -> Option<Self> {
+    fn read_nullable<V: VersionSet>(
+        reader: &mut Reader<'a>,
+        cx: Context,
+        field: FieldId,
+    ) -> Option<Self> {
         match reader.is_present(cx) {
-            Ok(true) => Some(Self::read(reader, cx.element(), field)),
+            Ok(true) => Some(Self::read::<V>(reader, cx.element(), field)),
             Ok(false) => None,
             Err(_) => {
                 reader.fail(reader.rest(), What::Value(Kind::Struct), cx, field);
@@ -93,7 +121,12 @@ pub trait FieldType<'a>: Copy + PartialEq {
 
     /// Writes a value or null. The default implementation is for structures.
     #[doc(hidden)]
-    fn write_nullable(this: Option<&Self>, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+    fn write_nullable<V: VersionSet>(
+        this: Option<&Self>,
+        writer: &mut Writer<'_>,
+        cx: Context,
+        field: FieldId,
+    ) {
         match this {
             None if !cx.is_nullable() => writer.fail(ErrorKind::NullNotAllowed, field),
             None => writer.fixed([0xff]),
@@ -101,7 +134,7 @@ pub trait FieldType<'a>: Copy + PartialEq {
                 if cx.is_nullable() {
                     writer.fixed([1]);
                 }
-                value.write(writer, cx.element(), field);
+                value.write::<V>(writer, cx.element(), field);
             }
         }
     }
@@ -111,7 +144,8 @@ pub trait FieldType<'a>: Copy + PartialEq {
     #[doc(hidden)]
     fn write_all(_items: &[Self], _out: &mut [u8]) {}
 
-    /// Reads the next field of a structure.
+    /// Reads the next field of a structure. This and the following functions are for [`AllVersions`]. On small
+    /// targets, they let all fields of a type share their code.
     #[doc(hidden)]
     #[inline(always)]
     fn read_next(fields: &mut Reading<'_, 'a>) -> Self {
@@ -174,12 +208,7 @@ pub trait Message<'a>: FieldType<'a> + core::fmt::Debug + Default {
     /// The errors of [`decode`](Self::decode).
     fn decode_with_mode(mode: Mode, version: i16, body: &'a [u8]) -> Result<Self> {
         let cx = Context::of_message(&Self::SCHEMA, mode, version)?;
-        let mut reader = Reader::new(body);
-        let this = Self::read(&mut reader, cx, FieldId::NONE);
-        match reader.rest() {
-            rest if !reader.has_failed() && (rest.is_empty() || cx.is_lenient()) => Ok(this),
-            rest => Err(fault(&reader, body, rest)),
-        }
+        decode::<AllVersions, Self>(cx, body)
     }
 
     /// Decodes the message at the start of `body`, which has this version. Returns the message and the bytes
@@ -189,12 +218,7 @@ pub trait Message<'a>: FieldType<'a> + core::fmt::Debug + Default {
     /// The errors of [`decode`](Self::decode).
     fn decode_prefix(mode: Mode, version: i16, body: &'a [u8]) -> Result<(Self, &'a [u8])> {
         let cx = Context::of_message(&Self::SCHEMA, mode, version)?;
-        let mut reader = Reader::new(body);
-        let this = Self::read(&mut reader, cx, FieldId::NONE);
-        if reader.has_failed() {
-            return Err(reader.error(body));
-        }
-        Ok((this, reader.rest()))
+        decode_prefix::<AllVersions, Self>(cx, body)
     }
 
     /// Encodes the message in this version to the start of `buffer`, and returns its length in bytes.
@@ -208,7 +232,7 @@ pub trait Message<'a>: FieldType<'a> + core::fmt::Debug + Default {
         let cx = Context::of_message(&Self::SCHEMA, Mode::Strict, version)?;
         let room = WriteStatus::of(buffer);
         let mut writer = Writer::new(buffer, &room);
-        self.write(&mut writer, cx, FieldId::NONE);
+        self.write::<AllVersions>(&mut writer, cx, FieldId::NONE);
         writer.finish()
     }
 
@@ -235,6 +259,34 @@ pub trait Request<'a>: Message<'a> {
     /// [`decode_request_with`](crate::frame::decode_request_with).
     const API: ApiSchema =
         ApiSchema::new(&Self::SCHEMA, &<Self::Response<'static> as Message<'static>>::SCHEMA);
+}
+
+/// Decodes a message with the code for the versions `V`.
+#[inline(always)]
+pub(crate) fn decode<'a, V: VersionSet, T: FieldType<'a>>(
+    cx: Context,
+    body: &'a [u8],
+) -> Result<T> {
+    let mut reader = Reader::new(body);
+    let this = T::read::<V>(&mut reader, cx, FieldId::NONE);
+    match reader.rest() {
+        rest if !reader.has_failed() && (rest.is_empty() || cx.is_lenient()) => Ok(this),
+        rest => Err(fault(&reader, body, rest)),
+    }
+}
+
+/// Decodes a message with the code for the versions `V`, and also returns the bytes after it.
+#[inline(always)]
+pub(crate) fn decode_prefix<'a, V: VersionSet, T: FieldType<'a>>(
+    cx: Context,
+    body: &'a [u8],
+) -> Result<(T, &'a [u8])> {
+    let mut reader = Reader::new(body);
+    let this = T::read::<V>(&mut reader, cx, FieldId::NONE);
+    if reader.has_failed() {
+        return Err(reader.error(body));
+    }
+    Ok((this, reader.rest()))
 }
 
 /// Returns the error of the reader if it has failed. Otherwise returns the error for `rest`, the bytes after

@@ -39,7 +39,7 @@ use crate::frame::{
 use crate::message::Message;
 use crate::schema::{ApiKey, FieldId, MessageSchema, Role, Versions};
 use crate::stream::Encoder;
-use crate::wire::Writer;
+use crate::wire::{AllVersions, Writer};
 use in_flight::{InFlight, Slot};
 
 /// The client's side of one connection, with at most `N` requests in flight.
@@ -185,7 +185,8 @@ impl<const N: usize> Session<N> {
         request: &B,
         buffer: &'b mut [u8],
     ) -> Result<Outgoing<'b>> {
-        let fields = |writer: &mut Writer<'_>, cx| request.write(writer, cx, FieldId::NONE);
+        let fields =
+            |writer: &mut Writer<'_>, cx| request.write::<AllVersions>(writer, cx, FieldId::NONE);
         self.encode_any(request_message::<B>(), version, client_id, &fields, buffer)
     }
 

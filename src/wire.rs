@@ -7,6 +7,7 @@
 //! number of bytes, and never panic or allocate.
 
 mod context;
+mod copy;
 mod fault;
 mod length;
 mod reader;
@@ -14,14 +15,18 @@ mod shift;
 mod skip;
 mod utf8;
 pub(crate) mod varint;
+mod version_set;
 mod writer;
 
 pub(crate) use context::At;
 pub use context::{Context, Mode};
 pub use reader::Reader;
+pub(crate) use version_set::AllVersions;
+pub use version_set::VersionSet;
 pub(crate) use writer::WriteStatus;
 pub use writer::Writer;
 
+pub(crate) use copy::copy_short;
 pub(crate) use fault::What;
 pub(crate) use length::{Extent, check_tag_count};
 pub(crate) use shift::move_within;

@@ -5,13 +5,14 @@ use std::fs;
 use std::path::Path;
 
 /// The modules from the lowest layer to the highest. ARCHITECTURE.md describes them.
-const LAYERS: [&str; 16] = [
+const LAYERS: [&str; 17] = [
     "tuning",
     "steps",
     "schema",
     "error",
     "wire",
     "message",
+    "pinned",
     "define",
     "api",
     "stream",

@@ -29,6 +29,7 @@ mod request {
     impl<'a> ApiVersionsRequest<'a> {
         /// Returns a request with the name and version of the client's software, which brokers show
         /// in their metrics.
+        #[inline]
         pub fn new(client_software_name: &'a str, client_software_version: &'a str) -> Self {
             Self { client_software_name, client_software_version, ..Self::default() }
         }

@@ -59,6 +59,7 @@ pub mod request {
         /// 5 minutes to give up partitions.
         ///
         /// `member_id` has to be unique, such as a random UUID.
+        #[inline]
         pub fn join(group_id: &'a str, member_id: &'a str, topics: Array<'a, &'a str>) -> Self {
             Self {
                 group_id,
@@ -72,6 +73,7 @@ pub mod request {
 
         /// Returns a request which tells that the member is alive and nothing has changed.
         /// `member_epoch` is the epoch from the last response.
+        #[inline]
         pub fn stay(group_id: &'a str, member_id: &'a str, member_epoch: i32) -> Self {
             Self { group_id, member_id, member_epoch, ..Self::default() }
         }

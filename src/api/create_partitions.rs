@@ -45,6 +45,7 @@ mod request {
 
     impl<'a> CreatePartitionsRequest<'a> {
         /// Returns a request to add partitions to topics, with a timeout of 30 seconds.
+        #[inline]
         pub fn new(topics: Array<'a, CreatePartitionsTopic<'a>>) -> Self {
             Self { topics, timeout_ms: 30_000, ..Self::default() }
         }
@@ -53,6 +54,7 @@ mod request {
     impl<'a> CreatePartitionsTopic<'a> {
         /// Returns a topic that should have `count` partitions in total. The cluster chooses the
         /// brokers of the new ones.
+        #[inline]
         pub fn new(name: &'a str, count: i32) -> Self {
             Self { name, count, assignments: None, ..Self::default() }
         }

@@ -62,6 +62,7 @@ mod request {
     impl<'a> CreatableTopic<'a> {
         /// Returns a topic with the broker's default numbers of partitions and replicas. Needs
         /// version 4.
+        #[inline]
         pub fn new(name: &'a str) -> Self {
             Self { name, num_partitions: -1, replication_factor: -1, ..Self::default() }
         }

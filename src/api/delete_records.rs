@@ -43,6 +43,7 @@ mod request {
 
     impl<'a> DeleteRecordsRequest<'a> {
         /// Returns a request to discard records, which waits up to 30 seconds for the replicas.
+        #[inline]
         pub fn new(topics: Array<'a, DeleteRecordsTopic<'a>>) -> Self {
             Self { topics, timeout_ms: 30_000, ..Self::default() }
         }

@@ -34,6 +34,7 @@ mod request {
 
     impl<'a> DeleteTopicsRequest<'a> {
         /// Returns a request to delete topics, with a timeout of 30 seconds. Needs version 6.
+        #[inline]
         pub fn new(topics: Array<'a, DeleteTopicState<'a>>) -> Self {
             Self { topics, timeout_ms: 30_000, ..Self::default() }
         }

@@ -120,6 +120,7 @@ mod request {
         /// buffer that is larger than the topic's `max.message.bytes`, and such a limit in
         /// [`Session::new`](crate::session::Session::new). The default of `max.message.bytes` is
         /// 1,048,588.
+        #[inline]
         pub fn new(topics: Array<'a, FetchTopic<'a>>, max_bytes: i32) -> Self {
             let (max_wait_ms, min_bytes, isolation_level) = (500, 1, 1);
             Self { max_wait_ms, min_bytes, max_bytes, isolation_level, topics, ..Self::default() }
@@ -128,6 +129,7 @@ mod request {
 
     impl FetchPartition<'_> {
         /// Returns a request for up to 1 MiB of records from `fetch_offset` on.
+        #[inline]
         pub fn new(partition: i32, fetch_offset: i64) -> Self {
             Self { partition, fetch_offset, partition_max_bytes: 1 << 20, ..Self::default() }
         }

@@ -36,12 +36,14 @@ mod request {
         /// [`BatchOptions`](crate::record::BatchOptions) shows how its batches contain the id. A
         /// broker that has just started answers COORDINATOR_LOAD_IN_PROGRESS: send the request
         /// again.
+        #[inline]
         pub fn idempotent() -> Self {
             Self { transactional_id: None, ..Self::default() }
         }
 
         /// Asks for the id of a transactional producer. Transactions that take longer than
         /// `transaction_timeout_ms` milliseconds are aborted.
+        #[inline]
         pub fn transactional(transactional_id: &'a str, transaction_timeout_ms: i32) -> Self {
             let transactional_id = Some(transactional_id);
             Self { transactional_id, transaction_timeout_ms, ..Self::default() }

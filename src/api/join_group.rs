@@ -49,6 +49,7 @@ mod request {
     impl<'a> JoinGroupRequest<'a> {
         /// Returns a request to join a group of consumers for the first time, with the timeouts of
         /// the Java client: 45 seconds without a heartbeat, and 5 minutes for a rebalance.
+        #[inline]
         pub fn new(group_id: &'a str, protocols: Array<'a, JoinGroupRequestProtocol<'a>>) -> Self {
             Self {
                 group_id,

@@ -56,6 +56,7 @@ mod request {
 
     impl<'a> ListOffsetsRequest<'a> {
         /// Returns a consumer's request for offsets of committed records.
+        #[inline]
         pub fn new(topics: Array<'a, ListOffsetsTopic<'a>>) -> Self {
             Self {
                 replica_id: -1,
@@ -69,11 +70,13 @@ mod request {
 
     impl ListOffsetsPartition<'_> {
         /// Asks for the offset of the first record that the partition still has.
+        #[inline]
         pub fn earliest(partition_index: i32) -> Self {
             Self { partition_index, timestamp: -2, ..Self::default() }
         }
 
         /// Asks for the offset after the last record that consumers can read.
+        #[inline]
         pub fn latest(partition_index: i32) -> Self {
             Self { partition_index, timestamp: -1, ..Self::default() }
         }

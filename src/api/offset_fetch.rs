@@ -63,6 +63,7 @@ mod request {
 
     impl<'a> OffsetFetchRequestGroup<'a> {
         /// Asks for all offsets that a group has committed.
+        #[inline]
         pub fn all(group_id: &'a str) -> Self {
             Self { group_id, topics: None, ..Self::default() }
         }

@@ -59,6 +59,7 @@ mod request {
         ///
         /// With [`Default`], acks is 0, and the broker does not even tell if it has refused the records.
         /// To write all fields in one expression, end it with `..ProduceRequest::new(Array::EMPTY)`.
+        #[inline]
         pub fn new(topic_data: Array<'a, TopicProduceData<'a>>) -> Self {
             Self { acks: -1, timeout_ms: 30_000, topic_data, ..Self::default() }
         }

@@ -2,13 +2,15 @@
 
 use super::{RequestHeader, ResponseHeader, SIZE};
 use crate::error::{Error, ErrorKind, Result};
-use crate::message::{FieldType, Message};
+use crate::message::{FieldType, Message, Request};
+use crate::pinned::{Pinned, Source};
 use crate::schema::{ApiKey, FieldId, MessageSchema, Role};
 use crate::stream::Encoder;
-use crate::wire::{Context, Mode, WriteStatus, Writer};
+use crate::wire::{AllVersions, Context, Mode, WriteStatus, Writer};
 
 impl<'a> RequestHeader<'a> {
     /// Returns the header for a request in version `version`.
+    #[inline]
     pub fn of(
         message: &MessageSchema,
         version: i16,
@@ -39,9 +41,48 @@ pub fn encode_request<'a, 'b, B: Message<'a>>(
     body: &B,
     buffer: &'b mut [u8],
 ) -> Result<&'b [u8]> {
-    let fields = |writer: &mut Writer<'_>, cx| body.write(writer, cx, FieldId::NONE);
+    let fields = |writer: &mut Writer<'_>, cx| body.write::<AllVersions>(writer, cx, FieldId::NONE);
     let written = write_request(request_message::<B>(), header, &fields, buffer)?;
     Ok(buffer.get(..written.len).unwrap_or_default())
+}
+
+impl<M: Request<'static>, const FIRST: u8, const LAST: u8> Pinned<M, FIRST, LAST> {
+    /// Writes a frame with its size, header and request to the start of `buffer`, and returns it. This is
+    /// [`encode_request`] for a pinned version.
+    ///
+    /// # Errors
+    /// The errors of [`Message::encode`]. The byte offset counts from the start of `buffer`.
+    #[inline(always)]
+    pub fn encode_request<'a, 'b>(
+        self,
+        correlation_id: i32,
+        client_id: Option<&str>,
+        mut body: impl Source<M::With<'a>, Self>,
+        buffer: &'b mut [u8],
+    ) -> Result<&'b [u8]> {
+        let room = WriteStatus::of(buffer);
+        let mut writer = Writer::new(buffer, &room);
+        let header = RequestHeader::of(&M::SCHEMA, self.version(), correlation_id, client_id);
+        let header_version = M::SCHEMA.header_version(self.version()).unwrap_or(-1);
+        begin_request(&header, Pinned::new(header_version)?, &mut writer);
+        body.write_value(&mut writer, self.context(Mode::Strict), FieldId::NONE);
+        let len = writer.finish()?;
+        put_size(len, buffer)?;
+        Ok(buffer.get(..len).unwrap_or_default())
+    }
+}
+
+type PinnedHeader = Pinned<RequestHeader<'static>, 0, 2>;
+
+tuned! {
+    /// Writes a zero size, and a header without its tagged fields.
+    fn begin_request(header: &RequestHeader<'_>, version: PinnedHeader, writer: &mut Writer<'_>) {
+        let RequestHeader { request_api_key, request_api_version, correlation_id, client_id, .. } = *header;
+        let mut header =
+            crate::compose!(RequestHeader { request_api_key, request_api_version, correlation_id, client_id });
+        writer.number([0; SIZE.end]);
+        Source::<RequestHeader<'_>, PinnedHeader>::write_value(&mut header, writer, version.context(Mode::Strict), FieldId::NONE);
+    }
 }
 
 /// Returns the size of the frame that [`encode_request`] writes.
@@ -73,8 +114,9 @@ pub fn encode_response<'a, 'b, B: Message<'a>>(
     buffer: &'b mut [u8],
 ) -> Result<&'b [u8]> {
     const { assert!(matches!(B::SCHEMA.role, Role::Response), "this needs a response, not a request") };
-    let header = |writer: &mut Writer<'_>, cx| header.write(writer, cx, FieldId::NONE);
-    let fields = |writer: &mut Writer<'_>, cx| body.write(writer, cx, FieldId::NONE);
+    let header =
+        |writer: &mut Writer<'_>, cx| header.write::<AllVersions>(writer, cx, FieldId::NONE);
+    let fields = |writer: &mut Writer<'_>, cx| body.write::<AllVersions>(writer, cx, FieldId::NONE);
     let message = const { &B::SCHEMA };
     let written = write(message, version, &header, &ResponseHeader::SCHEMA, &fields, buffer)?;
     Ok(buffer.get(..written.len).unwrap_or_default())
@@ -110,7 +152,8 @@ pub(crate) fn write_request(
             (ErrorKind::WrongMessage { api_key }, RequestHeader::request_api_key.id());
         return Err(Error { kind, offset: SIZE.end as u32, field });
     }
-    let fields = |writer: &mut Writer<'_>, cx| header.write(writer, cx, FieldId::NONE);
+    let fields =
+        |writer: &mut Writer<'_>, cx| header.write::<AllVersions>(writer, cx, FieldId::NONE);
     let version = header.request_api_version;
     write(message, version, &fields, &RequestHeader::SCHEMA, body, buffer)
 }
@@ -172,7 +215,8 @@ pub(super) fn fill_response(
     buffer: &mut [u8],
     fill: impl FnOnce(&mut Encoder<'_>) -> Result<()>,
 ) -> Result<usize> {
-    let fields = |writer: &mut Writer<'_>, cx| header.write(writer, cx, FieldId::NONE);
+    let fields =
+        |writer: &mut Writer<'_>, cx| header.write::<AllVersions>(writer, cx, FieldId::NONE);
     let head = write(message, version, &fields, &ResponseHeader::SCHEMA, &|_, _| {}, buffer);
     fill_body(head, message, version, buffer, fill).map(|written| written.len)
 }

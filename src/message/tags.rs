@@ -67,6 +67,7 @@ fn next_unknown<'s, const HAS_OWN: bool>(
 
 impl<'a> TaggedFields<'a> {
     /// Returns `true` if there are no tagged fields.
+    #[inline(always)]
     pub fn is_empty(&self) -> bool {
         match self {
             Self::None => true,
@@ -307,8 +308,10 @@ impl<'t, 'a> TagWriter<'t, 'a> {
 }
 
 impl PartialEq for TaggedFields<'_> {
+    #[inline(always)]
     fn eq(&self, other: &Self) -> bool {
-        self.iter().eq(other.iter())
+        // The first test lets the compiler compare constant structures with their defaults.
+        self.__is_none() && other.__is_none() || self.iter().eq(other.iter())
     }
 }
 

@@ -1,9 +1,8 @@
 //! Implements [`FieldType`] for numbers, `bool`s, UUIDs, strings, bytes and records.
 
-use super::FieldType;
-use super::fields::{Reading, Writing};
+use super::{FieldType, Reading, Writing};
 use crate::schema::{FieldId, FieldSchema, Kind, Type};
-use crate::wire::{Context, Extent, Reader, What, Writer, is_default_number};
+use crate::wire::{AllVersions, Context, Extent, Reader, VersionSet, What, Writer};
 use core::{fmt, str};
 
 const fn single(kind: Kind) -> Type {
@@ -18,13 +17,13 @@ macro_rules! numbers { ($($number:ty: $kind:ident, $zero:expr, $bits:expr;)*) =>
         type With<'b> = Self;
 
         #[inline(always)]
-        fn read(reader: &mut Reader<'a>, cx: Context, field: FieldId) -> Self {
-            Self::from_be_bytes(reader.array_or_zero(Kind::$kind, cx, field))
+        fn read<V: VersionSet>(reader: &mut Reader<'a>, _: Context, field: FieldId) -> Self {
+            Self::from_be_bytes(reader.array_or_zero(Kind::$kind, field))
         }
 
         #[inline(always)]
-        fn write(&self, writer: &mut Writer<'_>, _: Context, _: FieldId) {
-            writer.fixed(self.to_be_bytes());
+        fn write<V: VersionSet>(&self, writer: &mut Writer<'_>, _: Context, _: FieldId) {
+            writer.number(self.to_be_bytes());
         }
 
         #[inline(always)]
@@ -40,7 +39,7 @@ macro_rules! numbers { ($($number:ty: $kind:ident, $zero:expr, $bits:expr;)*) =>
 
         #[inline(always)]
         fn is_default(&self, row: &FieldSchema) -> bool {
-            is_default_number(&self.to_be_bytes(), row)
+            self.is(&Self::default_of(row))
         }
 
         #[inline]
@@ -83,9 +82,9 @@ impl<'a> FieldType<'a> for bool {
     type With<'b> = Self;
 
     #[inline(always)]
-    fn read(reader: &mut Reader<'a>, cx: Context, field: FieldId) -> Self {
+    fn read<V: VersionSet>(reader: &mut Reader<'a>, cx: Context, field: FieldId) -> Self {
         let start = *reader;
-        let [value] = reader.array_or_zero(Kind::Bool, cx, field);
+        let [value] = reader.array_or_zero(Kind::Bool, field);
         if value > 1 && cx.is_strict() {
             reader.fail(start.rest(), What::Value(Kind::Bool), cx, field);
         }
@@ -93,8 +92,8 @@ impl<'a> FieldType<'a> for bool {
     }
 
     #[inline(always)]
-    fn write(&self, writer: &mut Writer<'_>, _: Context, _: FieldId) {
-        writer.fixed([u8::from(*self)]);
+    fn write<V: VersionSet>(&self, writer: &mut Writer<'_>, _: Context, _: FieldId) {
+        writer.number([u8::from(*self)]);
     }
 
     #[inline]
@@ -125,7 +124,7 @@ impl<'a> FieldType<'a> for bool {
 
     #[inline(always)]
     fn is_default(&self, row: &FieldSchema) -> bool {
-        is_default_number(&[u8::from(*self)], row)
+        *self == Self::default_of(row)
     }
 }
 
@@ -164,13 +163,13 @@ impl<'a> FieldType<'a> for Uuid {
     type With<'b> = Self;
 
     #[inline(always)]
-    fn read(reader: &mut Reader<'a>, cx: Context, field: FieldId) -> Self {
-        Self(reader.array_or_zero(Kind::Uuid, cx, field))
+    fn read<V: VersionSet>(reader: &mut Reader<'a>, _: Context, field: FieldId) -> Self {
+        Self(reader.array_or_zero(Kind::Uuid, field))
     }
 
     #[inline(always)]
-    fn write(&self, writer: &mut Writer<'_>, _: Context, _: FieldId) {
-        writer.fixed(self.0);
+    fn write<V: VersionSet>(&self, writer: &mut Writer<'_>, _: Context, _: FieldId) {
+        writer.number(self.0);
     }
 
     #[inline]
@@ -220,15 +219,36 @@ tuned! {
     }
 }
 
+/// Writes a string, bytes or records with their length, or null.
+#[inline(always)]
+pub(crate) fn write_bytes<V: VersionSet>(
+    bytes: Option<&[u8]>,
+    extent: Extent,
+    writer: &mut Writer<'_>,
+    cx: Context,
+    field: FieldId,
+) {
+    if !V::IS_PINNED {
+        return write_any_bytes(bytes, extent, writer, cx, field);
+    }
+    let Some(bytes) = bytes else { return writer.length::<V>(extent, None, cx, field) };
+    match (extent == Extent::STRING, cx.is_flexible()) {
+        (true, true) => writer.payload::<true, true>(bytes, field),
+        (true, false) => writer.payload::<true, false>(bytes, field),
+        (false, true) => writer.payload::<false, true>(bytes, field),
+        (false, false) => writer.payload::<false, false>(bytes, field),
+    }
+}
+
 tuned! {
-    fn write_bytes(
+    fn write_any_bytes(
         bytes: Option<&[u8]>,
         extent: Extent,
         writer: &mut Writer<'_>,
         cx: Context,
         field: FieldId,
     ) {
-        writer.length(extent, bytes.map(<[u8]>::len), cx, field);
+        writer.length::<AllVersions>(extent, bytes.map(<[u8]>::len), cx, field);
         if let Some(bytes) = bytes {
             writer.put(bytes);
         }
@@ -243,25 +263,25 @@ macro_rules! byte_strings { ($($t:ty: $kind:ident, $leaf:ty, $with:ty, $empty:ex
         type With<'b> = $with;
 
         #[inline(always)]
-        fn read(reader: &mut Reader<'a>, cx: Context, field: FieldId) -> Self {
-            Self::read_nullable(reader, cx.element(), field).unwrap_or($empty)
+        fn read<V: VersionSet>(reader: &mut Reader<'a>, cx: Context, field: FieldId) -> Self {
+            Self::read_nullable::<V>(reader, cx.element(), field).unwrap_or($empty)
         }
 
         #[inline(always)]
-        fn read_nullable(reader: &mut Reader<'a>, cx: Context, field: FieldId) -> Option<Self> {
+        fn read_nullable<V: VersionSet>(reader: &mut Reader<'a>, cx: Context, field: FieldId) -> Option<Self> {
             let read: fn(&mut Reader<'a>, Context, FieldId) -> Option<Self> = $read;
             read(reader, cx, field)
         }
 
         #[inline(always)]
-        fn write(&self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
-            Self::write_nullable(Some(self), writer, cx, field);
+        fn write<V: VersionSet>(&self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+            Self::write_nullable::<V>(Some(self), writer, cx, field);
         }
 
         #[inline(always)]
-        fn write_nullable(this: Option<&Self>, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+        fn write_nullable<V: VersionSet>(this: Option<&Self>, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
             let bytes: for<'x> fn(&'x $t) -> &'x [u8] = $bytes;
-            write_bytes(this.map(bytes), $extent, writer, cx, field);
+            write_bytes::<V>(this.map(bytes), $extent, writer, cx, field);
         }
     }
 )* } }

@@ -4,7 +4,7 @@
 //! so iterating over them cannot fail.
 
 use crate::error::{BatchFault, ErrorKind};
-use crate::wire::varint;
+use crate::wire::{copy_short, varint};
 use core::{fmt, slice};
 
 /// A record: a key and a value, with headers, a timestamp and an offset.
@@ -269,24 +269,6 @@ fn put_bytes<'b>(out: &'b mut [u8], bytes: &[u8]) -> Option<&'b mut [u8]> {
         head.copy_from_slice(bytes);
     }
     Some(rest)
-}
-
-/// Fast path: copies 8 to 32 bytes without a call of `memcpy`, which would take longer.
-#[inline(always)]
-fn copy_short(to: &mut [u8], from: &[u8]) -> Option<()> {
-    match from.len() {
-        8..=16 => copy_ends::<8>(to, from),
-        17..=32 => copy_ends::<16>(to, from),
-        _ => None,
-    }
-}
-
-/// Copies the first and the last `N` bytes, which may overlap.
-#[inline(always)]
-fn copy_ends<const N: usize>(to: &mut [u8], from: &[u8]) -> Option<()> {
-    *to.first_chunk_mut::<N>()? = *from.first_chunk()?;
-    *to.last_chunk_mut::<N>()? = *from.last_chunk()?;
-    Some(())
 }
 
 impl Default for Record<'_> {

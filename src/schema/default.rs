@@ -89,6 +89,7 @@ impl DefaultValue {
     }
 
     /// Returns the default of a field of this kind as a number. Null counts as 0.
+    #[inline]
     pub const fn as_i64(self, kind: Kind) -> i64 {
         let (min, max) = match kind {
             Kind::I8 => (i8::MIN as i64, i8::MAX as i64),

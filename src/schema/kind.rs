@@ -101,6 +101,14 @@ pub struct Type {
 }
 
 impl Type {
+    /// Returns the schema of the structure, or an empty one if the type contains none.
+    pub(crate) const fn structure(self) -> &'static StructSchema {
+        match self.of {
+            Some(of) => of,
+            None => &StructSchema::EMPTY,
+        }
+    }
+
     /// Creates the type of a structure.
     #[doc(hidden)]
     pub const fn of(of: &'static StructSchema) -> Self {

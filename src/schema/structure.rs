@@ -16,6 +16,22 @@ pub struct StructSchema {
 }
 
 impl StructSchema {
+    /// A structure without a name or fields.
+    pub(crate) const EMPTY: Self = Self {
+        id: StructId::new("", ""),
+        fields: &[],
+        children: &[],
+        #[cfg(feature = "names")]
+        names: "",
+        #[cfg(feature = "descriptions")]
+        descriptions: &[],
+    };
+
+    /// Returns a schema with the same id and these fields, without names or children.
+    pub(crate) const fn with_fields(&self, fields: &'static [FieldSchema]) -> Self {
+        Self { id: self.id, fields, ..Self::EMPTY }
+    }
+
     /// Returns the id of the structure.
     pub const fn id(&self) -> StructId {
         self.id

@@ -2,7 +2,7 @@
 
 use crate::message::FieldType;
 use crate::schema::{ApiKey, Field, FieldId, MessageSchema, Role};
-use crate::wire::{Context, Mode, Reader};
+use crate::wire::{AllVersions, Context, Mode, Reader};
 
 /// Returns the field with the throttle time in responses of this API, if they have one.
 /// [`Event::get`](crate::stream::Event::get) reads it from an event.
@@ -43,7 +43,7 @@ fn read(message: &MessageSchema, version: i16, body: &[u8]) -> Option<i32> {
         }
         if field == throttle {
             let bytes = reader.take(size_of::<i32>()).ok()?;
-            return Some(i32::read(&mut Reader::new(bytes), cx, field));
+            return Some(i32::read::<AllVersions>(&mut Reader::new(bytes), cx, field));
         }
         reader.skip_value(message.body, row, cx.of(row))?;
     }

@@ -11,6 +11,14 @@ macro_rules! tuned {
     };
 }
 
+/// Defines a function that is inlined, so that constant values in its arguments fold away.
+macro_rules! foldable {
+    ($($function:tt)*) => {
+        #[inline(always)]
+        $($function)*
+    };
+}
+
 /// Tries a shortcut for common input: an expression of type `Option`. If it is `None`, the caller runs
 /// the general code.
 macro_rules! shortcut {

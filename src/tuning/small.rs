@@ -10,6 +10,15 @@ macro_rules! tuned {
     };
 }
 
+/// Defines a function that is inlined if it has one caller, so that constant values in its arguments fold away.
+/// Several callers share it.
+macro_rules! foldable {
+    ($($function:tt)*) => {
+        #[inline]
+        $($function)*
+    };
+}
+
 /// Removes a shortcut from the program. The caller always runs the general code.
 macro_rules! shortcut {
     ($find:expr) => {

@@ -52,12 +52,23 @@ impl Context {
         }
     }
 
+    #[inline]
     pub(crate) const fn new(version: u8, flexible: bool, mode: Mode) -> Self {
         let lenient = match mode {
             Mode::Strict => 0,
             Mode::Lenient => LENIENT,
         };
         Self(version as u16 | lenient | if flexible { FLEXIBLE } else { 0 })
+    }
+
+    #[inline(always)]
+    pub(super) const fn with_version(self, version: u8) -> Self {
+        Self(self.0 & !0xff | version as u16)
+    }
+
+    #[inline(always)]
+    pub(super) const fn with_flexible(self, flexible: bool) -> Self {
+        Self(self.0 & !FLEXIBLE | if flexible { FLEXIBLE } else { 0 })
     }
 
     /// Returns the version of the message.

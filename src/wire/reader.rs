@@ -104,23 +104,20 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Reads the next `N` bytes. Returns zeros if the read fails.
-    #[inline(always)]
-    pub(crate) fn array_or_zero<const N: usize>(
-        &mut self,
-        kind: Kind,
-        cx: Context,
-        field: FieldId,
-    ) -> [u8; N] {
-        steps::count(1);
-        match self.rest.split_first_chunk() {
-            Some((head, rest)) => {
-                self.rest = rest;
-                *head
-            }
-            None => {
-                self.fail(self.rest, What::Value(kind), cx, field);
-                [0; N]
+    tuned! {
+        /// Reads the next `N` bytes. Returns zeros if the read fails.
+        pub(crate) fn array_or_zero<const N: usize>(&mut self, kind: Kind, field: FieldId) -> [u8; N] {
+            steps::count(1);
+            match self.rest.split_first_chunk() {
+                Some((head, rest)) => {
+                    self.rest = rest;
+                    *head
+                }
+                None => {
+                    // The error is the same in every context.
+                    self.fail(self.rest, What::Value(kind), Context(0), field);
+                    [0; N]
+                }
             }
         }
     }

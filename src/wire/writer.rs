@@ -1,6 +1,10 @@
 //! Writes values to the caller's buffer.
 
-use super::{Context, CopyOne, Elements, Extent, Reader, varint};
+mod deferred;
+
+use super::{
+    AllVersions, Context, CopyOne, Elements, Extent, Mode, Reader, VersionSet, copy_short, varint,
+};
 use crate::error::{Error, ErrorKind, Result};
 use crate::schema::FieldId;
 use crate::steps;
@@ -55,7 +59,8 @@ impl<'b> Writer<'b> {
 
     /// Returns the number of bytes written so far, including those that did not fit.
     pub const fn position(&self) -> usize {
-        self.room.len - self.rest.len() + self.room.missing.get()
+        // Overflows only after a length that is an error anyway.
+        (self.room.len - self.rest.len()).wrapping_add(self.room.missing.get())
     }
 
     tuned! {
@@ -83,6 +88,12 @@ impl<'b> Writer<'b> {
         self.room.fail(self.position(), kind, field);
     }
 
+    tuned! {
+        fn too_long(&self, length: usize, field: FieldId) {
+            self.fail(ErrorKind::TooLong { length: length as u32 }, field);
+        }
+    }
+
     /// Moves the writer out of `self`, which is empty until the caller stores the writer back. The compiler
     /// can keep the moved writer in registers.
     #[inline(always)]
@@ -103,6 +114,14 @@ impl<'b> Writer<'b> {
     #[inline(always)]
     pub(crate) fn fixed<const N: usize>(&mut self, bytes: [u8; N]) {
         self.put(&bytes);
+    }
+
+    tuned! {
+        /// Writes the bytes of a number. They are passed in registers, which makes calls shorter than those of
+        /// [`put`](Self::put).
+        pub(crate) fn number<const N: usize>(&mut self, bytes: [u8; N]) {
+            self.put(&bytes);
+        }
     }
 
     /// Returns the next `n` bytes of the buffer for the caller to fill, or an empty slice if they do not
@@ -146,38 +165,39 @@ impl<'b> Writer<'b> {
         Some(head)
     }
 
-    /// Fast path: writes the count of an array with elements of `size` bytes, and returns the part of the
-    /// buffer for the elements. Returns `None` without writing if there are more than 126 elements or if they
-    /// do not fit.
+    /// Fast path: writes the length or count of a value with `count` elements of `size` bytes, and returns the
+    /// part of the buffer for the elements. Returns `None` without writing if there are more than 126 elements or if
+    /// they do not fit.
     #[inline(always)]
-    pub(crate) fn short_array(
+    pub(crate) fn short_value(
         &mut self,
+        extent: Extent,
         count: usize,
         size: usize,
         cx: Context,
     ) -> Option<&mut [u8]> {
         if count >= 0x7f {
+            None
+        } else if cx.is_flexible() {
+            self.prefixed([count as u8 + 1], count * size)
+        } else if extent.is_narrow() {
+            self.prefixed((count as i16).to_be_bytes(), count * size)
+        } else {
+            self.prefixed((count as i32).to_be_bytes(), count * size)
+        }
+    }
+
+    /// Writes `prefix` and returns the `len` bytes after it. Returns `None` without writing if they do not fit.
+    #[inline(always)]
+    fn prefixed<const N: usize>(&mut self, prefix: [u8; N], len: usize) -> Option<&mut [u8]> {
+        if self.rest.len() < N + len {
             return None;
         }
-        if !cx.is_flexible() {
-            let whole = size_of::<i32>() + count * size;
-            if self.rest.len() < whole {
-                return None;
-            }
-            let (begin, rest) = mem::take(&mut self.rest).split_at_mut_checked(whole)?;
-            self.rest = rest;
-            let (out, elements) = begin.split_first_chunk_mut()?;
-            *out = (count as i32).to_be_bytes();
-            return Some(elements);
-        }
-        if self.rest.len() < 1 + count * size {
-            return None;
-        }
-        let (begin, rest) = mem::take(&mut self.rest).split_at_mut_checked(1 + count * size)?;
+        let (whole, rest) = mem::take(&mut self.rest).split_at_mut_checked(N + len)?;
         self.rest = rest;
-        let (out, elements) = begin.split_first_mut()?;
-        *out = count as u8 + 1;
-        Some(elements)
+        let (out, content) = whole.split_first_chunk_mut()?;
+        *out = prefix;
+        Some(content)
     }
 
     #[inline(always)]
@@ -204,8 +224,13 @@ impl<'b> Writer<'b> {
 
     /// Writes the count of an array, or null.
     #[inline(always)]
-    pub(crate) fn count(&mut self, count: Option<usize>, cx: Context, field: FieldId) {
-        self.length(Extent::array(0), count, cx, field);
+    pub(crate) fn count<V: VersionSet>(
+        &mut self,
+        count: Option<usize>,
+        cx: Context,
+        field: FieldId,
+    ) {
+        self.length::<V>(Extent::array(0), count, cx, field);
     }
 
     /// Writes the count of an array, or null if `count` is `None`. Then writes the elements in `encoded`, if
@@ -218,7 +243,7 @@ impl<'b> Writer<'b> {
         cx: Context,
         field: FieldId,
     ) {
-        self.count(count, cx, field);
+        self.count::<AllVersions>(count, cx, field);
         let cx = cx.element();
         match encoded {
             Some((elements, Some(copy))) if elements.cx != cx.trusted() => {
@@ -233,16 +258,65 @@ impl<'b> Writer<'b> {
     }
 
     tuned! {
-        /// Writes a length or count, or null.
-        pub(crate) fn length(&mut self, extent: Extent, length: Option<usize>, cx: Context, field: FieldId) {
-            let length = match length {
-                Some(n) if n <= extent.limit() as usize => n as i32,
-                None if cx.is_nullable() => -1,
-                Some(n) => return self.fail(ErrorKind::TooLong { length: n as u32 }, field),
-                None => return self.fail(ErrorKind::NullNotAllowed, field),
-            };
-            self.raw_length(extent, length, cx);
+        /// Writes a string, or else bytes or records, with the length. Each form has its own function, so that a
+        /// program with pinned versions links only the forms that it uses.
+        pub(crate) fn payload<const STRING: bool, const FLEXIBLE: bool>(&mut self, bytes: &[u8], field: FieldId) {
+            let extent = if STRING { Extent::STRING } else { Extent::BYTES };
+            let cx = Context::new(0, FLEXIBLE, Mode::Strict);
+            if shortcut!(self.short_payload(bytes, extent, cx)).is_none() {
+                self.checked_length(extent, Some(bytes.len()), cx, field);
+                self.put(bytes);
+            }
         }
+    }
+
+    /// Fast path: writes up to 126 bytes and their length, with one check of the buffer's size.
+    #[inline(always)]
+    fn short_payload(&mut self, bytes: &[u8], extent: Extent, cx: Context) -> Option<()> {
+        let out = self.short_value(extent, bytes.len(), 1, cx)?;
+        if copy_short(out, bytes).is_none() {
+            out.copy_from_slice(bytes);
+        }
+        Some(())
+    }
+
+    /// Writes a length or count, or null.
+    #[inline(always)]
+    pub(crate) fn length<V: VersionSet>(
+        &mut self,
+        extent: Extent,
+        length: Option<usize>,
+        cx: Context,
+        field: FieldId,
+    ) {
+        if V::IS_PINNED {
+            self.checked_length(extent, length, cx, field);
+        } else {
+            self.any_length(extent, length, cx, field);
+        }
+    }
+
+    tuned! {
+        fn any_length(&mut self, extent: Extent, length: Option<usize>, cx: Context, field: FieldId) {
+            self.checked_length(extent, length, cx, field);
+        }
+    }
+
+    #[inline(always)]
+    fn checked_length(
+        &mut self,
+        extent: Extent,
+        length: Option<usize>,
+        cx: Context,
+        field: FieldId,
+    ) {
+        let length = match length {
+            Some(n) if n <= extent.limit() as usize => n as i32,
+            None if cx.is_nullable() => -1,
+            Some(n) => return self.too_long(n, field),
+            None => return self.fail(ErrorKind::NullNotAllowed, field),
+        };
+        self.raw_length(extent, length, cx);
     }
 
     #[inline(always)]
@@ -250,9 +324,9 @@ impl<'b> Writer<'b> {
         if cx.is_flexible() {
             self.uvarint((length as u32).wrapping_add(1));
         } else if extent.is_narrow() {
-            self.fixed((length as i16).to_be_bytes());
+            self.number((length as i16).to_be_bytes());
         } else {
-            self.fixed(length.to_be_bytes());
+            self.number(length.to_be_bytes());
         }
     }
 }

@@ -1,0 +1,128 @@
+//! Structures that consist only of the fields that a program names.
+
+use super::Source;
+use crate::message::{FieldType, Overrides, Writing};
+use crate::schema::FieldId;
+use crate::wire::{Context, VersionSet, Writer};
+use core::marker::PhantomData;
+
+/// Composes a message or structure for [`Pinned::encode`](crate::Pinned::encode).
+///
+/// The syntax is that of a struct expression, with the fields in any order. Each takes a
+/// [`Source`](crate::pinned::Source) of its type. The fields that are not named have their defaults, and take
+/// neither memory nor checks.
+///
+/// ```
+/// use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic};
+/// use kafka_codec::pinned::{self, Nullable};
+/// use kafka_codec::{Pinned, compose};
+///
+/// # fn main() -> kafka_codec::Result<()> {
+/// let topics = "a,b".split(',').map(|name| compose!(MetadataRequestTopic { name: Some(name) }));
+/// let request = compose!(MetadataRequest { topics: Nullable(Some(pinned::from_iter(topics))) });
+///
+/// let mut buffer = [0; 16];
+/// let len = Pinned::<MetadataRequest<'_>, 4>::NEWEST.encode(request, &mut buffer)?;
+/// assert_eq!(buffer[..len], *b"\0\0\0\x02\0\x01a\0\x01b\x01");
+/// # Ok(())
+/// # }
+/// ```
+///
+/// A value of another type does not compile:
+///
+/// ```compile_fail,E0277
+/// # use kafka_codec::{Pinned, compose, api::fetch::*};
+/// let request = compose!(FetchRequest { topics: [compose!(FetchPartition { partition: 1 })] });
+/// Pinned::<FetchRequest<'_>, 12>::NEWEST.encode(request, &mut [0; 64]);
+/// ```
+///
+/// Neither does a field that is named twice:
+///
+/// ```compile_fail,E0025
+/// # use kafka_codec::{compose, api::fetch::*};
+/// compose!(FetchRequest { min_bytes: 1, min_bytes: 2 });
+/// ```
+///
+/// Nor a tagged field. To set one, use the ordinary struct for the structure that has it.
+///
+/// ```compile_fail,E0080
+/// # use kafka_codec::{compose, api::fetch::*};
+/// compose!(FetchRequest { cluster_id: Some("west") });
+/// ```
+#[macro_export]
+macro_rules! compose {
+    ($name:path { $($field:ident $(: $value:expr)?),* $(,)? }) => {
+        $crate::pinned::Composed::<$name, ()>::__new(|$name { $($field: _,)* .. }| {})
+            $( .__with::<{ <$name>::$field.id().index() }, _, _>(
+                |structure| &structure.$field,
+                $crate::compose!(@value $field $($value)?),
+            ) )*
+    };
+    (@value $field:ident) => { $field };
+    (@value $field:ident $value:expr) => { $value };
+}
+
+/// The structure `S` with only some of its fields. [`compose!`](crate::compose!) creates it.
+#[must_use]
+pub struct Composed<S, O> {
+    overrides: O,
+    structure: PhantomData<S>,
+}
+
+impl<S> Composed<S, ()> {
+    /// `_names` has a pattern with the named fields, so that the compiler refuses a repeated one.
+    #[doc(hidden)]
+    #[inline(always)]
+    pub fn __new(_names: fn(S)) -> Self {
+        Self { overrides: (), structure: PhantomData }
+    }
+}
+
+impl<'a, S: FieldType<'a>, O> Composed<S, O> {
+    /// Adds the field at `INDEX`. `_field` only tells the compiler its type.
+    #[doc(hidden)]
+    #[inline(always)]
+    pub fn __with<const INDEX: u8, T, X>(
+        self,
+        _field: fn(&S) -> &T,
+        source: X,
+    ) -> Composed<S, Override<INDEX, T, X, O>> {
+        // Tagged fields are written twice, first to find their size. A source can be written only once.
+        #[expect(clippy::indexing_slicing, reason = "only evaluated at compile time")]
+        const {
+            let row = S::TYPE.structure().fields[INDEX as usize];
+            assert!(row.tag().is_none(), "`compose!` cannot set a tagged field: use the struct");
+        }
+        let overrides = Override { source, others: self.overrides, field: PhantomData };
+        Composed { overrides, structure: PhantomData }
+    }
+}
+
+impl<'a, S: FieldType<'a>, O: Overrides<V>, V: VersionSet> Source<S, V> for Composed<S, O> {
+    #[inline(always)]
+    fn write_value(&mut self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+        S::DEFAULT.write_fields::<V>(&mut self.overrides, writer, cx, field);
+    }
+}
+
+/// A list of fields: the one at `INDEX`, which has the type `T` and the source `X`, and the others in `O`.
+#[doc(hidden)]
+pub struct Override<const INDEX: u8, T, X, O> {
+    source: X,
+    others: O,
+    field: PhantomData<T>,
+}
+
+impl<const INDEX: u8, T, X: Source<T, V>, O: Overrides<V>, V: VersionSet> Overrides<V>
+    for Override<INDEX, T, X, O>
+{
+    #[inline(always)]
+    fn write(&mut self, index: u8, fields: &mut Writing<'_, '_>) -> bool {
+        if index == INDEX {
+            self.source.write_field(fields);
+            true
+        } else {
+            self.others.write(index, fields)
+        }
+    }
+}

@@ -1,0 +1,228 @@
+//! The values that a field of a composed structure can have.
+
+use crate::error::Result;
+use crate::message::{Array, FieldType, Records, Writing, write_bytes};
+use crate::schema::FieldId;
+use crate::wire::{Context, Extent, VersionSet, Writer};
+use core::marker::PhantomData;
+
+/// A value that can be encoded as a `T`. `V` is the [`Pinned`](super::Pinned) type that encodes it.
+///
+/// | `T` | Sources besides `T` and `&T` |
+/// |---|---|
+/// | a message or structure | [`compose!`](crate::compose!) |
+/// | [`Array`] | `[a, b, c]`, [`from_iter`] and [`from_fn`], whose elements are sources again |
+/// | `&[u8]`, [`Records`] | [`in_place`] |
+/// | `&str` | [`StrBytes`] |
+/// | `Option` | [`Nullable`], around any of the above |
+///
+/// The sources in the table never count as the default of a field, even if they are empty. If the version lacks
+/// the field, they are not run, and encoding fails with [`NotInVersion`](crate::ErrorKind::NotInVersion) unless the
+/// field is ignorable.
+///
+/// The items of this trait are not for programs.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` cannot be encoded as `{T}`",
+    note = "wrap an iterator in `pinned::from_iter(..)`, and a source for an `Option` in `Nullable(Some(..))`"
+)]
+pub trait Source<T, V: VersionSet> {
+    /// Writes the value. Called at most once.
+    #[doc(hidden)]
+    fn write_value(&mut self, writer: &mut Writer<'_>, cx: Context, field: FieldId);
+
+    /// Writes the value as the next field of a structure.
+    #[doc(hidden)]
+    #[inline(always)]
+    fn write_field(&mut self, fields: &mut Writing<'_, '_>) {
+        if let Some((writer, cx, field)) = fields.enter::<V>() {
+            self.write_value(writer, cx, field);
+        }
+    }
+}
+
+macro_rules! values { ($($value:ty),*) => { $(
+    impl<'a, T: FieldType<'a>, V: VersionSet> Source<T, V> for $value {
+        #[inline(always)]
+        fn write_value(&mut self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+            T::write::<V>(self, writer, cx, field);
+        }
+
+        #[inline(always)]
+        fn write_field(&mut self, fields: &mut Writing<'_, '_>) {
+            fields.field::<V, T>(self);
+        }
+    }
+)* } }
+values!(T, &T);
+
+impl<T, X: Source<T, V>, V: VersionSet, const N: usize> Source<Array<'_, T>, V> for [X; N] {
+    #[inline(always)]
+    fn write_value(&mut self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+        writer.count::<V>(Some(N), cx, field);
+        for element in self {
+            element.write_value(writer, cx.element(), field);
+        }
+    }
+}
+
+/// Returns an array whose elements come from an iterator. The iterator runs once, and need not know its length.
+#[inline(always)]
+pub fn from_iter<I: IntoIterator>(elements: I) -> FromIter<I::IntoIter> {
+    FromIter(elements.into_iter())
+}
+
+/// The array that [`from_iter`] returns.
+#[must_use]
+pub struct FromIter<I>(I);
+
+impl<T, I: Iterator<Item: Source<T, V>>, V: VersionSet> Source<Array<'_, T>, V> for FromIter<I> {
+    #[inline(always)]
+    fn write_value(&mut self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+        let mut array = from_fn(|array| {
+            for element in &mut self.0 {
+                array.push(element);
+            }
+        });
+        Source::<Array<'_, T>, V>::write_value(&mut array, writer, cx, field);
+    }
+}
+
+/// Returns an array whose elements `fill` pushes while the message is encoded.
+///
+/// Unlike those of an iterator, each element can borrow state that changes between elements.
+///
+/// ```
+/// use kafka_codec::api::delete_groups::DeleteGroupsRequest;
+/// use kafka_codec::{Pinned, compose, pinned};
+///
+/// let groups_names = pinned::from_fn(|names| {
+///     for digit in b'1'..=b'3' {
+///         names.push(pinned::StrBytes(&[b'g', digit]));
+///     }
+/// });
+/// let request = compose!(DeleteGroupsRequest { groups_names });
+/// let mut buffer = [0; 11];
+/// Pinned::<DeleteGroupsRequest<'_>, 2>::NEWEST.encode(request, &mut buffer)?;
+/// assert_eq!(buffer, *b"\x04\x03g1\x03g2\x03g3\0");
+/// # Ok::<(), kafka_codec::Error>(())
+/// ```
+#[inline(always)]
+pub fn from_fn<T, V, F: FnMut(&mut ArrayWriter<'_, '_, T, V>)>(fill: F) -> FromFn<F> {
+    FromFn(fill)
+}
+
+/// The array that [`from_fn`] returns.
+#[must_use]
+pub struct FromFn<F>(F);
+
+impl<T, V: VersionSet, F: FnMut(&mut ArrayWriter<'_, '_, T, V>)> Source<Array<'_, T>, V>
+    for FromFn<F>
+{
+    #[inline(always)]
+    fn write_value(&mut self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+        writer.deferred(Extent::array(0), cx, field, |writer| {
+            let mut array = ArrayWriter { writer, cx, field, count: 0, types: PhantomData };
+            (self.0)(&mut array);
+            array.count
+        });
+    }
+}
+
+/// Writes the elements of an array for [`from_fn`].
+pub struct ArrayWriter<'w, 'b, T, V> {
+    writer: &'w mut Writer<'b>,
+    cx: Context,
+    field: FieldId,
+    count: usize,
+    types: PhantomData<(T, V)>,
+}
+
+impl<T, V: VersionSet> ArrayWriter<'_, '_, T, V> {
+    /// Writes an element. If that fails, [`Pinned::encode`](super::Pinned::encode) returns the error.
+    #[inline(always)]
+    pub fn push(&mut self, mut element: impl Source<T, V>) {
+        element.write_value(self.writer, V::narrow(self.cx).element(), self.field);
+        self.count += 1;
+    }
+}
+
+/// Returns bytes or records that `fill` writes straight into the buffer of the message.
+///
+/// `fill` gets the rest of the buffer, writes to its start, and returns the number of bytes. It has to leave room
+/// for the rest of the message, and in flexible versions for up to 4 more bytes of the length.
+///
+/// If `fill` fails, encoding fails with the same kind of error. The size in a
+/// [`BufferTooSmall`](crate::ErrorKind::BufferTooSmall) becomes part of the size that the message needs.
+///
+/// ```
+/// use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
+/// use kafka_codec::pinned::{self, Nullable};
+/// use kafka_codec::record::{BatchBuilder, BatchOptions, Record};
+/// use kafka_codec::{Pinned, compose};
+///
+/// let batch = pinned::in_place(|room| {
+///     let mut batch = BatchBuilder::new(room, BatchOptions::default())?;
+///     batch.append(&Record { value: Some(b"21.5"), ..Default::default() })?;
+///     Ok(batch.finish())
+/// });
+/// let partition = compose!(PartitionProduceData { index: 0, records: Nullable(Some(batch)) });
+/// let topic = compose!(TopicProduceData { name: "readings", partition_data: [partition] });
+/// let request = compose!(ProduceRequest { acks: -1, timeout_ms: 30_000, topic_data: [topic] });
+/// assert_eq!(Pinned::<ProduceRequest<'_>, 8>::NEWEST.encode(request, &mut [0; 128]), Ok(106));
+/// ```
+#[inline(always)]
+pub fn in_place<F: FnMut(&mut [u8]) -> Result<usize>>(fill: F) -> InPlace<F> {
+    InPlace(fill)
+}
+
+/// The bytes or records that [`in_place`] returns.
+#[must_use]
+pub struct InPlace<F>(F);
+
+macro_rules! in_place { ($($bytes:ty),*) => { $(
+    impl<F: FnMut(&mut [u8]) -> Result<usize>, V: VersionSet> Source<$bytes, V> for InPlace<F> {
+        #[inline(always)]
+        fn write_value(&mut self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+            writer.deferred(Extent::BYTES, cx, field, |writer| writer.fill(field, &mut self.0));
+        }
+    }
+)* } }
+in_place!(&[u8], Records<'_>);
+
+/// A string given as bytes, such as one that a [`Decoder`](crate::Decoder) has returned. It is not checked to be UTF-8.
+#[derive(Clone, Copy, Debug)]
+pub struct StrBytes<'a>(pub &'a [u8]);
+
+impl<V: VersionSet> Source<&str, V> for StrBytes<'_> {
+    #[inline(always)]
+    fn write_value(&mut self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+        write_bytes::<V>(Some(self.0), Extent::STRING, writer, cx, field);
+    }
+}
+
+/// A source, or null, for a field whose type is an `Option`.
+#[derive(Clone, Copy, Debug)]
+pub struct Nullable<X>(pub Option<X>);
+
+impl<'a, T: FieldType<'a>, X: Source<T, V>, V: VersionSet> Source<Option<T>, V> for Nullable<X> {
+    #[inline(always)]
+    fn write_value(&mut self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+        let Some(source) = &mut self.0 else {
+            return T::write_nullable::<V>(None, writer, cx, field);
+        };
+        // A structure has no length that could stand for null, so a marker precedes it.
+        if const { T::TYPE.of.is_some() && !T::TYPE.array } && cx.is_nullable() {
+            writer.number([1]);
+        }
+        source.write_value(writer, cx.element(), field);
+    }
+
+    #[inline(always)]
+    fn write_field(&mut self, fields: &mut Writing<'_, '_>) {
+        if self.0.is_none() {
+            fields.field::<V, Option<T>>(&None);
+        } else if let Some((writer, cx, field)) = fields.enter::<V>() {
+            Source::<Option<T>, V>::write_value(self, writer, cx, field);
+        }
+    }
+}

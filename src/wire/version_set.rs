@@ -1,0 +1,65 @@
+//! The versions for which typed code is compiled.
+
+use super::Context;
+use crate::schema::{FieldSchema, Versions};
+
+/// The versions for which the code that reads or writes a message is compiled.
+///
+/// That code makes all decisions about the version through these functions. Their results are constants wherever
+/// the versions of the set agree, so the compiler removes the other branches.
+pub trait VersionSet {
+    /// `false` for `AllVersions`, whose code reads the schema at run time on small targets.
+    const IS_PINNED: bool;
+    /// The versions in the set.
+    const VERSIONS: Versions;
+    /// The flexibility of the versions, if it is the same for all of them.
+    const FLEXIBLE: Option<bool>;
+
+    /// Returns `true` if the code for this set can handle `cx`. All other functions assume that it can.
+    #[inline(always)]
+    fn admits(cx: Context) -> bool {
+        Self::VERSIONS.contains(cx.version()) && Self::narrow(cx) == cx
+    }
+
+    /// Returns the context of a structure unchanged, but with constants for the parts that the set determines.
+    #[inline(always)]
+    fn narrow(cx: Context) -> Context {
+        let Versions { first, last } = Self::VERSIONS;
+        let cx = if first == last { cx.with_version(first) } else { cx };
+        match Self::FLEXIBLE {
+            Some(flexible) => cx.with_flexible(flexible),
+            None => cx,
+        }
+    }
+
+    /// Returns `true` if the version of `cx` is one of `versions`.
+    #[inline(always)]
+    fn is_in(cx: Context, versions: Versions) -> bool {
+        if Self::IS_PINNED {
+            let Versions { first, last } = Self::VERSIONS;
+            if versions.first <= first && last <= versions.last {
+                return true;
+            }
+            if versions.last < first || last < versions.first {
+                return false;
+            }
+        }
+        versions.contains(cx.version())
+    }
+
+    /// Returns the context of the field `row`, in a structure with the context `cx`.
+    #[inline(always)]
+    fn of_field(cx: Context, row: &FieldSchema) -> Context {
+        cx.field(Self::is_in(cx, row.nullable()), row.is_classic())
+    }
+}
+
+/// The set for code that learns the version at run time.
+#[derive(Clone, Copy)]
+pub(crate) struct AllVersions;
+
+impl VersionSet for AllVersions {
+    const IS_PINNED: bool = false;
+    const VERSIONS: Versions = Versions { first: 0, last: u8::MAX };
+    const FLEXIBLE: Option<bool> = None;
+}
