@@ -7,6 +7,7 @@ mod capture;
 mod codecs;
 mod events;
 mod hostile;
+mod pinned;
 mod records;
 mod transcode;
 
@@ -41,6 +42,7 @@ pub fn cases(batches: &[Sample]) -> Vec<Case> {
     typed(all, "find-coordinator", version, body, |body| visit_find_coordinator!(body));
     let body = samples::subscription();
     typed(all, "subscription", samples::SUBSCRIPTION, body, |body| visit_subscription!(body));
+    pinned::add(all);
     capture::add(all);
     transcode::add(all);
     records::add(all, batches);

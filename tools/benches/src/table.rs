@@ -126,16 +126,22 @@ pub(crate) fn growth(results: &[Measured]) -> bool {
 }
 
 /// Groups the results by job, in the order of their first cases.
+///
+/// Peers always take the version at run time, so a job with a pinned version gets those of the job without one.
 fn jobs(results: &[Measured]) -> Vec<Vec<&Measured>> {
     let mut jobs: Vec<Vec<&Measured>> = Vec::new();
     for one in results {
-        let same = |job: &&mut Vec<&Measured>| {
-            job.first().is_some_and(|first| first.case.job() == one.case.job())
-        };
-        match jobs.iter_mut().find(same) {
-            Some(job) => job.push(one),
-            None => jobs.push(vec![one]),
+        let name = one.case.job();
+        let same =
+            |job: &&mut Vec<&Measured>| job.first().is_some_and(|first| first.case.job() == name);
+        if let Some(job) = jobs.iter_mut().find(same) {
+            job.push(one);
+            continue;
         }
+        let peers = results.iter().filter(|peer| {
+            peer.case.codec != CODEC && name.strip_suffix("-pinned") == Some(&peer.case.job())
+        });
+        jobs.push([one].into_iter().chain(peers).collect());
     }
     jobs
 }

@@ -78,13 +78,24 @@ impl<T: Visit> Visit for Option<T> {
     }
 }
 
+/// Iterates over an array of any codec, or over one of this codec with a pinned version.
+#[macro_export]
+macro_rules! elements {
+    ($array:expr) => {
+        $array.iter()
+    };
+    ($array:expr, $pinned:expr) => {
+        $pinned.iter($array).expect("decoded in this version")
+    };
+}
+
 /// Sums a MetadataResponse v12 of any codec, whose fields have the same names.
 #[macro_export]
 macro_rules! visit_metadata {
-    ($body:expr) => {{
+    ($body:expr $(; $pinned:expr)?) => {{
         let (body, mut sum) = ($body, $crate::visit::Sum::default());
         body.throttle_time_ms.visit(&mut sum);
-        for broker in body.brokers.iter() {
+        for broker in $crate::elements!(body.brokers $(, $pinned)?) {
             broker.node_id.visit(&mut sum);
             broker.host.visit(&mut sum);
             broker.port.visit(&mut sum);
@@ -92,19 +103,19 @@ macro_rules! visit_metadata {
         }
         body.cluster_id.visit(&mut sum);
         body.controller_id.visit(&mut sum);
-        for topic in body.topics.iter() {
+        for topic in $crate::elements!(body.topics $(, $pinned)?) {
             topic.error_code.visit(&mut sum);
             topic.name.visit(&mut sum);
             topic.topic_id.visit(&mut sum);
             topic.is_internal.visit(&mut sum);
-            for partition in topic.partitions.iter() {
+            for partition in $crate::elements!(topic.partitions $(, $pinned)?) {
                 partition.error_code.visit(&mut sum);
                 partition.partition_index.visit(&mut sum);
                 partition.leader_id.visit(&mut sum);
                 partition.leader_epoch.visit(&mut sum);
-                partition.replica_nodes.iter().for_each(|node| node.visit(&mut sum));
-                partition.isr_nodes.iter().for_each(|node| node.visit(&mut sum));
-                partition.offline_replicas.iter().for_each(|node| node.visit(&mut sum));
+                $crate::elements!(partition.replica_nodes $(, $pinned)?).for_each(|node| node.visit(&mut sum));
+                $crate::elements!(partition.isr_nodes $(, $pinned)?).for_each(|node| node.visit(&mut sum));
+                $crate::elements!(partition.offline_replicas $(, $pinned)?).for_each(|node| node.visit(&mut sum));
             }
             topic.topic_authorized_operations.visit(&mut sum);
         }
@@ -115,10 +126,10 @@ macro_rules! visit_metadata {
 /// Sums an ApiVersionsResponse v3 without tagged fields.
 #[macro_export]
 macro_rules! visit_api_versions {
-    ($body:expr) => {{
+    ($body:expr $(; $pinned:expr)?) => {{
         let (body, mut sum) = ($body, $crate::visit::Sum::default());
         body.error_code.visit(&mut sum);
-        for key in body.api_keys.iter() {
+        for key in $crate::elements!(body.api_keys $(, $pinned)?) {
             key.api_key.visit(&mut sum);
             key.min_version.visit(&mut sum);
             key.max_version.visit(&mut sum);
@@ -131,14 +142,14 @@ macro_rules! visit_api_versions {
 /// Sums a ProduceRequest v9. Records count by their length.
 #[macro_export]
 macro_rules! visit_produce {
-    ($body:expr, $length:expr) => {{
+    ($body:expr, $length:expr $(; $pinned:expr)?) => {{
         let (body, mut sum) = ($body, $crate::visit::Sum::default());
         body.transactional_id.visit(&mut sum);
         body.acks.visit(&mut sum);
         body.timeout_ms.visit(&mut sum);
-        for topic in body.topic_data.iter() {
+        for topic in $crate::elements!(body.topic_data $(, $pinned)?) {
             topic.name.visit(&mut sum);
-            for partition in topic.partition_data.iter() {
+            for partition in $crate::elements!(topic.partition_data $(, $pinned)?) {
                 partition.index.visit(&mut sum);
                 sum.number($length(&partition.records) as i64);
             }
@@ -150,10 +161,10 @@ macro_rules! visit_produce {
 /// Sums a FindCoordinatorResponse v4.
 #[macro_export]
 macro_rules! visit_find_coordinator {
-    ($body:expr) => {{
+    ($body:expr $(; $pinned:expr)?) => {{
         let (body, mut sum) = ($body, $crate::visit::Sum::default());
         body.throttle_time_ms.visit(&mut sum);
-        for coordinator in body.coordinators.iter() {
+        for coordinator in $crate::elements!(body.coordinators $(, $pinned)?) {
             coordinator.key.visit(&mut sum);
             coordinator.node_id.visit(&mut sum);
             coordinator.host.visit(&mut sum);
@@ -168,13 +179,13 @@ macro_rules! visit_find_coordinator {
 /// Sums a ConsumerProtocolSubscription v3.
 #[macro_export]
 macro_rules! visit_subscription {
-    ($body:expr) => {{
+    ($body:expr $(; $pinned:expr)?) => {{
         let (body, mut sum) = ($body, $crate::visit::Sum::default());
-        body.topics.iter().for_each(|topic| topic.visit(&mut sum));
+        $crate::elements!(body.topics $(, $pinned)?).for_each(|topic| topic.visit(&mut sum));
         body.user_data.visit(&mut sum);
-        for owned in body.owned_partitions.iter() {
+        for owned in $crate::elements!(body.owned_partitions $(, $pinned)?) {
             owned.topic.visit(&mut sum);
-            owned.partitions.iter().for_each(|partition| partition.visit(&mut sum));
+            $crate::elements!(owned.partitions $(, $pinned)?).for_each(|partition| partition.visit(&mut sum));
         }
         body.generation_id.visit(&mut sum);
         body.rack_id.visit(&mut sum);
