@@ -9,7 +9,7 @@ pub(crate) mod sasl;
 use crate::base::strings::StringRef;
 use crate::base::time::{NEVER, Time};
 use crate::connection::api_versions::{ApiVersionsRequest, before_negotiation};
-use crate::connection::request::{Api, RequestWriter, Written};
+use crate::connection::request::{ApiInfo, RequestWriter, Written};
 use crate::connection::response::{ProtocolError, ResponseDecoder};
 use crate::connection::sasl::{Credentials, Exchange, Progress};
 use crate::context::Context;
@@ -60,7 +60,7 @@ enum Stage {
 }
 
 struct InFlight<T> {
-    api: &'static Api,
+    api: &'static ApiInfo,
     version: u8,
     correlation_id: i32,
     sender: Sender<T>,

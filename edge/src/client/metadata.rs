@@ -13,17 +13,20 @@ use crate::producer::leaders::StickyChoice;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
 use kafka_codec::api::metadata::{
-    MetadataResponse, MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
+    self, MetadataRequestTopic, MetadataResponse, MetadataResponseBroker,
+    MetadataResponsePartition, MetadataResponseTopic,
 };
-use kafka_codec::{ApiKey, ErrorCode, EventKind, Message, Uuid};
+use kafka_codec::pinned::{Nullable, StrBytes};
+use kafka_codec::{ApiKey, ErrorCode, EventKind, compose};
 
-static METADATA: Api = api(4, 7);
+static METADATA: Api<metadata::MetadataRequest<'_>, 4, 7> = api();
 
 /// The versions with topic ids, which groups need.
-static METADATA_WITH_IDS: Api = api(11, 13);
+static METADATA_WITH_IDS: Api<metadata::MetadataRequest<'_>, 11, 13> = api();
 
-const fn api(first: u8, last: u8) -> Api {
-    Api::new(&MetadataResponse::SCHEMA, first, last)
+const fn api<const FIRST: u8, const LAST: u8>()
+-> Api<metadata::MetadataRequest<'static>, FIRST, LAST> {
+    Api::new()
         .throttle(MetadataResponse::throttle_time_ms.id())
         .error(MetadataResponseTopic::error_code.id())
 }
@@ -62,14 +65,18 @@ impl MetadataRequest {
         client.cx.topics.begin_refresh(topic, now);
 
         let (cx, name) = (&client.cx, client.cx.topic_name(topic));
-        let (allow_auto_topic_creation, include_topic_authorized_operations) = (1, 0);
+        let topics = Nullable(Some([compose!(MetadataRequestTopic {
+            name: Nullable(Some(StrBytes(name)))
+        })]));
+        let request =
+            compose!(metadata::MetadataRequest { topics, allow_auto_topic_creation: true });
         if topic == TopicId::NONE {
-            out.begin(cx, &METADATA).array(0).i8(allow_auto_topic_creation);
+            // The list of topics defaults to empty.
+            out.write(cx, &METADATA, compose!(metadata::MetadataRequest {}));
         } else if client.optional.group.is_some() && out.version(&METADATA_WITH_IDS).is_some() {
-            out.begin(cx, &METADATA_WITH_IDS).array(1).put(&Uuid::default().0).string(name).end();
-            out.i8(allow_auto_topic_creation).i8(include_topic_authorized_operations).end();
+            out.write(cx, &METADATA_WITH_IDS, request);
         } else {
-            out.begin(cx, &METADATA).array(1).string(name).i8(allow_auto_topic_creation);
+            out.write(cx, &METADATA, request);
         }
         // A single connection would otherwise go from leader to leader.
         let prefers_local_replica =

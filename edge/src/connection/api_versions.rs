@@ -2,12 +2,12 @@
 
 use crate::connection::request::{Api, RequestWriter};
 use crate::context::Context;
-use kafka_codec::api::api_versions::{ApiVersion, ApiVersionsResponse};
+use kafka_codec::api::api_versions::{self, ApiVersion, ApiVersionsResponse};
 use kafka_codec::session::ApiVersions;
-use kafka_codec::{ApiKey, EventKind, Message};
+use kafka_codec::{ApiKey, EventKind, compose};
 
-static API_VERSIONS: Api =
-    Api::new(&ApiVersionsResponse::SCHEMA, 0, 0).error(ApiVersionsResponse::error_code.id());
+static API_VERSIONS: Api<api_versions::ApiVersionsRequest<'_>, 0> =
+    Api::new().error(ApiVersionsResponse::error_code.id());
 
 /// An ApiVersions request in flight, with the entry of the response that is being read.
 #[derive(Default)]
@@ -25,7 +25,7 @@ pub(super) fn before_negotiation() -> ApiVersions {
 
 impl ApiVersionsRequest {
     pub(super) fn write(cx: &Context<'_>, out: &mut RequestWriter<'_>) -> Self {
-        out.begin(cx, &API_VERSIONS);
+        out.write(cx, &API_VERSIONS, compose!(api_versions::ApiVersionsRequest {}));
         Self::default()
     }
 

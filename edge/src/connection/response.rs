@@ -1,7 +1,7 @@
 //! Decodes responses as their bytes arrive.
 
 use crate::base::time::Time;
-use crate::connection::request::{Api, SIZE};
+use crate::connection::request::{ApiInfo, SIZE};
 use kafka_codec::define::since;
 use kafka_codec::{Decoder, ErrorCode, EventKind, FieldId, Message};
 
@@ -10,7 +10,7 @@ use kafka_codec::{Decoder, ErrorCode, EventKind, FieldId, Message};
 #[derive(Clone, Copy)]
 pub(crate) enum Response<'a> {
     Field(&'a EventKind<'a>),
-    /// The response is complete. The code is that of the field named by [`Api::error`].
+    /// The response is complete. The code is that of the field named by `Api::error`.
     Complete(ErrorCode),
     /// The connection has closed before the end of the response. The broker may have processed the request.
     Lost,
@@ -22,7 +22,7 @@ pub(crate) struct ProtocolError;
 
 /// Decodes one response.
 pub(super) struct ResponseDecoder {
-    api: &'static Api,
+    api: &'static ApiInfo,
     version: u8,
     correlation_id: i32,
     decoder: Decoder,
@@ -49,7 +49,7 @@ kafka_codec::message! {
 }
 
 impl ResponseDecoder {
-    pub(super) fn new(api: &'static Api, version: u8, correlation_id: i32) -> Option<Self> {
+    pub(super) fn new(api: &'static ApiInfo, version: u8, correlation_id: i32) -> Option<Self> {
         let header_version = api.response.header_version(version.into())?;
         let decoder = Decoder::new(&SizedHeader::SCHEMA, header_version, u32::MAX as usize).ok()?;
         let section = Section::Header { size: 0 };

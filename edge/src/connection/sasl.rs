@@ -6,22 +6,22 @@ use crate::connection::request::{Api, RequestWriter};
 use crate::context::Context;
 use crate::status::cause::{Cause, Limit};
 use core::str;
-use kafka_codec::api::sasl_authenticate::SaslAuthenticateResponse;
-use kafka_codec::api::sasl_handshake::SaslHandshakeResponse;
+use kafka_codec::api::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
+use kafka_codec::api::sasl_handshake::{SaslHandshakeRequest, SaslHandshakeResponse};
 #[cfg(feature = "scram")]
 use kafka_codec::session::sasl::ScramProgress;
 use kafka_codec::session::sasl::{OauthBearer, Step};
-use kafka_codec::{ErrorCode, EventKind, Message};
+use kafka_codec::{ErrorCode, EventKind, compose};
 
 /// The size of the longest challenge. With SCRAM, Kafka sends about 100 bytes and Redpanda 350. The other mechanisms only
 /// need to know whether a challenge is empty.
 const MAX_CHALLENGE: usize = if cfg!(feature = "scram") { 384 } else { 1 };
 
-static HANDSHAKE: Api =
-    Api::new(&SaslHandshakeResponse::SCHEMA, 1, 1).error(SaslHandshakeResponse::error_code.id());
+static HANDSHAKE: Api<SaslHandshakeRequest<'_>, 1> =
+    Api::new().error(SaslHandshakeResponse::error_code.id());
 
-static AUTHENTICATE: Api = Api::new(&SaslAuthenticateResponse::SCHEMA, 0, 1)
-    .error(SaslAuthenticateResponse::error_code.id());
+static AUTHENTICATE: Api<SaslAuthenticateRequest<'_>, 0, 1> =
+    Api::new().error(SaslAuthenticateResponse::error_code.id());
 
 /// The progress of an authentication.
 #[derive(Default)]
@@ -141,7 +141,7 @@ impl Mechanism {
         out: &mut RequestWriter<'_>,
     ) -> Progress {
         if !exchange.is_accepted {
-            out.begin(cx, &HANDSHAKE).string(self.name.as_bytes());
+            out.write(cx, &HANDSHAKE, compose!(SaslHandshakeRequest { mechanism: self.name }));
             return Progress::Request;
         }
         let Some(mut secrets) = credentials.secrets(&cx.strings) else {
@@ -155,9 +155,8 @@ impl Mechanism {
             Ok(Step::Done) => Progress::Done,
             Ok(Step::Send(len)) => {
                 exchange.challenge = Some(heapless::Vec::new());
-                out.begin(cx, &AUTHENTICATE)
-                    .i32(len as i32)
-                    .put(message.get(..len).unwrap_or_default());
+                let auth_bytes = message.get(..len).unwrap_or_default();
+                out.write(cx, &AUTHENTICATE, compose!(SaslAuthenticateRequest { auth_bytes }));
                 Progress::Request
             }
             Err(error) if error.needed().is_some() => {

@@ -11,25 +11,29 @@ use crate::context::Context;
 use crate::schedule::Schedule;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
-use kafka_codec::api::fetch::{AbortedTransaction, FetchResponse, PartitionData};
-use kafka_codec::api::list_offsets::{ListOffsetsPartitionResponse, ListOffsetsResponse};
-use kafka_codec::{ErrorCode, EventKind, Message};
+use kafka_codec::api::fetch::{
+    self, AbortedTransaction, FetchPartition, FetchResponse, FetchTopic, PartitionData,
+};
+use kafka_codec::api::list_offsets::{
+    self, ListOffsetsPartition, ListOffsetsPartitionResponse, ListOffsetsResponse, ListOffsetsTopic,
+};
+use kafka_codec::pinned::{self, StrBytes};
+use kafka_codec::{ErrorCode, EventKind, compose};
 
 /// The version of Fetch from which in-sync followers serve consumers too (KIP-392).
 pub(crate) const FETCH_FROM_FOLLOWER: u8 = 11;
 
 /// The number of partitions in a request.
-const MAX_PARTITIONS: i32 = 8;
+const MAX_PARTITIONS: usize = 8;
 
 const READ_COMMITTED: i8 = 1;
 
-static LIST_OFFSETS: Api = Api::new(&ListOffsetsResponse::SCHEMA, 4, 5)
-    .throttle(ListOffsetsResponse::throttle_time_ms.id());
+static LIST_OFFSETS: Api<list_offsets::ListOffsetsRequest<'_>, 4, 5> =
+    Api::new().throttle(ListOffsetsResponse::throttle_time_ms.id());
 
 /// Brokers send batches of Zstandard from version 10 on.
-static FETCH: Api = Api::new(&FetchResponse::SCHEMA, 9, FETCH_FROM_FOLLOWER)
-    .throttle(FetchResponse::throttle_time_ms.id())
-    .error(FetchResponse::error_code.id());
+static FETCH: Api<fetch::FetchRequest<'_>, 9, FETCH_FROM_FOLLOWER> =
+    Api::new().throttle(FetchResponse::throttle_time_ms.id()).error(FetchResponse::error_code.id());
 
 /// A request of the consumer in flight. It is about one topic.
 pub(crate) enum ConsumerRequest {
@@ -145,33 +149,31 @@ impl Consumer<'_> {
         max_wait: MaxWait,
         out: &mut RequestWriter<'_>,
     ) {
-        let (replica_id, min_bytes, max_bytes) = (-1, 1, self.buffer.capacity() as i32);
-        let (session_id, session_epoch) = (0, -1);
-        let max_wait_ms = out.begin(cx, &FETCH).i32(replica_id).placeholder();
-        out.i32(min_bytes).i32(max_bytes).i8(READ_COMMITTED).i32(session_id).i32(session_epoch);
-        out.array(1).string(cx.topic_name(topic));
-        let (partitions, mut count, mut wait) = (out.placeholder(), 0, max_wait.complete);
+        let (mut due, mut wait) = (heapless::Vec::<_, MAX_PARTITIONS>::new(), max_wait.complete);
         for partition in self.partitions_at(node) {
             if partition.topic() != topic
                 || partition.retry_at > cx.now()
-                || count == MAX_PARTITIONS
+                || due.push(partition).is_err()
             {
                 wait = max_wait.partial;
-                continue;
             }
-            let (current_leader_epoch, log_start_offset) = (-1, -1);
-            out.i32(partition.index()).i32(current_leader_epoch).i64(partition.fetch_offset());
-            out.i64(log_start_offset).i32(max_bytes);
-            count += 1;
         }
-        out.fill(partitions, count);
-        out.fill(max_wait_ms, wait as i32);
-        // No topics are forgotten.
-        out.array(0);
-        if out.version(&FETCH) == Some(FETCH_FROM_FOLLOWER) {
-            let rack_id = b"";
-            out.string(rack_id);
-        }
+        let max_bytes = self.buffer.capacity() as i32;
+        let partitions = pinned::from_iter(due.iter().map(|partition| {
+            compose!(FetchPartition {
+                partition: partition.index(),
+                fetch_offset: partition.fetch_offset(),
+                partition_max_bytes: max_bytes,
+            })
+        }));
+        let request = compose!(fetch::FetchRequest {
+            max_wait_ms: wait as i32,
+            min_bytes: 1,
+            max_bytes,
+            isolation_level: READ_COMMITTED,
+            topics: [compose!(FetchTopic { topic: StrBytes(cx.topic_name(topic)), partitions })],
+        });
+        out.write(cx, &FETCH, request);
     }
 
     /// Returns the number of bytes of a response that the consumer can take now.
@@ -281,17 +283,17 @@ fn write_list_offsets<'p>(
     partitions: impl Iterator<Item = &'p AssignedPartition>,
     out: &mut RequestWriter<'_>,
 ) {
-    let (replica_id, current_leader_epoch) = (-1, -1);
-    out.begin(cx, &LIST_OFFSETS).i32(replica_id).i8(READ_COMMITTED);
-    out.array(1).string(cx.topic_name(topic));
-    let (placeholder, mut count) = (out.placeholder(), 0);
-    for partition in partitions.filter(|known| known.topic() == topic) {
-        if let Some(timestamp) = partition.offset_query().filter(|_| count < MAX_PARTITIONS) {
-            out.i32(partition.index()).i32(current_leader_epoch).i64(timestamp);
-            count += 1;
-        }
-    }
-    out.fill(placeholder, count);
+    let queries = partitions.filter(|known| known.topic() == topic).filter_map(|partition| {
+        let timestamp = partition.offset_query()?;
+        Some(compose!(ListOffsetsPartition { partition_index: partition.index(), timestamp }))
+    });
+    let partitions = pinned::from_iter(queries.take(MAX_PARTITIONS));
+    let request = compose!(list_offsets::ListOffsetsRequest {
+        replica_id: -1,
+        isolation_level: READ_COMMITTED,
+        topics: [compose!(ListOffsetsTopic { name: StrBytes(cx.topic_name(topic)), partitions })],
+    });
+    out.write(cx, &LIST_OFFSETS, request);
 }
 
 /// Acts on the result of ListOffsets. If the program misses records, returns their number, or 0 if that is unknown.

@@ -17,7 +17,7 @@ pub(crate) struct Subscribers {
 }
 
 impl<'d> RangeAssignor<'d> {
-    pub(super) const NAME: &'static [u8] = b"range";
+    pub(super) const NAME: &'static str = "range";
 
     pub(super) fn new(memory: SlotMemory<'d, Subscribers>) -> Self {
         Self(Slots::new(memory))
@@ -41,7 +41,12 @@ impl<'d> RangeAssignor<'d> {
     }
 
     /// Returns the partitions of a topic for its next subscriber.
-    pub(super) fn next_range(&mut self, cx: &Context<'_>, topic: TopicId) -> Range<i32> {
+    pub(super) fn next_range(&mut self, cx: &Context<'_>, name: &str) -> Range<i32> {
+        let Some((topic, _)) =
+            self.0.iter().find(|(topic, _)| cx.topic_name(*topic) == name.as_bytes())
+        else {
+            return 0..0;
+        };
         let Some(subscribers) = self.0.get_mut(topic) else { return 0..0 };
         let (partitions, members) =
             (cx.topics.partition_count(topic), i32::from(subscribers.count.max(1)));

@@ -19,11 +19,16 @@ use kafka_codec::api::data::consumer_protocol_assignment::{
     ConsumerProtocolAssignment, TopicPartition,
 };
 use kafka_codec::api::data::consumer_protocol_subscription::ConsumerProtocolSubscription;
-use kafka_codec::api::heartbeat::HeartbeatResponse;
-use kafka_codec::api::join_group::{JoinGroupResponse, JoinGroupResponseMember};
-use kafka_codec::api::leave_group::LeaveGroupResponse;
-use kafka_codec::api::sync_group::SyncGroupResponse;
-use kafka_codec::{Array, Chunk, ErrorCode, EventKind, Message, Mode};
+use kafka_codec::api::heartbeat::{HeartbeatRequest, HeartbeatResponse};
+use kafka_codec::api::join_group::{
+    JoinGroupRequest, JoinGroupRequestProtocol, JoinGroupResponse, JoinGroupResponseMember,
+};
+use kafka_codec::api::leave_group::{LeaveGroupRequest, LeaveGroupResponse};
+use kafka_codec::api::sync_group::{
+    SyncGroupRequest, SyncGroupRequestAssignment, SyncGroupResponse,
+};
+use kafka_codec::pinned::{self, Source, StrBytes};
+use kafka_codec::{Array, Chunk, ErrorCode, EventKind, Message, Mode, Pinned, compose};
 
 /// The time after which a silent member loses its partitions.
 const SESSION_TIMEOUT: i32 = 45_000;
@@ -35,27 +40,24 @@ const METADATA_TIMEOUT: Time = 5_000;
 const RECHECK: Time = 100;
 
 /// The version of subscriptions and assignments that the client writes.
-const VERSION: i16 = 0;
+const VERSION: u8 = 0;
 
-/// The size of user data that is null.
-const NO_USER_DATA: i32 = -1;
-
-static JOIN: Api = Api::new(&JoinGroupResponse::SCHEMA, 2, 4)
+static JOIN: Api<JoinGroupRequest<'_>, 2, 4> = Api::new()
     .throttle(JoinGroupResponse::throttle_time_ms.id())
     .error(JoinGroupResponse::error_code.id())
     .held_for(REBALANCE_TIMEOUT as u32);
 
-static SYNC: Api = Api::new(&SyncGroupResponse::SCHEMA, 0, 2)
+static SYNC: Api<SyncGroupRequest<'_>, 0, 2> = Api::new()
     .throttle(SyncGroupResponse::throttle_time_ms.id())
     .error(SyncGroupResponse::error_code.id())
     .held_for(REBALANCE_TIMEOUT as u32);
 
-static HEARTBEAT: Api = Api::new(&HeartbeatResponse::SCHEMA, 0, 2)
+static HEARTBEAT: Api<HeartbeatRequest<'_>, 0, 2> = Api::new()
     .throttle(HeartbeatResponse::throttle_time_ms.id())
     .error(HeartbeatResponse::error_code.id());
 
-static LEAVE: Api =
-    Api::new(&LeaveGroupResponse::SCHEMA, 0, 2).throttle(LeaveGroupResponse::throttle_time_ms.id());
+static LEAVE: Api<LeaveGroupRequest<'_>, 0, 2> =
+    Api::new().throttle(LeaveGroupResponse::throttle_time_ms.id());
 
 /// A request of the classic protocol in flight. The lengths count what its response has put into the scratch memory.
 pub(crate) enum ClassicRequest {
@@ -73,7 +75,8 @@ impl Member<'_> {
         connection: ConnectionId,
         out: &mut RequestWriter<'_>,
     ) -> Option<ClassicRequest> {
-        let (group_id, member_id) = (cx.strings.get(self.group_id), self.id.get(cx));
+        let (group_id, member_id) =
+            (StrBytes(cx.strings.get(self.group_id)), StrBytes(self.id.get(cx)));
         match self.stage {
             Stage::Unjoined | Stage::Joining if consumer.reserve_scratch(connection) => {
                 Some(self.write_join(cx, consumer, out))
@@ -88,7 +91,9 @@ impl Member<'_> {
                 None
             }
             Stage::Stable if self.is_reconciled => {
-                out.begin(cx, &HEARTBEAT).string(group_id).i32(self.epoch).string(member_id);
+                let request =
+                    compose!(HeartbeatRequest { group_id, generation_id: self.epoch, member_id });
+                out.write(cx, &HEARTBEAT, request);
                 Some(ClassicRequest::Heartbeat)
             }
             Stage::Stable => {
@@ -96,7 +101,7 @@ impl Member<'_> {
                 None
             }
             Stage::Leaving => {
-                out.begin(cx, &LEAVE).string(group_id).string(member_id);
+                out.write(cx, &LEAVE, compose!(LeaveGroupRequest { group_id, member_id }));
                 Some(ClassicRequest::Leave)
             }
         }
@@ -109,15 +114,23 @@ impl Member<'_> {
         consumer: &Consumer<'_>,
         out: &mut RequestWriter<'_>,
     ) -> ClassicRequest {
-        out.begin(cx, &JOIN).string(cx.strings.get(self.group_id));
-        out.i32(SESSION_TIMEOUT).i32(REBALANCE_TIMEOUT).string(self.id.get(cx));
-        out.string(b"consumer").array(1).string(RangeAssignor::NAME);
-        let subscription = out.placeholder();
-        out.i16(VERSION).array(consumer.topics().count());
-        for topic in consumer.topics() {
-            out.string(cx.topic_name(topic));
-        }
-        out.i32(NO_USER_DATA).fill_size(subscription);
+        let metadata = pinned::in_place(|room| {
+            let topics =
+                pinned::from_iter(consumer.topics().map(|topic| StrBytes(cx.topic_name(topic))));
+            encode_embedded::<ConsumerProtocolSubscription<'_>>(
+                compose!(ConsumerProtocolSubscription { topics }),
+                room,
+            )
+        });
+        let request = compose!(JoinGroupRequest {
+            group_id: StrBytes(cx.strings.get(self.group_id)),
+            session_timeout_ms: SESSION_TIMEOUT,
+            rebalance_timeout_ms: REBALANCE_TIMEOUT,
+            member_id: StrBytes(self.id.get(cx)),
+            protocol_type: "consumer",
+            protocols: [compose!(JoinGroupRequestProtocol { name: RangeAssignor::NAME, metadata })],
+        });
+        out.write(cx, &JOIN, request);
         (self.stage, self.is_reconciled) = (Stage::Joining, true);
         ClassicRequest::Join { generation: 0, members_len: 0 }
     }
@@ -130,26 +143,25 @@ impl Member<'_> {
         members_len: usize,
         out: &mut RequestWriter<'_>,
     ) -> Option<ClassicRequest> {
-        out.begin(cx, &SYNC)
-            .string(cx.strings.get(self.group_id))
-            .i32(self.epoch)
-            .string(self.id.get(cx));
-        let (assignments, mut count) = (out.placeholder(), 0);
-        for (id, topics) in members(consumer.scratch().get(..members_len).unwrap_or_default()) {
-            let assignment = out.string(id).placeholder();
-            out.i16(VERSION).array(topics.len());
-            for name in topics {
-                let topic = cx.intern_topic(name.as_bytes());
-                let partitions = topic.map_or(0..0, |topic| self.assignor.next_range(cx, topic));
-                out.string(name.as_bytes()).array(partitions.len());
-                for index in partitions {
-                    out.i32(index);
-                }
+        let stashed = consumer.scratch().get(..members_len).unwrap_or_default();
+        let assignments = pinned::from_fn(|assignments| {
+            for (id, topics) in members(stashed) {
+                let assignment = pinned::in_place(|room| {
+                    encode_assignment(cx, &mut self.assignor, topics, room)
+                });
+                assignments.push(compose!(SyncGroupRequestAssignment {
+                    member_id: StrBytes(id),
+                    assignment
+                }));
             }
-            out.i32(NO_USER_DATA).fill_size(assignment);
-            count += 1;
-        }
-        out.fill(assignments, count);
+        });
+        let request = compose!(SyncGroupRequest {
+            group_id: StrBytes(cx.strings.get(self.group_id)),
+            generation_id: self.epoch,
+            member_id: StrBytes(self.id.get(cx)),
+            assignments,
+        });
+        out.write(cx, &SYNC, request);
         if !out.fits() {
             self.resign(cx, consumer, Limit::RequestBuffer);
             return None;
@@ -289,6 +301,31 @@ fn unstash<'s>(stashed: &mut &'s [u8]) -> Option<&'s [u8]> {
     let (field, rest) = rest.split_at_checked(u32::from_le_bytes(*size) as usize)?;
     *stashed = rest;
     Some(field)
+}
+
+/// Encodes the assignment of the next member, which subscribes to `topics`.
+fn encode_assignment(
+    cx: &Context<'_>,
+    assignor: &mut RangeAssignor<'_>,
+    topics: Array<'_, &str>,
+    room: &mut [u8],
+) -> kafka_codec::Result<usize> {
+    let assigned_partitions = pinned::from_iter(topics.iter().map(|topic| {
+        let partitions = pinned::from_iter(assignor.next_range(cx, topic));
+        compose!(TopicPartition { topic, partitions })
+    }));
+    let assignment = compose!(ConsumerProtocolAssignment { assigned_partitions });
+    encode_embedded::<ConsumerProtocolAssignment<'_>>(assignment, room)
+}
+
+/// Encodes a subscription or an assignment, after its version.
+fn encode_embedded<'a, M: Message<'static>>(
+    message: impl Source<M::With<'a>, Pinned<M, VERSION>>,
+    room: &mut [u8],
+) -> kafka_codec::Result<usize> {
+    let start = copy(&i16::from(VERSION).to_be_bytes(), room);
+    let body = room.get_mut(start..).unwrap_or_default();
+    Ok(start + Pinned::<M, VERSION>::NEWEST.encode(message, body)?)
 }
 
 /// Returns the id and the topics of each stashed member.

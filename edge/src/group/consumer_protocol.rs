@@ -8,10 +8,14 @@ use crate::consumer::Consumer;
 use crate::context::Context;
 use crate::group::{HEARTBEAT_INTERVAL, Member, Protocol, REBALANCE_TIMEOUT, Stage};
 use crate::status::problems::Scope;
+use kafka_codec::api::consumer_group_heartbeat::request::{
+    ConsumerGroupHeartbeatRequest, TopicPartitions as OwnedPartitions,
+};
 use kafka_codec::api::consumer_group_heartbeat::response::{
     Assignment, ConsumerGroupHeartbeatResponse as HeartbeatResponse, TopicPartitions,
 };
-use kafka_codec::{ErrorCode, EventKind, Message};
+use kafka_codec::pinned::{self, Nullable, StrBytes};
+use kafka_codec::{ErrorCode, EventKind, compose};
 
 /// The time after which an assignment is requested again while the metadata of a topic is refused.
 const UNKNOWN_TOPIC_BACKOFF: Time = 1_000;
@@ -20,7 +24,7 @@ const JOIN_EPOCH: i32 = 0;
 const LEAVE_EPOCH: i32 = -1;
 
 /// In version 0, the coordinator chooses the member id.
-static HEARTBEAT: Api = Api::new(&HeartbeatResponse::SCHEMA, 0, 0)
+static HEARTBEAT: Api<ConsumerGroupHeartbeatRequest<'_>, 0> = Api::new()
     .throttle(HeartbeatResponse::throttle_time_ms.id())
     .error(HeartbeatResponse::error_code.id());
 
@@ -57,19 +61,25 @@ impl Member<'_> {
             Stage::Unjoined | Stage::Joining => (&[][..], JOIN_EPOCH),
             Stage::Stable | Stage::Syncing { .. } => (self.id.get(cx), self.epoch),
         };
-        out.begin(cx, &HEARTBEAT).string(cx.strings.get(self.group_id)).string(id).i32(epoch);
-        // The member has no instance id, and no rack.
-        out.null().null();
         // The coordinator expects the list of partitions only after the member has released the revoked ones.
         let is_full =
             epoch == JOIN_EPOCH || epoch > 0 && !self.is_reconciled && !consumer.has_revoked();
-        if is_full {
-            write_member_state(cx, consumer, out);
-        } else {
-            let unchanged = -1;
-            out.i32(unchanged).null().null().null();
-        }
-        out.end();
+        let names = consumer.topics().map(|topic| StrBytes(cx.topic_name(topic)));
+        let owned = |topic| consumer.partitions().filter(move |known| known.topic() == topic);
+        let topics = cx.topics.ids().filter(|topic| owned(*topic).next().is_some()).map(|topic| {
+            let partitions = pinned::from_iter(owned(topic).map(|known| known.index()));
+            compose!(OwnedPartitions { topic_id: cx.topics.uuid(topic), partitions })
+        });
+        // Null and -1 stand for values that have not changed.
+        let request = compose!(ConsumerGroupHeartbeatRequest {
+            group_id: StrBytes(cx.strings.get(self.group_id)),
+            member_id: StrBytes(id),
+            member_epoch: epoch,
+            rebalance_timeout_ms: if is_full { REBALANCE_TIMEOUT } else { -1 },
+            subscribed_topic_names: Nullable(is_full.then_some(pinned::from_iter(names))),
+            topic_partitions: Nullable(is_full.then_some(pinned::from_iter(topics))),
+        });
+        out.write(cx, &HEARTBEAT, request);
         if epoch == JOIN_EPOCH {
             self.stage = Stage::Joining;
         }
@@ -132,25 +142,6 @@ impl Member<'_> {
             // Until the metadata arrives, each heartbeat would bring the same assignment, and so the next heartbeat.
             self.paused_until = cx.now() + UNKNOWN_TOPIC_BACKOFF;
         }
-    }
-}
-
-/// Writes the fields of a full heartbeat: the subscribed topics, and the partitions that the member owns.
-fn write_member_state(cx: &Context<'_>, consumer: &Consumer<'_>, out: &mut RequestWriter<'_>) {
-    out.i32(REBALANCE_TIMEOUT).array(consumer.topics().count());
-    for topic in consumer.topics() {
-        out.string(cx.topic_name(topic));
-    }
-    let owned = |topic| consumer.partitions().filter(move |known| known.topic() == topic);
-    let topics = || cx.topics.ids().filter(|topic| owned(*topic).next().is_some());
-    // The coordinator chooses the assignor.
-    out.null().array(topics().count());
-    for topic in topics() {
-        out.put(&cx.topics.uuid(topic).0).array(owned(topic).count());
-        for partition in owned(topic) {
-            out.i32(partition.index());
-        }
-        out.end();
     }
 }
 

@@ -13,8 +13,9 @@ use crate::group::consumer_protocol::HeartbeatRequest;
 use crate::group::offsets::OffsetsRequest;
 use crate::group::{Member, Protocol, Stage};
 use crate::schedule::Schedule;
-use kafka_codec::api::find_coordinator::FindCoordinatorResponse;
-use kafka_codec::{ErrorCode, EventKind, Message};
+use kafka_codec::api::find_coordinator::{FindCoordinatorRequest, FindCoordinatorResponse};
+use kafka_codec::pinned::StrBytes;
+use kafka_codec::{ErrorCode, EventKind, compose};
 
 /// The number of heartbeats that are skipped before a connection leaves another broker for one. A session lasts 45 seconds.
 const SKIPPED_HEARTBEATS: Time = 2;
@@ -22,7 +23,7 @@ const SKIPPED_HEARTBEATS: Time = 2;
 /// The time for which other connections leave FindCoordinator to the one that has sent it.
 const LOOKUP_CLAIM: Time = 1_000;
 
-static FIND_COORDINATOR: Api = Api::new(&FindCoordinatorResponse::SCHEMA, 1, 2)
+static FIND_COORDINATOR: Api<FindCoordinatorRequest<'_>, 1, 2> = Api::new()
     .throttle(FindCoordinatorResponse::throttle_time_ms.id())
     .error(FindCoordinatorResponse::error_code.id());
 
@@ -91,8 +92,8 @@ impl Member<'_> {
         }
         if self.coordinator.is_none() {
             self.paused_until = cx.now() + LOOKUP_CLAIM;
-            let key_type = 0;
-            out.begin(cx, &FIND_COORDINATOR).string(cx.strings.get(self.group_id)).i8(key_type);
+            let key = StrBytes(cx.strings.get(self.group_id));
+            out.write(cx, &FIND_COORDINATOR, compose!(FindCoordinatorRequest { key }));
             return Some(GroupRequest::FindCoordinator(None));
         }
         if self.coordinator != node {

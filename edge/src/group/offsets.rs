@@ -7,18 +7,24 @@ use crate::connection::response::Response;
 use crate::consumer::Consumer;
 use crate::context::Context;
 use crate::group::Member;
-use kafka_codec::api::offset_commit::{OffsetCommitResponse, OffsetCommitResponsePartition};
-use kafka_codec::api::offset_fetch::{OffsetFetchResponse, OffsetFetchResponsePartition};
-use kafka_codec::{ErrorCode, EventKind, Message, Remedy};
+use kafka_codec::api::offset_commit::{
+    OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
+    OffsetCommitResponse, OffsetCommitResponsePartition,
+};
+use kafka_codec::api::offset_fetch::{
+    OffsetFetchRequest, OffsetFetchRequestTopic, OffsetFetchResponse, OffsetFetchResponsePartition,
+};
+use kafka_codec::pinned::{self, Nullable, StrBytes};
+use kafka_codec::{ErrorCode, EventKind, Remedy, compose};
 
 /// The number of partitions in a request.
 const MAX_PARTITIONS: usize = 16;
 
 /// Members of the consumer protocol need version 9.
-static OFFSET_COMMIT: Api = Api::new(&OffsetCommitResponse::SCHEMA, 7, 9)
-    .throttle(OffsetCommitResponse::throttle_time_ms.id());
+static OFFSET_COMMIT: Api<OffsetCommitRequest<'_>, 7, 9> =
+    Api::new().throttle(OffsetCommitResponse::throttle_time_ms.id());
 
-static OFFSET_FETCH: Api = Api::new(&OffsetFetchResponse::SCHEMA, 3, 5)
+static OFFSET_FETCH: Api<OffsetFetchRequest<'_>, 3, 5> = Api::new()
     .throttle(OffsetFetchResponse::throttle_time_ms.id())
     .error(OffsetFetchResponse::error_code.id());
 
@@ -42,17 +48,20 @@ impl Member<'_> {
         out: &mut RequestWriter<'_>,
     ) -> Option<OffsetsRequest> {
         let topic = consumer.begin_group_commit(cx.now(), MAX_PARTITIONS)?;
-        let offsets =
-            || consumer.partitions().filter_map(|known| Some((known.index(), known.committing()?)));
-        out.begin(cx, &OFFSET_COMMIT).string(cx.strings.get(self.group_id));
-        // The member has no instance id.
-        out.i32(self.epoch).string(self.id.get(cx)).null();
-        out.array(1).string(cx.topic_name(topic)).array(offsets().count());
-        for (index, offset) in offsets() {
-            let (leader_epoch, metadata) = (-1, &[]);
-            out.i32(index).i64(offset).i32(leader_epoch).string(metadata).end();
-        }
-        out.end().end();
+        let name = StrBytes(cx.topic_name(topic));
+        let partitions = pinned::from_iter(consumer.partitions().filter_map(|known| {
+            Some(compose!(OffsetCommitRequestPartition {
+                partition_index: known.index(),
+                committed_offset: known.committing()?,
+            }))
+        }));
+        let request = compose!(OffsetCommitRequest {
+            group_id: StrBytes(cx.strings.get(self.group_id)),
+            generation_id_or_member_epoch: self.epoch,
+            member_id: StrBytes(self.id.get(cx)),
+            topics: [compose!(OffsetCommitRequestTopic { name, partitions })],
+        });
+        out.write(cx, &OFFSET_COMMIT, request);
         Some(OffsetsRequest::new(topic))
     }
 
@@ -65,12 +74,16 @@ impl Member<'_> {
     ) -> Option<OffsetsRequest> {
         let waiting = || consumer.partitions().filter(|known| known.awaits_committed());
         let topic = waiting().next()?.topic();
-        let partitions = || waiting().filter(|known| known.topic() == topic).take(MAX_PARTITIONS);
-        out.begin(cx, &OFFSET_FETCH).string(cx.strings.get(self.group_id));
-        out.array(1).string(cx.topic_name(topic)).array(partitions().count());
-        for partition in partitions() {
-            out.i32(partition.index());
-        }
+        let partitions = waiting().filter(|known| known.topic() == topic).take(MAX_PARTITIONS);
+        let topics = [compose!(OffsetFetchRequestTopic {
+            name: StrBytes(cx.topic_name(topic)),
+            partition_indexes: pinned::from_iter(partitions.map(|known| known.index())),
+        })];
+        let request = compose!(OffsetFetchRequest {
+            group_id: StrBytes(cx.strings.get(self.group_id)),
+            topics: Nullable(Some(topics)),
+        });
+        out.write(cx, &OFFSET_FETCH, request);
         Some(OffsetsRequest::new(topic))
     }
 

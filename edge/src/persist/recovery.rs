@@ -18,11 +18,18 @@ use crate::producer::record::PartitionId;
 use crate::status::cause::Cause;
 use core::cmp::Ordering;
 use kafka_codec::api::describe_producers::{
-    DescribeProducersResponse, PartitionResponse, ProducerState,
+    DescribeProducersRequest, DescribeProducersResponse, PartitionResponse, ProducerState,
+    TopicRequest,
 };
-use kafka_codec::api::fetch::{FetchResponse, PartitionData};
-use kafka_codec::api::list_offsets::{ListOffsetsPartitionResponse, ListOffsetsResponse};
-use kafka_codec::{ErrorCode, EventKind, Message};
+use kafka_codec::api::fetch::{
+    FetchPartition, FetchRequest, FetchResponse, FetchTopic, PartitionData,
+};
+use kafka_codec::api::list_offsets::{
+    ListOffsetsPartition, ListOffsetsPartitionResponse, ListOffsetsRequest, ListOffsetsResponse,
+    ListOffsetsTopic,
+};
+use kafka_codec::pinned::StrBytes;
+use kafka_codec::{ErrorCode, EventKind, compose};
 
 /// The number of bytes that a scan fetches at once.
 const SCAN_BYTES: i32 = 64 * 1024;
@@ -42,17 +49,16 @@ const READ_UNCOMMITTED: i8 = 0;
 const CONSUMER: i32 = -1;
 const DEBUGGING_CONSUMER: i32 = -2;
 
-static LIST_OFFSETS: Api = Api::new(&ListOffsetsResponse::SCHEMA, 4, 5)
+static LIST_OFFSETS: Api<ListOffsetsRequest<'_>, 4, 5> = Api::new()
     .throttle(ListOffsetsResponse::throttle_time_ms.id())
     .error(ListOffsetsPartitionResponse::error_code.id());
 
-static DESCRIBE_PRODUCERS: Api = Api::new(&DescribeProducersResponse::SCHEMA, 0, 0)
+static DESCRIBE_PRODUCERS: Api<DescribeProducersRequest<'_>, 0> = Api::new()
     .throttle(DescribeProducersResponse::throttle_time_ms.id())
     .error(PartitionResponse::error_code.id());
 
-static FETCH: Api = Api::new(&FetchResponse::SCHEMA, 9, 10)
-    .throttle(FetchResponse::throttle_time_ms.id())
-    .error(PartitionData::error_code.id());
+static FETCH: Api<FetchRequest<'_>, 9, 10> =
+    Api::new().throttle(FetchResponse::throttle_time_ms.id()).error(PartitionData::error_code.id());
 
 /// The recovery on one connection. It deals with one partition at a time.
 #[derive(Default)]
@@ -118,41 +124,48 @@ impl Recovery {
         }
         let id = self.partition?;
         let partition = partitions.get(id).filter(|known| known.retry_at() <= cx.now())?;
-        let (topic, index) = (cx.topic_name(partition.topic()), partition.index());
+        let (topic, index) = (StrBytes(cx.topic_name(partition.topic())), partition.index());
         match self.step {
             Step::DescribeProducers if out.version(&DESCRIBE_PRODUCERS).is_none() => {
                 self.give_up(cx, producer, id);
                 return None;
             }
             Step::DescribeProducers => {
-                out.begin(cx, &DESCRIBE_PRODUCERS)
-                    .array(1)
-                    .string(topic)
-                    .array(1)
-                    .i32(index)
-                    .end()
-                    .end();
+                let topics = [compose!(TopicRequest { name: topic, partition_indexes: [index] })];
+                out.write(cx, &DESCRIBE_PRODUCERS, compose!(DescribeProducersRequest { topics }));
             }
             Step::Scan => {
-                let (max_wait_ms, min_bytes, session_id, session_epoch) = (0, 0, 0, -1);
-                let (current_leader_epoch, log_start_offset) = (-1, -1);
-                out.begin(cx, &FETCH).i32(CONSUMER).i32(max_wait_ms).i32(min_bytes).i32(SCAN_BYTES);
-                out.i8(READ_UNCOMMITTED).i32(session_id).i32(session_epoch);
-                out.array(1).string(topic).array(1).i32(index).i32(current_leader_epoch);
-                // No topics are forgotten.
-                out.i64(self.scanner.offset).i64(log_start_offset).i32(SCAN_BYTES).array(0);
+                let partitions = [compose!(FetchPartition {
+                    partition: index,
+                    fetch_offset: self.scanner.offset,
+                    partition_max_bytes: SCAN_BYTES,
+                })];
+                let request = compose!(FetchRequest {
+                    max_bytes: SCAN_BYTES,
+                    isolation_level: READ_UNCOMMITTED,
+                    topics: [compose!(FetchTopic { topic, partitions })],
+                });
+                out.write(cx, &FETCH, request);
             }
             step => {
                 let (latest, earliest) = (-1, -2);
                 let replica_id =
                     if step == Step::FindLogEnd { DEBUGGING_CONSUMER } else { CONSUMER };
-                out.begin(cx, &LIST_OFFSETS).i32(replica_id).i8(READ_UNCOMMITTED);
-                out.array(1).string(topic).array(1).i32(index).i32(partition.leader_epoch());
-                out.i64(match step {
-                    Step::FindLogStart => earliest,
-                    Step::FindLastBatch => self.last_timestamp,
-                    _ => latest,
+                let partitions = [compose!(ListOffsetsPartition {
+                    partition_index: index,
+                    current_leader_epoch: partition.leader_epoch(),
+                    timestamp: match step {
+                        Step::FindLogStart => earliest,
+                        Step::FindLastBatch => self.last_timestamp,
+                        _ => latest,
+                    },
+                })];
+                let request = compose!(ListOffsetsRequest {
+                    replica_id,
+                    isolation_level: READ_UNCOMMITTED,
+                    topics: [compose!(ListOffsetsTopic { name: topic, partitions })],
                 });
+                out.write(cx, &LIST_OFFSETS, request);
             }
         }
         Some(RecoveryRequest { offset: self.scanner.offset, ..RecoveryRequest::default() })

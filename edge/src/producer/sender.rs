@@ -15,21 +15,24 @@ use crate::producer::record::PartitionId;
 use crate::schedule::Schedule;
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
-use kafka_codec::api::init_producer_id::InitProducerIdResponse;
-use kafka_codec::api::produce::{PartitionProduceResponse, ProduceResponse};
+use kafka_codec::api::init_producer_id::{InitProducerIdRequest, InitProducerIdResponse};
+use kafka_codec::api::produce::{
+    self, PartitionProduceData, PartitionProduceResponse, ProduceResponse, TopicProduceData,
+};
+use kafka_codec::pinned::{self, Nullable, StrBytes};
 use kafka_codec::record::{BATCH_HEADER_LEN, BatchBuilder, BatchOptions};
-use kafka_codec::{ErrorCode, EventKind, Message};
+use kafka_codec::{ErrorCode, EventKind, compose};
 
 /// The time that replicas have to store a batch. The rest of the request timeout is for the network.
 const REPLICATION_TIMEOUT: i32 = REQUEST_TIMEOUT as i32 - 5_000;
 
 const ACKS_ALL: i16 = -1;
 
-static INIT_PRODUCER_ID: Api = Api::new(&InitProducerIdResponse::SCHEMA, 0, 1)
+static INIT_PRODUCER_ID: Api<InitProducerIdRequest<'_>, 0, 1> = Api::new()
     .throttle(InitProducerIdResponse::throttle_time_ms.id())
     .error(InitProducerIdResponse::error_code.id());
 
-static PRODUCE: Api = Api::new(&ProduceResponse::SCHEMA, 3, 8)
+static PRODUCE: Api<produce::ProduceRequest<'_>, 3, 8> = Api::new()
     .throttle(ProduceResponse::throttle_time_ms.id())
     .error(PartitionProduceResponse::error_code.id());
 
@@ -104,8 +107,11 @@ impl Producer<'_> {
         if self.identity.current.is_valid() || self.is_idle() || !self.is_started() {
             return None;
         }
-        // There is no transactional id, and no transaction timeout.
-        out.begin(cx, &INIT_PRODUCER_ID).null().i32(0);
+        out.write(
+            cx,
+            &INIT_PRODUCER_ID,
+            compose!(InitProducerIdRequest { transactional_id: None }),
+        );
         Some(ProducerIdRequest { id: None })
     }
 
@@ -141,12 +147,16 @@ impl Producer<'_> {
         let id = self.partitions.ids().find(|id| self.poll_due(cx, *id, node))?;
         let partition = self.partitions.get(id)?;
         let first = partition.next_to_send();
-        // There is no transactional id.
-        out.begin(cx, &PRODUCE).null().i16(ACKS_ALL).i32(REPLICATION_TIMEOUT);
-        out.array(1).string(cx.topic_name(partition.topic)).array(1).i32(partition.index());
-        let size = out.placeholder();
-        out.put_with(|room| self.build_batch(cx, id, room).unwrap_or(0));
-        out.fill_size(size);
+        let (name, index) = (StrBytes(cx.topic_name(partition.topic)), partition.index());
+        let batch = pinned::in_place(|room| Ok(self.build_batch(cx, id, room).unwrap_or(0)));
+        let partition_data =
+            [compose!(PartitionProduceData { index, records: Nullable(Some(batch)) })];
+        let request = compose!(produce::ProduceRequest {
+            acks: ACKS_ALL,
+            timeout_ms: REPLICATION_TIMEOUT,
+            topic_data: [compose!(TopicProduceData { name, partition_data })],
+        });
+        out.write(cx, &PRODUCE, request);
 
         let partition = self.partitions.get_mut(id)?;
         let end = partition.next_to_send();
