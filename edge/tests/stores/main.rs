@@ -1,4 +1,4 @@
-//! The stores, checked by a client that knows what they must contain.
+//! `FileStore` on real files.
 
 mod file;
 mod model;
