@@ -11,6 +11,8 @@ mod journal;
 mod medium;
 mod migration;
 mod table;
+#[cfg(test)]
+mod tests;
 
 use crate::base::bytes::copy;
 use crate::status::cause::{Cause, StoreFault};

@@ -1,0 +1,165 @@
+//! The client and a simulated cluster, with a fault at every operation of the disk.
+
+use super::model::{Disk, FAULTS, at_every_operation};
+use super::*;
+use crate::{Config, Line, Memory, Promise, Record, Report, Steps};
+use kafka_sim::{Cluster, Settings, Stream};
+use std::io::{ErrorKind, Read, Write};
+use std::time::Duration;
+
+const BROKER: &str = "localhost:9092";
+const TOPIC: &str = "readings";
+const PARTITIONS: i32 = 2;
+
+#[test]
+fn stored_records_arrive_once_after_a_fault_at_any_operation() {
+    for seed in seeds() {
+        at_every_operation(seed, &FAULTS, |disk| {
+            // The disk fills while the gateway is offline.
+            disk.state().free = 60 << 10;
+            let mut gateway = Gateway::new(disk, 300 + seed as usize % 200);
+            gateway.run(2, true);
+            gateway.run(14, false);
+            let report = gateway.run(16, true);
+            assert_eq!((report.delivered, report.refused, report.promise), (16, 0, Promise::Once));
+            assert_eq!(gateway.delivered(), Vec::from_iter(0..16));
+        });
+    }
+}
+
+#[test]
+fn records_in_a_bad_sector_are_counted_as_refused() {
+    let mut total = 0;
+    for at in (0..56 << 10).step_by(4096).chain((56 << 10..62 << 10).step_by(512)) {
+        let disk = Disk::new(0);
+        let mut gateway = Gateway::new(&disk, 200);
+        gateway.run(5, true);
+        gateway.run(20, false);
+        drop(disk.open());
+        let mut file = disk.file();
+        file[at..at + 512].fill(0);
+        disk.install(&file, &[]);
+        let (report, delivered) = (gateway.run(25, true), gateway.delivered());
+        assert!(delivered.is_sorted_by(|a, b| a < b), "{at}: {delivered:?}");
+        let count = delivered.len() as u64;
+        assert_eq!((report.delivered, report.refused), (count, 25 - count), "{at}");
+        assert!(report.refused <= 4, "{at}: {report:?}");
+        total += report.refused;
+    }
+    assert!(total >= 15);
+}
+
+/// A program that numbers its records, and continues after those that its store has.
+struct Gateway {
+    disk: Disk,
+    cluster: Cluster,
+    record_len: usize,
+    /// The most records that were ever reported as stored.
+    stored: u64,
+}
+
+impl Gateway {
+    fn new(disk: &Disk, record_len: usize) -> Self {
+        let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
+        cluster.create_topic(TOPIC, PARTITIONS);
+        Self { disk: disk.clone(), cluster, record_len, stored: 0 }
+    }
+
+    /// Sends the records before `end` with as many restarts as it takes, and then loses power.
+    fn run(&mut self, end: u64, is_online: bool) -> Report {
+        loop {
+            let mut store = self.disk.open_through_faults();
+            let report = self.run_process(&mut store, end, is_online);
+            self.disk.kill(store);
+            if let Some(report) = report {
+                self.disk.state().lose_power();
+                return report;
+            }
+        }
+    }
+
+    /// Returns `None` if the process dies.
+    fn run_process(&mut self, store: &mut FileStore, end: u64, is_online: bool) -> Option<Report> {
+        let mut memory = Memory::<16_384>::new();
+        let (kafka, runner) = crate::new(&mut memory, Config::new(BROKER));
+        let (mut steps, mut link) = (runner.into_steps(), Link::default());
+        steps.set_time(self.cluster.now(), self.cluster.timestamp());
+        for round in 0..10_000 {
+            let operations = self.disk.state().operations;
+            now(steps.keep(store));
+            let report = kafka.report();
+            self.stored = self.stored.max(report.stored);
+            if self.disk.is_down() {
+                return None;
+            } else if round > 0 && report.taken == end && (!is_online || report.waiting() == 0) {
+                return Some(report);
+            }
+            // Until the store has loaded, the count of records is unknown.
+            if !self.disk.has_failed_since(operations) {
+                assert!(
+                    report.taken >= self.stored,
+                    "{report:?} after {} were stored",
+                    self.stored
+                );
+                for number in (report.taken..end).take(4) {
+                    let (value, partition) =
+                        (entry(number, self.record_len), Some(number as i32 % PARTITIONS));
+                    if kafka.try_send(TOPIC, Record { partition, ..Record::new(&value) }).is_err() {
+                        break;
+                    }
+                }
+            }
+            link.step(&self.cluster, &mut steps, is_online);
+        }
+        panic!("the client is stuck: {:?}", kafka.status());
+    }
+
+    /// Returns the numbers of the records in the cluster, and checks their order in each partition.
+    fn delivered(&self) -> Vec<u64> {
+        let mut all = Vec::new();
+        for partition in 0..PARTITIONS {
+            let numbers: Vec<_> = self
+                .cluster
+                .values(TOPIC, partition)
+                .iter()
+                .map(|value| number_of(value))
+                .collect();
+            assert!(numbers.is_sorted(), "{numbers:?}");
+            all.extend(numbers);
+        }
+        all.sort();
+        all
+    }
+}
+
+#[derive(Default)]
+struct Link {
+    stream: Option<Stream>,
+    unread: Vec<u8>,
+}
+
+impl Link {
+    fn step(&mut self, cluster: &Cluster, steps: &mut Steps<'_>, is_online: bool) {
+        let (time, mut buffer) = (cluster.now(), [0; 8192]);
+        let step = steps.poll(time, &self.unread, &mut buffer);
+        self.unread.drain(..step.read);
+        if !matches!(step.line, Line::Keep) {
+            *self = Self::default();
+        }
+        if let Line::Open { .. } = step.line {
+            self.stream = is_online.then(|| cluster.connect(BROKER).unwrap());
+            return steps.connected(time, is_online);
+        }
+        let wait = step
+            .wake
+            .saturating_sub(time)
+            .clamp(Duration::from_millis(1), Duration::from_millis(100));
+        let Some(stream) = &mut self.stream else { return cluster.advance(wait) };
+        stream.set_read_timeout(wait);
+        stream.write_all(&buffer[..step.write]).unwrap();
+        match stream.read(&mut buffer) {
+            Ok(len) => self.unread.extend_from_slice(&buffer[..len]),
+            Err(error) => assert_eq!(error.kind(), ErrorKind::TimedOut),
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! The system calls, bytes and space that the client's usual calls take.
+
+use super::model::Disk;
+use super::*;
+
+#[test]
+fn a_batch_takes_one_sync_and_is_read_once() {
+    let disk = Disk::new(0);
+    let mut store = disk.open().unwrap();
+    let (syncs, count, payload) = (disk.state().syncs, 20_000, 20_000 * 150);
+    for first in (0..count).step_by(1000) {
+        (first..first + 1000).for_each(|number| assert!(push(&mut store, number, 150).unwrap()));
+        now(store.sync()).unwrap();
+        for number in first..first + 1000 {
+            let mut found = None;
+            let take = |bytes: &[u8]| {
+                found = Some(number_of(bytes));
+                ControlFlow::Break(())
+            };
+            now(store.read_from(number, take)).unwrap();
+            assert_eq!(found, Some(number));
+        }
+    }
+    let state = disk.state();
+    assert_eq!(state.syncs - syncs, 20);
+    assert!(state.operations < 300, "{}", state.operations);
+    assert!(state.bytes_read < payload * 11 / 10, "{}", state.bytes_read);
+    assert!(state.bytes_written < payload * 16 / 10, "{}", state.bytes_written);
+}
+
+#[test]
+fn calls_that_change_nothing_take_no_operation() {
+    let disk = Disk::new(0);
+    let mut store = disk.open().unwrap();
+    now(store.save(1, b"value")).unwrap();
+    let operations = disk.state().operations;
+    now(store.save(1, b"value")).unwrap();
+    now(store.forget_before(5, |_| true)).unwrap();
+    now(store.compact_entries(|_| false)).unwrap();
+    now(store.sync()).unwrap();
+    assert_eq!(disk.state().operations, operations);
+}
+
+#[test]
+fn a_short_queue_keeps_the_file_small_even_behind_a_stuck_entry() {
+    for is_stuck in [false, true] {
+        let disk = Disk::new(0);
+        let mut store = disk.open().unwrap();
+        store.reserve_values(12_000, 600_000);
+        for number in 0..3000 {
+            assert!(push(&mut store, number, 500).unwrap());
+            now(store.save(1, &entry(number, 30))).unwrap();
+            if number % 64 == 0 && is_stuck {
+                now(store.compact_entries(|bytes| number_of(bytes) == 0)).unwrap();
+            } else if number % 64 == 0 {
+                now(store.forget_before(number, |_| true)).unwrap();
+            }
+        }
+        assert_eq!(read(&mut store, 0).unwrap()[0], Some(if is_stuck { 0 } else { 2944 }));
+        assert!(disk.file().len() <= 160 << 10, "{}", disk.file().len());
+    }
+}
+
+#[test]
+fn numbers_can_repeat_and_jump() {
+    let disk = Disk::new(0);
+    let mut store = disk.open().unwrap();
+    for (index, number) in (0..).zip([None, Some(0), Some(7), None, Some(7), Some(1 << 40)]) {
+        let fill = |out: &mut [u8]| copy(&entry(index, 10), out);
+        match number {
+            Some(number) => now(store.push_numbered(number, fill)).unwrap(),
+            None => now(store.push(fill)).unwrap(),
+        }
+    }
+    now(store.sync()).unwrap();
+    let mut store = disk.power_cycle(store);
+    assert_eq!(now(store.open_store()).unwrap().synced_end, (1 << 40) + 1);
+    for (number, first) in [(0, 0), (1, 2), (7, 2), (8, 5), (u64::MAX, 6)] {
+        assert_eq!(read(&mut store, number).unwrap().len() as u64, 6 - first);
+        now(store.forget_before(number, |_| true)).unwrap();
+        assert_entries(&mut store, first..6);
+    }
+}
