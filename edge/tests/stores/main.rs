@@ -1,6 +1,7 @@
 //! `FileStore` on real files.
 
 mod file;
+mod gateway;
 mod model;
 
 use core::ops::ControlFlow;
