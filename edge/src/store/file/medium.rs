@@ -122,7 +122,7 @@ impl Medium {
         Ok(())
     }
 
-    /// Reads a range. Bad sectors, and bytes after the end of the file, read as zeros.
+    /// Reads a range. Bad sectors read as zeros. Bytes after the end of the file read as they will once it has grown.
     pub(super) fn read(&mut self, range: Range<u64>) -> io::Result<Vec<u8>> {
         self.flush()?;
         self.read_now(range)
@@ -143,7 +143,7 @@ impl Medium {
     }
 
     fn read_now(&self, range: Range<u64>) -> io::Result<Vec<u8>> {
-        let mut bytes = vec![0; range.end.saturating_sub(range.start) as usize];
+        let mut bytes = vec![FILLER; range.end.saturating_sub(range.start) as usize];
         let present = range.end.min(self.len).saturating_sub(range.start);
         let (mut at, mut rest) =
             (range.start, bytes.get_mut(..present as usize).unwrap_or_default());

@@ -150,3 +150,14 @@ fn frames_in_a_payload_are_not_entries() {
         [Some(0), None, Some(2)]
     );
 }
+
+#[test]
+fn a_truncated_entry_is_lost_even_if_only_zeros_are_missing() {
+    let disk = Disk::new(0);
+    let mut store = disk.open().unwrap();
+    now(store.push(|out| copy(b"entry\0\0", out))).unwrap();
+    now(store.sync()).unwrap();
+    let file = disk.file();
+    let mut store = Disk::with_file(&file[..find(&file, b"entry")[0] + 5]).open().unwrap();
+    assert_eq!(read(&mut store, 0).unwrap(), [None]);
+}
