@@ -1,5 +1,6 @@
 //! The client and a simulated cluster, with a fault at every operation of the disk.
 
+use super::migration::{RESERVE, frame, mark_synced};
 use super::model::{Disk, FAULTS, at_every_operation};
 use super::*;
 use crate::{Config, Line, Memory, Promise, Record, Report, Steps};
@@ -25,6 +26,62 @@ fn stored_records_arrive_once_after_a_fault_at_any_operation() {
             assert_eq!(gateway.delivered(), Vec::from_iter(0..16));
         });
     }
+}
+
+#[test]
+fn format_1_drains_on_a_full_disk_with_a_fault_at_any_operation() {
+    let file = old_backlog(14);
+    for seed in seeds() {
+        at_every_operation(seed, &FAULTS, |disk| {
+            disk.install(&file, RESERVE);
+            disk.state().free = 0;
+            disk.state().is_contested = true;
+            let mut gateway = Gateway { stored: 14, ..Gateway::new(disk, 100) };
+            let report = gateway.run(16, true);
+            assert_eq!((report.delivered, report.refused, report.promise), (16, 0, Promise::Once));
+            assert_eq!(gateway.delivered(), Vec::from_iter(0..16));
+        });
+    }
+}
+
+/// Returns a file of format 1 with `count` unsent records of 512 bytes for partition 0.
+fn old_backlog(count: u64) -> Vec<u8> {
+    let slot = [&[0; 24][..], &(-1_i64).to_le_bytes(), &[0; 8], TOPIC.as_bytes()].concat();
+    let mut file = [&b"kafkaed1"[..], &frame(1, 1, &slot)].concat();
+    for number in 0..count {
+        let record = [&[1, 0x80, 8][..], &entry(number, 512), &[0]].concat();
+        file.extend(frame(0, 0, &[&[1][..], &number.to_le_bytes(), &record].concat()));
+    }
+    mark_synced(&mut file);
+    file
+}
+
+#[test]
+fn a_record_for_a_missing_topic_does_not_pin_a_full_disk() {
+    let disk = Disk::new(0);
+    disk.state().free = 100 << 10;
+    let cluster = Gateway::new(&disk, 0).cluster;
+    let (mut store, mut memory) = (disk.open().unwrap(), Memory::<16_384>::new());
+    let (kafka, runner) = crate::new(&mut memory, Config::new(BROKER));
+    let (mut steps, mut link) = (runner.into_steps(), Link::default());
+    steps.set_time(cluster.now(), cluster.timestamp());
+    now(steps.keep(&mut store));
+    kafka.try_send("missing", Record::new(b"stuck")).unwrap();
+    for delivered in [400, 401] {
+        while kafka.report().delivered < delivered {
+            assert!(cluster.now() < Duration::from_secs(3600), "{:?}", kafka.status());
+            while kafka.report().taken <= 400
+                && kafka.try_send(TOPIC, Record::new(&[1; 500])).is_ok()
+            {}
+            now(steps.keep(&mut store));
+            link.step(&cluster, &mut steps, true);
+        }
+        if delivered == 400 {
+            cluster.create_topic("missing", 1);
+        }
+    }
+    assert_eq!(cluster.values("missing", 0), [b"stuck"]);
+    assert_eq!(cluster.values(TOPIC, 0).len() + cluster.values(TOPIC, 1).len(), 400);
 }
 
 #[test]
@@ -60,7 +117,8 @@ struct Gateway {
 
 impl Gateway {
     fn new(disk: &Disk, record_len: usize) -> Self {
-        let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
+        let cluster =
+            Cluster::new(Settings { brokers: 1, creates_topics: false, ..Settings::default() });
         cluster.create_topic(TOPIC, PARTITIONS);
         Self { disk: disk.clone(), cluster, record_len, stored: 0 }
     }

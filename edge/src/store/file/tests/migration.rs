@@ -4,15 +4,15 @@ use super::model::{Disk, FAULTS, at_every_operation};
 use super::*;
 use crate::store::file::frame::crc;
 
-const RESERVE: &[u8] = &[0; 64 << 10];
+pub(super) const RESERVE: &[u8] = &[0; 64 << 10];
 const FORGOTTEN: u64 = 2;
 
-fn frame(kind: u8, key: u8, payload: &[u8]) -> Vec<u8> {
+pub(super) fn frame(kind: u8, key: u8, payload: &[u8]) -> Vec<u8> {
     let body = [&[kind, key], payload].concat();
     [&(body.len() as u32).to_le_bytes(), &crc(&body).to_le_bytes(), &body[..]].concat()
 }
 
-fn mark_synced(file: &mut Vec<u8>) {
+pub(super) fn mark_synced(file: &mut Vec<u8>) {
     file.extend(frame(3, 0, &(file.len() as u64).to_be_bytes()));
 }
 
