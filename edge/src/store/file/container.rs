@@ -37,8 +37,6 @@ pub(super) struct Container {
     is_full: bool,
     /// `true` if the disk may have been full since the file last shrank.
     is_space_scarce: bool,
-    /// The position at which the next compaction starts to look.
-    compaction_cursor: u64,
 }
 
 impl Container {
@@ -53,7 +51,6 @@ impl Container {
             has_saved: false,
             is_full: false,
             is_space_scarce: true,
-            compaction_cursor: 0,
         }
     }
 

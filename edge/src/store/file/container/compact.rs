@@ -9,29 +9,18 @@ use crate::store::file::table::{Entry, Segment, Splice};
 use std::io;
 use std::ops::Range;
 
-/// Unless the store is full, a compaction ends when it has read this many bytes that stay in place.
-const SCAN_BUDGET: u64 = 1 << 20;
-
 impl Container {
     /// Drops unneeded entries from the segments in which they take half of the bytes, or a sixteenth in a full store.
     pub(crate) fn compact(&mut self, mut is_needed: impl FnMut(&[u8]) -> bool) -> io::Result<()> {
-        let (mut position, mut budget, ratio, min_gain) = if self.is_full {
-            (0, u64::MAX, 16, 1)
-        } else {
-            (self.compaction_cursor, SCAN_BUDGET, 2, MIN_SEGMENT)
-        };
-        let mut runs = Runs::default();
-        while budget > 0
-            && let Some(segment) = self.next_segment(position, 0)
-        {
+        let (ratio, min_gain) = if self.is_full { (16, 1) } else { (2, MIN_SEGMENT) };
+        let (mut runs, mut position) = (Runs::default(), 0);
+        while let Some(segment) = self.next_segment(position, 0) {
             let entries = self.cache.load(&mut self.medium, segment)?.entries(segment, 0);
             let unneeded = entries.filter(|(_, entry)| !entry.bytes.is_none_or(&mut is_needed));
             let gain: u64 = unneeded.map(|(_, entry)| entry.size()).sum();
             // Short segments are merged, so that the table stays small.
             if gain * ratio >= segment.len || segment.len < 4 * PAGE {
                 runs.add(position, segment, gain);
-            } else {
-                budget = budget.saturating_sub(segment.len);
             }
             position = segment.end();
         }
@@ -40,7 +29,6 @@ impl Container {
             self.commit()?;
             self.repack(run, 0..u64::MAX, &mut is_needed)?;
         }
-        self.compaction_cursor = if budget == 0 { position } else { 0 };
         Ok(())
     }
 
