@@ -79,6 +79,28 @@ fn random_calls_survive_a_series_of_faults() {
     }
 }
 
+/// The second start reads headers that the disk does not have yet.
+#[test]
+fn a_loss_of_power_during_recovery_from_a_kill_loses_nothing() {
+    for seed in seeds().flat_map(|seed| 3 * seed..3 * seed + 3) {
+        for (kill, cut) in (0..20).flat_map(|kill| (0..20).map(move |cut| (kill, cut))) {
+            let (disk, mut expected) =
+                (Disk::new(seed << 16 | kill << 8 | cut), Expected::default());
+            let mut store = disk.open().unwrap();
+            for call in [Call::Push(20), Call::Save(0, 20), Call::Sync] {
+                store = expected.call(&disk, store, call);
+            }
+            disk.kill(store);
+            for (fault, after) in [(Fault::Kill, kill), (Fault::PowerLoss, cut)] {
+                disk.plan(fault, after as usize);
+                drop(disk.open());
+                disk.restart();
+            }
+            expected.check_restart(&mut disk.open_through_faults());
+        }
+    }
+}
+
 #[test]
 fn entries_from_push_survive_a_killed_process() {
     let disk = Disk::new(0);
