@@ -17,7 +17,9 @@
 )]
 mod fast;
 
-#[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
+#[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4"))]
 pub(crate) use fast::MATCH_TABLE_BITS;
-#[cfg(any(feature = "gzip", feature = "zstd"))]
+#[cfg(feature = "gzip")]
 pub(crate) use fast::{MAX_PIECES, SEARCH_BITS, SEARCH_WAYS};
+#[cfg(feature = "zstd")]
+pub(crate) use fast::{ZSTD_HASHES, ZSTD_LITERALS, ZSTD_SEQUENCES};

@@ -46,21 +46,21 @@ fn known_data_is_compressed_to_known_sizes() {
     let counters = (0..3_000u32).flat_map(|index| (1_700_000_000 + index * 70).to_le_bytes());
     for (name, data, expected) in [
         ("a line", lines(1), [48, 48, 37, 37, 43, 50]),
-        ("ten lines", lines(10), [111, 114, 106, 109, 127, 147]),
-        ("a thousand lines", lines(1_000), [3259, 3910, 4153, 5431, 6415, 6832]),
-        ("letters", random.bytes(2_000, 26), [1239, 1236, 1239, 1230, 2015, 2025]),
-        ("bits", random.bytes(3_000, 2), [533, 512, 958, 850, 1098, 1148]),
+        ("ten lines", lines(10), [111, 114, 99, 99, 127, 147]),
+        ("a thousand lines", lines(1_000), [3259, 3910, 2841, 3287, 6415, 6832]),
+        ("letters", random.bytes(2_000, 26), [1239, 1236, 1219, 1219, 2015, 2025]),
+        ("bits", random.bytes(3_000, 2), [533, 512, 142, 157, 1098, 1148]),
         (
             "small numbers more often than large ones",
             skewed.collect(),
-            [24901, 24769, 25048, 24795, 30015, 30026],
+            [24901, 24769, 24743, 24743, 30015, 30026],
         ),
-        ("counters", counters.collect(), [8887, 8887, 8927, 8927, 12015, 12025]),
-        ("repetitions", repetitions(100_000), [55290, 65954, 51153, 65847, 69591, 72560]),
+        ("counters", counters.collect(), [8887, 8887, 8875, 8875, 12015, 12025]),
+        ("repetitions", repetitions(100_000), [55290, 65954, 53052, 55346, 69591, 72560]),
         (
             "noise, then repetitions",
             [random.bytes(40_000, 256), repetitions(9_000)].concat(),
-            [44942, 46262, 44849, 46170, 46436, 44979],
+            [44942, 46262, 45477, 45580, 46436, 44979],
         ),
     ] {
         let encoders: [&mut dyn Compress; 6] = [

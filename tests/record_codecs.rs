@@ -419,6 +419,11 @@ fn compressed_batches_say_how_much_room_they_need() {
         assert!(packed.records().is_err());
         let error = packed.decompress_into(&mut vec![0; room]).unwrap_err();
         assert!(error.needed().is_some_and(|need| need > room), "{error}");
+        for source in [&packed, &batch] {
+            let mut copy = [0xa5; 1_000];
+            let size = source.decompress_using(Lz4::STANDARD, &mut copy).unwrap();
+            assert_eq!(&copy[..size], batch.bytes());
+        }
         let body = batch.body().len();
         assert_eq!(packed.records_with(&mut []).unwrap_err().needed(), Some(body));
         let mut buffer = vec![0; body];

@@ -177,10 +177,64 @@ fn the_reference_reads_what_is_compressed() {
                 let size = encoder.compress(&data, &mut out).unwrap();
                 let read = zstd::bulk::decompress(&out[..size], len).unwrap();
                 assert!(read == data, "{len} bytes of {kind}");
-                assert!(size <= len + len / 1_000 + 20, "{len} bytes of {kind}: {size}");
+                let block = if cfg!(kafka_codec_small) { 2 * KB } else { 16 * KB };
+                assert!(size <= len + len / block * 3 + 20, "{len} bytes of {kind}: {size}");
             }
         }
     }
+}
+
+/// Compresses `data`, checks that both decoders restore it, and returns the compressed size.
+fn round_trip(data: &[u8]) -> usize {
+    let (mut packed, mut out) = (vec![0xa5; 2 * data.len() + 100], vec![0xa5; data.len()]);
+    let size = ZstdEncoder::small().compress(data, &mut packed).unwrap();
+    // The streaming decoder keeps only the window that the frame declares.
+    assert!(zstd::decode_all(&packed[..size]).unwrap() == data);
+    assert_eq!(ZstdDecoder::new().decompress(&packed[..size], &mut out), Ok(data.len()));
+    assert!(out == data);
+    size
+}
+
+#[test]
+fn matches_reach_as_far_as_the_window() {
+    let (_, noise) = &inputs(300)[0];
+    let size = |distance: usize| round_trip(&[noise, &vec![0; distance - 300][..], noise].concat());
+    assert!(size(2048 * KB - 1) + 200 < size(2048 * KB + 1));
+}
+
+#[test]
+fn alphabets_of_all_sizes_round_trip() {
+    let mut random = Random(1);
+    for symbols in 1..=256 {
+        let data: Vec<_> = (0..1_200).map(|_| random.below(symbols) as u8).collect();
+        let size = round_trip(&data);
+        assert!(symbols > 128 || size < data.len(), "{symbols} symbols: {size}");
+    }
+}
+
+#[test]
+fn text_after_noise_is_compressed() {
+    let inputs = inputs(60_000);
+    let (noise, text) = (&inputs[0].1[..], &inputs[4].1[..]);
+    let apart = round_trip(noise) + round_trip(text);
+    assert!(round_trip(&[noise, text].concat()) < apart + text.len() / 20);
+}
+
+#[test]
+fn output_does_not_depend_on_earlier_input() {
+    let mut used = ZstdEncoder::small();
+    for (kind, data) in [20_000, 300, 3_000].into_iter().flat_map(inputs) {
+        let (mut out, mut expected) = (vec![0xa5; 30_000], vec![0x5a; 30_000]);
+        let size = ZstdEncoder::small().compress(&data, &mut expected).unwrap();
+        assert_eq!(used.compress(&data, &mut out), Ok(size), "{kind}");
+        assert!(out[..size] == expected[..size], "{kind}");
+    }
+}
+
+#[test]
+fn working_memory_is_as_documented() {
+    assert_eq!(size_of::<ZstdDecoder>() / KB, 7);
+    assert_eq!(size_of::<ZstdEncoder>() / KB, if cfg!(kafka_codec_small) { 7 } else { 88 });
 }
 
 /// Changes some bytes of frames, and compares the results with the reference implementation.

@@ -23,14 +23,16 @@ mod lz4;
 #[cfg(feature = "lz4")]
 mod lz4_block;
 #[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
+mod prefix;
+#[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4"))]
 mod repeats;
-#[cfg(any(feature = "gzip", feature = "zstd"))]
+#[cfg(feature = "gzip")]
 mod search;
 #[cfg(feature = "snappy")]
 mod snappy;
 #[cfg(feature = "snappy")]
 mod snappy_block;
-#[cfg(any(feature = "gzip", feature = "zstd"))]
+#[cfg(feature = "gzip")]
 mod split;
 #[cfg(any(feature = "gzip", feature = "lz4"))]
 mod unpacker;
@@ -67,7 +69,7 @@ use crate::error::{BatchFault, Error, ErrorKind, Result};
 ///
 /// # Other libraries
 /// Implement this trait and [`Compress`] to use a codec from elsewhere. On servers, the reference implementation
-/// of Zstandard is several times as fast as that of this crate:
+/// of Zstandard is about 1.5 times as fast as that of this crate:
 ///
 /// ```
 /// use kafka_codec::record::*;
@@ -154,7 +156,7 @@ pub trait Compress {
 
     /// Compresses `input` to the start of `output`, and returns the compressed size.
     ///
-    /// Any `output` that is large enough gives the same result.
+    /// Any `output` that is large enough gives the same result. The bytes after it can change too.
     ///
     /// # Errors
     /// - [`ErrorKind::BufferTooSmall`] with a size of `output` that is enough for this `input`.
@@ -314,8 +316,19 @@ impl<'a> RecordBatch<'a> {
     /// The errors of [`Decompress::decompress`]. The size in [`ErrorKind::BufferTooSmall`] includes the
     /// header.
     pub fn decompress_into(&self, output: &mut [u8]) -> Result<usize> {
-        let mut compression = self.compression();
-        self.rewrite(Compression::None, output, |body, out| compression.decompress(body, out))
+        self.decompress_using(self.compression(), output)
+    }
+
+    /// Does the same as [`decompress_into`](Self::decompress_into), with a codec of your choice. It must be able to
+    /// read the [`compression`](Self::compression) of this batch. It is not used if the batch is not compressed.
+    ///
+    /// # Errors
+    /// The errors of [`decompress_into`](Self::decompress_into).
+    pub fn decompress_using(&self, mut codec: impl Decompress, output: &mut [u8]) -> Result<usize> {
+        self.rewrite(Compression::None, output, |body, out| match self.compression() {
+            Compression::None => put(body, out),
+            _ => codec.decompress(body, out),
+        })
     }
 
     fn rewrite(

@@ -29,16 +29,26 @@ macro_rules! shortcut {
 
 /// Compressors look for repeated bytes with a hash table of 2 to the power of `MATCH_TABLE_BITS` entries. The
 /// table takes 8 KB of stack.
-#[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
+#[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4"))]
 pub(crate) const MATCH_TABLE_BITS: u32 = 12;
 
-/// To make the output small, compressors remember `SEARCH_WAYS` positions for each of 2 to the power of
+/// To make the output small, gzip remembers `SEARCH_WAYS` positions for each of 2 to the power of
 /// `SEARCH_BITS` hashes. This takes 64 KB.
-#[cfg(any(feature = "gzip", feature = "zstd"))]
+#[cfg(feature = "gzip")]
 pub(crate) const SEARCH_BITS: u32 = 12;
-#[cfg(any(feature = "gzip", feature = "zstd"))]
+#[cfg(feature = "gzip")]
 pub(crate) const SEARCH_WAYS: usize = 8;
 
-/// The maximum number of matches in a block that has codes of its own. This takes 24 KB.
-#[cfg(any(feature = "gzip", feature = "zstd"))]
+/// The maximum number of matches in a block of gzip. This takes 24 KB.
+#[cfg(feature = "gzip")]
 pub(crate) const MAX_PIECES: usize = 4096;
+
+/// The number of entries in each of Zstandard's two hash tables. Together they take 48 KB.
+#[cfg(feature = "zstd")]
+pub(crate) const ZSTD_HASHES: usize = 8192;
+
+/// The maximum numbers of literals and sequences in a block of Zstandard. Together they take 40 KB.
+#[cfg(feature = "zstd")]
+pub(crate) const ZSTD_LITERALS: usize = 16384;
+#[cfg(feature = "zstd")]
+pub(crate) const ZSTD_SEQUENCES: usize = 3072;

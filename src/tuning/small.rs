@@ -28,16 +28,26 @@ macro_rules! shortcut {
 
 /// Compressors look for repeated bytes with a hash table of 2 to the power of `MATCH_TABLE_BITS` entries. The
 /// table takes 4 KB of stack. With 8 KB, the output would be about 3 % smaller.
-#[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
+#[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4"))]
 pub(crate) const MATCH_TABLE_BITS: u32 = 11;
 
-/// To make the output small, compressors remember `SEARCH_WAYS` positions for each of 2 to the power of
+/// To make the output small, gzip remembers `SEARCH_WAYS` positions for each of 2 to the power of
 /// `SEARCH_BITS` hashes. This takes 4 KB.
-#[cfg(any(feature = "gzip", feature = "zstd"))]
+#[cfg(feature = "gzip")]
 pub(crate) const SEARCH_BITS: u32 = 9;
-#[cfg(any(feature = "gzip", feature = "zstd"))]
+#[cfg(feature = "gzip")]
 pub(crate) const SEARCH_WAYS: usize = 4;
 
-/// The maximum number of matches in a block that has codes of its own. This takes 3 KB.
-#[cfg(any(feature = "gzip", feature = "zstd"))]
+/// The maximum number of matches in a block of gzip. This takes 3 KB.
+#[cfg(feature = "gzip")]
 pub(crate) const MAX_PIECES: usize = 512;
+
+/// The number of entries in each of Zstandard's two hash tables. Together they take 3 KB.
+#[cfg(feature = "zstd")]
+pub(crate) const ZSTD_HASHES: usize = 512;
+
+/// The maximum numbers of literals and sequences in a block of Zstandard. Together they take 4 KB.
+#[cfg(feature = "zstd")]
+pub(crate) const ZSTD_LITERALS: usize = 2048;
+#[cfg(feature = "zstd")]
+pub(crate) const ZSTD_SEQUENCES: usize = 256;

@@ -1,8 +1,8 @@
 //! Chooses Huffman codes for all compressors.
 
 /// Sets the length of the code for each symbol, by the number of times that it occurs. A symbol that does
-/// not occur gets no code, and the length 0. No code is longer than `max_bits`. There must be at least two
-/// symbols that occur, and at most 2^`max_bits`.
+/// not occur gets no code, and the length 0. No code is longer than `max_bits`, which is at most 15. There must
+/// be at least two symbols that occur, and at most 2^`max_bits`.
 ///
 /// A code of n bits takes one part in 2^n of a space that all codes fill together. Each symbol first gets a
 /// bit less than its share. The rest goes to those that save most by a shorter code. On average, the codes
@@ -16,7 +16,7 @@ pub(super) fn choose(counts: &[u16], max_bits: u32, lengths: &mut [u8]) {
     for (length, count) in lengths.iter_mut().zip(counts) {
         *length = 0;
         if *count > 0 {
-            let share = (u64::from(*count) * u64::from(shared) / u64::from(total.max(1))) as u32;
+            let share = u32::from(*count) * shared / total.max(1);
             // The length of the highest power of two that is not above the share.
             let size_bits = share.max(1).ilog2();
             *length = (max_bits - size_bits) as u8;

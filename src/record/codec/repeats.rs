@@ -1,9 +1,10 @@
-//! Finds repeated bytes for all compressors. A *match* is a sequence of bytes that occurs earlier
+//! Finds repeated bytes for gzip, Snappy and LZ4. A *match* is a sequence of bytes that occurs earlier
 //! in the input too. The bytes between two matches are *literals*.
 //!
 //! A table stores where in the input each hash occurred last. It is the largest part of the memory that
 //! compressing needs.
 
+use super::prefix::common_length;
 use crate::tuning::MATCH_TABLE_BITS;
 
 /// Matches must not start in the last 12 bytes of the input, nor include the last 5. LZ4 requires
@@ -99,18 +100,4 @@ fn word(input: &[u8], position: usize) -> Option<u64> {
 #[inline(always)]
 const fn hash(word: u64) -> usize {
     ((word << 24).wrapping_mul(0x9e37_79b1_85eb_ca87) >> (u64::BITS - MATCH_TABLE_BITS)) as usize
-}
-
-/// Returns the length of the common prefix of `a` and `b`.
-pub(super) fn common_length(a: &[u8], b: &[u8]) -> usize {
-    let mut length = 0;
-    for (a, b) in a.as_chunks().0.iter().zip(b.as_chunks().0) {
-        let difference = u64::from_le_bytes(*a) ^ u64::from_le_bytes(*b);
-        if difference != 0 {
-            return length + difference.trailing_zeros() as usize / 8;
-        }
-        length += size_of::<u64>();
-    }
-    let rest = a.iter().zip(b).skip(length);
-    length + rest.take_while(|(a, b)| a == b).count()
 }

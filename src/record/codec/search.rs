@@ -1,7 +1,8 @@
 //! Finds long matches, for compressors whose output must be small. `repeats` finds shorter ones in less
 //! time.
 
-use super::repeats::{Repeat, common_length};
+use super::prefix::common_length;
+use super::repeats::Repeat;
 use crate::tuning::{SEARCH_BITS, SEARCH_WAYS};
 
 /// The bytes that are hashed, which is also the minimum length of a match.

@@ -1,5 +1,5 @@
-//! Splits input into blocks, and these into literals and matches, for the compressors of gzip and Zstandard.
-//! They need a complete block before they can write it, since its codes depend on all of it.
+//! Splits input into blocks, and these into literals and matches, for the compressor of gzip.
+//! It needs a complete block before it can write it, since its codes depend on all of it.
 
 use super::repeats::{Repeat, Repeats};
 use super::search::{self, Search};
@@ -8,10 +8,6 @@ use crate::tuning::{MAX_PIECES, SEARCH_BITS, SEARCH_WAYS};
 /// A block ends when it has at least this number of bytes, and no piece has more literals. So all numbers in a
 /// block fit in a `u16`.
 pub(super) const BLOCK: usize = 0x7000;
-
-/// All blocks except the last have at least this number of bytes, since a match has at least 4.
-#[cfg(feature = "zstd")]
-pub(super) const MIN_BLOCK: usize = if 4 * MAX_PIECES < BLOCK { 4 * MAX_PIECES } else { BLOCK };
 
 /// Contains the working memory.
 pub(super) struct Splitter {

@@ -2,22 +2,31 @@
 
 mod backward_bits;
 mod block;
+mod codes;
+mod distances;
 mod encoder;
 mod frame;
 mod fse;
+mod fse_encoder;
 mod huffman;
+mod huffman_encoder;
 mod literals;
 mod literals_encoder;
+mod matcher;
+mod output;
 mod sequences;
+mod sequences_encoder;
+mod splitter;
 
-use super::split::Splitter;
 use super::{Compress, Decompress, copy, malformed};
 use crate::error::Result;
 use crate::record::Compression;
 use crate::record::builder::too_small;
 use block::Decoder;
 use core::fmt;
+use distances::Distances;
 use frame::{Block, Frame};
+use splitter::Splitter;
 use twox_hash::xxhash64::Hasher as XxHash64;
 
 /// Decompresses Zstandard. Contains the working memory, which takes 7 KB.
@@ -30,18 +39,22 @@ pub struct ZstdDecoder {
 
 /// Compresses to Zstandard. Contains the working memory, which takes 88 KB, or 7 KB on microcontrollers.
 pub struct ZstdEncoder {
+    is_fast: bool,
+    tables: matcher::Tables,
     splitter: Splitter,
 }
 
 impl ZstdEncoder {
-    /// Takes time to find long repetitions, so that the output is small.
+    /// Compresses about as well as the reference implementation at its default level. On microcontrollers, this holds
+    /// for input of a few KB.
     pub const fn small() -> Self {
-        Self { splitter: Splitter::new(false) }
+        Self { is_fast: false, tables: matcher::Tables::new(), splitter: Splitter::new() }
     }
 
-    /// Compresses about twice as fast as [`small`](Self::small). The output is up to 25 % larger.
+    /// Takes about a fifth less time than [`small`](Self::small). The output is typically up to 10 % larger, and more
+    /// if repetitions are over 64 KB apart.
     pub const fn fast() -> Self {
-        Self { splitter: Splitter::new(true) }
+        Self { is_fast: true, tables: matcher::Tables::new(), splitter: Splitter::new() }
     }
 }
 
@@ -56,7 +69,7 @@ impl ZstdDecoder {
     fn decompress_frame(&mut self, input: &mut &[u8], output: &mut [u8]) -> Option<usize> {
         let mut frame = Frame::open(input)?;
         self.decoder.reset();
-        let mut len = 0;
+        let (mut len, mut distances) = (0, Distances::INITIAL);
         loop {
             *input = frame.rest;
             match frame.next_block()? {
@@ -68,7 +81,9 @@ impl ZstdDecoder {
                     output.get_mut(len..)?.get_mut(..count)?.fill(byte);
                     len += count;
                 }
-                Block::Compressed(block) => len = self.decoder.decompress(block, output, len)?,
+                Block::Compressed(block) => {
+                    len = self.decoder.decompress(block, output, len, &mut distances)?
+                }
                 Block::End => break,
             }
         }
@@ -121,8 +136,7 @@ impl fmt::Debug for ZstdDecoder {
 
 impl fmt::Debug for ZstdEncoder {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let is_fast = self.splitter.is_fast();
-        f.debug_struct("ZstdEncoder").field("is_fast", &is_fast).finish_non_exhaustive()
+        f.debug_struct("ZstdEncoder").field("is_fast", &self.is_fast).finish_non_exhaustive()
     }
 }
 
@@ -150,7 +164,12 @@ impl Compress for ZstdEncoder {
     }
 
     fn compress(&mut self, input: &[u8], output: &mut [u8]) -> Result<usize> {
-        let size = encoder::compress(input, &mut self.splitter, output);
+        let size = match self.is_fast {
+            true => encoder::compress::<true>(input, &mut self.tables, &mut self.splitter, output),
+            false => {
+                encoder::compress::<false>(input, &mut self.tables, &mut self.splitter, output)
+            }
+        };
         size.ok_or_else(|| too_small(encoder::max_len(input.len()), output.len()))
     }
 }

@@ -1,34 +1,29 @@
 //! Compressed blocks (RFC 8878, 3.1.1.3 and 3.1.1.5).
 
-use super::super::copy::repeat;
+use super::distances::Distances;
 use super::frame::MAX_BLOCK;
-use super::huffman;
 use super::literals::Section;
-use super::sequences::{Sequence, Sequences, Tables};
+use super::output::Output;
+use super::sequences::{Sequences, Tables};
+use super::{fse, huffman};
 
 /// Reads the blocks of a frame. Keeps the tables that later blocks can use again. The output is the window, so this
 /// contains no decompressed bytes.
 pub(super) struct Decoder {
     literals: huffman::Table,
     sequences: Tables,
-    /// The last distances, starting with the latest.
-    distances: [u32; 3],
 }
-
-/// The last distances at the start of a frame.
-pub(super) const FIRST_DISTANCES: [u32; 3] = [1, 4, 8];
 
 impl Decoder {
     pub(super) const fn new() -> Self {
-        let (literals, sequences) = (huffman::Table::new(), Tables::new());
-        Self { literals, sequences, distances: FIRST_DISTANCES }
+        let (literals, sequences) = (huffman::Table::new(), [const { fse::Table::new() }; 3]);
+        Self { literals, sequences }
     }
 
     /// Prepares for a new frame.
     pub(super) fn reset(&mut self) {
         self.literals.clear();
-        self.sequences.clear();
-        self.distances = FIRST_DISTANCES;
+        self.sequences.iter_mut().for_each(fse::Table::clear);
     }
 
     /// Decompresses a block to `output`, after the `start` bytes that earlier blocks of the frame have
@@ -38,25 +33,15 @@ impl Decoder {
         block: &[u8],
         output: &mut [u8],
         start: usize,
+        distances: &mut Distances,
     ) -> Option<usize> {
         let most = output.len().min(start + MAX_BLOCK);
         let output = output.get_mut(..most)?;
         let (section, rest) = Section::split(block)?;
-        let mut literals = section.decoder(&mut self.literals)?;
-        let mut sequences = Sequences::new(&mut self.sequences, rest)?;
-        let (mut at, mut literals_left) = (start, section.count);
-        for sequence in &mut sequences {
-            let distance = next_distance(&mut self.distances, &sequence) as usize;
-            literals_left = literals_left.checked_sub(sequence.literals)?;
-            literals.read(output.get_mut(at..)?.get_mut(..sequence.literals)?)?;
-            at += sequence.literals;
-            repeat(output, at, sequence.length, distance)?;
-            at += sequence.length;
-        }
-        sequences.finish()?;
-        literals.read(output.get_mut(at..)?.get_mut(..literals_left)?)?;
-        literals.finish()?;
-        Some(at + literals_left)
+        let mut output = Output::new(output, start, section.count)?;
+        section.decode(&mut self.literals, output.literals()?)?;
+        let sequences = Sequences::new(&mut self.sequences, rest)?;
+        execute(sequences, distances, output)
     }
 
     /// Returns the decompressed size of a block, without decompressing it. If the block is malformed, or
@@ -77,22 +62,18 @@ impl Decoder {
     }
 }
 
-/// Returns the distance of a match, and adds it to the last distances.
-pub(super) fn next_distance(last: &mut [u32; 3], sequence: &Sequence) -> u32 {
-    let [first, second, third] = *last;
-    // Without literals, the latest distance would continue the match before, so the codes mean others.
-    let code = match sequence.offset {
-        code @ ..=3 => code + u32::from(sequence.literals == 0),
-        offset => {
-            *last = [offset - 3, first, second];
-            return offset - 3;
-        }
-    };
-    *last = match code {
-        1 => [first, second, third],
-        2 => [second, first, third],
-        3 => [third, first, second],
-        _ => [first.wrapping_sub(1), first, second],
-    };
-    last[0]
+/// Writes the content of a block, and returns the position after it.
+// Not inlined, so that the loop has all registers.
+#[inline(never)]
+fn execute(
+    mut sequences: Sequences<'_>,
+    distances: &mut Distances,
+    mut output: Output<'_>,
+) -> Option<usize> {
+    for sequence in &mut sequences {
+        let distance = distances.decode(sequence.offset, sequence.literals > 0);
+        output.append(sequence.literals, sequence.length, distance as usize)?;
+    }
+    sequences.finish()?;
+    output.finish()
 }

@@ -98,6 +98,7 @@ impl<'a> Frame<'a> {
     }
 }
 
-fn little_endian(bytes: &[u8]) -> u64 {
+/// Returns the number in up to 8 bytes.
+pub(super) fn little_endian(bytes: &[u8]) -> u64 {
     bytes.iter().rev().fold(0, |value, byte| value << 8 | u64::from(*byte))
 }

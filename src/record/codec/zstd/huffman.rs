@@ -1,34 +1,36 @@
 //! Huffman codes of literals (RFC 8878, 4.2).
 
-use super::super::bit_writer::BitWriter;
 use super::backward_bits::BackwardBits;
 use super::fse;
 
 /// The maximum length of a code in bits.
 pub(super) const MAX_BITS: usize = 11;
 /// The maximum accuracy of the table that decodes weights.
-const MAX_WEIGHT_ACCURACY: u32 = 6;
+pub(super) const MAX_WEIGHT_ACCURACY: u32 = 6;
+/// The maximum size of FSE-coded weights. A header above this counts weights of 4 bits each.
+pub(super) const MAX_CODED_WEIGHTS: u8 = 127;
+/// The number of symbols that can be decoded after one refill.
+const GROUP: usize = BackwardBits::CAPACITY as usize / MAX_BITS;
 
 /// A decoding table. It takes 4 KB.
 pub(super) struct Table {
-    /// The length of the longest code. 0 if the table has not been filled yet.
-    max_bits: u32,
-    /// For the next `max_bits` bits, the symbol in the lower byte and the length of its code in the upper.
-    entries: [u16; 1 << MAX_BITS],
+    is_filled: bool,
+    /// For the next `MAX_BITS` bits, the symbol and the length of its code.
+    entries: [[u8; 2]; 1 << MAX_BITS],
 }
 
 impl Table {
     pub(super) const fn new() -> Self {
-        Self { max_bits: 0, entries: [0; 1 << MAX_BITS] }
+        Self { is_filled: false, entries: [[0; 2]; 1 << MAX_BITS] }
     }
 
     pub(super) const fn is_empty(&self) -> bool {
-        self.max_bits == 0
+        !self.is_filled
     }
 
     /// Marks the table as not filled.
     pub(super) fn clear(&mut self) {
-        self.max_bits = 0;
+        self.is_filled = false;
     }
 
     /// Reads the description of a table. Returns the bytes after it, or `None` if it is malformed.
@@ -36,59 +38,94 @@ impl Table {
         // The last weight is not stored.
         let mut weights = [0; 256];
         let (count, rest) = read_weights(input, weights.split_last_mut()?.1)?;
-        let used = weights.get_mut(..=count)?;
-        let sum: usize = used.iter().map(|weight| 1 << weight >> 1).sum();
+        let weights = weights.get_mut(..=count)?;
+        // A symbol takes 2^(weight - 1) units of the table, or none for the weight 0.
+        let mut counts = [0; MAX_BITS + 1];
+        for weight in &*weights {
+            *counts.get_mut(usize::from(*weight))? += 1;
+        }
+        let sum: usize =
+            counts.iter().skip(1).enumerate().map(|(shift, count)| count << shift).sum();
         // The last weight fills the sum up to the next power of two.
-        let max_bits = usize::BITS - sum.leading_zeros();
+        let max_bits = sum.checked_ilog2()? as usize + 1;
         let missing = (1 << max_bits) - sum;
-        if sum == 0 || max_bits as usize > MAX_BITS || !missing.is_power_of_two() {
-            return None;
-        }
-        *used.last_mut()? = missing.trailing_zeros() as u8 + 1;
+        let last = missing.trailing_zeros() as u8 + 1;
+        *weights.last_mut()? = last;
+        *counts.get_mut(usize::from(last))? += 1;
         // The longest codes have the weight 1.
-        if !used.contains(&1) {
+        if max_bits > MAX_BITS || !missing.is_power_of_two() || counts[1] == 0 {
             return None;
         }
-        self.build(used, max_bits)?;
+        self.build(weights, &counts, max_bits)?;
         Some(rest)
     }
 
-    /// Fills the table. Each symbol takes 2^(weight - 1) entries. Those with a low weight, which have long
-    /// codes, come first. A weight of 0 takes none.
-    fn build(&mut self, weights: &[u8], max_bits: u32) -> Option<()> {
-        let mut starts = [0; MAX_BITS + 2];
-        for weight in weights {
-            *starts.get_mut(usize::from(*weight) + 1)? += 1 << weight >> 1;
+    /// Fills the table, given the number of symbols with each weight. Low weights, which have long codes, come first.
+    fn build(&mut self, weights: &[u8], counts: &[usize], max_bits: usize) -> Option<()> {
+        let unit = 1 << (MAX_BITS - max_bits);
+        let (mut starts, mut end) = ([0; MAX_BITS + 1], 0);
+        for (shift, (start, count)) in starts.iter_mut().zip(counts).skip(1).enumerate() {
+            *start = end;
+            end += count * (unit << shift);
         }
-        let mut sum = 0;
-        for start in &mut starts {
-            sum += *start;
-            *start = sum;
-        }
-        for (symbol, weight) in weights.iter().enumerate() {
+        for (symbol, weight) in weights.iter().enumerate().filter(|(_, weight)| **weight > 0) {
             let start = starts.get_mut(usize::from(*weight))?;
-            let end = *start + (1 << weight >> 1);
-            let length = max_bits + 1 - u32::from(*weight);
-            self.entries.get_mut(*start..end)?.fill((length << 8) as u16 | symbol as u16);
+            let end = *start + (unit << (weight - 1));
+            self.entries.get_mut(*start..end)?.fill([symbol as u8, max_bits as u8 + 1 - weight]);
             *start = end;
         }
-        self.max_bits = max_bits;
+        self.is_filled = true;
         Some(())
     }
 
-    /// Decodes a symbol.
-    pub(super) fn symbol(&self, bits: &mut BackwardBits<'_>) -> u8 {
-        let index = bits.peek(self.max_bits) as usize % self.entries.len();
-        let [symbol, length] = self.entries.get(index).copied().unwrap_or_default().to_le_bytes();
-        bits.skip(length.into());
-        symbol
+    /// Fills `out` with the symbols of a stream. Returns `None` if the stream has more or fewer.
+    pub(super) fn decode(&self, mut bits: BackwardBits<'_>, out: &mut [u8]) -> Option<()> {
+        let (groups, rest) = out.as_chunks_mut::<GROUP>();
+        for group in groups {
+            self.decode_group(&mut bits, group);
+        }
+        self.decode_group(&mut bits, rest);
+        bits.is_finished().then_some(())
+    }
+
+    /// Decodes two streams like [`decode`](Self::decode). Each code depends on the length of the one before, so
+    /// alternating between streams lets the processor work on both at once.
+    pub(super) fn decode_pair(
+        &self,
+        streams: [&[u8]; 2],
+        outputs: (&mut [u8], &mut [u8]),
+    ) -> Option<()> {
+        let (mut first, mut second) =
+            (BackwardBits::new(streams[0])?, BackwardBits::new(streams[1])?);
+        let groups = outputs.0.as_chunks_mut::<GROUP>().0.iter_mut();
+        let groups = groups.zip(outputs.1.as_chunks_mut::<GROUP>().0);
+        let done = groups.len() * GROUP;
+        for (a, b) in groups {
+            self.decode_group(&mut first, a);
+            self.decode_group(&mut second, b);
+        }
+        self.decode(first, outputs.0.get_mut(done..)?)?;
+        self.decode(second, outputs.1.get_mut(done..)?)
+    }
+
+    tuned! {
+        /// Decodes up to [`GROUP`] symbols.
+        fn decode_group(&self, bits: &mut BackwardBits<'_>, out: &mut [u8]) {
+            bits.refill();
+            for byte in out {
+                if let Some([symbol, length]) = self.entries.get(bits.peek(MAX_BITS as u32)) {
+                    *byte = *symbol;
+                    bits.skip((*length).into());
+                }
+            }
+        }
     }
 }
 
 /// Reads weights to the start of `weights`. Returns their number, and the bytes after them.
 fn read_weights<'a>(input: &'a [u8], weights: &mut [u8]) -> Option<(usize, &'a [u8])> {
     let (header, rest) = input.split_first()?;
-    if let Some(count) = header.checked_sub(127) {
+    if let Some(count @ 1..) = header.checked_sub(MAX_CODED_WEIGHTS) {
         let count = usize::from(count);
         let (bytes, rest) = rest.split_at_checked(count.div_ceil(2))?;
         for (pair, byte) in weights.get_mut(..count)?.chunks_mut(2).zip(bytes) {
@@ -109,52 +146,30 @@ fn read_weights<'a>(input: &'a [u8], weights: &mut [u8]) -> Option<(usize, &'a [
         return None;
     }
     for (index, weight) in weights.iter_mut().enumerate() {
-        *weight = state.symbol(&table) as u8;
+        *weight = state.symbol() as u8;
         if bits.is_overrun() {
             return Some((index + 1, rest));
         }
+        bits.refill();
         state.advance(&table, &mut bits);
         core::mem::swap(&mut state, &mut other);
     }
     None
 }
 
-/// The probabilities of weights when compressing, and their description (RFC 8878, 4.1.1). They are fixed, and
-/// fit text best.
-const WEIGHT_PROBABILITIES: [i8; 12] = [26, 6, 6, 6, 6, 5, 3, 2, 1, 1, 1, 1];
-const WEIGHT_TABLE: [u8; 6] = [0xb1, 0x9d, 0x73, 0xce, 0x38, 0xe9];
+#[cfg(test)]
+mod tests {
+    use super::super::fse_encoder::describe;
+    use super::*;
 
-pub(super) fn weight_encoder() -> fse::Encoder {
-    fse::Encoder::new(&WEIGHT_PROBABILITIES, MAX_WEIGHT_ACCURACY)
-}
-
-/// Writes the description of a table with codes of these lengths, and returns its size.
-pub(super) fn put_weights(
-    lengths: &[u8; 256],
-    encoder: &fse::Encoder,
-    out: &mut [u8],
-) -> Option<usize> {
-    let max_bits = *lengths.iter().max()?;
-    let weight = |length: &u8| if *length == 0 { 0 } else { usize::from(max_bits + 1 - length) };
-    // The last weight is not stored.
-    let last = lengths.iter().rposition(|length| *length > 0)?;
-    let mut weights = lengths.get(..last)?.iter().map(weight).rev();
-    let (header, out) = out.split_first_mut()?;
-    let (table, out) = out.split_first_chunk_mut()?;
-    *table = WEIGHT_TABLE;
-    let mut bits = BitWriter::new(out);
-    // Two states take turns. They are written from the last weight to the first.
-    let mut state = encoder.last(weights.next()?)?;
-    let mut other = encoder.last(weights.next()?)?;
-    for weight in weights {
-        state = encoder.before(weight, state, &mut bits)?;
-        core::mem::swap(&mut state, &mut other);
+    #[test]
+    fn header_127_is_the_size_of_coded_weights() {
+        // With this table each weight takes 4 bits, as long as the stream has only zeros.
+        let probabilities = &[2, 30];
+        let mut input = [0; 128];
+        describe(fse::Distribution { probabilities, accuracy: 5 }, &mut input[1..]).unwrap();
+        (input[0], input[127]) = (127, 1);
+        let (count, rest) = read_weights(&input, &mut [0; 255]).unwrap();
+        assert!(count > 240 && rest.is_empty(), "{count}");
     }
-    encoder.put_first(state, &mut bits)?;
-    encoder.put_first(other, &mut bits)?;
-    bits.put(1, 1)?;
-    let len = WEIGHT_TABLE.len() + bits.finish()?;
-    // Larger numbers stand for another format.
-    *header = u8::try_from(len).ok().filter(|len| *len < 128)?;
-    Some(1 + len)
 }
