@@ -123,6 +123,9 @@ fn batches(root: &Path, corpus: &Path) -> io::Result<()> {
                         _ => continue,
                     };
                     seeds.push(("record_compressed", [&[codec], batch.body()].concat()));
+                    if let Some(frame) = batch.body().strip_prefix(b"\x28\xb5\x2f\xfd") {
+                        seeds.push(("zstd_reference", frame.to_vec()));
+                    }
                     let is_lz4 = batch.compression() == Compression::Lz4;
                     let front = [is_lz4.into(), batch.record_count() as u8, 2, 1, 9];
                     seeds.push(("record_unpacked", [&front, batch.body()].concat()));
