@@ -56,32 +56,51 @@ use table as imp;
 mod hardware {
     use crc_fast::{CrcAlgorithm, Digest};
 
+    /// Continues `crc` with the crate crc32c, if that is the faster one for `bytes` on this processor.
+    // Without AVX-512, crc-fast takes up to 1.5 times as long from 128 bytes on. With it, and on aarch64, crc-fast has
+    // code for vector instructions that crc32c lacks.
+    #[cfg_attr(not(target_arch = "x86_64"), allow(unused_variables))]
+    #[inline]
+    fn by_crc32c(algorithm: CrcAlgorithm, crc: u32, bytes: &[u8]) -> Option<u32> {
+        #[cfg(target_arch = "x86_64")]
+        {
+            extern crate std;
+            if algorithm == CrcAlgorithm::Crc32Iscsi
+                && bytes.len() >= 128
+                && !std::is_x86_feature_detected!("avx512vl")
+            {
+                return Some(crc32c::crc32c_append(crc, bytes));
+            }
+        }
+        None
+    }
+
     macro_rules! digests { ($($name:ident: $algorithm:ident;)*) => { $(
-        /// Stores only the state, since a `Digest` is large.
+        /// Stores only the checksum so far, since a `Digest` is large.
         #[derive(Clone, Debug)]
-        pub(super) struct $name(u64);
+        pub(super) struct $name(u32);
 
         impl $name {
             pub(super) fn new() -> Self {
-                Self(Digest::new(CrcAlgorithm::$algorithm).get_state())
+                Self(0)
             }
 
             pub(super) fn of(bytes: &[u8]) -> u32 {
-                crc_fast::checksum(CrcAlgorithm::$algorithm, bytes) as u32
-            }
-
-            fn digest(&self) -> Digest {
-                Digest::new_with_init_state(CrcAlgorithm::$algorithm, self.0)
+                by_crc32c(CrcAlgorithm::$algorithm, 0, bytes)
+                    .unwrap_or_else(|| crc_fast::checksum(CrcAlgorithm::$algorithm, bytes) as u32)
             }
 
             pub(super) fn update(&mut self, bytes: &[u8]) {
-                let mut digest = self.digest();
-                digest.update(bytes);
-                self.0 = digest.get_state();
+                self.0 = by_crc32c(CrcAlgorithm::$algorithm, self.0, bytes).unwrap_or_else(|| {
+                    // In both algorithms, the state is the inverted checksum.
+                    let mut digest = Digest::new_with_init_state(CrcAlgorithm::$algorithm, (!self.0).into());
+                    digest.update(bytes);
+                    digest.finalize() as u32
+                });
             }
 
             pub(super) fn value(&self) -> u32 {
-                self.digest().finalize() as u32
+                self.0
             }
         }
     )* } }
@@ -161,7 +180,7 @@ mod tests {
             state = state.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
             *byte = (state >> 24) as u8;
         }
-        for len in (0..70).chain([255, 256, 257, 999, 1_000]) {
+        for len in (0..70).chain([127, 128, 255, 256, 257, 999, 1_000]) {
             let bytes = &bytes[..len];
             for other in [
                 table::Crc32c::of(bytes),
@@ -180,10 +199,13 @@ mod tests {
                 assert_eq!(Crc32::of(bytes), other, "{len}");
             }
             for cut in 0..len {
-                let mut crc = Crc32c::new();
-                crc.update(&bytes[..cut]);
-                crc.update(&bytes[cut..]);
-                assert_eq!(crc.value(), Crc32c::of(bytes));
+                let (mut castagnoli, mut ieee) = (Crc32c::new(), Crc32::new());
+                for part in [&bytes[..cut], &bytes[cut..]] {
+                    castagnoli.update(part);
+                    ieee.update(part);
+                }
+                assert_eq!(castagnoli.value(), Crc32c::of(bytes));
+                assert_eq!(ieee.value(), Crc32::of(bytes));
             }
         }
     }
