@@ -3,6 +3,8 @@
 pub(crate) mod bytes;
 pub(crate) mod fingerprint;
 pub(crate) mod ids;
+#[cfg(feature = "libzstd")]
+pub(crate) mod libzstd;
 pub(crate) mod random;
 pub(crate) mod slots;
 pub(crate) mod strings;

@@ -6,6 +6,7 @@
 mod assignment;
 mod batches;
 mod buffer;
+pub(crate) mod decompressor;
 pub(crate) mod fetch;
 mod offsets;
 pub(crate) mod partition;
@@ -17,6 +18,7 @@ use crate::base::ids::{ConnectionId, TopicId};
 use crate::base::slots::{SlotMemory, Slots};
 use crate::base::time::Time;
 use crate::consumer::buffer::FetchBuffer;
+use crate::consumer::decompressor::Decompressor;
 use crate::consumer::partition::{AssignedPartition, AssignedPartitions, AssignmentId};
 use crate::consumer::subscription::Subscription;
 use managed::ManagedSlice;
@@ -45,6 +47,7 @@ pub(crate) struct ConsumerSettings {
     pub(crate) max_wait: Time,
     /// The time between two automatic commits to a store.
     pub(crate) commit_interval: Time,
+    pub(crate) decompressor: Decompressor,
 }
 
 /// The place to which offsets are committed.

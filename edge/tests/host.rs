@@ -80,6 +80,32 @@ fn small_batches_that_are_written_together_arrive_in_order() {
 }
 
 #[test]
+#[cfg(feature = "libzstd")]
+fn clients_with_and_without_libzstd_read_each_other() {
+    use kafka_edge::Compression;
+
+    let address = start_cluster(1);
+    let (options, value) = (Options::new(&address), b"20.5 ".repeat(200));
+    let codecs = [Compression::LIBZSTD, Compression::ZSTD, Compression::LZ4];
+    for codec in codecs {
+        let kafka = Client::builder(options.compression(codec)).start();
+        kafka.send("readings", Record::new(&value)).unwrap();
+        assert_eq!(kafka.flush().delivered, 1);
+    }
+    for options in [options, options.decompress_with_libzstd()] {
+        let kafka = Client::builder(options).start();
+        let mut readings = kafka.follow("readings", Start::Oldest);
+        for _ in codecs {
+            let next = readings.read_timeout(Duration::from_secs(10));
+            assert!(
+                matches!(next, Some(Next::Record(record)) if record.value == value),
+                "{next:?}"
+            );
+        }
+    }
+}
+
+#[test]
 fn clients_reach_all_brokers_through_a_proxy() {
     let address = format!("{}:{}", proxy::HOST, proxy::FIRST_PORT);
     Arc::new(proxy::Proxy::default()).open(proxy::FIRST_PORT, start_cluster(3)).unwrap();

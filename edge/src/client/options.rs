@@ -2,6 +2,7 @@
 
 use crate::client::membership::Group;
 use crate::connection::login::Login;
+use crate::consumer::decompressor::Decompressor;
 use crate::producer::compression::Compression;
 use core::time::Duration;
 
@@ -34,6 +35,7 @@ pub struct Options<'o> {
     pub(super) linger: Duration,
     pub(super) batch_size: u32,
     pub(super) compression: Compression,
+    pub(super) decompressor: Decompressor,
     pub(super) group: Group<'o>,
     pub(super) fetch_max_bytes: u32,
     pub(super) seed: u32,
@@ -52,6 +54,7 @@ impl<'o> Options<'o> {
             linger: Duration::from_millis(5),
             batch_size: u32::MAX,
             compression: Compression::NONE,
+            decompressor: Decompressor::BuiltIn,
             group: Group::NONE,
             fetch_max_bytes: u32::MAX,
             seed: 1,
@@ -89,6 +92,13 @@ impl<'o> Options<'o> {
     #[doc(alias = "compression.type")]
     pub const fn compression(self, compression: Compression) -> Self {
         Self { compression, ..self }
+    }
+
+    /// Decompresses Zstandard with the C library, which is faster than the built-in codec. To compress with it, choose
+    /// [`Compression::LIBZSTD`].
+    #[cfg(feature = "libzstd")]
+    pub const fn decompress_with_libzstd(self) -> Self {
+        Self { decompressor: Decompressor::Libzstd, ..self }
     }
 
     /// Sets `group.id`, the consumer group with which the client shares the partitions of its topics. By default, it is in no

@@ -88,6 +88,7 @@ impl<'d> Client<'d> {
             buffer_size: options.fetch_max_bytes,
             max_wait: platform.fetch_max_wait,
             commit_interval: platform.commit_interval,
+            decompressor: options.decompressor,
         };
         Self {
             cx,

@@ -131,7 +131,7 @@ impl Consumer<'_> {
             }
             self.buffer.discard(0);
         } else if header.attributes.compression() != Compression::None {
-            match self.buffer.decompress() {
+            match self.buffer.decompress(self.settings.decompressor) {
                 Ok(true) => {}
                 Ok(false) => return,
                 Err(error) => {

@@ -1,6 +1,7 @@
 //! Batches that have arrived, until the program has read their records.
 
 use crate::base::bytes::shift;
+use crate::consumer::decompressor::Decompressor;
 use kafka_codec::Result;
 use kafka_codec::record::{BATCH_HEADER_LEN, BatchCrc, BatchHeader, RecordBatch};
 use managed::ManagedSlice;
@@ -215,25 +216,25 @@ impl<'d> FetchBuffer<'d> {
     ///
     /// # Errors
     /// The errors of the codec. The buffer is too small if there is not enough room for both forms of the batch.
-    pub(super) fn decompress(&mut self) -> Result<bool> {
-        let mut result = self.replace();
+    pub(super) fn decompress(&mut self, decompressor: Decompressor) -> Result<bool> {
+        let mut result = self.replace(decompressor);
         if result.is_err_and(|error| error.needed().is_some()) && self.ready > 0 {
             if !self.move_to_start() {
                 self.arrival = Arrival::Compressed;
                 return Ok(false);
             }
-            result = self.replace();
+            result = self.replace(decompressor);
         }
         result.map(|()| true)
     }
 
     /// Replaces the arriving batch by a copy that is not compressed.
-    fn replace(&mut self) -> Result<()> {
+    fn replace(&mut self, decompressor: Decompressor) -> Result<()> {
         let capacity = self.capacity();
         let bytes = self.bytes.get_mut(self.ready..capacity).unwrap_or_default();
         let size = self.end - self.ready;
         let (batch, free) = bytes.split_at_mut_checked(size).unwrap_or_default();
-        let len = RecordBatch::decode(batch)?.decompress_into(free)?;
+        let len = decompressor.copy(&RecordBatch::decode(batch)?, free)?;
         shift(bytes, size, 0, len);
         self.end = self.ready + len;
         Ok(())

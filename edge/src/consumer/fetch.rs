@@ -353,7 +353,12 @@ mod tests {
         let batch = BatchHeader::read(bytes.first_chunk().unwrap());
 
         let mut cx = Context::new(vec![0; 100].into(), vec![Slot::Free].into(), "broker:9092", 1);
-        let settings = ConsumerSettings { buffer_size: 200, max_wait: 0, commit_interval: 0 };
+        let settings = ConsumerSettings {
+            buffer_size: 200,
+            max_wait: 0,
+            commit_interval: 0,
+            decompressor: Default::default(),
+        };
         let mut consumer = Consumer::new(settings, vec![].into(), vec![].into());
         consumer.set_memory(vec![0; 200].into());
         let mut request = FetchRequest {

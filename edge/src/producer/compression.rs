@@ -56,6 +56,14 @@ impl Compression {
         compress: Some(|batch, out| copy(batch, record::ZstdEncoder::small(), out)),
     };
 
+    /// Compresses to Zstandard with the C library at its default level. It is faster than [`ZSTD`](Self::ZSTD), and
+    /// allocates its working memory once for each thread.
+    #[cfg(feature = "libzstd")]
+    pub const LIBZSTD: Self = Self {
+        name: "LIBZSTD",
+        compress: Some(|batch, out| copy(batch, crate::base::libzstd::Libzstd, out)),
+    };
+
     /// Returns the size at which a batch is complete, if there are `room` bytes for it and its compressed copy.
     pub(super) fn limit(self, room: usize) -> usize {
         if self.compress.is_some() { room / 2 } else { room }
