@@ -1,6 +1,6 @@
 //! Counts the instructions of a call with callgrind, which runs this program again.
 //!
-//! Callgrind only counts inside of [`measured`], and writes a file after each call of it. So one
+//! Callgrind only counts inside of `measured`, and writes a file after each call of it. So one
 //! run of valgrind measures any number of cases. Counts are the same in each run, unless allocators
 //! or hash seeds affect them.
 
@@ -10,10 +10,10 @@ use std::process::{Command, Stdio};
 use std::{env, fs, io};
 
 /// The option with which valgrind runs this program.
-pub(crate) const CHILD: &str = "--under-valgrind";
+pub const CHILD: &str = "--under-valgrind";
 
 /// Runs each case under valgrind. Only the last call of each is counted.
-pub(crate) fn child(cases: Vec<Case>) {
+pub fn child(cases: Vec<Case>) {
     for mut case in cases {
         // The first calls bind symbols and grow buffers.
         (case.run)();
@@ -32,7 +32,7 @@ fn measured(run: &mut dyn FnMut() -> u64) {
 ///
 /// # Errors
 /// If valgrind cannot be run, or its files cannot be read.
-pub(crate) fn count(args: &[String]) -> io::Result<Vec<u64>> {
+pub fn count(args: &[String]) -> io::Result<Vec<u64>> {
     let dir = env::temp_dir().join(format!("kafka-codec-benches-{}", std::process::id()));
     fs::create_dir_all(&dir)?;
     let counts = run(&dir, args);

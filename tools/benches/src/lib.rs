@@ -11,12 +11,12 @@ pub mod visit;
 mod allocations;
 mod budgets;
 pub mod case;
-mod instructions;
+pub mod instructions;
 pub mod ours;
 pub mod samples;
 pub mod shapes;
 mod table;
-mod time;
+pub mod time;
 
 use case::Case;
 use shapes::Sample;

@@ -7,7 +7,7 @@ const SAMPLES: usize = 100;
 const SAMPLE: Duration = Duration::from_millis(1);
 
 /// Returns the nanoseconds of a call.
-pub(crate) fn nanoseconds(run: &mut dyn FnMut() -> u64) -> f64 {
+pub fn nanoseconds(run: &mut dyn FnMut() -> u64) -> f64 {
     let mut calls = 1_u32;
     while lasts(run, calls) < SAMPLE {
         calls *= 2;
