@@ -170,7 +170,7 @@ fn several_frames_are_joined_and_skippable_ones_skipped() {
 
 #[test]
 fn the_reference_reads_what_is_compressed() {
-    for mut encoder in [ZstdEncoder::small(), ZstdEncoder::fast()] {
+    for encoder in [&mut ZstdEncoder::small(), &mut ZstdEncoder::fast()] {
         for len in [0, 1, 5, 100, 255, 256, 1_000, 20_000, 65_535, 65_536, 300_000] {
             for (kind, data) in inputs(len) {
                 let mut out = vec![0xa5; 2 * len + 100];
@@ -200,6 +200,14 @@ fn matches_reach_as_far_as_the_window() {
     let (_, noise) = &inputs(300)[0];
     let size = |distance: usize| round_trip(&[noise, &vec![0; distance - 300][..], noise].concat());
     assert!(size(2048 * KB - 1) + 200 < size(2048 * KB + 1));
+}
+
+#[test]
+fn blocks_are_not_larger_than_the_window() {
+    let (_, letters) = &inputs(20_000)[1];
+    let (_, noise) = &inputs(20_000)[0];
+    let data = [letters, &[0; 5_000][..], noise, &vec![1; 200_000]].concat();
+    assert!(round_trip(&data) < 40_000);
 }
 
 #[test]
