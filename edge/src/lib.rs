@@ -22,6 +22,7 @@
 //! | `defmt` | `defmt::Format` for reports and errors |
 //! | `std` | `host::Client`, `FileStore`, and all codecs and logins |
 //! | `rustls` | `host::Tls`, for hosts |
+//! | `libzstd` | `Compression::LIBZSTD` and `Options::decompress_with_libzstd`, for hosts with a C compiler |
 //!
 //! # Time
 //! [`Runner::run`] needs a time driver for `embassy-time`, which your board support has. On a host, enable the features `std`
