@@ -192,7 +192,8 @@ async fn forget_unneeded<S: Store + ?Sized>(
         count += 1;
         ControlFlow::Continue(())
     };
-    store.read_from(0, &mut count_unneeded as &mut EntryVisitor<'_>).await?;
+    // `read_from` would also pass damage, which `forget` does not count.
+    store.read(&mut count_unneeded as &mut EntryVisitor<'_>).await?;
     store.forget(count).await
 }
 
@@ -369,5 +370,38 @@ impl<S: Store> Medium for S {
 
     async fn get(&mut self, key: u16, value: &mut [u8]) -> Result<usize, Cause> {
         self.load_value(key, value).await.map_err(|error| self.cause_of(&error))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::FileStore;
+    use crate::base::bytes::copy;
+    use embassy_futures::block_on;
+
+    #[test]
+    fn a_damaged_entry_does_not_make_a_trim_forget_a_needed_one() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("store");
+        let mut store = FileStore::open(&path).unwrap();
+        for entry in ["delivered", "damaged", "needed"] {
+            block_on(store.push(|out| copy(entry.as_bytes(), out))).unwrap();
+        }
+        block_on(store.sync()).unwrap();
+        drop(store);
+        let mut bytes = std::fs::read(&path).unwrap();
+        let at = bytes.windows(7).position(|bytes| bytes == b"damaged").unwrap();
+        bytes[at..at + 7].fill(0);
+        std::fs::write(&path, bytes).unwrap();
+
+        let (mut store, mut left) = (FileStore::open(&path).unwrap(), Vec::new());
+        block_on(forget_unneeded(&mut store, |entry| entry == b"needed")).unwrap();
+        let collect = |entry: &[u8]| {
+            left.push(entry.to_vec());
+            ControlFlow::Continue(())
+        };
+        block_on(store.read(collect)).unwrap();
+        assert_eq!(left, [b"needed"]);
     }
 }

@@ -55,7 +55,7 @@ impl Producer<'_> {
     pub(crate) fn handle_name(&mut self, cx: &mut Context<'_>, id: BacklogId, name: &[u8]) {
         match cx.topics.lend(&mut cx.strings, name) {
             Ok(topic) => self.set_topic(cx, id, topic),
-            Err(limit) => _ = cx.raise(Scope::StoredTopics, Cause::Limit(limit)),
+            Err(limit) => cx.raise(Scope::StoredTopics, Cause::Limit(limit)),
         }
         if let Some(backlog) = self.backlogs.get_mut(id) {
             backlog.looked_up = Some(cx.topics.version());
