@@ -83,7 +83,7 @@ pub(crate) enum Doubt {
     None,
     /// A batch was sent, or may have been before a restart, and is not acknowledged.
     Sent,
-    /// The same, and the leader did not expect its sequence number or epoch.
+    /// The leader did not expect the sequence number or epoch of a batch.
     Rejected,
     /// They are from store format 1, so the producer id may belong to another cluster.
     Migrated,
@@ -105,7 +105,7 @@ pub(super) enum Check {
 pub(crate) enum Verdict {
     /// The log has the first `count` reserved records. It may have more, unless that `is_exact`.
     Has { count: u32, is_exact: bool },
-    /// The same, provided that the stored records from `first` to `count` have this digest.
+    /// Stands for `Has`, provided that the stored records from `first` to `count` have this digest.
     HasIfEqual { first: u32, count: u32, digest: u32, is_exact: bool },
     /// The cluster has lost acknowledged records, so the leader expects an earlier sequence number.
     Behind,
