@@ -105,6 +105,7 @@ impl<'d> Kafka<'d> {
     }
 
     /// Waits until all records are delivered or refused, including those that the store has from before a restart.
+    /// It does not wait for [held](crate::Status::held) records.
     /// While a task waits for this, batches do not wait for more records.
     pub async fn flush(&self) -> Report {
         self.wait(|client| client.poll_flush()).await
@@ -139,9 +140,9 @@ impl<'d> Kafka<'d> {
         self.with(|client| client.decide_inheritance(Inheritance::Send));
     }
 
-    /// Discards those records instead. Use this if devices start with copies of one image. They count as refused.
+    /// Discards the records that the store has inherited. Use this if devices start with copies of one image. They count as refused.
     ///
-    /// Both methods can be called before the store is loaded.
+    /// This and [`send_inherited`](Self::send_inherited) can be called before the store is loaded.
     pub fn discard_inherited(&self) {
         self.with(|client| client.decide_inheritance(Inheritance::Discard));
     }

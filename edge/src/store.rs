@@ -13,7 +13,7 @@ pub use crate::store::info::StoreInfo;
 
 use crate::handle::Kafka;
 use crate::status::cause::Cause;
-use crate::store::worker::{EntryVisitor, Medium, catch_up, wait_for_work};
+use crate::store::worker::{EntryVisitor, StoreCalls, catch_up, wait_for_work};
 use core::fmt::Debug;
 use core::ops::ControlFlow;
 
@@ -24,7 +24,7 @@ use core::ops::ControlFlow;
 /// can be there twice.
 ///
 /// The required methods are enough. A store that overrides the others reads less, syncs less often, holds more values, and
-/// reuses the room behind a record that cannot be delivered. A wrapper around another store should forward all of them.
+/// does not fill up while one record cannot be delivered. A wrapper around another store should forward all of them.
 pub trait Store {
     /// The error of the device.
     type Error: Debug;
@@ -111,8 +111,8 @@ pub trait Store {
 
     /// Does the same as [`read`](Self::read), but may skip entries with a lower number.
     ///
-    /// A store that overrides [`compact_entries`](Self::compact_entries) passes an empty entry wherever it skips damaged bytes,
-    /// so that the client can tell lost entries from removed ones.
+    /// A store that overrides [`compact_entries`](Self::compact_entries) or reports [`StoreInfo::synced_end`] passes an empty
+    /// entry wherever it skips damaged bytes, so that the client can tell lost entries from removed ones.
     ///
     /// # Errors
     /// The errors of the device.
@@ -315,7 +315,7 @@ impl<S: Store> Store for &mut S {
     }
 }
 
-impl<S: Store> Medium for S {
+impl<S: Store> StoreCalls for S {
     fn open(&mut self) -> impl Future<Output = Result<StoreInfo, Cause>> {
         self.open_store()
     }

@@ -22,7 +22,7 @@ const MAX_BLOCKING_STALL: Time = 1_000;
 /// The time after which a connection checks again whether the store has saved a value.
 const STORE_POLL: Time = 1_000;
 
-/// The same while the connection stays at its broker only for that.
+/// The time between those checks before the first batch of a turn. Other brokers wait meanwhile.
 const STORE_WAIT: u32 = 10;
 
 /// The backoff after a malformed address.

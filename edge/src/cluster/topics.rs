@@ -80,7 +80,7 @@ impl<'d> Topics<'d> {
         Ok(id)
     }
 
-    /// Does the same for the store, which may also use the spare slot.
+    /// Returns the topic with this name for the store. A new one can be removed again, and may take the spare slot.
     pub(crate) fn lend(
         &mut self,
         strings: &mut Strings<'_>,

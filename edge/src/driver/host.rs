@@ -164,6 +164,7 @@ impl Client {
     }
 
     /// Waits until all records are delivered or refused, including those that the store has from before a restart.
+    /// It does not wait for [held](crate::Status::held) records.
     pub fn flush(&self) -> Report {
         self.0.wait(Interest::Progress, |client| client.poll_flush())
     }
@@ -184,9 +185,9 @@ impl Client {
         self.0.with(|client| client.decide_inheritance(Inheritance::Send));
     }
 
-    /// Discards those records instead. Use this if devices start with copies of one image. They count as refused.
+    /// Discards the records that the store has inherited. Use this if devices start with copies of one image. They count as refused.
     ///
-    /// Both methods can be called before the store is loaded.
+    /// This and [`send_inherited`](Self::send_inherited) can be called before the store is loaded.
     pub fn discard_inherited(&self) {
         self.0.with(|client| client.decide_inheritance(Inheritance::Discard));
     }

@@ -138,7 +138,7 @@ impl<'d> Runner<'d> {
     /// Keeps the store up to date while there is no network. Never ends.
     ///
     /// # Cancellation
-    /// As for [`run`](Self::run).
+    /// Dropping the future also drops the store's current call. [`hold_until`](Self::hold_until) lets it finish.
     pub async fn hold(&mut self, mut store: impl Store) -> ! {
         store.serve(self.kafka).await
     }

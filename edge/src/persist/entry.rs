@@ -25,7 +25,6 @@ pub(crate) fn encode(record: &StoredRecord<'_>, out: &mut [u8]) -> usize {
 }
 
 /// Returns the record of an entry in either format, or `None` if it is malformed.
-#[inline(never)]
 pub(crate) fn decode(entry: &[u8]) -> Option<StoredRecord<'_>> {
     let (&flags, mut bytes) = entry.split_first()?;
     let (owner, number, target) = if flags & FORMAT_2 == 0 {

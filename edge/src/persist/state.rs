@@ -30,6 +30,7 @@ impl Journal<'_, '_> {
     pub(crate) fn begin_restore(&mut self, max_key: u16, max_entry: usize) -> (usize, usize) {
         (self.state.max_key, self.state.max_entry, self.state.offsets) = (max_key, max_entry, 0);
         self.producer.begin_restore();
+        // Offsets may take half of the keys, and partitions and backlogs a quarter each.
         self.consumer.limit(max_key / 2 + 1);
         let count = 2 + 2 * self.producer.capacity() + self.consumer.capacity();
         (count, count * TYPICAL_VALUE_LEN)

@@ -92,7 +92,6 @@ pub(crate) fn merge_totals(value: &[u8], totals: &mut Totals) {
 }
 
 /// Returns the totals and the fields of a value. Missing ones are 0, and further ones are ignored.
-#[inline(never)]
 fn numbers_of(value: &[u8]) -> Option<[u64; TOTALS + MAX_FIELDS]> {
     let [body @ .., name_len, FREE..=OFFSET] = value else { return None };
     let (mut bytes, mut numbers) = (body.get(usize::from(*name_len)..)?, [0; TOTALS + MAX_FIELDS]);
@@ -115,7 +114,7 @@ impl Value {
         matches!(self, Self::Backlog(_) | Self::Partition(_))
     }
 
-    /// Returns what is left of one of those if the producer begins anew.
+    /// Returns an identity without its producer id, or else a free key.
     pub(crate) fn reset(self) -> Self {
         match self {
             Self::Identity(identity) => {
@@ -126,7 +125,6 @@ impl Value {
     }
 
     /// Completes a value that begins with a name of `name_len` bytes, and returns its size.
-    #[inline(never)]
     pub(crate) fn encode(&self, totals: &Totals, name_len: usize, out: &mut ValueBuffer) -> usize {
         let Totals {
             oldest,
@@ -170,7 +168,6 @@ impl Value {
     }
 
     /// Returns `None` if the value has another format, or is malformed.
-    #[inline(never)]
     pub(crate) fn decode(value: &[u8]) -> Option<Self> {
         let numbers = numbers_of(value)?;
         Some(match (*value.last()?, numbers.last_chunk::<MAX_FIELDS>()?) {

@@ -7,7 +7,6 @@ use unsigned_varint::{decode, encode};
 pub(super) const MAX_COUNT: u64 = 1 << 55;
 
 /// Writes numbers from `at` on, and returns where they end. That is beyond the end of `out` if they do not fit.
-#[inline(never)]
 pub(super) fn put(numbers: &[u64], out: &mut [u8], at: usize) -> usize {
     numbers.iter().fold(at, |at, number| {
         at + copy(
@@ -17,7 +16,6 @@ pub(super) fn put(numbers: &[u64], out: &mut [u8], at: usize) -> usize {
     })
 }
 
-#[inline(never)]
 pub(super) fn take(bytes: &mut &[u8]) -> Option<u64> {
     let number;
     (number, *bytes) = decode::u64(bytes).ok()?;

@@ -153,7 +153,7 @@ impl Producer<'_> {
         }
     }
 
-    /// Does the same for a partition whose log is out of reach for good, with or without the batch that was sent to it.
+    /// Gives up the leader and the sequence numbers of a partition whose log is gone. An unacknowledged batch becomes uncertain.
     pub(super) fn abandon_attempt(&mut self, cx: &mut Context<'_>, id: PartitionId) {
         let Some(partition) = self.partitions.get_mut(id) else { return };
         partition.set_leader(None);
@@ -164,7 +164,7 @@ impl Producer<'_> {
         self.bump_epoch(cx, id);
     }
 
-    /// Reports that the unacknowledged records of a partition, but for the first `known`, may be written twice.
+    /// Reports that the unacknowledged records of a partition, except the first `known`, may be written twice.
     pub(super) fn distrust(&mut self, cx: &mut Context<'_>, id: PartitionId, known: u32) {
         let Some(Partition { checkpoint, queue, .. }) = self.partitions.get_mut(id) else { return };
         if !core::mem::replace(&mut checkpoint.is_uncertain, true) {

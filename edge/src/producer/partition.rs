@@ -193,7 +193,6 @@ impl Partition {
     }
 
     /// Gives up the sequence numbers. The next batch begins at 0, in an epoch that the partition has not seen.
-    #[inline(never)]
     pub(super) fn drop_producer(&mut self, identity: &mut Identity) {
         if core::mem::take(&mut self.producer).is_valid() {
             (self.sequence, self.remembered_until) = (0, 0);

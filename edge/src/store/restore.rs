@@ -8,7 +8,7 @@ use crate::persist::state::Survey;
 use crate::persist::value::{self, MEMBER_KEY, Value};
 use crate::producer::spool::Totals;
 use crate::status::cause::{Cause, Limit, StoreFault};
-use crate::store::worker::{Medium, SharedClient, Worker};
+use crate::store::worker::{SharedClient, StoreCalls, Worker};
 use core::ops::ControlFlow;
 
 /// The number of consecutive values that a store can lose without hiding those after them.
@@ -17,7 +17,7 @@ const MAX_LOST_KEYS: u16 = 64;
 /// The number of slots of format 1 whose entries one pass counts.
 const SLOTS_PER_PASS: usize = 8;
 
-impl<C: SharedClient, S: Medium> Worker<'_, C, S> {
+impl<C: SharedClient, S: StoreCalls> Worker<'_, C, S> {
     pub(super) async fn restore(&mut self) -> Result<(), Cause> {
         let (shared, info) = (self.shared, self.store.open().await?);
         if info.has_lost_values {

@@ -15,7 +15,8 @@ use embassy_futures::select::select;
 use embassy_time::Timer;
 
 /// The calls that the client makes to a [`Store`](crate::Store), with their errors as causes.
-pub(crate) trait Medium {
+// `Store::serve` calls this module, so naming `Store` here would be an import cycle.
+pub(crate) trait StoreCalls {
     async fn open(&mut self) -> Result<StoreInfo, Cause>;
     fn max_entry(&self) -> usize;
     fn reserve(&mut self, count: usize, bytes: usize);
@@ -56,7 +57,7 @@ impl SharedClient for Kafka<'_> {
 }
 
 /// Loads the store if the client has not started, and does a round of what the journal asks for. Returns `false` after a failure.
-pub(crate) async fn catch_up(shared: &impl SharedClient, store: &mut impl Medium) -> bool {
+pub(crate) async fn catch_up(shared: &impl SharedClient, store: &mut impl StoreCalls) -> bool {
     let mut worker = Worker { shared, store, buffer: [0; _], len: 0 };
     let mut result = Ok(());
     if !shared.with(|client| client.is_started()) {
@@ -93,7 +94,7 @@ pub(super) struct Worker<'w, C, S> {
 type ValueVisitor<'v> =
     dyn FnMut(&mut Journal<'_, '_>, ValueKey, &[u8]) -> Result<bool, Cause> + 'v;
 
-impl<C: SharedClient, S: Medium> Worker<'_, C, S> {
+impl<C: SharedClient, S: StoreCalls> Worker<'_, C, S> {
     pub(super) async fn execute(&mut self, op: &mut StoreOp) -> Result<(), Cause> {
         let shared = self.shared;
         match *op {

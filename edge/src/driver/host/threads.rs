@@ -159,6 +159,7 @@ impl Shared {
     fn serve_store(&self, mut store: impl Store) {
         loop {
             if !block_on(catch_up(self, &mut store)) {
+                // New records would end the wait below at once.
                 thread::sleep(STORE_RETRY / 2);
             }
             if !self.wait_for_store_work() {

@@ -81,7 +81,7 @@ impl Producer<'_> {
         self.remove_unpushed();
     }
 
-    /// Refuses that record instead, since it was accepted before the store's limit was known. All others must be synced.
+    /// Refuses the next record to push, since it or its topic's name is too long for the store. Earlier records must be synced.
     pub(crate) fn refuse_unpushed(&mut self, cx: &mut Context<'_>) {
         self.ledger.remember_refusal(Subject::Stored(self.spool.pushed_end), Reason::TooLarge);
         self.remove_unpushed();

@@ -101,7 +101,7 @@ impl Producer<'_> {
     /// Removes the records from memory that cannot be sent at the moment.
     fn spill_stalled(&mut self) {
         for partition in self.partitions.values_mut() {
-            // With a leader, one record would be loaded again at once.
+            // A partition that has a leader keeps one record, which would otherwise be loaded again at once.
             let probes = u32::from(partition.leader.is_some());
             if !partition.accepts_load()
                 && partition.queue.len() > probes

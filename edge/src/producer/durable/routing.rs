@@ -18,7 +18,6 @@ impl Partition {
 
 impl Producer<'_> {
     /// Returns `true` if the records of a backlog can get their partitions now.
-    #[inline(never)]
     pub(super) fn can_assign(&self, cx: &Context<'_>, id: BacklogId) -> bool {
         let Some(backlog) = self.backlogs.get(id) else { return false };
         if backlog.unassigned == 0 || backlog.candidate.is_none() || backlog.awaits_slot {

@@ -265,7 +265,7 @@ impl Producer<'_> {
         }
     }
 
-    /// Returns the number of partitions, and that of backlogs, for which there are slots.
+    /// Returns the number of partition slots. There are as many backlog slots.
     pub(crate) fn capacity(&self) -> usize {
         self.partitions.capacity()
     }

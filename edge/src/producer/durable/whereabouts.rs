@@ -66,7 +66,6 @@ impl Producer<'_> {
     }
 
     /// Returns the number of incomplete records of a backlog.
-    #[inline(never)]
     pub(super) fn pending(&self, id: BacklogId) -> u64 {
         let assigned = |known: &Partition| {
             known.appended - known.completed + u64::from(known.checkpoint.missing)
