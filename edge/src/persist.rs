@@ -2,6 +2,7 @@
 //!
 //! The [`journal`] decides what the store does next. If a batch is in doubt, [`recovery`] asks its leader about it.
 
+mod budget;
 pub(crate) mod entry;
 pub(crate) mod format1;
 pub(crate) mod journal;

@@ -5,14 +5,17 @@ pub(crate) mod file;
 #[cfg(feature = "flash")]
 pub(crate) mod flash;
 mod info;
+mod pairs;
 pub(crate) mod ram;
 mod restore;
 pub(crate) mod worker;
 
 pub use crate::store::info::StoreInfo;
 
+use crate::base::bytes::copy;
 use crate::handle::Kafka;
-use crate::status::cause::Cause;
+use crate::status::cause::{Cause, StoreFault};
+use crate::store::pairs::{PairBuffer, replace_in_pair, value_in_pair};
 use crate::store::worker::{EntryVisitor, StoreCalls, catch_up, wait_for_work};
 use core::fmt::Debug;
 use core::ops::ControlFlow;
@@ -91,9 +94,21 @@ pub trait Store {
         Cause::StoreFailed
     }
 
-    /// Asks the store to keep room for `count` values of `bytes` in total, however many entries it holds. A full store drains
-    /// only if values can still be saved.
-    fn reserve_values(&mut self, _count: usize, _bytes: usize) {}
+    /// Sets room aside for values, however many entries follow: `needed` bytes if at all possible, and up to `wanted` bytes if
+    /// the store can spare them. Returns the room that values have now, including the stored ones. All sizes include
+    /// [`StoreInfo::value_overhead`].
+    ///
+    /// The client calls this often, and plans its values to fit, since a full store drains only if they can be saved.
+    ///
+    /// # Errors
+    /// The errors of the device.
+    async fn reserve_values(
+        &mut self,
+        _needed: usize,
+        _wanted: usize,
+    ) -> Result<usize, Self::Error> {
+        Ok(usize::MAX)
+    }
 
     /// Appends an entry like [`push`](Self::push), with a number for [`read_from`](Self::read_from) and
     /// [`forget_before`](Self::forget_before). Numbers never decrease, and usually rise by 1. An entry from `push` has the
@@ -152,10 +167,23 @@ pub trait Store {
     /// Replaces the value of a key up to [`StoreInfo::max_key`]. It survives a loss of power after the next
     /// [`sync`](Self::sync). Until then, it survives only if all values that were saved before it do.
     ///
+    /// By default, the keys `k` and `k + 256` share one value of [`save`](Self::save). Override this method together with
+    /// [`load_value`](Self::load_value).
+    ///
     /// # Errors
-    /// The errors of the device.
-    async fn save_deferred(&mut self, key: u16, value: &[u8]) -> Result<(), Self::Error> {
-        self.save(key as u8, value).await
+    /// - [`StoreError::Full`] if there is no room for the value.
+    /// - [`StoreError::Device`] if the device fails.
+    async fn save_deferred(
+        &mut self,
+        key: u16,
+        value: &[u8],
+    ) -> Result<(), StoreError<Self::Error>> {
+        let mut buffer: PairBuffer = [0; _];
+        let len = self.load(key as u8, &mut buffer).await?;
+        let room =
+            buffer.get_mut(..self.longest().min(size_of::<PairBuffer>())).unwrap_or_default();
+        let pair = replace_in_pair(room, len, key, value).ok_or(StoreError::Full)?;
+        Ok(self.save(key as u8, pair).await?)
     }
 
     /// Does the same as [`load`](Self::load) for a key up to [`StoreInfo::max_key`].
@@ -163,7 +191,9 @@ pub trait Store {
     /// # Errors
     /// The errors of the device.
     async fn load_value(&mut self, key: u16, value: &mut [u8]) -> Result<usize, Self::Error> {
-        self.load(key as u8, value).await
+        let mut buffer: PairBuffer = [0; _];
+        let len = self.load(key as u8, &mut buffer).await?;
+        Ok(buffer.get(..len).map_or(len, |pair| copy(value_in_pair(pair, key), value)))
     }
 
     /// Does the work of a client with this store. A method, so that programs with [`Ram`](crate::Ram) contain none of it.
@@ -259,8 +289,12 @@ impl<S: Store> Store for &mut S {
         S::cause_of(self, error)
     }
 
-    fn reserve_values(&mut self, count: usize, bytes: usize) {
-        S::reserve_values(self, count, bytes);
+    fn reserve_values(
+        &mut self,
+        needed: usize,
+        wanted: usize,
+    ) -> impl Future<Output = Result<usize, Self::Error>> {
+        S::reserve_values(self, needed, wanted)
     }
 
     fn push_numbered(
@@ -298,7 +332,7 @@ impl<S: Store> Store for &mut S {
         &mut self,
         key: u16,
         value: &[u8],
-    ) -> impl Future<Output = Result<(), Self::Error>> {
+    ) -> impl Future<Output = Result<(), StoreError<Self::Error>>> {
         S::save_deferred(self, key, value)
     }
 
@@ -324,8 +358,8 @@ impl<S: Store> StoreCalls for S {
         self.longest()
     }
 
-    fn reserve(&mut self, count: usize, bytes: usize) {
-        self.reserve_values(count, bytes);
+    async fn reserve(&mut self, needed: usize, wanted: usize) -> Result<usize, Cause> {
+        self.reserve_values(needed, wanted).await.map_err(|error| self.cause_of(&error))
     }
 
     async fn append(
@@ -365,7 +399,10 @@ impl<S: Store> StoreCalls for S {
     }
 
     async fn put(&mut self, key: u16, value: &[u8]) -> Result<(), Cause> {
-        self.save_deferred(key, value).await.map_err(|error| self.cause_of(&error))
+        self.save_deferred(key, value).await.map_err(|error| match error {
+            StoreError::Full => Cause::Store(StoreFault::NoRoomForValues),
+            StoreError::Device(error) => self.cause_of(&error),
+        })
     }
 
     async fn get(&mut self, key: u16, value: &mut [u8]) -> Result<usize, Cause> {
@@ -377,7 +414,6 @@ impl<S: Store> StoreCalls for S {
 mod tests {
     use super::*;
     use crate::FileStore;
-    use crate::base::bytes::copy;
     use embassy_futures::block_on;
 
     #[test]

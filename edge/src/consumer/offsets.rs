@@ -45,12 +45,22 @@ impl Consumer<'_> {
         }
     }
 
-    /// Returns a partition whose offset the store has to save, and its key.
-    pub(crate) fn next_store_commit(&self) -> Option<(AssignmentId, Option<ValueKey>)> {
+    /// Returns a partition whose offset the store has to save, and its key. Looks only at those without a key if `is_new`, and
+    /// otherwise only at the others.
+    pub(crate) fn next_store_commit(
+        &self,
+        is_new: bool,
+    ) -> Option<(AssignmentId, Option<ValueKey>)> {
         self.offset_store.filter(|store| *store == OffsetStore::Store)?;
         self.partitions()
-            .find(|known| known.wants_commit && known.committing.is_none())
+            .find(|known| {
+                known.wants_commit && known.committing.is_none() && known.key.is_none() == is_new
+            })
             .map(|known| (known.id(), known.key))
+    }
+
+    pub(crate) fn topic_of(&self, id: AssignmentId) -> Option<TopicId> {
+        self.partitions().find(|known| known.id() == id).map(AssignedPartition::topic)
     }
 
     /// Returns a partition with the offset for the store in [`AssignedPartition::committing`].

@@ -7,13 +7,14 @@ use crate::consumer::Consumer;
 use crate::consumer::partition::AssignmentId;
 use crate::context::Context;
 use crate::group::Member;
+use crate::persist::budget::{Budget, Demand};
 use crate::persist::entry;
 use crate::producer::Producer;
 use crate::producer::durable::census::Census;
 use crate::producer::durable::load::{Load, Pressure};
 use crate::producer::durable::migrated::Comparison;
 use crate::producer::durable::snapshot::Part;
-use crate::status::cause::Cause;
+use crate::status::cause::{Cause, StoreFault};
 use crate::status::problems::Scope;
 use core::ops::ControlFlow;
 
@@ -47,6 +48,7 @@ pub(crate) struct JournalState {
     /// The number of values that are consumer offsets.
     pub(super) offsets: u16,
     pub(super) max_entry: usize,
+    pub(super) budget: Budget,
 
     /// The value that is being saved. It stays here if that fails, or if the future is dropped.
     pub(super) saving: Option<(Item, ValueKey)>,
@@ -78,6 +80,11 @@ pub(crate) enum Item {
 
 /// An operation on the store.
 pub(crate) enum StoreOp {
+    /// Ask for room for values.
+    Reserve {
+        needed: usize,
+        wanted: usize,
+    },
     /// Save a value. Without a key, it needs a free one.
     Save(Item, Option<ValueKey>),
     SaveMember,
@@ -112,7 +119,7 @@ impl JournalState {
 
     /// Notes that the keys of stored offsets are free, since the cluster was replaced.
     pub(crate) fn forget_cluster(&mut self) {
-        (self.used_keys, self.offsets) = (0, 0);
+        (self.used_keys, self.offsets, self.budget.offset_bytes) = (0, 0, 0);
     }
 }
 
@@ -130,12 +137,14 @@ impl<'c, 'd> Journal<'c, 'd> {
     /// Begins a round of operations, and returns the number of records so far. Later ones wait for the next round.
     pub(crate) fn begin_round(&mut self) -> u64 {
         // Others may have made room on the disk.
-        self.retry_push();
+        self.forget_room();
         self.producer.age_census();
         self.producer.accepted()
     }
 
-    fn retry_push(&mut self) {
+    /// Notes that the store may have more room than before.
+    fn forget_room(&mut self) {
+        self.state.budget.invalidate();
         if self.state.room == Room::Full {
             self.state.room = Room::Unknown;
         }
@@ -163,16 +172,49 @@ impl<'c, 'd> Journal<'c, 'd> {
                 let push = self.next_push().filter(|_| self.state.unsynced_entries < MAX_UNSYNCED);
                 return push.or(Some(StoreOp::Sync));
             }
-            if let Some(op) = self.next_write().or_else(|| self.next_read()) {
+            let (demand, budget) = (self.demand(), &self.state.budget);
+            if let Some((needed, wanted)) =
+                budget.next_request(&demand, self.producer.capacity(), self.consumer.capacity())
+            {
+                return Some(StoreOp::Reserve { needed, wanted });
+            }
+            let (admits_backlog, admits_offset) =
+                (budget.admits_backlog(&demand), budget.admits_offset(&demand));
+            self.producer.set_max_partitions(budget.max_partitions(&demand));
+            if let Some(op) = self.next_write(admits_offset).or_else(|| self.next_read()) {
                 return Some(op);
             }
-            if !self.producer.advance_durable(self.cx) && !self.refuse_oversized() {
+            if !self.producer.advance_durable(self.cx, admits_backlog) && !self.refuse_oversized() {
+                if admits_offset {
+                    self.cx.resolve(Scope::StoredOffsets);
+                } else {
+                    self.cx.raise(Scope::StoredOffsets, Cause::Store(StoreFault::NoRoomForValues));
+                }
                 return self.next_cleanup().or_else(|| self.next_push());
             }
         }
     }
 
-    fn next_write(&mut self) -> Option<StoreOp> {
+    fn demand(&self) -> Demand {
+        let offset = self.consumer.next_store_commit(true).map(|(id, _)| Item::Offset(id));
+        Demand {
+            partitions: self.producer.partitions().values().count(),
+            member_id_len: Some(self.member.id(self.cx).len()).filter(|len| *len > 0),
+            new_backlog: self
+                .producer
+                .topic_without_backlog()
+                .map(|topic| self.cx.topic_name(topic).len()),
+            new_offset: offset
+                .filter(|item| !self.evicts_offset(*item))
+                .map(|item| self.name_len(item)),
+        }
+    }
+
+    pub(crate) fn handle_reserved(&mut self, needed: usize, room: usize) {
+        self.state.budget.handle_reserved(needed, room);
+    }
+
+    fn next_write(&mut self, admits_offset: bool) -> Option<StoreOp> {
         if self.producer.needs_census() {
             // Values and reports depend on its counts.
             return Some(self.begin_census());
@@ -194,7 +236,8 @@ impl<'c, 'd> Journal<'c, 'd> {
             let key = if matches!(part, Part::Identity) { self.state.identity_key } else { key };
             return Some(StoreOp::Save(Item::Producer(part), key));
         }
-        if let Some((id, key)) = self.consumer.next_store_commit() {
+        let new_offset = || self.consumer.next_store_commit(true).filter(|_| admits_offset);
+        if let Some((id, key)) = self.consumer.next_store_commit(false).or_else(new_offset) {
             return Some(StoreOp::Save(Item::Offset(id), key));
         }
         self.state.has_unsynced_values.then_some(StoreOp::Sync)
@@ -322,7 +365,7 @@ impl<'c, 'd> Journal<'c, 'd> {
 
     pub(crate) fn handle_trimmed(&mut self) {
         self.state.trimmed_at = self.producer.totals().completed();
-        self.retry_push();
+        self.forget_room();
     }
 
     /// Returns `true` if [`StoreOp::Compact`] has to keep an entry.
@@ -333,7 +376,7 @@ impl<'c, 'd> Journal<'c, 'd> {
 
     pub(crate) fn handle_compacted(&mut self) {
         self.state.compacted_at = self.producer.totals().completed();
-        self.retry_push();
+        self.forget_room();
     }
 
     /// Notes whether the store works.

@@ -2,6 +2,7 @@
 
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::{BacklogId, TopicId, ValueKey};
+use crate::persist::budget::Budget;
 use crate::persist::entry::HEADER_LEN;
 use crate::persist::format1::{FIRST_OFFSET_KEY, Slot};
 use crate::persist::journal::{Item, Journal};
@@ -9,9 +10,6 @@ use crate::persist::value::{self, IdentitySnapshot, OffsetSnapshot, Value, Value
 use crate::producer::durable::snapshot::Part;
 use crate::producer::spool::Totals;
 use crate::status::cause::{Cause, Limit, StoreFault};
-
-/// The usual size of a value, with a short name.
-const TYPICAL_VALUE_LEN: usize = 48;
 
 /// The findings of the first pass through the values.
 #[derive(Default)]
@@ -26,14 +24,13 @@ pub(crate) struct Survey {
 }
 
 impl Journal<'_, '_> {
-    /// Prepares to load the store. Returns the number of values that the client can have, and their size.
-    pub(crate) fn begin_restore(&mut self, max_key: u16, max_entry: usize) -> (usize, usize) {
+    /// Prepares to load the store.
+    pub(crate) fn begin_restore(&mut self, max_key: u16, max_entry: usize, value_overhead: u16) {
         (self.state.max_key, self.state.max_entry, self.state.offsets) = (max_key, max_entry, 0);
         self.producer.begin_restore();
         // Offsets may take half of the keys, and partitions and backlogs a quarter each.
         self.consumer.limit(max_key / 2 + 1);
-        let count = 2 + 2 * self.producer.capacity() + self.consumer.capacity();
-        (count, count * TYPICAL_VALUE_LEN)
+        self.state.budget = Budget::new(value_overhead.into());
     }
 
     /// Restores a value that depends on no other.
@@ -54,6 +51,8 @@ impl Journal<'_, '_> {
                 self.producer.restore_identity(identity.producer);
             }
             Some(Value::Backlog(backlog)) => {
+                self.state.budget.backlog_bytes +=
+                    self.state.budget.named_size(value::name_of(value).len());
                 survey.limit = survey
                     .limit
                     .or(self.producer.restore_backlog(key, value::name_of(value), &backlog).err());
@@ -73,7 +72,10 @@ impl Journal<'_, '_> {
 
     /// Restores a value in the second pass.
     pub(crate) fn restore(&mut self, key: ValueKey, value: &[u8]) -> Result<(), Cause> {
-        self.state.offsets += u16::from(self.offset_in(value).is_some());
+        if let Some((_, name)) = self.offset_in(value) {
+            self.state.offsets += 1;
+            self.state.budget.offset_bytes += self.state.budget.named_size(name.len());
+        }
         match Value::decode(value) {
             Some(Value::Partition(partition)) => {
                 self.producer.restore_partition(self.cx, key, &partition).map_err(Cause::Limit)
@@ -151,7 +153,7 @@ impl Journal<'_, '_> {
     }
 
     /// Returns `true` if an item replaces an offset in a topic that the program no longer reads.
-    fn evicts_offset(&self, item: Item) -> bool {
+    pub(super) fn evicts_offset(&self, item: Item) -> bool {
         matches!(item, Item::Offset(_))
             && usize::from(self.state.offsets) >= self.consumer.capacity()
     }
@@ -175,13 +177,34 @@ impl Journal<'_, '_> {
         }
     }
 
-    /// Gives a key to an item that had none.
-    pub(crate) fn claim_key(&mut self, item: Item, key: ValueKey) {
+    /// Gives a key to an item that had none, in place of the value `old`.
+    pub(crate) fn claim_key(&mut self, item: Item, key: ValueKey, old: &[u8]) {
+        let name_len = self.name_len(item);
+        let (evicted, budget) = (self.offset_in(old), &mut self.state.budget);
+        match item {
+            Item::Producer(Part::Backlog(_)) => budget.backlog_bytes += budget.named_size(name_len),
+            Item::Offset(_) => {
+                let freed = evicted.map_or(0, |(_, name)| budget.named_size(name.len()));
+                budget.offset_bytes =
+                    budget.offset_bytes.saturating_sub(freed) + budget.named_size(name_len);
+            }
+            Item::Producer(_) => {}
+        }
         if !self.evicts_offset(item) {
             self.state.used_keys = key.get();
             self.state.offsets += u16::from(matches!(item, Item::Offset(_)));
         }
         self.state.saving = Some((item, key));
+    }
+
+    /// Returns the size of the name that the value of a new item gets.
+    pub(super) fn name_len(&self, item: Item) -> usize {
+        let topic = match item {
+            Item::Producer(Part::Backlog(id)) => self.producer.topic_of(id),
+            Item::Offset(id) => self.consumer.topic_of(id),
+            Item::Producer(_) => None,
+        };
+        topic.map_or(0, |topic| self.cx.topic_name(topic).len())
     }
 
     /// Writes the current value of an item, and returns its size. If it changes meanwhile, it is saved once more.
@@ -194,12 +217,18 @@ impl Journal<'_, '_> {
         name_len: usize,
         out: &mut ValueBuffer,
     ) -> usize {
-        (self.state.saving, self.state.has_unsynced_values) = (Some((item, key)), true);
+        let is_retry = self.state.saving.replace((item, key)).is_some();
+        self.state.has_unsynced_values = true;
         let (value, name_len) = match self.snapshot(item, key) {
             Some((value, TopicId::NONE)) => (value, name_len),
             Some((value, topic)) => (value, value::put_name(self.cx.topic_name(topic), out)),
             None => {
                 self.state.used_keys = self.state.used_keys.min(key.get() - 1);
+                if matches!(item, Item::Producer(Part::Backlog(_))) && !is_retry {
+                    let budget = &mut self.state.budget;
+                    budget.backlog_bytes =
+                        budget.backlog_bytes.saturating_sub(budget.named_size(name_len));
+                }
                 (Value::Free, 0)
             }
         };

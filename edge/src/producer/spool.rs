@@ -23,6 +23,8 @@ pub(super) struct Spool {
     pub(super) lacks_room: bool,
     /// `true` if the next record to push waits for a backlog slot.
     pub(super) lacks_backlog: bool,
+    /// The number of partitions for whose values the store has room.
+    pub(super) max_partitions: usize,
     /// The program's decision on inherited records, until it is carried out.
     pub(super) inheritance: Option<Inheritance>,
 }

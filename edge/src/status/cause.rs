@@ -78,7 +78,7 @@ pub enum Limit {
     TopicNames,
     /// The slots for partitions to produce to: `PARTITIONS`.
     ProducerPartitions,
-    /// The slots for partitions to consume: `FOLLOWED`, and at most 128 with a store that has only 256 keys.
+    /// The slots for partitions to consume: `FOLLOWED`, and at most 256 with a store that has only the required methods.
     ConsumerPartitions,
     /// The room for the user name and the password: a sixteenth of `N`, less the bootstrap list and the client id.
     Credentials,

@@ -73,6 +73,7 @@ impl Problem {
             Scope::Store
             | Scope::Intake
             | Scope::StoredTopics
+            | Scope::StoredOffsets
             | Scope::Damage
             | Scope::Inheritance => Activity::Store,
         }

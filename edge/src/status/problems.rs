@@ -52,6 +52,8 @@ pub(crate) enum Scope {
     Intake,
     /// Finding room for the topics of stored records.
     StoredTopics,
+    /// Finding room in the store for new offsets.
+    StoredOffsets,
     /// Finding all stored records.
     Damage,
     /// Sending the records that a cloned store has inherited.
@@ -90,6 +92,7 @@ impl Problems {
                 | Scope::GroupLeader
                 | Scope::Intake
                 | Scope::StoredTopics
+                | Scope::StoredOffsets
                 | Scope::Inheritance
         );
         if is_lasting && self.contains(scope) {

@@ -15,7 +15,7 @@ mod table;
 mod tests;
 
 use crate::base::bytes::copy;
-use crate::status::cause::{Cause, StoreFault};
+use crate::status::cause::Cause;
 use crate::store::file::container::Container;
 use crate::store::file::detect::{Format, detect};
 use crate::store::file::disk::{Directory, DiskFile, LockedFile, Paths, is_full};
@@ -196,6 +196,13 @@ impl FileStore {
         Ok(())
     }
 
+    fn save_value(&mut self, key: u16, value: &[u8]) -> io::Result<()> {
+        if value.len() > LONGEST {
+            return Err(ErrorKind::InvalidInput.into());
+        }
+        self.run(|store| store.container.save(key, value))
+    }
+
     fn release_space(&mut self) -> io::Result<()> {
         self.migrate()?;
         if self.migration.is_none() { self.container.shrink() } else { Ok(()) }
@@ -243,7 +250,7 @@ impl Store for FileStore {
     }
 
     async fn save(&mut self, key: u8, value: &[u8]) -> io::Result<()> {
-        self.save_deferred(key.into(), value).await?;
+        self.save_value(key.into(), value)?;
         self.sync().await
     }
 
@@ -257,6 +264,7 @@ impl Store for FileStore {
         let header = self.container.header();
         Ok(StoreInfo {
             max_key: u16::MAX,
+            value_overhead: OVERHEAD as u16,
             synced_end: header.tail.rank,
             has_lost_values: header.has_lost_values,
         })
@@ -264,17 +272,12 @@ impl Store for FileStore {
 
     fn cause_of(&self, error: &io::Error) -> Cause {
         log::warn!("the store fails: {error}");
-        match error.get_ref() {
-            Some(inner) if inner.is::<NoRoomForValue>() => {
-                Cause::Store(StoreFault::NoRoomForValues)
-            }
-            _ => Cause::StoreFailed,
-        }
+        Cause::StoreFailed
     }
 
-    fn reserve_values(&mut self, count: usize, bytes: usize) {
-        let overhead = OVERHEAD.saturating_mul(count as u64);
-        self.container.reserve_values(overhead.saturating_add(bytes as u64));
+    async fn reserve_values(&mut self, needed: usize, wanted: usize) -> io::Result<usize> {
+        self.run(|store| store.container.reserve_values(needed as u64, wanted as u64))?;
+        Ok(self.container.value_room() as usize)
     }
 
     async fn push_numbered(
@@ -315,16 +318,9 @@ impl Store for FileStore {
         })
     }
 
-    async fn save_deferred(&mut self, key: u16, value: &[u8]) -> io::Result<()> {
-        if value.len() > LONGEST {
-            return Err(ErrorKind::InvalidInput.into());
-        }
-        match self.run(|store| store.container.save(key, value)) {
-            Err(error) if is_full(&error) => {
-                Err(io::Error::new(error.kind(), NoRoomForValue(error)))
-            }
-            result => result,
-        }
+    async fn save_deferred(&mut self, key: u16, value: &[u8]) -> Result<(), StoreError<io::Error>> {
+        self.save_value(key, value)
+            .map_err(|error| if is_full(&error) { StoreError::Full } else { error.into() })
     }
 
     async fn load_value(&mut self, key: u16, value: &mut [u8]) -> io::Result<usize> {
@@ -344,18 +340,6 @@ impl fmt::Debug for FileStore {
         f.debug_struct("FileStore").field("path", &self.path).finish_non_exhaustive()
     }
 }
-
-/// The error for a value that exceeds the reserve on a full disk.
-#[derive(Debug)]
-struct NoRoomForValue(io::Error);
-
-impl fmt::Display for NoRoomForValue {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
-    }
-}
-
-impl std::error::Error for NoRoomForValue {}
 
 /// Returns the lowest rank of an entry with `number`. Entries before the first numbered one have the number 0 too.
 fn lowest_rank(number: u64) -> u64 {

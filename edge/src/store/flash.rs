@@ -181,6 +181,15 @@ impl<F: NorFlash, const N: usize> FlashStore<F, N> {
         if is_stored { Ok(()) } else { Err(StoreError::Full) }
     }
 
+    async fn save_value(&mut self, key: u16, value: &[u8]) -> Result<(), FlashError<F::Error>> {
+        if value.len() > self.longest() {
+            return Err(FlashError::Buffer);
+        }
+        self.prepare(Access::Write).await?;
+        let result = self.values.save(&mut self.pool, key, value, &mut self.buffer).await;
+        self.finish(result)
+    }
+
     async fn read_entries(
         &mut self,
         number: Option<u64>,
@@ -240,7 +249,7 @@ impl<F: NorFlash, const N: usize> Store for FlashStore<F, N> {
     }
 
     async fn save(&mut self, key: u8, value: &[u8]) -> Result<(), Self::Error> {
-        self.save_deferred(key.into(), value).await?;
+        self.save_value(key.into(), value).await?;
         self.sync().await
     }
 
@@ -257,6 +266,7 @@ impl<F: NorFlash, const N: usize> Store for FlashStore<F, N> {
         self.prepare(Access::Read).await.map_err(|error| self.cause_of(&error))?;
         Ok(StoreInfo {
             max_key: u16::MAX,
+            value_overhead: PAYLOAD as u16 + Chip::<F>::UNIT as u16 - 1,
             synced_end: self.queue.as_ref().map_or(0, Queue::end_number),
             has_lost_values: self.values.report_loss(),
         })
@@ -270,16 +280,17 @@ impl<F: NorFlash, const N: usize> Store for FlashStore<F, N> {
         }
     }
 
-    fn reserve_values(&mut self, count: usize, bytes: usize) {
-        let unit = Chip::<F>::UNIT as usize;
-        let total = count.saturating_mul(PAYLOAD + unit - 1).saturating_add(bytes);
-        // Frames do not span pages, so each page may leave the room of one frame unused.
-        let average = total / count.max(1);
-        let capacity = Page::capacity::<F>() as usize;
-        let usable = capacity
-            .saturating_sub(average.saturating_add(mark_span::<F>() as usize))
-            .max(capacity / 2);
-        self.pool.space.reserve(total.div_ceil(usable).try_into().unwrap_or(u32::MAX));
+    async fn reserve_values(&mut self, needed: usize, wanted: usize) -> Result<usize, Self::Error> {
+        // That also frees the pages of forgotten entries.
+        self.prepare(Access::Write).await?;
+        // Frames do not span pages, so each page but the last may leave the room of one frame unused.
+        let capacity = (Page::capacity::<F>() - mark_span::<F>()) as usize;
+        let unused = (capacity / 16).max(64).min(capacity / 2);
+        let pages = |bytes: usize| {
+            bytes.saturating_sub(unused).div_ceil(capacity - unused).try_into().unwrap_or(u32::MAX)
+        };
+        self.pool.space.reserve(pages(needed), pages(wanted));
+        self.finish(Ok(self.pool.space.value_pages() as usize * (capacity - unused) + unused))
     }
 
     fn push_numbered(
@@ -323,13 +334,12 @@ impl<F: NorFlash, const N: usize> Store for FlashStore<F, N> {
         Ok(())
     }
 
-    async fn save_deferred(&mut self, key: u16, value: &[u8]) -> Result<(), Self::Error> {
-        if value.len() > self.longest() {
-            return Err(FlashError::Buffer);
-        }
-        self.prepare(Access::Write).await?;
-        let result = self.values.save(&mut self.pool, key, value, &mut self.buffer).await;
-        self.finish(result)
+    async fn save_deferred(
+        &mut self,
+        key: u16,
+        value: &[u8],
+    ) -> Result<(), StoreError<Self::Error>> {
+        Ok(self.save_value(key, value).await?)
     }
 
     async fn load_value(&mut self, key: u16, value: &mut [u8]) -> Result<usize, Self::Error> {

@@ -26,9 +26,9 @@ impl<C: SharedClient, S: StoreCalls> Worker<'_, C, S> {
         let mut survey;
         loop {
             let max_entry = self.store.max_entry();
-            let (count, bytes) =
-                shared.journal(|journal| journal.begin_restore(info.max_key, max_entry));
-            self.store.reserve(count, bytes);
+            shared.journal(|journal| {
+                journal.begin_restore(info.max_key, max_entry, info.value_overhead)
+            });
             survey = Survey { has_lost_values: info.has_lost_values, ..Survey::default() };
             self.find_value(1, &mut |journal, key, value| {
                 journal.survey(&mut survey, key, value).map(|()| false)

@@ -19,7 +19,7 @@ use embassy_time::Timer;
 pub(crate) trait StoreCalls {
     async fn open(&mut self) -> Result<StoreInfo, Cause>;
     fn max_entry(&self) -> usize;
-    fn reserve(&mut self, count: usize, bytes: usize);
+    async fn reserve(&mut self, needed: usize, wanted: usize) -> Result<usize, Cause>;
     /// Returns `false` if the store is full.
     async fn append(
         &mut self,
@@ -98,6 +98,10 @@ impl<C: SharedClient, S: StoreCalls> Worker<'_, C, S> {
     pub(super) async fn execute(&mut self, op: &mut StoreOp) -> Result<(), Cause> {
         let shared = self.shared;
         match *op {
+            StoreOp::Reserve { needed, wanted } => {
+                let room = self.store.reserve(needed, wanted).await?;
+                shared.journal(|journal| journal.handle_reserved(needed, room));
+            }
             StoreOp::Save(item, None) => {
                 let first = shared.journal(|journal| journal.first_candidate_key(item));
                 let key =
@@ -106,7 +110,7 @@ impl<C: SharedClient, S: StoreCalls> Worker<'_, C, S> {
                     })
                     .await?;
                 let key = key.ok_or(Cause::Store(StoreFault::NoRoomForValues))?;
-                shared.journal(|journal| journal.claim_key(item, key));
+                shared.journal(|journal| journal.claim_key(item, key, self.value()));
             }
             StoreOp::Save(item, Some(key)) => {
                 self.len = 0;

@@ -15,6 +15,7 @@ mod stores;
 
 mod capacity;
 mod clones;
+mod crowded;
 mod firmware;
 mod keys;
 mod lost;

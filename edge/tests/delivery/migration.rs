@@ -35,13 +35,13 @@ const COMPRESSED: [Codecs; 4] = [
 ];
 
 /// Returns the value of a producer slot in epoch 0, or of a consumer offset.
-fn value(topic: &str, index: i32, count: i32, numbers: [i64; 3]) -> Vec<u8> {
+pub(crate) fn value(topic: &str, index: i32, count: i32, numbers: [i64; 3]) -> Vec<u8> {
     let numbers = numbers.map(i64::to_le_bytes);
     [&index.to_le_bytes(), &count.to_le_bytes(), numbers.as_flattened(), &[0; 8], topic.as_bytes()]
         .concat()
 }
 
-fn entry(slot: u8, number: usize, value: &str) -> Vec<u8> {
+pub(crate) fn entry(slot: u8, number: usize, value: &str) -> Vec<u8> {
     let field = |text: &str| [&[2 * text.len() as u8], text.as_bytes()].concat();
     [&[slot][..], &(number as u64).to_le_bytes(), &field(KEY), &field(value), &[0]].concat()
 }

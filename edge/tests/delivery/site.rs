@@ -130,7 +130,7 @@ impl Site {
     /// Connects to the preferred leader of a partition.
     fn connect<T>(&self, partition: i32, work: impl FnOnce(&mut Connection<'_, Stream>) -> T) -> T {
         let address = format!("localhost:{}", 9092 + partition as u16 % BROKERS);
-        let (mut incoming, mut outgoing) = ([0; 8_192], [0; 8_192]);
+        let (mut incoming, mut outgoing) = ([0; 16_384], [0; 8_192]);
         let stream = self.cluster.connect(&address).unwrap();
         let mut kafka = Connection::new(stream, "other", &mut incoming, &mut outgoing);
         kafka.negotiate().unwrap();

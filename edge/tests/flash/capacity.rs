@@ -63,7 +63,7 @@ fn a_full_store_has_room_once_its_oldest_page_is_forgotten() {
 fn a_full_store_saves_the_reserved_values_for_ever() {
     let flash = Flash::<8, 512>::foreign(16);
     let store = &mut flash.boot();
-    store.reserve_values(26, 26 * 46);
+    now(store.reserve_values(0, 26 * 64)).unwrap();
     let end = fill(store, 0);
     (0..30).for_each(|round| (0..26).for_each(|key| save(store, key, &[round; 46])));
     let store = &mut flash.boot();
@@ -88,7 +88,7 @@ fn more_than_32_values_span_pages() {
 fn too_many_values_are_refused_and_leave_room_for_entries() {
     let flash = Flash::<4, 128>::foreign(4);
     let store = &mut flash.boot();
-    store.reserve_values(26, 1200);
+    now(store.reserve_values(0, 26 * 64)).unwrap();
     (0..2).for_each(|key| save(store, key, &[1; 40]));
     let error = now(store.save(2, &[1; 40])).unwrap_err();
     assert_eq!(store.cause_of(&error), Cause::Store(StoreFault::NoRoomForValues));

@@ -22,7 +22,7 @@ fn a_wake_reads_less_than_16_kb() {
             flash.chip().bytes_read = 0;
             let store = &mut flash.boot();
             now(store.open_store()).unwrap();
-            store.reserve_values(26, 1200);
+            now(store.reserve_values(0, 26 * 64)).unwrap();
             (0..3).flat_map(|_| (0..=keys).chain([128])).for_each(|key| _ = load(store, key));
             assert_eq!(now(read_from(store, number)).unwrap(), []);
             forget_before(store, number);

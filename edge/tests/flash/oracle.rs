@@ -50,7 +50,7 @@ impl<const W: usize, const P: usize> Oracle<W, P> {
 
     fn check(&mut self, store: &mut Subject<W, P>) -> Result<(), Reset> {
         let info = self.call(async || store.open_store().await)?;
-        store.reserve_values(self.keys.into(), usize::from(self.keys) * 39);
+        self.call(async || store.reserve_values(0, usize::from(self.keys) * (49 + W)).await)?;
         assert!(!info.has_lost_values);
         assert!((self.synced_end..=self.next + 1).contains(&info.synced_end), "{info:?}");
         if info.synced_end > self.next {

@@ -10,7 +10,7 @@ use crate::producer::entry::State;
 use crate::producer::ledger::Subject;
 use crate::producer::record::Target;
 use crate::producer::spool::StoredRecord;
-use crate::status::cause::{Cause, Limit};
+use crate::status::cause::{Cause, Limit, StoreFault};
 use crate::status::problems::Scope;
 use crate::status::report::Reason;
 
@@ -36,8 +36,21 @@ impl Producer<'_> {
         })
     }
 
+    /// Returns the topic of the next record to push, if that needs a new backlog.
+    pub(crate) fn topic_without_backlog(&self) -> Option<TopicId> {
+        self.unpushed().map(|(topic, ..)| topic).filter(|topic| self.own_backlog(*topic).is_none())
+    }
+
+    pub(crate) fn topic_of(&self, id: BacklogId) -> Option<TopicId> {
+        self.backlogs.get(id).map(|known| known.topic)
+    }
+
     /// Adds a backlog for the next record if it has none, or frees a slot for that. Returns `None` if nothing changes.
-    pub(super) fn prepare_intake(&mut self, cx: &mut Context<'_>) -> Option<()> {
+    pub(super) fn prepare_intake(
+        &mut self,
+        cx: &mut Context<'_>,
+        admits_backlog: bool,
+    ) -> Option<()> {
         let (topic, ..) = self.unpushed()?;
         let lacked_backlog = core::mem::take(&mut self.spool.lacks_backlog);
         if self.own_backlog(topic).is_some() {
@@ -46,7 +59,7 @@ impl Producer<'_> {
         }
         if !self.can_store_name(cx.topic_name(topic)) {
             self.refuse_unpushed(cx);
-        } else if let Some(id) = self.backlogs.vacancy() {
+        } else if let Some(id) = self.backlogs.vacancy().filter(|_| admits_backlog) {
             let backlog = Backlog::new(cx.topic_name(topic), self.spool.pushed_end);
             self.backlogs.insert(id, Backlog { topic, saved: Saved::Behind, ..backlog });
         } else if let Some(id) = self.spare_backlog() {
@@ -54,7 +67,11 @@ impl Producer<'_> {
         } else {
             self.spool.lacks_backlog = true;
             self.flush(cx);
-            cx.raise(Scope::Intake, Cause::Limit(Limit::Topics));
+            let no_room = Cause::Store(StoreFault::NoRoomForValues);
+            cx.raise(
+                Scope::Intake,
+                if admits_backlog { Cause::Limit(Limit::Topics) } else { no_room },
+            );
             // Stored records may use more memory now.
             return (!lacked_backlog).then_some(());
         }

@@ -38,6 +38,17 @@ impl Producer<'_> {
         old == new || is_stuck
     }
 
+    pub(crate) fn set_max_partitions(&mut self, count: usize) {
+        self.spool.max_partitions = count;
+    }
+
+    /// Returns a free slot, if the store has room for another partition.
+    fn partition_vacancy(&self) -> Option<PartitionId> {
+        self.partitions
+            .vacancy()
+            .filter(|_| self.partitions.values().count() < self.spool.max_partitions)
+    }
+
     /// Adds a partition whose first record is at `first`. Returns `None` if the backlog has to wait for a slot.
     pub(super) fn add_routed_partition(
         &mut self,
@@ -46,7 +57,7 @@ impl Producer<'_> {
         index: i32,
         first: u64,
     ) -> Option<PartitionId> {
-        let (id, owner) = (self.partitions.vacancy(), self.backlogs.get_mut(backlog)?);
+        let (id, owner) = (self.partition_vacancy(), self.backlogs.get_mut(backlog)?);
         owner.awaits_slot = id.is_none();
         let mut partition =
             Partition::new(owner.topic, Target::Index(index), 0, self.settings.batch_size);
@@ -72,6 +83,8 @@ impl Producer<'_> {
     /// Frees slots, or changes a routing. Returns `false` if there is nothing to do.
     pub(super) fn advance_routing(&mut self, cx: &mut Context<'_>) -> bool {
         self.retire_idle(&mut |known| known.is_closed)
+            || self.partitions.values().count() > self.spool.max_partitions
+                && self.retire_one_idle()
             || self.backlogs.ids().any(|id| self.advance_backlog(cx, id))
     }
 
@@ -82,16 +95,16 @@ impl Producer<'_> {
             self.retire_backlog(id);
             return true;
         }
+        if self.backlogs.get(id).is_some_and(|known| known.awaits_slot)
+            && self.partition_vacancy().is_none()
+        {
+            self.flush(cx);
+            return self.retire_one_idle();
+        }
         let Some(backlog) = self.backlogs.get_mut(id) else { return false };
         let count = cx.topics.partition_count(backlog.topic);
-        if backlog.awaits_slot {
-            if self.partitions.vacancy().is_some() {
-                backlog.awaits_slot = false;
-                return true;
-            }
-            self.flush(cx);
-            let mut is_first = true;
-            return self.retire_idle(&mut |_| core::mem::take(&mut is_first));
+        if core::mem::take(&mut backlog.awaits_slot) {
+            return true;
         }
         let Some((candidate, _)) = backlog.candidate.filter(|_| count != backlog.routing.count)
         else {
@@ -110,6 +123,11 @@ impl Producer<'_> {
         }
         (backlog.routing.count, backlog.saved) = (count, Saved::Behind);
         true
+    }
+
+    fn retire_one_idle(&mut self) -> bool {
+        let mut is_first = true;
+        self.retire_idle(&mut |_| core::mem::take(&mut is_first))
     }
 
     /// Frees the slots of the idle partitions that match. Returns `false` if there are none.

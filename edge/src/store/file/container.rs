@@ -63,8 +63,21 @@ impl Container {
         self.journal.table().bytes() - self.open_room().map_or(0, |room| room.len)
     }
 
-    pub(super) fn reserve_values(&mut self, bytes: u64) {
-        self.value_reserve = bytes;
+    /// Grows the journal ahead of the values, as far as the disk allows.
+    pub(super) fn reserve_values(&mut self, needed: u64, wanted: u64) -> io::Result<()> {
+        self.value_reserve = wanted;
+        let shortfall = needed.saturating_sub(self.value_room());
+        if shortfall > 0 {
+            had_room(self.grow_journal(self.journal.room() + shortfall))?;
+        } else if self.journal.room() < 2 * self.journal.snapshot_size() {
+            had_room(self.grow_journal(0))?;
+        }
+        Ok(())
+    }
+
+    /// Returns the size that all values may have without new disk space.
+    pub(super) fn value_room(&self) -> u64 {
+        self.header().capacity.saturating_sub(self.journal.table_size() + 2 * TABLE_RESERVE)
     }
 
     pub(super) fn value(&self, key: u16) -> &[u8] {

@@ -84,7 +84,11 @@ impl Journal {
     }
 
     pub(super) fn snapshot_size(&self) -> u64 {
-        self.value_bytes + self.table.segments().len() as u64 * Splice::SIZE
+        self.value_bytes + self.table_size()
+    }
+
+    pub(super) fn table_size(&self) -> u64 {
+        self.table.segments().len() as u64 * Splice::SIZE
     }
 
     /// Returns the number of bytes by which the snapshot may grow.

@@ -41,6 +41,13 @@ fn push(store: &mut FileStore, number: u64, len: usize) -> io::Result<bool> {
     }
 }
 
+fn save_deferred(store: &mut FileStore, key: u16, value: &[u8]) -> io::Result<()> {
+    now(store.save_deferred(key, value)).map_err(|error| match error {
+        StoreError::Full => io::ErrorKind::StorageFull.into(),
+        StoreError::Device(error) => error,
+    })
+}
+
 /// Returns the numbers of the entries from `first` on, with `None` for damage.
 fn read(store: &mut FileStore, first: u64) -> io::Result<Vec<Option<u64>>> {
     let mut numbers = Vec::new();

@@ -8,15 +8,16 @@ use crate::store::flash::page::{Chain, Page};
 pub(super) struct Space {
     free: u32,
     used: [u32; 2],
-    /// The number of pages that the client wants for values.
-    reserved: u32,
+    /// The numbers of pages that the client needs and wants for values.
+    needed: u32,
+    wanted: u32,
     /// The number of used pages of format 1.
     legacy: [u32; 2],
 }
 
 impl Space {
     pub(super) const fn new() -> Self {
-        Self { free: 0, used: [0; 2], reserved: 1, legacy: [0; 2] }
+        Self { free: 0, used: [0; 2], needed: 1, wanted: 1, legacy: [0; 2] }
     }
 
     /// Starts to count anew, with `pages` free pages.
@@ -24,8 +25,13 @@ impl Space {
         (self.free, self.used, self.legacy) = (pages, [0; 2], [0; 2]);
     }
 
-    pub(super) fn reserve(&mut self, pages: u32) {
-        self.reserved = pages;
+    pub(super) fn reserve(&mut self, needed: u32, wanted: u32) {
+        (self.needed, self.wanted) = (needed, wanted);
+    }
+
+    /// Returns the number of pages that values have, or can take at any time.
+    pub(super) fn value_pages(&self) -> u32 {
+        self.used(Chain::Values) + self.owed_to_values().min(self.free.saturating_sub(1))
     }
 
     pub(super) fn free(&self) -> u32 {
@@ -66,11 +72,12 @@ impl Space {
         self.free + self.used(Chain::Entries) + self.used(Chain::Values)
     }
 
-    /// Returns the number of free pages that are kept for values. A reservation gets less than half of the region.
+    /// Returns the number of free pages that are kept for values. They get less than half of the region, unless they need more.
     fn owed_to_values(&self) -> u32 {
         // The values of one page of format 1 may need two.
-        let wanted = self.reserved.max(2 * self.legacy(Chain::Values));
-        let reserved = wanted.min(self.good_pages().saturating_sub(1) / 2).max(1);
+        let wanted = self.wanted.max(2 * self.legacy(Chain::Values));
+        let needed = self.needed.min(self.good_pages().saturating_sub(2));
+        let reserved = wanted.min(self.good_pages().saturating_sub(1) / 2).max(needed).max(1);
         reserved.saturating_sub(self.used(Chain::Values))
     }
 

@@ -85,6 +85,28 @@ fn a_record_for_a_missing_topic_does_not_pin_a_full_disk() {
 }
 
 #[test]
+fn a_full_disk_drains_to_more_partitions_than_its_journal_holds() {
+    const COUNT: usize = 400;
+    let disk = Disk::new(0);
+    let cluster = Gateway::new(&disk, 0).cluster;
+    cluster.create_topic("wide", COUNT as i32);
+    let (mut store, mut memory) = (disk.open().unwrap(), Memory::<65_536, COUNT, 0>::new());
+    let (kafka, runner) = crate::new(&mut memory, Config::new(BROKER));
+    let (mut steps, mut link) = (runner.into_steps(), Link::default());
+    for partition in (0..COUNT as i32).map(Some) {
+        kafka.try_send("wide", Record { partition, ..Record::new(b"reading") }).unwrap();
+    }
+    now(steps.keep(&mut store));
+    disk.state().free = 0;
+    while kafka.report().waiting() > 0 {
+        assert!(cluster.now() < Duration::from_secs(600), "{:?}", kafka.status());
+        link.step(&cluster, &mut steps, true);
+        now(steps.keep(&mut store));
+    }
+    (0..COUNT as i32).for_each(|index| assert_eq!(cluster.values("wide", index), [b"reading"]));
+}
+
+#[test]
 fn records_in_a_bad_sector_are_counted_as_refused() {
     let mut total = 0;
     for at in (0..56 << 10).step_by(4096).chain((56 << 10..62 << 10).step_by(512)) {

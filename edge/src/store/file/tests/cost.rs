@@ -46,7 +46,7 @@ fn a_short_queue_keeps_the_file_small_even_behind_a_stuck_entry() {
     for is_stuck in [false, true] {
         let disk = Disk::new(0);
         let mut store = disk.open().unwrap();
-        store.reserve_values(12_000, 600_000);
+        now(store.reserve_values(0, 744_000)).unwrap();
         for number in 0..3000 {
             assert!(push(&mut store, number, 500).unwrap());
             now(store.save(1, &entry(number, 30))).unwrap();

@@ -177,7 +177,7 @@ impl Expected {
             }
             Call::Save(key, len) => {
                 self.saves = self.saves.wrapping_add(1);
-                now(store.save_deferred(key, &vec![self.saves; len]))?;
+                save_deferred(store, key, &vec![self.saves; len])?;
                 self.deferred.push((key, vec![self.saves; len]));
             }
             Call::Sync => {

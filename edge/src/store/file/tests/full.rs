@@ -2,7 +2,6 @@
 
 use super::model::Disk;
 use super::*;
-use crate::{Cause, StoreFault};
 
 /// Returns a store that has filled a disk, and its number of entries. The disk never has free space again.
 fn full_store(free: usize, len: usize) -> (Disk, FileStore, u64) {
@@ -10,7 +9,7 @@ fn full_store(free: usize, len: usize) -> (Disk, FileStore, u64) {
     disk.state().free = free;
     disk.state().is_contested = true;
     let mut store = disk.open().unwrap();
-    store.reserve_values(12_000, 600_000);
+    now(store.reserve_values(0, 744_000)).unwrap();
     let count = fill(&mut store, 0, len);
     assert!(count as usize * len > free / 2, "{count}");
     (disk, store, count)
@@ -76,10 +75,10 @@ fn stuck_entries_do_not_pin_a_full_store() {
 }
 
 #[test]
-fn a_value_beyond_the_reserve_names_its_cause() {
+fn a_value_beyond_the_reserve_waits_for_free_space() {
     let (disk, mut store, count) = full_store(250_000, 500);
-    let error = now(store.save(1, &[1; 20_000])).unwrap_err();
-    assert_eq!(store.cause_of(&error), Cause::Store(StoreFault::NoRoomForValues));
+    assert!((11_000..20_000).contains(&now(store.reserve_values(20_000, 0)).unwrap()));
+    assert!(matches!(now(store.save_deferred(1, &[1; 20_000])), Err(StoreError::Full)));
     disk.state().free = 100_000;
     now(store.save(1, &[1; 20_000])).unwrap();
     assert_entries(&mut disk.power_cycle(store), 0..count);

@@ -56,7 +56,7 @@ fn migration_survives_a_fault_at_any_operation() {
             disk.state().free = free;
             let store = persist(disk, disk.open_through_faults(), |store| {
                 assert!(read(store, 0)?.into_iter().eq((FORGOTTEN..12).map(Some)));
-                now(store.save_deferred(1000, b"new"))?;
+                save_deferred(store, 1000, b"new")?;
                 now(store.sync())
             });
             assert!(disk.file().starts_with(if free == 0 { b"kafkaedM" } else { b"kafkaedB" }));

@@ -1,0 +1,108 @@
+//! Divides the room that a store has for values.
+//!
+//! A store drains only if it can save the identity, the backlogs and one partition. So a new backlog or offset waits unless it
+//! leaves room for those, and partitions take turns in the rest.
+
+// The sizes that values reach after millions of records.
+/// The identity or a partition.
+const UNNAMED_LEN: usize = 48;
+/// A backlog, an offset or the member id, without the name.
+const NAMED_LEN: usize = 28;
+const TYPICAL_NAME_LEN: usize = 20;
+
+/// The room for values, and its use. All sizes include the store's overhead.
+#[derive(Default)]
+pub(super) struct Budget {
+    overhead: usize,
+    room: usize,
+    /// The number of bytes that were needed when the store reported its room, unless that is out of date.
+    reserved_for: Option<usize>,
+    pub(super) backlog_bytes: usize,
+    pub(super) offset_bytes: usize,
+}
+
+/// The values that the client has or wants, besides the stored backlogs and offsets.
+pub(super) struct Demand {
+    pub(super) partitions: usize,
+    pub(super) member_id_len: Option<usize>,
+    /// The sizes of the names in the next new backlog and in the next new offset.
+    pub(super) new_backlog: Option<usize>,
+    pub(super) new_offset: Option<usize>,
+}
+
+impl Budget {
+    pub(super) fn new(overhead: usize) -> Self {
+        Self { overhead, ..Self::default() }
+    }
+
+    /// Returns the size of a backlog or an offset.
+    pub(super) fn named_size(&self, name_len: usize) -> usize {
+        self.overhead + NAMED_LEN + name_len
+    }
+
+    fn size_of(&self, name_len: Option<usize>) -> usize {
+        name_len.map_or(0, |len| self.named_size(len))
+    }
+
+    fn unnamed_size(&self) -> usize {
+        self.overhead + UNNAMED_LEN
+    }
+
+    /// Returns the size of the stored values, if there were `partitions` of those.
+    fn used(&self, demand: &Demand, partitions: usize) -> usize {
+        // Offsets leave room for the first backlog.
+        self.backlog_bytes.max(self.named_size(TYPICAL_NAME_LEN))
+            + self.offset_bytes
+            + self.size_of(demand.member_id_len)
+            + (1 + partitions.max(1)) * self.unnamed_size()
+    }
+
+    /// Returns the room without which something has to wait.
+    fn needed(&self, demand: &Demand) -> usize {
+        let backlog = demand.new_backlog.filter(|_| self.backlog_bytes > 0);
+        self.used(demand, 1) + self.size_of(backlog) + self.size_of(demand.new_offset)
+    }
+
+    /// Returns the needed and the wanted room for a client with these numbers of slots, if the store has to be asked.
+    pub(super) fn next_request(
+        &self,
+        demand: &Demand,
+        produced: usize,
+        consumed: usize,
+    ) -> Option<(usize, usize)> {
+        let needed = self.needed(demand);
+        let typical = (2 + produced + consumed) * self.named_size(TYPICAL_NAME_LEN);
+        let wanted = typical.max(needed) + produced * self.unnamed_size();
+        (self.reserved_for != Some(needed)).then_some((needed, wanted))
+    }
+
+    pub(super) fn handle_reserved(&mut self, needed: usize, room: usize) {
+        (self.reserved_for, self.room) = (Some(needed), room);
+    }
+
+    /// Notes that the store's room may have changed.
+    pub(super) fn invalidate(&mut self) {
+        self.reserved_for = None;
+    }
+
+    pub(super) fn admits_backlog(&self, demand: &Demand) -> bool {
+        self.backlog_bytes == 0 || self.admits(demand, demand.new_backlog)
+    }
+
+    pub(super) fn admits_offset(&self, demand: &Demand) -> bool {
+        self.admits(demand, demand.new_offset)
+    }
+
+    fn admits(&self, demand: &Demand, name_len: Option<usize>) -> bool {
+        name_len.is_none_or(|len| {
+            self.used(demand, demand.partitions) + self.named_size(len) <= self.room
+        })
+    }
+
+    /// Returns the number of partitions that may have a value.
+    pub(super) fn max_partitions(&self, demand: &Demand) -> usize {
+        // Without some free room, flash would be erased for each save.
+        let spare = (self.room - self.room / 8).saturating_sub(self.needed(demand));
+        1 + spare.checked_div(self.unnamed_size()).unwrap_or(0)
+    }
+}
