@@ -23,7 +23,7 @@ use crate::store::flash::checksum::CRC;
 use crate::store::flash::chip::Chip;
 use crate::store::flash::compaction::Compaction;
 use crate::store::flash::error::{Error, Fallible, FlashError};
-use crate::store::flash::frame::{PAYLOAD, mark_span};
+use crate::store::flash::frame::{PAYLOAD, mark_span, max_payload};
 use crate::store::flash::page::Page;
 use crate::store::flash::pool::{Contents, Pool};
 use crate::store::flash::queue::Queue;
@@ -182,7 +182,7 @@ impl<F: NorFlash, const N: usize> FlashStore<F, N> {
     }
 
     async fn save_value(&mut self, key: u16, value: &[u8]) -> Result<(), FlashError<F::Error>> {
-        if value.len() > self.longest() {
+        if value.len() > self.longest().min(max_payload::<F>()) {
             return Err(FlashError::Buffer);
         }
         self.prepare(Access::Write).await?;
@@ -212,9 +212,10 @@ impl<F: NorFlash, const N: usize> Store for FlashStore<F, N> {
     type Error = FlashError<F::Error>;
 
     fn longest(&self) -> usize {
-        // The first limit is that of format 1. Programs size their own buffers by it.
+        // That is the limit of format 1. Programs size their records and buffers by it.
         let (buffer, word) = (N.min(u16::MAX.into()), Chip::<F>::WORD as usize);
-        (buffer - buffer % word - 9).min(Page::capacity::<F>() as usize - PAYLOAD)
+        let frame = buffer.min(F::ERASE_SIZE - 12_usize.next_multiple_of(word) - word);
+        frame - frame % word - 9
     }
 
     fn push(

@@ -11,6 +11,7 @@ mod delivery;
 mod device;
 mod erase;
 mod interruptions;
+mod long;
 mod migration;
 mod oracle;
 mod region;

@@ -4,7 +4,7 @@
 
 use crate::store::flash::cursor::{Cursor, Item};
 use crate::store::flash::error::Fallible;
-use crate::store::flash::frame::{Kind, LOSS, mark_span, span};
+use crate::store::flash::frame::{Kind, LOSS, OVERFLOW, mark_span, span};
 use crate::store::flash::page::Page;
 use crate::store::flash::pool::Pool;
 use crate::store::flash::queue::{Queue, payload};
@@ -68,7 +68,7 @@ impl<F: NorFlash, P: FnMut(&[u8]) -> bool> Compaction<'_, F, P> {
             if let Item::Data { tag, .. } | Item::Commit { tag } = item {
                 run.rank = run.rank.max(rank_of(&cursor.page, tag));
             }
-            match self.kept(item, &mut is_after_loss)? {
+            match self.kept(cursor, item, &mut is_after_loss)? {
                 Some((Kind::Entry, _, len)) => run.size += span::<F>(len.into()),
                 Some(_) => run.size += mark_span::<F>(),
                 None => {}
@@ -84,11 +84,17 @@ impl<F: NorFlash, P: FnMut(&[u8]) -> bool> Compaction<'_, F, P> {
     /// Returns the kind, tag and size of the frame that stands for `item` in a merged page, if any.
     fn kept(
         &mut self,
+        cursor: &Cursor,
         item: Item,
         is_after_loss: &mut bool,
     ) -> Fallible<Option<(Kind, u16, u16)>, F> {
         let kept = match item {
-            Item::Data { tag, len, .. } if (self.is_needed)(payload(self.buffer, len)?) => {
+            // `is_needed` cannot judge a part of an entry.
+            Item::Overflow { len } => (Kind::Entry, OVERFLOW, len),
+            Item::Data { tag, len, .. }
+                if cursor.is_after_long::<F>(item)
+                    || (self.is_needed)(payload(self.buffer, len)?) =>
+            {
                 (Kind::Entry, tag, len)
             }
             Item::Damage if !*is_after_loss => (Kind::Note, LOSS, 0),
@@ -108,9 +114,11 @@ impl<F: NorFlash, P: FnMut(&[u8]) -> bool> Compaction<'_, F, P> {
             if start.page.last > run.last || matches!(item, Item::End) {
                 break;
             }
-            let Some((kind, mut tag, len)) = self.kept(item, &mut is_after_loss)? else { continue };
-            if kind == Kind::Entry {
-                tag = tag_of(&draft.page, rank_of(&start.page, tag)).unwrap_or(u16::MAX);
+            let Some((kind, mut tag, len)) = self.kept(start, item, &mut is_after_loss)? else {
+                continue;
+            };
+            if matches!(item, Item::Data { .. }) {
+                tag = tag_of(&draft.page, rank_of(&start.page, tag)).unwrap_or_default();
             }
             let entry = payload(self.buffer, len)?;
             is_complete = draft.append(&mut self.pool.chip, kind, tag, entry).await?.is_some();

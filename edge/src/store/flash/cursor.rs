@@ -4,7 +4,9 @@
 
 use crate::store::flash::chip::{Chip, u32_at};
 use crate::store::flash::error::Fallible;
-use crate::store::flash::frame::{Frame, Kind, LOSS, Place, mark_span, read_place};
+use crate::store::flash::frame::{
+    Frame, Kind, LOSS, OVERFLOW, Place, mark_span, max_payload, read_place,
+};
 use crate::store::flash::page::Page;
 use embedded_storage_async::nor_flash::NorFlash;
 
@@ -31,6 +33,10 @@ pub(super) enum Item {
     Data {
         at: u32,
         tag: u16,
+        len: u16,
+    },
+    /// The end of the next entry, or of one whose push was interrupted.
+    Overflow {
         len: u16,
     },
     Commit {
@@ -104,10 +110,17 @@ impl Cursor {
         }
         (self.at, self.is_uncommitted) = (at + span, frame.kind != Kind::Commit);
         match frame.kind {
+            Kind::Entry if frame.tag == OVERFLOW => Some(Item::Overflow { len: frame.len }),
             Kind::Entry | Kind::Value => Some(Item::Data { at, tag: frame.tag, len: frame.len }),
             Kind::Commit => Some(Item::Commit { tag: frame.tag }),
             Kind::Note => (frame.tag == LOSS).then_some(Item::Damage),
         }
+    }
+
+    /// Returns `true` if `item`, which the cursor has just passed, is an entry with an overflow in the page before.
+    pub(super) fn is_after_long<F: NorFlash>(&self, item: Item) -> bool {
+        !self.page.is_legacy()
+            && matches!(item, Item::Data { len, .. } if usize::from(len) >= max_payload::<F>())
     }
 
     /// Returns a pair that rises along the chain.

@@ -22,6 +22,9 @@ pub(super) const FILLER: u16 = 0;
 /// The argument of a note that stands for damaged frames which were not copied.
 pub(super) const LOSS: u16 = 1;
 
+/// The tag of the end of an entry that is too long for a page. The next page has its other bytes.
+pub(super) const OVERFLOW: u16 = u16::MAX;
+
 /// A frame without its payload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Frame {
@@ -114,6 +117,11 @@ impl Frame {
 /// Returns the number of bytes that an entry or value of `len` bytes takes.
 pub(super) fn span<F: NorFlash>(len: usize) -> u32 {
     ((PAYLOAD + len) as u32).next_multiple_of(Chip::<F>::UNIT)
+}
+
+/// Returns the size of a payload that fills a page. An entry of this size or more has an [`OVERFLOW`].
+pub(super) const fn max_payload<F: NorFlash>() -> usize {
+    Page::capacity::<F>() as usize - PAYLOAD
 }
 
 /// Returns the number of bytes that a mark takes.

@@ -1,9 +1,10 @@
 //! The chain of entries.
 
+use crate::base::bytes::shift;
 use crate::status::cause::StoreFault;
 use crate::store::flash::cursor::{Cursor, Item};
 use crate::store::flash::error::Fallible;
-use crate::store::flash::frame::Kind;
+use crate::store::flash::frame::{Kind, OVERFLOW, max_payload};
 use crate::store::flash::page::{MAX_RANK, Page};
 use crate::store::flash::pool::{Pool, State};
 use crate::store::flash::rank::{is_below, is_vague, rank_of, tag_of};
@@ -37,6 +38,16 @@ pub(super) struct Queue {
 struct Bookmark {
     cursor: Cursor,
     rank: u64,
+}
+
+/// The bytes of an entry that a frame holds.
+#[derive(Clone, Copy, PartialEq)]
+enum Part {
+    Whole,
+    /// The end of a long entry. It is written first, and means nothing without the body.
+    Overflow,
+    /// The other bytes of a long entry. They fill a page.
+    Body,
 }
 
 impl Bookmark {
@@ -102,7 +113,7 @@ impl Queue {
                     tag
                 }
                 Item::Commit { tag } => tag,
-                Item::Damage => continue,
+                Item::Damage | Item::Overflow { .. } => continue,
                 // The newest intact entry is among the skimmed frames.
                 Item::End if has_skimmed && self.newest_at == page.at => {
                     (passed, has_skimmed) = (self.recent, false);
@@ -131,7 +142,7 @@ impl Queue {
 
     /// Returns `true` if an entry begins at or after a [`Cursor::order`].
     pub(super) fn has_entry_from(&self, order: (u32, u32)) -> bool {
-        (self.head.page.last, self.newest_at) >= order
+        self.newest_at != self.head.page.at && (self.head.page.last, self.newest_at) >= order
     }
 
     /// Returns the number after that of the newest entry, or 0 if it is unknown.
@@ -143,28 +154,58 @@ impl Queue {
     pub(super) async fn push<F: NorFlash>(
         queue: &mut Option<Self>,
         pool: &mut Pool<F>,
+        rank: u64,
+        entry: &[u8],
+    ) -> Fallible<bool, F> {
+        let Some((body, overflow)) = entry.split_at_checked(max_payload::<F>()) else {
+            return Self::push_part(queue, pool, Part::Whole, rank, entry).await;
+        };
+        if !pool.space.entries_can_grow() {
+            // If values have left only one page, waiting would not help.
+            let is_hopeless = queue.as_ref().is_none_or(Self::is_drained);
+            return if is_hopeless { Err(StoreFault::NoRoomForValues.into()) } else { Ok(false) };
+        }
+        Ok(Self::push_part(queue, pool, Part::Overflow, 0, overflow).await?
+            && Self::push_part(queue, pool, Part::Body, rank, body).await?)
+    }
+
+    /// Returns `true` if all entries are forgotten.
+    fn is_drained(&self) -> bool {
+        self.tail.page.at == self.head.page.at && self.tail.at > self.newest_at
+    }
+
+    async fn push_part<F: NorFlash>(
+        queue: &mut Option<Self>,
+        pool: &mut Pool<F>,
+        part: Part,
         mut rank: u64,
         entry: &[u8],
     ) -> Fallible<bool, F> {
         let mut draft = Cursor::new::<F>(&Page { first: 1, last: 1, ..Page::default() });
         let mut replaces = false;
+        let tag_in = |page: &Page, rank| {
+            if part == Part::Overflow { Some(OVERFLOW) } else { tag_of(page, rank) }
+        };
         if let Some(queue) = queue {
             rank = rank.max(queue.rank);
             queue.recent = Bookmark { cursor: queue.head, rank: queue.rank };
-            if let Some(tag) = tag_of(&queue.head.page, rank)
+            if let Some(tag) = tag_in(&queue.head.page, rank)
                 && let Some(at) = queue.head.append(&mut pool.chip, Kind::Entry, tag, entry).await?
             {
-                (queue.rank, queue.newest_at) = (rank, at);
+                if part != Part::Overflow {
+                    (queue.rank, queue.newest_at) = (rank, at);
+                }
                 return Ok(true);
             }
             // If all entries are forgotten, the new page replaces the newest, so it can be the spare.
             let newest = &queue.head.page;
-            replaces = queue.tail.page.at == newest.at && queue.tail.at > queue.newest_at;
+            replaces = part != Part::Body && queue.is_drained();
             draft.page.last = newest.last.checked_add(1).ok_or(StoreFault::WornOut)?;
             draft.page.first = if replaces { newest.first } else { draft.page.last };
             draft.page.rank = queue.rank;
         }
-        draft.page.rank = draft.page.rank.max(rank.saturating_sub(1));
+        // A page with the rank of its body keeps a search for that entry from skipping the overflow.
+        draft.page.rank = draft.page.rank.max(rank.saturating_sub((part != Part::Body).into()));
         for _ in 0..=pool.space.free() {
             let has_room = replaces || pool.space.entries_can_grow();
             match queue {
@@ -174,7 +215,7 @@ impl Queue {
                 None => break,
             }
             pool.allocate(&mut draft).await?;
-            let tag = tag_of(&draft.page, rank).unwrap_or_default();
+            let tag = tag_in(&draft.page, rank).unwrap_or_default();
             let at = draft.append(&mut pool.chip, Kind::Entry, tag, entry).await?;
             if pool.publish(&mut draft, at.is_some()).await? {
                 if replaces && let Some(old) = queue {
@@ -183,7 +224,8 @@ impl Queue {
                 }
                 let queue = queue.get_or_insert_with(|| Self::new::<F>(&draft.page));
                 (queue.head, queue.recent) = (draft, Bookmark::new::<F>(&draft.page));
-                (queue.rank, queue.newest_at) = (rank, at.unwrap_or_default());
+                let at = at.filter(|_| part != Part::Overflow);
+                (queue.rank, queue.newest_at) = (rank, at.unwrap_or(draft.page.at));
                 return Ok(true);
             }
         }
@@ -196,6 +238,31 @@ impl Queue {
     ) -> impl Future<Output = Fallible<Option<u32>, F>> {
         let tag = tag_of(&self.head.page, self.rank).unwrap_or_default();
         self.head.append(&mut pool.chip, Kind::Commit, tag, &[])
+    }
+
+    /// Moves `cursor` past the next item, and joins the parts of a long entry.
+    async fn next<F: NorFlash>(
+        &self,
+        pool: &mut Pool<F>,
+        cursor: &mut Cursor,
+        buffer: &mut [u8],
+    ) -> Fallible<Item, F> {
+        let mut overflow = None;
+        loop {
+            match pool.next(cursor, &self.head, buffer).await? {
+                Item::Overflow { len } => {
+                    shift(buffer, 0, max_payload::<F>(), len.into());
+                    overflow = Some(len);
+                }
+                Item::Commit { .. } if overflow.is_some() => {}
+                item @ Item::Data { at, tag, len } if cursor.is_after_long::<F>(item) => {
+                    // Without its overflow, the entry is forgotten or lost, and only its rank remains.
+                    let join = |rest| Item::Data { at, tag, len: len.saturating_add(rest) };
+                    return Ok(overflow.map_or(Item::Commit { tag }, join));
+                }
+                item => return Ok(item),
+            }
+        }
     }
 
     /// Calls `each` for the entries. With a `number`, skips those below it, and passes an empty entry for damage.
@@ -214,10 +281,10 @@ impl Queue {
         let shows_loss = self.has_lost_page && number.is_some();
         let mut flow = if shows_loss { each(&[]) } else { ControlFlow::Continue(()) };
         while flow.is_continue() {
-            match pool.next(&mut cursor, &self.head, buffer).await? {
+            match self.next(pool, &mut cursor, buffer).await? {
                 Item::Data { len, .. } => flow = each(payload(buffer, len)?),
                 Item::Damage if number.is_some() => flow = each(&[]),
-                Item::Damage | Item::Commit { .. } => {}
+                Item::Damage | Item::Commit { .. } | Item::Overflow { .. } => {}
                 Item::End => break,
             }
         }
@@ -251,13 +318,14 @@ impl Queue {
         ahead = *cursor;
         let mut is_damaged = false;
         loop {
-            match pool.next(&mut ahead, &self.head, buffer).await? {
+            match self.next(pool, &mut ahead, buffer).await? {
                 Item::Data { tag, .. } | Item::Commit { tag }
                     if is_below(rank_of(&ahead.page, tag), number) =>
                 {
                     (*cursor, is_damaged) = (ahead, false);
                 }
                 Item::Damage => is_damaged = true,
+                item if ahead.is_after_long::<F>(item) => return Ok(()),
                 _ => break,
             }
         }
@@ -275,10 +343,14 @@ impl Queue {
     ) -> Fallible<(), F> {
         let (mut tail, mut ahead) = (self.tail, self.tail);
         loop {
-            match pool.next(&mut ahead, &self.head, &mut []).await? {
+            match self.next(pool, &mut ahead, &mut []).await? {
                 Item::Data { .. } if count > 0 => (tail, count) = (ahead, count - 1),
+                item if ahead.is_after_long::<F>(item) => {
+                    self.tail = tail;
+                    return Ok(());
+                }
                 Item::Data { .. } | Item::End => break,
-                Item::Damage | Item::Commit { .. } => {}
+                Item::Damage | Item::Commit { .. } | Item::Overflow { .. } => {}
             }
         }
         self.tail =
@@ -298,7 +370,7 @@ impl Queue {
         loop {
             self.seek(pool, &mut cursor, number, buffer).await?;
             self.tail = cursor;
-            match pool.next(&mut cursor, &self.head, buffer).await? {
+            match self.next(pool, &mut cursor, buffer).await? {
                 Item::Data { tag, len, .. }
                     if is_vague(&cursor.page, tag) && !is_needed(payload(buffer, len)?) => {}
                 Item::Commit { .. } => {}

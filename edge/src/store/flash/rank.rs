@@ -3,6 +3,7 @@
 //! The rank of an entry is its number plus 1, or 0 if no entry up to it has a number. A frame holds it as a tag of 16 bits, relative
 //! to the rank in the page header.
 
+use crate::store::flash::frame::OVERFLOW;
 use crate::store::flash::page::{MAX_RANK, Page};
 
 /// The tag of an entry with the rank of its page.
@@ -14,7 +15,7 @@ pub(super) fn rank_of_number(number: u64) -> u64 {
 
 /// Returns the tag for `rank`, or `None` if it is too high for the page. All ranks that are too low get the tag 0.
 pub(super) fn tag_of(page: &Page, rank: u64) -> Option<u16> {
-    (rank + ORIGIN).saturating_sub(page.rank).try_into().ok()
+    (rank + ORIGIN).saturating_sub(page.rank).try_into().ok().filter(|tag| *tag != OVERFLOW)
 }
 
 /// Returns the highest rank that has this tag.

@@ -88,7 +88,7 @@ impl Values {
             loop {
                 match pool.next(&mut cursor, head, buffer).await? {
                     Item::Data { at, tag, len } => self.index.insert(Slot { key: tag, len, at }),
-                    Item::Commit { .. } => {}
+                    Item::Commit { .. } | Item::Overflow { .. } => {}
                     Item::Damage => self.loss = self.loss.max(Loss::Found),
                     Item::End => break,
                 }
