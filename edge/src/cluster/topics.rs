@@ -205,6 +205,11 @@ impl<'d> Topics<'d> {
         self.iter().filter(|(_, topic)| topic.is_stale).map(|(id, topic)| (id, topic.refresh_at))
     }
 
+    /// Returns `true` if the metadata of a topic is stale, and no refresh has failed yet.
+    pub(crate) fn expects_refresh(&self, id: TopicId) -> bool {
+        self.get(id).is_some_and(|topic| topic.is_stale && topic.failures == 0)
+    }
+
     pub(crate) fn begin_refresh(&mut self, id: TopicId, now: Time) {
         if let Some(topic) = self.get_mut(id) {
             topic.refresh_at = now + REFRESH_CLAIM;

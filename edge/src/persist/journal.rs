@@ -324,6 +324,7 @@ impl<'c, 'd> Journal<'c, 'd> {
     pub(crate) fn handle_synced(&mut self) {
         self.state.is_push_turn = core::mem::take(&mut self.state.has_unsynced_values);
         self.state.unsynced_entries = 0;
+        self.state.budget.invalidate();
         self.consumer.end_store_commits();
         self.producer.handle_synced(self.cx);
     }

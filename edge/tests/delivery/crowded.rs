@@ -4,7 +4,7 @@ use crate::disk::Disk;
 use crate::migration::{entry, value};
 use crate::rig::Rig;
 use crate::site::Site;
-use crate::stores::erased_flash;
+use crate::stores::{Tracked, erased_flash};
 use crate::{OPTIONS, assert_values, numbered, sorted};
 use kafka_edge::{Cause, Promise, Record, Start, StoreFault};
 
@@ -44,6 +44,19 @@ fn a_minimal_store_of_format_1_migrates_with_all_keys_in_use() {
         disk = rig.store.image();
     }
     topics.chunks(1).for_each(|topic| assert_eq!(site.partition(&topic[0], 0), topic));
+}
+
+#[test]
+fn a_backlog_is_not_read_once_for_each_topic() {
+    let topics = numbered("t", 0..40);
+    let site = site_with(&topics, 1, 1);
+    let start = |store| Rig::unloaded::<65_536, 40, 0>(&site, store, OPTIONS);
+    let mut rig = start(Tracked::new(200, true));
+    rig.go_offline();
+    topics.chunks(1).cycle().take(120).for_each(|topic| _ = rig.send(&topic[0], topic));
+    let mut rig = start(rig.store.image());
+    assert_eq!(rig.flush().delivered, 120);
+    assert!(rig.store.calls.reads.get() < 8, "{:?}", rig.store.calls.reads);
 }
 
 /// Fills flash offline with records for all partitions of `topics`, and delivers them after a restart. Does so twice.

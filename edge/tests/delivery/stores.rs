@@ -74,6 +74,7 @@ impl Tracked {
 pub(crate) struct Calls {
     pub(crate) begun: Cell<u32>,
     pub(crate) finished: Cell<u32>,
+    pub(crate) reads: Cell<u32>,
 }
 
 impl Calls {
@@ -122,6 +123,7 @@ impl Store for Tracked {
     }
 
     async fn read(&mut self, each: impl FnMut(&[u8]) -> ControlFlow<()>) -> Result<(), PowerLost> {
+        self.calls.reads.set(self.calls.reads.get() + 1);
         self.calls.track(self.disk.read(each)).await
     }
 

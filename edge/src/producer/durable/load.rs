@@ -78,13 +78,22 @@ impl Producer<'_> {
             self.spill_stalled();
         }
         let is_wanted = self.partitions.values().any(Partition::wants_load)
-            || self.backlogs.ids().any(|id| self.can_assign(cx, id));
+            || !self.expects_takers(cx) && self.backlogs.ids().any(|id| self.can_assign(cx, id));
         if is_wanted && !self.has_room(pressure) {
             // Batches cannot grow any more.
             self.flush(cx);
             return false;
         }
         is_wanted
+    }
+
+    /// Returns `true` if a backlog is about to get its metadata. Waiting for it saves a pass through the store.
+    fn expects_takers(&self, cx: &Context<'_>) -> bool {
+        self.backlogs.values().any(|known| {
+            known.unassigned > 0
+                && known.candidate.is_none()
+                && cx.topics.expects_refresh(known.topic)
+        })
     }
 
     fn adjust(&self, pressure: Pressure) -> Pressure {
@@ -205,7 +214,14 @@ impl Producer<'_> {
         }
         let id = self
             .routed_partition(backlog, index)
-            .or_else(|| self.add_routed_partition(cx, backlog, index, record.number))?;
+            .or_else(|| self.add_routed_partition(cx, backlog, index, record.number));
+        let Some(id) = id else {
+            let backlog = self.backlogs.get_mut(backlog)?;
+            (backlog.cursor, backlog.is_loading, backlog.awaits_slot) =
+                (record.number, false, true);
+            pass.takers -= 1;
+            return Some(());
+        };
         let partition = self.partitions.get_mut(id)?;
         if partition.checkpoint.is_loading {
             // The pass should have met all of its earlier records.

@@ -57,8 +57,7 @@ impl Producer<'_> {
         index: i32,
         first: u64,
     ) -> Option<PartitionId> {
-        let (id, owner) = (self.partition_vacancy(), self.backlogs.get_mut(backlog)?);
-        owner.awaits_slot = id.is_none();
+        let (id, owner) = (self.partition_vacancy()?, self.backlogs.get(backlog)?);
         let mut partition =
             Partition::new(owner.topic, Target::Index(index), 0, self.settings.batch_size);
         partition.checkpoint = Checkpoint {
@@ -76,16 +75,27 @@ impl Producer<'_> {
             }
             _ => partition.is_new = true,
         }
-        self.partitions.insert(id?, partition);
-        id
+        self.partitions.insert(id, partition);
+        Some(id)
     }
 
     /// Frees slots, or changes a routing. Returns `false` if there is nothing to do.
     pub(super) fn advance_routing(&mut self, cx: &mut Context<'_>) -> bool {
         self.retire_idle(&mut |known| known.is_closed)
-            || self.partitions.values().count() > self.spool.max_partitions
-                && self.retire_one_idle()
-            || self.backlogs.ids().any(|id| self.advance_backlog(cx, id))
+            || self.partitions.values().count() > self.spool.max_partitions && self.retire_some()
+            || self.backlogs.values().any(|known| known.awaits_slot) && self.provide_slot(cx)
+            || self.backlogs.ids().filter(|id| self.advance_backlog(cx, *id)).count() > 0
+    }
+
+    /// Frees a partition slot, or lets the waiting backlogs go on if there is one. Returns `false` if all slots are busy.
+    fn provide_slot(&mut self, cx: &mut Context<'_>) -> bool {
+        if self.partition_vacancy().is_none() {
+            self.flush(cx);
+            return self.retire_some();
+        }
+        // They share one pass through the store, in which the oldest record gets the slot.
+        self.backlogs.values_mut().for_each(|backlog| backlog.awaits_slot = false);
+        true
     }
 
     fn advance_backlog(&mut self, cx: &mut Context<'_>, id: BacklogId) -> bool {
@@ -95,17 +105,8 @@ impl Producer<'_> {
             self.retire_backlog(id);
             return true;
         }
-        if self.backlogs.get(id).is_some_and(|known| known.awaits_slot)
-            && self.partition_vacancy().is_none()
-        {
-            self.flush(cx);
-            return self.retire_one_idle();
-        }
         let Some(backlog) = self.backlogs.get_mut(id) else { return false };
         let count = cx.topics.partition_count(backlog.topic);
-        if core::mem::take(&mut backlog.awaits_slot) {
-            return true;
-        }
         let Some((candidate, _)) = backlog.candidate.filter(|_| count != backlog.routing.count)
         else {
             return false;
@@ -125,9 +126,10 @@ impl Producer<'_> {
         true
     }
 
-    fn retire_one_idle(&mut self) -> bool {
-        let mut is_first = true;
-        self.retire_idle(&mut |_| core::mem::take(&mut is_first))
+    /// Frees idle slots: up to an eighth of those in use, which then share one sync.
+    fn retire_some(&mut self) -> bool {
+        let mut allowed = 0..self.partitions.values().count().div_ceil(8);
+        self.retire_idle(&mut |_| allowed.next().is_some())
     }
 
     /// Frees the slots of the idle partitions that match. Returns `false` if there are none.
