@@ -54,8 +54,8 @@ fn a_newer_format_is_left_untouched() {
         assert_refused(&relabelled(&old, digit), 0..8, StoreFault::NewerFormat);
         assert_refused(&relabelled(&new, digit), 0..8, StoreFault::NewerFormat);
         for flash in [Flash::blank(8), relabelled(&new, b'2')] {
-            flash.chip().bytes[7 * 256..][..12].fill(0);
-            flash.chip().bytes[7 * 256..][..4].copy_from_slice(&[b'k', b'f', b'k', digit]);
+            flash.chip().bytes[6 * 256..][..12].fill(0);
+            flash.chip().bytes[6 * 256..][..4].copy_from_slice(&[b'k', b'f', b'k', digit]);
             assert_refused(&flash, 0..8, StoreFault::NewerFormat);
         }
     }
@@ -67,6 +67,13 @@ fn a_shifted_or_halved_region_is_left_untouched() {
         for pages in [4..8, 5..13, 6..14, 3..11, 2..10] {
             assert_refused(&padded(&flash), pages, StoreFault::RegionChanged);
         }
+    }
+}
+
+#[test]
+fn both_ends_of_a_young_store_are_recognized() {
+    for pages in [0..5, 8..12, 11..16] {
+        assert_refused(&padded(&sample()), pages, StoreFault::RegionChanged);
     }
 }
 

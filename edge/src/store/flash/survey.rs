@@ -166,9 +166,13 @@ impl Survey {
         }
         // Later surveys keep the rotation, so that a retry does not take the page that has just failed.
         if pool.stamp == 0 {
-            let start = self.start_after.unwrap_or((pool.chip.pages() - 1) * Chip::<F>::PAGE);
-            let taken = |ends: &Option<Ends>| ends.as_ref().map_or(start, |ends| ends.latest.at);
-            pool.taken = [taken(&self.entries), taken(&self.values)];
+            // Entries begin in the first page and values in the last, so that a moved region includes a used page.
+            let taken = |ends: &Option<Ends>, back: u32| {
+                let start =
+                    self.start_after.unwrap_or((pool.chip.pages() - back) * Chip::<F>::PAGE);
+                ends.as_ref().map_or(start, |ends| ends.latest.at)
+            };
+            pool.taken = [taken(&self.entries, 1), taken(&self.values, 2)];
         }
         pool.stamp = pool.stamp.max(self.stamp).max(self.orphaned_values);
         pool.has_overlap = self.entries.as_ref().is_some_and(|ends| ends.weight > ends.expected());
