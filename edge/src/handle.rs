@@ -147,6 +147,19 @@ impl<'d> Kafka<'d> {
         self.with(|client| client.decide_inheritance(Inheritance::Discard));
     }
 
+    /// Discards the records that earlier runs have stored for a topic, such as one with a mistyped name, and waits until they are
+    /// gone. They count as refused, although the cluster may have a batch that was in doubt.
+    ///
+    /// Returns `false`, and discards nothing, if the program has sent to the topic or followed it since it started.
+    pub async fn discard_topic(&self, topic: &str) -> bool {
+        self.wait(|client| client.poll_discard(topic)).await
+    }
+
+    /// Does the same as [`discard_topic`](Self::discard_topic) without waiting. Call it until it returns a value.
+    pub fn try_discard_topic(&self, topic: &str) -> Option<bool> {
+        self.with(|client| client.poll_discard(topic))
+    }
+
     /// Returns the counts of records, the delivery guarantee, and the newest problem.
     pub fn status(&self) -> Status {
         self.with(|client| client.status())

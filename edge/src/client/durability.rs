@@ -76,6 +76,10 @@ impl<'d> Client<'d> {
         self.cx.problems.contains(Scope::Store)
     }
 
+    pub(crate) fn poll_discard(&mut self, topic: &str) -> Option<bool> {
+        self.producer.poll_discard(&mut self.cx, topic)
+    }
+
     pub(crate) fn decide_inheritance(&mut self, decision: Inheritance) {
         self.producer.decide_inheritance(&mut self.cx, decision);
     }

@@ -192,6 +192,14 @@ impl Client {
         self.0.with(|client| client.decide_inheritance(Inheritance::Discard));
     }
 
+    /// Discards the records that earlier runs have stored for a topic, such as one with a mistyped name, and waits until they are
+    /// gone. They count as refused, although the cluster may have a batch that was in doubt.
+    ///
+    /// Returns `false`, and discards nothing, if the program has sent to the topic or followed it since it started.
+    pub fn discard_topic(&self, topic: &str) -> bool {
+        self.0.wait(Interest::Progress, |client| client.poll_discard(topic))
+    }
+
     /// Returns the counts of records, the delivery guarantee, and the newest problem.
     pub fn status(&self) -> Status {
         self.0.with(|client| client.status())

@@ -13,7 +13,8 @@ use crate::store::worker::{catch_up, wait_for_work};
 use crate::transport::connect::Connect;
 use core::cell::Cell;
 use core::convert::Infallible;
-use core::future::pending;
+use core::future::{pending, poll_fn};
+use core::task::Poll;
 use embassy_futures::join::{join, join_array};
 use embassy_futures::select::{Either, select};
 use embassy_time::{Duration, Instant, Timer, with_timeout};
@@ -175,9 +176,10 @@ async fn keep_until<S: Store, T>(
             catch_up(&kafka, store).await;
             if is_last {
                 break;
-            } else if !is_stopped.get() {
-                wait_for_work(kafka).await;
             }
+            let stopped =
+                poll_fn(|_| if is_stopped.get() { Poll::Ready(()) } else { Poll::Pending });
+            select(stopped, wait_for_work(kafka)).await;
         }
     };
     // In this order, the store notices the stop in the same poll.

@@ -2,6 +2,7 @@
 
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::{BacklogId, TopicId, ValueKey};
+use crate::base::random::longest_backoff;
 use crate::base::wakers::Interest;
 use crate::consumer::Consumer;
 use crate::consumer::partition::AssignmentId;
@@ -58,8 +59,10 @@ pub(crate) struct JournalState {
     is_push_turn: bool,
     room: Room,
     /// The numbers of complete records at the last trim and at the last compaction.
-    trimmed_at: u64,
+    trimmed_at: Option<u64>,
     compacted_at: u64,
+    /// The number of consecutive rounds that have failed.
+    failures: u8,
 }
 
 #[derive(Clone, Copy, Default, PartialEq)]
@@ -265,21 +268,19 @@ impl<'c, 'd> Journal<'c, 'd> {
     }
 
     fn next_cleanup(&self) -> Option<StoreOp> {
-        let (totals, completed, is_full) = (
-            self.producer.totals(),
-            self.producer.totals().completed(),
-            self.state.room == Room::Full,
-        );
-        let (pending, has_format_1) =
-            (totals.stored.saturating_sub(completed), self.producer.has_format_1());
-        if completed >= self.state.trimmed_at + if is_full { 1 } else { TRIM_AFTER } {
-            return Some(StoreOp::Trim(Some(totals.oldest).filter(|_| !has_format_1)));
+        let (totals, is_full) = (self.producer.totals(), self.state.room == Room::Full);
+        let completed = totals.completed();
+        // The store does not know the numbers of entries of format 1.
+        let oldest = if self.producer.has_format_1() { 0 } else { totals.oldest };
+        if is_full && self.state.trimmed_at != Some(completed)
+            || completed >= self.state.trimmed_at.unwrap_or(0) + TRIM_AFTER
+        {
+            return Some(StoreOp::Trim(Some(oldest).filter(|end| *end > 0)));
         }
-        let garbage = completed.saturating_sub(self.state.compacted_at.max(if has_format_1 {
-            0
-        } else {
-            totals.oldest
-        }));
+        let (pending, garbage) = (
+            totals.stored.saturating_sub(completed),
+            completed.saturating_sub(self.state.compacted_at.max(oldest)),
+        );
         let is_pinned = is_full && !self.producer.is_draining_store();
         (garbage >= if is_pinned { 1 } else { pending.max(COMPACT_AFTER) })
             .then_some(StoreOp::Compact)
@@ -365,7 +366,7 @@ impl<'c, 'd> Journal<'c, 'd> {
     }
 
     pub(crate) fn handle_trimmed(&mut self) {
-        self.state.trimmed_at = self.producer.totals().completed();
+        self.state.trimmed_at = Some(self.producer.totals().completed());
         self.forget_room();
     }
 
@@ -380,8 +381,15 @@ impl<'c, 'd> Journal<'c, 'd> {
         self.forget_room();
     }
 
+    /// Returns the milliseconds until the next round, if the last one has failed.
+    pub(crate) fn backoff(&self) -> Option<u32> {
+        (self.state.failures > 0).then(|| longest_backoff(self.state.failures))
+    }
+
     /// Notes whether the store works.
     pub(crate) fn end_round(&mut self, result: Result<(), Cause>) {
+        self.state.failures =
+            if result.is_ok() { 0 } else { self.state.failures.saturating_add(1) };
         match result {
             Ok(()) => self.cx.resolve(Scope::Store),
             Err(cause) => {

@@ -17,6 +17,8 @@ pub(crate) struct Backlog {
     pub(super) origin: Origin,
     pub(super) key: Option<ValueKey>,
     pub(super) saved: Saved,
+    /// `true` if the program has discarded the records. The backlog retires once no batch is in flight.
+    pub(super) is_discarded: bool,
     /// `true` if the slot is freed once the store knows that.
     pub(super) is_retired: bool,
 
@@ -41,7 +43,7 @@ pub(crate) enum Origin {
     Own = 0,
     /// Another one. The program has to decide on them.
     Held = 1,
-    /// Another one, and the program wants them sent. The backlog takes no new records.
+    /// Another one, and the program wants them sent; or this one, and they are about to be discarded. The backlog takes no new records.
     Released = 2,
 }
 
@@ -74,6 +76,7 @@ impl Backlog {
             origin: Origin::Own,
             key: None,
             saved: Saved::Current,
+            is_discarded: false,
             is_retired: false,
             cursor,
             unassigned: 0,

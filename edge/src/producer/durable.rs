@@ -8,6 +8,7 @@
 //! that survive a loss of power always agree.
 
 pub(crate) mod census;
+mod discard;
 mod inheritance;
 pub(crate) mod intake;
 pub(crate) mod load;
@@ -26,7 +27,8 @@ impl Producer<'_> {
     ///
     /// `admits_backlog` is `true` if the store has room for the value of a new backlog.
     pub(crate) fn advance_durable(&mut self, cx: &mut Context<'_>, admits_backlog: bool) -> bool {
-        self.advance_reservations(cx)
+        self.advance_discard().is_some()
+            || self.advance_reservations(cx)
             || self.settle_inheritance(cx)
             || self.advance_routing(cx)
             || self.return_unneeded_topic(cx)

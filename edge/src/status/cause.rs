@@ -36,6 +36,9 @@ pub enum Cause {
     StoreFailed,
     /// The store has lost records. They count as refused.
     RecordsLost,
+    /// The store has lost a part of the client's state. Records may be resent or missing, and consumers may continue at an
+    /// earlier offset or at their [`Start`](crate::Start).
+    StateLost,
     /// The store cannot be used, for this reason. Records wait in memory meanwhile.
     Store(StoreFault),
     /// The store is a copy of another device's, and has records that wait for
@@ -126,9 +129,11 @@ impl From<Cause> for Trouble {
                 Self::Memory
             }
             Cause::Unreadable(kind) => Self::Unreadable(kind),
-            Cause::StoreFailed | Cause::RecordsLost | Cause::Store(_) | Cause::InheritedRecords => {
-                Self::Store
-            }
+            Cause::StoreFailed
+            | Cause::RecordsLost
+            | Cause::StateLost
+            | Cause::Store(_)
+            | Cause::InheritedRecords => Self::Store,
             Cause::ClusterReplaced => Self::Refused(ErrorCode::InconsistentClusterId),
         }
     }
@@ -155,6 +160,7 @@ impl fmt::Display for Cause {
             Self::Unreadable(kind) => write!(f, "records were skipped: {kind}"),
             Self::StoreFailed => f.write_str("the store fails"),
             Self::RecordsLost => f.write_str("the store has lost records"),
+            Self::StateLost => f.write_str("the store has lost a part of the client's state"),
             Self::Store(fault) => fault.fmt(f),
             Self::InheritedRecords => {
                 f.write_str("the store has records of another device: send or discard them")

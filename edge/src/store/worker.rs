@@ -75,9 +75,12 @@ pub(crate) async fn catch_up(shared: &impl SharedClient, store: &mut impl StoreC
     result.is_ok()
 }
 
-/// Waits until the next round is due. If the store has failed, a timer brings the next attempt.
+/// Waits until the next round is due.
 pub(crate) async fn wait_for_work(kafka: Kafka<'_>) {
-    if !kafka.with(|client| client.has_store_work()) {
+    if let Some(backoff) = kafka.journal(|journal| journal.backoff()) {
+        Timer::after_millis(backoff.into()).await;
+    } else if !kafka.with(|client| client.has_store_work()) {
+        // Others may make room in a full store.
         select(kafka.notified(Interest::Store), Timer::after_secs(10)).await;
     }
 }

@@ -3,8 +3,9 @@
 use crate::disk::Disk;
 use crate::rig::{RESPONSE_LOST, Rig};
 use crate::site::Site;
+use crate::stores::cut_at_every_call;
 use crate::{OPTIONS, assert_values, numbered};
-use kafka_edge::Start;
+use kafka_edge::{Record, Start};
 
 /// What a version of the firmware does with its topics.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -122,4 +123,32 @@ fn a_drained_store_opens_with_fewer_slots() {
         assert_values(&site.values(topic, ""), &values);
     }
     site.check();
+}
+
+#[test]
+fn an_update_discards_records_that_cannot_be_delivered() {
+    let new_site = || Site::new("a", &[("t", 1), ("narrow", 1)]);
+    let mut rig = Rig::start(&new_site(), Disk::with_room(13));
+    rig.go_offline();
+    rig.send("tpyo", &numbered("x", 0..9));
+    rig.send_record("narrow", Record { partition: Some(1), ..Record::new(b"x") });
+    rig.send("t", &numbered("a", 0..3));
+    assert_eq!(rig.kafka.try_discard_topic("tpyo"), Some(false));
+
+    let discard = |rig: &Rig<Disk>| {
+        ["tpyo", "narrow"].map(|topic| rig.kafka.try_discard_topic(topic)) == [Some(true); 2]
+    };
+    cut_at_every_call(&rig.store, |disk| {
+        let site = new_site();
+        let mut rig = Rig::start(&site, disk);
+        rig.until(|rig| rig.store.power.get() == 0 || rig.status().delivered == 3 && discard(rig));
+        let mut rig = Rig::start(&site, rig.store.image());
+        rig.until(discard);
+        let status = rig.deliver("t", &numbered("a", 3..20));
+        assert_eq!(
+            (status.delivered, status.refused, status.discarded, status.problem),
+            (20, 10, 10, None)
+        );
+        assert_values(&site.values("t", ""), &numbered("a", 0..20));
+    });
 }

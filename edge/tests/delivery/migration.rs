@@ -188,3 +188,12 @@ fn consumer_offsets_are_kept() {
         assert_values(&rig.consume(&mut commands, 3), &numbered("c", 2..5));
     });
 }
+
+#[test]
+fn a_full_store_that_has_lost_its_slots_says_so_and_takes_new_records() {
+    let (site, mut disk) = (Site::new("a", &[("t", 1)]), format_1(true));
+    disk.values.extend([(1, vec![0]), (2, vec![0])]);
+    let mut rig = Rig::start(&site, disk);
+    rig.deliver("t", &numbered("b", 0..3));
+    assert_eq!(rig.causes, [kafka_edge::Cause::StateLost]);
+}

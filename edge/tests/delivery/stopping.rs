@@ -1,6 +1,6 @@
-//! Stopping the runner without dropping a call of the store.
+//! The runner, whose network works and stops during the calls of the store.
 
-use crate::rig::Rig;
+use crate::rig::{RESPONSE_LOST, Rig};
 use crate::site::Site;
 use crate::stores::Tracked;
 use crate::{OPTIONS, assert_values, numbered};
@@ -64,6 +64,43 @@ fn hold_until_never_drops_a_store_call() {
         |runner, _, store, stop| block_on(runner.hold_until(store, until(stop))),
         |report| report.stored == 5,
     );
+}
+
+#[test]
+fn a_cluster_that_is_replaced_while_the_store_loads_changes_no_count() {
+    let [old, new] = ["a", "b"].map(|id| Site::new(id, &[("t", 1)]));
+    let mut rig = Rig::start(&old, Tracked::default());
+    rig.deliver("t", &numbered("a", 0..5));
+    rig.send("t", &numbered("a", 5..8));
+    rig.interrupt_batch(RESPONSE_LOST);
+
+    let (mut store, mut memory) = (rig.store.image(), Memory::<4_096>::new());
+    store.read_delay = 500;
+    let (kafka, mut runner) = kafka_edge::with_options(&mut memory, OPTIONS);
+    let calls = store.calls.clone();
+    block_on(runner.run_until(&new, &mut store, async {
+        until(|| calls.reads.get() > 0).await;
+        kafka.try_send("t", Record::new(b"a00008")).unwrap();
+        kafka.flush().await;
+    }));
+    assert_eq!((kafka.status().delivered, kafka.status().lost), (9, 0));
+    assert_values(&new.values("t", ""), &numbered("a", 5..9));
+}
+
+#[test]
+fn a_failing_store_is_retried_with_a_backoff() {
+    let (mut store, mut memory) = (Tracked::default(), Memory::<4_096>::new());
+    let (kafka, mut runner) = kafka_edge::with_options(&mut memory, OPTIONS);
+    let (calls, power) = (store.calls.clone(), store.disk.power.clone());
+    power.set(0);
+    block_on(runner.hold_until(&mut store, async {
+        for _ in 0..1_000 {
+            yield_now().await;
+        }
+        assert!(calls.begun.get() < 100, "{:?}", calls.begun);
+        power.set(u32::MAX);
+        kafka.resumed().await;
+    }));
 }
 
 /// A connection to a site, on which each read takes two polls.

@@ -44,6 +44,8 @@ impl Disk {
 pub(crate) struct Tracked {
     pub(crate) disk: Disk,
     pub(crate) calls: Rc<Calls>,
+    /// The number of polls that a read takes besides.
+    pub(crate) read_delay: u32,
     pushed_end: u64,
     /// `None` for a store that does not know the numbers of its entries.
     synced_end: Option<u64>,
@@ -124,6 +126,9 @@ impl Store for Tracked {
 
     async fn read(&mut self, each: impl FnMut(&[u8]) -> ControlFlow<()>) -> Result<(), PowerLost> {
         self.calls.reads.set(self.calls.reads.get() + 1);
+        for _ in 0..self.read_delay {
+            embassy_futures::yield_now().await;
+        }
         self.calls.track(self.disk.read(each)).await
     }
 

@@ -131,20 +131,22 @@ impl Producer<'_> {
         let start = if follows_damage { expected } else { expected.max(self.spool.compacted_end) };
         self.note_gap(census, start..totals.stored);
 
-        let mut accounted = totals.refused
-            + totals.discarded
-            + self.backlogs.ids().map(|id| self.pending(id)).sum::<u64>();
+        let mut accounted = totals.refused + totals.discarded;
         let mut has_missing = false;
         for checkpoint in self.partitions.values_mut().map(|known| &mut known.checkpoint) {
             accounted +=
                 u64::from(checkpoint.unsaved_delivered) + u64::from(checkpoint.unsaved_refused);
-            if checkpoint.missing > 0 {
+            if checkpoint.reserved == 0 {
+                // If a reservation was cancelled during the pass, its records were counted like any others.
+                checkpoint.missing = 0;
+            } else if checkpoint.missing > 0 {
                 has_missing = true;
                 if checkpoint.check == Check::Passed {
                     checkpoint.check = Check::Pending;
                 }
             }
         }
+        accounted += self.backlogs.ids().map(|id| self.pending(id)).sum::<u64>();
         // If the store has lost values, delivered records can be incomplete again.
         let rest = totals.stored.saturating_sub(accounted);
         self.spool.totals.delivered = totals.delivered.min(rest);

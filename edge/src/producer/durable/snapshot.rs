@@ -10,7 +10,8 @@ use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Target};
 use crate::producer::spool::Totals;
 use crate::producer::{Mode, Producer};
-use crate::status::cause::Limit;
+use crate::status::cause::{Cause, Limit};
+use crate::status::problems::Scope;
 
 /// The fields of a partition that survive a restart.
 pub(crate) struct PartitionSnapshot {
@@ -256,6 +257,9 @@ impl Producer<'_> {
 
     /// Gives up all sequence numbers, since the store may have lost newer values than those that were restored.
     pub(crate) fn distrust_store(&mut self, cx: &mut Context<'_>) {
+        if !cx.problems.contains(Scope::Damage) {
+            cx.raise(Scope::Damage, Cause::StateLost);
+        }
         self.identity.renounce();
         self.partitions
             .values_mut()

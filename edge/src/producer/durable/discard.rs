@@ -1,0 +1,55 @@
+//! Discards the stored records of a topic that the program no longer uses.
+
+use crate::base::fingerprint::Fingerprint;
+use crate::base::ids::BacklogId;
+use crate::base::wakers::Interest;
+use crate::context::Context;
+use crate::producer::Producer;
+use crate::producer::backlog::Origin;
+
+impl Producer<'_> {
+    /// Has the records of a topic discarded, or returns `false` if the program uses it. Returns `None` until they are gone.
+    pub(crate) fn poll_discard(&mut self, cx: &mut Context<'_>, topic: &str) -> Option<bool> {
+        let name = Fingerprint::of(topic.as_bytes());
+        // The tickets of its records would read as delivered.
+        if cx
+            .topics
+            .find(&cx.strings, name)
+            .is_some_and(|id| cx.topics.lent().all(|lent| lent != id))
+        {
+            return Some(false);
+        } else if !self.is_started() {
+            return None;
+        }
+        let mut is_gone = true;
+        for backlog in self.backlogs.values_mut().filter(|known| known.name == name) {
+            is_gone = false;
+            if !core::mem::replace(&mut backlog.is_discarded, true) {
+                if backlog.origin == Origin::Own {
+                    backlog.origin = Origin::Released;
+                }
+                cx.wake(Interest::Store);
+            }
+        }
+        // The ledger counts the records once the store has synced that.
+        let totals = &self.spool.totals;
+        (is_gone && self.ledger.refused >= totals.refused + totals.lost + totals.discarded)
+            .then_some(true)
+    }
+
+    /// Retires a discarded backlog. Returns `None` if there is none, or if it has to wait for a response.
+    pub(super) fn advance_discard(&mut self) -> Option<()> {
+        let is_due = |id: &BacklogId| {
+            self.backlogs.get(*id).is_some_and(|known| known.is_discarded)
+                && self.partitions_of(*id).all(|known| known.in_flight == 0)
+        };
+        let id = self.backlogs.ids().find(is_due)?;
+        for partition in self.partitions.values_mut().filter(|known| known.checkpoint.backlog == id)
+        {
+            while partition.queue.pop(&mut self.buffer).is_some() {}
+        }
+        self.spool.lacks_room = false;
+        self.retire_backlog(id);
+        Some(())
+    }
+}
