@@ -34,8 +34,11 @@ impl<C: SharedClient, S: StoreCalls> Worker<'_, C, S> {
                 journal.survey(&mut survey, key, value).map(|()| false)
             })
             .await?;
-            // What a killed process has left behind may not be on the disk yet.
-            self.store.commit().await?;
+            // What a killed process has left behind may not be on the disk yet. After a loss of values, the sync has
+            // to wait for the values that record it, since the store then stops reporting it.
+            if !info.has_lost_values {
+                self.store.commit().await?;
+            }
             match survey.limit {
                 _ if survey.has_format_1 => self.migrate(&mut survey.totals).await?,
                 Some(limit) => self.free_slots(&mut survey.totals, limit).await?,

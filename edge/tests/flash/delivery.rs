@@ -195,3 +195,40 @@ fn a_wake_of_the_client_reads_less_than_16_kb() {
     assert!(max < 16 * 1024);
     assert_eq!(sensor.finish(), 0);
 }
+
+#[test]
+fn a_damaged_word_in_a_page_header_loses_nothing() {
+    for (page, word) in [0, 1, 5].into_iter().flat_map(|page| (0..4).map(move |word| (page, word)))
+    {
+        for is_readable in [false, true] {
+            let _context = Context(format!("page {page}, word {word}, readable: {is_readable}"));
+            let (flash, at) = (Flash::<8, 1024>::blank(6), page * 1024 + word * 8);
+            let mut sensor = Sensor::new(&flash);
+            sensor.wake(&[25], false);
+            assert!(flash.chip().bytes[page * 1024..].starts_with(b"kfk"));
+            flash.chip().bytes[at..at + 8].fill(0x5a);
+            flash.chip().unreadable.extend((!is_readable).then_some(at));
+            assert_eq!((sensor.finish(), sensor.may_repeat), (0, false));
+        }
+    }
+}
+
+#[test]
+fn lost_values_are_reported_although_the_power_fails_during_the_next_start() {
+    let flash = Flash::<4, 1024>::foreign(6);
+    let mut sensor = Sensor::new(&flash);
+    sensor.wake(&[2], true);
+    sensor.wake(&[2], false);
+    // The last byte of each identity, after the size of its empty name.
+    let page = 5 * 1024;
+    for at in page + 100..page + 1000 {
+        if flash.chip().bytes[at..at + 2] == [0, 0xf9] {
+            flash.chip().bytes[at + 1] = 0;
+        }
+    }
+    flash.at_every_operation(Fault::Cut(Tear::Partial), 0, |flash| {
+        Sensor::new(flash).wake(&[], false);
+        let mut sensor = Sensor::new(flash);
+        assert!(sensor.wake(&[], false).is_none() || sensor.may_repeat);
+    });
+}

@@ -45,6 +45,7 @@ fn faults_can_follow_each_other() {
         lives::<2, 256>(30, 40, 100, seed);
         lives::<4, 4096>(4, 26, 100, seed);
         lives::<8, 256>(6, 3, 200, seed);
+        lives::<8, 1024>(4, 9, 200, seed);
         lives::<16, 512>(12, 12, 100, seed);
         lives::<32, 131_072>(4, 5, 30, seed);
     }

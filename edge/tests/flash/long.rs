@@ -3,7 +3,7 @@
 use crate::calls::{attempt, now};
 use crate::chip::{Flash, INTERRUPTIONS};
 use crate::seeds;
-use kafka_edge::{Store, StoreError};
+use kafka_edge::{FlashStore, Store, StoreError};
 use std::ops::ControlFlow;
 
 /// Returns an entry that begins with its number. Most have nearly the `longest` size.
@@ -53,11 +53,17 @@ async fn step<S: Store>(store: &mut S, oldest: &mut u8, next: &mut u8) -> Result
 }
 
 fn run<const W: usize, const P: usize>(flash: &Flash<W, P>) {
-    let (mut store, mut oldest, mut next) = (flash.boot(), 0, 0);
+    let end = flash.chip().bytes.len() as u32;
+    let boot = || {
+        // That restores the power.
+        flash.boot();
+        FlashStore::<_, P>::new(flash.clone(), 0..end)
+    };
+    let (mut store, mut oldest, mut next) = (boot(), 0, 0);
     for _ in 0..24 {
         // A dropped call is repeated, and an error stands for a power cut.
         if let Some(Err(_)) = attempt(step(&mut store, &mut oldest, &mut next)) {
-            store = flash.boot();
+            store = boot();
             let end = now(store.open_store()).unwrap().synced_end as u8;
             assert!((next..=next + 1).contains(&end));
             next = end;
@@ -82,4 +88,5 @@ fn long_entries_are_whole_after_a_fault_at_any_operation() {
         }
     }
     run(&Flash::<32, 256>::foreign(9));
+    run(&Flash::<8, 1024>::foreign(5));
 }

@@ -50,7 +50,17 @@ pub(super) enum Chain {
 impl Page {
     /// Returns the room for frames in a page.
     pub(super) const fn capacity<F: NorFlash>() -> u32 {
-        Chip::<F>::PAGE - HEADER_LEN - Chip::<F>::UNIT
+        Self::copy_offset::<F>() - HEADER_LEN - Chip::<F>::UNIT
+    }
+
+    /// Returns `true` if pages are large enough to end with a copy of their header.
+    pub(super) const fn has_copy<F: NorFlash>() -> bool {
+        Chip::<F>::PAGE >= 1024
+    }
+
+    /// Returns the offset of that copy, or the size of a page without one.
+    pub(super) const fn copy_offset<F: NorFlash>() -> u32 {
+        Chip::<F>::PAGE - if Self::has_copy::<F>() { HEADER_LEN } else { 0 }
     }
 
     pub(super) fn is_legacy(&self) -> bool {
@@ -93,7 +103,12 @@ impl Page {
 
     /// Returns the address at which the room for frames ends.
     pub(super) fn end<F: NorFlash>(&self) -> u32 {
-        self.at + Chip::<F>::PAGE - if self.is_legacy() { Chip::<F>::WORD } else { 0 }
+        self.at
+            + if self.is_legacy() {
+                Chip::<F>::PAGE - Chip::<F>::WORD
+            } else {
+                Self::copy_offset::<F>()
+            }
     }
 
     /// Returns the header for a region of `pages` pages.

@@ -4,7 +4,7 @@
 
 use crate::base::bytes::copy;
 use crate::status::cause::StoreFault;
-use crate::store::flash::chip::{Chip, u32_at};
+use crate::store::flash::chip::{Chip, count_zeros, u32_at};
 use crate::store::flash::cursor::{Cursor, Item};
 use crate::store::flash::error::{Error, Fallible};
 use crate::store::flash::frame::{FILLER, Kind};
@@ -62,12 +62,19 @@ impl<F: NorFlash> Pool<F> {
         let bytes = self.chip.read(at, HEADER_LEN).await?;
         // The header of format 1 is shorter, so an unreadable word may belong to a frame.
         let may_be_legacy = bytes.is_empty() || bytes.starts_with(b"kfk1");
-        let state = decode::<F>(bytes, at, pages, page);
+        let is_other_format = matches!(bytes, [b'k', b'f', b'k', b'1' | b'3'..=b'9', ..]);
+        let may_be_damaged = !is_other_format && count_zeros(bytes) > 0;
+        let mut state = decode::<F>(bytes, at, pages, page);
         if may_be_legacy && let number @ 1.. = read_number(&mut self.chip, at).await? {
             *page = legacy_page::<F>(at, number);
             return Ok(State::Live);
         }
         let mark = u32_at(self.chip.read(at + HEADER_LEN, Chip::<F>::UNIT).await?, 0);
+        // A page whose erase was interrupted usually keeps a part of its state mark.
+        if Page::has_copy::<F>() && state == State::Unused && may_be_damaged && mark == u32::MAX {
+            let copy = self.chip.read(at + Page::copy_offset::<F>(), HEADER_LEN).await?;
+            state = decode::<F>(copy, at, pages, page);
+        }
         Ok(match state {
             _ if (mark ^ BAD).count_ones() <= MARK_TOLERANCE => State::Bad,
             State::Live if (mark ^ RETIRED).count_ones() <= MARK_TOLERANCE => State::Retired,
@@ -174,6 +181,11 @@ impl<F: NorFlash> Pool<F> {
             if self.inspect(at, &mut Page::default()).await? == State::Live {
                 // A header that needs its correction from the start is the last resort.
                 if is_exact || self.space.free() <= 2 || !self.reject(at).await? {
+                    if Page::has_copy::<F>() {
+                        self.chip
+                            .write(at + Page::copy_offset::<F>(), 0..HEADER_LEN, &[&header, &[]], 1)
+                            .await?;
+                    }
                     self.contents = Contents::Formatted;
                     self.space.take(&draft.page);
                     return Ok(true);
