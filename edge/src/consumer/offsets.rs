@@ -59,6 +59,11 @@ impl Consumer<'_> {
             .map(|known| (known.id(), known.key))
     }
 
+    /// Returns the number of partitions that have a value in the store.
+    pub(crate) fn stored_offsets(&self) -> usize {
+        self.partitions().filter(|known| known.key.is_some()).count()
+    }
+
     pub(crate) fn topic_of(&self, id: AssignmentId) -> Option<TopicId> {
         self.partitions().find(|known| known.id() == id).map(AssignedPartition::topic)
     }

@@ -85,6 +85,11 @@ impl Budget {
         self.reserved_for = None;
     }
 
+    /// Returns `true` if the new values would not fit even beside a single partition.
+    pub(super) fn is_exceeded(&self, demand: &Demand) -> bool {
+        self.needed(demand) > self.room
+    }
+
     pub(super) fn admits_backlog(&self, demand: &Demand) -> bool {
         self.backlog_bytes == 0 || self.admits(demand, demand.new_backlog)
     }

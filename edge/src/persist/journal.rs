@@ -79,6 +79,8 @@ enum Room {
 pub(crate) enum Item {
     Producer(Part),
     Offset(AssignmentId),
+    /// An offset whose key becomes free.
+    Evicted,
 }
 
 /// An operation on the store.
@@ -91,6 +93,8 @@ pub(crate) enum StoreOp {
     /// Save a value. Without a key, it needs a free one.
     Save(Item, Option<ValueKey>),
     SaveMember,
+    /// Find an offset in a topic that the program no longer reads.
+    EvictOffset,
     /// Push the record with this number.
     Push(u64),
     Sync,
@@ -181,14 +185,13 @@ impl<'c, 'd> Journal<'c, 'd> {
             {
                 return Some(StoreOp::Reserve { needed, wanted });
             }
-            let (admits_backlog, admits_offset) =
-                (budget.admits_backlog(&demand), budget.admits_offset(&demand));
+            let admits_backlog = budget.admits_backlog(&demand);
             self.producer.set_max_partitions(budget.max_partitions(&demand));
-            if let Some(op) = self.next_write(admits_offset).or_else(|| self.next_read()) {
+            if let Some(op) = self.next_write(&demand).or_else(|| self.next_read()) {
                 return Some(op);
             }
             if !self.producer.advance_durable(self.cx, admits_backlog) && !self.refuse_oversized() {
-                if admits_offset {
+                if demand.new_offset.is_none() {
                     self.cx.resolve(Scope::StoredOffsets);
                 } else {
                     self.cx.raise(Scope::StoredOffsets, Cause::Store(StoreFault::NoRoomForValues));
@@ -207,9 +210,7 @@ impl<'c, 'd> Journal<'c, 'd> {
                 .producer
                 .topic_without_backlog()
                 .map(|topic| self.cx.topic_name(topic).len()),
-            new_offset: offset
-                .filter(|item| !self.evicts_offset(*item))
-                .map(|item| self.name_len(item)),
+            new_offset: offset.map(|item| self.name_len(item)),
         }
     }
 
@@ -217,7 +218,7 @@ impl<'c, 'd> Journal<'c, 'd> {
         self.state.budget.handle_reserved(needed, room);
     }
 
-    fn next_write(&mut self, admits_offset: bool) -> Option<StoreOp> {
+    fn next_write(&mut self, demand: &Demand) -> Option<StoreOp> {
         if self.producer.needs_census() {
             // Values and reports depend on its counts.
             return Some(self.begin_census());
@@ -239,11 +240,24 @@ impl<'c, 'd> Journal<'c, 'd> {
             let key = if matches!(part, Part::Identity) { self.state.identity_key } else { key };
             return Some(StoreOp::Save(Item::Producer(part), key));
         }
-        let new_offset = || self.consumer.next_store_commit(true).filter(|_| admits_offset);
-        if let Some((id, key)) = self.consumer.next_store_commit(false).or_else(new_offset) {
+        if let Some((id, key)) = self.consumer.next_store_commit(false) {
             return Some(StoreOp::Save(Item::Offset(id), key));
         }
-        self.state.has_unsynced_values.then_some(StoreOp::Sync)
+        self.next_new_offset(demand).or(self.state.has_unsynced_values.then_some(StoreOp::Sync))
+    }
+
+    /// Saves an offset that has no key yet, or makes room for it.
+    fn next_new_offset(&self, demand: &Demand) -> Option<StoreOp> {
+        let (id, _) = self.consumer.next_store_commit(true)?;
+        let (stored, budget) = (usize::from(self.state.offsets), &self.state.budget);
+        if stored >= self.consumer.capacity() || budget.is_exceeded(demand) {
+            if let Some(topic) = self.consumer.next_unrestored() {
+                return Some(StoreOp::LoadOffsets(topic));
+            } else if stored > self.consumer.stored_offsets() {
+                return Some(StoreOp::EvictOffset);
+            }
+        }
+        budget.admits_offset(demand).then_some(StoreOp::Save(Item::Offset(id), None))
     }
 
     fn next_read(&mut self) -> Option<StoreOp> {

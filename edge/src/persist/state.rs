@@ -152,49 +152,47 @@ impl Journal<'_, '_> {
         self.state.max_key
     }
 
-    /// Returns `true` if an item replaces an offset in a topic that the program no longer reads.
-    pub(super) fn evicts_offset(&self, item: Item) -> bool {
-        matches!(item, Item::Offset(_))
-            && usize::from(self.state.offsets) >= self.consumer.capacity()
+    /// Returns the first key that may be free.
+    pub(crate) fn first_candidate_key(&self) -> u16 {
+        self.state.used_keys.saturating_add(1)
     }
 
-    /// Returns the first key that may be free for an item.
-    pub(crate) fn first_candidate_key(&self, item: Item) -> u16 {
-        if self.evicts_offset(item) { 1 } else { self.state.used_keys.saturating_add(1) }
+    /// Returns `true` if a new item may take the key of a value.
+    pub(crate) fn is_free(&self, value: &[u8]) -> bool {
+        self.offset_in(value).is_none()
+            && matches!(Value::decode(value), None | Some(Value::Free | Value::Offset(_)))
     }
 
-    /// Returns `true` if an item may take the key of a value.
-    pub(crate) fn may_replace(&self, item: Item, value: &[u8]) -> bool {
-        match self.offset_in(value) {
-            Some((_, name)) => {
-                self.evicts_offset(item)
-                    && self.consumer.topics().all(|topic| self.cx.topic_name(topic) != name)
-            }
-            None => {
-                !self.evicts_offset(item)
-                    && matches!(Value::decode(value), None | Some(Value::Free | Value::Offset(_)))
-            }
-        }
-    }
-
-    /// Gives a key to an item that had none, in place of the value `old`.
-    pub(crate) fn claim_key(&mut self, item: Item, key: ValueKey, old: &[u8]) {
-        let name_len = self.name_len(item);
-        let (evicted, budget) = (self.offset_in(old), &mut self.state.budget);
+    /// Gives a key to an item that had none.
+    pub(crate) fn claim_key(&mut self, item: Item, key: ValueKey) {
+        let size = self.state.budget.named_size(self.name_len(item));
         match item {
-            Item::Producer(Part::Backlog(_)) => budget.backlog_bytes += budget.named_size(name_len),
+            Item::Producer(Part::Backlog(_)) => self.state.budget.backlog_bytes += size,
             Item::Offset(_) => {
-                let freed = evicted.map_or(0, |(_, name)| budget.named_size(name.len()));
-                budget.offset_bytes =
-                    budget.offset_bytes.saturating_sub(freed) + budget.named_size(name_len);
+                self.state.offsets += 1;
+                self.state.budget.offset_bytes += size;
             }
-            Item::Producer(_) => {}
+            Item::Producer(_) | Item::Evicted => {}
         }
-        if !self.evicts_offset(item) {
-            self.state.used_keys = key.get();
-            self.state.offsets += u16::from(matches!(item, Item::Offset(_)));
-        }
-        self.state.saving = Some((item, key));
+        (self.state.used_keys, self.state.saving) = (key.get(), Some((item, key)));
+    }
+
+    /// Has a value removed if it is an offset in a topic that the program no longer reads. Returns `true` in that case.
+    pub(crate) fn evict(&mut self, key: ValueKey, value: &[u8]) -> bool {
+        let is_unread =
+            |name| self.consumer.topics().all(|topic| self.cx.topic_name(topic) != name);
+        let Some((_, name)) = self.offset_in(value).filter(|(_, name)| is_unread(*name)) else {
+            return false;
+        };
+        let budget = &mut self.state.budget;
+        budget.offset_bytes = budget.offset_bytes.saturating_sub(budget.named_size(name.len()));
+        self.state.saving = Some((Item::Evicted, key));
+        true
+    }
+
+    /// Counts an eviction, also if it has found no offset, so that the search ends.
+    pub(crate) fn end_eviction(&mut self) {
+        self.state.offsets = self.state.offsets.saturating_sub(1);
     }
 
     /// Returns the size of the name that the value of a new item gets.
@@ -202,7 +200,7 @@ impl Journal<'_, '_> {
         let topic = match item {
             Item::Producer(Part::Backlog(id)) => self.producer.topic_of(id),
             Item::Offset(id) => self.consumer.topic_of(id),
-            Item::Producer(_) => None,
+            Item::Producer(_) | Item::Evicted => None,
         };
         topic.map_or(0, |topic| self.cx.topic_name(topic).len())
     }
@@ -260,6 +258,7 @@ impl Journal<'_, '_> {
                 Value::Partition(self.producer.snapshot_partition(self.cx, id, key)?),
                 TopicId::NONE,
             ),
+            Item::Evicted => return None,
             Item::Offset(id) => {
                 let partition = self.consumer.begin_store_commit(id, key)?;
                 let (topic, index, offset) =

@@ -290,7 +290,8 @@ impl<F: NorFlash, const N: usize> Store for FlashStore<F, N> {
         let pages = |bytes: usize| {
             bytes.saturating_sub(unused).div_ceil(capacity - unused).try_into().unwrap_or(u32::MAX)
         };
-        self.pool.space.reserve(pages(needed), pages(wanted));
+        // Pages that are filled with current values would be erased for each save.
+        self.pool.space.reserve(pages(needed.saturating_add(needed / 8)), pages(wanted));
         self.finish(Ok(self.pool.space.value_pages() as usize * (capacity - unused) + unused))
     }
 

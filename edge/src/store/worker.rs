@@ -106,14 +106,17 @@ impl<C: SharedClient, S: StoreCalls> Worker<'_, C, S> {
                 shared.journal(|journal| journal.handle_reserved(needed, room));
             }
             StoreOp::Save(item, None) => {
-                let first = shared.journal(|journal| journal.first_candidate_key(item));
-                let key =
-                    self.find_value(first, &mut |journal, _, value| {
-                        Ok(journal.may_replace(item, value))
-                    })
+                let first = shared.journal(|journal| journal.first_candidate_key());
+                let key = self
+                    .find_value(first, &mut |journal, _, value| Ok(journal.is_free(value)))
                     .await?;
                 let key = key.ok_or(Cause::Store(StoreFault::NoRoomForValues))?;
-                shared.journal(|journal| journal.claim_key(item, key, self.value()));
+                shared.journal(|journal| journal.claim_key(item, key));
+            }
+            StoreOp::EvictOffset => {
+                self.find_value(1, &mut |journal, key, value| Ok(journal.evict(key, value)))
+                    .await?;
+                shared.journal(|journal| journal.end_eviction());
             }
             StoreOp::Save(item, Some(key)) => {
                 self.len = 0;

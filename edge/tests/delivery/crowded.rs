@@ -125,3 +125,15 @@ fn idle_partitions_make_room_for_offsets() {
     assert_values(&rig.consume(&mut rig.kafka.follow("c", Start::Oldest), 1), &values);
     assert_eq!(rig.status().problem, None);
 }
+
+#[test]
+fn offsets_of_an_earlier_firmware_make_room() {
+    let topics = [1, 2, 30, 3].map(|len| "f".repeat(len));
+    let (site, flash) = (site_with(&topics, 8, 1), erased_flash::<512>(4));
+    for topic in topics.chunks(1) {
+        site.produce(&topic[0], 7, topic);
+        let mut rig = Rig::unloaded::<16_384, 8, 64>(&site, flash.open(), OPTIONS);
+        assert_values(&rig.consume(&mut rig.kafka.follow(&topic[0], Start::Oldest), 1), topic);
+        assert_eq!(rig.deliver("c", topic).problem, None);
+    }
+}
