@@ -6,6 +6,7 @@
 
 mod array;
 mod fields;
+mod option;
 mod reading;
 mod tags;
 mod values;
