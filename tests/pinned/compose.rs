@@ -126,3 +126,11 @@ fn failures_and_wrong_lengths_in_place_are_errors() {
         assert_eq!(error(Ok(usize::MAX)).kind, ErrorKind::TooLong { length: u32::MAX });
     }
 }
+
+#[test]
+fn a_length_that_is_too_long_is_located_at_its_field() {
+    let numbers = vec![0; 1_000_001];
+    let expected = Outer { numbers: Some(Array::Items(&numbers)), ..Default::default() };
+    let composed = compose!(Outer { numbers: Nullable(Some(from_iter(&numbers))) });
+    assert_eq!(Any::NEWEST.encode(composed, &mut [0; 64]), expected.encode(2, &mut [0; 64]));
+}

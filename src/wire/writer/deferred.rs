@@ -23,12 +23,21 @@ impl Writer<'_> {
         let length = write(&mut content);
         let left = content.rest.len();
         if length > extent.limit() as usize {
-            self.too_long(length, field);
+            self.content_too_long(length, field);
         }
         if cx.is_flexible() {
             self.end_compact(length, left);
         } else {
             self.end_classic(length, left);
+        }
+    }
+
+    tuned! {
+        /// Keeps an error located at the length, or at the end of the buffer if the length is beyond it.
+        fn content_too_long(&self, length: usize, field: FieldId) {
+            // `position` already includes the part of the content that did not fit.
+            let position = self.room.len - self.rest.len();
+            self.room.fail(position, ErrorKind::TooLong { length: length as u32 }, field);
         }
     }
 
