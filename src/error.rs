@@ -123,7 +123,8 @@ pub enum ErrorKind {
         /// The number of these bytes.
         remaining: u32,
     },
-    /// This crate does not support this version of the message.
+    /// This crate does not support this version of the message, or it is outside the range of a
+    /// [`Pinned`](crate::Pinned).
     UnsupportedVersion {
         /// The unsupported version.
         version: i16,

@@ -39,7 +39,7 @@ impl fmt::Display for ErrorKind {
                 let are = if remaining == 1 { "is" } else { "are" };
                 write!(f, "{} {are} left after the end", Bytes(remaining))
             }
-            Self::UnsupportedVersion { version } => write!(f, "message has no version {version}"),
+            Self::UnsupportedVersion { version } => write!(f, "version {version} is not supported"),
             Self::UnknownApi { api_key: ApiKey(key) } => write!(f, "API key {key} is not known"),
             Self::WrongMessage { api_key } => write!(
                 f,

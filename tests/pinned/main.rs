@@ -86,3 +86,9 @@ fn frames_are_those_of_the_general_path() {
         }
     }
 }
+
+#[test]
+fn the_error_for_a_version_outside_the_range_does_not_blame_the_message() {
+    let error = Heartbeat::new(1).unwrap_err();
+    assert_eq!(error.kind.to_string(), "version 1 is not supported");
+}
