@@ -60,7 +60,7 @@ pub fn read_tag<'a, V: VersionSet, T: FieldType<'a>>(
     if let Some(row) = of.row(at.index)
         && let Some(tag) = row.tag()
         // The reader has checked the version. This tells the compiler.
- && (!V::IS_PINNED || V::is_in(at.cx, row.versions()))
+        && (!V::IS_PINNED || V::is_in(at.cx, row.versions()))
     {
         let field = of.field_id(at.index);
         *value = T::read::<V>(reader, V::of_field(at.cx, row), field);

@@ -75,13 +75,14 @@ impl<M: Request<'static>, const FIRST: u8, const LAST: u8> Pinned<M, FIRST, LAST
 type PinnedHeader = Pinned<RequestHeader<'static>, 0, 2>;
 
 tuned! {
-    /// Writes a zero size, and a header without its tagged fields.
+    /// Writes a zero size, and the header. Ignores the tagged fields in `header`, and writes none.
     fn begin_request(header: &RequestHeader<'_>, version: PinnedHeader, writer: &mut Writer<'_>) {
         let RequestHeader { request_api_key, request_api_version, correlation_id, client_id, .. } = *header;
         let mut header =
             crate::compose!(RequestHeader { request_api_key, request_api_version, correlation_id, client_id });
         writer.number([0; SIZE.end]);
-        Source::<RequestHeader<'_>, PinnedHeader>::write_value(&mut header, writer, version.context(Mode::Strict), FieldId::NONE);
+        let cx = version.context(Mode::Strict);
+        Source::<RequestHeader<'_>, PinnedHeader>::write_value(&mut header, writer, cx, FieldId::NONE);
     }
 }
 

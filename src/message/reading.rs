@@ -46,6 +46,7 @@ impl<'r, 'a> Reading<'r, 'a> {
         if V::IS_PINNED { self.field::<V, T>() } else { T::read_next(self) }
     }
 
+    /// Reads the next field, or returns its default if it is tagged or this version lacks it.
     #[inline(always)]
     fn field<V: VersionSet, T: FieldType<'a>>(&mut self) -> T {
         match self.advance::<V>() {
@@ -156,6 +157,7 @@ impl<'r, 'a> Reading<'r, 'a> {
     }
 
     tuned! {
+        /// The copy of `unknown_tagged_fields` that all code without pinned versions shares.
         fn any_unknown(self) -> TaggedFields<'a> {
             if self.cx.is_flexible() { unknown(self.reader, self.cx, self.of) } else { TaggedFields::None }
         }

@@ -17,7 +17,7 @@ pub struct Writing<'w, 'b> {
     cx: Context,
     index: u8,
     /// The number of tagged fields to write, not counting unknown ones.
-    own: u32,
+    known_tags: u32,
 }
 
 impl<'w, 'b> Writing<'w, 'b> {
@@ -28,7 +28,7 @@ impl<'w, 'b> Writing<'w, 'b> {
         cx: Context,
     ) -> Self {
         let (of, cx) = (fields::schema::<V, S>(), V::narrow(cx));
-        Self { writer, run: &mut [], of, cx, index: 0, own: 0 }
+        Self { writer, run: &mut [], of, cx, index: 0, known_tags: 0 }
     }
 
     /// Moves to the next field. Returns `None` after the last one.
@@ -78,6 +78,7 @@ impl<'w, 'b> Writing<'w, 'b> {
         }
     }
 
+    /// Fast path: writes a value of fixed size to the current run.
     #[inline(always)]
     fn value_of_run<'a, T: FieldType<'a>>(&mut self, value: &T) -> Option<()> {
         if let Some((out, rest)) = mem::take(&mut self.run).split_at_mut_checked(T::SIZE) {
@@ -189,6 +190,7 @@ impl<'w, 'b> Writing<'w, 'b> {
     }
 
     tuned! {
+        /// The copy of [`absent`](Self::absent) that all code without pinned versions shares.
         fn any_absent(&mut self, next: &Next) {
             self.count_or_refuse::<AllVersions>(next);
         }
@@ -197,7 +199,7 @@ impl<'w, 'b> Writing<'w, 'b> {
     #[inline(always)]
     fn count_or_refuse<V: VersionSet>(&mut self, next: &Next) {
         if V::is_in(self.cx, next.row.versions()) {
-            self.own += 1;
+            self.known_tags += 1;
         } else if !next.row.is_ignorable() {
             self.writer.fail(ErrorKind::NotInVersion, next.field);
         }
@@ -209,12 +211,12 @@ impl<'w, 'b> Writing<'w, 'b> {
     pub fn no_tags<V: VersionSet>(&mut self, unknown: &TaggedFields<'_>, at: FieldId) -> bool {
         if const { matches!(V::FLEXIBLE, Some(false)) } {
             // `TagWriter` would report this too, but then be linked.
-            if self.own != 0 || !unknown.is_empty() {
+            if self.known_tags != 0 || !unknown.is_empty() {
                 self.writer.fail(ErrorKind::NotInVersion, at);
             }
             return true;
         }
-        let are_none = self.own == 0 && unknown.__is_none();
+        let are_none = self.known_tags == 0 && unknown.__is_none();
         if are_none && self.cx.is_flexible() {
             self.writer.number([0]);
         }
@@ -225,7 +227,7 @@ impl<'w, 'b> Writing<'w, 'b> {
     /// tagged fields to write, not counting unknown ones.
     #[inline(always)]
     pub fn tags(self, write: impl FnOnce(&mut Writer<'b>, u32)) {
-        self.writer.apart(|writer| write(writer, self.own));
+        self.writer.apart(|writer| write(writer, self.known_tags));
     }
 
     /// Writes the tagged fields of a structure that defines none.
@@ -239,6 +241,7 @@ impl<'w, 'b> Writing<'w, 'b> {
     }
 
     tuned! {
+        /// The copy of `unknown_tagged_fields` that all code without pinned versions shares.
         fn any_unknown(mut self, unknown: &TaggedFields<'_>, at: FieldId) {
             if !self.no_tags::<AllVersions>(unknown, at) {
                 let of = self.of;

@@ -111,6 +111,7 @@ impl<'b> Writer<'b> {
         value
     }
 
+    /// Like [`number`](Self::number), but links no function for each size. This is smaller for few callers.
     #[inline(always)]
     pub(crate) fn fixed<const N: usize>(&mut self, bytes: [u8; N]) {
         self.put(&bytes);
@@ -297,6 +298,7 @@ impl<'b> Writer<'b> {
     }
 
     tuned! {
+        /// The copy of [`length`](Self::length) that all code without pinned versions shares.
         fn any_length(&mut self, extent: Extent, length: Option<usize>, cx: Context, field: FieldId) {
             self.checked_length(extent, length, cx, field);
         }
@@ -319,6 +321,7 @@ impl<'b> Writer<'b> {
         self.raw_length(extent, length, cx);
     }
 
+    /// Writes a length or count without checking it. -1 stands for null.
     #[inline(always)]
     fn raw_length(&mut self, extent: Extent, length: i32, cx: Context) {
         if cx.is_flexible() {

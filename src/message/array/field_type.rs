@@ -50,7 +50,7 @@ impl<'a, T: FieldType<'a>> FieldType<'a> for Array<'a, T> {
         field: FieldId,
     ) {
         if let Some(Self::Items(items)) = this
-            && let Some(()) = shortcut!(Self::write_in_place::<V>(items, writer, cx, field))
+            && let Some(()) = shortcut!(Self::write_inline::<V>(items, writer, cx, field))
         {
             return;
         }
@@ -59,10 +59,7 @@ impl<'a, T: FieldType<'a>> FieldType<'a> for Array<'a, T> {
         }
         // Inlined, so that the constants in the caller's elements fold away.
         match this {
-            Some(Self::Items(items)) => {
-                writer.count::<V>(Some(items.len()), cx, field);
-                Self::write_items::<V>(items, writer, cx.element(), field);
-            }
+            Some(Self::Items(items)) => Self::write_counted::<V>(items, writer, cx, field),
             Some(Self::Encoded(encoded)) => writer.apart(|writer| encoded.write(writer, cx, field)),
             None => writer.count::<V>(None, cx, field),
         }
@@ -194,6 +191,19 @@ impl<'a, T: FieldType<'a>> Array<'a, T> {
         }
     }
 
+    /// Writes the count and the caller's elements.
+    #[inline(always)]
+    fn write_counted<V: VersionSet>(
+        items: &[T],
+        writer: &mut Writer<'_>,
+        cx: Context,
+        field: FieldId,
+    ) {
+        writer.count::<V>(Some(items.len()), cx, field);
+        Self::write_items::<V>(items, writer, cx.element(), field);
+    }
+
+    /// Writes the caller's elements without their count.
     #[inline(always)]
     fn write_items<V: VersionSet>(
         items: &[T],
@@ -213,7 +223,7 @@ impl<'a, T: FieldType<'a>> Array<'a, T> {
     /// Fast path: writes an array with the caller's elements, without a function call. Returns `None` without
     /// writing if the elements have a fixed size, and there are more than 126 of them or they do not fit.
     #[inline(always)]
-    fn write_in_place<V: VersionSet>(
+    fn write_inline<V: VersionSet>(
         items: &[T],
         writer: &mut Writer<'_>,
         cx: Context,
@@ -222,8 +232,7 @@ impl<'a, T: FieldType<'a>> Array<'a, T> {
         if T::SIZE != 0 {
             T::write_all(items, writer.short_value(Extent::array(0), items.len(), T::SIZE, cx)?);
         } else {
-            writer.count::<V>(Some(items.len()), cx, field);
-            Self::write_items::<V>(items, writer, cx.element(), field);
+            Self::write_counted::<V>(items, writer, cx, field);
         }
         Some(())
     }
