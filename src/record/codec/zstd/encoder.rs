@@ -9,6 +9,9 @@ use super::{literals_encoder, sequences_encoder};
 /// The window descriptor for content that is larger than the window.
 const WINDOW: u8 = (WINDOW_BITS as u8 - 10) << 3;
 const BLOCK_HEADER_LEN: usize = 3;
+/// The block types that the encoder writes.
+const STORED: u32 = 0;
+const COMPRESSED: u32 = 2;
 
 /// Returns the maximum compressed size of `input` bytes.
 pub(super) const fn max_len(input: usize) -> usize {
@@ -33,11 +36,11 @@ pub(super) fn compress<const IS_FAST: bool>(
         let (kind, len) = match compress_block(&block, after) {
             Some(len) => {
                 distances = next_distances;
-                (2, len)
+                (COMPRESSED, len)
             }
             None => {
                 after.get_mut(..block.content.len())?.copy_from_slice(block.content);
-                (0, block.content.len())
+                (STORED, block.content.len())
             }
         };
         at += block.content.len();

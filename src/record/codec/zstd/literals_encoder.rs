@@ -4,7 +4,8 @@ use super::huffman_encoder::Encoder;
 
 /// More literals than this must be in four streams.
 const MAX_SINGLE: usize = 0x3ff;
-const SIZES_LEN: usize = 6;
+/// The size of the jump table, which has the sizes of the first three streams.
+const JUMP_TABLE_LEN: usize = 6;
 
 /// Writes the literals with Huffman codes or, if that is shorter, uncompressed. Returns their size with their
 /// header.
@@ -52,7 +53,7 @@ fn coded(literals: &[u8], out: &mut [u8]) -> Option<usize> {
     if literals.len() <= MAX_SINGLE {
         return Some(table_len + table.write(literals, out)?);
     }
-    let (sizes, out) = out.split_first_chunk_mut::<SIZES_LEN>()?;
+    let (sizes, out) = out.split_first_chunk_mut::<JUMP_TABLE_LEN>()?;
     let (mut sizes, mut len) = (sizes.as_chunks_mut().0.iter_mut(), 0);
     for stream in literals.chunks(literals.len().div_ceil(4)) {
         let size = table.write(stream, out.get_mut(len..)?)?;
@@ -62,7 +63,7 @@ fn coded(literals: &[u8], out: &mut [u8]) -> Option<usize> {
         }
         len += size;
     }
-    Some(table_len + SIZES_LEN + len)
+    Some(table_len + JUMP_TABLE_LEN + len)
 }
 
 /// Returns `true` if a sample has hardly more pairs of equal bytes than random bytes would. Its entropy is then above
@@ -82,6 +83,7 @@ fn looks_random(literals: &[u8]) -> bool {
                     *count += 1;
                 }
             }
+            // Stopping at this limit also keeps each count far below 256.
             pairs < RANDOM_PAIRS + RANDOM_PAIRS / 6
         })
 }

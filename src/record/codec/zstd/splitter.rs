@@ -10,6 +10,8 @@ use crate::tuning::{ZSTD_LITERALS, ZSTD_SEQUENCES};
 /// The minimum content size of each block except the last.
 pub(super) const MIN_BLOCK: usize = MIN_MATCH * ZSTD_SEQUENCES;
 const _: () = assert!(MIN_BLOCK <= ZSTD_LITERALS);
+// The encoder counts literals in a `u16`, and writes the number of sequences in at most two bytes.
+const _: () = assert!(ZSTD_LITERALS <= u16::MAX as usize && ZSTD_SEQUENCES < 0x7f00);
 
 /// The buffers for one block. A block ends when either is full.
 pub(super) struct Splitter {
@@ -30,6 +32,7 @@ pub(super) struct Block<'a> {
 pub(super) struct Sequence {
     pub(super) literals: u16,
     pub(super) length: u16,
+    /// The distance of the match, as [`Distances::encode`] returns it.
     pub(super) offset: u32,
 }
 
