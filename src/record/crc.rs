@@ -172,6 +172,28 @@ mod tests {
         assert_eq!((Crc32c::of(&[]), Crc32::of(&[])), (0, 0));
     }
 
+    // Fuzzing runs only the hardware's code, since the client enables that. This ties the tables to it.
+    #[test]
+    fn long_unaligned_chunks_give_the_same_by_table() {
+        let mut state = 1u32;
+        let mut random = || {
+            state = state.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
+            (state >> 16) as usize
+        };
+        let bytes: [u8; (1 << 16) + 64] = core::array::from_fn(|_| random() as u8);
+        let (mut castagnoli, mut ieee) = (Crc32c::new(), Crc32::new());
+        let mut tables = (table::Crc32c::new(), table::Crc32::new());
+        for start in 0..64 {
+            let chunk = &bytes[start..][..random() >> (start % 13)];
+            castagnoli.update(chunk);
+            ieee.update(chunk);
+            tables.0.update(chunk);
+            tables.1.update(chunk);
+            assert_eq!(castagnoli.value(), tables.0.value(), "{start}");
+            assert_eq!(ieee.value(), tables.1.value(), "{start}");
+        }
+    }
+
     #[test]
     fn all_forms_give_the_same() {
         let mut bytes = [0u8; 1_000];
