@@ -10,7 +10,10 @@ use core::marker::PhantomData;
 ///
 /// The syntax is that of a struct expression, with the fields in any order. Each takes a
 /// [`Source`](crate::pinned::Source) of its type. The fields that are not named have their defaults, and take
-/// neither memory nor checks.
+/// neither memory nor checks, so there is no `..Default::default()`.
+///
+/// Unlike a struct expression, the macro does not coerce references. Write `name.as_str()` instead of `&name`,
+/// `b"abc".as_slice()` instead of `b"abc"`, and `Array::Items(&items)` for a slice or vector.
 ///
 /// ```
 /// use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic};
@@ -57,6 +60,9 @@ macro_rules! compose {
                 |structure| &structure.$field,
                 $crate::compose!(@value $field $($value)?),
             ) )*
+    };
+    ($name:path { $($field:ident $(: $value:expr)?,)* .. $($base:tt)* }) => {
+        ::core::compile_error!("`compose!` takes no `..`: the fields that are not named have their defaults")
     };
     (@value $field:ident) => { $field };
     (@value $field:ident $value:expr) => { $value };

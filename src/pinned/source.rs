@@ -23,7 +23,8 @@ use core::marker::PhantomData;
 /// The items of this trait are not for programs.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be encoded as `{T}`",
-    note = "wrap an iterator in `pinned::from_iter(..)`, and a source for an `Option` in `Nullable(Some(..))`"
+    note = "wrap an iterator in `pinned::from_iter(..)`, and a source for an `Option` in `Nullable(Some(..))`",
+    note = "references are not coerced: use `.as_str()`, `.as_slice()` or `Array::Items(..)`"
 )]
 pub trait Source<T, V: VersionSet> {
     /// Writes the value. Called at most once.
@@ -152,19 +153,19 @@ impl<T, V: VersionSet> ArrayWriter<'_, '_, T, V> {
 /// for the rest of the message, and in flexible versions for up to 4 more bytes of the length.
 ///
 /// If `fill` fails, encoding fails with the same kind of error. The size in a
-/// [`BufferTooSmall`](crate::ErrorKind::BufferTooSmall) becomes part of the size that the message needs.
+/// [`BufferTooSmall`](crate::ErrorKind::BufferTooSmall) becomes part of the size that the message needs. To find that
+/// size, `fill` is called even if the buffer is already full. [`encode_batch`](crate::record::encode_batch) reports
+/// the size of its whole batch. A [`BatchBuilder`](crate::record::BatchBuilder) reports only the size up to the first
+/// part that does not fit, so the message can then need more than the error says.
 ///
 /// ```
 /// use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
 /// use kafka_codec::pinned::{self, Nullable};
-/// use kafka_codec::record::{BatchBuilder, BatchOptions, Record};
+/// use kafka_codec::record::{BatchOptions, Record, encode_batch};
 /// use kafka_codec::{Pinned, compose};
 ///
-/// let batch = pinned::in_place(|room| {
-///     let mut batch = BatchBuilder::new(room, BatchOptions::default())?;
-///     batch.append(&Record { value: Some(b"21.5"), ..Default::default() })?;
-///     Ok(batch.finish())
-/// });
+/// let records = [Record { value: Some(b"21.5"), ..Default::default() }];
+/// let batch = pinned::in_place(|room| encode_batch(BatchOptions::default(), records, room));
 /// let partition = compose!(PartitionProduceData { index: 0, records: Nullable(Some(batch)) });
 /// let topic = compose!(TopicProduceData { name: "readings", partition_data: [partition] });
 /// let request = compose!(ProduceRequest { acks: -1, timeout_ms: 30_000, topic_data: [topic] });
