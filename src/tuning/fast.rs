@@ -1,4 +1,7 @@
 //! The fast variant: inlines functions, and tries shortcuts before the general code.
+//!
+//! Debug builds leave inlining to the compiler. Without optimization nothing folds away, and each inlined copy keeps
+//! its own stack slots, so a nested message would take hundreds of KB of code and stack.
 
 /// Defines a function that is inlined into its callers, so that the compiler can simplify it for constant
 /// arguments.
@@ -6,7 +9,8 @@
 #[macro_export]
 macro_rules! tuned {
     ($($function:tt)*) => {
-        #[inline(always)]
+        #[cfg_attr(debug_assertions, inline)]
+        #[cfg_attr(not(debug_assertions), inline(always))]
         $($function)*
     };
 }
@@ -14,7 +18,8 @@ macro_rules! tuned {
 /// Defines a function that is inlined, so that constant values in its arguments fold away.
 macro_rules! foldable {
     ($($function:tt)*) => {
-        #[inline(always)]
+        #[cfg_attr(debug_assertions, inline)]
+        #[cfg_attr(not(debug_assertions), inline(always))]
         $($function)*
     };
 }

@@ -1,6 +1,7 @@
 //! Messages with pinned versions have the same bytes, values and errors as those with a version at run time.
 
 mod compose;
+mod stack;
 mod vectors;
 
 use kafka_codec::api::header::RequestHeader;
