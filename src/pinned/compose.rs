@@ -14,6 +14,7 @@ use core::marker::PhantomData;
 ///
 /// Unlike a struct expression, the macro does not coerce references. Write `name.as_str()` instead of `&name`,
 /// `b"abc".as_slice()` instead of `b"abc"`, and `Array::Items(&items)` for a slice or vector.
+/// An empty array is `Array::EMPTY`, since the compiler cannot infer the type of `[]`.
 ///
 /// ```
 /// use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic};
