@@ -119,6 +119,18 @@ fn a_stuck_bit_anywhere_loses_nothing() {
 }
 
 #[test]
+fn stuck_bits_in_neighboring_frames_do_not_wear_a_page_out() {
+    let flash = Flash::<4, 512>::blank(4);
+    flash.chip().stuck =
+        (0..4).flat_map(|page| [70, 150].map(|at| (page * 512 + at, 1, 0))).collect();
+    for byte in 0..20 {
+        save(&mut flash.boot(), 0, &[byte; 60]);
+        assert_eq!(load(&mut flash.boot(), 0), [byte; 60]);
+    }
+    assert!(!has_lost(&mut flash.boot()));
+}
+
+#[test]
 fn stuck_bits_and_interruptions_can_coincide() {
     for seed in seeds().flat_map(|seed| 4 * seed..4 * seed + 4) {
         let (flash, mut random) = (Flash::<4, 512>::foreign(24), fastrand::Rng::with_seed(seed));

@@ -5,7 +5,7 @@
 use crate::store::flash::chip::{Chip, u32_at};
 use crate::store::flash::error::Fallible;
 use crate::store::flash::frame::{
-    Frame, Kind, LOSS, OVERFLOW, Place, mark_span, max_payload, read_place,
+    FILLER, Frame, Kind, LOSS, OVERFLOW, Place, mark_span, max_payload, read_place,
 };
 use crate::store::flash::page::Page;
 use embedded_storage_async::nor_flash::NorFlash;
@@ -149,6 +149,10 @@ impl Cursor {
     ) -> Fallible<Option<u32>, F> {
         while kind != Kind::Commit || self.is_uncommitted {
             let follows_failure = self.failures > 0;
+            // A short filler is less likely to fail too, which would close the page.
+            let is_filler = follows_failure && !payload.is_empty();
+            let (kind, tag, payload) =
+                if is_filler { (Kind::Note, FILLER, &[][..]) } else { (kind, tag, payload) };
             let frame = Frame { kind, follows_failure, tag, len: payload.len() as u16 };
             let (at, span) = (self.at, frame.span::<F>());
             // Only a frame that needs the whole page takes the room of the last commit mark.
@@ -169,7 +173,9 @@ impl Cursor {
                 }
             }
             (self.at, self.failures, self.is_uncommitted) = (at + span, 0, kind != Kind::Commit);
-            return Ok(Some(at));
+            if !is_filler {
+                return Ok(Some(at));
+            }
         }
         Ok(None)
     }

@@ -17,7 +17,7 @@ const SALT: u32 = 0x9e37_79b1;
 const SALT_INVERSE: u32 = 0x0e8b_2f51;
 const _: () = assert!(SALT.wrapping_mul(SALT_INVERSE) == 1);
 
-/// The argument of a note that only fills an empty page.
+/// The argument of a note that only fills an empty page, or follows a failed write.
 pub(super) const FILLER: u16 = 0;
 /// The argument of a note that stands for damaged frames which were not copied.
 pub(super) const LOSS: u16 = 1;
