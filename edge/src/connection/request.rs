@@ -171,6 +171,11 @@ impl<'b> RequestWriter<'b> {
         Some(Written { api, version: self.version.unwrap_or(0), len })
     }
 
+    /// Returns the size of the largest request.
+    pub(crate) fn capacity(&self) -> usize {
+        self.buffer.len()
+    }
+
     /// Returns `true` if the request that was written fits into the buffer.
     pub(crate) fn fits(&self) -> bool {
         self.len.is_some()

@@ -23,8 +23,8 @@ use kafka_codec::{ErrorCode, EventKind, compose};
 /// The version of Fetch from which in-sync followers serve consumers too (KIP-392).
 pub(crate) const FETCH_FROM_FOLLOWER: u8 = 11;
 
-/// The number of partitions in a request.
-const MAX_PARTITIONS: usize = 8;
+/// The size of a partition in a Fetch request. In ListOffsets, it is smaller.
+const PARTITION_LEN: usize = 28;
 
 const READ_COMMITTED: i8 = 1;
 
@@ -149,17 +149,14 @@ impl Consumer<'_> {
         max_wait: MaxWait,
         out: &mut RequestWriter<'_>,
     ) {
-        let (mut due, mut wait) = (heapless::Vec::<_, MAX_PARTITIONS>::new(), max_wait.complete);
-        for partition in self.partitions_at(node) {
-            if partition.topic() != topic
-                || partition.retry_at > cx.now()
-                || due.push(partition).is_err()
-            {
-                wait = max_wait.partial;
-            }
-        }
+        let is_due =
+            |known: &&AssignedPartition| known.topic() == topic && known.retry_at <= cx.now();
+        let (limit, mut all) = (max_partitions(out), self.partitions_at(node).enumerate());
+        let is_complete = all.all(|(index, known)| index < limit && is_due(&known));
+        let wait = if is_complete { max_wait.complete } else { max_wait.partial };
+        let due = self.partitions_at(node).filter(is_due).take(limit);
         let max_bytes = self.buffer.capacity() as i32;
-        let partitions = pinned::from_iter(due.iter().map(|partition| {
+        let partitions = pinned::from_iter(due.map(|partition| {
             compose!(FetchPartition {
                 partition: partition.index(),
                 fetch_offset: partition.fetch_offset(),
@@ -277,6 +274,11 @@ impl Consumer<'_> {
     }
 }
 
+/// Returns the number of partitions in a request. They leave most of the buffer for the header and the names.
+fn max_partitions(out: &RequestWriter<'_>) -> usize {
+    (out.capacity() / 4 / PARTITION_LEN).max(8)
+}
+
 fn write_list_offsets<'p>(
     cx: &Context<'_>,
     topic: TopicId,
@@ -287,7 +289,7 @@ fn write_list_offsets<'p>(
         let timestamp = partition.offset_query()?;
         Some(compose!(ListOffsetsPartition { partition_index: partition.index(), timestamp }))
     });
-    let partitions = pinned::from_iter(queries.take(MAX_PARTITIONS));
+    let partitions = pinned::from_iter(queries.take(max_partitions(out)));
     let request = compose!(list_offsets::ListOffsetsRequest {
         replica_id: -1,
         isolation_level: READ_COMMITTED,

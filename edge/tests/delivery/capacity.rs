@@ -90,6 +90,21 @@ fn flash_keeps_the_state_of_as_many_partitions_as_the_memory_has_slots() {
     site.check();
 }
 
+#[test]
+fn a_record_does_not_wait_behind_quiet_partitions() {
+    let (site, flash) = (Site::new("a", &[("t", 128)]), erased_flash::<4_096>(16));
+    let mut rig = Rig::unloaded::<65_536, 1, 128>(&site, flash.open(), OPTIONS);
+    let mut follower = rig.kafka.follow("t", Start::Oldest);
+    rig.consume(&mut follower, 0);
+    for partition in (0..128).step_by(13) {
+        site.produce("t", partition, &numbered("a", 0..1));
+        let sent_at = site.cluster.now();
+        rig.until(|_| follower.try_next(&mut [0; 100]).is_some());
+        // The time is simulated.
+        assert!(site.cluster.now() - sent_at < Duration::from_secs(2), "partition {partition}");
+    }
+}
+
 /// Sends one record that cannot be delivered until `repair`, and then several times what the flash holds.
 fn overtake(topic: &str, record: Record<'_>, repair: impl Fn(&Site)) {
     let (site, flash) = (Site::new("a", &[("t", 1)]), erased_flash::<1_024>(6));
