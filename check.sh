@@ -19,8 +19,8 @@ target=${CARGO_TARGET_DIR:-$root/target}
 export CARGO_TERM_COLOR=never CARGO_INCREMENTAL=0 RUST_BACKTRACE=1
 
 # The parts of the first row share one build of the workspace with all features.
-first=(style package tests verify drift oracle broker torture sim device site fuzz)
-second=(docs features small tests-32 big-endian bare-metal size budgets api)
+first=(package tests verify drift oracle broker torture sim device site fuzz)
+second=(style docs features small tests-32 big-endian bare-metal size budgets api)
 
 # The crates that are published, as options for cargo.
 packages=(-p kafka-codec -p kafka-codec-cli -p kafka-edge -p kafka-sim)
@@ -200,7 +200,7 @@ part_features() {
 part_small() {
     RUSTFLAGS="--cfg kafka_codec_small -D warnings" cargo test -p kafka-codec --all-features --lib \
         --test bad_input --test capture --test encoder --test transcode --test trailing \
-        --test skip --test patch --test pinned --test session --test record_in_place -- --skip linear::
+        --test skip --test patch --test pinned --test session --test record_in_place --test zstd -- --skip linear::
 }
 
 # Lengths and counts that overflow a `usize` of 32 bits. Checksums by the small table are tested here too.
