@@ -43,9 +43,10 @@ pub struct Status {
     /// The number of records that the cluster will never store: it refuses them, the store has lost them, or the program
     /// has discarded them.
     pub refused: u64,
-    /// The number of refused records that the store has lost.
+    /// The number of refused records that the store has lost. If it has lost its counts too, this includes delivered ones.
     pub lost: u64,
-    /// The number of refused records that the program has [discarded](crate::Kafka::discard_inherited).
+    /// The number of refused records that the program has discarded, as [inherited](crate::Kafka::discard_inherited) or by
+    /// [topic](crate::Kafka::discard_topic).
     pub discarded: u64,
     /// The number of records that may be in the log more than once, or a higher one. A store keeps this count.
     pub uncertain: u64,

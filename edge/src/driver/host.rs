@@ -37,6 +37,9 @@ const SLOTS: usize = 4_096;
 
 /// A client that threads can share.
 ///
+/// It has 64 MiB for records that wait in memory, requests of up to 1 MiB, and 4,096 slots each for topics, for partitions with
+/// records to send, and for followed partitions. It takes the time from the system.
+///
 /// ```no_run
 /// use kafka_edge::{Record, host::Client};
 ///
