@@ -85,6 +85,16 @@ fn more_than_32_values_span_pages() {
 }
 
 #[test]
+fn searching_a_replaced_page_of_values_finds_no_damage() {
+    let store = &mut Flash::<4, 1024>::foreign(4).boot();
+    for round in 0..4 {
+        (0..40).for_each(|key| save(store, key, &[round]));
+        assert!((0..40).rev().all(|key| load(store, key) == [round]));
+        assert!(!now(store.open_store()).unwrap().has_lost_values);
+    }
+}
+
+#[test]
 fn too_many_values_are_refused_and_leave_room_for_entries() {
     let flash = Flash::<4, 128>::foreign(4);
     let store = &mut flash.boot();

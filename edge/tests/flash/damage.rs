@@ -1,7 +1,7 @@
 //! Bits that are stuck, and bytes that change after they were written.
 
 use crate::calls::{entry, load, now, number_of, numbers, push_all, read_from, save};
-use crate::chip::{Context, Flash, INTERRUPTIONS};
+use crate::chip::{Chip, Context, Flash, INTERRUPTIONS};
 use crate::oracle::Oracle;
 use crate::seeds;
 use kafka_edge::{Cause, Store, StoreFault};
@@ -63,6 +63,10 @@ fn worse_damage_is_reported() {
                 2 => random.fill(&mut flash.chip().bytes[at..at + 4]),
                 _ => _ = flash.chip().unreadable.insert(at),
             }
+            // A word that reads as erased may be written again.
+            let Chip { bytes, unreadable, .. } = flash.chip().clone();
+            let flash = Flash::<4, 256>::with(bytes);
+            flash.chip().unreadable = unreadable;
             let store = &mut flash.boot();
             let info = now(store.open_store()).unwrap();
             assert!(info.has_lost_values || (0..KEYS).all(|key| load(store, key) == value(key)));

@@ -160,13 +160,13 @@ fn full_legacy_store(pages: usize, partitions: usize) -> (Flash<4, 512>, usize) 
 fn upgrade(flash: &Flash<4, 512>, readings: usize) {
     let mut sensor = Sensor::new(flash);
     (sensor.readings, sensor.stored) = (readings, (1..=readings).map(reading).collect());
-    assert_eq!(sensor.finish(), 0);
+    assert_eq!((sensor.finish(), sensor.may_repeat), (0, false));
 }
 
 #[test]
 fn a_full_store_of_format_1_drains() {
     for (pages, partitions) in
-        [4, 6, 16].into_iter().flat_map(|pages| (1..=7).map(move |count| (pages, count)))
+        [4, 6, 16].into_iter().flat_map(|pages| (1..=8).map(move |count| (pages, count)))
     {
         let _context = Context(format!("{pages} pages, {partitions} partitions"));
         let (flash, readings) = full_legacy_store(pages, partitions);
@@ -176,8 +176,9 @@ fn a_full_store_of_format_1_drains() {
 
 #[test]
 fn the_power_can_fail_during_an_upgrade() {
-    let (flash, readings) = full_legacy_store(4, 2);
-    for seed in seeds() {
+    // The values of 8 partitions fill their page.
+    for (seed, partitions) in seeds().flat_map(|seed| [(seed, 2), (seed, 8)]) {
+        let (flash, readings) = full_legacy_store(4, partitions);
         flash.at_every_operation(Fault::Cut(Tear::Partial), seed, |flash| upgrade(flash, readings));
     }
 }

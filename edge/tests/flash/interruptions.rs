@@ -1,7 +1,7 @@
 //! Power cuts, dropped futures and errors of the driver.
 
 use crate::calls::{attempt, filler, load, now, numbers, push_all, read_from, save};
-use crate::chip::{Context, Fault, Flash, INTERRUPTIONS};
+use crate::chip::{Context, Fault, Flash, INTERRUPTIONS, Tear};
 use crate::oracle::Oracle;
 use crate::seeds;
 use kafka_edge::{Cause, Store};
@@ -21,6 +21,14 @@ fn every_write_and_erase_can_be_interrupted() {
     sweep::<1, 128>(&INTERRUPTIONS, 4, 1, 30);
     sweep::<8, 256>(&INTERRUPTIONS, 7, 7, 60);
     sweep::<32, 128>(&INTERRUPTIONS, 4, 1, 20);
+}
+
+#[test]
+fn a_page_that_an_interrupted_erase_revives_is_freed_again() {
+    let (flash, seed) = (Flash::<32, 128>::foreign(4), 16_992);
+    flash.at_every_operation(Fault::Cut(Tear::Undefined), seed, |flash| {
+        Oracle::new(flash, 1, seed).run(20)
+    });
 }
 
 #[test]

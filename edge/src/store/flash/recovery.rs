@@ -22,10 +22,11 @@ pub(super) async fn recover<F: NorFlash>(
             return Err(fault.into());
         }
         if is_repaired || survey.is_tidy() {
+            // The search takes long, so a revived page stays while others are free.
+            let is_short =
+                pool.space.has_lost_spare() || pool.has_overlap && pool.space.free() <= 2;
             match &survey.entries {
-                Some(ends) if may_reclaim && pool.space.has_lost_spare() => {
-                    reclaim_spare(pool, ends).await?
-                }
+                Some(ends) if may_reclaim && is_short => reclaim_spare(pool, ends).await?,
                 _ => return Ok(()),
             }
             may_reclaim = false;
@@ -50,7 +51,7 @@ pub(super) async fn recover<F: NorFlash>(
     }
 }
 
-/// Retires the last spare again, if an interrupted erase has removed its state mark but not its header.
+/// Retires a spare again, if an interrupted erase has removed its state mark but not its header.
 async fn reclaim_spare<F: NorFlash>(pool: &mut Pool<F>, ends: &Ends) -> Fallible<(), F> {
     // Its entries were either merged into a page that covers it, or forgotten, which makes it the oldest page.
     let (mut page, mut other) = (ends.oldest, ends.oldest);
@@ -68,7 +69,10 @@ async fn reclaim_spare<F: NorFlash>(pool: &mut Pool<F>, ends: &Ends) -> Fallible
         pool.advance(&mut page).await?;
     }
     // A bad page is another reason to have no spare.
-    if pool.space.good_pages() == pool.chip.pages() && ends.oldest.at != ends.newest.at {
+    if pool.space.has_lost_spare()
+        && pool.space.good_pages() == pool.chip.pages()
+        && ends.oldest.at != ends.newest.at
+    {
         pool.retire(&ends.oldest).await?;
     }
     Ok(())

@@ -186,12 +186,9 @@ impl Survey {
         self.tombstone.is_some_and(|page| page.stamp == self.stamp)
     }
 
-    /// Returns `true` if the oldest or the newest page of values is missing.
-    pub(super) fn has_lost_values(&self) -> bool {
-        let gone = self.retired_values.max(self.orphaned_values);
-        self.values.as_ref().map_or(gone > 0, |ends| {
-            gone > ends.newest.stamp || ends.oldest.last != ends.newest.first
-        })
+    pub(super) fn lacks_newest_values(&self) -> bool {
+        self.retired_values.max(self.orphaned_values)
+            > self.values.as_ref().map_or(0, |ends| ends.newest.stamp)
     }
 
     /// Returns `true` if no live page can be obsolete.

@@ -14,6 +14,9 @@ use crate::store::flash::pool::{Pool, State};
 use crate::store::flash::survey::Survey;
 use embedded_storage_async::nor_flash::NorFlash;
 
+/// The tag of a commit mark in a page that has taken over all current values.
+const ALL_VALUES: u16 = 1;
+
 #[derive(Debug)]
 pub(super) struct Values {
     /// The oldest page, and the end of the newest.
@@ -61,10 +64,13 @@ impl Values {
             head.at = ends.newest.end::<F>();
             (ends.oldest, head)
         });
-        if survey.has_lost_values() {
+        let has_all = self.scan(pool, 0, buffer).await?;
+        let lacks_oldest =
+            survey.values.as_ref().is_some_and(|ends| ends.oldest.last != ends.newest.first);
+        if survey.lacks_newest_values() || lacks_oldest && !has_all {
             self.loss = self.loss.max(Loss::Found);
         }
-        self.scan(pool, 0, buffer).await
+        Ok(())
     }
 
     /// Returns `true` if values were lost, and notes that the client knows.
@@ -75,20 +81,22 @@ impl Values {
         self.loss != Loss::None
     }
 
-    /// Reads the whole chain, to index the keys from `from` on and to find its end.
+    /// Reads the whole chain, to index the keys from `from` on and to find its end. Returns `true` if it has [`ALL_VALUES`].
     async fn scan<F: NorFlash>(
         &mut self,
         pool: &mut Pool<F>,
         from: u32,
         buffer: &mut [u8],
-    ) -> Fallible<(), F> {
+    ) -> Fallible<bool, F> {
+        let mut has_all = false;
         self.index.reset(from);
         if let Some((oldest, head)) = &mut self.ends {
             let mut cursor = Cursor::new::<F>(oldest);
             loop {
                 match pool.next(&mut cursor, head, buffer).await? {
                     Item::Data { at, tag, len } => self.index.insert(Slot { key: tag, len, at }),
-                    Item::Commit { .. } | Item::Overflow { .. } => {}
+                    Item::Commit { tag } => has_all |= tag == ALL_VALUES,
+                    Item::Overflow { .. } => {}
                     Item::Damage => self.loss = self.loss.max(Loss::Found),
                     Item::End => break,
                 }
@@ -96,7 +104,7 @@ impl Values {
             *head = cursor;
         }
         self.index.complete();
-        Ok(())
+        Ok(has_all)
     }
 
     /// Returns the value with the lowest key from `from` on, and moves `from` past it.
@@ -145,6 +153,12 @@ impl Values {
             && let Some(at) = head.append(&mut pool.chip, Kind::Value, key, value).await?
         {
             self.index.insert(Slot { key, len: value.len() as u16, at });
+            if pool.space.free() == 0
+                && pool.space.used(Chain::Values) == 2
+                && self.loss == Loss::None
+            {
+                self.return_spare(pool, buffer).await?;
+            }
         } else if pool.space.free() == 0
             || self.refused == Some((key, value.len(), pool.space.free()))
             || !self.save_in_new_page(pool, key, value, buffer).await?
@@ -160,6 +174,31 @@ impl Values {
             self.loss = Loss::Overwritten;
         }
         Ok(())
+    }
+
+    /// Frees the older of two pages, if the newer has room for its current values. A migration has borrowed the spare, and no
+    /// page can be replaced without it.
+    async fn return_spare<F: NorFlash>(
+        &mut self,
+        pool: &mut Pool<F>,
+        buffer: &mut [u8],
+    ) -> Fallible<(), F> {
+        let (mut from, mut needed, mut largest) = (0, 2 * mark_span::<F>(), 0);
+        let Some((oldest, mut head)) = self.ends else { return Ok(()) };
+        while let Some(slot) = self.next(pool, &mut from, buffer).await? {
+            let size = if page_of::<F>(slot) == oldest.at { span::<F>(slot.len.into()) } else { 0 };
+            (needed, largest) = (needed + size, largest.max(size));
+        }
+        // The rest has to fit also after an interrupted copy.
+        if needed + 2 * largest > head.room::<F>() {
+            return Ok(());
+        }
+        let (_, has_all) = self.fill(pool, &mut head, Some(&oldest), Purpose::Heal, buffer).await?;
+        let is_free =
+            has_all && head.append(&mut pool.chip, Kind::Commit, ALL_VALUES, &[]).await?.is_some();
+        self.index.reset(0);
+        self.ends = Some((if is_free { head.page } else { oldest }, head));
+        if is_free { pool.retire(&oldest).await } else { Ok(()) }
     }
 
     /// Returns `false` if there is no room.
