@@ -43,7 +43,7 @@ pub struct Status {
     /// The number of records that the cluster will never store: it refuses them, the store has lost them, or the program
     /// has discarded them.
     pub refused: u64,
-    /// The number of refused records that the store has lost. If it has lost its counts too, this includes delivered ones.
+    /// The number of refused records that the store has lost. If it has also lost a part of the client's state, this is an estimate.
     pub lost: u64,
     /// The number of refused records that the program has discarded, as [inherited](crate::Kafka::discard_inherited) or by
     /// [topic](crate::Kafka::discard_topic).

@@ -34,8 +34,8 @@ impl<C: SharedClient, S: StoreCalls> Worker<'_, C, S> {
                 journal.survey(&mut survey, key, value).map(|()| false)
             })
             .await?;
-            // What a killed process has left behind may not be on the disk yet. After a loss of values, the sync has
-            // to wait for the values that record it, since the store then stops reporting it.
+            // The writes of a killed process may not be on the disk yet. After a loss of values, the sync waits
+            // for the values that record it, since the store then stops reporting it.
             if !info.has_lost_values {
                 self.store.commit().await?;
             }

@@ -193,6 +193,8 @@ impl World {
             {
                 rig.go_offline();
                 self.apply(event, rig.store);
+                // Otherwise, the brokers take the recoveries of different batches for retries without a backoff.
+                self.site().cluster.advance(Duration::from_millis(200));
                 rig.go_online(&self.site());
             }
         }
