@@ -135,6 +135,23 @@ fn stuck_bits_in_neighboring_frames_do_not_wear_a_page_out() {
 }
 
 #[test]
+fn a_stuck_bit_that_spoils_a_compaction_does_not_cost_the_page() {
+    let flash = Flash::<4, 256>::blank(5);
+    flash.chip().stuck.push((3 * 256 + 60, 1, 0));
+    let store = &mut flash.boot();
+    for byte in [1, 0, 1, 0, 2, 2] {
+        now(store.push(|out| {
+            out.fill(byte);
+            90
+        }))
+        .unwrap();
+    }
+    now(store.compact_entries(|entry| entry[0] > 0)).unwrap();
+    save(store, 0, b"value");
+    assert_eq!(load(&mut flash.boot(), 0), b"value");
+}
+
+#[test]
 fn stuck_bits_and_interruptions_can_coincide() {
     for seed in seeds().flat_map(|seed| 4 * seed..4 * seed + 4) {
         let (flash, mut random) = (Flash::<4, 512>::foreign(24), fastrand::Rng::with_seed(seed));

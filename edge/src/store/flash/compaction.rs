@@ -123,7 +123,8 @@ impl<F: NorFlash, P: FnMut(&[u8]) -> bool> Compaction<'_, F, P> {
             let entry = payload(self.buffer, len)?;
             is_complete = draft.append(&mut self.pool.chip, kind, tag, entry).await?.is_some();
         }
-        if !self.pool.publish(&mut draft, is_complete).await? {
+        // One repeated frame can make the run too long, so that does not show a bad page.
+        if !is_complete || !self.pool.publish(&mut draft, true).await? {
             return Ok(());
         }
         let tag = tag_of(&draft.page, run.rank).unwrap_or_default();
