@@ -45,18 +45,21 @@ impl Consumer<'_> {
         }
     }
 
-    /// Returns a partition whose offset the store has to save, and its key. Looks only at those without a key if `is_new`, and
-    /// otherwise only at the others.
-    pub(crate) fn next_store_commit(
-        &self,
-        is_new: bool,
-    ) -> Option<(AssignmentId, Option<ValueKey>)> {
-        self.offset_store.filter(|store| *store == OffsetStore::Store)?;
+    /// Returns the partitions whose offsets the store has to save.
+    fn store_commits(&self) -> impl Iterator<Item = &AssignedPartition> {
+        let uses_store = self.offset_store == Some(OffsetStore::Store);
         self.partitions()
-            .find(|known| {
-                known.wants_commit && known.committing.is_none() && known.key.is_none() == is_new
-            })
-            .map(|known| (known.id(), known.key))
+            .filter(move |known| uses_store && known.wants_commit && known.committing.is_none())
+    }
+
+    /// Returns a partition whose stored offset has to be replaced, and its key.
+    pub(crate) fn next_changed_offset(&self) -> Option<(AssignmentId, ValueKey)> {
+        self.store_commits().find_map(|known| Some((known.id(), known.key?)))
+    }
+
+    /// Returns a partition whose offset has to be saved for the first time.
+    pub(crate) fn next_unstored_offset(&self) -> Option<AssignmentId> {
+        self.store_commits().find(|known| known.key.is_none()).map(AssignedPartition::id)
     }
 
     /// Returns the number of partitions that have a value in the store.

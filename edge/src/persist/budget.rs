@@ -40,7 +40,7 @@ impl Budget {
         self.overhead + NAMED_LEN + name_len
     }
 
-    fn size_of(&self, name_len: Option<usize>) -> usize {
+    fn optional_size(&self, name_len: Option<usize>) -> usize {
         name_len.map_or(0, |len| self.named_size(len))
     }
 
@@ -48,19 +48,19 @@ impl Budget {
         self.overhead + UNNAMED_LEN
     }
 
-    /// Returns the size of the stored values, if there were `partitions` of those.
+    /// Returns the size of the stored values, with the identity and `partitions` partitions, but at least one.
     fn used(&self, demand: &Demand, partitions: usize) -> usize {
         // Offsets leave room for the first backlog.
         self.backlog_bytes.max(self.named_size(TYPICAL_NAME_LEN))
             + self.offset_bytes
-            + self.size_of(demand.member_id_len)
+            + self.optional_size(demand.member_id_len)
             + (1 + partitions.max(1)) * self.unnamed_size()
     }
 
-    /// Returns the room without which something has to wait.
+    /// Returns the size of the stored and the new values, with a single partition.
     fn needed(&self, demand: &Demand) -> usize {
         let backlog = demand.new_backlog.filter(|_| self.backlog_bytes > 0);
-        self.used(demand, 1) + self.size_of(backlog) + self.size_of(demand.new_offset)
+        self.used(demand, 1) + self.optional_size(backlog) + self.optional_size(demand.new_offset)
     }
 
     /// Returns the needed and the wanted room for a client with these numbers of slots, if the store has to be asked.
@@ -106,8 +106,8 @@ impl Budget {
 
     /// Returns the number of partitions that may have a value.
     pub(super) fn max_partitions(&self, demand: &Demand) -> usize {
-        // Without some free room, flash would be erased for each save.
+        // An eighth stays free, so that flash is not erased for each save.
         let spare = (self.room - self.room / 8).saturating_sub(self.needed(demand));
-        1 + spare.checked_div(self.unnamed_size()).unwrap_or(0)
+        1 + spare / self.unnamed_size()
     }
 }

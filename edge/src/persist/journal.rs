@@ -144,13 +144,13 @@ impl<'c, 'd> Journal<'c, 'd> {
     /// Begins a round of operations, and returns the number of records so far. Later ones wait for the next round.
     pub(crate) fn begin_round(&mut self) -> u64 {
         // Others may have made room on the disk.
-        self.forget_room();
+        self.recheck_room();
         self.producer.age_census();
         self.producer.accepted()
     }
 
     /// Notes that the store may have more room than before.
-    fn forget_room(&mut self) {
+    fn recheck_room(&mut self) {
         self.state.budget.invalidate();
         if self.state.room == Room::Full {
             self.state.room = Room::Unknown;
@@ -202,7 +202,7 @@ impl<'c, 'd> Journal<'c, 'd> {
     }
 
     fn demand(&self) -> Demand {
-        let offset = self.consumer.next_store_commit(true).map(|(id, _)| Item::Offset(id));
+        let offset = self.consumer.next_unstored_offset().map(Item::Offset);
         Demand {
             partitions: self.producer.partitions().values().count(),
             member_id_len: Some(self.member.id(self.cx).len()).filter(|len| *len > 0),
@@ -240,15 +240,15 @@ impl<'c, 'd> Journal<'c, 'd> {
             let key = if matches!(part, Part::Identity) { self.state.identity_key } else { key };
             return Some(StoreOp::Save(Item::Producer(part), key));
         }
-        if let Some((id, key)) = self.consumer.next_store_commit(false) {
-            return Some(StoreOp::Save(Item::Offset(id), key));
+        if let Some((id, key)) = self.consumer.next_changed_offset() {
+            return Some(StoreOp::Save(Item::Offset(id), Some(key)));
         }
         self.next_new_offset(demand).or(self.state.has_unsynced_values.then_some(StoreOp::Sync))
     }
 
     /// Saves an offset that has no key yet, or makes room for it.
     fn next_new_offset(&self, demand: &Demand) -> Option<StoreOp> {
-        let (id, _) = self.consumer.next_store_commit(true)?;
+        let id = self.consumer.next_unstored_offset()?;
         let (stored, budget) = (usize::from(self.state.offsets), &self.state.budget);
         if stored >= self.consumer.capacity() || budget.is_exceeded(demand) {
             if let Some(topic) = self.consumer.next_unrestored() {
@@ -381,7 +381,7 @@ impl<'c, 'd> Journal<'c, 'd> {
 
     pub(crate) fn handle_trimmed(&mut self) {
         self.state.trimmed_at = Some(self.producer.totals().completed());
-        self.forget_room();
+        self.recheck_room();
     }
 
     /// Returns `true` if [`StoreOp::Compact`] has to keep an entry.
@@ -392,7 +392,7 @@ impl<'c, 'd> Journal<'c, 'd> {
 
     pub(crate) fn handle_compacted(&mut self) {
         self.state.compacted_at = self.producer.totals().completed();
-        self.forget_room();
+        self.recheck_room();
     }
 
     /// Returns the milliseconds until the next round, if the last one has failed.

@@ -177,7 +177,7 @@ impl Journal<'_, '_> {
         (self.state.used_keys, self.state.saving) = (key.get(), Some((item, key)));
     }
 
-    /// Has a value removed if it is an offset in a topic that the program no longer reads. Returns `true` in that case.
+    /// Schedules the removal of a value if it is an offset in a topic that the program no longer reads. Returns `true` in that case.
     pub(crate) fn evict(&mut self, key: ValueKey, value: &[u8]) -> bool {
         let is_unread =
             |name| self.consumer.topics().all(|topic| self.cx.topic_name(topic) != name);

@@ -24,6 +24,7 @@ use crate::store::flash::chip::Chip;
 use crate::store::flash::compaction::Compaction;
 use crate::store::flash::error::{Error, Fallible, FlashError};
 use crate::store::flash::frame::{PAYLOAD, mark_span, max_payload};
+use crate::store::flash::legacy::legacy_longest;
 use crate::store::flash::page::Page;
 use crate::store::flash::pool::{Contents, Pool};
 use crate::store::flash::queue::Queue;
@@ -44,7 +45,8 @@ use embedded_storage_async::nor_flash::NorFlash;
 /// [`erase`](Self::erase). A later version of the program may move the end of the range up.
 ///
 /// `N` is the size of the buffer. A record can have about `N` - 25 bytes, with its key, and must fit in a page. A later version of
-/// the program must not have a smaller `N`, as it could not read the records of this one.
+/// the program must not have a smaller `N`, as it could not read the records of this one. If the page size sets
+/// [`longest`](Store::longest), values are limited to up to 56 bytes less than entries.
 ///
 /// ```
 /// # use embedded_storage_async::nor_flash::NorFlash;
@@ -212,10 +214,8 @@ impl<F: NorFlash, const N: usize> Store for FlashStore<F, N> {
     type Error = FlashError<F::Error>;
 
     fn longest(&self) -> usize {
-        // That is the limit of format 1. Programs size their records and buffers by it.
-        let (buffer, word) = (N.min(u16::MAX.into()), Chip::<F>::WORD as usize);
-        let frame = buffer.min(F::ERASE_SIZE - 12_usize.next_multiple_of(word) - word);
-        frame - frame % word - 9
+        // Programs size their records and buffers by the limit of format 1.
+        legacy_longest::<F>(N)
     }
 
     fn push(
@@ -282,7 +282,7 @@ impl<F: NorFlash, const N: usize> Store for FlashStore<F, N> {
     }
 
     async fn reserve_values(&mut self, needed: usize, wanted: usize) -> Result<usize, Self::Error> {
-        // That also frees the pages of forgotten entries.
+        // Write access frees the pages of forgotten entries.
         self.prepare(Access::Write).await?;
         // Frames do not span pages, so each page but the last may leave the room of one frame unused.
         let capacity = (Page::capacity::<F>() - mark_span::<F>()) as usize;

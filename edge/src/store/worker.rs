@@ -56,7 +56,7 @@ impl SharedClient for Kafka<'_> {
     }
 }
 
-/// Loads the store if the client has not started, and does a round of what the journal asks for. Returns `false` after a failure.
+/// Loads the store if the client has not started, and runs a round of the journal's operations. Returns `false` after a failure.
 pub(crate) async fn catch_up(shared: &impl SharedClient, store: &mut impl StoreCalls) -> bool {
     let mut worker = Worker { shared, store, buffer: [0; _], len: 0 };
     let mut result = Ok(());

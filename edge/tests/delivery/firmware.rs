@@ -7,7 +7,7 @@ use crate::stores::cut_at_every_call;
 use crate::{OPTIONS, assert_values, numbered};
 use kafka_edge::{Record, Start};
 
-/// What a version of the firmware does with its topics.
+/// The use that a version of the firmware makes of its topics.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Role {
     /// It delivers all its records.

@@ -41,6 +41,18 @@ fn the_required_methods_take_all_sizes() {
 }
 
 #[test]
+fn a_value_has_to_fit_in_one_page() {
+    let store = &mut FlashStore::<_, 5000>::new(Flash::<8, 1024>::foreign(5), 0..5 * 1024);
+    assert_eq!(store.longest(), 991);
+    let mut buffer = [0; 942];
+    for byte in 0..5 {
+        save(store, 1, &[byte; 942]);
+        assert_eq!((now(store.load(1, &mut buffer)), buffer), (Ok(942), [byte; 942]));
+    }
+    assert_eq!(now(store.save(1, &[8; 943])), Err(FlashError::Buffer));
+}
+
+#[test]
 fn a_smaller_buffer_is_an_error() {
     let flash = Flash::<4, 512>::foreign(4);
     now(flash.boot().push(|_| 200)).unwrap();

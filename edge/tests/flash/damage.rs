@@ -178,4 +178,9 @@ fn worn_out_flash_is_named_and_stays_readable() {
     assert_eq!(store.cause_of(&error), Cause::Store(StoreFault::WornOut));
     let store = &mut flash.boot();
     assert_eq!((numbers(store), load(store, 0)), (vec![0, 1, 2], vec![1; 150]));
+
+    let grown = Flash::<4, 256>::with([&flash.chip().bytes[..], &[0xff; 512]].concat());
+    grown.chip().stuck = flash.chip().stuck.clone();
+    (2..9).for_each(|byte| save(&mut grown.boot(), 0, &[byte; 150]));
+    assert_eq!(numbers(&mut grown.boot()), [0, 1, 2]);
 }

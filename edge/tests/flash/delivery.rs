@@ -1,11 +1,11 @@
 //! The client on faulty flash, with a simulated cluster.
 
-use crate::calls::attempt;
+use crate::calls::{attempt, now};
 use crate::chip::{Context, Fault, Flash, Tear};
 use crate::device::Device;
 use crate::migration::write_page;
 use crate::seeds;
-use kafka_edge::{Config, FlashStore, Memory, Promise, Record};
+use kafka_edge::{Config, FlashStore, Memory, Promise, Record, Store};
 use kafka_sim::{Cluster, Settings};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -181,6 +181,22 @@ fn the_power_can_fail_during_an_upgrade() {
         let (flash, readings) = full_legacy_store(4, partitions);
         flash.at_every_operation(Fault::Cut(Tear::Partial), seed, |flash| upgrade(flash, readings));
     }
+}
+
+#[test]
+fn another_page_frees_an_upgrade_that_has_run_out_of_room() {
+    let mut stuck = 0;
+    for first in 0..40 {
+        let (flash, readings) = full_legacy_store(4, 8);
+        for operation in [first, 0] {
+            flash.chip().fault = Some((Fault::Cut(Tear::Undefined), operation));
+            Sensor::new(&flash).wake(&[], false);
+        }
+        flash.chip().fault = None;
+        stuck += usize::from(now(flash.fork().boot().save(200, b"probe")).is_err());
+        upgrade(&Flash::with([&flash.chip().bytes[..], &[0xff; 512]].concat()), readings);
+    }
+    assert!(stuck > 0);
 }
 
 #[test]

@@ -8,7 +8,7 @@ use crate::producer::Producer;
 use crate::producer::backlog::Origin;
 
 impl Producer<'_> {
-    /// Has the records of a topic discarded, or returns `false` if the program uses it. Returns `None` until they are gone.
+    /// Begins to discard the records of a topic, or returns `false` if the program uses it. Returns `None` until they are gone.
     pub(crate) fn poll_discard(&mut self, cx: &mut Context<'_>, topic: &str) -> Option<bool> {
         let name = Fingerprint::of(topic.as_bytes());
         // The tickets of its records would read as delivered.

@@ -78,7 +78,7 @@ impl Producer<'_> {
             self.spill_stalled();
         }
         let is_wanted = self.partitions.values().any(Partition::wants_load)
-            || !self.expects_takers(cx) && self.backlogs.ids().any(|id| self.can_assign(cx, id));
+            || !self.awaits_metadata(cx) && self.backlogs.ids().any(|id| self.can_assign(cx, id));
         if is_wanted && !self.has_room(pressure) {
             // Batches cannot grow any more.
             self.flush(cx);
@@ -88,7 +88,7 @@ impl Producer<'_> {
     }
 
     /// Returns `true` if a backlog is about to get its metadata. Waiting for it saves a pass through the store.
-    fn expects_takers(&self, cx: &Context<'_>) -> bool {
+    fn awaits_metadata(&self, cx: &Context<'_>) -> bool {
         self.backlogs.values().any(|known| {
             known.unassigned > 0
                 && known.candidate.is_none()

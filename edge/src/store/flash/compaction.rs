@@ -25,7 +25,7 @@ struct Run {
     last: u32,
     /// The highest rank in them.
     rank: u64,
-    /// The size of what has to be kept, with a commit mark.
+    /// The size of the frames to keep, with a commit mark.
     size: u32,
 }
 
@@ -92,7 +92,7 @@ impl<F: NorFlash, P: FnMut(&[u8]) -> bool> Compaction<'_, F, P> {
             // `is_needed` cannot judge a part of an entry.
             Item::Overflow { len } => (Kind::Entry, OVERFLOW, len),
             Item::Data { tag, len, .. }
-                if cursor.is_after_long::<F>(item)
+                if cursor.is_long_entry::<F>(item)
                     || (self.is_needed)(payload(self.buffer, len)?) =>
             {
                 (Kind::Entry, tag, len)
@@ -104,7 +104,7 @@ impl<F: NorFlash, P: FnMut(&[u8]) -> bool> Compaction<'_, F, P> {
         Ok(Some(kept))
     }
 
-    /// Replaces the run that begins at `start`, unless the new page turns out bad.
+    /// Replaces the run that begins at `start`, unless a write to the new page fails.
     async fn merge(&mut self, start: &mut Cursor, run: &Run) -> Fallible<(), F> {
         let mut draft = Cursor::new::<F>(&Page { last: run.last, rank: run.rank, ..start.page });
         let (mut old, mut is_after_loss, mut is_complete) = (start.page, false, true);

@@ -118,7 +118,7 @@ impl Cursor {
     }
 
     /// Returns `true` if `item`, which the cursor has just passed, is an entry with an overflow in the page before.
-    pub(super) fn is_after_long<F: NorFlash>(&self, item: Item) -> bool {
+    pub(super) fn is_long_entry<F: NorFlash>(&self, item: Item) -> bool {
         !self.page.is_legacy()
             && matches!(item, Item::Data { len, .. } if usize::from(len) >= max_payload::<F>())
     }

@@ -9,9 +9,12 @@ use embedded_storage_async::nor_flash::NorFlash;
 /// The number of pages at the start of the region that hold values.
 const VALUE_PAGES: u32 = 2;
 
+/// The size of the fields before a value.
+const PREFIX_LEN: usize = 9;
+
 /// Reads the header of the page at `at`. Returns its number, or 0 if it is not valid.
 pub(super) async fn read_number<F: NorFlash>(chip: &mut Chip<F>, at: u32) -> Fallible<u32, F> {
-    let header = chip.read(at, 12_u32.next_multiple_of(Chip::<F>::WORD)).await?;
+    let header = chip.read(at, Page::legacy_header_len::<F>()).await?;
     let is_valid = header.starts_with(b"kfk1")
         && u32_at(header, 4) == !u32_at(header, 8)
         && header.iter().skip(12).all(|byte| *byte == 0xff);
@@ -23,13 +26,20 @@ pub(super) fn legacy_page<F: NorFlash>(at: u32, number: u32) -> Page {
     Page { at, chain, stamp: 0, first: number, last: number, rank: 0 }
 }
 
-/// Returns the number of bytes that a value of `len` bytes takes.
-pub(super) fn legacy_span<F: NorFlash>(len: usize) -> u32 {
-    (9 + len as u32).next_multiple_of(Chip::<F>::WORD)
+/// Returns the size of the longest entry with a buffer of `buffer` bytes.
+pub(super) fn legacy_longest<F: NorFlash>(buffer: usize) -> usize {
+    let page = legacy_page::<F>(0, 1);
+    let frame = buffer.min((page.end::<F>() - page.start::<F>()) as usize).min(u16::MAX.into());
+    frame - frame % Chip::<F>::WORD as usize - PREFIX_LEN
 }
 
-/// Returns the nine bytes before a value.
-pub(super) fn legacy_prefix(key: u8, value: &[u8]) -> [u8; 9] {
+/// Returns the number of bytes that a value of `len` bytes takes.
+pub(super) fn legacy_span<F: NorFlash>(len: usize) -> u32 {
+    ((PREFIX_LEN + len) as u32).next_multiple_of(Chip::<F>::WORD)
+}
+
+/// Returns the bytes before a value.
+pub(super) fn legacy_prefix(key: u8, value: &[u8]) -> [u8; PREFIX_LEN] {
     let mut digest = CRC.digest();
     digest.update(&[key]);
     digest.update(value);

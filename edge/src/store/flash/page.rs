@@ -63,6 +63,10 @@ impl Page {
         Chip::<F>::PAGE - if Self::has_copy::<F>() { HEADER_LEN } else { 0 }
     }
 
+    pub(super) const fn legacy_header_len<F: NorFlash>() -> u32 {
+        12_u32.next_multiple_of(Chip::<F>::WORD)
+    }
+
     pub(super) fn is_legacy(&self) -> bool {
         self.stamp == 0
     }
@@ -97,7 +101,7 @@ impl Page {
 
     /// Returns the address of the first frame.
     pub(super) fn start<F: NorFlash>(&self) -> u32 {
-        let legacy = 12_u32.next_multiple_of(Chip::<F>::WORD);
+        let legacy = Self::legacy_header_len::<F>();
         self.at + if self.is_legacy() { legacy } else { HEADER_LEN + Chip::<F>::UNIT }
     }
 

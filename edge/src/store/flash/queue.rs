@@ -255,7 +255,7 @@ impl Queue {
                     overflow = Some(len);
                 }
                 Item::Commit { .. } if overflow.is_some() => {}
-                item @ Item::Data { at, tag, len } if cursor.is_after_long::<F>(item) => {
+                item @ Item::Data { at, tag, len } if cursor.is_long_entry::<F>(item) => {
                     // Without its overflow, the entry is forgotten or lost, and only its rank remains.
                     let join = |rest| Item::Data { at, tag, len: len.saturating_add(rest) };
                     return Ok(overflow.map_or(Item::Commit { tag }, join));
@@ -325,7 +325,8 @@ impl Queue {
                     (*cursor, is_damaged) = (ahead, false);
                 }
                 Item::Damage => is_damaged = true,
-                item if ahead.is_after_long::<F>(item) => return Ok(()),
+                // The page with its overflow must not be skipped.
+                item if ahead.is_long_entry::<F>(item) => return Ok(()),
                 _ => break,
             }
         }
@@ -345,7 +346,8 @@ impl Queue {
         loop {
             match self.next(pool, &mut ahead, &mut []).await? {
                 Item::Data { .. } if count > 0 => (tail, count) = (ahead, count - 1),
-                item if ahead.is_after_long::<F>(item) => {
+                // The page with its overflow must not be skipped.
+                item if ahead.is_long_entry::<F>(item) => {
                     self.tail = tail;
                     return Ok(());
                 }

@@ -22,7 +22,7 @@ pub(super) async fn recover<F: NorFlash>(
             return Err(fault.into());
         }
         if is_repaired || survey.is_tidy() {
-            // The search takes long, so a revived page stays while others are free.
+            // Finding a page that a torn erase has revived compares all pairs of pages, so it waits until few are free.
             let is_short =
                 pool.space.has_lost_spare() || pool.has_overlap && pool.space.free() <= 2;
             match &survey.entries {

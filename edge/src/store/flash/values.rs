@@ -44,8 +44,8 @@ enum Purpose<'v> {
     Grow(u16, &'v [u8]),
     /// It replaces the oldest page, and takes a value if that fits.
     Rotate(u16, &'v [u8]),
-    /// It replaces the oldest page, and drops the evidence of damage.
-    Heal,
+    /// It replaces the oldest page, takes no new value, and drops any evidence of damage.
+    Evacuate,
 }
 
 impl Values {
@@ -193,7 +193,8 @@ impl Values {
         if needed + 2 * largest > head.room::<F>() {
             return Ok(());
         }
-        let (_, has_all) = self.fill(pool, &mut head, Some(&oldest), Purpose::Heal, buffer).await?;
+        let (_, has_all) =
+            self.fill(pool, &mut head, Some(&oldest), Purpose::Evacuate, buffer).await?;
         let is_free =
             has_all && head.append(&mut pool.chip, Kind::Commit, ALL_VALUES, &[]).await?.is_some();
         self.index.reset(0);
@@ -291,7 +292,7 @@ impl Values {
     ) -> Fallible<(), F> {
         if self.loss == Loss::Overwritten && pool.space.free() > 0 {
             for _ in 0..pool.space.used(Chain::Values) {
-                self.add_page(pool, Purpose::Heal, buffer).await?;
+                self.add_page(pool, Purpose::Evacuate, buffer).await?;
             }
             self.loss = Loss::None;
         }
@@ -359,7 +360,7 @@ impl Values {
     ) -> Fallible<(bool, bool), F> {
         let new = match purpose {
             Purpose::Grow(key, value) | Purpose::Rotate(key, value) => Some((key, value)),
-            Purpose::Heal => None,
+            Purpose::Evacuate => None,
         };
         let (mut from, mut previous, mut has_rest) = (0, None, true);
         while let Some(page) = source
