@@ -148,16 +148,22 @@ impl<'d> Kafka<'d> {
     }
 
     /// Discards the records that earlier runs have stored for a topic, such as one with a mistyped name, and waits until they are
-    /// gone. They count as refused, although the cluster may have a batch that was in doubt.
+    /// gone. They count as refused, although the cluster may have a batch that was in doubt. If the topic takes records, those that
+    /// the client has already read back into memory may still be delivered, and then count as that.
     ///
-    /// Returns `false`, and discards nothing, if the program has sent to the topic or followed it since it started.
+    /// Returns `false`, and discards nothing, if the program has sent to the topic or followed it since it started. Otherwise
+    /// returns `true`, also offline or without such records; [`Status::discarded`] counts them.
     pub async fn discard_topic(&self, topic: &str) -> bool {
-        self.wait(|client| client.poll_discard(topic)).await
+        let has_begun = self.wait(|client| client.begin_discard(topic)).await;
+        if has_begun {
+            self.wait(|client| client.poll_discarded()).await;
+        }
+        has_begun
     }
 
-    /// Does the same as [`discard_topic`](Self::discard_topic) without waiting. Call it until it returns a value.
+    /// Begins a [`discard_topic`](Self::discard_topic) without waiting for its end. Returns `None` until the store is loaded.
     pub fn try_discard_topic(&self, topic: &str) -> Option<bool> {
-        self.with(|client| client.poll_discard(topic))
+        self.with(|client| client.begin_discard(topic))
     }
 
     /// Returns the counts of records, the delivery guarantee, and the newest problem.

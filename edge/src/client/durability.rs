@@ -76,8 +76,12 @@ impl<'d> Client<'d> {
         self.cx.problems.contains(Scope::Store)
     }
 
-    pub(crate) fn poll_discard(&mut self, topic: &str) -> Option<bool> {
-        self.producer.poll_discard(&mut self.cx, topic)
+    pub(crate) fn begin_discard(&mut self, topic: &str) -> Option<bool> {
+        self.producer.begin_discard(&mut self.cx, topic)
+    }
+
+    pub(crate) fn poll_discarded(&self) -> Option<()> {
+        (!self.producer.is_discarding()).then_some(())
     }
 
     pub(crate) fn decide_inheritance(&mut self, decision: Inheritance) {

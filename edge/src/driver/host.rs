@@ -196,11 +196,17 @@ impl Client {
     }
 
     /// Discards the records that earlier runs have stored for a topic, such as one with a mistyped name, and waits until they are
-    /// gone. They count as refused, although the cluster may have a batch that was in doubt.
+    /// gone. They count as refused, although the cluster may have a batch that was in doubt. If the topic takes records, those that
+    /// the client has already read back into memory may still be delivered, and then count as that.
     ///
-    /// Returns `false`, and discards nothing, if the program has sent to the topic or followed it since it started.
+    /// Returns `false`, and discards nothing, if the program has sent to the topic or followed it since it started. Otherwise
+    /// returns `true`, also offline or without such records; [`Status::discarded`] counts them.
     pub fn discard_topic(&self, topic: &str) -> bool {
-        self.0.wait(Interest::Progress, |client| client.poll_discard(topic))
+        let has_begun = self.0.wait(Interest::Progress, |client| client.begin_discard(topic));
+        if has_begun {
+            self.0.wait(Interest::Progress, |client| client.poll_discarded());
+        }
+        has_begun
     }
 
     /// Returns the counts of records, the delivery guarantee, and the newest problem.

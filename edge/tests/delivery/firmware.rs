@@ -5,7 +5,9 @@ use crate::rig::{RESPONSE_LOST, Rig};
 use crate::site::Site;
 use crate::stores::cut_at_every_call;
 use crate::{OPTIONS, assert_values, numbered};
+use embassy_futures::poll_once;
 use kafka_edge::{Record, Start};
+use std::task::Poll;
 
 /// The use that a version of the firmware makes of its topics.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -136,7 +138,8 @@ fn an_update_discards_records_that_cannot_be_delivered() {
     assert_eq!(rig.kafka.try_discard_topic("tpyo"), Some(false));
 
     let discard = |rig: &Rig<Disk>| {
-        ["tpyo", "narrow"].map(|topic| rig.kafka.try_discard_topic(topic)) == [Some(true); 2]
+        ["tpyo", "narrow"].map(|topic| poll_once(rig.kafka.discard_topic(topic)))
+            == [Poll::Ready(true); 2]
     };
     cut_at_every_call(&rig.store, |disk| {
         let site = new_site();
@@ -151,4 +154,26 @@ fn an_update_discards_records_that_cannot_be_delivered() {
         );
         assert_values(&site.values("t", ""), &numbered("a", 0..20));
     });
+}
+
+#[test]
+fn a_discard_that_has_begun_sends_no_more_and_spares_new_records() {
+    let site = Site::new("a", &[("t", 5)]);
+    let mut rig = Rig::start(&site, Disk::with_room(1_000));
+    rig.go_offline();
+    for partition in [0, 2, 4].into_iter().cycle().take(600).map(Some) {
+        rig.send_record("t", Record { partition, ..Record::new(b"old") });
+    }
+    rig.keep();
+    let mut rig = Rig::start(&site, rig.store.image());
+    rig.until(|rig| rig.status().delivered > 50 && rig.status().in_flight > 0);
+    let (kafka, before) = (rig.kafka, rig.status().delivered);
+    let mut discard = std::pin::pin!(kafka.discard_topic("t"));
+    assert!(poll_once(&mut discard).is_pending());
+    let status = rig.deliver("t", &numbered("new", 0..3));
+    assert_eq!(poll_once(discard), Poll::Ready(true));
+    // Memory holds fewer records than this, so no others can have had sequence numbers.
+    assert!(status.delivered - before < 40, "{status:?} after {before}");
+    assert_eq!(site.values("t", "old").len() as u64, 600 - status.discarded);
+    assert_values(&site.values("t", "new"), &numbered("new", 0..3));
 }

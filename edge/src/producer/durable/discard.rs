@@ -8,8 +8,8 @@ use crate::producer::Producer;
 use crate::producer::backlog::Origin;
 
 impl Producer<'_> {
-    /// Begins to discard the records of a topic, or returns `false` if the program uses it. Returns `None` until they are gone.
-    pub(crate) fn poll_discard(&mut self, cx: &mut Context<'_>, topic: &str) -> Option<bool> {
+    /// Begins to discard the records of a topic, or returns `false` if the program uses it. Returns `None` until the store is loaded.
+    pub(crate) fn begin_discard(&mut self, cx: &mut Context<'_>, topic: &str) -> Option<bool> {
         let name = Fingerprint::of(topic.as_bytes());
         // The tickets of its records would read as delivered.
         if cx
@@ -21,9 +21,7 @@ impl Producer<'_> {
         } else if !self.is_started() {
             return None;
         }
-        let mut is_gone = true;
         for backlog in self.backlogs.values_mut().filter(|known| known.name == name) {
-            is_gone = false;
             if !core::mem::replace(&mut backlog.is_discarded, true) {
                 if backlog.origin == Origin::Own {
                     backlog.origin = Origin::Released;
@@ -31,10 +29,15 @@ impl Producer<'_> {
                 cx.wake(Interest::Store);
             }
         }
+        Some(true)
+    }
+
+    /// Returns `true` until all discarded records are gone.
+    pub(crate) fn is_discarding(&self) -> bool {
         // The ledger counts the records once the store has synced that.
         let totals = &self.spool.totals;
-        (is_gone && self.ledger.refused >= totals.refused + totals.lost + totals.discarded)
-            .then_some(true)
+        self.backlogs.values().any(|known| known.is_discarded)
+            || self.ledger.refused < totals.refused + totals.lost + totals.discarded
     }
 
     /// Retires a discarded backlog. Returns `None` if there is none, or if it has to wait for a response.

@@ -126,7 +126,9 @@ impl Producer<'_> {
     /// Reserves the records in memory. Their batches end at the same records after a restart.
     fn reserve(&mut self, id: PartitionId) -> Option<()> {
         let (partition, current) = (self.partitions.get_mut(id)?, self.identity.current);
-        if !current.is_valid() || self.identity.saved != Saved::Current {
+        let is_discarded =
+            self.backlogs.get(partition.checkpoint.backlog).is_some_and(|known| known.is_discarded);
+        if is_discarded || !current.is_valid() || self.identity.saved != Saved::Current {
             return None;
         }
         (partition.checkpoint.wants_reservation, partition.checkpoint.is_uncertain) =
