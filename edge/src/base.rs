@@ -5,6 +5,7 @@ pub(crate) mod fingerprint;
 pub(crate) mod ids;
 #[cfg(feature = "libzstd")]
 pub(crate) mod libzstd;
+pub(crate) mod managed;
 pub(crate) mod random;
 pub(crate) mod slots;
 pub(crate) mod strings;

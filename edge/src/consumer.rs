@@ -15,13 +15,13 @@ pub(crate) mod received;
 pub(crate) mod subscription;
 
 use crate::base::ids::{ConnectionId, TopicId};
+use crate::base::managed::ManagedSlice;
 use crate::base::slots::{SlotMemory, Slots};
 use crate::base::time::Time;
 use crate::consumer::buffer::FetchBuffer;
 use crate::consumer::decompressor::Decompressor;
 use crate::consumer::partition::{AssignedPartition, AssignedPartitions, AssignmentId};
 use crate::consumer::subscription::Subscription;
-use managed::ManagedSlice;
 
 /// The topics that the program subscribes to, its positions in their partitions, and the records that have arrived.
 pub(crate) struct Consumer<'d> {

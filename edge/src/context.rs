@@ -1,6 +1,7 @@
 //! The services that all parts of a client borrow.
 
 use crate::base::ids::{NodeId, TopicId};
+use crate::base::managed::ManagedSlice;
 use crate::base::random::Random;
 use crate::base::slots::SlotMemory;
 use crate::base::strings::Strings;
@@ -11,7 +12,6 @@ use crate::cluster::identity::ClusterIdentity;
 use crate::cluster::topics::{Topic, Topics};
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::{Problems, Scope};
-use managed::ManagedSlice;
 
 /// The services that all parts of a client borrow. It has no state of its own: each member guards its own.
 pub(crate) struct Context<'d> {

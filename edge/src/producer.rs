@@ -24,6 +24,7 @@ pub(crate) mod spool;
 mod tests;
 
 use crate::base::ids::{BacklogId, TopicId};
+use crate::base::managed::ManagedSlice;
 use crate::base::slots::{SlotMemory, Slots};
 use crate::base::time::Time;
 use crate::context::Context;
@@ -38,7 +39,6 @@ use crate::producer::spool::Spool;
 use crate::status::problems::Scope;
 use crate::status::report::{Promise, Report};
 use kafka_codec::record::BATCH_HEADER_LEN;
-use managed::ManagedSlice;
 
 /// The size of a Produce request with one record, besides the record and the names of the client and the topic.
 const REQUEST_OVERHEAD: usize = 60 + BATCH_HEADER_LEN;

@@ -1,8 +1,8 @@
 //! Tables of fixed capacity in the caller's memory.
 
+use crate::base::managed::ManagedSlice;
 use core::marker::PhantomData;
 use kafka_codec::tuned;
-use managed::ManagedSlice;
 
 /// The highest ids have other uses.
 const MAX_CAPACITY: usize = u16::MAX as usize - 1;

@@ -1,7 +1,7 @@
 //! Names, addresses and credentials, copied into the client's memory.
 
 use crate::base::bytes::{copy, shift};
-use managed::ManagedSlice;
+use crate::base::managed::ManagedSlice;
 
 /// An arena of strings. Lasting ones fill it from the start, and removable ones from the end.
 pub(crate) struct Strings<'d> {

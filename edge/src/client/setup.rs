@@ -1,5 +1,6 @@
 //! Builds a client from its settings and its memory.
 
+use crate::base::managed::ManagedSlice;
 use crate::base::slots::SlotMemory;
 use crate::base::time::Time;
 use crate::client::options::Options;
@@ -16,7 +17,6 @@ use crate::producer::backlog::Backlog;
 use crate::producer::partition::Partition;
 use crate::producer::{Producer, ProducerSettings, Unpartitioned};
 use core::time::Duration;
-use managed::ManagedSlice;
 
 /// The memory that a driver provides. The first five tables have a slot for each topic.
 pub(crate) struct Resources<'d> {

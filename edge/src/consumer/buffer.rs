@@ -1,10 +1,10 @@
 //! Batches that have arrived, until the program has read their records.
 
 use crate::base::bytes::shift;
+use crate::base::managed::ManagedSlice;
 use crate::consumer::decompressor::Decompressor;
 use kafka_codec::Result;
 use kafka_codec::record::{BATCH_HEADER_LEN, BatchCrc, BatchHeader, RecordBatch};
-use managed::ManagedSlice;
 
 /// The batches that have arrived, one after another, in a part of the client's memory.
 ///

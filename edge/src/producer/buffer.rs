@@ -1,8 +1,8 @@
 //! The records that wait to be acknowledged, in the order in which they were appended.
 
 use crate::base::bytes::shift;
+use crate::base::managed::ManagedSlice;
 use crate::producer::entry::{Entry, Position, State};
-use managed::ManagedSlice;
 
 /// A ring of entries, each followed by its record without a break. They can be removed in any order.
 pub(super) struct RecordBuffer<'d> {
