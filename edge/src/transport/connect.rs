@@ -31,6 +31,11 @@ pub trait Connect {
     fn diagnose(&self, error: &Self::Error) -> Cause {
         Cause::Unreachable(error.kind())
     }
+
+    /// Returns `true` if the connections use TLS, which addresses with `SSL://` or `SASL_SSL://` require. Defaults to `false`.
+    fn is_encrypted(&self) -> bool {
+        false
+    }
 }
 
 impl<C: Connect> Connect for &mut C {
@@ -50,6 +55,10 @@ impl<C: Connect> Connect for &mut C {
 
     fn diagnose(&self, error: &Self::Error) -> Cause {
         C::diagnose(self, error)
+    }
+
+    fn is_encrypted(&self) -> bool {
+        C::is_encrypted(self)
     }
 }
 

@@ -104,6 +104,10 @@ impl<C: Connect, R: CryptoRngCore> Connect for Tls<'_, C, R> {
             _ => Cause::Tls(TlsFault::Other, error.kind()),
         }
     }
+
+    fn is_encrypted(&self) -> bool {
+        true
+    }
 }
 
 /// Checks one broker.
