@@ -17,10 +17,12 @@ pub(crate) mod setup;
 mod tests;
 
 use crate::base::fingerprint::Fingerprint;
-use crate::base::ids::{ConnectionId, NodeId, TopicId};
+use crate::base::ids::{NodeId, TopicId};
 use crate::base::strings::StringRef;
+use crate::base::timing::Timing;
 use crate::base::wakers::Interest;
 use crate::client::route::Route;
+use crate::cluster::topics::is_valid_name;
 use crate::connection::login::Login;
 use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
@@ -52,6 +54,8 @@ pub(crate) struct Client<'d> {
     optional: OptionalParts,
     /// `true` if the driver has one connection for all brokers.
     has_single_connection: bool,
+    /// `false` if there was no room for the strings of the options.
+    has_all_settings: bool,
 }
 
 /// The code of the parts that a program may do without.
@@ -112,6 +116,10 @@ impl Client<'_> {
     }
 
     pub(crate) fn send(&mut self, topic: &str, record: &Record<'_>) -> Result<Ticket, SendError> {
+        if !is_valid_name(topic.as_bytes()) {
+            self.cx.raise(Scope::Send, Cause::InvalidTopicName);
+            return Err(SendError::Topics);
+        }
         if let Some(hooks) = self.optional.store
             && (hooks.reclaim_topic)(self, topic, true)
         {
@@ -164,6 +172,10 @@ impl Client<'_> {
         self.producer.set_request_size(request_size);
     }
 
+    pub(crate) fn timing(&self) -> &Timing {
+        &self.cx.timing
+    }
+
     /// Returns `true` if the next record of a partition needs a larger buffer than that of a connection.
     pub(crate) fn has_oversized_record(&self) -> bool {
         self.producer.has_oversized_record(&self.cx)
@@ -178,9 +190,9 @@ impl Client<'_> {
         self.cx.wakers.register(interest, waker)
     }
 
-    /// Returns the pending work for a connection that serves `node`, or served it last.
-    pub(crate) fn schedule(&self, connection: ConnectionId, node: Option<NodeId>) -> Schedule {
-        let mut schedule = Schedule::new(&self.cx, connection, node);
+    /// Returns the pending work for a connection that serves `node`.
+    pub(crate) fn schedule(&self, node: Option<NodeId>) -> Schedule {
+        let mut schedule = Schedule::new(&self.cx, node);
         for (_, time) in self.cx.topics.stale().filter(|(topic, _)| self.needs_topic(*topic)) {
             schedule.add_priority(&self.cx, None, time);
         }
@@ -194,6 +206,9 @@ impl Client<'_> {
         if let Some(hooks) = self.optional.group {
             (hooks.schedule)(self, &mut schedule);
         }
+        if schedule.unlocated(&self.cx).is_some() {
+            schedule.add_priority(&self.cx, None, 0);
+        }
         schedule
     }
 
@@ -206,7 +221,7 @@ impl Client<'_> {
     /// Remembers the broker whose address a response has just named. It may be the one at the other end.
     fn learn_broker(&mut self, route: &mut Route, node: NodeId) {
         route.recognize(&mut self.cx, node);
-        self.cx.brokers.insert(node, &route.advertised, |node| {
+        self.cx.brokers.insert(node, &route.advertised, &|node| {
             self.producer.needs_broker(node)
                 || self.consumer.needs_broker(node)
                 || self.member.needs_broker(node)
@@ -242,6 +257,6 @@ impl Client<'_> {
     fn forget_broker(&mut self, node: Option<NodeId>) {
         self.producer.forget_broker(&mut self.cx, node);
         self.consumer.forget_broker(&mut self.cx, node);
-        self.member.forget_broker(node);
+        self.member.forget_broker(&mut self.cx, node);
     }
 }

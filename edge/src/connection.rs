@@ -8,6 +8,7 @@ pub(crate) mod sasl;
 
 use crate::base::strings::StringRef;
 use crate::base::time::{NEVER, Time};
+use crate::base::timing::Timing;
 use crate::connection::api_versions::{ApiVersionsRequest, before_negotiation};
 use crate::connection::request::{ApiInfo, RequestWriter, Written};
 use crate::connection::response::{ProtocolError, ResponseDecoder};
@@ -19,15 +20,6 @@ use kafka_codec::{ApiKey, ErrorCode, EventKind};
 
 /// The number of requests in flight. Brokers recognize the last five batches of a producer.
 const MAX_IN_FLIGHT: usize = 5;
-
-/// The time in which a connection has to open, and a request to be written.
-pub(crate) const CONNECT_TIMEOUT: Time = 30_000;
-
-/// The time in which a broker has to begin a response, or to continue it.
-pub(crate) const REQUEST_TIMEOUT: Time = 15_000;
-
-/// The time after which an idle connection is closed. Brokers close it silently after 10 minutes.
-const MAX_IDLE: Time = 5 * 60_000;
 
 /// A connection to a broker. It knows none of the client's parts: with each request it keeps a tag `T`, which it hands back
 /// with the response.
@@ -42,7 +34,13 @@ pub(crate) struct Connection<T> {
     response: Option<ResponseDecoder>,
     /// The time at which bytes last arrived, or at which the connection stopped being idle.
     active_at: Time,
-    /// The time before which no request is sent, since the broker throttles or has refused one.
+    /// The time for which the connection was idle before the requests in flight, until bytes arrive.
+    idle_before: Time,
+    /// The time for which the broker may hold the next response back on purpose.
+    hold: Time,
+    /// The shortest time that a response has taken to begin.
+    round_trip: Time,
+    /// The time before which no request is sent, since the broker throttles.
     paused_until: Time,
     /// The time at which the SASL session is about to expire.
     expires_at: Time,
@@ -77,8 +75,6 @@ enum Sender<T> {
 pub(crate) enum Completion<T> {
     /// The connection has handled it.
     Handshake,
-    /// The broker has refused ApiVersions. The connection will ask again.
-    Refused(ErrorCode),
     Part(T, ApiKey, ErrorCode),
 }
 
@@ -93,6 +89,9 @@ impl<T> Connection<T> {
             next_correlation_id: 0,
             response: None,
             active_at: 0,
+            idle_before: 0,
+            hold: 0,
+            round_trip: NEVER,
             paused_until: 0,
             expires_at: NEVER,
             has_secret: false,
@@ -107,7 +106,7 @@ impl<T> Connection<T> {
         }
         (self.stage, self.versions) = (Stage::ApiVersions, before_negotiation());
         (self.sasl, self.response, self.failure) = (Exchange::default(), None, None);
-        (self.paused_until, self.expires_at) = (0, NEVER);
+        (self.paused_until, self.expires_at, self.round_trip) = (0, NEVER, NEVER);
     }
 
     /// Returns `true` once the handshake is complete.
@@ -135,26 +134,32 @@ impl<T> Connection<T> {
         self.in_flight.back_mut()?.sender.tag_mut()
     }
 
-    /// Returns the time by which the next bytes of a response must arrive.
-    pub(crate) fn response_deadline(&self) -> Time {
-        let unanswered = self.in_flight.front().filter(|_| self.response.is_none());
-        self.active_at
-            + REQUEST_TIMEOUT
-            + unanswered.map_or(0, |request| request.api.hold_ms.into())
+    /// Returns the time from which the broker owes the next bytes of a response.
+    pub(crate) fn waits_since(&self) -> Time {
+        self.active_at.max(self.paused_until) + self.hold
+    }
+
+    /// Notes that the client reads again, after it has kept a response waiting.
+    pub(crate) fn resume(&mut self, now: Time) {
+        self.active_at = now;
+    }
+
+    /// Returns the time for which the connection was idle, if nothing has arrived since then.
+    pub(crate) fn idle_time(&self, now: Time) -> Time {
+        if self.is_idle() { now - self.active_at } else { self.idle_before }
+    }
+
+    pub(crate) fn round_trip(&self) -> Time {
+        self.round_trip
     }
 
     /// Returns the time at which the connection closes if it stays idle.
-    pub(crate) fn idle_deadline(&self) -> Time {
-        self.expires_at.min(self.active_at + MAX_IDLE)
+    pub(crate) fn idle_deadline(&self, timing: &Timing) -> Time {
+        self.expires_at.min(self.active_at + timing.max_idle())
     }
 
     pub(crate) fn paused_until(&self) -> Time {
         self.paused_until
-    }
-
-    /// Pauses after a request that was refused, and that would otherwise be repeated at once.
-    pub(crate) fn back_off(&mut self, cx: &mut Context<'_>) {
-        self.paused_until = self.paused_until.max(cx.retry_at(1));
     }
 
     /// Returns the reason why the connection has to be closed, if there is one.
@@ -229,9 +234,10 @@ impl<T> Connection<T> {
     /// Counts a request as in flight. One that cannot be sent fails the connection, and is lost with it.
     fn enqueue(&mut self, now: Time, written: Written, sender: Sender<T>) -> Option<usize> {
         if self.is_idle() {
-            self.active_at = now;
+            (self.idle_before, self.active_at) = (now - self.active_at, now);
         }
-        let Written { api, version, len } = written;
+        let Written { api, version, len, hold } = written;
+        self.hold = hold;
         let correlation_id = self.next_correlation_id;
         self.in_flight.push_back(InFlight { api, version, correlation_id, sender }).ok()?;
         self.next_correlation_id = correlation_id.wrapping_add(1);
@@ -249,6 +255,7 @@ impl<T> Connection<T> {
     ) -> Result<usize, ProtocolError> {
         let request = self.in_flight.front_mut().ok_or(ProtocolError)?;
         if self.response.is_none() {
+            self.round_trip = self.round_trip.min(now - self.active_at);
             self.response =
                 ResponseDecoder::new(request.api, request.version, request.correlation_id);
         }
@@ -260,7 +267,7 @@ impl<T> Connection<T> {
         });
         decoded.ok_or(ProtocolError)?;
         if rest.len() < input.len() {
-            self.active_at = now;
+            (self.active_at, self.idle_before, self.hold) = (now, 0, 0);
         }
         Ok(input.len() - rest.len())
     }
@@ -283,10 +290,7 @@ impl<T> Connection<T> {
             (Sender::ApiVersions(_), ErrorCode::None) => {
                 self.stage = if credentials.uses_sasl() { Stage::Sasl } else { Stage::Ready };
             }
-            (Sender::ApiVersions(_), _) => {
-                self.back_off(cx);
-                return Some(Completion::Refused(error));
-            }
+            (Sender::ApiVersions(_), _) => self.failure = Some(Cause::Refused(error)),
             (Sender::Sasl, ErrorCode::None) => self.expires_at = self.sasl.handle_success(cx.now()),
             (Sender::Sasl, _) => self.failure = Some(Cause::Authentication(error)),
         }

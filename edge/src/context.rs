@@ -1,27 +1,31 @@
 //! The services that all parts of a client borrow.
 
-use crate::base::ids::{NodeId, TopicId};
+use crate::base::ids::{Endpoint, TopicId};
+use crate::base::log::emit;
 use crate::base::managed::ManagedSlice;
 use crate::base::random::Random;
 use crate::base::slots::SlotMemory;
 use crate::base::strings::Strings;
 use crate::base::time::{Clock, Time};
+use crate::base::timing::{Timing, TimingSettings};
 use crate::base::wakers::{Interest, Wakers};
 use crate::cluster::brokers::Brokers;
 use crate::cluster::identity::ClusterIdentity;
 use crate::cluster::topics::{Topic, Topics};
 use crate::status::cause::{Cause, Limit};
+use crate::status::problem::{Name, Problem};
 use crate::status::problems::{Problems, Scope};
 
 /// The services that all parts of a client borrow. It has no state of its own: each member guards its own.
 pub(crate) struct Context<'d> {
     pub(crate) clock: Clock,
+    pub(crate) timing: Timing,
     pub(crate) random: Random,
     pub(crate) strings: Strings<'d>,
     pub(crate) wakers: Wakers,
     pub(crate) problems: Problems,
     pub(crate) cluster: ClusterIdentity,
-    pub(crate) brokers: Brokers,
+    pub(crate) brokers: Brokers<'d>,
     pub(crate) topics: Topics<'d>,
 }
 
@@ -29,12 +33,15 @@ impl<'d> Context<'d> {
     pub(crate) fn new(
         strings: ManagedSlice<'d, u8>,
         topics: SlotMemory<'d, Topic>,
+        addresses: ManagedSlice<'d, u8>,
         bootstrap: &str,
+        timing: TimingSettings,
         seed: u32,
     ) -> Self {
         let mut strings = Strings::new(strings);
         Self {
-            brokers: Brokers::new(strings.add(bootstrap.as_bytes()).unwrap_or_default()),
+            brokers: Brokers::new(strings.add(bootstrap.as_bytes()).unwrap_or_default(), addresses),
+            timing: Timing::new(timing),
             cluster: ClusterIdentity::default(),
             clock: Clock::default(),
             random: Random::new(seed),
@@ -52,7 +59,7 @@ impl<'d> Context<'d> {
     /// Returns the time of the next attempt after consecutive `failures`.
     #[inline(never)]
     pub(crate) fn retry_at(&mut self, failures: u8) -> Time {
-        self.now() + self.random.backoff(failures)
+        self.now() + self.random.jitter(self.timing.backoff(failures))
     }
 
     pub(crate) fn wake(&mut self, interest: Interest) {
@@ -62,6 +69,7 @@ impl<'d> Context<'d> {
     /// Reports that an activity has failed.
     pub(crate) fn raise(&mut self, scope: Scope, cause: Cause) {
         if self.problems.raise(scope, cause, self.now()) {
+            emit!(warn, "{}", self.describe(scope, cause));
             self.wake(Interest::Progress);
         }
     }
@@ -81,7 +89,7 @@ impl<'d> Context<'d> {
     /// Removes a topic that only the store has named, and its problems.
     pub(crate) fn remove_topic(&mut self, topic: TopicId) {
         self.topics.remove(&mut self.strings, topic);
-        while let Some(scope) = self.problems.find_ended(0, |scope| scope.topic() == Some(topic)) {
+        while let Some(scope) = self.problems.find(0, |scope, _| scope.topic() == Some(topic)) {
             self.resolve(scope);
         }
     }
@@ -90,8 +98,48 @@ impl<'d> Context<'d> {
         self.strings.get(self.topics.name(topic))
     }
 
-    /// Returns `true` if a broker is known, and so is its address.
-    pub(crate) fn has_address(&self, node: Option<NodeId>) -> bool {
-        node.is_some_and(|node| self.brokers.contains(node))
+    /// Adds the names to a problem.
+    pub(crate) fn describe(&self, scope: Scope, cause: Cause) -> Problem {
+        let address = match scope {
+            Scope::Connection(endpoint, _) => self.address_text(endpoint),
+            _ => None,
+        };
+        Problem::new(
+            scope,
+            cause,
+            scope.topic().and_then(|topic| name(self.topic_name(topic))),
+            address,
+        )
+    }
+
+    fn address_text(&self, endpoint: Endpoint) -> Option<Name> {
+        if let Endpoint::Bootstrap(index) = endpoint {
+            let entry = self.brokers.bootstrap(&self.strings).nth(index.into())?;
+            // A malformed entry may be a URL or a connection string with a password.
+            return name(entry).filter(|_| !entry.iter().any(|byte| matches!(byte, b'@' | b'=')));
+        }
+        let (host, port) = self.brokers.address(&self.strings, endpoint)?;
+        let (open, close) = if host.contains(&b':') { ("[", "]") } else { ("", "") };
+        heapless::format!("{open}{}{close}:{port}", str::from_utf8(host).ok()?).ok()
+    }
+}
+
+fn name(bytes: &[u8]) -> Option<Name> {
+    Name::try_from(str::from_utf8(bytes).ok()?).ok()
+}
+
+#[cfg(test)]
+impl Context<'static> {
+    /// Returns a context with room for one topic.
+    pub(crate) fn for_test() -> Self {
+        let topics = vec![crate::base::slots::Slot::Free].into();
+        Self::new(
+            vec![0; 100].into(),
+            topics,
+            vec![0; 300].into(),
+            "broker:9092",
+            TimingSettings::DEFAULT,
+            1,
+        )
     }
 }

@@ -28,6 +28,12 @@ const HEARTBEAT_INTERVAL: Time = 5_000;
 /// The time in which members have to give up partitions, and to rejoin.
 const REBALANCE_TIMEOUT: i32 = 60_000;
 
+/// The default of `group.max.session.timeout.ms`.
+const MAX_SESSION_TIMEOUT: u32 = 30 * 60_000;
+
+/// The same in Kafka 2.1 and in other implementations.
+const SAFE_SESSION_TIMEOUT: u32 = 5 * 60_000;
+
 /// The size of the longest member id that is stored. After a restart, a member with a longer one times out instead of leaving.
 const MAX_STORED_ID_LEN: usize = 300;
 
@@ -36,6 +42,10 @@ pub(crate) struct Member<'d> {
     group_id: StringRef,
     id: MemberId,
     protocol: Protocol,
+    /// `true` once the group has refused a protocol.
+    is_protocol_forced: bool,
+    /// The longest session timeout that the coordinator may accept.
+    max_session_timeout: u32,
     stage: Stage,
     /// The member epoch, or the generation of a classic group.
     epoch: i32,
@@ -82,6 +92,8 @@ impl<'d> Member<'d> {
             group_id: StringRef::default(),
             id: MemberId::default(),
             protocol: Protocol::Consumer,
+            is_protocol_forced: false,
+            max_session_timeout: MAX_SESSION_TIMEOUT,
             stage: Stage::Unjoined,
             epoch: 0,
             coordinator: None,
@@ -93,6 +105,11 @@ impl<'d> Member<'d> {
             wants_to_leave: false,
             assignor: RangeAssignor::new(subscribers),
         }
+    }
+
+    /// Returns the number of bytes that [`set_group`](Self::set_group) takes.
+    pub(crate) fn strings_len(group_id: &str, client_id: &str) -> usize {
+        group_id.len() + MemberId::usual_len(client_id)
     }
 
     pub(crate) fn set_group(&mut self, strings: &mut Strings<'_>, group_id: &str, client_id: &str) {
@@ -130,9 +147,10 @@ impl<'d> Member<'d> {
     }
 
     /// Stops using a broker, since it cannot be reached.
-    pub(crate) fn forget_broker(&mut self, node: Option<NodeId>) {
-        if self.coordinator == node {
-            self.coordinator = None;
+    pub(crate) fn forget_broker(&mut self, cx: &mut Context<'_>, node: Option<NodeId>) {
+        if self.coordinator.take_if(|known| Some(*known) == node).is_some() {
+            self.failures = self.failures.saturating_add(1);
+            self.paused_until = cx.retry_at(self.failures);
         }
     }
 
@@ -239,7 +257,7 @@ impl<'d> Member<'d> {
                 return;
             }
             // The response contains the id for the next attempt.
-            ErrorCode::MemberIdRequired => {
+            ErrorCode::MemberIdRequired if !self.id.is_empty() => {
                 cx.resolve(Scope::Group);
                 self.paused_until = 0;
                 return;
@@ -247,10 +265,12 @@ impl<'d> Member<'d> {
             ErrorCode::RebalanceInProgress => return self.rejoin(cx, consumer),
             // The response to a heartbeat contains the new epoch.
             ErrorCode::StaleMemberEpoch => self.heartbeat_at = cx.now(),
+            ErrorCode::InvalidSessionTimeout => self.max_session_timeout = SAFE_SESSION_TIMEOUT,
             // The group uses the other protocol.
             ErrorCode::UnsupportedVersion
             | ErrorCode::GroupIdNotFound
             | ErrorCode::InconsistentGroupProtocol => {
+                self.is_protocol_forced = true;
                 self.protocol = match self.protocol {
                     Protocol::Consumer => Protocol::Classic,
                     Protocol::Classic => Protocol::Consumer,

@@ -1,16 +1,17 @@
 //! The time and the broker of a connection's next work.
 
-use crate::base::ids::{ConnectionId, NodeId};
+use crate::base::ids::NodeId;
 use crate::base::time::{NEVER, Time};
 use crate::context::Context;
 
 /// The pending work of all parts, as one connection sees it.
 pub(crate) struct Schedule {
-    connection: ConnectionId,
-    /// The broker that the connection serves, or served last.
+    /// The broker that the connection serves.
     current: Option<NodeId>,
     /// The unserved broker whose work begins first, and that time.
     next: Option<(NodeId, Time)>,
+    /// An unserved broker with a priority request that is due. It does not wait for its turn.
+    urgent: Option<NodeId>,
     /// The time at which work begins at the current broker.
     here_at: Time,
     /// The time at which work begins at another broker that no connection serves.
@@ -19,18 +20,18 @@ pub(crate) struct Schedule {
     has_spare: bool,
     /// `true` if a request is due that the current broker can take.
     is_due_here: bool,
-    /// `true` if a request is due at a broker that no other connection serves.
+    /// `true` if a request is due at a broker that no connection serves.
     is_due_unserved: bool,
     wake_at: Time,
     priority_at: Time,
 }
 
 impl Schedule {
-    pub(crate) fn new(cx: &Context<'_>, connection: ConnectionId, current: Option<NodeId>) -> Self {
+    pub(crate) fn new(cx: &Context<'_>, current: Option<NodeId>) -> Self {
         Self {
-            connection,
             current,
             next: None,
+            urgent: None,
             here_at: NEVER,
             elsewhere_at: NEVER,
             has_spare: cx.brokers.has_spare_connection(),
@@ -54,19 +55,13 @@ impl Schedule {
         if is_here {
             self.here_at = self.here_at.min(begins_at);
         }
-        // Any broker can tell the address of one that is unknown.
-        self.is_due_here |= is_due && (is_here || !cx.has_address(node));
-        let is_unserved = |node: &NodeId| {
-            cx.brokers.contains(*node) && !cx.brokers.is_served_by_other(self.connection, *node)
-        };
-        let Some(node) = node.filter(is_unserved) else { return };
+        self.is_due_here |= is_due && (is_here || node.is_none());
+        let Some(node) = node.filter(|node| !cx.brokers.is_served(*node)) else { return };
         self.is_due_unserved |= is_due;
         if !is_here {
             self.elsewhere_at = self.elsewhere_at.min(begins_at);
         }
-        // Brokers take turns in the order of their ids, so the current one comes last.
-        let first = self.current.map_or(0, |current| current.get().wrapping_add(1));
-        let rank = |(node, time): (NodeId, Time)| (time, node.get().wrapping_sub(first) as u32);
+        let rank = |(node, time): (NodeId, Time)| (time, cx.brokers.turn_of(node));
         if self.next.is_none_or(|next| rank((node, begins_at)) < rank(next)) {
             self.next = Some((node, begins_at));
         }
@@ -77,6 +72,8 @@ impl Schedule {
         if node.is_none() || node == self.current {
             self.priority_at = self.priority_at.min(time);
         }
+        self.urgent =
+            node.filter(|node| time <= cx.now() && !cx.brokers.is_served(*node)).or(self.urgent);
         self.add(cx, node, time);
     }
 
@@ -84,9 +81,20 @@ impl Schedule {
         self.current
     }
 
-    /// Returns the broker to connect to next: one that has work, and that no other connection serves.
+    /// Returns the broker to connect to next: one that has work, and that no connection serves.
     pub(crate) fn next_broker(&self) -> Option<NodeId> {
-        self.next.map(|(node, _)| node)
+        self.urgent.or(self.next_turn())
+    }
+
+    /// Returns the next broker, unless it comes out of turn.
+    pub(crate) fn next_turn(&self) -> Option<NodeId> {
+        self.next.filter(|_| self.urgent.is_none()).map(|(node, _)| node)
+    }
+
+    /// Returns the next broker if its work has begun, and its address has to be looked up.
+    pub(crate) fn unlocated(&self, cx: &Context<'_>) -> Option<NodeId> {
+        let has_begun = matches!(self.next, Some((_, 0)));
+        self.next_broker().filter(|node| has_begun && !cx.brokers.contains(*node))
     }
 
     /// Returns `true` if a request is due that the connection can send where it is.
@@ -97,7 +105,8 @@ impl Schedule {
     /// Returns `true` if the connection, which is closed, has a reason to open.
     pub(crate) fn needs_connection(&self, cx: &Context<'_>) -> bool {
         // Requests for any broker need only one connection.
-        self.is_due_unserved || self.is_due_here && !cx.brokers.is_connected()
+        self.is_due_unserved && self.unlocated(cx).is_none()
+            || self.is_due_here && !cx.brokers.is_connected()
     }
 
     /// Returns `true` if a request is due that the connection leaves to a spare one.

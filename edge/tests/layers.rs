@@ -21,7 +21,7 @@ const LAYERS: [&[&str]; 12] = [
 ];
 
 /// Structs that carry values from one module to another, and have no state of their own.
-const CARRIERS: [&str; 12] = [
+const CARRIERS: [&str; 13] = [
     "BacklogSnapshot",
     "ConsumerSettings",
     "Context",
@@ -33,6 +33,7 @@ const CARRIERS: [&str; 12] = [
     "Routing",
     "StoredRecord",
     "Survey",
+    "TimingSettings",
     "Totals",
 ];
 

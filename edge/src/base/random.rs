@@ -19,10 +19,8 @@ impl Random {
         self.0 % end.max(1)
     }
 
-    /// Returns the backoff after consecutive `failures`: [`longest_backoff`], less up to half of that as jitter.
-    #[inline(never)]
-    pub(crate) fn backoff(&mut self, failures: u8) -> Time {
-        let longest = longest_backoff(failures);
+    /// Returns a time between half of `longest` and all of it.
+    pub(crate) fn jitter(&mut self, longest: u32) -> Time {
         (longest / 2 + self.below(longest / 2)).into()
     }
 }

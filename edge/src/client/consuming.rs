@@ -5,10 +5,12 @@ use crate::base::time::{NEVER, Time};
 use crate::base::wakers::Interest;
 use crate::client::route::Route;
 use crate::client::{Client, ConsumerHooks, Hooks};
+use crate::cluster::topics::is_valid_name;
 use crate::connection::request::RequestWriter;
 use crate::consumer::fetch::{ConsumerRequest, MaxWait};
 use crate::consumer::received::Polled;
 use crate::consumer::subscription::Start;
+use crate::producer::sender::Batches;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
 
@@ -36,8 +38,12 @@ static HOOKS: ConsumerHooks = ConsumerHooks {
 };
 
 impl Client<'_> {
-    /// Subscribes to a topic. Returns `None` if there is no room for it.
+    /// Subscribes to a topic. Returns `None` if its name is invalid, or there is no room for it.
     pub(crate) fn subscribe(&mut self, name: &str, start: Start) -> Option<TopicId> {
+        if !is_valid_name(name.as_bytes()) {
+            self.cx.raise(Scope::Subscribe, Cause::InvalidTopicName);
+            return None;
+        }
         self.optional.consumer = Some(&HOOKS);
         if let Some(hooks) = self.optional.store {
             (hooks.reclaim_topic)(self, name, false);
@@ -98,21 +104,22 @@ fn poll_request(
     route: &mut Route,
     out: &mut RequestWriter<'_>,
 ) -> Option<ConsumerRequest> {
-    let schedule = client.schedule(route.id(), route.node());
+    let schedule = client.schedule(route.node());
     let leave_at = schedule.leave_at(route.turn_ends_at());
     // Each turn has at least one request, however long the handshake took.
-    if !client.is_started() || route.has_fetched && client.cx.now() >= leave_at {
+    if !client.is_started() || route.fetched_at.is_some() && client.cx.now() >= leave_at {
         return None;
     }
     review_topics(client);
     client.consumer.auto_commit_to_store(&mut client.cx);
     let node = route.node()?;
-    if client.awaits_store(Some(node)) {
+    if client.awaits_store(Some(node), Batches::All) && !route.owes_fetch(&client.cx) {
         return None;
     }
     let max_wait = max_wait(client, node, leave_at.min(schedule.priority_at()));
     let request = client.consumer.poll_request(&mut client.cx, route.id(), node, max_wait, out)?;
-    route.has_fetched = true;
+    route.fetched_at = Some(client.cx.now());
+    out.allow_hold(max_wait.complete);
     Some(request)
 }
 
@@ -122,7 +129,10 @@ fn max_wait(client: &Client<'_>, node: NodeId, needed_at: Time) -> MaxWait {
     let produce_at = if client.has_store_work() && !producer.is_idle() {
         cx.now() + RELOAD_WAIT
     } else {
-        producer.next_request_at(Some(node)).filter(|_| !client.is_store_failing()).unwrap_or(NEVER)
+        producer
+            .next_request_at(Some(node), Batches::All)
+            .filter(|_| !client.is_store_failing())
+            .unwrap_or(NEVER)
     };
     let longest = consumer.max_wait().min(needed_at.min(produce_at).saturating_sub(cx.now()));
     let shared = longest.min(SHARED_WAIT.max(producer.linger()));

@@ -8,7 +8,8 @@ use crate::connection::response::Response;
 use crate::consumer::fetch::ConsumerRequest;
 use crate::group::coordinator::GroupRequest;
 use crate::persist::recovery::RecoveryRequest;
-use crate::producer::sender::{ProduceRequest, ProducerIdRequest};
+use crate::producer::sender::{Batches, ProduceRequest, ProducerIdRequest};
+use crate::schedule::Schedule;
 use kafka_codec::ErrorCode;
 
 /// A request in flight, in the order of priority.
@@ -21,15 +22,6 @@ pub(super) enum Request {
     Consumer(ConsumerRequest),
 }
 
-/// The meaning of a response for its connection.
-pub(super) enum Outcome {
-    /// The connection gets work done, so its earlier failures no longer count.
-    Progress,
-    Neutral,
-    /// The request would be repeated at once, so the connection pauses.
-    BackOff,
-}
-
 impl Request {
     /// Writes the most urgent request for a connection. `is_idle` is `true` if it has none in flight.
     pub(super) fn poll(
@@ -38,7 +30,8 @@ impl Request {
         is_idle: bool,
         out: &mut RequestWriter<'_>,
     ) -> Option<Self> {
-        if let Some(request) = MetadataRequest::poll(client, route, out) {
+        let schedule = client.schedule(route.node());
+        if let Some(request) = MetadataRequest::poll(client, route, &schedule, out) {
             return Some(Self::Metadata(request));
         }
         if let Some(hooks) = client.optional.group.filter(|_| is_idle)
@@ -54,14 +47,36 @@ impl Request {
         {
             return Some(Self::Recovery(request));
         }
+        // Batches come first, but a producer that always has some must not starve the consumer.
+        if route.owes_fetch(&client.cx) && wants_fetch(client, route) {
+            if !is_idle {
+                return None;
+            } else if let Some(request) = Self::poll_consumer(client, route, out) {
+                return Some(request);
+            }
+        }
+        let is_overtime = client.cx.now() >= schedule.leave_at(route.turn_ends_at());
+        let batches = if is_overtime { Batches::FirstOfTurn } else { Batches::All };
         if let Some(node) = route.node()
-            && let Some(request) = client.producer.poll_produce(&mut client.cx, node, out)
+            && let Some(request) = client.producer.poll_produce(
+                &mut client.cx,
+                node,
+                batches,
+                &mut route.next_slot,
+                out,
+            )
         {
-            route.has_produced = true;
             return Some(Self::Produce(request));
         }
-        let hooks = client.optional.consumer.filter(|_| is_idle)?;
-        (hooks.requests.poll_request)(client, route, out).map(Self::Consumer)
+        is_idle.then(|| Self::poll_consumer(client, route, out))?
+    }
+
+    fn poll_consumer(
+        client: &mut Client<'_>,
+        route: &mut Route,
+        out: &mut RequestWriter<'_>,
+    ) -> Option<Self> {
+        (client.optional.consumer?.requests.poll_request)(client, route, out).map(Self::Consumer)
     }
 
     pub(super) fn handle_response(
@@ -106,13 +121,21 @@ impl Request {
         matches!(self, Self::Produce(_))
     }
 
-    pub(super) fn outcome(&self, error: ErrorCode) -> Outcome {
+    /// Returns `true` if the response shows that the connection gets work done, so that its earlier failures no longer count.
+    pub(super) fn is_progress(&self, error: ErrorCode) -> bool {
         match self {
-            Self::Produce(request) if request.result(error).is_ok() => Outcome::Progress,
-            Self::Group(request) if request.is_work() => Outcome::Progress,
-            Self::Consumer(_) => Outcome::Progress,
-            Self::ProducerId(_) if error != ErrorCode::None => Outcome::BackOff,
-            _ => Outcome::Neutral,
+            Self::Produce(request) => request.result(error).is_ok(),
+            Self::Group(request) => request.is_work(),
+            Self::Consumer(_) => true,
+            Self::Metadata(_) | Self::ProducerId(_) | Self::Recovery(_) => false,
         }
     }
+}
+
+/// Returns `true` if the consumer has a request for the broker of a connection.
+fn wants_fetch(client: &Client<'_>, route: &Route) -> bool {
+    let Some(hooks) = client.optional.consumer else { return false };
+    let mut schedule = Schedule::new(&client.cx, route.node());
+    (hooks.requests.schedule)(client, &mut schedule);
+    schedule.is_due_here()
 }

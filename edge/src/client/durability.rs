@@ -6,6 +6,7 @@ use crate::client::{Client, Hooks, StoreHooks};
 use crate::consumer::OffsetStore;
 use crate::persist::journal::Journal;
 use crate::persist::state::Survey;
+use crate::producer::sender::Batches;
 use crate::producer::spool::Inheritance;
 use crate::status::cause::Limit;
 use crate::status::problems::Scope;
@@ -67,9 +68,12 @@ impl<'d> Client<'d> {
     }
 
     /// Returns `true` if a batch for a broker is due, and the store is about to let it go.
-    pub(super) fn awaits_store(&self, node: Option<NodeId>) -> bool {
+    pub(super) fn awaits_store(&self, node: Option<NodeId>, batches: Batches) -> bool {
         self.has_store_work()
-            && self.producer.next_request_at(node).is_some_and(|time| time <= self.cx.now())
+            && self
+                .producer
+                .next_request_at(node, batches)
+                .is_some_and(|time| time <= self.cx.now())
     }
 
     pub(super) fn is_store_failing(&self) -> bool {

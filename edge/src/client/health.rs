@@ -5,7 +5,7 @@ use crate::client::Client;
 use crate::producer::spool::Totals;
 use crate::status::Status;
 use crate::status::cause::Cause;
-use crate::status::problem::{Name, Problem};
+use crate::status::problem::Problem;
 use crate::status::problems::Scope;
 use crate::status::report::Report;
 use kafka_codec::ApiKey;
@@ -39,33 +39,26 @@ impl Client<'_> {
 
     /// Adds the names to a problem.
     pub(crate) fn describe(&self, (scope, cause): (Scope, Cause)) -> Problem {
-        let name = |bytes| Name::try_from(str::from_utf8(bytes).ok()?).ok();
-        let (brokers, strings) = (&self.cx.brokers, &self.cx.strings);
-        let address = match scope {
-            Scope::Connection(Endpoint::Bootstrap(index), _) => {
-                brokers.bootstrap(strings).nth(index.into()).and_then(name)
-            }
-            Scope::Connection(endpoint, _) => {
-                brokers.address(strings, endpoint).and_then(|address| {
-                    heapless::format!("{}:{}", address.host(), address.port()).ok()
-                })
-            }
-            _ => None,
-        };
-        Problem::new(
-            scope,
-            cause,
-            scope.topic().and_then(|topic| name(self.cx.topic_name(topic))),
-            address,
-        )
+        self.cx.describe(scope, cause)
     }
 
     /// Ends the problems that a response to `api` disproves, and those that have expired.
     pub(super) fn review_problems(&mut self, from: Endpoint, api: ApiKey) {
-        while let Some(scope) =
-            self.cx.problems.find_ended(self.cx.now(), |scope| self.is_disproved(scope, from, api))
-        {
+        while let Some(scope) = self.cx.problems.find(self.cx.now(), |scope, is_old| {
+            is_old && !self.awaits_retry(scope) || self.is_disproved(scope, from, api)
+        }) {
             self.cx.resolve(scope);
+        }
+    }
+
+    /// Returns `true` if an activity has failed, and will be tried again. With many brokers on a slow link, that can take hours.
+    fn awaits_retry(&self, scope: Scope) -> bool {
+        match scope {
+            Scope::Metadata(topic) => self.needs_topic(topic),
+            Scope::Produce(topic, index) => self.producer.is_failing(topic, index),
+            Scope::ProducerId => !self.producer.is_idle(),
+            Scope::Connection(Endpoint::Broker(_), None) | Scope::Fetch(..) | Scope::Group => true,
+            _ => false,
         }
     }
 

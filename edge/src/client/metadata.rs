@@ -1,15 +1,16 @@
 //! Refreshes the metadata of a topic, and passes it on to the parts.
 
 use crate::base::fingerprint::Fingerprint;
-use crate::base::ids::{NodeId, TopicId};
+use crate::base::ids::{Endpoint, NodeId, TopicId};
+use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::client::Client;
 use crate::client::route::Route;
-use crate::cluster::address::Address;
 use crate::connection::request::{Api, RequestWriter};
 use crate::connection::response::Response;
 use crate::consumer::fetch::FETCH_FROM_FOLLOWER;
 use crate::producer::leaders::StickyChoice;
+use crate::schedule::Schedule;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
 use kafka_codec::api::metadata::{
@@ -36,32 +37,36 @@ pub(super) struct MetadataRequest {
     /// The topic, or [`TopicId::NONE`].
     topic: TopicId,
     serial: Option<u16>,
+    /// The broker whose address the request looks up.
+    wanted: Option<NodeId>,
+    is_found: bool,
+    sent_at: Time,
     cluster: Fingerprint,
     /// `true` if the consumer should fetch from the connected broker wherever that is in sync.
     prefers_local_replica: bool,
     /// The broker that the response is at.
     broker: Option<NodeId>,
     partition_count: i32,
+    /// `true` if a partition has no leader.
+    has_leaderless: bool,
     /// The partition that the response is at.
     index: i32,
     sticky: StickyChoice,
 }
 
 impl MetadataRequest {
-    /// Asks for a topic whose metadata is stale and needed. A new connection asks in any case, for the cluster id.
+    /// Asks for a topic whose metadata is stale and needed, or for the address of the next broker.
+    /// A new connection asks in any case, for the cluster id.
     pub(super) fn poll(
         client: &mut Client<'_>,
         route: &Route,
+        schedule: &Schedule,
         out: &mut RequestWriter<'_>,
     ) -> Option<Self> {
         let now = client.cx.now();
-        let due = client
-            .cx
-            .topics
-            .stale()
-            .find(|(topic, time)| *time <= now && client.needs_topic(*topic));
-        let topic =
-            due.map(|(topic, _)| topic).or(route.cluster.is_none().then_some(TopicId::NONE))?;
+        let due = client.cx.topics.next_refresh(now, |topic| client.needs_topic(topic));
+        let wanted = schedule.unlocated(&client.cx).filter(|_| due.is_none() && route.is_set_up());
+        let topic = due.or((wanted.is_some() || !route.is_set_up()).then_some(TopicId::NONE))?;
         client.cx.topics.begin_refresh(topic, now);
 
         let (cx, name) = (&client.cx, client.cx.topic_name(topic));
@@ -84,10 +89,14 @@ impl MetadataRequest {
         Some(Self {
             topic,
             serial: cx.topics.serial(topic),
+            wanted,
+            is_found: false,
+            sent_at: now,
             cluster: Fingerprint::default(),
             prefers_local_replica,
             broker: None,
             partition_count: 0,
+            has_leaderless: false,
             index: 0,
             sticky: StickyChoice::default(),
         })
@@ -105,7 +114,7 @@ impl MetadataRequest {
         }
         match response {
             Response::Field(field) => self.handle_field(client, route, field),
-            Response::Complete(_) if self.topic == TopicId::NONE => {}
+            Response::Complete(_) if self.topic == TopicId::NONE => self.end_lookup(client, route),
             Response::Complete(error) => self.complete(client, error),
             Response::Lost => {}
         }
@@ -114,16 +123,23 @@ impl MetadataRequest {
     fn handle_field(&mut self, client: &mut Client<'_>, route: &mut Route, field: &EventKind<'_>) {
         let Self { topic, index, .. } = *self;
         match *field {
+            // The route keeps this address until the end, since other connections can displace it from the directory.
+            _ if self.is_found => {}
+            EventKind::Array(field, 1..) if field == MetadataResponse::brokers => {
+                client.cx.brokers.begin_list()
+            }
             EventKind::I32(MetadataResponseBroker::node_id, id) => {
-                (self.broker, route.advertised) = (NodeId::new(id), Address::default())
+                self.broker = NodeId::new(id);
+                route.advertised.clear();
             }
             EventKind::Str(MetadataResponseBroker::host, chunk) => {
-                _ = route.advertised.push_host(chunk.bytes)
+                route.advertised.push_host(chunk.bytes)
             }
             EventKind::I32(MetadataResponseBroker::port, port) => {
-                route.advertised.set_port(port as u16);
+                route.advertised.set_port(port);
                 if let Some(node) = self.broker {
                     client.learn_broker(route, node);
+                    self.is_found = self.broker == self.wanted;
                 }
             }
             EventKind::Str(MetadataResponse::cluster_id, chunk) => {
@@ -131,6 +147,7 @@ impl MetadataRequest {
             }
             // This follows the cluster id, even if that is null.
             EventKind::I32(MetadataResponse::controller_id, _) => {
+                client.cx.brokers.end_list();
                 client.learn_cluster(route, self.cluster)
             }
             _ if topic == TopicId::NONE => {}
@@ -147,6 +164,7 @@ impl MetadataRequest {
             EventKind::I32(MetadataResponsePartition::partition_index, index) => self.index = index,
             EventKind::I32(MetadataResponsePartition::leader_id, id) => {
                 let leader = NodeId::new(id);
+                self.has_leaderless |= leader.is_none();
                 client.consumer.set_leader(topic, index, leader);
                 let is_candidate = client.producer.set_leader(topic, index, leader);
                 if is_candidate && let Some(node) = leader {
@@ -167,14 +185,30 @@ impl MetadataRequest {
         }
     }
 
+    fn end_lookup(&self, client: &mut Client<'_>, route: &Route) {
+        let Some(wanted) = self.wanted else { return };
+        client.cx.wake(Interest::Network);
+        if self.is_found && route.advertised.is_valid() {
+            return client.cx.brokers.insert(wanted, &route.advertised, &|node| node == wanted);
+        }
+        let cause = if self.is_found {
+            Cause::InvalidAddress
+        } else {
+            Cause::Refused(ErrorCode::BrokerNotAvailable)
+        };
+        client.cx.raise(Scope::Connection(Endpoint::Broker(wanted), None), cause);
+        client.forget_broker(self.wanted);
+    }
+
     fn complete(&self, client: &mut Client<'_>, error: ErrorCode) {
         let Self { topic, partition_count: count, .. } = *self;
         client.producer.handle_metadata(&mut client.cx, topic, count, &self.sticky);
         if error == ErrorCode::None && count > 0 {
             if client.cx.topics.partition_count(topic) != count {
-                client.cx.topics.set_partition_count(topic, count);
                 client.member.handle_topic_resized(topic);
             }
+            let expires_at = client.cx.now() + client.cx.timing.metadata_max_age();
+            client.cx.topics.set_partition_count(topic, count, expires_at);
             client.producer.assign_unpartitioned(&mut client.cx);
             if let Some(hooks) = client.optional.consumer {
                 (hooks.review_topics)(client);
@@ -182,6 +216,13 @@ impl MetadataRequest {
         }
         let Client { cx, producer, consumer, .. } = client;
         let missing = producer.missing_partition(topic, count);
+        let lacks_leader = producer.lacks_leader(topic) || consumer.lacks_leader(topic);
+        let error = match error {
+            ErrorCode::None if count <= 0 || lacks_leader && self.has_leaderless => {
+                ErrorCode::LeaderNotAvailable
+            }
+            error => error,
+        };
         if error != ErrorCode::None {
             cx.raise(Scope::Metadata(topic), Cause::Refused(error));
         } else {
@@ -193,11 +234,21 @@ impl MetadataRequest {
                 );
             }
         }
-        let is_complete = error == ErrorCode::None
-            && missing.is_none()
-            && !producer.lacks_leader(cx, topic)
-            && !consumer.lacks_leader(cx, topic);
-        cx.topics.end_refresh(topic, is_complete, cx.clock.now(), &mut cx.random);
+        let has_failed = error != ErrorCode::None || missing.is_some() || lacks_leader;
+        let failures = if has_failed { cx.topics.failures(topic).saturating_add(1) } else { 0 };
+        if failures > 1 {
+            cx.topics.pause_retries(cx.now() + 2 * (cx.now() - self.sent_at));
+        }
+        let is_refused = matches!(
+            error,
+            ErrorCode::UnknownTopicOrPartition
+                | ErrorCode::TopicAuthorizationFailed
+                | ErrorCode::InvalidTopicException
+        );
+        let next_at = cx.retry_at(failures);
+        cx.topics.end_refresh(topic, failures, is_refused, next_at);
+        // A task that waits for room may get an error now.
+        cx.wake(Interest::Room);
         // Other connections can serve the leaders, and the store can have records for them.
         cx.wake(Interest::Network);
         cx.wake(Interest::Store);

@@ -1,8 +1,10 @@
 //! The settings of a client.
 
+use crate::base::timing::TimingSettings;
 use crate::client::membership::Group;
 use crate::connection::login::Login;
 use crate::consumer::decompressor::Decompressor;
+use crate::group::Member;
 use crate::producer::compression::Compression;
 use core::time::Duration;
 
@@ -38,6 +40,7 @@ pub struct Options<'o> {
     pub(super) decompressor: Decompressor,
     pub(super) group: Group<'o>,
     pub(super) fetch_max_bytes: u32,
+    pub(super) timing: TimingSettings,
     pub(super) seed: u32,
     pub(super) device_id: &'o [u8],
 }
@@ -45,6 +48,10 @@ pub struct Options<'o> {
 impl<'o> Options<'o> {
     /// Returns the default settings for a cluster, given `bootstrap.servers`: the addresses of some brokers, such as
     /// `kafka-1:9092,kafka-2:9092`. The client finds the others.
+    ///
+    /// Commas or white space separate the entries. The port defaults to 9092, and an IPv6 address is written as `[::1]:9092`. An
+    /// entry may begin with a scheme, such as `PLAINTEXT://`. With `SSL://` or `SASL_SSL://`, the client connects only
+    /// [with TLS](crate::Cause::TlsRequired).
     #[doc(alias = "bootstrap.servers")]
     pub const fn new(bootstrap_servers: &'o str) -> Self {
         Self {
@@ -57,6 +64,7 @@ impl<'o> Options<'o> {
             decompressor: Decompressor::BuiltIn,
             group: Group::NONE,
             fetch_max_bytes: u32::MAX,
+            timing: TimingSettings::DEFAULT,
             seed: 1,
             device_id: &[],
         }
@@ -115,6 +123,67 @@ impl<'o> Options<'o> {
         Self { fetch_max_bytes: bytes, ..self }
     }
 
+    /// Sets `request.timeout.ms`, the time in which a broker has to begin a response, or to continue it. The time for which the
+    /// client lets it wait on purpose, as for new records, does not count. After a timeout, the client reconnects and retries.
+    ///
+    /// Defaults to 15 seconds plus twice the longest recent wait. That doubles with each timeout, up to 10 minutes.
+    #[doc(alias("request.timeout.ms", "socket.timeout.ms"))]
+    pub const fn request_timeout(mut self, time: Duration) -> Self {
+        self.timing.request_timeout = positive_millis(time);
+        self
+    }
+
+    /// Sets `socket.connection.setup.timeout.ms`, the time in which the transport has to connect.
+    ///
+    /// Defaults to 30 seconds plus the time that the last connection took. That grows with each timeout, up to 135 seconds.
+    #[doc(alias("socket.connection.setup.timeout.ms"))]
+    pub const fn connect_timeout(mut self, time: Duration) -> Self {
+        self.timing.connect_timeout = positive_millis(time);
+        self
+    }
+
+    /// Sets `retry.backoff.ms` and `reconnect.backoff.ms`, the pause after the first failure. It doubles with each further one, and
+    /// jitter takes up to half of it away. Defaults to 100 ms, or to half a round trip if that is longer.
+    #[doc(alias("retry.backoff.ms", "reconnect.backoff.ms"))]
+    pub const fn retry_backoff(mut self, time: Duration) -> Self {
+        self.timing.backoff = positive_millis(time);
+        self
+    }
+
+    /// Sets `retry.backoff.max.ms` and `reconnect.backoff.max.ms`, the longest backoff. A longer one saves energy and traffic in an
+    /// outage, and notices its end later. Defaults to 10 seconds, or to eight round trips if that is longer.
+    #[doc(alias("retry.backoff.max.ms", "reconnect.backoff.max.ms"))]
+    pub const fn retry_backoff_max(mut self, time: Duration) -> Self {
+        self.timing.max_backoff = positive_millis(time);
+        self
+    }
+
+    /// Sets `connections.max.idle.ms`, the time after which an idle connection is closed. It should be below the timeouts of NATs
+    /// and load balancers. Defaults to 5 minutes. If an idle connection turns out to be dead, the default becomes half of its idle time.
+    #[doc(alias("connections.max.idle.ms"))]
+    pub const fn connections_max_idle(mut self, time: Duration) -> Self {
+        self.timing.max_idle = positive_millis(time);
+        self
+    }
+
+    /// Sets `metadata.max.age.ms`, the time after which the client looks for new partitions. A producer does so only when it has
+    /// a record with a key to send, so this wakes no idle device. Defaults to 5 minutes.
+    #[doc(alias("metadata.max.age.ms"))]
+    pub const fn metadata_max_age(mut self, time: Duration) -> Self {
+        self.timing.metadata_max_age = positive_millis(time);
+        self
+    }
+
+    /// Sets `session.timeout.ms`, the time after which the group gives the partitions of a silent member to others. Defaults to
+    /// 45 seconds, or to eight times what a connection takes to set up if that is longer.
+    ///
+    /// With any other time than 45 seconds, the client prefers the classic protocol, since only that lets a member choose.
+    #[doc(alias("session.timeout.ms"))]
+    pub const fn session_timeout(mut self, time: Duration) -> Self {
+        self.timing.session_timeout = positive_millis(time);
+        self
+    }
+
     /// Seeds the jitter of backoffs, and the choice of a partition for records without a key. Use a number that differs from
     /// device to device, such as a serial number. Defaults to 1.
     ///
@@ -133,10 +202,26 @@ impl<'o> Options<'o> {
         Self { device_id, ..self }
     }
 
+    /// Returns the number of bytes that the client's copies of the strings take.
+    pub(crate) fn strings_len(&self) -> usize {
+        let group =
+            self.group.hooks.map_or(0, |_| Member::strings_len(self.group.id, self.client_id));
+        self.bootstrap_servers.len() + self.client_id.len() + self.sasl.len() + group
+    }
+
     /// Mixes random numbers into the seed and into SCRAM's nonce.
     #[cfg(feature = "std")]
     pub(crate) fn add_random(self, random: [u64; 2]) -> Self {
         let sasl = self.sasl.add_random(random.map(u64::to_ne_bytes).as_flattened());
         self.sasl(sasl).seed(self.seed ^ random[0] as u32)
     }
+}
+
+/// Converts a setting to milliseconds. Like Kafka's own, it can be up to 24 days.
+pub(super) const fn millis(time: Duration) -> u32 {
+    if time.as_millis() > i32::MAX as u128 { i32::MAX as u32 } else { time.as_millis() as u32 }
+}
+
+const fn positive_millis(time: Duration) -> u32 {
+    if millis(time) == 0 { 1 } else { millis(time) }
 }

@@ -2,15 +2,13 @@
 
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::{ConnectionId, Endpoint, NodeId};
-use crate::base::time::Time;
+use crate::base::time::{NEVER, Time};
 use crate::base::wakers::Interest;
 use crate::cluster::address::Address;
 use crate::cluster::brokers::Peer;
 use crate::context::Context;
 use crate::persist::recovery::Recovery;
-
-/// The time for which a connection stays at a broker while others have work, if there are too few connections for all.
-const TURN: Time = 1_000;
+use crate::schedule::Schedule;
 
 /// The broker of a connection, and the state that the parts keep for each connection.
 pub(super) struct Route {
@@ -18,11 +16,12 @@ pub(super) struct Route {
     endpoint: Endpoint,
     address: Address,
     node: Option<NodeId>,
+    /// The time at which the connection moves on, if other brokers wait for it. The turn begins once it is set up.
     turn_ends_at: Time,
-    /// `true` if the consumer has had a request in this turn.
-    pub(super) has_fetched: bool,
-    /// `true` if the producer has sent a batch in this turn.
-    pub(super) has_produced: bool,
+    /// The time of the consumer's last request in this turn.
+    pub(super) fetched_at: Option<Time>,
+    /// The slot of the partition that may send the next batch.
+    pub(super) next_slot: u16,
     /// The cluster that the connection has reached. Until that is known, it only asks for metadata.
     pub(super) cluster: Option<Fingerprint>,
     pub(super) recovery: Recovery,
@@ -37,9 +36,9 @@ impl Route {
             endpoint: Endpoint::Bootstrap(0),
             address: Address::default(),
             node: None,
-            turn_ends_at: 0,
-            has_fetched: false,
-            has_produced: false,
+            turn_ends_at: NEVER,
+            fetched_at: None,
+            next_slot: 0,
             cluster: None,
             recovery: Recovery::default(),
             advertised: Address::default(),
@@ -58,7 +57,7 @@ impl Route {
         &self.address
     }
 
-    /// Returns the broker that the connection serves, or served last. Without one, it only sends requests that any broker
+    /// Returns the broker that the connection serves. Without one, it only sends requests that any broker
     /// can take.
     pub(super) fn node(&self) -> Option<NodeId> {
         self.node
@@ -68,20 +67,18 @@ impl Route {
         self.turn_ends_at
     }
 
-    /// Aims at `node`, or else at any broker, another one for each `attempt`. Returns `None` if its address is malformed.
-    pub(super) fn choose(
-        &mut self,
-        cx: &mut Context<'_>,
-        node: Option<NodeId>,
-        attempt: u8,
-    ) -> Option<()> {
-        self.endpoint = match node {
-            Some(node) => Endpoint::Broker(node),
-            None => cx.brokers.candidate(&cx.strings, attempt.into()),
-        };
-        self.address = cx.brokers.address(&cx.strings, self.endpoint)?;
-        self.serve(cx, node);
-        Some(())
+    /// Aims at the next broker with work, or else at any. Returns `None` if the address is malformed.
+    pub(super) fn choose(&mut self, cx: &mut Context<'_>, schedule: &Schedule) -> Option<()> {
+        self.endpoint = cx.brokers.choose(&cx.strings, schedule.next_broker());
+        let (host, port) = cx.brokers.address(&cx.strings, self.endpoint)?;
+        self.address.clear();
+        self.address.push_host(host);
+        self.address.set_port(port.into());
+        let node = schedule.next_broker().filter(|node| self.endpoint == Endpoint::Broker(*node));
+        if let Some(node) = node.and(schedule.next_turn()) {
+            cx.brokers.pass_turn(node);
+        }
+        self.address.is_valid().then(|| self.serve(cx, node))
     }
 
     /// Offers the connection, which is closed, for the next broker that needs one.
@@ -89,8 +86,18 @@ impl Route {
         cx.brokers.set_peer(self.id, Peer::Spare);
     }
 
-    pub(super) fn begin_turn(&mut self, now: Time) {
-        (self.turn_ends_at, self.has_fetched, self.has_produced) = (now + TURN, false, false);
+    pub(super) fn begin_turn(&mut self, cx: &Context<'_>) {
+        self.turn_ends_at = cx.now() + cx.timing.turn();
+    }
+
+    /// Returns `true` once the handshake and the first Metadata request are complete.
+    pub(super) fn is_set_up(&self) -> bool {
+        self.turn_ends_at != NEVER
+    }
+
+    /// Returns `true` if the consumer has had no request for the length of a turn.
+    pub(super) fn owes_fetch(&self, cx: &Context<'_>) -> bool {
+        cx.now() >= self.fetched_at.map_or(self.turn_ends_at, |time| time + cx.timing.turn())
     }
 
     /// Returns `true` if the connection has to close, since the client has moved on to another cluster.
@@ -98,15 +105,17 @@ impl Route {
         self.cluster.is_some_and(|id| id != cx.cluster.id())
     }
 
-    /// Serves `node` from now on, if the advertised address is that of the connection.
+    /// Compares the advertised address of `node` with that of the connection, to find out which broker it has reached.
     pub(super) fn recognize(&mut self, cx: &mut Context<'_>, node: NodeId) {
-        if self.advertised == self.address {
-            self.endpoint = Endpoint::Broker(node);
+        match (self.advertised == self.address, self.node) {
             // Batches over two connections would arrive in any order.
-            self.serve(
-                cx,
-                Some(node).filter(|node| !cx.brokers.is_served_by_other(self.id, *node)),
-            );
+            (true, None) if !cx.brokers.is_served(node) => {
+                self.endpoint = Endpoint::Broker(node);
+                self.serve(cx, Some(node));
+            }
+            // The broker has moved, and another one has its old address.
+            (false, Some(served)) if served == node => self.serve(cx, None),
+            _ => {}
         }
     }
 
@@ -117,7 +126,8 @@ impl Route {
 
     pub(super) fn handle_disconnect(&mut self, cx: &mut Context<'_>) {
         self.recovery.handle_disconnect();
-        self.cluster = None;
+        (self.cluster, self.node) = (None, None);
+        (self.turn_ends_at, self.fetched_at) = (NEVER, None);
         self.announce(cx, Peer::None);
     }
 

@@ -1,23 +1,23 @@
 //! Tells a driver what to do with one socket: when to open it and where, what to write, and when to close it.
 
 use crate::base::ids::ConnectionId;
+use crate::base::log::emit;
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::client::Client;
-use crate::client::dispatch::{Outcome, Request};
+use crate::client::dispatch::Request;
 use crate::client::route::Route;
 use crate::cluster::address::Address;
+use crate::cluster::bootstrap::asks_for_tls;
 use crate::connection::response::{ProtocolError, Response};
 use crate::connection::{Completion, Connection};
+use crate::producer::sender::Batches;
 use crate::schedule::Schedule;
-use crate::status::cause::Cause;
+use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
 
 /// The time for which a response may wait for the program to read records. Then the connection is closed.
 const MAX_STALL: Time = 60_000;
-
-/// The time for which such a response may hold up other requests.
-const MAX_BLOCKING_STALL: Time = 1_000;
 
 /// The time after which a connection checks again whether the store has saved a value.
 const STORE_POLL: Time = 1_000;
@@ -25,11 +25,8 @@ const STORE_POLL: Time = 1_000;
 /// The time between those checks before the first batch of a turn. Other brokers wait meanwhile.
 const STORE_WAIT: u32 = 10;
 
-/// The backoff after a malformed address.
-const ADDRESS_BACKOFF: u32 = 10_000;
-
-/// The backoff after a failed authentication. Jitter adds up to as much again.
-const AUTHENTICATION_BACKOFF: u32 = 60_000;
+/// The backoff after a failed authentication. Jitter takes up to half of it away.
+const AUTHENTICATION_BACKOFF: u32 = 120_000;
 
 /// One of the client's connections, through all of its reconnects.
 ///
@@ -38,6 +35,10 @@ pub(crate) struct Session {
     socket: Socket,
     connection: Connection<Request>,
     route: Route,
+    /// `true` if the driver's transport uses TLS.
+    is_encrypted: bool,
+    /// The time at which the last attempt to connect began.
+    dialled_at: Time,
     /// The number of consecutive connections that have failed.
     failures: u8,
     /// The time since which a response has waited for the program to read records.
@@ -71,9 +72,15 @@ impl Session {
             socket: Socket::Closed { retry_at: 0 },
             connection: Connection::new(client.client_id),
             route: Route::new(id),
+            is_encrypted: false,
+            dialled_at: 0,
             failures: 0,
             stalled_since: None,
         }
+    }
+
+    pub(crate) fn set_encrypted(&mut self, is_encrypted: bool) {
+        self.is_encrypted = is_encrypted;
     }
 
     pub(crate) fn address(&self) -> &Address {
@@ -81,7 +88,7 @@ impl Session {
     }
 
     /// Returns the client's own reason to close the connection, if it has one.
-    pub(crate) fn failure(&self) -> Option<Cause> {
+    pub(super) fn failure(&self) -> Option<Cause> {
         self.connection.failure()
     }
 
@@ -117,6 +124,10 @@ impl Session {
 
     /// Chooses a broker, if there is work.
     fn poll_connect(&mut self, client: &mut Client<'_>, retry_at: Time) -> Action {
+        if let Err(cause) = self.check_settings(client) {
+            client.cx.raise(Scope::Settings, cause);
+            return Action::Wait(u32::MAX);
+        }
         if client.cx.now() < retry_at && !client.credentials.take_changed() {
             return Action::Wait(until(client, retry_at));
         }
@@ -126,12 +137,27 @@ impl Session {
             self.route.stand_by(&mut client.cx);
             return Action::Wait(until(client, schedule.wake_at()));
         }
-        if self.route.choose(&mut client.cx, schedule.next_broker(), self.failures).is_none() {
-            client.cx.raise(self.scope(), Cause::InvalidAddress);
-            return Action::Wait(ADDRESS_BACKOFF);
+        client.cx.resolve(Scope::Settings);
+        (self.socket, self.dialled_at) = (Socket::Opening, client.cx.now());
+        if self.route.choose(&mut client.cx, &schedule).is_none() {
+            let retry_at = self.close(client, Some(Cause::InvalidAddress));
+            return Action::Wait(until(client, retry_at));
         }
-        self.socket = Socket::Opening;
+        emit!(info, "connecting to {}:{}", self.address().host(), self.address().port());
         Action::Open
+    }
+
+    /// Checks that the client may connect at all.
+    fn check_settings(&self, client: &Client<'_>) -> Result<(), Cause> {
+        if !client.has_all_settings {
+            Err(Cause::Limit(Limit::Settings))
+        } else if !self.is_encrypted
+            && client.cx.brokers.bootstrap(&client.cx.strings).any(asks_for_tls)
+        {
+            Err(Cause::TlsRequired)
+        } else {
+            Ok(())
+        }
     }
 
     /// Writes the next request to the start of `buffer`, if there is one, and returns its size.
@@ -141,7 +167,11 @@ impl Session {
             return None;
         }
         if !self.connection.is_ready() {
-            return self.connection.poll_handshake(&mut client.cx, &client.credentials, buffer);
+            let len = self.connection.poll_handshake(&mut client.cx, &client.credentials, buffer);
+            if !self.connection.is_ready() {
+                return len;
+            }
+            self.connection.erase_secret(buffer);
         }
         if is_idle {
             client.producer.begin_linger(now, self.route.node());
@@ -153,7 +183,7 @@ impl Session {
     /// Returns `true` if a request may follow those in flight.
     fn may_pipeline(&mut self, client: &Client<'_>) -> bool {
         self.connection.newest().is_some_and(|request| request.allows_pipelining())
-            && client.cx.now() < self.needed_at(client)
+            && client.cx.now() < self.schedule(client).priority_at()
     }
 
     /// Returns the time at which the connection has to be free, for a priority request or to move to another broker.
@@ -170,13 +200,18 @@ impl Session {
             return Action::Wait(0);
         }
         let schedule = self.schedule(client);
-        let close_at =
-            self.connection.idle_deadline().min(schedule.leave_at(self.route.turn_ends_at()));
-        // Otherwise, each turn could end while the store saves the sequence numbers of its first batch.
-        if !self.route.has_produced && client.awaits_store(self.route.node()) {
+        let idle_deadline = self.connection.idle_deadline(&client.cx.timing);
+        let close_at = idle_deadline.min(schedule.leave_at(self.route.turn_ends_at()));
+        // Otherwise, each turn could end while the store saves the sequence numbers of a partition's batch.
+        if client.awaits_store(self.route.node(), Batches::FirstOfTurn) {
             return Action::Wait(STORE_WAIT);
         }
         if now >= close_at {
+            if now >= idle_deadline {
+                client.cx.timing.observe_idle_close();
+            } else if let Some(node) = schedule.next_turn() {
+                client.cx.brokers.give_turn(node);
+            }
             return Action::Close;
         }
         if schedule.needs_spare() {
@@ -192,14 +227,18 @@ impl Session {
 
     /// Returns what to do until the next response is complete.
     fn poll_response(&mut self, client: &mut Client<'_>) -> Action {
-        self.stalled_since = self.stalled_since.filter(|_| self.poll_room(client) == 0);
+        if self.stalled_since.is_some() && self.poll_room(client) > 0 {
+            self.stalled_since = None;
+            self.connection.resume(client.cx.now());
+        }
         let Some(since) = self.stalled_since else {
-            return Action::Read(until(client, self.connection.response_deadline()));
+            let timeout = client.cx.timing.request_timeout(self.route.is_set_up());
+            return Action::Read(until(client, self.connection.waits_since() + timeout));
         };
         // The response blocks batches, heartbeats and commits, and the program may be waiting for one of them. The rest of it is
         // fetched again later.
         let needed_at = if client.producer.is_idle() { self.needed_at(client) } else { 0 };
-        match until(client, needed_at.max(since + MAX_BLOCKING_STALL).min(since + MAX_STALL)) {
+        match until(client, needed_at.max(since + client.cx.timing.turn()).min(since + MAX_STALL)) {
             0 => Action::Close,
             time => Action::Wait(time),
         }
@@ -212,7 +251,6 @@ impl Session {
     pub(crate) fn handle_open(&mut self, client: &mut Client<'_>, now: u64) {
         client.cx.clock.advance(now);
         self.socket = Socket::Open;
-        self.route.begin_turn(client.cx.now());
     }
 
     /// Handles bytes that have arrived, and returns how many it has consumed. Pass the rest again.
@@ -225,6 +263,9 @@ impl Session {
     ) -> Result<usize, ProtocolError> {
         client.cx.clock.advance(now);
         let (now, mut consumed) = (client.cx.now(), 0);
+        if !input.is_empty() && self.stalled_since.is_none() {
+            client.cx.timing.observe_wait(now.saturating_sub(self.connection.waits_since()));
+        }
         while let Some(rest @ [_, ..]) = input.get(consumed..) {
             let chunk = rest.get(..self.poll_room(client)).unwrap_or(rest);
             let len = self.connection.receive(now, chunk, |request, field| {
@@ -249,19 +290,25 @@ impl Session {
     }
 
     fn handle_completion(&mut self, client: &mut Client<'_>, completion: Completion<Request>) {
-        match completion {
-            Completion::Handshake => {}
-            Completion::Refused(error) => client.cx.raise(self.scope(), Cause::Refused(error)),
-            Completion::Part(mut request, api, error) => {
-                match request.outcome(error) {
-                    Outcome::Progress => self.failures = 0,
-                    Outcome::Neutral => {}
-                    Outcome::BackOff => self.connection.back_off(&mut client.cx),
-                }
-                request.handle_response(client, &mut self.route, Response::Complete(error));
-                client.review_problems(self.route.endpoint(), api);
-            }
+        let Completion::Part(mut request, api, error) = completion else { return };
+        if !self.route.is_set_up() {
+            let setup = client.cx.now() - self.dialled_at;
+            emit!(
+                debug,
+                "connected to {}:{} in {} ms",
+                self.address().host(),
+                self.address().port(),
+                setup
+            );
+            client.cx.timing.observe_setup(setup, self.connection.round_trip());
+            self.route.begin_turn(&client.cx);
         }
+        if request.is_progress(error) {
+            self.failures = 0;
+            client.cx.timing.observe_progress();
+        }
+        request.handle_response(client, &mut self.route, Response::Complete(error));
+        client.review_problems(self.route.endpoint(), api);
     }
 
     /// Notes that the socket is closed, or could not be opened. `failure` is the driver's reason, if it has one.
@@ -275,32 +322,62 @@ impl Session {
         let failure = failure.map(|cause| {
             if self.route.is_obsolete(&client.cx) { Cause::ClusterReplaced } else { cause }
         });
-        let (failure, was_ready) = (self.failure().or(failure), self.connection.is_ready());
-        let scope = self.scope();
+        self.close(client, self.failure().or(failure));
+    }
+
+    /// Gives up the requests in flight. Returns the earliest time for the next attempt.
+    fn close(&mut self, client: &mut Client<'_>, failure: Option<Cause>) -> Time {
+        // This includes an attempt that the program has cut short, whose address may be silent.
+        if !matches!(self.socket, Socket::Closed { .. }) && self.route.cluster.is_none() {
+            client.cx.brokers.handle_miss(self.route.endpoint());
+        }
+        let (scope, idle) = (self.scope(), self.connection.idle_time(client.cx.now()));
         self.connection
             .reset(|request| request.handle_response(client, &mut self.route, Response::Lost));
-        let mut retry_at = 0;
-        if let Some(cause) = failure {
-            self.failures = self.failures.saturating_add(1);
-            // A connection that has worked is reopened at once. Otherwise, another broker may know another leader.
-            if !was_ready || self.failures > 1 {
-                retry_at = client.cx.retry_at(self.failures);
-                client.forget_broker(self.route.node());
-            }
-            if matches!(cause, Cause::Authentication(_)) {
-                let backoff =
-                    AUTHENTICATION_BACKOFF + client.cx.random.below(AUTHENTICATION_BACKOFF);
-                retry_at = client.cx.now() + Time::from(backoff);
-            }
-            client.cx.raise(scope, cause);
-        }
-        (self.socket, self.stalled_since) = (Socket::Closed { retry_at }, None);
         client.producer.handle_disconnect(self.route.node());
+        let retry_at = failure.map_or(0, |cause| self.handle_failure(client, scope, cause, idle));
+        (self.socket, self.stalled_since) = (Socket::Closed { retry_at }, None);
         self.route.handle_disconnect(&mut client.cx);
+        retry_at
+    }
+
+    /// Reports the failure of a connection that was `idle` before it, and returns the end of the backoff.
+    fn handle_failure(
+        &mut self,
+        client: &mut Client<'_>,
+        scope: Scope,
+        cause: Cause,
+        idle: Time,
+    ) -> Time {
+        let is_set_up = self.route.is_set_up();
+        let has_expired = is_set_up && client.cx.timing.observe_loss_after(idle);
+        if cause == Cause::TimedOut && !has_expired {
+            client.cx.timing.observe_timeout(is_set_up);
+        }
+        // Brokers close idle connections, which holds nothing up.
+        if is_set_up && matches!(scope, Scope::Connection(_, None)) && has_expired {
+            return 0;
+        }
+        client.cx.raise(scope, cause);
+        self.failures = self.failures.saturating_add(1);
+        // A connection that has worked is reopened at once. Otherwise, another broker may know another leader.
+        if is_set_up && self.failures == 1 {
+            return 0;
+        }
+        client.forget_broker(self.route.node());
+        let mut retry_at = client.cx.retry_at(self.failures);
+        if let Cause::Authentication(_)
+        | Cause::Limit(Limit::Credentials | Limit::SaslMessage | Limit::SaslChallenge) = cause
+        {
+            retry_at =
+                retry_at.max(client.cx.now() + client.cx.random.jitter(AUTHENTICATION_BACKOFF));
+        }
+        emit!(info, "next attempt to connect in {} ms", until(client, retry_at));
+        retry_at
     }
 
     fn schedule(&self, client: &Client<'_>) -> Schedule {
-        client.schedule(self.route.id(), self.route.node())
+        client.schedule(self.route.node())
     }
 
     fn scope(&self) -> Scope {

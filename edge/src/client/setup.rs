@@ -3,7 +3,7 @@
 use crate::base::managed::ManagedSlice;
 use crate::base::slots::SlotMemory;
 use crate::base::time::Time;
-use crate::client::options::Options;
+use crate::client::options::{Options, millis};
 use crate::client::{Client, OptionalParts};
 use crate::cluster::topics::Topic;
 use crate::consumer::partition::AssignedPartition;
@@ -16,7 +16,6 @@ use crate::persist::journal::JournalState;
 use crate::producer::backlog::Backlog;
 use crate::producer::partition::Partition;
 use crate::producer::{Producer, ProducerSettings, Unpartitioned};
-use core::time::Duration;
 
 /// The memory that a driver provides. The first five tables have a slot for each topic.
 pub(crate) struct Resources<'d> {
@@ -28,6 +27,7 @@ pub(crate) struct Resources<'d> {
     pub(crate) produced: SlotMemory<'d, Partition>,
     pub(crate) consumed: SlotMemory<'d, AssignedPartition>,
     pub(crate) strings: ManagedSlice<'d, u8>,
+    pub(crate) addresses: ManagedSlice<'d, u8>,
     pub(crate) records: ManagedSlice<'d, u8>,
     /// The size of the driver's buffer for a request.
     pub(crate) request_size: usize,
@@ -61,6 +61,7 @@ impl Resources<'static> {
             produced: vec![Slot::Free; slots].into(),
             consumed: vec![Slot::Free; slots].into(),
             strings: vec![0; u16::MAX.into()].into(),
+            addresses: vec![0; 64 << 10].into(),
             records: vec![0; records].into(),
             request_size,
         }
@@ -69,8 +70,15 @@ impl Resources<'static> {
 
 impl<'d> Client<'d> {
     pub(crate) fn new(options: &Options<'_>, platform: &Platform, memory: Resources<'d>) -> Self {
-        let mut cx =
-            Context::new(memory.strings, memory.topics, options.bootstrap_servers, options.seed);
+        let has_all_settings = options.strings_len() <= memory.strings.len().min(u16::MAX.into());
+        let mut cx = Context::new(
+            memory.strings,
+            memory.topics,
+            memory.addresses,
+            options.bootstrap_servers,
+            options.timing,
+            options.seed,
+        );
         let client_id = cx.strings.add(options.client_id.as_bytes()).unwrap_or_default();
         let credentials = options.sasl.copy_to(&mut cx.strings);
         let mut member = Member::new(memory.subscribers);
@@ -78,7 +86,7 @@ impl<'d> Client<'d> {
             member.set_group(&mut cx.strings, options.group.id, options.client_id);
         }
         let producer = ProducerSettings {
-            linger: millis(options.linger),
+            linger: millis(options.linger).into(),
             batch_size: options.batch_size,
             compression: options.compression,
             request_size: memory.request_size,
@@ -106,11 +114,7 @@ impl<'d> Client<'d> {
             journal: JournalState::new(options.device_id),
             optional: OptionalParts { group: options.group.hooks, ..Default::default() },
             has_single_connection: true,
+            has_all_settings,
         }
     }
-}
-
-/// Converts a setting to milliseconds. Like Kafka's own, it can be up to 24 days.
-fn millis(duration: Duration) -> Time {
-    duration.as_millis().min(i32::MAX as u128) as Time
 }

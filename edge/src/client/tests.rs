@@ -7,6 +7,7 @@ mod sasl;
 use super::session::{Action, Session};
 use super::setup::{Platform, Resources};
 use super::*;
+use crate::base::ids::ConnectionId;
 use crate::{Config, Start, Trouble};
 use kafka_codec::api::api_versions::{ApiVersion, ApiVersionsResponse};
 use kafka_codec::api::metadata::{
@@ -108,8 +109,8 @@ fn a_broker_gets_no_requests_while_it_throttles_the_client() {
 
 #[test]
 fn a_client_without_an_address_says_so() {
-    let mut script = Script::with_record(Config::new("broker"));
-    assert_eq!(script.poll(), Action::Wait(10_000));
+    let mut script = Script::with_record(Config::new("broker:port"));
+    assert!(matches!(script.poll(), Action::Wait(1..)));
     assert_eq!(script.client.report().trouble, Some(Trouble::Address));
 }
 
@@ -119,11 +120,11 @@ fn one_connection_serves_a_broker() {
     let served = [0, 1].map(|index| {
         let mut route = Route::new(ConnectionId::new(index));
         client.learn_broker(&mut route, node.unwrap());
-        let mut schedule = Schedule::new(&client.cx, route.id(), None);
+        let mut schedule = Schedule::new(&client.cx, None);
         schedule.add(&client.cx, node, 0);
         (route.node(), schedule.next_broker())
     });
-    assert_eq!(served, [(node, node), (None, None)]);
+    assert_eq!(served, [(node, None), (None, None)]);
 }
 
 #[test]

@@ -1,29 +1,18 @@
 //! Host names with ports.
 
-/// The length of the longest host name.
-const MAX_HOST: usize = 80;
+/// The length of the longest name in DNS, with its final dot.
+pub(crate) const MAX_HOST: usize = 254;
 
 /// An address to connect to.
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct Address {
-    host: heapless::String<MAX_HOST>,
+    host: heapless::String<MAX_HOST, u8>,
     port: u16,
+    /// `true` if the host name was too long, or had bytes that no name has.
+    is_malformed: bool,
 }
 
 impl Address {
-    /// Parses an address such as `kafka-1:9092`.
-    pub(crate) fn parse(text: &[u8]) -> Option<Self> {
-        let colon = text.iter().rposition(|byte| *byte == b':')?;
-        let (host, port) = text.split_at_checked(colon)?;
-        let mut address = Self::default();
-        address.push_host(host)?;
-        for byte in port.iter().skip(1) {
-            let digit = char::from(*byte).to_digit(10)?;
-            address.port = address.port.checked_mul(10)?.checked_add(digit as u16)?;
-        }
-        Some(address)
-    }
-
     pub(crate) fn host(&self) -> &str {
         &self.host
     }
@@ -32,12 +21,24 @@ impl Address {
         self.port
     }
 
-    /// Appends a chunk of the host name. Returns `None` if the name is too long.
-    pub(crate) fn push_host(&mut self, chunk: &[u8]) -> Option<()> {
-        chunk.iter().try_for_each(|byte| self.host.push(char::from(*byte))).ok()
+    pub(crate) fn is_valid(&self) -> bool {
+        !self.is_malformed && !self.host.is_empty() && self.port != 0
     }
 
-    pub(crate) fn set_port(&mut self, port: u16) {
-        self.port = port;
+    pub(crate) fn clear(&mut self) {
+        self.host.clear();
+        (self.port, self.is_malformed) = (0, false);
+    }
+
+    /// Appends a chunk of the host name. The brackets around an IPv6 address are left out.
+    pub(crate) fn push_host(&mut self, chunk: &[u8]) {
+        for byte in chunk.iter().filter(|byte| !matches!(byte, b'[' | b']')) {
+            self.is_malformed |=
+                !byte.is_ascii_graphic() || self.host.push(char::from(*byte)).is_err();
+        }
+    }
+
+    pub(crate) fn set_port(&mut self, port: i32) {
+        self.port = port.try_into().unwrap_or(0);
     }
 }

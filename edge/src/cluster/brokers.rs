@@ -1,15 +1,25 @@
-//! The addresses of brokers, and which connection serves which of them.
+//! The addresses of brokers, the order in which they are tried, and which connection serves which of them.
 
 use crate::base::ids::{ConnectionId, Endpoint, NodeId};
+use crate::base::managed::ManagedSlice;
 use crate::base::strings::{StringRef, Strings};
 use crate::cluster::address::Address;
+use crate::cluster::bootstrap;
+use crate::cluster::directory::Directory;
 
-/// The brokers that the client needs, and others while there is room.
-pub(crate) struct Brokers {
-    /// The bootstrap list: addresses separated by commas.
+/// The brokers of the cluster. If not all addresses fit, it keeps those whose turn comes next, and the others are looked up.
+pub(crate) struct Brokers<'d> {
     bootstrap: StringRef,
-    known: heapless::Vec<(NodeId, Address), 4>,
+    known: Directory<'d>,
     peers: [Peer; ConnectionId::COUNT],
+    /// Brokers take turns in the order of their ids, beginning at this one.
+    next_turn: i32,
+    /// The known broker that is tried for work that any can do. It moves on after a failure.
+    next_known: u16,
+    /// The same for the bootstrap list.
+    next_bootstrap: u16,
+    /// The number of consecutive connections that have not reached the cluster. It wraps around.
+    misses: u8,
 }
 
 /// The other end of a connection.
@@ -23,32 +33,46 @@ pub(crate) enum Peer {
     Broker(NodeId),
 }
 
-impl Brokers {
-    pub(crate) const fn new(bootstrap: StringRef) -> Self {
-        Self { bootstrap, known: heapless::Vec::new(), peers: [Peer::None; ConnectionId::COUNT] }
+impl<'d> Brokers<'d> {
+    pub(crate) const fn new(bootstrap: StringRef, memory: ManagedSlice<'d, u8>) -> Self {
+        Self {
+            bootstrap,
+            known: Directory::new(memory),
+            peers: [Peer::None; ConnectionId::COUNT],
+            next_turn: 0,
+            next_known: 0,
+            next_bootstrap: 0,
+            misses: 0,
+        }
     }
 
     /// Returns `true` if the address of a broker is known.
     pub(crate) fn contains(&self, node: NodeId) -> bool {
-        self.known.iter().any(|(known, _)| *known == node)
+        self.known.get(node).is_some()
     }
 
-    /// Remembers the address of a broker. If there is no room, a broker that is needed replaces one that is not.
+    /// Begins the cluster's list of its brokers, which [`insert`](Self::insert) takes.
+    pub(crate) fn begin_list(&mut self) {
+        self.known.doubt_all();
+    }
+
+    /// Remembers the address of a broker. If there is no room, it displaces those that are not needed, or are needed later.
     pub(crate) fn insert(
         &mut self,
         node: NodeId,
         address: &Address,
-        is_needed: impl Fn(NodeId) -> bool,
+        is_needed: &dyn Fn(NodeId) -> bool,
     ) {
-        let mut slot = self.known.iter().position(|(known, _)| *known == node);
-        if slot.is_none() && self.known.is_full() && is_needed(node) {
-            slot = self.known.iter().position(|(known, _)| !is_needed(*known));
-        }
-        let broker = (node, address.clone());
-        match slot.and_then(|slot| self.known.get_mut(slot)) {
-            Some(old) => *old = broker,
-            None => drop(self.known.push(broker)),
-        }
+        let first = self.next_turn;
+        self.known.insert(node, address, |node| {
+            u32::from(!is_needed(node)) << 31 | distance(first, node)
+        });
+    }
+
+    /// Forgets the brokers that the list has not named.
+    pub(crate) fn end_list(&mut self) {
+        self.known.remove_doubtful();
+        self.misses = 0;
     }
 
     /// Forgets all addresses but the bootstrap list.
@@ -56,31 +80,61 @@ impl Brokers {
         self.known.clear();
     }
 
-    /// Returns an endpoint to try, another one for each attempt: the known brokers, then the bootstrap list.
-    pub(crate) fn candidate(&self, strings: &Strings<'_>, attempt: usize) -> Endpoint {
-        let index = attempt % (self.known.len() + self.bootstrap(strings).count()).max(1);
-        match self.known.get(index) {
-            Some((node, _)) => Endpoint::Broker(*node),
-            None => Endpoint::Bootstrap((index - self.known.len()) as u16),
+    /// Returns a number that is lower for a broker whose turn comes sooner.
+    pub(crate) fn turn_of(&self, node: NodeId) -> u32 {
+        distance(self.next_turn, node)
+    }
+
+    /// Gives the next turn to a broker.
+    pub(crate) fn give_turn(&mut self, node: NodeId) {
+        self.next_turn = node.get();
+    }
+
+    /// Gives the next turn to the broker after this one.
+    pub(crate) fn pass_turn(&mut self, node: NodeId) {
+        self.next_turn = node.get().wrapping_add(1);
+    }
+
+    /// Returns the endpoint to connect to: `wanted` if its address is known, or else any.
+    pub(crate) fn choose(&self, strings: &Strings<'_>, wanted: Option<NodeId>) -> Endpoint {
+        let index = usize::from(self.next_known) % self.known.entries().count().max(1);
+        let any = self.known.entries().nth(index).map(|entry| entry.node);
+        // All known brokers may be gone, so in an outage every other attempt goes to the bootstrap list.
+        let is_lost = self.misses > 0 && self.misses.is_multiple_of(2) && !self.is_connected();
+        match wanted.filter(|node| self.contains(*node)).or(any) {
+            Some(node) if !is_lost => Endpoint::Broker(node),
+            _ => Endpoint::Bootstrap(
+                self.next_bootstrap % (self.bootstrap(strings).count() as u16).max(1),
+            ),
         }
     }
 
-    /// Returns the address of an endpoint, unless it is unknown or malformed.
-    pub(crate) fn address(&self, strings: &Strings<'_>, endpoint: Endpoint) -> Option<Address> {
+    /// Notes that a connection has ended before it reached the cluster.
+    pub(crate) fn handle_miss(&mut self, endpoint: Endpoint) {
+        self.misses = self.misses.wrapping_add(1);
+        match endpoint {
+            Endpoint::Bootstrap(index) => self.next_bootstrap = index + 1,
+            Endpoint::Broker(_) => self.next_known = self.next_known.wrapping_add(1),
+        }
+    }
+
+    /// Returns the host and the port of an endpoint, unless they are unknown or malformed.
+    pub(crate) fn address<'s>(
+        &'s self,
+        strings: &'s Strings<'_>,
+        endpoint: Endpoint,
+    ) -> Option<(&'s [u8], u16)> {
         match endpoint {
             Endpoint::Bootstrap(index) => {
-                Address::parse(self.bootstrap(strings).nth(index.into())?)
+                bootstrap::parse(self.bootstrap(strings).nth(index.into())?)
             }
-            Endpoint::Broker(node) => {
-                let (_, address) = self.known.iter().find(|(known, _)| *known == node)?;
-                Some(address.clone())
-            }
+            Endpoint::Broker(node) => self.known.get(node).map(|entry| (entry.host, entry.port)),
         }
     }
 
     /// Returns the entries of the bootstrap list, as the program has written them.
     pub(crate) fn bootstrap<'s>(&self, strings: &'s Strings<'_>) -> impl Iterator<Item = &'s [u8]> {
-        strings.get(self.bootstrap).split(|byte| *byte == b',')
+        bootstrap::entries(strings.get(self.bootstrap))
     }
 
     pub(crate) fn set_peer(&mut self, connection: ConnectionId, peer: Peer) {
@@ -89,10 +143,9 @@ impl Brokers {
         }
     }
 
-    /// Returns `true` if a connection other than `connection` serves a broker.
-    pub(crate) fn is_served_by_other(&self, connection: ConnectionId, node: NodeId) -> bool {
-        let mut peers = self.peers.iter().enumerate();
-        peers.any(|(index, peer)| index != connection.index() && *peer == Peer::Broker(node))
+    /// Returns `true` if a connection serves a broker.
+    pub(crate) fn is_served(&self, node: NodeId) -> bool {
+        self.peers.contains(&Peer::Broker(node))
     }
 
     /// Returns `true` if any connection is open, or being opened.
@@ -103,4 +156,9 @@ impl Brokers {
     pub(crate) fn has_spare_connection(&self) -> bool {
         self.peers.iter().any(|peer| matches!(peer, Peer::Spare))
     }
+}
+
+/// Returns the number of ids from `first` up to that of a broker, wrapping around. It has 31 bits.
+fn distance(first: i32, node: NodeId) -> u32 {
+    (node.get().wrapping_sub(first) & i32::MAX) as u32
 }

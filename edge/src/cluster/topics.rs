@@ -2,15 +2,14 @@
 
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::TopicId;
-use crate::base::random::Random;
 use crate::base::slots::{SlotMemory, Slots};
 use crate::base::strings::{StringRef, Strings};
 use crate::base::time::Time;
 use crate::status::cause::Limit;
 use kafka_codec::Uuid;
 
-/// The age at which metadata expires, so that new partitions are found (`metadata.max.age.ms`).
-const MAX_AGE: Time = 5 * 60_000;
+/// The length of the longest name that Kafka allows.
+const MAX_NAME: usize = 249;
 
 /// The time for which other connections leave a refresh to the one that has begun it.
 const REFRESH_CLAIM: Time = 1_000;
@@ -22,6 +21,8 @@ pub(crate) struct Topics<'d> {
     spare: Option<Topic>,
     /// Changes whenever a topic is added or removed.
     version: u16,
+    /// The earliest time at which any refresh that has failed is repeated.
+    retries_at: Time,
 }
 
 /// The metadata of a topic.
@@ -39,8 +40,12 @@ pub(crate) struct Topic {
     is_stale: bool,
     /// The earliest time for the next refresh.
     refresh_at: Time,
+    /// The time at which the number of partitions may be out of date.
+    expires_at: Time,
     /// The number of consecutive refreshes that lacked a leader.
     failures: u8,
+    /// `true` if the cluster does not have the topic, or hides it.
+    is_refused: bool,
 }
 
 impl Topic {
@@ -53,14 +58,16 @@ impl Topic {
             partition_count: 0,
             is_stale: true,
             refresh_at: 0,
+            expires_at: 0,
             failures: 0,
+            is_refused: false,
         }
     }
 }
 
 impl<'d> Topics<'d> {
     pub(crate) fn new(memory: SlotMemory<'d, Topic>) -> Self {
-        Self { slots: Slots::new(memory), spare: None, version: 0 }
+        Self { slots: Slots::new(memory), spare: None, version: 0, retries_at: 0 }
     }
 
     pub(crate) fn ids(&self) -> impl Iterator<Item = TopicId> + use<> {
@@ -181,9 +188,9 @@ impl<'d> Topics<'d> {
         self.get(id).map_or(0, |topic| topic.partition_count)
     }
 
-    pub(crate) fn set_partition_count(&mut self, id: TopicId, count: i32) {
+    pub(crate) fn set_partition_count(&mut self, id: TopicId, count: i32, expires_at: Time) {
         if let Some(topic) = self.get_mut(id) {
-            topic.partition_count = count;
+            (topic.partition_count, topic.expires_at) = (count, expires_at);
         }
     }
 
@@ -196,13 +203,30 @@ impl<'d> Topics<'d> {
 
     pub(crate) fn invalidate_if_expired(&mut self, id: TopicId, now: Time) {
         if let Some(topic) = self.get_mut(id) {
-            topic.is_stale |= now >= topic.refresh_at + MAX_AGE;
+            topic.is_stale |= now >= topic.expires_at;
         }
+    }
+
+    pub(crate) fn is_expired(&self, id: TopicId, now: Time) -> bool {
+        self.get(id).is_some_and(|topic| now >= topic.expires_at)
+    }
+
+    /// Returns the number of consecutive refreshes that have failed.
+    pub(crate) fn failures(&self, id: TopicId) -> u8 {
+        self.get(id).map_or(0, |topic| topic.failures)
+    }
+
+    /// Returns `true` if the cluster does not have a topic, or hides it.
+    pub(crate) fn is_refused(&self, id: TopicId) -> bool {
+        self.get(id).is_some_and(|topic| topic.is_refused)
     }
 
     /// Returns the topics with stale metadata, and the times at which it may be refreshed.
     pub(crate) fn stale(&self) -> impl Iterator<Item = (TopicId, Time)> {
-        self.iter().filter(|(_, topic)| topic.is_stale).map(|(id, topic)| (id, topic.refresh_at))
+        let time = |topic: &Topic| {
+            topic.refresh_at.max(if topic.failures > 0 { self.retries_at } else { 0 })
+        };
+        self.iter().filter(|(_, topic)| topic.is_stale).map(move |(id, topic)| (id, time(topic)))
     }
 
     /// Returns `true` if the metadata of a topic is stale, and no refresh has failed yet.
@@ -216,18 +240,43 @@ impl<'d> Topics<'d> {
         }
     }
 
-    /// Ends a refresh. Unless it named all leaders that are needed, another one follows after a backoff.
+    /// Returns the needed topic whose refresh has been due for the longest time.
+    pub(crate) fn next_refresh(
+        &self,
+        now: Time,
+        is_needed: impl Fn(TopicId) -> bool,
+    ) -> Option<TopicId> {
+        let due = self.stale().filter(|(id, time)| *time <= now && is_needed(*id));
+        due.map(|(id, _)| id).min_by_key(|id| self.get(*id).map_or(0, |topic| topic.refresh_at))
+    }
+
+    /// Ends a refresh, which is the last of consecutive `failures` if there are any. The next one is not before `next_at`.
     pub(crate) fn end_refresh(
         &mut self,
         id: TopicId,
-        is_complete: bool,
-        now: Time,
-        random: &mut Random,
+        failures: u8,
+        is_refused: bool,
+        next_at: Time,
     ) {
         if let Some(topic) = self.get_mut(id) {
-            topic.is_stale = !is_complete;
-            topic.failures = if is_complete { 0 } else { topic.failures.saturating_add(1) };
-            topic.refresh_at = now + random.backoff(topic.failures);
+            *topic = Topic {
+                is_stale: failures > 0,
+                failures,
+                is_refused,
+                refresh_at: next_at,
+                ..*topic
+            };
         }
     }
+
+    /// Holds back all refreshes that have failed, so that they leave time for other requests on a slow link.
+    pub(crate) fn pause_retries(&mut self, until: Time) {
+        self.retries_at = until;
+    }
+}
+
+/// Returns `true` if Kafka allows a topic with this name.
+pub(crate) fn is_valid_name(name: &[u8]) -> bool {
+    let is_legal = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-');
+    !matches!(name, b"" | b"." | b"..") && name.len() <= MAX_NAME && name.iter().all(is_legal)
 }

@@ -116,6 +116,11 @@ impl<'c> Login<'c> {
         login
     }
 
+    /// Returns the number of bytes that a copy takes.
+    pub(crate) fn len(&self) -> usize {
+        self.0.username.len() + self.0.password.len()
+    }
+
     /// Copies the login into the client's memory.
     pub(crate) fn copy_to(&self, strings: &mut Strings<'_>) -> Credentials {
         Credentials::new(strings, &self.0)

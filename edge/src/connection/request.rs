@@ -1,6 +1,7 @@
 //! Chooses the version of a request, and frames it. The codec encodes the header and the body.
 
 use crate::base::strings::StringRef;
+use crate::base::time::Time;
 use crate::context::Context;
 use crate::status::cause::{Cause, Limit};
 use core::marker::PhantomData;
@@ -27,6 +28,7 @@ pub(crate) struct RequestWriter<'b> {
     api: Option<&'static ApiInfo>,
     /// The version of the request, if the broker supports one.
     version: Option<u8>,
+    hold: Time,
 }
 
 /// An API as the client uses it: with the request `M`, in the versions from `FIRST` to `LAST`.
@@ -41,13 +43,13 @@ pub(super) struct ApiInfo {
     versions: Versions,
     pub(super) throttle: FieldId,
     pub(super) error: FieldId,
-    pub(super) hold_ms: u32,
 }
 
 /// A request that has been written.
 pub(super) struct Written {
     pub(super) api: &'static ApiInfo,
     pub(super) version: u8,
+    pub(super) hold: Time,
     /// Its size, or the reason why it cannot be sent.
     pub(super) len: Result<usize, Cause>,
 }
@@ -59,7 +61,6 @@ impl<M: Request<'static>, const FIRST: u8, const LAST: u8> Api<M, FIRST, LAST> {
             versions: Pinned::<M, FIRST, LAST>::VERSIONS,
             throttle: FieldId::NONE,
             error: FieldId::NONE,
-            hold_ms: 0,
         };
         Self { info, request: PhantomData }
     }
@@ -67,12 +68,6 @@ impl<M: Request<'static>, const FIRST: u8, const LAST: u8> Api<M, FIRST, LAST> {
     /// Names the response's field with the throttle time, which the connection observes.
     pub(crate) const fn throttle(mut self, throttle: FieldId) -> Self {
         self.info.throttle = throttle;
-        self
-    }
-
-    /// Sets the time for which a broker may hold the response back on purpose. It adds to the request timeout.
-    pub(crate) const fn held_for(mut self, hold_ms: u32) -> Self {
-        self.info.hold_ms = hold_ms;
         self
     }
 
@@ -90,7 +85,16 @@ impl<'b> RequestWriter<'b> {
         correlation_id: i32,
         client_id: StringRef,
     ) -> Self {
-        Self { buffer, supported, correlation_id, client_id, len: None, api: None, version: None }
+        Self {
+            buffer,
+            supported,
+            correlation_id,
+            client_id,
+            len: None,
+            api: None,
+            version: None,
+            hold: 0,
+        }
     }
 
     /// Returns the newest version of an API that both the client and the broker support.
@@ -168,7 +172,7 @@ impl<'b> RequestWriter<'b> {
             }
             _ => Err(Cause::Limit(Limit::RequestBuffer)),
         };
-        Some(Written { api, version: self.version.unwrap_or(0), len })
+        Some(Written { api, version: self.version.unwrap_or(0), len, hold: self.hold })
     }
 
     /// Returns the size of the largest request.
@@ -181,11 +185,8 @@ impl<'b> RequestWriter<'b> {
         self.len.is_some()
     }
 
-    /// Takes the second half of the buffer away, as scratch memory.
-    pub(super) fn split_off_half(&mut self) -> &'b mut [u8] {
-        let buffer = core::mem::take(&mut self.buffer);
-        let (kept, scratch) = buffer.split_at_mut(buffer.len() / 2);
-        self.buffer = kept;
-        scratch
+    /// Sets the time for which the broker may hold the response back on purpose. It adds to the request timeout.
+    pub(crate) fn allow_hold(&mut self, hold: Time) {
+        self.hold = hold;
     }
 }

@@ -5,6 +5,9 @@ use crate::connection::request::{ApiInfo, SIZE};
 use kafka_codec::define::since;
 use kafka_codec::{Decoder, ErrorCode, EventKind, FieldId, Message};
 
+/// The longest throttle time that is observed. A broker that wants more throttles the next request again.
+const MAX_THROTTLE: i32 = 5 * 60_000;
+
 /// An event of the response to a request. The part that wrote the request gets any number of fields, and then exactly one
 /// of the others.
 #[derive(Clone, Copy)]
@@ -87,7 +90,7 @@ impl ResponseDecoder {
                 (Section::Body, &EventKind::I32(field, time))
                     if field.id() == self.api.throttle =>
                 {
-                    self.throttled_until = now + Time::try_from(time).unwrap_or(0);
+                    self.throttled_until = now + time.clamp(0, MAX_THROTTLE) as Time;
                 }
                 (Section::Body, &EventKind::I16(field, code)) if field.id() == self.api.error => {
                     self.error = code

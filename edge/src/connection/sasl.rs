@@ -11,7 +11,7 @@ use kafka_codec::api::sasl_handshake::{SaslHandshakeRequest, SaslHandshakeRespon
 #[cfg(feature = "scram")]
 use kafka_codec::session::sasl::ScramProgress;
 use kafka_codec::session::sasl::{OauthBearer, Step};
-use kafka_codec::{ErrorCode, EventKind, compose};
+use kafka_codec::{ErrorCode, EventKind, compose, pinned};
 
 /// The size of the longest challenge. With SCRAM, Kafka sends about 100 bytes and Redpanda 350. The other mechanisms only
 /// need to know whether a challenge is empty.
@@ -29,6 +29,8 @@ pub(super) struct Exchange {
     /// `true` once the broker has accepted the mechanism.
     is_accepted: bool,
     pub(super) challenge: Option<heapless::Vec<u8, MAX_CHALLENGE>>,
+    /// `true` if the end of the challenge did not fit.
+    is_cut: bool,
     #[cfg(feature = "scram")]
     pub(super) scram: Option<ScramProgress>,
     /// The lifetime of the session, or 0 if it is unlimited.
@@ -108,9 +110,8 @@ impl Exchange {
                 self.lifetime_ms = lifetime.try_into().unwrap_or(0);
             }
             EventKind::Bytes(SaslAuthenticateResponse::auth_bytes, chunk) => {
-                // If a challenge does not fit, SCRAM fails, since the end is missing.
                 if let Some(challenge) = &mut self.challenge {
-                    let _ = chunk.bytes.iter().try_for_each(|byte| challenge.push(*byte));
+                    self.is_cut |= chunk.bytes.iter().any(|byte| challenge.push(*byte).is_err());
                 }
             }
             _ => {}
@@ -149,18 +150,25 @@ impl Mechanism {
         };
         // The generator repeats no number within 2^32 calls, so no two nonces since the start are the same.
         secrets.method.add_random(&cx.random.below(u32::MAX).to_le_bytes());
-        let message = out.split_off_half();
-        match (self.respond)(exchange, &secrets, message) {
+        if exchange.is_cut && self.name.starts_with("SCRAM") {
+            return Progress::Failed(Cause::Limit(Limit::SaslChallenge));
+        }
+        // The request is sent only if the mechanism has a message.
+        let mut step = Ok(Step::Busy);
+        let auth_bytes = pinned::in_place(|room| {
+            step = (self.respond)(exchange, &secrets, room);
+            Ok(if let Ok(Step::Send(len)) = step { len } else { 0 })
+        });
+        out.write(cx, &AUTHENTICATE, compose!(SaslAuthenticateRequest { auth_bytes }));
+        match step {
             Ok(Step::Busy) => Progress::Busy,
             Ok(Step::Done) => Progress::Done,
-            Ok(Step::Send(len)) => {
+            Ok(Step::Send(_)) => {
                 exchange.challenge = Some(heapless::Vec::new());
-                let auth_bytes = message.get(..len).unwrap_or_default();
-                out.write(cx, &AUTHENTICATE, compose!(SaslAuthenticateRequest { auth_bytes }));
                 Progress::Request
             }
             Err(error) if error.needed().is_some() => {
-                Progress::Failed(Cause::Limit(Limit::RequestBuffer))
+                Progress::Failed(Cause::Limit(Limit::SaslMessage))
             }
             Err(_) => Progress::Failed(Cause::Authentication(ErrorCode::SaslAuthenticationFailed)),
         }

@@ -137,9 +137,11 @@ impl Consumer<'_> {
 
     /// Stops using a broker, since it cannot be reached.
     pub(crate) fn forget_broker(&mut self, cx: &mut Context<'_>, node: Option<NodeId>) {
-        for partition in self.partitions.values_mut().filter(|known| known.uses(node)) {
+        for partition in
+            self.partitions.values_mut().filter(|known| node.is_some() && known.uses(node))
+        {
             (partition.leader, partition.read_replica) = (None, None);
-            cx.topics.invalidate(partition.topic());
+            partition.back_off(cx);
         }
     }
 
@@ -147,8 +149,8 @@ impl Consumer<'_> {
         self.partitions().any(|known| known.uses(Some(node)))
     }
 
-    /// Returns `true` if a partition of a topic has no leader with a known address.
-    pub(crate) fn lacks_leader(&self, cx: &Context<'_>, topic: TopicId) -> bool {
-        self.partitions().any(|known| known.topic() == topic && !cx.has_address(known.leader))
+    /// Returns `true` if a partition of a topic has no leader.
+    pub(crate) fn lacks_leader(&self, topic: TopicId) -> bool {
+        self.partitions().any(|known| known.topic() == topic && known.leader.is_none())
     }
 }

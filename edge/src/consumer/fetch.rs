@@ -343,7 +343,6 @@ fn handle_error_code(cx: &mut Context<'_>, partition: &mut AssignedPartition, er
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::slots::Slot;
     use crate::consumer::ConsumerSettings;
     use kafka_codec::record::{BatchBuilder, BatchHeader, BatchOptions};
 
@@ -354,7 +353,7 @@ mod tests {
         BatchBuilder::new(&mut bytes, options).unwrap().finish();
         let batch = BatchHeader::read(bytes.first_chunk().unwrap());
 
-        let mut cx = Context::new(vec![0; 100].into(), vec![Slot::Free].into(), "broker:9092", 1);
+        let mut cx = Context::for_test();
         let settings = ConsumerSettings {
             buffer_size: 200,
             max_wait: 0,

@@ -5,6 +5,7 @@ use crate::client::Client;
 use crate::client::config::Config;
 use crate::client::options::Options;
 use crate::client::setup::{Platform, Resources};
+use crate::cluster::directory::MAX_ENTRY;
 use crate::cluster::topics::Topic;
 use crate::consumer::partition::AssignedPartition;
 use crate::consumer::subscription::Subscription;
@@ -16,6 +17,9 @@ use crate::producer::backlog::Backlog;
 use crate::producer::partition::Partition;
 use core::cell::RefCell;
 use core::mem::ManuallyDrop;
+
+/// The room for the addresses of brokers. Even with the longest names, there is a second one to turn to.
+const ADDRESSES: usize = 2 * MAX_ENTRY;
 
 /// The memory of a client: `N` bytes for records and messages, slots for the partitions to which it sends records, and
 /// slots for those that it follows.
@@ -50,6 +54,7 @@ pub struct Memory<'d, const N: usize, const PARTITIONS: usize = 8, const FOLLOWE
     backlogs: [Slot<Backlog>; PARTITIONS],
     produced: [Slot<Partition>; PARTITIONS],
     consumed: [Slot<AssignedPartition>; FOLLOWED],
+    addresses: [u8; ADDRESSES],
     bytes: [u8; N],
 }
 
@@ -67,6 +72,7 @@ impl<const N: usize, const PARTITIONS: usize, const FOLLOWED: usize>
             backlogs: [Slot::Free; PARTITIONS],
             produced: [Slot::Free; PARTITIONS],
             consumed: [Slot::Free; FOLLOWED],
+            addresses: [0; ADDRESSES],
             bytes: [0; N],
         }
     }
@@ -94,7 +100,8 @@ pub fn with_options<'d, const N: usize, const PARTITIONS: usize, const FOLLOWED:
     options: Options<'_>,
 ) -> (Kafka<'d>, Runner<'d>) {
     let (request, bytes) = memory.bytes.split_at_mut(N / 4);
-    let (strings, records) = bytes.split_at_mut(N / 16);
+    let strings_len = (options.strings_len().min(N / 8 * 3) + N / 32).max(N / 16);
+    let (strings, records) = bytes.split_at_mut(strings_len);
     let resources = Resources {
         topics: memory.topics.as_mut_slice().into(),
         unpartitioned: memory.unpartitioned.as_mut_slice().into(),
@@ -104,6 +111,7 @@ pub fn with_options<'d, const N: usize, const PARTITIONS: usize, const FOLLOWED:
         produced: memory.produced.as_mut_slice().into(),
         consumed: memory.consumed.as_mut_slice().into(),
         strings: strings.into(),
+        addresses: memory.addresses.as_mut_slice().into(),
         records: records.into(),
         request_size: request.len(),
     };

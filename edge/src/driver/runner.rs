@@ -1,10 +1,11 @@
 //! Moves the bytes between the client and its brokers.
 
 use crate::base::ids::ConnectionId;
+use crate::base::time::Time;
+use crate::base::timing::Timing;
 use crate::base::wakers::Interest;
 use crate::client::Client;
 use crate::client::session::{Action, Session};
-use crate::connection::CONNECT_TIMEOUT;
 use crate::driver::steps::Steps;
 use crate::handle::Kafka;
 use crate::status::cause::Cause;
@@ -19,8 +20,6 @@ use embassy_futures::join::{join, join_array};
 use embassy_futures::select::{Either, select};
 use embassy_time::{Duration, Instant, Timer, with_timeout};
 use embedded_io_async::{Error as _, Read, Write};
-
-const IO_TIMEOUT: Duration = Duration::from_millis(CONNECT_TIMEOUT);
 
 /// Does the work of a client. There is one for each client.
 pub struct Runner<'d> {
@@ -85,7 +84,7 @@ impl<'d> Runner<'d> {
 
     /// Does the same as [`run`](Self::run) with a connection for each network, if several brokers lead the partitions. The
     /// connections share the memory for messages equally, so batches are smaller, and so is the limit of
-    /// [`SendError::TooLarge`](crate::SendError::TooLarge).
+    /// [`SendError::TooLarge`](crate::SendError::TooLarge). It uses up to eight networks.
     ///
     /// Larger records that were accepted or stored before this call are still delivered: the client uses only the first
     /// network until it has sent them, and has no batch in flight.
@@ -109,7 +108,7 @@ impl<'d> Runner<'d> {
     }
 
     async fn serve_all<C: Connect, const N: usize>(&mut self, networks: &mut [C; N]) {
-        let (kafka, share) = (self.kafka, self.buffer.len() / N.max(1));
+        let (kafka, share) = (self.kafka, self.buffer.len() / N.clamp(1, ConnectionId::COUNT));
         kafka.with(|client| client.set_connections(N, share));
         while let Some(first) = networks.first_mut() {
             if self.batch_room > share || kafka.with(|client| client.has_oversized_record()) {
@@ -121,10 +120,16 @@ impl<'d> Runner<'d> {
                 select(fits, serve(kafka, 0, first, self.buffer)).await;
             }
             self.batch_room = share;
-            let mut shares = (0..).zip(self.buffer.chunks_exact_mut(share.max(1)));
+            let mut shares =
+                (0..ConnectionId::COUNT as u8).zip(self.buffer.chunks_exact_mut(share.max(1)));
             let sessions = networks.each_mut().map(|network| {
-                let (index, buffer) = shares.next().unwrap_or_default();
-                serve(kafka, index, network, buffer)
+                let share = shares.next();
+                async move {
+                    match share {
+                        Some((index, buffer)) => serve(kafka, index, network, buffer).await,
+                        None => pending().await,
+                    }
+                }
             });
             select(until(kafka, |client| client.has_oversized_record()), join_array(sessions))
                 .await;
@@ -191,6 +196,10 @@ async fn until(kafka: Kafka<'_>, condition: fn(&Client<'_>) -> bool) {
     kafka.wait_for(Interest::Network, |client| condition(client).then_some(())).await;
 }
 
+fn timeout(kafka: Kafka<'_>, which: fn(&Timing) -> Time) -> Duration {
+    Duration::from_millis(kafka.with(|client| which(client.timing())))
+}
+
 fn now() -> u64 {
     Instant::now().as_millis()
 }
@@ -215,19 +224,21 @@ async fn serve(kafka: Kafka<'_>, index: u8, network: &mut impl Connect, buffer: 
         session: kafka.with(|client| Session::new(client, ConnectionId::new(index))),
     };
     let session = &mut guard.session;
+    session.set_encrypted(network.is_encrypted());
     loop {
         match kafka.with(|client| session.poll(client, now(), buffer)) {
             Action::Open => {
                 let address = session.address().clone();
                 let connecting = network.connect(address.host(), address.port());
-                let result = match with_timeout(IO_TIMEOUT, connecting).await {
-                    Ok(Ok(connection)) => {
-                        kafka.with(|client| session.handle_open(client, now()));
-                        Ok(exchange(kafka, session, connection, buffer).await.err())
-                    }
-                    Ok(Err(error)) => Err(error),
-                    Err(_) => Ok(Some(Cause::TimedOut)),
-                };
+                let result =
+                    match with_timeout(timeout(kafka, Timing::connect_timeout), connecting).await {
+                        Ok(Ok(connection)) => {
+                            kafka.with(|client| session.handle_open(client, now()));
+                            Ok(exchange(kafka, session, connection, buffer).await.err())
+                        }
+                        Ok(Err(error)) => Err(error),
+                        Err(_) => Ok(Some(Cause::TimedOut)),
+                    };
                 let failure = result.unwrap_or_else(|error| Some(network.diagnose(&error)));
                 kafka.with(|client| session.handle_close(client, now(), failure));
             }
@@ -253,7 +264,11 @@ async fn exchange(
         match kafka.with(|client| session.poll(client, now(), buffer)) {
             Action::Write(len) => {
                 let request = buffer.get(..len).unwrap_or_default();
-                let written = with_timeout(IO_TIMEOUT, write(&mut connection, request)).await;
+                let written = with_timeout(
+                    timeout(kafka, Timing::write_timeout),
+                    write(&mut connection, request),
+                )
+                .await;
                 written.map_err(|_| Cause::TimedOut)??;
             }
             Action::Read(time) => {

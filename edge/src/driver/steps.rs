@@ -3,7 +3,6 @@
 use crate::base::bytes::copy;
 use crate::base::ids::ConnectionId;
 use crate::client::session::{Action, Session};
-use crate::connection::CONNECT_TIMEOUT;
 use crate::handle::Kafka;
 use crate::status::cause::Cause;
 use crate::store::Store;
@@ -95,7 +94,8 @@ pub struct Step<'s> {
 pub enum Line<'s> {
     /// Nothing.
     Keep,
-    /// Connect to this address. Then call [`Steps::connected`], within 30 seconds: after that, the client gives the attempt up.
+    /// Connect to this address. Then call [`Steps::connected`], within the [timeout](crate::Options::connect_timeout): after that,
+    /// the client gives the attempt up.
     Open {
         /// The name or address.
         host: &'s str,
@@ -139,6 +139,12 @@ impl<'d> Steps<'d> {
         self.kafka.with(|client| client.set_unix_time(now.as_millis() as u64, unix_ms));
     }
 
+    /// Tells that the program's connections use TLS, for example that of a modem. Otherwise, the client refuses a bootstrap list
+    /// with `SSL://`.
+    pub fn set_encrypted(&mut self, is_encrypted: bool) {
+        self.session.set_encrypted(is_encrypted);
+    }
+
     /// Tells that the connection has opened, or that it could not be opened or was lost. Call this once when it happens.
     pub fn connected(&mut self, now: Duration, is_connected: bool) {
         let now = now.as_millis() as u64;
@@ -173,8 +179,9 @@ impl<'d> Steps<'d> {
         let action = result.unwrap_or(Action::Close);
         let pause = match action {
             Action::Open => {
-                self.line = State::Opening(time + CONNECT_TIMEOUT);
-                CONNECT_TIMEOUT as u32
+                let timeout = self.kafka.with(|client| client.timing().connect_timeout());
+                self.line = State::Opening(time + timeout);
+                timeout as u32
             }
             Action::Read(pause) | Action::Wait(pause) => pause,
             Action::Write(len) => {

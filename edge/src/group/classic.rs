@@ -12,7 +12,7 @@ use crate::connection::response::Response;
 use crate::consumer::Consumer;
 use crate::context::Context;
 use crate::group::assignor::RangeAssignor;
-use crate::group::{HEARTBEAT_INTERVAL, Member, REBALANCE_TIMEOUT, Stage};
+use crate::group::{Member, REBALANCE_TIMEOUT, Stage};
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
 use kafka_codec::api::data::consumer_protocol_assignment::{
@@ -30,8 +30,8 @@ use kafka_codec::api::sync_group::{
 use kafka_codec::pinned::{self, Source, StrBytes};
 use kafka_codec::{Array, Chunk, ErrorCode, EventKind, Message, Mode, Pinned, compose};
 
-/// The time after which a silent member loses its partitions.
-const SESSION_TIMEOUT: i32 = 45_000;
+/// The number of heartbeats in a session timeout.
+const HEARTBEATS: u32 = 9;
 
 /// The time for which the leader waits for the metadata of topics that only others subscribe to.
 const METADATA_TIMEOUT: Time = 5_000;
@@ -44,13 +44,11 @@ const VERSION: u8 = 0;
 
 static JOIN: Api<JoinGroupRequest<'_>, 2, 4> = Api::new()
     .throttle(JoinGroupResponse::throttle_time_ms.id())
-    .error(JoinGroupResponse::error_code.id())
-    .held_for(REBALANCE_TIMEOUT as u32);
+    .error(JoinGroupResponse::error_code.id());
 
 static SYNC: Api<SyncGroupRequest<'_>, 0, 2> = Api::new()
     .throttle(SyncGroupResponse::throttle_time_ms.id())
-    .error(SyncGroupResponse::error_code.id())
-    .held_for(REBALANCE_TIMEOUT as u32);
+    .error(SyncGroupResponse::error_code.id());
 
 static HEARTBEAT: Api<HeartbeatRequest<'_>, 0, 2> = Api::new()
     .throttle(HeartbeatResponse::throttle_time_ms.id())
@@ -107,6 +105,14 @@ impl Member<'_> {
         }
     }
 
+    fn session_timeout(&self, cx: &Context<'_>) -> u32 {
+        cx.timing.session_timeout().min(self.max_session_timeout)
+    }
+
+    fn rebalance_timeout(&self, cx: &Context<'_>) -> u32 {
+        self.session_timeout(cx).max(REBALANCE_TIMEOUT as u32)
+    }
+
     /// Writes JoinGroup. The response comes once all members have joined.
     fn write_join(
         &mut self,
@@ -124,13 +130,15 @@ impl Member<'_> {
         });
         let request = compose!(JoinGroupRequest {
             group_id: StrBytes(cx.strings.get(self.group_id)),
-            session_timeout_ms: SESSION_TIMEOUT,
-            rebalance_timeout_ms: REBALANCE_TIMEOUT,
+            session_timeout_ms: self.session_timeout(cx) as i32,
+            rebalance_timeout_ms: self.rebalance_timeout(cx) as i32,
             member_id: StrBytes(self.id.get(cx)),
             protocol_type: "consumer",
             protocols: [compose!(JoinGroupRequestProtocol { name: RangeAssignor::NAME, metadata })],
         });
         out.write(cx, &JOIN, request);
+        out.allow_hold(self.rebalance_timeout(cx).into());
+        self.heartbeat_interval = (self.session_timeout(cx) / HEARTBEATS).into();
         (self.stage, self.is_reconciled) = (Stage::Joining, true);
         ClassicRequest::Join { generation: 0, members_len: 0 }
     }
@@ -162,6 +170,7 @@ impl Member<'_> {
             assignments,
         });
         out.write(cx, &SYNC, request);
+        out.allow_hold(self.rebalance_timeout(cx).into());
         if !out.fits() {
             self.resign(cx, consumer, Limit::RequestBuffer);
             return None;
@@ -265,7 +274,6 @@ impl Member<'_> {
             }
         });
         consumer.end_assignment(cx.now());
-        self.heartbeat_interval = HEARTBEAT_INTERVAL;
         self.renew(cx, consumer);
     }
 

@@ -17,7 +17,7 @@ use kafka_codec::api::find_coordinator::{FindCoordinatorRequest, FindCoordinator
 use kafka_codec::pinned::StrBytes;
 use kafka_codec::{ErrorCode, EventKind, compose};
 
-/// The number of heartbeats that are skipped before a connection leaves another broker for one. A session lasts 45 seconds.
+/// The number of heartbeats that are skipped before a connection leaves another broker for one. A session lasts nine.
 const SKIPPED_HEARTBEATS: Time = 2;
 
 /// The time for which other connections leave FindCoordinator to the one that has sent it.
@@ -115,6 +115,12 @@ impl Member<'_> {
                 self.stage = Stage::Leaving;
             }
         }
+        if self.stage == Stage::Unjoined
+            && !self.is_protocol_forced
+            && cx.timing.has_own_session_timeout()
+        {
+            self.protocol = Protocol::Classic;
+        }
         match self.protocol {
             Protocol::Consumer => {
                 self.poll_heartbeat(cx, consumer, out).map(GroupRequest::Heartbeat)
@@ -146,22 +152,27 @@ impl Member<'_> {
             }
             (GroupRequest::FindCoordinator(node), Response::Field(field)) => match *field {
                 EventKind::I32(FindCoordinatorResponse::node_id, id) => {
-                    (*node, *address) = (NodeId::new(id), Address::default())
+                    *node = NodeId::new(id);
+                    address.clear();
                 }
                 EventKind::Str(FindCoordinatorResponse::host, chunk) => {
-                    _ = address.push_host(chunk.bytes)
+                    address.push_host(chunk.bytes)
                 }
-                EventKind::I32(FindCoordinatorResponse::port, port) => {
-                    address.set_port(port as u16)
-                }
+                EventKind::I32(FindCoordinatorResponse::port, port) => address.set_port(port),
                 _ => {}
             },
             (GroupRequest::FindCoordinator(node), Response::Complete(error)) => {
-                self.handle_error_code(cx, consumer, error);
                 cx.wake(Interest::Network);
-                if error == ErrorCode::None {
-                    self.coordinator = *node;
-                    return *node;
+                match (error, *node) {
+                    (ErrorCode::None, Some(_)) => {
+                        // The failures stay, since the cluster may have named the same coordinator as before.
+                        (self.coordinator, self.paused_until) = (*node, 0);
+                        return *node;
+                    }
+                    (ErrorCode::None, None) => {
+                        self.handle_error_code(cx, consumer, ErrorCode::CoordinatorNotAvailable)
+                    }
+                    _ => self.handle_error_code(cx, consumer, error),
                 }
             }
             (GroupRequest::FindCoordinator(_), Response::Lost) => {}

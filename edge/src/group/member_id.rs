@@ -3,6 +3,8 @@
 use crate::base::strings::{StringRef, Strings};
 use crate::base::wakers::Interest;
 use crate::context::Context;
+use crate::status::cause::{Cause, Limit};
+use crate::status::problems::Scope;
 use kafka_codec::Chunk;
 
 /// The size of a UUID as text, and of the dash before it.
@@ -19,10 +21,14 @@ pub(super) struct MemberId {
 }
 
 impl MemberId {
-    /// Reserves room for an id, which consists of the client id and a UUID.
+    /// Returns the size of Kafka's ids, which consist of the client id and a UUID.
+    pub(super) fn usual_len(client_id: &str) -> usize {
+        client_id.len() + UUID_SUFFIX
+    }
+
     pub(super) fn new(strings: &mut Strings<'_>, client_id: &str) -> Self {
         Self {
-            text: strings.reserve(client_id.len() + UUID_SUFFIX).unwrap_or_default(),
+            text: strings.reserve(Self::usual_len(client_id)).unwrap_or_default(),
             ..Self::default()
         }
     }
@@ -43,6 +49,8 @@ impl MemberId {
     pub(super) fn handle_chunk(&mut self, cx: &mut Context<'_>, chunk: Chunk<'_>) {
         if self.append(&mut cx.strings, chunk) {
             self.mark_unsaved(cx);
+        } else if self.is_empty() && !chunk.bytes.is_empty() {
+            cx.raise(Scope::GroupLeader, Cause::Limit(Limit::MemberId));
         }
     }
 
@@ -54,7 +62,12 @@ impl MemberId {
     fn append(&mut self, strings: &mut Strings<'_>, chunk: Chunk<'_>) -> bool {
         if chunk.is_first && (self.is_empty() || self.is_partial) {
             self.clear();
-            self.is_partial = (1..=self.text.capacity()).contains(&(chunk.total() as usize));
+            let len = chunk.total() as usize;
+            if len > self.text.capacity() {
+                // Other implementations have longer ids.
+                self.text = strings.reserve(len).unwrap_or(self.text);
+            }
+            self.is_partial = (1..=self.text.capacity()).contains(&len);
         }
         if !self.is_partial {
             return false;
@@ -90,7 +103,7 @@ mod tests {
             id.append(&mut strings, Chunk { bytes, is_first, left });
             strings.get(id.text).to_vec()
         };
-        let too_long = [b'x'; "kafka-edge-01234567-0123-0123-0123-0123456789ab".len() + 1];
+        let too_long = vec![b'x'; 100 - MemberId::usual_len("kafka-edge") + 1];
         assert_eq!(append(id, &too_long, true, 0), b"");
         append(id, b"ab", true, 2);
         // The connection was lost.

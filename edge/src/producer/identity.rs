@@ -1,5 +1,6 @@
 //! The producer as brokers know it.
 
+use crate::base::time::Time;
 use crate::producer::checkpoint::Saved;
 
 /// The source of producer ids and epochs for partitions that begin at sequence number 0.
@@ -10,6 +11,10 @@ use crate::producer::checkpoint::Saved;
 pub(super) struct Identity {
     pub(super) current: ProducerEpoch,
     pub(super) saved: Saved,
+    /// The number of consecutive requests for a producer id that were refused.
+    pub(super) failures: u8,
+    /// The end of the backoff after that.
+    pub(super) retry_at: Time,
 }
 
 /// A producer id and an epoch, or by default none.
@@ -33,7 +38,7 @@ impl ProducerEpoch {
 
 impl Identity {
     pub(super) fn set(&mut self, current: ProducerEpoch) {
-        *self = Self { current, saved: Saved::Behind };
+        *self = Self { current, saved: Saved::Behind, ..Self::default() };
     }
 
     /// Gives the producer id up, so that a new one is requested.

@@ -121,6 +121,7 @@ impl Producer<'_> {
     pub(crate) fn handle_disconnect(&mut self, node: Option<NodeId>) {
         for partition in self.partitions.values_mut().filter(|known| known.leader == node) {
             partition.checkpoint.recheck();
+            partition.has_had_turn = false;
         }
     }
 
@@ -129,6 +130,11 @@ impl Producer<'_> {
         for partition in self.partitions.values_mut().filter(|known| known.leader == node) {
             partition.set_leader(None);
             partition.is_new = false;
+            if node.is_some() && partition.has_records() {
+                // The cluster may name the same leader again.
+                partition.failures = partition.failures.saturating_add(1);
+                partition.retry_at = cx.retry_at(partition.failures);
+            }
             cx.topics.invalidate(partition.topic);
             // Records that get no partition during an outage get the right one after it.
             if let Some(backlog) = self.backlogs.get_mut(partition.checkpoint.backlog) {
@@ -143,6 +149,15 @@ impl Producer<'_> {
         self.identity.renounce();
         self.backlogs.values_mut().for_each(|backlog| backlog.candidate = None);
         self.partitions.ids().for_each(|id| self.abandon_attempt(cx, id));
+    }
+
+    /// Returns `true` if the last attempt of a partition has failed, and its records wait for the next one.
+    pub(crate) fn is_failing(&self, topic: TopicId, index: i32) -> bool {
+        self.partitions.values().any(|known| {
+            known.is(topic, index)
+                && known.has_records()
+                && (known.failures > 0 || known.leader.is_none())
+        })
     }
 
     pub(crate) fn needs_broker(&self, node: NodeId) -> bool {
@@ -162,12 +177,13 @@ impl Producer<'_> {
         partitions.map(Partition::index).find(|index| *index >= count)
     }
 
-    /// Returns `true` if records of a topic have no leader, or one whose address is unknown.
-    pub(crate) fn lacks_leader(&self, cx: &Context<'_>, topic: TopicId) -> bool {
+    /// Returns `true` if records of a topic have no leader.
+    pub(crate) fn lacks_leader(&self, topic: TopicId) -> bool {
         self.backlogs.values().any(|known| known.topic == topic && known.candidate.is_none())
-            || self.partitions.values().any(|known| {
-                known.topic == topic && known.has_records() && !cx.has_address(known.leader)
-            })
+            || self
+                .partitions
+                .values()
+                .any(|known| known.topic == topic && known.has_records() && known.leader.is_none())
     }
 }
 

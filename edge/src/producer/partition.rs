@@ -40,7 +40,9 @@ pub(crate) struct Partition {
     pub(super) pipeline: Pipeline,
     /// The number of Produce requests in flight.
     pub(super) in_flight: u8,
-    /// The number of consecutive batches that have failed.
+    /// `true` if a batch was sent on the current connection to the leader.
+    pub(super) has_had_turn: bool,
+    /// The number of consecutive batches, and connections to the leader, that have failed.
     pub(super) failures: u8,
     /// The size at which a batch is full.
     pub(super) batch_size: u32,
@@ -85,6 +87,7 @@ impl Partition {
             queue: Queue::default(),
             pipeline: Pipeline::Open,
             in_flight: 0,
+            has_had_turn: false,
             failures: 0,
             batch_size,
             linger_until: None,

@@ -1,16 +1,16 @@
 //! Writes the producer's requests, and reads their responses.
 
 use crate::base::ids::NodeId;
+use crate::base::slots::SlotId;
 use crate::base::time::{NEVER, Time};
 use crate::base::wakers::Interest;
-use crate::connection::REQUEST_TIMEOUT;
 use crate::connection::request::{Api, RequestWriter};
 use crate::connection::response::Response;
 use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::checkpoint::{Check, Checkpoint, Doubt, Saved};
 use crate::producer::identity::ProducerEpoch;
-use crate::producer::partition::Pipeline;
+use crate::producer::partition::{Partition, Pipeline};
 use crate::producer::record::PartitionId;
 use crate::schedule::Schedule;
 use crate::status::cause::{Cause, Limit};
@@ -23,9 +23,6 @@ use kafka_codec::pinned::{self, Nullable, StrBytes};
 use kafka_codec::record::{BATCH_HEADER_LEN, BatchBuilder, BatchOptions};
 use kafka_codec::{ErrorCode, EventKind, compose};
 
-/// The time that replicas have to store a batch. The rest of the request timeout is for the network.
-const REPLICATION_TIMEOUT: i32 = REQUEST_TIMEOUT as i32 - 5_000;
-
 const ACKS_ALL: i16 = -1;
 
 static INIT_PRODUCER_ID: Api<InitProducerIdRequest<'_>, 0, 1> = Api::new()
@@ -35,6 +32,20 @@ static INIT_PRODUCER_ID: Api<InitProducerIdRequest<'_>, 0, 1> = Api::new()
 static PRODUCE: Api<produce::ProduceRequest<'_>, 3, 8> = Api::new()
     .throttle(ProduceResponse::throttle_time_ms.id())
     .error(PartitionProduceResponse::error_code.id());
+
+/// The batches that a connection may send.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Batches {
+    All,
+    /// One for each partition that has had none. Then the connection moves to another broker.
+    FirstOfTurn,
+}
+
+impl Batches {
+    fn include(self, partition: &Partition) -> bool {
+        self == Self::All || !partition.has_had_turn
+    }
+}
 
 /// An InitProducerId request in flight.
 pub(crate) struct ProducerIdRequest {
@@ -67,22 +78,27 @@ impl Producer<'_> {
     pub(crate) fn schedule(&self, cx: &Context<'_>, schedule: &mut Schedule) {
         for partition in self.partitions.values().filter(|known| known.has_records()) {
             let time = match partition.queue.has_unsent() && partition.leader.is_some() {
-                true => partition.batch_due_at(self.is_flushing, self.settings.request_size),
+                true => self.batch_due_at(partition),
+                false if partition.retry_at > cx.now() => partition.retry_at,
                 false => NEVER,
             };
-            schedule.add(cx, partition.leader, time);
+            // Any broker can give a producer id, and refuse it.
+            schedule.add(cx, partition.leader.filter(|_| self.identity.failures == 0), time);
         }
     }
 
+    fn batch_due_at(&self, partition: &Partition) -> Time {
+        partition
+            .batch_due_at(self.is_flushing, self.settings.request_size)
+            .max(self.identity.retry_at)
+    }
+
     /// Returns the time of the next request for a broker, if there are records to send to it.
-    pub(crate) fn next_request_at(&self, node: Option<NodeId>) -> Option<Time> {
-        let partitions = self
-            .partitions
-            .values()
-            .filter(|known| known.leader == node && known.queue.has_unsent());
-        partitions
-            .map(|known| known.batch_due_at(self.is_flushing, self.settings.request_size))
-            .min()
+    pub(crate) fn next_request_at(&self, node: Option<NodeId>, batches: Batches) -> Option<Time> {
+        let partitions = self.partitions.values().filter(|known| {
+            known.leader == node && known.queue.has_unsent() && batches.include(known)
+        });
+        partitions.map(|known| self.batch_due_at(known)).min()
     }
 
     /// Lets the batches with a known leader begin to linger, so that no connection opens or moves for them before they are
@@ -104,7 +120,11 @@ impl Producer<'_> {
         cx: &Context<'_>,
         out: &mut RequestWriter<'_>,
     ) -> Option<ProducerIdRequest> {
-        if self.identity.current.is_valid() || self.is_idle() || !self.is_started() {
+        if self.identity.current.is_valid()
+            || self.is_idle()
+            || !self.is_started()
+            || cx.now() < self.identity.retry_at
+        {
             return None;
         }
         out.write(
@@ -128,23 +148,35 @@ impl Producer<'_> {
             Response::Field(_) | Response::Lost => {}
             // Another connection has asked too.
             Response::Complete(_) if self.identity.current.is_valid() => {}
-            Response::Complete(ErrorCode::None) => {
+            Response::Complete(ErrorCode::None) if request.id.is_some() => {
                 self.identity.set(ProducerEpoch { id: request.id.unwrap_or(-1), epoch: 0 });
+                cx.wake(Interest::Network);
                 cx.resolve(Scope::ProducerId);
                 cx.wake(Interest::Store);
             }
-            Response::Complete(error) => cx.raise(Scope::ProducerId, Cause::Refused(error)),
+            Response::Complete(error) => {
+                self.identity.failures = self.identity.failures.saturating_add(1);
+                self.identity.retry_at = cx.retry_at(self.identity.failures);
+                cx.raise(Scope::ProducerId, Cause::Refused(error));
+            }
         }
     }
 
-    /// Writes the next batch for a broker, if one is due.
+    /// Writes the next batch for a broker, if one is due. The search begins at `next_slot`, which each connection keeps.
     pub(crate) fn poll_produce(
         &mut self,
         cx: &mut Context<'_>,
         node: NodeId,
+        batches: Batches,
+        next_slot: &mut u16,
         out: &mut RequestWriter<'_>,
     ) -> Option<ProduceRequest> {
-        let id = self.partitions.ids().find(|id| self.poll_due(cx, *id, node))?;
+        // Partitions take turns, so that a busy one starves no other.
+        let (count, first) = (self.partitions.ids().len(), usize::from(*next_slot));
+        let mut ids =
+            (first..first + count).map(|slot| PartitionId::from_slot((slot % count.max(1)) as u16));
+        let id = ids.find(|id| self.poll_due(cx, *id, node, batches))?;
+        *next_slot = id.slot() + 1;
         let partition = self.partitions.get(id)?;
         let first = partition.next_to_send();
         let (name, index) = (StrBytes(cx.topic_name(partition.topic)), partition.index());
@@ -153,7 +185,7 @@ impl Producer<'_> {
             [compose!(PartitionProduceData { index, records: Nullable(Some(batch)) })];
         let request = compose!(produce::ProduceRequest {
             acks: ACKS_ALL,
-            timeout_ms: REPLICATION_TIMEOUT,
+            timeout_ms: cx.timing.replication_timeout(),
             topic_data: [compose!(TopicProduceData { name, partition_data })],
         });
         out.write(cx, &PRODUCE, request);
@@ -168,6 +200,7 @@ impl Producer<'_> {
             return None;
         }
         partition.in_flight += 1;
+        partition.has_had_turn = true;
         partition.checkpoint.doubt = Doubt::Sent;
         partition.linger_until = None;
         cx.wake(Interest::Status);
@@ -176,10 +209,19 @@ impl Producer<'_> {
 
     /// Returns `true` if a partition has a batch for a broker now. Linger begins once nothing else holds the batch back.
     #[inline(never)]
-    fn poll_due(&mut self, cx: &mut Context<'_>, id: PartitionId, node: NodeId) -> bool {
+    fn poll_due(
+        &mut self,
+        cx: &mut Context<'_>,
+        id: PartitionId,
+        node: NodeId,
+        batches: Batches,
+    ) -> bool {
         let is_durable = self.is_durable();
         let Some(partition) = self.partitions.get_mut(id) else { return false };
-        if !partition.queue.has_unsent() || partition.leader != Some(node) {
+        if !partition.queue.has_unsent()
+            || partition.leader != Some(node)
+            || !batches.include(partition)
+        {
             return false;
         }
         let is_open = match partition.pipeline {

@@ -15,7 +15,7 @@ mod woken;
 
 /// Returns a producer with two partition slots, and the topic `readings`.
 fn start() -> (Producer<'static>, Context<'static>, TopicId) {
-    let mut cx = Context::new(vec![0; 100].into(), vec![Slot::Free].into(), "broker:9092", 1);
+    let mut cx = Context::for_test();
     let settings = ProducerSettings {
         linger: 5,
         batch_size: 100,

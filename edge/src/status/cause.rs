@@ -14,7 +14,7 @@ pub enum Cause {
     Unreachable(ErrorKind),
     /// TLS has failed. The second field is the kind of the transport's error.
     Tls(TlsFault, ErrorKind),
-    /// An entry of the bootstrap list is not a host and a port, such as `kafka-1:9092`.
+    /// An entry of the bootstrap list, or the address that a broker advertises, is not a host of up to 253 bytes and a port.
     InvalidAddress,
     /// The broker has not accepted the connection, or not responded, in time.
     TimedOut,
@@ -47,6 +47,10 @@ pub enum Cause {
     /// The brokers have another cluster id than before. The client takes a new producer id, sends them the records that wait,
     /// and reads each topic from its [`Start`](crate::Start), or from the group's offsets there.
     ClusterReplaced,
+    /// The bootstrap list asks for TLS, as with `SSL://`, and the transport does not encrypt. The client does not connect.
+    TlsRequired,
+    /// The program has named a topic that Kafka does not allow. A name has 1 to 249 ASCII letters, digits, `.`, `_` and `-`.
+    InvalidTopicName,
 }
 
 /// The reason why a store cannot be used.
@@ -77,19 +81,29 @@ pub enum StoreFault {
 pub enum Limit {
     /// The slots for topics: `PARTITIONS`.
     Topics,
-    /// The room for the names of topics: what [`Credentials`](Self::Credentials) leave free.
+    /// The room for the names of topics: what the [`Settings`](Self::Settings) leave of a sixteenth of `N`, and at least half of that.
     TopicNames,
     /// The slots for partitions to produce to: `PARTITIONS`.
     ProducerPartitions,
     /// The slots for partitions to consume: `FOLLOWED`, and at most 256 with a store that has only the required methods.
     ConsumerPartitions,
-    /// The room for the user name and the password: a sixteenth of `N`, less the bootstrap list and the client id.
+    /// The room for a longer user name or password than the client has started with. They share it with the names of topics.
     Credentials,
     /// The buffer for a request: a quarter of `N`, which the connections share.
     RequestBuffer,
     /// The buffer for fetched records, which a classic group also uses in a rebalance:
     /// [`Options::fetch_max_bytes`](crate::Options::fetch_max_bytes).
     FetchBuffer,
+    /// The room for the bootstrap list, the client id, the group id and the credentials: three eighths of `N`, and at most 64 KB.
+    /// The client does not connect.
+    Settings,
+    /// The room for a token or password in its request: the [`RequestBuffer`](Self::RequestBuffer), less the client id and about
+    /// 40 bytes.
+    SaslMessage,
+    /// The room for a broker's SCRAM challenge: 384 bytes.
+    SaslChallenge,
+    /// The room for a member id that is longer than Kafka's. It shares that with the names of topics.
+    MemberId,
 }
 
 /// The reason why TLS has failed.
@@ -113,7 +127,8 @@ impl From<Cause> for Trouble {
     fn from(cause: Cause) -> Self {
         match cause {
             Cause::Unreachable(kind) | Cause::Tls(_, kind) => Self::Unreachable(kind),
-            Cause::InvalidAddress => Self::Address,
+            Cause::InvalidAddress | Cause::TlsRequired => Self::Address,
+            Cause::InvalidTopicName => Self::Refused(ErrorCode::InvalidTopicException),
             Cause::TimedOut => Self::NoAnswer,
             Cause::Disconnected => Self::Disconnected,
             Cause::Refused(error) => Self::Refused(error),
@@ -125,9 +140,15 @@ impl From<Cause> for Trouble {
                 | Limit::ProducerPartitions
                 | Limit::ConsumerPartitions,
             ) => Self::Partitions,
-            Cause::Limit(Limit::Credentials | Limit::RequestBuffer | Limit::FetchBuffer) => {
-                Self::Memory
-            }
+            Cause::Limit(
+                Limit::Credentials
+                | Limit::RequestBuffer
+                | Limit::FetchBuffer
+                | Limit::Settings
+                | Limit::SaslMessage
+                | Limit::SaslChallenge
+                | Limit::MemberId,
+            ) => Self::Memory,
             Cause::Unreadable(kind) => Self::Unreadable(kind),
             Cause::StoreFailed
             | Cause::RecordsLost
@@ -144,8 +165,14 @@ impl fmt::Display for Cause {
         match self {
             Self::Unreachable(kind) => write!(f, "no connection ({kind})"),
             Self::Tls(fault, _) => fault.fmt(f),
-            Self::InvalidAddress => {
-                f.write_str("the address is not a host and a port, such as kafka-1:9092")
+            Self::InvalidAddress => f.write_str(
+                "the address is not a host of up to 253 bytes and a port, such as kafka-1:9092",
+            ),
+            Self::TlsRequired => {
+                f.write_str("the bootstrap list asks for TLS, which is not configured")
+            }
+            Self::InvalidTopicName => {
+                f.write_str("a topic name is not 1 to 249 letters, digits, '.', '_' and '-'")
             }
             Self::TimedOut => f.write_str("timed out"),
             Self::Disconnected => {
@@ -198,6 +225,10 @@ impl fmt::Display for Limit {
             Self::ConsumerPartitions => "slots for partitions to consume",
             Self::Credentials => "memory for the credentials",
             Self::RequestBuffer => "memory for the request",
+            Self::Settings => "memory for the bootstrap list, ids and credentials",
+            Self::SaslMessage => "memory for the request with the token or password",
+            Self::SaslChallenge => "memory for a SASL challenge above 384 bytes",
+            Self::MemberId => "memory for the member id",
             Self::FetchBuffer => "memory in the fetch buffer",
         })
     }

@@ -6,8 +6,8 @@ use crate::status::problems::Scope;
 use core::fmt;
 use kafka_codec::ApiKey;
 
-/// Room for the longest topic name, or the longest host name with a port.
-pub(crate) type Name = heapless::String<260>;
+/// Room for the longest topic name, or the longest host name with a scheme and a port.
+pub(crate) type Name = heapless::String<280>;
 
 /// Something that fails: what the client was doing, where, and why. The client keeps trying by itself.
 ///
@@ -62,9 +62,9 @@ impl Problem {
     /// Returns the activity that fails.
     pub fn activity(&self) -> Activity {
         match self.scope {
-            Scope::Connection(..) => Activity::Connection,
+            Scope::Connection(..) | Scope::Settings => Activity::Connection,
             Scope::Metadata(_) | Scope::Cluster => Activity::Metadata,
-            Scope::ProducerId | Scope::Produce(..) => Activity::Produce,
+            Scope::Send | Scope::ProducerId | Scope::Produce(..) => Activity::Produce,
             Scope::Subscribe | Scope::Assign(_) | Scope::Fetch(..) | Scope::Decode(..) => {
                 Activity::Consume
             }

@@ -5,7 +5,7 @@ use crate::base::time::{NEVER, Time};
 use crate::status::cause::Cause;
 use kafka_codec::ApiKey;
 
-/// The time after which a problem that has not recurred is over. Everything that fails is retried sooner.
+/// The time after which a problem that has not recurred is old.
 const LIFETIME: Time = 5 * 60_000;
 
 /// The current problems, oldest first, and at most one for each [`Scope`].
@@ -28,6 +28,10 @@ pub(crate) enum Scope {
     Connection(Endpoint, Option<ApiKey>),
     /// Refreshing the metadata of a topic.
     Metadata(TopicId),
+    /// Connecting with these settings at all.
+    Settings,
+    /// Sending to a topic with an invalid name.
+    Send,
     /// Getting a producer id.
     ProducerId,
     /// Producing to a partition.
@@ -87,7 +91,8 @@ impl Problems {
         // No retry would bring these back.
         let is_lasting = matches!(
             scope,
-            Scope::Subscribe
+            Scope::Settings
+                | Scope::Subscribe
                 | Scope::Assign(_)
                 | Scope::GroupLeader
                 | Scope::Intake
@@ -100,7 +105,7 @@ impl Problems {
         }
         self.resolve(scope);
         if self.0.is_full() {
-            self.remove(self.0.iter().position(|entry| entry.expires_at != NEVER).unwrap_or(0));
+            self.remove(self.most_dispensable(scope));
         }
         let expires_at = if is_lasting { NEVER } else { now + LIFETIME };
         let _ = self.0.push(Entry { scope, cause, expires_at });
@@ -121,10 +126,21 @@ impl Problems {
         self.0.iter().rev().map(|entry| (entry.scope, entry.cause))
     }
 
-    /// Returns a problem that has expired, or of which `is_over` says so.
-    pub(crate) fn find_ended(&self, now: Time, is_over: impl Fn(Scope) -> bool) -> Option<Scope> {
-        let ended = self.0.iter().find(|entry| now >= entry.expires_at || is_over(entry.scope));
-        ended.map(|entry| entry.scope)
+    /// Returns a problem that `matches`, whose second argument is `true` if the problem is old.
+    pub(crate) fn find(&self, now: Time, matches: impl Fn(Scope, bool) -> bool) -> Option<Scope> {
+        let found = self.0.iter().find(|entry| matches(entry.scope, now >= entry.expires_at));
+        found.map(|entry| entry.scope)
+    }
+
+    /// Returns the problem that makes room for one of `new`: if possible the oldest whose activity and topic another one shares.
+    fn most_dispensable(&self, new: Scope) -> usize {
+        let kind = |scope: Scope| (core::mem::discriminant(&scope), scope.topic());
+        let has_twin = |entry: &Entry| {
+            let mut scopes = self.0.iter().map(|other| other.scope).chain([new]);
+            scopes.any(|other| other != entry.scope && kind(other) == kind(entry.scope))
+        };
+        let twin = self.0.iter().position(has_twin);
+        twin.or(self.0.iter().position(|entry| entry.expires_at != NEVER)).unwrap_or(0)
     }
 
     fn position(&self, scope: Scope) -> Option<usize> {

@@ -42,7 +42,6 @@ fn a_connection_closes_before_its_session_expires() {
         let response =
             SaslAuthenticateResponse { session_lifetime_ms: 100_000, ..Default::default() };
         assert!(script.respond(&request, &response));
-        script.poll();
         script.now = now;
         assert_eq!(script.poll() == Action::Close, closes);
     }

@@ -5,7 +5,6 @@ use crate::base::wakers::Interest;
 use crate::client::Client;
 use crate::client::session::{Action, Session};
 use crate::cluster::address::Address;
-use crate::connection::CONNECT_TIMEOUT;
 use crate::status::cause::Cause;
 use crate::store::Store;
 use crate::store::worker::{SharedClient, catch_up};
@@ -22,8 +21,6 @@ pub(super) const REQUEST_SIZE: usize = 1 << 20;
 
 /// The size up to which requests are collected for one write.
 const COALESCE: usize = 64 << 10;
-
-const IO_TIMEOUT: Duration = Duration::from_millis(CONNECT_TIMEOUT);
 
 /// The time after which a store is tried again if it has failed, or is full.
 const STORE_RETRY: Duration = Duration::from_secs(1);
@@ -181,7 +178,8 @@ impl Shared {
     }
 
     fn add_connection(self: &Arc<Self>, inner: &mut Inner) {
-        let session = Session::new(&inner.client, ConnectionId::new(inner.connections));
+        let mut session = Session::new(&inner.client, ConnectionId::new(inner.connections));
+        session.set_encrypted(self.encrypt.is_some());
         inner.connections += 1;
         let shared = self.clone();
         thread::spawn(move || shared.serve_connection(session));
@@ -195,13 +193,9 @@ impl Shared {
                 Action::Open => self.open(&mut session, &mut buffer).err(),
                 _ => None,
             };
-            let (host, port) = (session.address().host(), session.address().port());
-            match (session.failure(), &error) {
-                (Some(cause), _) => {
-                    log::warn!(target: LOG_TARGET, "{host}:{port}: {cause}")
-                }
-                (None, Some(error)) => log::warn!(target: LOG_TARGET, "{host}:{port}: {error}"),
-                (None, None) => {}
+            if let Some(error) = &error {
+                let (host, port) = (session.address().host(), session.address().port());
+                log::warn!(target: LOG_TARGET, "{host}:{port}: {error}");
             }
             self.with(|client| {
                 session.handle_close(client, self.now(), error.as_ref().map(cause_of))
@@ -211,7 +205,11 @@ impl Shared {
 
     /// Opens a connection, and serves it until it is to be closed.
     fn open(self: &Arc<Self>, session: &mut Session, buffer: &mut [u8]) -> io::Result<()> {
-        let socket = connect(session.address())?;
+        let timeouts = self
+            .with(|client| [client.timing().connect_timeout(), client.timing().write_timeout()]);
+        let [connect_timeout, write_timeout] = timeouts.map(Duration::from_millis);
+        let socket = connect(session.address(), connect_timeout)?;
+        socket.set_write_timeout(Some(write_timeout))?;
         let mut stream: Box<dyn Stream> = match &self.encrypt {
             Some(encrypt) => encrypt(session.address().host(), socket.try_clone()?)?,
             None => Box::new(socket.try_clone()?),
@@ -233,9 +231,8 @@ impl Shared {
             let unix = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
             inner.client.set_unix_time(now, unix.as_millis() as i64);
             // A thread for each broker that has work.
-            let spare = ConnectionId::new(inner.connections);
-            if spare.index() < ConnectionId::COUNT
-                && inner.client.schedule(spare, None).next_broker().is_some()
+            if usize::from(inner.connections) < ConnectionId::COUNT
+                && inner.client.schedule(None).next_broker().is_some()
             {
                 self.add_connection(&mut inner);
             }
@@ -258,7 +255,7 @@ impl Shared {
     ) -> io::Result<()> {
         // The part of `buffer` that has arrived and was not read yet.
         let mut unread = 0..0;
-        let mut timeout = IO_TIMEOUT;
+        let mut timeout = Duration::ZERO;
         loop {
             match self.write(session, stream, buffer)? {
                 Some(Action::Write(_) | Action::Wait(_)) => {}
@@ -310,15 +307,14 @@ impl Shared {
     }
 }
 
-fn connect(address: &Address) -> io::Result<TcpStream> {
+fn connect(address: &Address, timeout: Duration) -> io::Result<TcpStream> {
     let mut result = Err(ErrorKind::AddrNotAvailable.into());
     for address in (address.host(), address.port()).to_socket_addrs()? {
-        result = TcpStream::connect_timeout(&address, IO_TIMEOUT);
+        result = TcpStream::connect_timeout(&address, timeout);
         if let Ok(stream) = &result {
             stream.set_nodelay(true)?;
-            stream.set_write_timeout(Some(IO_TIMEOUT))?;
             // With TLS, the first write also reads.
-            stream.set_read_timeout(Some(IO_TIMEOUT))?;
+            stream.set_read_timeout(Some(timeout))?;
             break;
         }
     }

@@ -214,7 +214,7 @@ impl Producer<'_> {
         }
         let id = self
             .routed_partition(backlog, index)
-            .or_else(|| self.add_routed_partition(cx, backlog, index, record.number));
+            .or_else(|| self.add_routed_partition(backlog, index, record.number));
         let Some(id) = id else {
             let backlog = self.backlogs.get_mut(backlog)?;
             (backlog.cursor, backlog.is_loading, backlog.awaits_slot) =

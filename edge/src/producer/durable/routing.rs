@@ -52,7 +52,6 @@ impl Producer<'_> {
     /// Adds a partition whose first record is at `first`. Returns `None` if the backlog has to wait for a slot.
     pub(super) fn add_routed_partition(
         &mut self,
-        cx: &Context<'_>,
         backlog: BacklogId,
         index: i32,
         first: u64,
@@ -70,7 +69,7 @@ impl Producer<'_> {
             .filter(|_| !self.partitions.values().any(|known| known.is(owner.topic, index)))
         {
             // That saves a Metadata request. The broker does not check this epoch.
-            Some((candidate, leader)) if candidate == index && cx.brokers.contains(leader) => {
+            Some((candidate, leader)) if candidate == index => {
                 (partition.leader, partition.leader_epoch) = (Some(leader), -1)
             }
             _ => partition.is_new = true,
