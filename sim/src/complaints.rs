@@ -1,8 +1,7 @@
 //! Complaints about clients, for faults that a real broker only hints at.
 
-use crate::Time;
-use crate::state::State;
-use kafka_codec::{ApiKey, ErrorCode, Remedy};
+use crate::time::Time;
+use kafka_codec::{ApiKey, ErrorCode, Remedy, Uuid};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -39,37 +38,80 @@ pub enum Reason {
     /// client ids. Requests that it sent before it got the last answer do not count, nor do batches that were too large.
     /// `ApiKey::NONE` with `NetworkException` is about refused connections to the same address.
     NoBackoff(ApiKey, ErrorCode),
-    /// The client left the connection open until the broker closed it.
+    /// The client left the connection open until the broker closed it. Connections that a NAT timeout or an outage of
+    /// the link has severed do not count.
     LeftOpen,
 }
 
-impl State {
-    pub(crate) fn complain(&mut self, id: u64, reason: Reason) {
-        self.complaints.push(Complaint { at: self.now, connection: id, reason });
+/// The complaints so far, and the recent errors that may lead to more.
+#[derive(Debug, Default)]
+pub(crate) struct Complaints {
+    all: Vec<Complaint>,
+    streaks: BTreeMap<Attempt, Streak>,
+}
+
+/// Something that a client may repeat without backoff.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Attempt {
+    Connect { address: String },
+    Request { client_id: String, api: ApiKey, target: Option<Target> },
+}
+
+/// The partition of a request that clients repeat for each partition.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Target {
+    pub(crate) topic: String,
+    pub(crate) topic_id: Uuid,
+    pub(crate) partition: i32,
+}
+
+/// The same error several times in a row.
+#[derive(Debug)]
+struct Streak {
+    error: ErrorCode,
+    count: u32,
+    last_at: Time,
+}
+
+impl Complaints {
+    pub(crate) fn all(&self) -> &[Complaint] {
+        &self.all
     }
 
-    /// Remembers the error of a response, to notice clients that repeat a request without a pause.
-    pub(crate) fn note_error(&mut self, id: u64, request: Request, error: ErrorCode) {
-        let is_early = self.connections.get(&id).is_some_and(|own| own.is_pipelined);
-        if is_early || error.remedy() == Remedy::Split {
+    pub(crate) fn add(&mut self, at: Time, connection: u64, reason: Reason) {
+        self.all.push(Complaint { at, connection, reason });
+    }
+
+    /// Remembers the result of an attempt, to notice clients that retry without backoff.
+    pub(crate) fn note_result(
+        &mut self,
+        now: Time,
+        connection: u64,
+        error: ErrorCode,
+        attempt: impl FnOnce() -> Attempt,
+    ) {
+        self.streaks.retain(|_, streak| now < streak.last_at + PAUSE);
+        if error.remedy() == Remedy::Split || (!error.is_error() && self.streaks.is_empty()) {
             return;
         }
-        let (last, count, at) = self.errors.remove(&request).unwrap_or_default();
-        if error.is_error() {
-            let count = if last == error && self.now < at + PAUSE { count + 1 } else { 1 };
-            if count == 4 {
-                self.complain(id, Reason::NoBackoff(request.1, error));
-            }
-            self.errors.insert(request, (error, count, self.now));
+        let attempt = attempt();
+        let streak = self.streaks.remove(&attempt).filter(|streak| streak.error == error);
+        if !error.is_error() {
+            return;
         }
+        let count = streak.map_or(1, |streak| streak.count + 1);
+        if count == TOLERATED + 1 {
+            let api = match attempt {
+                Attempt::Connect { .. } => ApiKey::NONE,
+                Attempt::Request { api, .. } => api,
+            };
+            self.add(now, connection, Reason::NoBackoff(api, error));
+        }
+        self.streaks.insert(attempt, Streak { error, count, last_at: now });
     }
 }
 
-/// The client, the API and, if the client repeats it for each partition, the partition of a request.
-type Request = (String, ApiKey, String);
-
-/// The last error that each request got, how often in a row, and when.
-pub(crate) type Errors = BTreeMap<Request, (ErrorCode, u32, Time)>;
-
+/// The number of errors in a row that need no pause.
+const TOLERATED: u32 = 3;
 /// The shortest time between two requests that counts as a pause.
 const PAUSE: Time = Time::from_millis(20);

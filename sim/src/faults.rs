@@ -1,7 +1,6 @@
 //! Faults as data: what goes wrong, and at which requests.
 
-use crate::Time;
-use crate::state::State;
+use crate::time::Time;
 use kafka_codec::{ApiKey, ErrorCode};
 use std::time::Duration;
 
@@ -18,7 +17,7 @@ use std::time::Duration;
 pub struct Fault {
     /// The effect on each of these requests.
     pub effect: Effect,
-    /// The duration of a `Delay`, `Crash`, `Restart` or `Lag`. At first, it is 10 seconds.
+    /// The duration of a `Delay`, `Crash`, `Restart` or `Lag`. It defaults to 10 seconds.
     pub lasts: Duration,
     /// The API of the requests that the fault meets, or `None` for all.
     pub api: Option<ApiKey>,
@@ -122,12 +121,31 @@ impl Fault {
     }
 }
 
-impl State {
-    /// Returns the effect of the fault that meets a request, and when it ends.
-    pub(crate) fn next_fault(&mut self, api: ApiKey, node: i32) -> Option<(Effect, Time)> {
+/// The planned faults, in the order of their priority.
+#[derive(Debug, Default)]
+pub(crate) struct Faults(Vec<Fault>);
+
+/// A fault that happens.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Hit {
+    pub(crate) effect: Effect,
+    pub(crate) until: Time,
+}
+
+impl Faults {
+    pub(crate) fn plan(&mut self, faults: impl IntoIterator<Item = Fault>) {
+        self.0.extend(faults);
+    }
+
+    pub(crate) fn planned(&self) -> &[Fault] {
+        &self.0
+    }
+
+    /// Counts a request, and returns the fault that meets it.
+    pub(crate) fn hit(&mut self, api: ApiKey, node: i32, now: Time) -> Option<Hit> {
         let has_records = matches!(api, ApiKey::PRODUCE | ApiKey::FETCH);
         let mut met = None;
-        for fault in &mut self.faults {
+        for fault in &mut self.0 {
             let is_met = fault.count > 0
                 && fault.api.is_none_or(|wanted| wanted == api)
                 && fault.node.is_none_or(|wanted| wanted == node)
@@ -136,7 +154,7 @@ impl State {
                 fault.skip -= 1;
             } else if is_met && met.is_none() {
                 fault.count -= 1;
-                met = Some((fault.effect, self.now.saturating_add(fault.lasts)));
+                met = Some(Hit { effect: fault.effect, until: now.saturating_add(fault.lasts) });
             }
         }
         met

@@ -39,40 +39,36 @@ macro_rules! new { ($type:ident { $($fields:tt)* }) => {
     $type { $($fields)*, ..Default::default() }
 } }
 
-mod classic;
+mod acls;
+mod apis;
+mod brokers;
 mod cluster;
 mod complaints;
 mod connection;
-mod consumer;
+mod error;
 mod faults;
-mod log;
-mod partition;
+mod fetch_sessions;
+mod groups;
+mod network;
 mod requests;
+mod sasl;
 mod serve;
+mod service;
 mod settings;
+mod simulation;
 mod state;
 mod stream;
-mod topic;
+mod time;
+mod topics;
+mod traffic;
 
 pub use cluster::Cluster;
 pub use complaints::{Complaint, Reason};
 pub use faults::{Effect, Fault};
+pub use network::Link;
 pub use serve::serve;
+pub use service::Service;
 pub use settings::{Release, Settings};
 pub use stream::Stream;
-
-/// The time since the cluster was created.
-type Time = std::time::Duration;
-
-/// The result of a step that can fail with an error of Kafka.
-type Result<T = (), E = kafka_codec::ErrorCode> = std::result::Result<T, E>;
-
-/// Returns an error unless a condition holds.
-fn ensure(holds: bool, error: kafka_codec::ErrorCode) -> Result {
-    if holds { Ok(()) } else { Err(error) }
-}
-
-/// Converts a timeout from a request. It becomes at least 1 ms, because events have to be in the future.
-fn millis(time: i32) -> Time {
-    Time::from_millis(time.max(1) as u64)
-}
+pub use topics::Record;
+pub use traffic::Traffic;

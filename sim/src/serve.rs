@@ -25,7 +25,9 @@ type Client = (TcpStream, Stream, Vec<u8>);
 /// If a port is not free. Otherwise, this never returns.
 pub fn serve(settings: Settings) -> io::Result<Infallible> {
     let mut listeners = Vec::new();
-    for (port, node) in (settings.port..).zip(settings.nodes()) {
+    for (port, node) in
+        (settings.port..).zip((i32::from(settings.first_node)..).take(settings.brokers.into()))
+    {
         let address = format!("127.0.0.1:{port}");
         let listener = TcpListener::bind(&address)?;
         listener.set_nonblocking(true)?;

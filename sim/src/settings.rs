@@ -1,6 +1,5 @@
 //! The settings of a cluster.
 
-use std::ops::Range;
 use std::time::Duration;
 
 /// A release of Kafka whose behavior a cluster has.
@@ -41,19 +40,6 @@ pub struct Settings {
     pub begins_at: i64,
     /// Names and passwords, by default none. If there are any, clients have to log in with SASL/PLAIN.
     pub users: Vec<(String, String)>,
-}
-
-impl Settings {
-    /// Returns the host name and the port of a broker.
-    pub(crate) fn address(&self, node: i32) -> (&str, i32) {
-        (&self.host, i32::from(self.port) + node - i32::from(self.first_node))
-    }
-
-    /// Returns the ids of the brokers.
-    pub(crate) fn nodes(&self) -> Range<i32> {
-        let first = i32::from(self.first_node);
-        first..first + i32::from(self.brokers)
-    }
 }
 
 /// Three brokers of Kafka 4.4 with the addresses `localhost:9092` to `localhost:9094`.

@@ -1,81 +1,70 @@
-//! The state of a cluster: its brokers and topics, and what happens as time passes.
+//! The parts of a cluster that requests work on, and the operations that span several of them.
 
-use crate::classic::Classic;
-use crate::complaints::Errors;
-use crate::connection::Connection;
-use crate::consumer::Consumer;
-use crate::requests::Sessions;
-use crate::topic::Topics;
-use crate::{Complaint, Effect, Fault, Settings, Time};
-use kafka_codec::ApiKey;
-use std::collections::BTreeMap;
+use crate::acls::{Acls, Operation};
+use crate::apis::Apis;
+use crate::brokers::Brokers;
+use crate::complaints::Complaints;
+use crate::error::Result;
+use crate::faults::{Effect, Hit};
+use crate::fetch_sessions::Sessions;
+use crate::groups::Groups;
+use crate::sasl::Sasl;
+use crate::settings::Settings;
+use crate::time::{Clock, Time};
+use crate::topics::{Key, RECORD_OVERHEAD, Topic, TopicConfig, Topics, place};
+use kafka_codec::Uuid;
+use kafka_codec::api::create_topics::CreatableTopic;
+use kafka_codec::record::{BATCH_HEADER_LEN, BatchOptions, Record, RecordBatch, encode_batch};
 
-/// The time until the others notice that a broker has crashed (`broker.session.timeout.ms`).
-const BROKER_SESSION: Time = Time::from_secs(9);
-/// The age of its newest timestamp at which brokers forget a producer (`producer.id.expiration.ms`).
-const PRODUCER_EXPIRATION_MS: i64 = 86_400_000;
-/// The interval in which brokers look for such producers (`producer.id.expiration.check.interval.ms`).
-const EXPIRY_INTERVAL: Time = Time::from_secs(600);
+/// The interval in which brokers look for expired producers (`producer.id.expiration.check.interval.ms`).
+const EXPIRY_INTERVAL_SECS: u64 = 600;
 
-#[derive(Clone, Debug, Default)]
+/// The parts of a cluster. Each keeps its own data private, and none refers back to this structure.
+#[derive(Debug)]
 pub(crate) struct State {
-    pub(crate) settings: Settings,
-    pub(crate) cluster_id: String,
-    pub(crate) disabled_apis: Vec<ApiKey>,
-    pub(crate) now: Time,
-    pub(crate) brokers: Vec<Broker>,
+    pub(crate) apis: Apis,
+    pub(crate) acls: Acls,
+    pub(crate) sasl: Sasl,
+    pub(crate) brokers: Brokers,
     pub(crate) topics: Topics,
-    pub(crate) groups: BTreeMap<String, Group>,
+    pub(crate) groups: Groups,
     pub(crate) sessions: Sessions,
-    pub(crate) connections: BTreeMap<u64, Connection>,
+    pub(crate) complaints: Complaints,
+    settings: Settings,
+    cluster_id: String,
+    clock: Clock,
     /// The newest id of a connection, producer, topic or member.
     last_id: u64,
-    pub(crate) faults: Vec<Fault>,
-    pub(crate) complaints: Vec<Complaint>,
-    pub(crate) errors: Errors,
-}
-
-/// A group of consumers, which has members of one protocol only.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Group {
-    pub(crate) classic: Classic,
-    /// The members of the protocol of KIP-848.
-    pub(crate) consumer: Consumer,
-    /// The committed offsets, by topic and partition. Each has its leader epoch and metadata.
-    pub(crate) offsets: BTreeMap<(String, i32), (i64, i32, String)>,
-}
-
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Broker {
-    pub(crate) node: i32,
-    /// The time at which the others notice that the broker has crashed.
-    noticed_at: Option<Time>,
-    /// The time at which the broker starts again, if it is down.
-    starts_at: Option<Time>,
-    /// The time until which records are neither copied to this broker nor from it.
-    lags_until: Time,
-}
-
-impl Broker {
-    pub(crate) const fn is_down(&self) -> bool {
-        self.starts_at.is_some()
-    }
-
-    /// Returns `true` if Metadata lists the broker. It does so for some time after a crash.
-    pub(crate) const fn is_listed(&self) -> bool {
-        !self.is_down() || self.noticed_at.is_some()
-    }
-
-    /// Returns `true` if records are copied to this broker and from it.
-    pub(crate) fn replicates(&self, now: Time) -> bool {
-        !self.is_down() && now >= self.lags_until
-    }
 }
 
 impl State {
     pub(crate) fn new(settings: Settings) -> Self {
-        let brokers = settings.nodes().map(|node| new!(Broker { node }));
-        new!(Self { brokers: brokers.collect(), settings, cluster_id: "kafka-sim".into() })
+        Self {
+            apis: Apis::new(settings.release),
+            acls: Acls::default(),
+            sasl: Sasl::new(&settings.users),
+            brokers: Brokers::new(&settings),
+            topics: Topics::default(),
+            groups: Groups::default(),
+            sessions: Sessions::default(),
+            complaints: Complaints::default(),
+            cluster_id: "kafka-sim".into(),
+            clock: Clock::new(settings.begins_at),
+            last_id: 0,
+            settings,
+        }
+    }
+
+    pub(crate) const fn settings(&self) -> &Settings {
+        &self.settings
+    }
+
+    pub(crate) fn cluster_id(&self) -> &str {
+        &self.cluster_id
+    }
+
+    pub(crate) fn set_cluster_id(&mut self, id: &str) {
+        self.cluster_id = id.into();
     }
 
     pub(crate) const fn next_id(&mut self) -> u64 {
@@ -83,98 +72,108 @@ impl State {
         self.last_id
     }
 
-    pub(crate) const fn timestamp(&self) -> i64 {
-        self.settings.begins_at + self.now.as_millis() as i64
+    pub(crate) const fn clock(&self) -> &Clock {
+        &self.clock
     }
 
-    pub(crate) fn advance(&mut self, time: Time) {
-        let end = self.now + time;
-        while self.next_event() <= end {
-            self.now = self.next_event();
-            self.tick();
+    pub(crate) const fn now(&self) -> Time {
+        self.clock.now()
+    }
+
+    /// Sets the clock to a time that is not after the next event.
+    pub(crate) fn advance_to(&mut self, time: Time) {
+        // Between two events, the last check for expired producers has the effect of all of them.
+        if time >= self.next_expiry_check() {
+            let check = Time::from_secs(time.as_secs() - time.as_secs() % EXPIRY_INTERVAL_SECS);
+            let oldest = self.clock.timestamp_at(check) - self.apis.producer_expiration_ms();
+            self.topics.expire_producers(oldest);
         }
-        self.now = end;
+        self.clock.advance_to(time);
     }
 
-    pub(crate) fn next_event(&self) -> Time {
-        let brokers = self.brokers.iter().flat_map(|broker| {
-            [broker.noticed_at, broker.starts_at, Some(broker.lags_until)].into_iter().flatten()
-        });
-        let events = brokers.chain(self.connections.values().flat_map(Connection::events));
-        // Everything else is checked once a second, such as the sessions of groups.
-        let next_second = Time::from_secs(self.now.as_secs() + 1);
-        events.filter(|time| *time > self.now).fold(next_second, Time::min)
+    pub(crate) const fn next_expiry_check(&self) -> Time {
+        Time::from_secs((self.now().as_secs() + 1).next_multiple_of(EXPIRY_INTERVAL_SECS))
     }
 
-    /// Processes the events that are due.
-    fn tick(&mut self) {
-        let now = self.now;
+    /// Returns the next time at which [`tick`](Self::tick) has work.
+    pub(crate) fn next_event(&self) -> Option<Time> {
+        let deadline =
+            if self.topics.needs_update() { Some(self.now()) } else { self.groups.deadline() };
+        let check = deadline.map(|time| self.clock.next_check(time));
+        check.into_iter().chain(self.brokers.next_event()).min()
+    }
+
+    /// Processes the events that are due. Returns `true` if there were any.
+    pub(crate) fn tick(&mut self) -> bool {
+        let now = self.now();
         let is_due = |time: Option<Time>| time.is_some_and(|time| time <= now);
-        for broker in &mut self.brokers {
-            // The others also notice a crash when the broker is back.
-            if is_due(broker.noticed_at) || is_due(broker.starts_at) {
-                broker.noticed_at = None;
+        let partitions_change = is_due(self.brokers.next_event()) || self.topics.needs_update();
+        if partitions_change {
+            self.brokers.expire(now);
+            self.topics.update(&self.brokers);
+            if self.brokers.start_due(now) {
+                self.topics.recover(&self.brokers);
             }
         }
-        self.update_partitions();
-        for broker in self.brokers.iter_mut().filter(|broker| is_due(broker.starts_at)) {
-            *broker = new!(Broker { node: broker.node });
-            let without_leader = self.topics.partitions_mut().filter(|own| own.leader.is_none());
-            without_leader.for_each(|own| own.producers.restart());
+        let groups_change = is_due(self.groups.deadline());
+        if groups_change {
+            self.groups.tick(now);
         }
-        if now.as_nanos().is_multiple_of(EXPIRY_INTERVAL.as_nanos()) {
-            let oldest = self.timestamp() - PRODUCER_EXPIRATION_MS;
-            self.topics.partitions_mut().for_each(|own| own.producers.expire(oldest));
-        }
-        for group in self.groups.values_mut() {
-            group.classic.tick(now);
-            group.consumer.tick(now);
-        }
-        self.update_partitions();
-        self.settle();
+        partitions_change || groups_change
     }
 
-    /// Processes new requests, and those that wait, until only requests are left that have to wait.
-    pub(crate) fn settle(&mut self) {
-        let mut has_new = true;
-        while std::mem::take(&mut has_new) {
-            for id in self.connections.keys().copied().collect::<Vec<_>>() {
-                has_new |= self.serve(id);
-            }
-        }
-    }
-
-    fn update_partitions(&mut self) {
-        for topic in self.topics.0.values_mut() {
-            for partition in &mut topic.partitions {
-                partition.update(self.now, topic.config.min_in_sync, &self.brokers);
-            }
-        }
-    }
-
-    /// Applies the effect of a fault to a broker, until `end`.
-    pub(crate) fn strike(&mut self, node: i32, effect: Effect, end: Time) {
-        let now = self.now;
+    /// Applies a fault to a broker and its partitions.
+    pub(crate) fn strike(&mut self, node: i32, fault: Hit) {
+        self.brokers.assert_contains(node);
+        let now = self.now();
         // The end has to be an event in the future.
-        let end = end.max(now + Time::from_nanos(1));
-        let broker = self.brokers.iter_mut().find(|own| own.node == node);
-        let broker = broker.expect("the cluster has the broker");
-        match effect {
-            Effect::Crash | Effect::Restart => {
-                let is_sudden = effect == Effect::Crash && !broker.is_down();
-                broker.noticed_at = is_sudden.then_some(now + BROKER_SESSION);
-                broker.starts_at = Some(end);
-                let connections = self.connections.values_mut();
-                connections.filter(|own| own.node == node).for_each(Connection::cut);
-            }
-            Effect::Lag => broker.lags_until = end,
-            Effect::MoveLeaders => {
-                let partitions = self.topics.partitions_mut();
-                let own = partitions.filter(|partition| partition.leader == Some(node));
-                own.for_each(|partition| partition.elect(node, &self.brokers));
-            }
-            _ => panic!("{effect:?} needs a request"),
+        let until = fault.until.max(now + Time::from_nanos(1));
+        match fault.effect {
+            Effect::Crash => self.brokers.crash(node, now, until),
+            Effect::Restart => self.brokers.shut_down(node, until),
+            Effect::Lag => self.brokers.lag(node, until),
+            Effect::MoveLeaders => self.topics.move_leaders(node, &self.brokers),
+            effect => panic!("{effect:?} needs a request"),
         }
-        self.update_partitions();
+        self.topics.update(&self.brokers);
+    }
+
+    /// Returns the topic that a request describes, without adding it to the cluster.
+    pub(crate) fn prepare_topic(&mut self, request: &CreatableTopic) -> Result<Topic> {
+        self.topics.check_new_name(request.name)?;
+        let mut config = TopicConfig::new(self.settings.min_in_sync);
+        request.configs.iter().try_for_each(|setting| config.set(setting.name, setting.value))?;
+        let replicas = place(request, &self.settings, &self.brokers)?;
+        // Like Kafka's ids, it looks random, but the same run always gives the same one.
+        let id = Uuid(fastrand::Rng::with_seed(self.next_id()).u128(1..).to_be_bytes());
+        Ok(Topic::new(request.name, id, config, &replicas))
+    }
+
+    pub(crate) fn create_topic(&mut self, request: &CreatableTopic) -> Result {
+        self.prepare_topic(request).map(|topic| self.topics.insert(topic))
+    }
+
+    /// Appends a batch of one record that no client has sent.
+    pub(crate) fn append(
+        &mut self,
+        topic: &str,
+        index: i32,
+        options: BatchOptions,
+        key: Option<&[u8]>,
+        value: &[u8],
+    ) {
+        let timestamp = self.clock.timestamp();
+        let record = new!(Record { timestamp, key, value: Some(value) });
+        let mut bytes = vec![0; BATCH_HEADER_LEN + RECORD_OVERHEAD + record.packed_len()];
+        let len = encode_batch(options, [record], &mut bytes).expect("has room");
+        let batch = RecordBatch::decode(&bytes[..len]).expect("was just encoded");
+        self.topics.append(topic, index, &batch, timestamp, &self.brokers);
+    }
+
+    /// Returns a topic if the ACLs allow `operation` on it. A denial does not reveal whether the name exists.
+    pub(crate) fn authorized(&self, operation: Operation, by_id: bool, key: Key) -> Result<&Topic> {
+        let topic = self.topics.find(by_id, key);
+        self.acls.check(operation, topic.map_or(key.name, Topic::name))?;
+        topic
     }
 }

@@ -1,20 +1,30 @@
 //! Connections for clients.
 
-use crate::Cluster;
-use crate::connection::Status;
+use crate::simulation::Simulation;
+use std::cell::RefCell;
 use std::io::{Error, ErrorKind, Read, Result, Write};
+use std::rc::Rc;
 use std::time::Duration;
 
 /// A connection to a broker, used like a `TcpStream` or with the traits of `embedded-io`. Dropping it closes it.
 #[derive(Debug)]
 pub struct Stream {
-    pub(crate) cluster: Cluster,
-    pub(crate) id: u64,
-    pub(crate) timeout: Duration,
+    simulation: Rc<RefCell<Simulation>>,
+    id: u64,
+    timeout: Duration,
 }
 
 impl Stream {
-    /// Sets the time after which a read fails with [`ErrorKind::TimedOut`], at first a minute. With zero, none waits.
+    pub(crate) const fn new(simulation: Rc<RefCell<Simulation>>, id: u64) -> Self {
+        Self { simulation, id, timeout: Duration::from_secs(60) }
+    }
+
+    /// Returns `true` if a read would not wait, because bytes or the end of the connection have arrived.
+    pub fn is_readable(&self) -> bool {
+        self.simulation.borrow().is_readable(self.id)
+    }
+
+    /// Sets the time after which a read fails with [`ErrorKind::TimedOut`], by default a minute. With zero, none waits.
     pub const fn set_read_timeout(&mut self, timeout: Duration) {
         self.timeout = timeout;
     }
@@ -27,23 +37,22 @@ impl Stream {
 
 impl Read for Stream {
     fn read(&mut self, buffer: &mut [u8]) -> Result<usize> {
-        let mut cluster = self.cluster.0.borrow_mut();
-        let end = cluster.now + self.timeout;
+        let mut simulation = self.simulation.borrow_mut();
+        let end = simulation.now() + self.timeout;
         loop {
-            if let Some(len) = cluster.receive(self.id, buffer) {
+            if let Some(len) = simulation.receive(self.id, buffer) {
                 return Ok(len);
-            } else if cluster.now >= end {
+            } else if simulation.now() >= end {
                 return Err(ErrorKind::TimedOut.into());
             }
-            let wait = cluster.next_event().min(end) - cluster.now;
-            cluster.advance(wait);
+            simulation.step(end);
         }
     }
 }
 
 impl Write for Stream {
     fn write(&mut self, buffer: &[u8]) -> Result<usize> {
-        self.cluster.0.borrow_mut().send(self.id, buffer);
+        self.simulation.borrow_mut().send(self.id, buffer);
         Ok(buffer.len())
     }
 
@@ -54,9 +63,7 @@ impl Write for Stream {
 
 impl Drop for Stream {
     fn drop(&mut self) {
-        let mut cluster = self.cluster.0.borrow_mut();
-        cluster.connection(self.id).status = Status::ClosedByClient;
-        cluster.serve(self.id);
+        self.simulation.borrow_mut().disconnect(self.id);
     }
 }
 

@@ -1,8 +1,10 @@
 //! The members of a group of the new protocol, who rebalance with heartbeats (KIP-848).
 
-use crate::topic::Topics;
-use crate::{Result, Time, ensure};
+use crate::error::{Result, ensure};
+use crate::time::Time;
+use crate::topics::Topics;
 use kafka_codec::ErrorCode;
+use kafka_codec::Uuid;
 use kafka_codec::api::consumer_group_heartbeat::ConsumerGroupHeartbeatRequest as Request;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +17,7 @@ const LEAVES: i32 = -1;
 const LEAVES_FOR_NOW: i32 = -2;
 
 /// Partitions, as topic ids and indexes.
-pub(crate) type Parts = BTreeSet<([u8; 16], i32)>;
+pub(crate) type Parts = BTreeSet<(Uuid, i32)>;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Consumer {
@@ -43,8 +45,15 @@ struct Member {
     expires: Time,
 }
 
+/// The result of a heartbeat.
+pub(crate) struct Membership {
+    pub(crate) epoch: i32,
+    /// The partitions of the member, if the response has to contain them.
+    pub(crate) assignment: Option<Parts>,
+}
+
 /// Checks what can be checked without the group.
-pub(crate) fn check(request: &Request) -> Result {
+pub(crate) fn check_heartbeat(request: &Request) -> Result {
     let is_valid = match request.member_epoch {
         JOINS => {
             request.rebalance_timeout_ms != -1
@@ -66,22 +75,22 @@ impl Consumer {
         self.members.is_empty()
     }
 
-    /// Processes a heartbeat. Returns the epoch of the member, and its partitions if the response has to contain them.
+    /// Processes a heartbeat.
     pub(crate) fn heartbeat(
         &mut self,
         request: &Request,
         topics: &Topics,
         now: Time,
-    ) -> Result<(i32, Option<Parts>)> {
+    ) -> Result<Membership> {
         let (id, epoch) = (request.member_id, request.member_epoch);
         // A group without an epoch has never had members of this protocol.
         ensure(epoch == JOINS || self.epoch > 0, ErrorCode::GroupIdNotFound)?;
         if epoch < JOINS {
-            return self.leave(request).map(|()| (epoch, None));
+            return self.leave(request).map(|()| Membership { epoch, assignment: None });
         }
         let owned = request.topic_partitions.map(|topics| {
             let parts = topics.iter().flat_map(|topic| {
-                topic.partitions.into_iter().map(move |index| (topic.topic_id.0, index))
+                topic.partitions.into_iter().map(move |index| (topic.topic_id, index))
             });
             parts.collect::<Parts>()
         });
@@ -96,8 +105,8 @@ impl Consumer {
 
         let names = self.members.values().flat_map(|member| &member.topics);
         let found = names.filter_map(|name| {
-            let topic = topics.0.get(name)?;
-            let parts = (0..topic.partitions.len() as i32).map(|index| (topic.id.0, index));
+            let topic = topics.get(name).ok()?;
+            let parts = (0..topic.partitions().len() as i32).map(|index| (topic.id(), index));
             Some((name.clone(), parts.collect()))
         });
         let found = found.collect();
@@ -117,7 +126,7 @@ impl Consumer {
             && request.subscribed_topic_names.is_some()
             && owned.is_some();
         let tells = epoch == JOINS || is_full || member.assigned != before;
-        Ok((member.epoch, tells.then(|| member.assigned.clone())))
+        Ok(Membership { epoch: member.epoch, assignment: tells.then(|| member.assigned.clone()) })
     }
 
     /// Returns the member that sent a heartbeat, which may be a new one.
@@ -190,7 +199,7 @@ impl Consumer {
             member.assigned = &member.assigned & &member.target;
         }
         if member.revoked.is_empty() || has_given_up(&member.revoked) {
-            let is_free = |part: &&([u8; 16], i32)| {
+            let is_free = |part: &&(Uuid, i32)| {
                 let mut others = self.members.values();
                 others.all(|own| !own.assigned.contains(*part) && !own.revoked.contains(*part))
             };
@@ -210,6 +219,11 @@ impl Consumer {
         }
         let member = self.members.get(id).ok_or(ErrorCode::UnknownMemberId)?;
         ensure(member.epoch == epoch, ErrorCode::StaleMemberEpoch)
+    }
+
+    /// Returns the first time at which a session ends.
+    pub(super) fn deadline(&self) -> Option<Time> {
+        self.members.values().map(|member| member.expires).min()
     }
 
     /// Removes members whose session is over.

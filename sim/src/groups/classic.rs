@@ -1,6 +1,7 @@
 //! The members of a classic group, who rebalance with JoinGroup and SyncGroup.
 
-use crate::{Result, Time, ensure, millis};
+use crate::error::{Result, ensure};
+use crate::time::{Time, millis};
 use kafka_codec::ErrorCode;
 use kafka_codec::api::join_group::JoinGroupRequest;
 use kafka_codec::api::sync_group::SyncGroupRequest;
@@ -8,20 +9,28 @@ use std::collections::BTreeMap;
 use std::mem::replace;
 
 /// The id and the instance id by which a request names a member.
-pub(crate) type Name<'a> = (&'a str, Option<&'a str>);
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Name<'a> {
+    pub(crate) id: &'a str,
+    pub(crate) instance_id: Option<&'a str>,
+}
 
-/// The id of a member that has joined, and its old id if it was the leader before a restart and still is.
-pub(crate) type Joined = (String, Option<String>);
+/// A member that has joined.
+pub(crate) struct Joined {
+    pub(crate) id: String,
+    /// Its old id, if it was the leader before a restart and still is.
+    pub(crate) old_leader: Option<String>,
+}
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Classic {
     phase: Phase,
-    pub(crate) generation: i32,
-    pub(crate) protocol_type: Option<String>,
-    pub(crate) protocol: Option<String>,
+    generation: i32,
+    protocol_type: Option<String>,
+    protocol: Option<String>,
     /// The id of the member that assigns the partitions.
-    pub(crate) leader: String,
-    pub(crate) members: Vec<Member>,
+    leader: String,
+    members: Vec<Member>,
     /// The ids that clients have received but not joined with yet, and the times at which they expire.
     pending: BTreeMap<String, Time>,
     /// The time by which members have to join or sync.
@@ -41,8 +50,8 @@ enum Phase {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Member {
-    pub(crate) id: String,
-    pub(crate) instance_id: Option<String>,
+    id: String,
+    instance_id: Option<String>,
     /// The names of the protocols that the member supports, each with its metadata.
     protocols: Vec<(String, Vec<u8>)>,
     session_timeout: Time,
@@ -56,6 +65,14 @@ pub(crate) struct Member {
 }
 
 impl Member {
+    pub(crate) fn id(&self) -> &str {
+        &self.id
+    }
+
+    pub(crate) fn instance_id(&self) -> Option<&str> {
+        self.instance_id.as_deref()
+    }
+
     pub(crate) fn metadata(&self, protocol: &str) -> Option<&[u8]> {
         let own = self.protocols.iter().find(|(name, _)| name == protocol);
         own.map(|(_, metadata)| &**metadata)
@@ -68,6 +85,26 @@ impl Member {
 }
 
 impl Classic {
+    pub(crate) fn generation(&self) -> i32 {
+        self.generation
+    }
+
+    pub(crate) fn protocol_type(&self) -> Option<&str> {
+        self.protocol_type.as_deref()
+    }
+
+    pub(crate) fn protocol(&self) -> Option<&str> {
+        self.protocol.as_deref()
+    }
+
+    pub(crate) fn leader(&self) -> &str {
+        &self.leader
+    }
+
+    pub(crate) fn members(&self) -> &[Member] {
+        &self.members
+    }
+
     /// Adds or updates a member. Its id becomes `new_id` if it had none.
     pub(crate) fn join(
         &mut self,
@@ -96,7 +133,7 @@ impl Classic {
             self.members.push(Member::default());
         }
         let newest = self.members.len().checked_sub(1).filter(|_| is_new);
-        let index = holder.or(newest).map_or_else(|| self.find((id, instance_id)), Ok)?;
+        let index = holder.or(newest).map_or_else(|| self.find(Name { id, instance_id }), Ok)?;
         let protocols = request.protocols.iter();
         let id = if id.is_empty() { new_id } else { id };
         let member = Member {
@@ -128,7 +165,8 @@ impl Classic {
             self.members[index].has_joined = true;
             self.rebalance(now);
         }
-        Ok((id.into(), (holder.is_some() && was_leader && is_settled).then_some(old.id)))
+        let old_leader = (holder.is_some() && was_leader && is_settled).then_some(old.id);
+        Ok(Joined { id: id.into(), old_leader })
     }
 
     /// Returns the index of the member with this instance id.
@@ -138,7 +176,7 @@ impl Classic {
     }
 
     /// Returns the index of a member, or an error if its id and its instance id do not belong together.
-    fn find(&self, (id, instance_id): Name) -> Result<usize> {
+    fn find(&self, Name { id, instance_id }: Name) -> Result<usize> {
         let index = self.members.iter().position(|member| member.id == id);
         match self.holder(instance_id) {
             None if instance_id.is_some() => Err(ErrorCode::UnknownMemberId),
@@ -207,7 +245,8 @@ impl Classic {
 
     /// Returns the assignment of a member, or `None` as long as the leader has not sent it.
     pub(crate) fn sync(&mut self, request: &SyncGroupRequest, now: Time) -> Result<Option<&[u8]>> {
-        let index = self.find((request.member_id, request.group_instance_id))?;
+        let index =
+            self.find(Name { id: request.member_id, instance_id: request.group_instance_id })?;
         let is_right =
             |own: &Option<String>, named: Option<&str>| named.is_none() || own.as_deref() == named;
         ensure(request.generation_id == self.generation, ErrorCode::IllegalGeneration)?;
@@ -250,14 +289,21 @@ impl Classic {
 
     /// Removes a member. Its name can be an id, an instance id or both.
     pub(crate) fn leave(&mut self, name: Name, now: Time) -> Result {
-        if self.pending.remove(name.0).is_none() {
-            let holder = self.holder(name.1).filter(|_| name.0.is_empty());
+        if self.pending.remove(name.id).is_none() {
+            let holder = self.holder(name.instance_id).filter(|_| name.id.is_empty());
             self.members.remove(holder.map_or_else(|| self.find(name), Ok)?);
         }
         if self.phase != Phase::Empty {
             self.rebalance(now);
         }
         Ok(())
+    }
+
+    /// Returns the first time at which a phase or a session ends.
+    pub(super) fn deadline(&self) -> Option<Time> {
+        let sessions = self.members.iter().filter(|member| !member.is_waiting(self.phase));
+        let sessions = sessions.map(|member| member.expires);
+        sessions.chain(self.pending.values().copied()).chain(self.deadline).min()
     }
 
     /// Ends phases and sessions whose time is over.

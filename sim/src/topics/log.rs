@@ -1,22 +1,41 @@
 //! The records of a partition, as the batches that producers sent.
 
+use super::record::Record as StoredRecord;
 use kafka_codec::Result;
 use kafka_codec::record::*;
 use std::collections::BTreeMap;
+
+/// The maximum size of a record's length, attributes, timestamp and offset.
+pub(crate) const RECORD_OVERHEAD: usize = 21;
 
 /// The batches of a partition, one after another, as Fetch responses contain them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Log {
     /// The offset of the first record that was not deleted.
-    pub(crate) start: i64,
+    start: i64,
     bytes: Vec<u8>,
     /// The header of each batch, and its byte offset.
     batches: Vec<(BatchHeader, usize)>,
     /// The headers of the batches that compaction has removed.
-    pub(crate) compacted: Vec<BatchHeader>,
+    compacted: Vec<BatchHeader>,
 }
 
 impl Log {
+    pub(crate) const fn start(&self) -> i64 {
+        self.start
+    }
+
+    pub(super) fn delete_before(&mut self, offset: i64) {
+        self.start = self.start.max(offset);
+    }
+
+    /// Returns the newest stored batch of the producer of `batch` in its epoch, even if compaction has removed it.
+    pub(crate) fn newest_of_producer(&self, batch: &BatchHeader) -> Option<&BatchHeader> {
+        let producer = |batch: &BatchHeader| (batch.producer_id, batch.producer_epoch);
+        let stored = self.headers().chain(&self.compacted);
+        stored.filter(|old| producer(old) == producer(batch)).max_by_key(|old| old.base_offset)
+    }
+
     /// Returns the offset of the next record.
     pub(crate) fn end(&self) -> i64 {
         self.batches.last().map_or(0, |(batch, _)| batch.last_offset() + 1)
@@ -44,6 +63,9 @@ impl Log {
         let keep = self.index_of(end);
         self.bytes.truncate(self.position(keep));
         self.batches.truncate(keep);
+        let end = self.end();
+        self.start = self.start.min(end);
+        self.compacted.retain(|batch| batch.base_offset < end);
     }
 
     /// Keeps only the newest record of each key before the offset `end`. A batch that loses all its records is removed,
@@ -54,7 +76,7 @@ impl Log {
         let batches: Vec<_> = self.batches.drain(..).map(decode).collect();
         let mut newest = BTreeMap::new();
         for batch in &batches[..count] {
-            records(batch, |record| {
+            for_each_record(batch, |record| {
                 newest.extend(record.key.map(|key| (key.to_vec(), record.offset)))
             })
             .expect("was checked");
@@ -74,9 +96,8 @@ impl Log {
         }
     }
 
-    /// Returns the headers of the batches from the offset `from` on.
-    pub(crate) fn headers_from(&self, from: i64) -> impl Iterator<Item = &BatchHeader> {
-        self.batches[self.index_of(from)..].iter().map(|(header, _)| header)
+    pub(super) fn headers(&self) -> impl Iterator<Item = &BatchHeader> {
+        self.batches.iter().map(|(header, _)| header)
     }
 
     /// Returns up to `max` bytes from the batch with the record at `from`, but nothing from the offset `until` on.
@@ -92,32 +113,25 @@ impl Log {
         }
     }
 
-    /// Returns the leader epoch of the record at `offset`, or -1 if there is none.
-    pub(crate) fn epoch_at(&self, offset: i64) -> i32 {
-        self.headers_from(offset).next().map_or(-1, |batch| batch.partition_leader_epoch)
-    }
-
-    /// Returns the offset after the last record of an epoch.
-    pub(crate) fn end_of_epoch(&self, epoch: i32) -> i64 {
-        let is_in = |(batch, _): &(BatchHeader, _)| batch.partition_leader_epoch <= epoch;
-        let next = self.batches.get(self.batches.partition_point(is_in));
-        next.map_or(self.end(), |(batch, _)| batch.base_offset)
-    }
-
-    /// Returns the offset, the timestamp and the value of each record that was not deleted.
-    pub(crate) fn records(&self) -> Vec<(i64, i64, Vec<u8>)> {
+    /// Returns the records from the offset `from` up to `until` that were not deleted.
+    pub(crate) fn records(&self, from: i64, until: i64) -> Vec<StoredRecord> {
+        let offsets = from.max(self.start)..until;
         let mut found = Vec::new();
-        for (_, at) in &self.batches {
-            let batch = RecordBatch::decode_prefix(&self.bytes[*at..]);
-            // The batches were checked before they were appended.
-            let _ = batch.and_then(|(batch, _)| {
-                records(&batch, |record| {
-                    if record.offset >= self.start {
-                        let value = record.value.unwrap_or_default().to_vec();
-                        found.push((record.offset, record.timestamp, value));
-                    }
-                })
-            });
+        for (header, at) in &self.batches[self.index_of(offsets.start)..] {
+            let (batch, _) = RecordBatch::decode_prefix(&self.bytes[*at..]).expect("was checked");
+            for_each_record(&batch, |record| {
+                if offsets.contains(&record.offset) {
+                    found.push(StoredRecord {
+                        offset: record.offset,
+                        key: record.key.map(<[u8]>::to_vec),
+                        value: record.value.unwrap_or_default().to_vec(),
+                        timestamp: record.timestamp,
+                        leader_epoch: header.partition_leader_epoch,
+                        producer_id: header.producer_id,
+                    });
+                }
+            })
+            .expect("was checked");
         }
         found
     }
@@ -134,13 +148,11 @@ impl Log {
 
 /// Returns a batch with only some of its records. It keeps its range of offsets and sequence numbers.
 fn retain(batch: &RecordBatch, is_kept: impl Fn(&Record<'_>) -> bool) -> Result<Vec<u8>> {
-    /// The maximum size of a record's length, attributes, timestamp and offset.
-    const RECORD_OVERHEAD: usize = 21;
     /// Enough room for the framing of any codec.
     const CODEC_OVERHEAD: usize = 1_024;
 
     let (mut header, mut count, mut room) = (batch.header(), 0, BATCH_HEADER_LEN);
-    records(batch, |record| {
+    for_each_record(batch, |record| {
         count += i32::from(is_kept(record));
         room += record.packed_len() + RECORD_OVERHEAD;
     })?;
@@ -159,7 +171,7 @@ fn retain(batch: &RecordBatch, is_kept: impl Fn(&Record<'_>) -> bool) -> Result<
     }
     let mut plain = vec![0; room];
     let mut builder = BatchBuilder::new(&mut plain, BatchOptions::of(&header))?;
-    records(batch, |record| {
+    for_each_record(batch, |record| {
         if is_kept(record) {
             builder.append_with_offset(record).expect("has room");
         }
@@ -174,7 +186,10 @@ fn retain(batch: &RecordBatch, is_kept: impl Fn(&Record<'_>) -> bool) -> Result<
 }
 
 /// Calls `each` with the records of a batch, which may be compressed.
-pub(crate) fn records(batch: &RecordBatch, mut each: impl FnMut(&Record<'_>)) -> Result<()> {
+pub(crate) fn for_each_record(
+    batch: &RecordBatch,
+    mut each: impl FnMut(&Record<'_>),
+) -> Result<()> {
     let is_compressed = batch.compression() != Compression::None;
     let mut buffer = vec![0; if is_compressed { batch.body().len() * 4 } else { 0 }];
     loop {
