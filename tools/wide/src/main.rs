@@ -1,0 +1,81 @@
+//! Runs `kafka-edge` in random worlds, and checks truth, progress and cost. See `README.md`.
+
+mod clock;
+mod device;
+mod dice;
+mod failure;
+mod feature;
+mod network;
+mod oracle;
+mod program;
+mod run;
+mod site;
+mod story;
+mod survey;
+mod task;
+mod trace;
+mod world;
+
+use crate::feature::Features;
+use std::error::Error;
+use std::ops::Range;
+use std::process::ExitCode;
+
+const USAGE: &str = "\
+usage: wide FROM..TO [--jobs N]   runs these seeds, and groups the failures
+       wide SEED --trace          prints the world and the timeline of a seed
+       wide SEED --trace --full   does not shorten messages
+       wide SEED --shrink         finds the features that a failure needs
+
+--only A,B and --without A,B disable features in the seeds that have them.
+--ignore TEXT continues after failures whose kind contains TEXT, where that is possible.";
+
+fn main() -> ExitCode {
+    match command() {
+        Ok(true) => ExitCode::SUCCESS,
+        Ok(false) => ExitCode::FAILURE,
+        Err(error) => {
+            eprintln!("{error}\n\n{USAGE}");
+            ExitCode::from(2)
+        }
+    }
+}
+
+/// Runs the command line, and returns `true` if all seeds pass.
+fn command() -> Result<bool, Box<dyn Error>> {
+    let mut args = pico_args::Arguments::from_env();
+    let jobs: usize = args.opt_value_from_str("--jobs")?.unwrap_or(1);
+    let only = args.opt_value_from_str("--only")?.unwrap_or_else(Features::all);
+    let allowed = only.without(args.opt_value_from_str("--without")?.unwrap_or_default());
+    let [traces, is_full, shrinks] =
+        ["--trace", "--full", "--shrink"].map(|flag| args.contains(flag));
+    failure::ignore(args.values_from_str("--ignore")?);
+    let seeds = args.free_from_fn(parse_seeds)?;
+    if let Some(unknown) = args.finish().first() {
+        return Err(format!("unknown argument {unknown:?}").into());
+    }
+    failure::capture_panics();
+    if !traces && !shrinks {
+        return Ok(survey::survey(seeds, allowed, jobs.max(1)));
+    }
+    let allowed = if shrinks { survey::shrink(seeds.start, allowed) } else { allowed };
+    if traces {
+        trace::enable(is_full);
+    }
+    let world = world::World::draw(seeds.start, allowed);
+    trace::print(format_args!("{world:#}"));
+    let verdict = run::run(&world);
+    match &verdict {
+        Ok(()) => trace::print(format_args!("passed")),
+        Err(failure) => trace::print(format_args!("FAILED {}: {}", failure.kind, failure.detail)),
+    }
+    Ok(verdict.is_ok())
+}
+
+fn parse_seeds(text: &str) -> Result<Range<u64>, Box<dyn Error>> {
+    let seeds = match text.split_once("..") {
+        Some((from, to)) => from.parse()?..to.parse()?,
+        None => text.parse().map(|seed: u64| seed..seed.saturating_add(1))?,
+    };
+    if seeds.is_empty() { Err("the range is empty".into()) } else { Ok(seeds) }
+}

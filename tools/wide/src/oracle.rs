@@ -1,0 +1,124 @@
+//! Keeps a copy of the cluster's logs, and compares the client's reports with it.
+
+pub mod cost;
+pub mod ledger;
+pub mod problems;
+pub mod progress;
+pub mod readings;
+
+use crate::failure::Verdict;
+use crate::feature::Feature;
+use crate::oracle::ledger::Ledger;
+use crate::oracle::readings::Readings;
+use crate::program::Consumed;
+use crate::site::{Loss, Site};
+use crate::world::World;
+use kafka_edge::Kafka;
+use kafka_sim::Record;
+
+pub struct Oracle<'w> {
+    world: &'w World,
+    /// By topic and partition.
+    logs: Vec<Vec<Log>>,
+    pub ledger: Ledger<'w>,
+    pub readings: Readings<'w>,
+}
+
+/// All records that a partition has ever had below its high watermark.
+#[derive(Clone, Default)]
+pub struct Log {
+    /// By offset.
+    live: Vec<Record>,
+    destroyed: Vec<Record>,
+}
+
+/// An amount of records that were delivered, refused or consumed.
+#[derive(Clone, Copy, Default)]
+pub struct Work {
+    pub records: usize,
+    pub bytes: usize,
+}
+
+impl Work {
+    fn add(&mut self, bytes: usize) {
+        self.records += 1;
+        self.bytes += bytes;
+    }
+
+    pub fn since(self, before: Self) -> Self {
+        Self { records: self.records - before.records, bytes: self.bytes - before.bytes }
+    }
+}
+
+impl<'w> Oracle<'w> {
+    pub fn new(world: &'w World) -> Self {
+        let logs =
+            world.topics.iter().map(|topic| vec![Log::default(); topic.max_partitions]).collect();
+        Self { world, logs, ledger: Ledger::new(world), readings: Readings::new(world) }
+    }
+
+    pub fn work(&self) -> Work {
+        let (sent, read) = (self.ledger.work(), self.readings.work());
+        Work { records: sent.records + read.records, bytes: sent.bytes + read.bytes }
+    }
+
+    /// Copies the new records of all partitions.
+    pub fn sync(&mut self, site: &Site<'_>) -> Verdict {
+        for topic in 0..self.logs.len() {
+            self.ledger.note_size(topic, site.partitions(topic));
+            (0..site.partitions(topic))
+                .try_for_each(|partition| self.sync_partition(site, topic, partition))?;
+        }
+        Ok(())
+    }
+
+    fn sync_partition(&mut self, site: &Site<'_>, topic: usize, partition: usize) -> Verdict {
+        let live = &mut self.logs[topic][partition].live;
+        if site.end_offset(topic, partition) > live.len() {
+            for record in site.cluster().records(
+                &self.world.topics[topic].name,
+                partition as i32,
+                live.len() as i64,
+            ) {
+                self.ledger.find(topic, partition, &record)?;
+                live.push(record);
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks the client's fates and counts against the logs as they are now.
+    pub fn audit(&mut self, site: &Site<'_>, kafka: Kafka<'_>) -> Verdict {
+        self.sync(site)?;
+        self.ledger.check_fates(kafka)?;
+        self.ledger.check_counts(&kafka.status())
+    }
+
+    pub fn consume(&mut self, site: &Site<'_>, topic: usize, record: &Consumed) -> Verdict {
+        if record.partition < site.partitions(topic) {
+            self.sync_partition(site, topic, record.partition)?;
+        }
+        self.readings.consume(topic, record, &self.logs[topic][record.partition])
+    }
+
+    pub fn lose(&mut self, loss: &Loss) {
+        use Feature::*;
+        let has_topic_ids = !self.world.features.any(&[EventHubs, Redpanda, Kafka2_1]);
+        for (topic, logs) in self.logs.iter_mut().enumerate() {
+            for (partition, log) in logs.iter_mut().enumerate() {
+                let (from, cause, is_detectable) = match *loss {
+                    Loss::Cluster => (0, "a replaced cluster", true),
+                    Loss::Topic(lost) if lost == topic => (0, "a recreated topic", has_topic_ids),
+                    Loss::Tail { topic: t, partition: p, from } if (t, p) == (topic, partition) => {
+                        (from, "a truncated log", !self.world.has(EventHubs))
+                    }
+                    _ => continue,
+                };
+                let lost = from.min(log.live.len())..log.live.len();
+                self.readings.lose(topic, partition, lost.clone(), cause, is_detectable);
+                log.destroyed
+                    .extend(log.live.drain(lost).inspect(|record| self.ledger.destroy(record)));
+            }
+        }
+    }
+}

@@ -1,0 +1,147 @@
+//! Cost: traffic and wake-ups stay in proportion to work and time, and the cluster has no complaints.
+
+use crate::clock;
+use crate::failure::{Verdict, ensure};
+use crate::feature::Feature;
+use crate::network::Usage;
+use crate::oracle::Work;
+use crate::trace::trace;
+use crate::world::World;
+use crate::world::firmware::MEMORIES;
+use kafka_sim::{Cluster, Reason};
+use std::time::Duration;
+
+const RESOURCES: [&str; 4] = ["connection attempts", "requests", "bytes", "wake-ups"];
+
+/// The mean time between retries that a lasting error allows, in seconds.
+const RETRY_INTERVAL: f64 = 4.0;
+
+/// The conditions under which the client works.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Period {
+    /// Faults happen, or their effects last.
+    Faults,
+    Outage,
+    /// Only obstacles remain.
+    Obstacle,
+    Health,
+    /// All is well, and there are no new records.
+    Idleness,
+}
+
+/// The cost of one period, so that a cheap period does not pay for another one.
+pub struct Meter<'w> {
+    world: &'w World,
+    period: Period,
+    start: (Duration, Work),
+    disturbances: usize,
+    /// In the order of [`RESOURCES`].
+    used: [u64; 4],
+}
+
+impl<'w> Meter<'w> {
+    pub fn new(world: &'w World, period: Period, work: Work) -> Self {
+        Self { world, period, start: (clock::now(), work), disturbances: 1, used: [0; 4] }
+    }
+
+    /// Notes an event after which the client may have to visit each broker and partition again.
+    pub fn disturb(&mut self) {
+        self.disturbances += 1;
+    }
+
+    pub fn charge(&mut self, usage: Usage, is_wake_up: bool) {
+        let amounts = [usage.attempts, usage.requests, usage.bytes, is_wake_up.into()];
+        self.used.iter_mut().zip(amounts).for_each(|(used, amount)| *used += amount);
+    }
+
+    pub fn check(&self, work: Work) -> Verdict {
+        let (period, elapsed, work) =
+            (self.period, clock::now() - self.start.0, work.since(self.start.1));
+        let limits = self.limits(elapsed.as_secs_f64(), work);
+        trace!("oracle", "cost of {period:?}: {RESOURCES:?} {:?} of {limits:.0?}", self.used);
+        ensure!(
+            !self.world.has(Feature::TlsScheme) || self.used[2] == 0,
+            "truth: plaintext is sent to an SSL address",
+            "{} bytes",
+            self.used[2]
+        );
+        for ((resource, used), limit) in RESOURCES.into_iter().zip(self.used).zip(limits) {
+            ensure!(
+                used as f64 <= limit,
+                format!("cost: too many {resource} during {period:?}"),
+                "{used} for {} records in {elapsed:.0?}, limit {limit:.0}",
+                work.records
+            );
+        }
+        Ok(())
+    }
+
+    fn limits(&self, seconds: f64, work: Work) -> [f64; 4] {
+        let (world, firmware) = (self.world, &self.world.firmware);
+        let consumed: usize = world
+            .topics
+            .iter()
+            .filter(|topic| topic.is_consumed)
+            .map(|topic| topic.max_partitions)
+            .sum();
+        if self.period == Period::Idleness && consumed == 0 {
+            return [0.0, 0.0, 0.0, 10.0 + seconds / 60.0];
+        }
+        let [brokers, connections, topics, records, disturbances] = [
+            world.max_brokers,
+            firmware.connections,
+            world.topics.len(),
+            work.records,
+            self.disturbances,
+        ]
+        .map(|count| count as f64);
+        let retries = match self.period {
+            Period::Faults | Period::Outage | Period::Obstacle => {
+                10.0 * disturbances + seconds / RETRY_INTERVAL
+            }
+            Period::Health | Period::Idleness => seconds / 60.0,
+        };
+        // A consumer polls up to twice a second on each connection, and moves on after a second if it has too few.
+        let polls = if consumed > 0 && self.period != Period::Outage {
+            2.0 * seconds * connections
+        } else {
+            0.0
+        };
+        let moves = if brokers > connections { records + polls / 2.0 } else { 0.0 };
+        let attempts = disturbances * (2.0 + 2.0 * brokers) + retries * connections + moves;
+
+        // Only the connections that were opened earn a handshake.
+        let (opened, sent) = (self.used[0] as f64, self.used[1] as f64);
+        let lookups = disturbances * (10.0 + 3.0 * consumed as f64);
+        let exchanges = lookups + 4.0 * records + 2.0 * retries * topics + 2.0 * polls;
+        let requests = 8.0 * opened + exchanges;
+
+        let names: usize = world.topics.iter().map(|topic| topic.name.len()).sum();
+        let handshakes = opened * (1_000 + firmware.secret.len()) as f64;
+        let metadata =
+            (opened + records + retries * topics + 5.0 * disturbances) * world.metadata_size as f64;
+        let envelopes = exchanges.min(sent) * (200 + 2 * names + 80 * consumed) as f64;
+        let resent =
+            disturbances * (MEMORIES[firmware.memory].0 + firmware.max_foreign_value) as f64;
+        let bytes =
+            handshakes + metadata + envelopes + resent + 6.0 * work.bytes as f64 + 200.0 * records;
+        let wake_ups = 100.0 * disturbances + 4.0 * (opened + sent + records + retries + polls);
+        [attempts, requests, bytes, wake_ups]
+    }
+}
+
+/// Checks that the cluster has no complaints for which the client is to blame.
+pub fn check_complaints(world: &World, cluster: &Cluster) -> Verdict {
+    for complaint in cluster.complaints() {
+        let (kind, is_excused) = match &complaint.reason {
+            // The cluster has destroyed the earlier batches.
+            Reason::Gap { .. } => (
+                "Gap".into(),
+                world.features.any(&[Feature::TopicRecreated, Feature::UncleanElections]),
+            ),
+            reason => (format!("{reason:?}"), false),
+        };
+        ensure!(is_excused, format!("cost: the cluster complains of {kind}"), "{complaint:?}");
+    }
+    Ok(())
+}

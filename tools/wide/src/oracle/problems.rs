@@ -1,0 +1,120 @@
+//! Truth about problems: the status names the world's obstacles, and invents none.
+
+use crate::failure::{Verdict, ensure};
+use crate::feature::Feature;
+use crate::oracle::ledger::Ledger;
+use crate::site::Site;
+use crate::world::World;
+use crate::world::topic::Obstacle;
+use kafka_edge::{Cause, ErrorCode, Kafka, Limit};
+
+/// Checks that the world can have the cause of each problem.
+pub fn check_causes(world: &World, kafka: Kafka<'_>) -> Verdict {
+    use Feature::*;
+    if world.has(TlsScheme) {
+        return Ok(());
+    }
+    for problem in kafka.problems() {
+        let reasons: &[Feature] = match problem.cause() {
+            Cause::Authentication(ErrorCode::SaslAuthenticationFailed) => &[WrongPassword],
+            Cause::Authentication(_) => &[Faults],
+            Cause::ClusterReplaced => &[ClusterReplaced],
+            Cause::Refused(ErrorCode::TopicAuthorizationFailed) => {
+                &[UnwritableTopic, UnreadableTopic, WriteOnly, AclChanges]
+            }
+            Cause::Refused(ErrorCode::GroupAuthorizationFailed) => &[ForbiddenGroup],
+            Cause::Refused(ErrorCode::MessageTooLarge) => &[Oversized],
+            Cause::Unreachable(_) | Cause::Disconnected => &[
+                Faults,
+                Crashes,
+                Outages,
+                Nat,
+                DeadBootstrap,
+                BrokersRetire,
+                BrokersMove,
+                ClusterReplaced,
+                EventHubs,
+            ],
+            // Partitions take turns in the producer's slots.
+            Cause::Limit(Limit::ProducerPartitions) => &[Partitions, TopicGrows],
+            Cause::Limit(_)
+            | Cause::InvalidAddress
+            | Cause::UnsupportedApi
+            | Cause::Tls(..)
+            | Cause::Unreadable(_) => &[],
+            Cause::StoreFailed
+            | Cause::Store(_)
+            | Cause::RecordsLost
+            | Cause::StateLost
+            | Cause::InheritedRecords => &[],
+            _ => continue,
+        };
+        ensure!(
+            world.features.any(reasons),
+            format!("truth: the world gives no reason for {:?}", problem.cause()),
+            "{problem}"
+        );
+    }
+    Ok(())
+}
+
+/// Returns an obstacle that holds up work, and that no problem names.
+pub fn unnamed_obstacle(
+    world: &World,
+    site: &Site<'_>,
+    ledger: &Ledger<'_>,
+    kafka: Kafka<'_>,
+) -> Option<String> {
+    use Feature::*;
+    let names = |cause, topic: Option<&str>| {
+        kafka.problems().any(|problem| {
+            problem.cause() == cause && (topic.is_none() || problem.topic() == topic)
+        })
+    };
+    let (produces, consumes) = (ledger.waiting().next().is_some(), world.has(Consumer));
+    let global = [
+        (TlsScheme, produces || consumes, None),
+        (
+            WrongPassword,
+            produces || consumes,
+            Some(Cause::Authentication(ErrorCode::SaslAuthenticationFailed)),
+        ),
+        (
+            ForbiddenIdempotence,
+            produces,
+            Some(Cause::Refused(ErrorCode::ClusterAuthorizationFailed)),
+        ),
+        (ForbiddenGroup, consumes, Some(Cause::Refused(ErrorCode::GroupAuthorizationFailed))),
+    ];
+    // The client may never get to the obstacles behind the first of these.
+    if let Some((feature, _, cause)) =
+        global.into_iter().find(|(feature, matters, _)| *matters && world.has(*feature))
+    {
+        let is_named = cause.map_or(kafka.problems().next().is_some(), |cause| names(cause, None));
+        let may_be_hidden = feature == ForbiddenIdempotence
+            && ledger.waiting().all(|draft| site.obstacle(draft.topic).is_some());
+        return (!is_named && !may_be_hidden).then(|| format!("{feature:?}"));
+    }
+    world.topics.iter().enumerate().find_map(|(topic, spec)| {
+        let obstacle = site.obstacle(topic)?;
+        let has_records = ledger.waiting().any(|draft| draft.topic == topic);
+        let error = match obstacle {
+            Obstacle::Missing if has_records || spec.is_consumed => {
+                ErrorCode::UnknownTopicOrPartition
+            }
+            Obstacle::Unwritable if has_records => ErrorCode::TopicAuthorizationFailed,
+            Obstacle::Unreadable => ErrorCode::TopicAuthorizationFailed,
+            _ => return None,
+        };
+        (!names(Cause::Refused(error), Some(&spec.name))).then(|| format!("{obstacle:?}Topic"))
+    })
+}
+
+/// Returns the counts and all problems in one line.
+pub fn describe(kafka: Kafka<'_>) -> String {
+    let kafka_edge::Status { taken, delivered, refused, uncertain, promise, .. } = kafka.status();
+    let problems: String = kafka.problems().map(|problem| format!(" [{problem}]")).collect();
+    format!(
+        "{taken} taken, {delivered} delivered, {refused} refused, {uncertain} uncertain, {promise:?}{problems}"
+    )
+}

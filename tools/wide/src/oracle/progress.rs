@@ -1,0 +1,130 @@
+//! Progress: the work that remains, and the time that it may take.
+
+use crate::clock::{self, MINUTE, SECOND};
+use crate::feature::Feature;
+use crate::oracle::{Oracle, Work};
+use crate::program::Outbox;
+use crate::site::Site;
+use crate::trace::short;
+use crate::world::World;
+use kafka_edge::Kafka;
+use std::time::Duration;
+
+/// The round trips of a new connection up to its first acknowledgement, with SCRAM and recovery.
+const ROUND_TRIPS: u32 = 10;
+
+/// The time by which the client has to complete its work, or at least the next record.
+pub struct Deadline<'w> {
+    world: &'w World,
+    start: (Duration, Work),
+    last_progress: (Duration, Work),
+    patience: Duration,
+}
+
+impl<'w> Deadline<'w> {
+    pub fn new(world: &'w World, work: Work) -> Self {
+        let start = (clock::now(), work);
+        Self { world, start, last_progress: start, patience: patience(world) }
+    }
+
+    /// Returns the deadline, given the work so far. Each completed record earns a visit to a broker.
+    pub fn update(&mut self, work: Work) -> Duration {
+        if work.records > self.last_progress.1.records {
+            self.last_progress = (clock::now(), work);
+        }
+        let done = work.since(self.start.1);
+        let earned = (visit(self.world) + self.world.firmware.linger) * done.records as u32
+            + self.world.link.transfer_time(4 * done.bytes);
+        (self.start.0 + earned).min(self.last_progress.0) + self.patience
+    }
+}
+
+/// Returns the time for connecting to a broker, and doing some work there.
+fn visit(world: &World) -> Duration {
+    let bytes = 2_000
+        + 2 * world.metadata_size
+        + world.firmware.secret.len()
+        + world.firmware.max_foreign_value;
+    let fetch_wait = if world.has(Feature::Consumer) { 10 * SECOND } else { Duration::ZERO };
+    ROUND_TRIPS * world.link.round_trip + world.link.transfer_time(bytes) + SECOND + fetch_wait
+}
+
+/// Returns the longest time without any progress: that for recovering, and for two visits to each broker.
+pub fn patience(world: &World) -> Duration {
+    use Feature::*;
+    let brokers = world.max_brokers as u32;
+    let delays: [(&[Feature], Duration); 5] = [
+        // A request times out, or a broker is still down.
+        (&[Faults, Crashes, Outages, Nat, SlowLink, Bandwidth], 3 * MINUTE),
+        // Each address that is gone takes a backoff, and maybe a timeout.
+        (
+            &[BrokersRetire, BrokersMove, ClusterReplaced, DeadBootstrap],
+            (brokers + 4) * if world.has(Blackhole) { MINUTE } else { 10 * SECOND },
+        ),
+        // Only the age of metadata reveals new partitions.
+        (&[TopicGrows, TopicShrinks], 5 * MINUTE),
+        // The session of an earlier member expires.
+        (&[Group], 2 * MINUTE),
+        (&[Linger], world.firmware.linger),
+    ];
+    let recovery: Duration = delays
+        .iter()
+        .filter(|(causes, _)| world.features.any(causes))
+        .map(|(_, delay)| *delay)
+        .sum();
+    MINUTE + recovery + (2 * brokers + 2) * visit(world)
+}
+
+/// Work that is not done, as the kind and the detail of a failure.
+pub type Remainder = Option<(String, String)>;
+
+/// Returns a record without an obstacle that the client has not completed.
+pub fn unwritten(
+    world: &World,
+    site: &Site<'_>,
+    oracle: &Oracle<'_>,
+    outbox: &Outbox<'_>,
+    kafka: Kafka<'_>,
+) -> Remainder {
+    let mut topics = 0..world.topics.len();
+    let name = |topic: usize| short(&world.topics[topic].name);
+    if let Some(draft) = oracle.ledger.waiting().find(|draft| site.can_write(draft.topic)) {
+        Some((
+            "a record is not delivered".into(),
+            format!("#{} to {}, {:?}", draft.id, name(draft.topic), draft.route),
+        ))
+    } else if let Some(topic) =
+        topics.clone().find(|topic| site.can_write(*topic) && outbox.len(*topic) > 0)
+    {
+        Some(("send stays full".into(), name(topic)))
+    } else {
+        let is_late = topics.all(|topic| site.can_write(topic)) && kafka.report().waiting() > 0;
+        is_late.then(|| ("completed records count as waiting".into(), String::new()))
+    }
+}
+
+/// Returns the consumed topics and partitions without an obstacle.
+pub fn readable<'a>(
+    world: &'a World,
+    site: &'a Site<'_>,
+) -> impl Iterator<Item = (usize, usize)> + 'a {
+    let topics = (0..world.topics.len())
+        .filter(|topic| world.topics[*topic].is_consumed && site.can_read(*topic));
+    topics.flat_map(|topic| (0..site.partitions(topic)).map(move |partition| (topic, partition)))
+}
+
+/// Returns a partition with a record that the program has to get.
+pub fn unread(world: &World, site: &Site<'_>, oracle: &Oracle<'_>) -> Remainder {
+    let readings = &oracle.readings;
+    readable(world, site).find_map(|(topic, partition)| {
+        let (unread, end) = (readings.unread(topic, partition), site.end_offset(topic, partition));
+        let is_due = unread.max(readings.stale_offset(topic, partition)) < end
+            && !readings.is_floating(topic, partition);
+        is_due.then(|| {
+            (
+                "a partition is not read".into(),
+                format!("{}/{partition} is at {unread} of {end}", short(&world.topics[topic].name)),
+            )
+        })
+    })
+}

@@ -1,0 +1,235 @@
+//! The program on the device: it sends and consumes records, and tells the oracle.
+//!
+//! Given a [`Task`], it uses the async methods of the client, and otherwise those that begin with `try_`.
+
+use crate::dice::Dice;
+use crate::failure::{Verdict, ensure, fail};
+use crate::feature::Feature;
+use crate::oracle::Oracle;
+use crate::site::Site;
+use crate::task::Task;
+use crate::trace::{short, trace};
+use crate::world::World;
+use crate::world::topic::Obstacle;
+use kafka_edge::{Follower, Kafka, Next, Record, SendError, Start};
+use std::collections::VecDeque;
+
+/// The records that the client has not taken yet, by topic. They survive power cuts.
+pub struct Outbox<'w> {
+    world: &'w World,
+    dice: Dice,
+    queues: Vec<VecDeque<Draft>>,
+    next_id: usize,
+}
+
+/// A record of the program. Its value begins with `#`, the id and `-`.
+pub struct Draft {
+    pub id: usize,
+    pub topic: usize,
+    pub route: Route,
+    pub value: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Route {
+    Any,
+    Key(String),
+    Partition(usize),
+}
+
+impl Route {
+    pub fn key(&self) -> Option<&[u8]> {
+        if let Self::Key(key) = self { Some(key.as_bytes()) } else { None }
+    }
+}
+
+impl<'w> Outbox<'w> {
+    pub fn new(world: &'w World) -> Self {
+        let queues = world.topics.iter().map(|_| VecDeque::new()).collect();
+        Self { world, dice: Dice::new(world.seed, "outbox"), queues, next_id: 0 }
+    }
+
+    pub fn len(&self, topic: usize) -> usize {
+        self.queues[topic].len()
+    }
+
+    /// Adds records with random routes and sizes.
+    pub fn add_random(&mut self, topic: usize, count: usize) {
+        let (spec, max_value) = (&self.world.topics[topic], self.world.firmware.max_value);
+        // Other topics pass blocked records only while memory and slots remain.
+        let is_blocked = matches!(spec.obstacle, Some(Obstacle::Missing | Obstacle::Unwritable));
+        let (oversized, keyed) = (self.dice.pick(&[10, 50, 100]), self.dice.pick(&[40, 100]));
+        for _ in 0..if is_blocked { count.min(2) } else { count } {
+            let route = match (self.world.has(Feature::Keys), self.dice.percent(keyed)) {
+                (true, true) => Route::Key(format!("k{}", self.dice.size(1..=50))),
+                (true, false) if self.dice.percent(50) => {
+                    Route::Partition(self.dice.below(spec.min_partitions))
+                }
+                _ => Route::Any,
+            };
+            let len = match spec.max_message_bytes {
+                Some(limit) if self.dice.percent(oversized) => limit + 20,
+                Some(limit) => self.dice.size(8..=limit - 120),
+                None => self.dice.size(8..=if is_blocked { 20 } else { max_value }),
+            };
+            self.add(topic, route, len);
+        }
+    }
+
+    pub fn add(&mut self, topic: usize, route: Route, len: usize) {
+        let value = self.dice.pad(format!("#{}-", self.next_id), len);
+        self.queues[topic].push_back(Draft { id: self.next_id, topic, route, value });
+        self.next_id += 1;
+    }
+
+    /// Sends records until the client is full. Returns `true` if it has taken any.
+    pub fn send(
+        &mut self,
+        task: Option<&Task>,
+        kafka: Kafka<'_>,
+        oracle: &mut Oracle<'_>,
+    ) -> Verdict<bool> {
+        let mut has_sent = false;
+        for (queue, topic) in self.queues.iter_mut().zip(&self.world.topics) {
+            while let Some(Draft { id, route, value, .. }) = queue.front() {
+                let partition =
+                    if let Route::Partition(index) = route { Some(*index as i32) } else { None };
+                let record =
+                    Record { key: route.key(), partition, ..Record::new(value.as_bytes()) };
+                let sent = match task {
+                    Some(task) => {
+                        task.poll(kafka.send(&topic.name, record)).unwrap_or(Err(SendError::Full))
+                    }
+                    None => kafka.try_send(&topic.name, record),
+                };
+                let ticket = match sent {
+                    Ok(ticket) => ticket,
+                    Err(SendError::Full) => break,
+                    Err(error) => fail!(
+                        "progress: send refuses a record that fits",
+                        "#{id} of {} B: {error}",
+                        value.len()
+                    ),
+                };
+                trace!(
+                    "send",
+                    "#{id} to {}, {route:?}, {} B: {ticket:?}",
+                    short(&topic.name),
+                    value.len()
+                );
+                oracle.ledger.take(queue.pop_front().expect("it has a front"), ticket)?;
+                has_sent = true;
+            }
+        }
+        Ok(has_sent)
+    }
+}
+
+/// Checks that the client refuses a topic name at once.
+pub fn send_invalid(kafka: Kafka<'_>, name: &str) -> Verdict {
+    let result = kafka.try_send(name, Record::new(b"invalid"));
+    ensure!(
+        !matches!(result, Ok(_) | Err(SendError::Full)),
+        "truth: an invalid topic name is not refused",
+        "{:?}: {result:?}",
+        short(name)
+    );
+    Ok(())
+}
+
+/// A subscription of the program.
+pub struct Reader<'d> {
+    topic: usize,
+    follower: Follower<'d>,
+    buffer: Vec<u8>,
+    /// A record of which chunks may be missing, and the size of its value.
+    partial: Option<(Consumed, usize)>,
+}
+
+/// A record as the program has received it.
+pub struct Consumed {
+    pub partition: usize,
+    pub offset: usize,
+    pub timestamp: i64,
+    pub key: Option<Vec<u8>>,
+    pub value: Vec<u8>,
+}
+
+impl<'d> Reader<'d> {
+    pub fn subscribe_all(world: &World, kafka: Kafka<'d>) -> Vec<Self> {
+        let start = if world.has(Feature::Newest) { Start::Newest } else { Start::Oldest };
+        let consumed = world.topics.iter().enumerate().filter(|(_, spec)| spec.is_consumed);
+        consumed
+            .map(|(topic, spec)| Self {
+                topic,
+                follower: kafka.follow(&spec.name, start),
+                buffer: vec![0; 1_024],
+                partial: None,
+            })
+            .collect()
+    }
+
+    /// Reads all that has arrived. Returns `true` if there was anything.
+    pub fn read(
+        &mut self,
+        task: Option<&Task>,
+        site: &Site<'_>,
+        oracle: &mut Oracle<'_>,
+    ) -> Verdict<bool> {
+        let mut has_read = false;
+        while site.obstacle(self.topic) != Some(Obstacle::Unpolled)
+            && self.read_chunk(task, oracle)?
+        {
+            if let Some((record, _)) =
+                self.partial.take_if(|(record, len)| record.value.len() >= *len)
+            {
+                oracle.consume(site, self.topic, &record)?;
+            }
+            has_read = true;
+        }
+        Ok(has_read)
+    }
+
+    fn read_chunk(&mut self, task: Option<&Task>, oracle: &mut Oracle<'_>) -> Verdict<bool> {
+        if let Some((record, _)) = &mut self.partial {
+            let rest = match task {
+                Some(task) => task.poll(self.follower.rest(&mut self.buffer)),
+                None => self.follower.try_rest(&mut self.buffer),
+            };
+            match rest {
+                None => return Ok(false),
+                Some(0) => {
+                    // If the log still has the record, the oracle expects it again.
+                    trace!(
+                        "consume",
+                        "the record at {}@{} ends early", record.partition, record.offset
+                    );
+                    self.partial = None;
+                }
+                Some(len) => record.value.extend(&self.buffer[..len]),
+            }
+            return Ok(true);
+        }
+        let next = match task {
+            Some(task) => task.poll(self.follower.next(&mut self.buffer)),
+            None => self.follower.try_next(&mut self.buffer),
+        };
+        let (begin, len) = match next {
+            None => return Ok(false),
+            Some(Next::Missed { records }) => {
+                return oracle.readings.miss(self.topic, records).map(|()| true);
+            }
+            Some(Next::Record(record)) => (record, record.value.len()),
+            Some(Next::Long { begin, length }) => (begin, length),
+        };
+        let record = Consumed {
+            partition: begin.partition as usize,
+            offset: begin.offset as usize,
+            timestamp: begin.timestamp,
+            key: begin.key.map(Vec::from),
+            value: begin.value.into(),
+        };
+        self.partial = Some((record, len));
+        Ok(true)
+    }
+}

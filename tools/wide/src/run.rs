@@ -1,0 +1,292 @@
+//! Plays the story of a world.
+
+mod ending;
+
+use crate::clock::{self, MINUTE};
+use crate::device::flash::Flash;
+use crate::device::{self, Device};
+use crate::failure::{self, Verdict, ensure};
+use crate::feature::Feature;
+use crate::network::Network;
+use crate::oracle::cost::{self, Meter, Period};
+use crate::oracle::{Oracle, problems, progress};
+use crate::program::{self, Outbox, Reader};
+use crate::site::{Loss, Site};
+use crate::story::{self, Change, Event};
+use crate::task::Task;
+use crate::trace::{self, trace};
+use crate::world::World;
+use crate::world::firmware::USER;
+use kafka_edge::{Kafka, Login, Report};
+use kafka_sim::Fault;
+use std::time::Duration;
+
+/// The number of polls without time passing or a record completing at which the client spins.
+const MAX_BUSY_POLLS: usize = 30_000;
+/// The number of polls between checks of the cost.
+const COST_INTERVAL: usize = 4_096;
+
+/// Runs a world, and returns its first failure.
+pub fn run(world: &World) -> Verdict {
+    clock::set(Duration::ZERO);
+    clock::take_alarm();
+    failure::catch(|| play(world)).map_err(|mut failure| {
+        failure.detail = format!("at {:.3}: {}", clock::now().as_secs_f64(), failure.detail);
+        failure
+    })
+}
+
+fn play(world: &World) -> Verdict {
+    let (mut site, mut oracle, mut outbox) =
+        (Site::new(world), Oracle::new(world), Outbox::new(world));
+    let mut meter = Meter::new(world, Period::Faults, oracle.work());
+    let network = Network::new(world, site.cluster().clone());
+    let mut flash =
+        Flash::new(if world.has(Feature::Store) { world.firmware.flash_pages } else { 0 });
+    let login = if world.has(Feature::WrongPassword) {
+        Login::plain(USER, "wrong")
+    } else {
+        device::login(world)
+    };
+    for (restarts, events) in
+        story::draw(world).split(|event| matches!(event, Event::PowerCut)).enumerate()
+    {
+        trace!("story", "power on");
+        device::boot(world, &network, &mut flash, login, |kafka, device| {
+            kafka.set_time(site.cluster().timestamp());
+            let mut life = Life {
+                world,
+                network: &network,
+                faults: site.cluster().faults(),
+                site: &mut site,
+                oracle: &mut oracle,
+                outbox: &mut outbox,
+                meter: &mut meter,
+                kafka,
+                device,
+                program: Task::new(),
+                readers: Reader::subscribe_all(world, kafka),
+                report: kafka.report(),
+                traced_status: String::new(),
+                polls: 0,
+                busy_polls: 0,
+            };
+            if restarts > 0 && world.has(Feature::Store) {
+                life.resume()?;
+            }
+            events.iter().try_for_each(|event| life.handle(*event))?;
+            life.end()
+        })?;
+    }
+    Ok(())
+}
+
+/// The time from a start of the device to its next power cut.
+struct Life<'a, 'w, 'd, 't> {
+    world: &'w World,
+    network: &'a Network<'w>,
+    site: &'a mut Site<'w>,
+    oracle: &'a mut Oracle<'w>,
+    outbox: &'a mut Outbox<'w>,
+    meter: &'a mut Meter<'w>,
+    kafka: Kafka<'d>,
+    device: Device<'t>,
+    program: Task,
+    readers: Vec<Reader<'d>>,
+    /// The last report that was checked.
+    report: Report,
+    /// The planned faults after the last poll.
+    faults: Vec<Fault>,
+    traced_status: String,
+    polls: usize,
+    /// The number of polls since time has passed or a record has completed.
+    busy_polls: usize,
+}
+
+impl Life<'_, '_, '_, '_> {
+    /// Waits until the client has loaded its store.
+    fn resume(&mut self) -> Verdict {
+        for _ in 0..MAX_BUSY_POLLS {
+            self.device.poll();
+            if self.program.poll(self.kafka.resumed()).is_some() {
+                return self.oracle.ledger.resume(&self.kafka.status());
+            }
+        }
+        failure::fail!("progress: the store is not loaded", "{}", problems::describe(self.kafka))
+    }
+
+    fn end(&mut self) -> Verdict {
+        self.oracle.audit(self.site, self.kafka)?;
+        self.oracle.ledger.check_old_fates(self.kafka)?;
+        self.oracle.ledger.cut_power(self.kafka.status());
+        self.oracle.readings.allow_restart();
+        self.meter.disturb();
+        trace!("story", "power off");
+        cost::check_complaints(self.world, self.site.cluster())
+    }
+
+    fn handle(&mut self, event: Event) -> Verdict {
+        trace!("story", "{event:?}");
+        match event {
+            Event::Records { topic, count } => self.add_records(topic, count),
+            Event::InvalidName(name) => program::send_invalid(self.kafka, name),
+            Event::Wait(time) => self.wait(time),
+            Event::Polls(count) => self.wait_for_polls(count),
+            Event::Change(change) => self.change(change),
+            Event::PowerCut => unreachable!("it ends a life"),
+            Event::Calm => self.calm(),
+            Event::Settle => self.settle(),
+            Event::Sweep => self.sweep(),
+            Event::Keys => self.send_keys(),
+            Event::Mend => self.mend(),
+            // Nothing mends the bootstrap list.
+            Event::Clear | Event::Idle(_) if self.world.has(Feature::TlsScheme) => Ok(()),
+            Event::Clear => self.clear(),
+            Event::Idle(time) => self.idle(time),
+        }
+    }
+
+    fn add_records(&mut self, topic: usize, count: usize) -> Verdict {
+        if self.world.topics[topic].is_consumed {
+            (0..count).for_each(|_| self.site.append(topic, None));
+        }
+        if self.world.topics[topic].is_produced {
+            self.outbox.add_random(topic, count);
+        }
+        self.run_program()
+    }
+
+    fn change(&mut self, change: Change) -> Verdict {
+        self.oracle.sync(self.site)?;
+        cost::check_complaints(self.world, self.site.cluster())?;
+        if let Change::Online(is_online) = change {
+            self.begin(if is_online { Period::Faults } else { Period::Outage })?;
+        }
+        if let Some(loss) = self.site.apply(change) {
+            self.oracle.lose(&loss);
+            if let Loss::Cluster = loss {
+                self.network.reroute(self.site.cluster().clone());
+            }
+        }
+        self.disturb();
+        self.oracle.sync(self.site)
+    }
+
+    fn disturb(&mut self) {
+        self.meter.disturb();
+        if self.world.has(Feature::Group) {
+            // The member may lose its partitions.
+            self.oracle.readings.allow_restart();
+        }
+    }
+
+    /// Checks the cost of the current period, and begins another one.
+    fn begin(&mut self, period: Period) -> Verdict {
+        self.oracle.sync(self.site)?;
+        let work = self.oracle.work();
+        std::mem::replace(self.meter, Meter::new(self.world, period, work)).check(work)
+    }
+
+    fn wait(&mut self, time: Duration) -> Verdict {
+        let end = clock::now() + time;
+        while self.step(end)? {}
+        let has_work = self.kafka.report().waiting() > 0 || !self.readers.is_empty();
+        if !self.site.is_online() && has_work && time > progress::patience(self.world) {
+            ensure!(
+                self.kafka.report().trouble.is_some(),
+                "progress: the status does not name an outage",
+                "after {time:.0?}"
+            );
+        }
+        Ok(())
+    }
+
+    fn wait_for_polls(&mut self, count: usize) -> Verdict {
+        let (last, end) = (self.polls + count, clock::now() + MINUTE);
+        while self.polls < last && self.step(end)? {}
+        Ok(())
+    }
+
+    /// Lets time pass until the driver or the program is woken, and polls it. Returns `false` if `end` comes first.
+    fn step(&mut self, end: Duration) -> Verdict<bool> {
+        let (start, records) = (clock::now(), self.oracle.work().records);
+        while !self.device.is_due() && !self.program.is_woken() {
+            if clock::now() >= end {
+                return Ok(false);
+            }
+            let arrival = if self.network.is_awaited() { self.site.next_event() } else { end };
+            self.site.advance_to(arrival.min(self.device.alarm()).min(end));
+        }
+        let has_slept = clock::now() > start;
+        let is_wake_up = has_slept && self.device.alarm() <= clock::now();
+        if self.device.is_due() {
+            self.device.poll();
+        }
+        self.meter.charge(self.network.take_usage(), is_wake_up);
+        self.watch_faults();
+        self.watch_status()?;
+        if self.program.is_woken() || !self.world.has(Feature::Runner) {
+            self.run_program()?;
+        }
+
+        self.polls += 1;
+        self.busy_polls =
+            if has_slept || self.oracle.work().records > records { 0 } else { self.busy_polls + 1 };
+        ensure!(
+            self.busy_polls < MAX_BUSY_POLLS,
+            "progress: the client spins",
+            "{}",
+            problems::describe(self.kafka)
+        );
+        if self.polls.is_multiple_of(COST_INTERVAL) {
+            self.meter.check(self.oracle.work())?;
+        }
+        Ok(true)
+    }
+
+    /// Notes the planned faults that have happened.
+    fn watch_faults(&mut self) {
+        if self.faults.is_empty() || !self.site.is_online() {
+            return;
+        }
+        let faults = self.site.cluster().faults();
+        for (before, fault) in std::mem::take(&mut self.faults).iter().zip(&faults) {
+            for _ in fault.count..before.count {
+                trace!("world", "fault {:?} at {:?}, {:?}", fault.effect, fault.api, fault.lasts);
+                self.disturb();
+            }
+        }
+        self.faults = faults;
+    }
+
+    fn run_program(&mut self) -> Verdict {
+        self.program.reset();
+        let task = self.world.has(Feature::Runner).then_some(&self.program);
+        let mut has_news = self.outbox.send(task, self.kafka, self.oracle)?;
+        for reader in &mut self.readers {
+            has_news |= reader.read(task, self.site, self.oracle)?;
+        }
+        if has_news {
+            self.device.notify();
+            self.watch_status()?;
+        }
+        Ok(())
+    }
+
+    fn watch_status(&mut self) -> Verdict {
+        if trace::is_enabled() && self.traced_status != problems::describe(self.kafka) {
+            self.traced_status = problems::describe(self.kafka);
+            trace!("status", "{}", self.traced_status);
+        }
+        let report = self.kafka.report();
+        let before = std::mem::replace(&mut self.report, report);
+        self.oracle.ledger.note_promise(report.promise);
+        if (before.delivered, before.refused) != (report.delivered, report.refused) {
+            self.oracle.audit(self.site, self.kafka)?;
+        }
+        if before.trouble != report.trouble || self.polls == 0 {
+            problems::check_causes(self.world, self.kafka)?;
+        }
+        Ok(())
+    }
+}

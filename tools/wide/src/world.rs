@@ -1,0 +1,93 @@
+//! Everything that a seed decides before the client starts.
+
+pub mod broker;
+pub mod firmware;
+pub mod link;
+pub mod topic;
+
+use crate::dice::Dice;
+use crate::feature::{Feature, Features};
+use crate::trace::short;
+use crate::world::broker::Broker;
+use crate::world::firmware::Firmware;
+use crate::world::link::Link;
+use crate::world::topic::Topic;
+use std::fmt;
+
+/// A cluster, a link and a device whose memory fits them.
+pub struct World {
+    pub seed: u64,
+    pub features: Features,
+    /// The brokers at the start.
+    pub brokers: Vec<Broker>,
+    /// The number of brokers to which the cluster can grow.
+    pub max_brokers: usize,
+    pub topics: Vec<Topic>,
+    /// An upper bound for the size of a Metadata response.
+    pub metadata_size: usize,
+    pub link: Link,
+    pub firmware: Firmware,
+}
+
+impl World {
+    pub fn draw(seed: u64, allowed: Features) -> Self {
+        let features = Features::draw(seed, allowed);
+        let count = if features.has(Feature::Brokers) {
+            Dice::new(seed, "brokers").size(1..=29) + 1
+        } else {
+            1
+        };
+        let brokers: Vec<_> =
+            (0..count).map(|serial| Broker::draw(seed, features, serial)).collect();
+        let max_brokers =
+            if features.has(Feature::ClusterGrows) { (count + 4).min(30) } else { count };
+        let topics = Topic::draw_all(seed, features);
+        let topic_size = |topic: &Topic| 40 + topic.name.len() + 50 * topic.max_partitions;
+        let metadata_size = 60
+            + max_brokers * (20 + brokers[0].host.len())
+            + topics.iter().map(topic_size).sum::<usize>();
+        let firmware = Firmware::draw(seed, features, &brokers, &topics);
+        let largest_message = metadata_size + firmware.secret.len() + firmware.max_foreign_value;
+        let link = Link::draw(seed, features, largest_message, max_brokers > firmware.connections);
+        Self { seed, features, brokers, max_brokers, topics, metadata_size, link, firmware }
+    }
+
+    pub fn has(&self, feature: Feature) -> bool {
+        self.features.has(feature)
+    }
+
+    /// Returns `true` if the cluster may destroy acknowledged records.
+    pub fn destroys_records(&self) -> bool {
+        self.features.any(&[
+            Feature::TopicRecreated,
+            Feature::ClusterReplaced,
+            Feature::UncleanElections,
+        ])
+    }
+
+    /// Returns a measure of how hard the world is to understand.
+    pub fn size(&self) -> usize {
+        10 * self.features.iter().count() + 2 * self.brokers.len() + self.partitions()
+    }
+
+    pub fn partitions(&self) -> usize {
+        self.topics.iter().map(|topic| topic.partitions).sum()
+    }
+}
+
+/// Shows one line, or with `#` all details.
+impl fmt::Display for World {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { seed, features, link, firmware, .. } = self;
+        let (brokers, partitions) = (self.brokers.len(), self.partitions());
+        write!(f, "{seed} --only {features}: {brokers} brokers, {partitions} partitions, {link}")?;
+        if f.alternate() {
+            for broker in &self.brokers {
+                write!(f, "\n  broker {} at {}", broker.node, short(&broker.address()))?;
+            }
+            self.topics.iter().try_for_each(|topic| write!(f, "\n  {topic}"))?;
+            write!(f, "\n  {firmware}")?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,96 @@
+//! The settings and the memory of the device.
+
+use crate::dice::Dice;
+use crate::feature::{Feature, Features};
+use crate::world::broker::{Broker, bootstrap_list};
+use crate::world::topic::Topic;
+use std::fmt;
+use std::time::Duration;
+
+pub const USER: &str = "sensor";
+pub const GROUP: &str = "devices";
+
+/// The parameters of `Memory`: bytes, `PARTITIONS` and `FOLLOWED`.
+pub const MEMORIES: [(usize, usize, usize); 6] = [
+    (4_096, 8, 8),
+    (4_096, 8, 40),
+    (8_192, 8, 100),
+    (16_384, 16, 40),
+    (32_768, 8, 400),
+    (131_072, 64, 400),
+];
+
+/// The room in a request for all but names, secrets and values.
+const REQUEST_OVERHEAD: usize = 250;
+
+pub struct Firmware {
+    pub bootstrap: String,
+    /// The password or token.
+    pub secret: String,
+    /// An index into [`MEMORIES`].
+    pub memory: usize,
+    pub connections: usize,
+    pub linger: Duration,
+    /// The reading of the device's counter when the client starts.
+    pub uptime: Duration,
+    /// The most bytes that the transport moves in one call.
+    pub chunk: usize,
+    pub flash_pages: usize,
+    /// The size of the largest value that the program sends.
+    pub max_value: usize,
+    /// The size of the largest value that other producers send.
+    pub max_foreign_value: usize,
+}
+
+impl Firmware {
+    pub fn draw(seed: u64, features: Features, brokers: &[Broker], topics: &[Topic]) -> Self {
+        use Feature::*;
+        let mut dice = Dice::new(seed, "firmware");
+        let mut size = |feature, range, otherwise| {
+            Some(dice.size(range)).filter(|_| features.has(feature)).unwrap_or(otherwise)
+        };
+        let connections = size(Connections, 2..=3, 1);
+        let secret_len = size(LongSecret, 100..=if features.has(Token) { 2_048 } else { 500 }, 8);
+        let max_value = size(LargeRecords, 100..=900, 30).max(size(Oversized, 320..=400, 0));
+        let max_foreign_value = size(LongRecords, 1_000..=10_000, max_value);
+        let linger = Duration::from_millis(size(Linger, 10..=30_000, 5) as u64);
+        let smallest = size(LargeMemory, 2..=MEMORIES.len() - 1, 0);
+        let overflow = dice.pick(&[1 << 31, 1 << 32]) - dice.size(1..=100_000) as u64;
+
+        let bootstrap = bootstrap_list(seed, features, brokers);
+        let names: usize = topics.iter().map(|topic| topic.name.len()).sum();
+        let consumed: usize =
+            topics.iter().filter(|topic| topic.is_consumed).map(|topic| topic.max_partitions).sum();
+        let strings = bootstrap.len() + names + if features.has(Token) { 0 } else { secret_len };
+        let assignment = if features.has(Group) { 30 * topics.len() + 8 * consumed } else { 0 };
+        let request = REQUEST_OVERHEAD + secret_len.max(names + max_value.max(assignment));
+        let fits = |index: &usize| {
+            let (bytes, _, followed) = MEMORIES[*index];
+            consumed <= followed && strings <= bytes / 8 && request <= bytes / 4 / connections
+        };
+        Self {
+            memory: (smallest..MEMORIES.len()).find(fits).expect("the largest memory fits"),
+            bootstrap,
+            connections,
+            linger,
+            uptime: Duration::from_millis(if features.has(Uptime) { overflow } else { 0 }),
+            chunk: dice.pick(&[61, 536, 1_460, 1_460, 4_096]),
+            flash_pages: dice.size(8..=24) + consumed / 20,
+            secret: dice.pad(String::new(), secret_len),
+            max_value,
+            max_foreign_value,
+        }
+    }
+}
+
+impl fmt::Display for Firmware {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { bootstrap, connections, linger, chunk, .. } = self;
+        let (bytes, partitions, followed) = MEMORIES[self.memory];
+        write!(
+            f,
+            "Memory<{bytes}, {partitions}, {followed}>, {connections} connections, linger {linger:?}, "
+        )?;
+        write!(f, "chunks of {chunk} B, secret of {} B, bootstrap {bootstrap:?}", self.secret.len())
+    }
+}
