@@ -32,6 +32,9 @@ use embassy_time::{Duration, Instant};
 ///
 /// All copies belong to one executor. Interrupts, and tasks on other executors, can send records through a channel of
 /// `embassy-sync` to a task that has a handle.
+///
+/// Four tasks can sleep on the same kind of event (room, progress or status), or 1,024 with the feature `std`. Further ones check
+/// every 50 ms.
 #[derive(Clone, Copy)]
 pub struct Kafka<'d> {
     shared: &'d RefCell<Client<'d>>,
@@ -255,9 +258,9 @@ impl<'d> Kafka<'d> {
             }
             if !client.register(interest, task.waker()) {
                 // Too many tasks wait, so this one polls. `MultiWakerRegistration` of embassy-sync would wake all of them
-                // instead, without end.
+                // instead, without end. `with_cloned_waker` explains the clone.
                 let soon = Instant::now() + Duration::from_millis(50);
-                embassy_time_driver::schedule_wake(soon.as_ticks(), task.waker());
+                embassy_time_driver::schedule_wake(soon.as_ticks(), &task.waker().clone());
             }
             Poll::Pending
         })

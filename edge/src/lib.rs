@@ -26,7 +26,8 @@
 //!
 //! # Time
 //! [`Runner::run`] needs a time driver for `embassy-time`, which your board support has. On a host, enable the features `std`
-//! and `generic-queue-64` of `embassy-time`, and `std` of `critical-section`.
+//! and `generic-queue-64` of `embassy-time`, and `std` of `critical-section`. Under tokio, use tokio's timers in your own
+//! code: directly in `block_on`, those of `embassy-time` can fill their queue, and then the task spins.
 #![cfg_attr(not(feature = "std"), no_std)]
 #![allow(async_fn_in_trait, reason = "drivers of devices run on one thread")]
 

@@ -1,11 +1,19 @@
 //! The tasks that wait for the client.
 
-use core::task::Waker;
+use core::future::poll_fn;
+use core::pin::Pin;
+use core::task::{Context, Waker};
 
-/// The wakers of waiting tasks, up to four for each [`Interest`].
+/// The limit of [`Wakers::overflow`]. Tasks that have stopped waiting keep their entry until the next event.
+#[cfg(feature = "std")]
+const MAX_OVERFLOW: usize = 1_020;
+
+/// The wakers of waiting tasks, up to four for each [`Interest`], or 1,024 where there is a heap.
 #[derive(Default)]
 pub(crate) struct Wakers {
     waiting: [heapless::Vec<Waker, 4>; 5],
+    #[cfg(feature = "std")]
+    overflow: [Vec<Waker>; 5],
     /// `true` from an event for the store until its task has caught up.
     has_store_work: bool,
 }
@@ -29,12 +37,26 @@ impl Wakers {
     /// Registers a task until the next such event. Returns `false` if there is no room.
     pub(crate) fn register(&mut self, interest: Interest, waker: &Waker) -> bool {
         let wakers = &mut self.waiting[interest as usize];
-        wakers.iter().any(|known| known.will_wake(waker)) || wakers.push(waker.clone()).is_ok()
+        // See `with_cloned_waker`.
+        let waker = waker.clone();
+        let is_in = |wakers: &[Waker]| wakers.iter().any(|known| known.will_wake(&waker));
+        if is_in(wakers) {
+            return true;
+        }
+        #[cfg(feature = "std")]
+        if wakers.is_full() {
+            let overflow = &mut self.overflow[interest as usize];
+            return is_in(overflow)
+                || (overflow.len() < MAX_OVERFLOW).then(|| overflow.push(waker)).is_some();
+        }
+        wakers.push(waker).is_ok()
     }
 
     #[inline(never)]
     pub(crate) fn wake(&mut self, interest: Interest) {
         core::mem::take(&mut self.waiting[interest as usize]).into_iter().for_each(Waker::wake);
+        #[cfg(feature = "std")]
+        self.overflow[interest as usize].drain(..).for_each(Waker::wake);
         match interest {
             Interest::Progress => self.wake(Interest::Status),
             Interest::Store => self.has_store_work = true,
@@ -49,4 +71,13 @@ impl Wakers {
     pub(crate) fn end_store_work(&mut self) {
         self.has_store_work = false;
     }
+}
+
+/// Polls a future with a clone of the task's waker.
+// A waker can have another vtable than its clones, as in tokio's `block_on`, and then `will_wake` matches only the clones with
+// each other. Given the original, the queue of embassy-time adds an entry at each poll, and once it is full wakes the task at each.
+pub(crate) fn with_cloned_waker<F: Future>(
+    mut future: Pin<&mut F>,
+) -> impl Future<Output = F::Output> {
+    poll_fn(move |task| future.as_mut().poll(&mut Context::from_waker(&task.waker().clone())))
 }

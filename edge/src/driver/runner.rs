@@ -3,7 +3,7 @@
 use crate::base::ids::ConnectionId;
 use crate::base::time::Time;
 use crate::base::timing::Timing;
-use crate::base::wakers::Interest;
+use crate::base::wakers::{Interest, with_cloned_waker};
 use crate::client::Client;
 use crate::client::session::{Action, Session};
 use crate::driver::steps::Steps;
@@ -15,6 +15,7 @@ use crate::transport::connect::Connect;
 use core::cell::Cell;
 use core::convert::Infallible;
 use core::future::{pending, poll_fn};
+use core::pin::pin;
 use core::task::Poll;
 use embassy_futures::join::{join, join_array};
 use embassy_futures::select::{Either, select};
@@ -50,7 +51,7 @@ impl<'d> Runner<'d> {
         self.use_one_connection();
         // Without an array, the futures take less of the stack than in `run_on`.
         let session = serve(self.kafka, 0, &mut network, self.buffer);
-        join(session, store.serve(self.kafka)).await.1
+        with_cloned_waker(pin!(join(session, store.serve(self.kafka)))).await.1
     }
 
     /// Does the same as [`run`](Self::run) until `stop` is ready, and returns its output.
@@ -94,7 +95,7 @@ impl<'d> Runner<'d> {
         mut store: impl Store,
     ) -> ! {
         let kafka = self.kafka;
-        join(self.serve_all(&mut networks), store.serve(kafka)).await.1
+        with_cloned_waker(pin!(join(self.serve_all(&mut networks), store.serve(kafka)))).await.1
     }
 
     /// Does the same as [`run_on`](Self::run_on), and ends as [`run_until`](Self::run_until) does.
@@ -146,7 +147,7 @@ impl<'d> Runner<'d> {
     /// # Cancellation
     /// Dropping the future also drops the store's current call. [`hold_until`](Self::hold_until) lets it finish.
     pub async fn hold(&mut self, mut store: impl Store) -> ! {
-        store.serve(self.kafka).await
+        with_cloned_waker(pin!(store.serve(self.kafka))).await
     }
 
     /// Does the same as [`hold`](Self::hold), and ends as [`run_until`](Self::run_until) does.
@@ -188,7 +189,7 @@ async fn keep_until<S: Store, T>(
         }
     };
     // In this order, the store notices the stop in the same poll.
-    join(network, rounds).await.0
+    with_cloned_waker(pin!(join(network, rounds))).await.0
 }
 
 /// Waits until a condition holds. It is checked before each step of the connections in the same task.

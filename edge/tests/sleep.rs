@@ -1,0 +1,82 @@
+//! Tasks sleep while they wait for the client, also if their waker differs from its clones.
+
+#[path = "cluster/disk.rs"]
+#[allow(dead_code, reason = "no power fails here")]
+mod disk;
+#[path = "../examples/network/mod.rs"]
+mod network;
+
+use disk::Disk;
+use kafka_edge::{Config, Memory, Record, Store, StoreError, Tcp};
+use network::Network;
+use std::cell::Cell;
+use std::future::pending;
+use std::pin::{Pin, pin};
+use std::sync::Arc;
+use std::task::{Poll, Wake};
+
+thread_local! {
+    /// The wakes that the test's own thread has caused. Timers expire on another one, so they do not count.
+    static WAKES: Cell<usize> = const { Cell::new(0) };
+}
+
+struct Task;
+
+impl Wake for Task {
+    fn wake(self: Arc<Self>) {
+        WAKES.set(WAKES.get() + 1);
+    }
+}
+
+fn poll<F: Future>(task: &Arc<Task>, future: Pin<&mut F>) -> Poll<F::Output> {
+    lent_waker::lend(&task.clone().into(), |context| future.poll(context))
+}
+
+/// Polls a future more often than the timer queue has entries, as other futures in its task would.
+#[track_caller]
+fn assert_sleeps(future: impl Future) {
+    let (task, mut future) = (Arc::new(Task), pin!(future));
+    let mut count_wakes = || {
+        (0..500).for_each(|_| assert!(poll(&task, future.as_mut()).is_pending()));
+        WAKES.take()
+    };
+    // The store is loaded first.
+    count_wakes();
+    assert_eq!(count_wakes(), 0, "polls cause more polls");
+    assert!(Arc::strong_count(&task) <= 5, "wakers pile up");
+}
+
+#[test]
+fn an_idle_runner_sleeps() {
+    let mut memory: Memory<4096> = Memory::new();
+    let (_, mut runner) = kafka_edge::new(&mut memory, Config::new("localhost:9092"));
+    let (network, mut disk) = (|| Tcp::new(Network, Network), Disk::default());
+    assert_sleeps(runner.run(network(), &mut disk));
+    assert_sleeps(runner.run_until(network(), &mut disk, pending::<()>()));
+    assert_sleeps(runner.run_on([network(), network()], &mut disk));
+    assert_sleeps(runner.run_on_until([network(), network()], &mut disk, pending::<()>()));
+    assert_sleeps(runner.hold(&mut disk));
+    assert_sleeps(runner.hold_until(&mut disk, pending::<()>()));
+}
+
+#[test]
+fn a_waiting_task_sleeps() {
+    let mut memory: Memory<4096> = Memory::new();
+    let (kafka, _) = kafka_edge::new(&mut memory, Config::new("localhost:9092"));
+    let ticket = kafka.try_send("readings", Record::new(b"1")).unwrap();
+    assert_sleeps(kafka.fate(ticket));
+    assert_sleeps(kafka.flush());
+}
+
+#[test]
+fn each_of_many_tasks_is_polled_twice() {
+    let mut memory: Memory<4096> = Memory::new();
+    let (kafka, _) = kafka_edge::new(&mut memory, Config::new("localhost:9092"));
+    let spawn = |_| (Arc::new(Task), Box::pin(kafka.changed(kafka.report())));
+    let mut tasks: Vec<_> = (0..200).map(spawn).collect();
+    assert!(tasks.iter_mut().all(|(task, future)| poll(task, future.as_mut()).is_pending()));
+    assert_eq!(WAKES.take(), 0);
+    kafka.try_send("readings", Record::new(b"1")).unwrap();
+    assert_eq!(WAKES.take(), tasks.len());
+    assert!(tasks.iter_mut().all(|(task, future)| poll(task, future.as_mut()).is_ready()));
+}
