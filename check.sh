@@ -120,7 +120,7 @@ prepare() { # PART
     esac
 }
 
-# Prints all features of the core, except for those named.
+# Prints all features of the crate in the current directory, except for those named.
 features() { # [FEATURE]...
     local all
     all=$(sed -n '/^\[features\]/,/^\[dep/s/^\([a-z0-9-]*\) =.*/\1/p' Cargo.toml)
@@ -176,7 +176,9 @@ part_oldest() {
     local version
     version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
     rustup toolchain install "$version" --profile minimal
-    cargo "+$version" check --all-features "${packages[@]}"
+    cargo "+$version" check --all-features -p kafka-codec -p kafka-codec-cli -p kafka-sim
+    # smoltcp needs a newer compiler.
+    cargo "+$version" check -p kafka-edge --features "$(cd edge && features embassy-net | xargs)"
 }
 
 part_tests() {

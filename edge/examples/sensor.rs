@@ -17,7 +17,7 @@ static MEMORY: ConstStaticCell<Memory<4096>> = ConstStaticCell::new(Memory::new(
 async fn main(spawner: Spawner) {
     let (kafka, mut runner) = kafka_edge::new(MEMORY.take(), Config::new("localhost:9092"));
     spawner.spawn(measure(kafka).unwrap());
-    // On a device, pass the driver of its flash, and a `TcpClient` and a `DnsSocket` of embassy-net.
+    // On a device, pass the driver of its flash, and an `EmbassyTcp`.
     let store = FlashStore::<_, 128>::new(Flash::open("sensor.flash"), 0..0x10000);
     runner.run(Tcp::new(Network, Network), store).await
 }

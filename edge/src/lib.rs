@@ -18,6 +18,7 @@
 //! | `flash` | `FlashStore`, which keeps records over a loss of power |
 //! | `gzip`, `snappy`, `lz4`, `zstd` | the codecs in [`Compression`], for sending and reading |
 //! | `scram` | the logins `Login::scram_sha256` and `Login::scram_sha512` |
+//! | `embassy-net` | `EmbassyTcp`, the connector for that network stack |
 //! | `tls` | `Tls`, for devices |
 //! | `defmt` | `defmt::Format` for reports and errors |
 //! | `std` | `host::Client`, `FileStore`, and all codecs and logins |
@@ -76,5 +77,7 @@ pub use store::flash::{FlashStore, error::FlashError};
 pub use store::ram::Ram;
 pub use store::{Store, StoreError, StoreInfo};
 pub use transport::connect::{Connect, Tcp};
+#[cfg(feature = "embassy-net")]
+pub use transport::embassy::{EmbassyConnection, EmbassyTcp};
 #[cfg(feature = "tls")]
 pub use transport::tls::{self, Tls};

@@ -56,7 +56,7 @@ impl<'d> Runner<'d> {
 
     /// Does the same as [`run`](Self::run) until `stop` is ready, and returns its output.
     ///
-    /// The connection closes at once. The store finishes its current call, and takes all records that were accepted before the
+    /// The connection is [closed](Connect::close). The store finishes its current call, and takes all records that were accepted before the
     /// stop, unless it is full or fails. Then the power can go. To continue instead, call this again with the same store, and with
     /// the same network or another one.
     ///
@@ -79,8 +79,15 @@ impl<'d> Runner<'d> {
         stop: impl Future<Output = T>,
     ) -> T {
         self.use_one_connection();
-        keep_until(self.kafka, &mut store, serve(self.kafka, 0, &mut network, self.buffer), stop)
-            .await
+        let output = keep_until(
+            self.kafka,
+            &mut store,
+            serve(self.kafka, 0, &mut network, self.buffer),
+            stop,
+        )
+        .await;
+        close(&mut network).await;
+        output
     }
 
     /// Does the same as [`run`](Self::run) with a connection for each network, if several brokers lead the partitions. The
@@ -105,7 +112,9 @@ impl<'d> Runner<'d> {
         mut store: impl Store,
         stop: impl Future<Output = T>,
     ) -> T {
-        keep_until(self.kafka, &mut store, self.serve_all(&mut networks), stop).await
+        let output = keep_until(self.kafka, &mut store, self.serve_all(&mut networks), stop).await;
+        join_array(networks.each_mut().map(close)).await;
+        output
     }
 
     async fn serve_all<C: Connect, const N: usize>(&mut self, networks: &mut [C; N]) {
@@ -242,6 +251,7 @@ async fn serve(kafka: Kafka<'_>, index: u8, network: &mut impl Connect, buffer: 
                     };
                 let failure = result.unwrap_or_else(|error| Some(network.diagnose(&error)));
                 kafka.with(|client| session.handle_close(client, now(), failure));
+                close(network).await;
             }
             Action::Wait(time) => pause(kafka, time).await,
             Action::Write(_) | Action::Read(_) | Action::Close => {
@@ -302,6 +312,11 @@ async fn write(connection: &mut impl Write, mut bytes: &[u8]) -> Result<(), Caus
         bytes = bytes.get(written..).filter(|_| written > 0).ok_or(Cause::Disconnected)?;
     }
     connection.flush().await.map_err(|error| Cause::Unreachable(error.kind()))
+}
+
+/// Lets a connector finish closing its last connection.
+async fn close(network: &mut impl Connect) {
+    let _ = with_cloned_waker(pin!(with_timeout(Duration::from_secs(5), network.close()))).await;
 }
 
 /// Waits for this time, or until there is work.

@@ -121,6 +121,8 @@ pub enum TlsFault {
     BadCertificate,
     /// Any other failure of the protocol.
     Other,
+    /// The broker's host name has more than 64 bytes, which `Tls` for devices cannot verify.
+    NameTooLong,
 }
 
 impl From<Cause> for Trouble {
@@ -242,6 +244,7 @@ impl fmt::Display for TlsFault {
             Self::Expired => "the certificate has expired, or is not valid yet",
             Self::BadCertificate => "the certificate is not accepted",
             Self::Other => "TLS failed",
+            Self::NameTooLong => "the host name is longer than the 64 bytes that TLS can verify",
         })
     }
 }

@@ -1,6 +1,8 @@
 //! Connections to brokers.
 
 use crate::status::cause::Cause;
+use crate::transport::dial::Preference;
+use core::net::IpAddr;
 use embedded_io_async::{Error as _, ErrorKind, Read, Write};
 use embedded_nal_async::{AddrType, Dns, TcpConnect};
 
@@ -25,6 +27,13 @@ pub trait Connect {
         host: &'a str,
         port: u16,
     ) -> Result<Self::Connection<'a>, Self::Error>;
+
+    /// Finishes closing the last connection, for transports that cannot do so in `Drop`. By default, it does nothing.
+    ///
+    /// The runner calls this after it has dropped a connection or given up an attempt, and before
+    /// [`run_until`](crate::Runner::run_until) returns. It waits for at most 5 seconds. There may be nothing to close, and after a
+    /// cancellation [`connect`](Self::connect) may come first. A connector that wraps another one has to forward the call.
+    async fn close(&mut self) {}
 
     /// Returns the cause that the status shows for the error of the last [`connect`](Self::connect). A connector with TLS
     /// returns [`Cause::Tls`] where it applies.
@@ -53,6 +62,10 @@ impl<C: Connect> Connect for &mut C {
         C::connect(self, host, port).await
     }
 
+    fn close(&mut self) -> impl Future<Output = ()> {
+        C::close(self)
+    }
+
     fn diagnose(&self, error: &Self::Error) -> Cause {
         C::diagnose(self, error)
     }
@@ -63,17 +76,23 @@ impl<C: Connect> Connect for &mut C {
 }
 
 /// Connects over TCP, with any network stack that implements the traits of `embedded-nal-async`.
+///
+/// If a name has an IPv4 and an IPv6 address, and the first fails or is silent for 3 seconds, the connector tries the other. It
+/// then keeps to the family that has worked, until an attempt fails.
+///
+/// With `embassy-net`, use `EmbassyTcp` instead. The `TcpClient` of version 0.9 cannot close connections, so brokers keep them for
+/// 10 minutes, and without its feature `proto-ipv6` it panics if a host is given as an IPv6 address.
 #[derive(Clone, Copy, Debug)]
 pub struct Tcp<T, D> {
     stack: T,
     dns: D,
+    preference: Preference,
 }
 
 impl<T: TcpConnect, D: Dns> Tcp<T, D> {
-    /// Returns a connector. With `embassy-net`, `stack` is a `TcpClient` and `dns` a `DnsSocket`. Both can be
-    /// references.
+    /// Returns a connector. Both arguments can be references.
     pub const fn new(stack: T, dns: D) -> Self {
-        Self { stack, dns }
+        Self { stack, dns, preference: Preference::None }
     }
 }
 
@@ -89,14 +108,18 @@ impl<T: TcpConnect, D: Dns> Connect for Tcp<T, D> {
         host: &'a str,
         port: u16,
     ) -> Result<Self::Connection<'a>, Self::Error> {
-        let address = match host.parse() {
-            Ok(address) => address,
-            Err(_) => {
-                let found = self.dns.get_host_by_name(host, AddrType::Either).await;
-                found.map_err(|_| ErrorKind::AddrNotAvailable)?
-            }
+        let Self { stack, dns, preference } = self;
+        let stack = &*stack;
+        let connect = async |address: IpAddr| {
+            stack.connect((address, port).into()).await.map_err(|error| error.kind())
         };
-        let connection = self.stack.connect((address, port).into()).await;
-        connection.map_err(|error| error.kind())
+        if let Ok(address) = host.parse() {
+            return connect(address).await;
+        }
+        // For `Either`, embassy-net 0.9 gives up after the family that it prefers.
+        let queries = &[AddrType::Either, AddrType::IPv4, AddrType::IPv6];
+        preference
+            .dial(queries, async |query| dns.get_host_by_name(host, query).await.ok(), connect)
+            .await
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::status::cause::{Cause, TlsFault};
 use crate::transport::connect::Connect;
-use embedded_io_async::Error as _;
+use embedded_io_async::{Error as _, ErrorKind};
 pub use embedded_tls::CryptoRngCore;
 use embedded_tls::pki::CertVerifier;
 use embedded_tls::{
@@ -10,6 +10,9 @@ use embedded_tls::{
     CryptoProvider, MaxFragmentLength, NoClock, Sha256, TlsConfig, TlsConnection, TlsContext,
     TlsError, TlsVerifier,
 };
+
+/// The longest host name that the verifier of `embedded-tls` 0.19 takes.
+const MAX_NAME: usize = 64;
 
 /// Connects over TLS 1.3, by `embedded-tls`.
 ///
@@ -30,6 +33,7 @@ use embedded_tls::{
 /// # Certificates
 /// The broker has to prove that it owns a certificate for its host name, which the authority has issued itself, without
 /// others between them. Both need keys on the curve P-256. Dates are not checked, since many devices do not know the time.
+/// A host name of more than 64 bytes fails with [`TlsFault::NameTooLong`].
 ///
 /// # Memory
 /// Brokers send their certificates in one piece, and later a ticket that can be longer. Both have to fit into `incoming`:
@@ -41,6 +45,8 @@ pub struct Tls<'b, C, R> {
     random: R,
     incoming: &'b mut [u8],
     outgoing: &'b mut [u8],
+    /// `true` if the last attempt has failed for its host name. `TlsError` has no variant for that.
+    is_name_too_long: bool,
 }
 
 impl<'b, C: Connect, R: CryptoRngCore> Tls<'b, C, R> {
@@ -55,7 +61,7 @@ impl<'b, C: Connect, R: CryptoRngCore> Tls<'b, C, R> {
         incoming: &'b mut [u8],
         outgoing: &'b mut [u8],
     ) -> Self {
-        Self { network, authority, random, incoming, outgoing }
+        Self { network, authority, random, incoming, outgoing, is_name_too_long: false }
     }
 }
 
@@ -71,6 +77,10 @@ impl<C: Connect, R: CryptoRngCore> Connect for Tls<'_, C, R> {
         host: &'a str,
         port: u16,
     ) -> Result<Self::Connection<'a>, TlsError> {
+        self.is_name_too_long = host.len() > MAX_NAME;
+        if self.is_name_too_long {
+            return Err(TlsError::InsufficientSpace);
+        }
         let config = TlsConfig::new().with_server_name(host);
         let config = match self.incoming.len() {
             16_640.. => config,
@@ -95,8 +105,15 @@ impl<C: Connect, R: CryptoRngCore> Connect for Tls<'_, C, R> {
         Ok(tls)
     }
 
+    fn close(&mut self) -> impl Future<Output = ()> {
+        self.network.close()
+    }
+
     fn diagnose(&self, error: &TlsError) -> Cause {
         match error {
+            _ if self.is_name_too_long => {
+                Cause::Tls(TlsFault::NameTooLong, ErrorKind::InvalidInput)
+            }
             TlsError::Io(_) | TlsError::IoError => Cause::Unreachable(error.kind()),
             TlsError::InvalidCertificate | TlsError::InvalidSignature => {
                 Cause::Tls(TlsFault::BadCertificate, error.kind())

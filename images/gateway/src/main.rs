@@ -8,10 +8,8 @@ use board::Board;
 use defmt::info;
 use defmt_semihosting as _;
 use embassy_executor::Spawner;
-use embassy_net::dns::DnsSocket;
-use embassy_net::tcp::client::{TcpClient, TcpClientState};
 use embassy_time::Timer;
-use kafka_edge::{Config, FlashStore, Kafka, Memory, Record, Report, Tcp};
+use kafka_edge::{Config, EmbassyTcp, FlashStore, Kafka, Memory, Record, Report};
 use static_cell::ConstStaticCell;
 
 static MEMORY: ConstStaticCell<Memory<4096>> = ConstStaticCell::new(Memory::new());
@@ -22,8 +20,8 @@ async fn main(spawner: Spawner) {
     let (kafka, mut runner) = kafka_edge::new(MEMORY.take(), Config::new(board.broker));
     spawner.spawn(measure(kafka).unwrap());
 
-    let sockets = TcpClientState::<1, 512, 1024>::new();
-    let network = Tcp::new(TcpClient::new(board.network, &sockets), DnsSocket::new(board.network));
+    let (mut incoming, mut outgoing) = ([0; 1024], [0; 512]);
+    let network = EmbassyTcp::new(board.network, &mut incoming, &mut outgoing);
     let store = FlashStore::<_, 128>::new(board.flash, 0..0x10000);
     runner.run(network, store).await
 }
