@@ -6,6 +6,7 @@
 #                           size budgets api
 #   ./check.sh oldest       builds with the oldest compiler that Cargo.toml allows
 #   ./check.sh coverage     fails if the tests run fewer than 97 % of the core's lines
+#   ./check.sh slow-cluster runs a device against five brokers, with SCRAM and round trips of 400 ms
 #   ./check.sh publish      builds the packages, and compares their API with that of the last release
 #
 # Runs as root on Debian or Ubuntu with rustup, and installs whatever else it needs. All parts together
@@ -26,7 +27,7 @@ second=(style docs features small tests-32 big-endian bare-metal size budgets ap
 packages=(-p kafka-codec -p kafka-codec-cli -p kafka-edge -p kafka-sim)
 
 # The scripts that have to pass shellcheck. Add every new script.
-scripts=(tools/released/{api,stores,unpack})
+scripts=(tools/released/{api,stores,unpack} tools/broker/slow)
 
 say() { printf '\n=== %s (%ds)\n' "$*" "$SECONDS"; }
 
@@ -92,7 +93,7 @@ prepare() { # PART
         need python3 python3
         ;;
     budgets) need valgrind valgrind ;;
-    drift | oracle | broker) need mvn maven ;;
+    drift | oracle | broker | slow-cluster) need mvn maven ;;
     torture)
         need mvn maven
         need python3 python3
@@ -297,6 +298,10 @@ part_oracle() {
 
 part_broker() {
     tools/broker/test
+}
+
+part_slow-cluster() {
+    tools/broker/slow
 }
 
 # The client and real brokers are killed, frozen and cut off.
