@@ -39,7 +39,7 @@ use crate::producer::record::{Record, SendError, Ticket};
 use crate::schedule::Schedule;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
-use crate::status::report::{Fate, Report};
+use crate::status::report::{Outcome, Report};
 use core::task::Waker;
 
 /// The state that the connections, the store and the handles of a client share.
@@ -81,7 +81,7 @@ struct StoreHooks {
     recovery: Hooks<RecoveryRequest>,
     /// Takes a slot for a topic from those that the store has borrowed. Returns `true` if the topic has to wait for their names.
     reclaim_topic: fn(&mut Client<'_>, &str, can_wait: bool) -> bool,
-    fate: fn(&Client<'_>, Ticket) -> Option<Fate>,
+    outcome: fn(&Client<'_>, Ticket) -> Option<Outcome>,
 }
 
 struct ConsumerHooks {
@@ -128,10 +128,10 @@ impl Client<'_> {
         self.producer.append(&mut self.cx, topic, record)
     }
 
-    pub(crate) fn fate(&self, ticket: Ticket) -> Option<Fate> {
+    pub(crate) fn outcome(&self, ticket: Ticket) -> Option<Outcome> {
         match self.optional.store {
-            Some(hooks) => (hooks.fate)(self, ticket),
-            None => self.producer.fate(ticket),
+            Some(hooks) => (hooks.outcome)(self, ticket),
+            None => self.producer.outcome(ticket),
         }
     }
 

@@ -9,7 +9,7 @@ use crate::producer::record::{Record, SendError, Ticket};
 use crate::producer::spool::Inheritance;
 use crate::status::Status;
 use crate::status::problem::Problem;
-use crate::status::report::{Fate, Report};
+use crate::status::report::{Fate, Outcome, Report};
 use core::cell::{RefCell, RefMut};
 use core::future::poll_fn;
 use core::task::Poll;
@@ -53,7 +53,7 @@ impl<'d> Kafka<'d> {
     ///
     /// # Errors
     /// - [`SendError::TooLarge`] if the record does not fit into the client's memory.
-    /// - [`SendError::Topics`] if there is no place for another topic.
+    /// - [`SendError::Topics`] if the client cannot take records for this topic.
     ///
     /// # Cancellation
     /// If the future is dropped before it is ready, the record was not taken.
@@ -76,14 +76,24 @@ impl<'d> Kafka<'d> {
 
     /// Waits until the cluster has stored a record, or refuses it for ever.
     ///
-    /// The client remembers only the last 4 records that were refused. It reports older ones as delivered.
+    /// It never calls a refused record delivered. It calls one refused whose [`outcome`](Self::outcome) is unknown.
     pub async fn fate(&self, ticket: Ticket) -> Fate {
-        self.wait(|client| client.fate(ticket)).await
+        self.outcome(ticket).await.into()
     }
 
     /// Does the same as [`fate`](Self::fate) without waiting.
     pub fn try_fate(&self, ticket: Ticket) -> Option<Fate> {
-        self.with(|client| client.fate(ticket))
+        self.try_outcome(ticket).map(Fate::from)
+    }
+
+    /// Does the same as [`fate`](Self::fate), but tells if the client [no longer knows](Outcome::Unknown) what became of the record.
+    pub async fn outcome(&self, ticket: Ticket) -> Outcome {
+        self.wait(|client| client.outcome(ticket)).await
+    }
+
+    /// Does the same as [`outcome`](Self::outcome) without waiting.
+    pub fn try_outcome(&self, ticket: Ticket) -> Option<Outcome> {
+        self.with(|client| client.outcome(ticket))
     }
 
     /// Waits until no loss of power can take a record away: until the store has it or, without a store, the cluster.

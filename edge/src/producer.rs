@@ -4,6 +4,7 @@
 //! [`delivery`].
 
 mod accumulator;
+mod ageing;
 pub(crate) mod backlog;
 mod buffer;
 pub(crate) mod checkpoint;
@@ -18,10 +19,13 @@ pub(crate) mod partition;
 mod partitioner;
 mod queue;
 pub(crate) mod record;
+pub(crate) mod refusals;
+mod rejection;
 pub(crate) mod sender;
 pub(crate) mod spool;
 #[cfg(test)]
 mod tests;
+pub(crate) mod topic;
 
 use crate::base::ids::{BacklogId, TopicId};
 use crate::base::managed::ManagedSlice;
@@ -35,7 +39,9 @@ use crate::producer::identity::Identity;
 use crate::producer::ledger::Ledger;
 use crate::producer::partition::Partition;
 use crate::producer::record::PartitionId;
+use crate::producer::refusals::{Refusal, Refusals};
 use crate::producer::spool::Spool;
+use crate::producer::topic::ProducedTopic;
 use crate::status::problems::Scope;
 use crate::status::report::{Promise, Report};
 use kafka_codec::record::BATCH_HEADER_LEN;
@@ -55,10 +61,11 @@ pub(crate) struct Producer<'d> {
     identity: Identity,
     buffer: RecordBuffer<'d>,
     partitions: Slots<'d, PartitionId, Partition>,
-    unpartitioned: Slots<'d, TopicId, Unpartitioned>,
+    topics: Slots<'d, TopicId, ProducedTopic>,
     backlogs: Slots<'d, BacklogId, Backlog>,
     spool: Spool,
     ledger: Ledger,
+    refusals: Refusals<'d>,
     /// `true` if the program waits for room or for all records, so that batches do not linger.
     is_flushing: bool,
 }
@@ -83,23 +90,17 @@ enum Mode {
     Durable { max_record: usize },
 }
 
-/// The records of a topic that had no partition when they were appended, without a store.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Unpartitioned {
-    /// The number of those that are incomplete.
-    outstanding: u32,
-    /// `true` if some still have no partition. Later records wait too, to keep their order.
-    is_blocked: bool,
+/// The memory of a producer.
+pub(crate) struct ProducerMemory<'d> {
+    pub(crate) records: ManagedSlice<'d, u8>,
+    pub(crate) partitions: SlotMemory<'d, Partition>,
+    pub(crate) topics: SlotMemory<'d, ProducedTopic>,
+    pub(crate) backlogs: SlotMemory<'d, Backlog>,
+    pub(crate) refusals: ManagedSlice<'d, Refusal>,
 }
 
 impl<'d> Producer<'d> {
-    pub(crate) fn new(
-        mut settings: ProducerSettings,
-        records: ManagedSlice<'d, u8>,
-        partitions: SlotMemory<'d, Partition>,
-        unpartitioned: SlotMemory<'d, Unpartitioned>,
-        backlogs: SlotMemory<'d, Backlog>,
-    ) -> Self {
+    pub(crate) fn new(mut settings: ProducerSettings, memory: ProducerMemory<'d>) -> Self {
         let room = settings.compression.limit(settings.request_size);
         settings.batch_size = settings.batch_size.min(room as u32);
         Self {
@@ -107,10 +108,11 @@ impl<'d> Producer<'d> {
             mode: Mode::Starting,
             may_duplicate: false,
             identity: Identity::default(),
-            buffer: RecordBuffer::new(records),
-            partitions: Slots::new(partitions),
-            unpartitioned: Slots::new(unpartitioned),
-            backlogs: Slots::new(backlogs),
+            buffer: RecordBuffer::new(memory.records),
+            partitions: Slots::new(memory.partitions),
+            topics: Slots::new(memory.topics),
+            backlogs: Slots::new(memory.backlogs),
+            refusals: Refusals::new(memory.refusals),
             spool: Spool::default(),
             ledger: Ledger::default(),
             is_flushing: false,
@@ -210,11 +212,7 @@ impl<'d> Producer<'d> {
         !matches!(self.mode, Mode::Durable { max_record } if topic.len() + NAME_OVERHEAD > max_record)
     }
 
-    fn has_unpartitioned(&self) -> bool {
-        self.unpartitioned.values().any(|topic| topic.is_blocked)
-    }
-
-    fn unpartitioned(&self, topic: TopicId) -> Unpartitioned {
-        self.unpartitioned.get(topic).copied().unwrap_or_default()
+    fn topic(&self, id: TopicId) -> ProducedTopic {
+        self.topics.get(id).copied().unwrap_or_default()
     }
 }

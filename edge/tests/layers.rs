@@ -21,13 +21,14 @@ const LAYERS: [&[&str]; 12] = [
 ];
 
 /// Structs that carry values from one module to another, and have no state of their own.
-const CARRIERS: [&str; 13] = [
+const CARRIERS: [&str; 14] = [
     "BacklogSnapshot",
     "ConsumerSettings",
     "Context",
     "MaxWait",
     "PartitionSnapshot",
     "ProducerEpoch",
+    "ProducerMemory",
     "ProducerSettings",
     "Resources",
     "Routing",

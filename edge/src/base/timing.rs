@@ -10,8 +10,8 @@ const BACKOFF: u32 = 100;
 const MAX_BACKOFF: u32 = 10_000;
 const METADATA_MAX_AGE: u32 = 5 * 60_000;
 const TURN: u32 = 1_000;
-/// Brokers close an idle connection after 10 minutes.
-const MAX_IDLE: u32 = 5 * 60_000;
+/// Brokers close an idle connection after 10 minutes, and Azure after 4.
+const MAX_IDLE: u32 = 230_000;
 
 /// The most that a slow link adds to the timeouts of a new connection. Each silent address takes this long.
 const MAX_SETUP_SLACK: u32 = 105_000;

@@ -30,7 +30,7 @@ static HOOKS: StoreHooks = StoreHooks {
             result => return result == Err(Limit::TopicNames) && cx.topics.lent().next().is_some(),
         }
     },
-    fate: |client, ticket| client.producer.stored_fate(ticket),
+    outcome: |client, ticket| client.producer.stored_outcome(ticket),
 };
 
 impl<'d> Client<'d> {

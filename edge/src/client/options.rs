@@ -159,7 +159,7 @@ impl<'o> Options<'o> {
     }
 
     /// Sets `connections.max.idle.ms`, the time after which an idle connection is closed. It should be below the timeouts of NATs
-    /// and load balancers. Defaults to 5 minutes. If an idle connection turns out to be dead, the default becomes half of its idle time.
+    /// and load balancers. Defaults to 230 seconds. If an idle connection turns out to be dead, the default becomes half of its idle time.
     #[doc(alias("connections.max.idle.ms"))]
     pub const fn connections_max_idle(mut self, time: Duration) -> Self {
         self.timing.max_idle = positive_millis(time);

@@ -102,6 +102,7 @@ impl Session {
     #[inline(never)]
     pub(crate) fn poll(&mut self, client: &mut Client<'_>, now: u64, buffer: &mut [u8]) -> Action {
         client.cx.clock.advance(now);
+        client.producer.review_metadata(&mut client.cx);
         self.connection.erase_secret(buffer);
         let paused_until = self.connection.paused_until();
         match self.socket {

@@ -13,22 +13,17 @@ use crate::context::Context;
 use crate::group::Member;
 use crate::group::assignor::Subscribers;
 use crate::persist::journal::JournalState;
-use crate::producer::backlog::Backlog;
-use crate::producer::partition::Partition;
-use crate::producer::{Producer, ProducerSettings, Unpartitioned};
+use crate::producer::{Producer, ProducerMemory, ProducerSettings};
 
-/// The memory that a driver provides. The first five tables have a slot for each topic.
+/// The memory that a driver provides. The first three tables have a slot for each topic.
 pub(crate) struct Resources<'d> {
     pub(crate) topics: SlotMemory<'d, Topic>,
-    pub(crate) unpartitioned: SlotMemory<'d, Unpartitioned>,
     pub(crate) subscriptions: SlotMemory<'d, Subscription>,
     pub(crate) subscribers: SlotMemory<'d, Subscribers>,
-    pub(crate) backlogs: SlotMemory<'d, Backlog>,
-    pub(crate) produced: SlotMemory<'d, Partition>,
     pub(crate) consumed: SlotMemory<'d, AssignedPartition>,
     pub(crate) strings: ManagedSlice<'d, u8>,
     pub(crate) addresses: ManagedSlice<'d, u8>,
-    pub(crate) records: ManagedSlice<'d, u8>,
+    pub(crate) producer: ProducerMemory<'d>,
     /// The size of the driver's buffer for a request.
     pub(crate) request_size: usize,
 }
@@ -54,15 +49,18 @@ impl Resources<'static> {
         use crate::base::slots::Slot;
         Self {
             topics: vec![Slot::Free; slots].into(),
-            unpartitioned: vec![Slot::Free; slots].into(),
             subscriptions: vec![Slot::Free; slots].into(),
             subscribers: vec![Slot::Free; slots].into(),
-            backlogs: vec![Slot::Free; slots].into(),
-            produced: vec![Slot::Free; slots].into(),
             consumed: vec![Slot::Free; slots].into(),
             strings: vec![0; u16::MAX.into()].into(),
             addresses: vec![0; 64 << 10].into(),
-            records: vec![0; records].into(),
+            producer: ProducerMemory {
+                records: vec![0; records].into(),
+                partitions: vec![Slot::Free; slots].into(),
+                topics: vec![Slot::Free; slots].into(),
+                backlogs: vec![Slot::Free; slots].into(),
+                refusals: Vec::new().into(),
+            },
             request_size,
         }
     }
@@ -102,13 +100,7 @@ impl<'d> Client<'d> {
             cx,
             client_id,
             credentials,
-            producer: Producer::new(
-                producer,
-                memory.records,
-                memory.produced,
-                memory.unpartitioned,
-                memory.backlogs,
-            ),
+            producer: Producer::new(producer, memory.producer),
             consumer: Consumer::new(consumer, memory.subscriptions, memory.consumed),
             member,
             journal: JournalState::new(options.device_id),

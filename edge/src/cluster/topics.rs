@@ -190,7 +190,8 @@ impl<'d> Topics<'d> {
 
     pub(crate) fn set_partition_count(&mut self, id: TopicId, count: i32, expires_at: Time) {
         if let Some(topic) = self.get_mut(id) {
-            (topic.partition_count, topic.expires_at) = (count, expires_at);
+            (topic.partition_count, topic.expires_at, topic.is_refused) =
+                (count, expires_at, false);
         }
     }
 

@@ -20,7 +20,7 @@ use crate::producer::record::{Record, SendError, Ticket};
 use crate::producer::spool::Inheritance;
 use crate::status::Status;
 use crate::status::problem::Problem;
-use crate::status::report::{Fate, Report};
+use crate::status::report::{Fate, Outcome, Report};
 use crate::store::Store;
 use crate::store::ram::Ram;
 use crate::store::worker::SharedClient;
@@ -129,7 +129,7 @@ impl Client {
     ///
     /// # Errors
     /// - [`SendError::TooLarge`] if the record is larger than a message.
-    /// - [`SendError::Topics`] if there are too many topics.
+    /// - [`SendError::Topics`] if the client cannot take records for this topic.
     pub fn send(&self, topic: &str, record: Record<'_>) -> Result<Ticket, SendError> {
         self.0.wait(Interest::Room, |client| match client.send(topic, &record) {
             Err(SendError::Full) => None,
@@ -158,7 +158,12 @@ impl Client {
 
     /// Waits until the cluster has stored a record, or refuses it for ever.
     pub fn fate(&self, ticket: Ticket) -> Fate {
-        self.0.wait(Interest::Progress, |client| client.fate(ticket))
+        self.outcome(ticket).into()
+    }
+
+    /// Does the same as [`fate`](Self::fate), but tells if the client [no longer knows](Outcome::Unknown) what became of the record.
+    pub fn outcome(&self, ticket: Ticket) -> Outcome {
+        self.0.wait(Interest::Progress, |client| client.outcome(ticket))
     }
 
     /// Waits until no crash can take a record away: until the store has it or, without a store, the cluster.

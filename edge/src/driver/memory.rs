@@ -12,14 +12,19 @@ use crate::consumer::subscription::Subscription;
 use crate::driver::runner::Runner;
 use crate::group::assignor::Subscribers;
 use crate::handle::Kafka;
-use crate::producer::Unpartitioned;
+use crate::producer::ProducerMemory;
 use crate::producer::backlog::Backlog;
 use crate::producer::partition::Partition;
+use crate::producer::refusals::Refusal;
+use crate::producer::topic::ProducedTopic;
 use core::cell::RefCell;
 use core::mem::ManuallyDrop;
 
 /// The room for the addresses of brokers. Even with the longest names, there is a second one to turn to.
 const ADDRESSES: usize = 2 * MAX_ENTRY;
+
+/// The number of ranges of refused records that a device tells apart.
+const REFUSALS: usize = 8;
 
 /// The memory of a client: `N` bytes for records and messages, slots for the partitions to which it sends records, and
 /// slots for those that it follows.
@@ -48,12 +53,13 @@ pub struct Memory<'d, const N: usize, const PARTITIONS: usize = 8, const FOLLOWE
     // Without a destructor, a client can borrow memory that is on the stack.
     client: Slot<ManuallyDrop<RefCell<Client<'d>>>>,
     topics: [Slot<Topic>; PARTITIONS],
-    unpartitioned: [Slot<Unpartitioned>; PARTITIONS],
+    produced_topics: [Slot<ProducedTopic>; PARTITIONS],
     subscriptions: [Slot<Subscription>; PARTITIONS],
     subscribers: [Slot<Subscribers>; PARTITIONS],
     backlogs: [Slot<Backlog>; PARTITIONS],
     produced: [Slot<Partition>; PARTITIONS],
     consumed: [Slot<AssignedPartition>; FOLLOWED],
+    refusals: [Refusal; REFUSALS + 1],
     addresses: [u8; ADDRESSES],
     bytes: [u8; N],
 }
@@ -66,12 +72,13 @@ impl<const N: usize, const PARTITIONS: usize, const FOLLOWED: usize>
         Self {
             client: Slot::Free,
             topics: [Slot::Free; PARTITIONS],
-            unpartitioned: [Slot::Free; PARTITIONS],
+            produced_topics: [Slot::Free; PARTITIONS],
             subscriptions: [Slot::Free; PARTITIONS],
             subscribers: [Slot::Free; PARTITIONS],
             backlogs: [Slot::Free; PARTITIONS],
             produced: [Slot::Free; PARTITIONS],
             consumed: [Slot::Free; FOLLOWED],
+            refusals: [Refusal::NONE; REFUSALS + 1],
             addresses: [0; ADDRESSES],
             bytes: [0; N],
         }
@@ -104,15 +111,18 @@ pub fn with_options<'d, const N: usize, const PARTITIONS: usize, const FOLLOWED:
     let (strings, records) = bytes.split_at_mut(strings_len);
     let resources = Resources {
         topics: memory.topics.as_mut_slice().into(),
-        unpartitioned: memory.unpartitioned.as_mut_slice().into(),
         subscriptions: memory.subscriptions.as_mut_slice().into(),
         subscribers: memory.subscribers.as_mut_slice().into(),
-        backlogs: memory.backlogs.as_mut_slice().into(),
-        produced: memory.produced.as_mut_slice().into(),
         consumed: memory.consumed.as_mut_slice().into(),
         strings: strings.into(),
         addresses: memory.addresses.as_mut_slice().into(),
-        records: records.into(),
+        producer: ProducerMemory {
+            records: records.into(),
+            partitions: memory.produced.as_mut_slice().into(),
+            topics: memory.produced_topics.as_mut_slice().into(),
+            backlogs: memory.backlogs.as_mut_slice().into(),
+            refusals: memory.refusals.as_mut_slice().into(),
+        },
         request_size: request.len(),
     };
     let client = Client::new(&options, &Platform::DEVICE, resources);

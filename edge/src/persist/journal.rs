@@ -331,6 +331,7 @@ impl<'c, 'd> Journal<'c, 'd> {
     }
 
     pub(crate) fn handle_full(&mut self) {
+        self.producer.handle_store_full();
         if core::mem::replace(&mut self.state.room, Room::Full) == Room::Enough {
             self.cx.wake(Interest::Status);
         }

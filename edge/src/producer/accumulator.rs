@@ -1,10 +1,15 @@
 //! Accepts records, and queues them by partition.
 
+use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::entry::{Entry, Position, State};
-use crate::producer::record::{PartitionId, Record, SendError, Target, Ticket, TicketKind};
-use crate::producer::{Mode, Producer, Unpartitioned};
+use crate::producer::partitioner::Choice;
+use crate::producer::record::{PartitionId, Place, Record, SendError, Target, Ticket};
+use crate::producer::topic::{Freshness, ProducedTopic};
+use crate::producer::{Mode, Producer};
+use crate::status::cause::Cause;
+use crate::status::problems::Scope;
 use kafka_codec::record;
 
 impl Producer<'_> {
@@ -33,34 +38,66 @@ impl Producer<'_> {
         let record = record::Record { key, value, headers: headers.into(), ..Default::default() };
         let len = record.packed_len();
         self.admit(topic, len)?;
-        let topic = cx.intern_topic(topic.as_bytes()).map_err(|_| SendError::Topics)?;
-        let partition = self.choose_partition(cx, topic, target)?;
-
-        let state = State::Unpartitioned { topic, target };
-        let entry = Entry { has_topic_ticket: partition.is_none(), ..Entry::new(state, len) };
-        let position = self.allocate(entry).ok_or(SendError::Full)?;
+        let topic = self.add_topic(cx, topic)?;
+        self.check_share(cx, topic)?;
+        if self.mode != Mode::Volatile && self.buffer.is_above(4, Entry::SIZE + len) {
+            return Err(SendError::Full);
+        }
+        let entry = Entry::new(State::Unpartitioned { topic, target }, len);
+        let position = self
+            .allocate(entry)
+            .or_else(|| self.evict_rejected(cx, topic, len).and_then(|()| self.allocate(entry)));
+        let position = position.ok_or(SendError::Full)?;
         // The room has exactly the size that the record needs.
         let _ = record.pack(self.buffer.room(position));
+        if matches!(target, Target::Hash(_)) {
+            self.question_metadata(cx, topic);
+        }
+        let index = self.ledger.accepted - self.spool.first;
         self.ledger.accepted += 1;
         cx.wake(Interest::Status);
 
-        if let Some(partition) = partition {
-            let number = self.assign(cx, position, entry, partition);
-            return Ok(Ticket(TicketKind::Record { partition, number }));
+        let is_next = self.topic(topic).unpartitioned == 0;
+        let place = match is_next.then(|| self.choose_partition(cx, topic, target)) {
+            Some(Choice::Slot(partition)) => {
+                Place::Queued { partition, number: self.assign(cx, position, entry, partition) }
+            }
+            _ => {
+                self.defer(cx, position, entry, topic);
+                Place::Unpartitioned(target)
+            }
+        };
+        Ok(Ticket { index, topic, place })
+    }
+
+    fn add_topic(&mut self, cx: &mut Context<'_>, name: &str) -> Result<TopicId, SendError> {
+        let id = cx.intern_topic(name.as_bytes()).map_err(|limit| {
+            cx.raise(Scope::Send, Cause::Limit(limit));
+            SendError::Topics
+        })?;
+        if self.topics.get(id).is_none() {
+            self.topics.insert(id, ProducedTopic::default());
         }
-        if !self.is_durable() {
-            let outstanding = self.unpartitioned(topic).outstanding + 1;
-            self.unpartitioned.insert(topic, Unpartitioned { outstanding, is_blocked: true });
+        Ok(id)
+    }
+
+    /// Lets a new record wait for the store, for metadata, or for a partition slot.
+    fn defer(&mut self, cx: &mut Context<'_>, position: Position, entry: Entry, topic: TopicId) {
+        let is_durable = self.is_durable();
+        let Some(topic) = self.topics.get_mut(topic) else { return };
+        if topic.freshness != Freshness::Current {
+            topic.deferred_size = topic.deferred_size.saturating_add(entry.len);
+            cx.wake(Interest::Network);
+        }
+        if !is_durable {
+            self.buffer.set(position, Entry { has_topic_ticket: true, ..entry });
+            topic.outstanding += 1;
+            topic.add_unpartitioned(entry.len);
             cx.wake(Interest::Network);
         } else if self.spool.unpushed.is_none() {
             self.spool.unpushed = Some(position);
             cx.wake(Interest::Store);
         }
-        Ok(Ticket(TicketKind::Unpartitioned {
-            topic,
-            target,
-            index: self.ledger.accepted - 1 - self.spool.first,
-        }))
     }
 
     /// Checks that a record of `len` bytes can be buffered, stored and sent.
@@ -77,9 +114,6 @@ impl Producer<'_> {
         }
         if len > limit {
             return Err(SendError::TooLarge { limit });
-        }
-        if self.mode != Mode::Volatile && self.buffer.is_above(4, Entry::SIZE + len) {
-            return Err(SendError::Full);
         }
         Ok(())
     }
@@ -148,20 +182,33 @@ impl Producer<'_> {
 
     /// Gives partitions to the records that have none, as far as that is possible now.
     pub(crate) fn assign_unpartitioned(&mut self, cx: &mut Context<'_>) {
-        if !self.is_started() || !self.has_unpartitioned() {
-            return;
+        let mut left = 0;
+        for id in self.topics.ids() {
+            let Some(topic) = self.topics.get_mut(id) else { continue };
+            let can_assign = topic.freshness == Freshness::Current && !cx.topics.is_refused(id);
+            topic.lookahead = if can_assign { u8::MAX } else { 0 };
+            left += if can_assign { topic.unpartitioned } else { 0 };
         }
-        self.unpartitioned.values_mut().for_each(|topic| topic.is_blocked = false);
-        let mut next = self.buffer.oldest();
-        while let Some(position) = next
+        let mut next = self.buffer.oldest().filter(|_| self.is_started());
+        while let Some(position) = next.filter(|_| left > 0)
             && let Some(entry) = self.buffer.get(position)
         {
             next = self.buffer.following(position);
-            let State::Unpartitioned { topic, target } = entry.state else { continue };
-            if let Ok(Some(partition)) = self.choose_partition(cx, topic, target) {
-                self.assign(cx, position, entry, partition);
-            } else if let Some(topic) = self.unpartitioned.get_mut(topic) {
-                topic.is_blocked = true;
+            let State::Unpartitioned { topic: id, target } = entry.state else { continue };
+            if self.topic(id).lookahead == 0 {
+                continue;
+            }
+            let choice = self.choose_partition(cx, id, target);
+            let Some(topic) = self.topics.get_mut(id) else { continue };
+            left -= 1;
+            match choice {
+                Choice::Slot(partition) => {
+                    topic.remove_unpartitioned(entry.len);
+                    self.assign(cx, position, entry, partition);
+                }
+                // No slot becomes free in this pass, so only records of other partitions overtake this one.
+                Choice::NoSlot => topic.lookahead -= 1,
+                Choice::Unknown => topic.lookahead = 0,
             }
         }
     }
@@ -182,7 +229,8 @@ impl Producer<'_> {
     #[inline(never)]
     fn compact(&mut self) {
         self.partitions.values_mut().for_each(|partition| partition.queue.begin_compaction());
-        self.buffer.compact(|buffer, from, to| {
+        // With a store, records have numbers of their own.
+        self.buffer.compact(!self.is_durable(), |buffer, from, to| {
             from.forward(&mut self.spool.unpushed, to);
             if let Some(Entry { state: State::Queued { partition, .. }, .. }) = buffer.get(to)
                 && let Some(partition) = self.partitions.get_mut(partition)

@@ -3,8 +3,12 @@
 use crate::base::bytes::shift;
 use crate::base::managed::ManagedSlice;
 use crate::producer::entry::{Entry, Position, State};
+use core::ops::Range;
 
 /// A ring of entries, each followed by its record without a break. They can be removed in any order.
+///
+/// The *index* of an entry is the number of those that were appended before. It follows from the entry's place in the ring, so it
+/// takes no memory, except that a compaction leaves a marker for each run of removed entries.
 pub(super) struct RecordBuffer<'d> {
     bytes: ManagedSlice<'d, u8>,
     /// The offset of the oldest entry.
@@ -15,11 +19,15 @@ pub(super) struct RecordBuffer<'d> {
     wrap: Option<u32>,
     /// The size of all entries that have not been removed.
     used: u32,
+    /// The size of the markers.
+    marked: u32,
+    /// The indexes from the oldest entry up to the next one.
+    indexes: Range<u64>,
 }
 
 impl<'d> RecordBuffer<'d> {
     pub(super) fn new(bytes: ManagedSlice<'d, u8>) -> Self {
-        Self { bytes, start: 0, end: 0, wrap: None, used: 0 }
+        Self { bytes, start: 0, end: 0, wrap: None, used: 0, marked: 0, indexes: 0..0 }
     }
 
     /// Returns the size of the longest record that fits into one of equal `parts` of the buffer.
@@ -32,9 +40,6 @@ impl<'d> RecordBuffer<'d> {
         let rest = self.bytes.len() - len.min(self.bytes.len() / 2);
         if self.used > 0 && (self.wrap.is_some() || self.end as usize > rest) {
             return None;
-        }
-        if self.used == 0 {
-            (self.start, self.end, self.wrap) = (0, 0, None);
         }
         let bytes = core::mem::replace(&mut self.bytes, ManagedSlice::Borrowed(&mut []));
         let (bytes, given) = match bytes {
@@ -55,7 +60,7 @@ impl<'d> RecordBuffer<'d> {
     /// Returns `true` if a part of memory that is worth the effort would be free after [`compact`](Self::compact).
     /// This bounds how often entries are moved.
     pub(super) fn is_sparse(&self, len: usize) -> bool {
-        let free = self.bytes.len() - self.used as usize;
+        let free = self.bytes.len() - (self.used + self.marked) as usize;
         free >= (Entry::SIZE + len).max(self.bytes.len() / 4)
     }
 
@@ -67,9 +72,6 @@ impl<'d> RecordBuffer<'d> {
     /// Appends an entry. Returns `None` if there is no room for it and its record.
     pub(super) fn append(&mut self, entry: Entry) -> Option<Position> {
         let size = entry.size();
-        if self.used == 0 {
-            (self.start, self.end, self.wrap) = (0, 0, None);
-        }
         let limit = if self.wrap.is_some() { self.start } else { self.bytes.len() as u32 };
         if limit - self.end < size {
             if self.wrap.is_some() || self.start < size {
@@ -80,6 +82,7 @@ impl<'d> RecordBuffer<'d> {
         let position = Position::new(self.end);
         self.end += size;
         self.used += size;
+        self.indexes.end += 1;
         self.set(position, entry);
         Some(position)
     }
@@ -123,12 +126,20 @@ impl<'d> RecordBuffer<'d> {
     /// Removes an entry, and returns it.
     pub(super) fn remove(&mut self, position: Position) -> Option<Entry> {
         let entry = self.get(position)?;
-        self.set(position, Entry { state: State::Removed, ..entry });
+        self.set(position, Entry { state: State::Removed(1), ..entry });
         self.used -= entry.size();
+        if self.used == 0 {
+            (self.start, self.end, self.wrap, self.marked) = (0, 0, None, 0);
+            self.indexes.start = self.indexes.end;
+        }
         while self.used > 0
             && let Some(oldest) = self.get(Position::new(self.start)).filter(Entry::is_removed)
         {
             self.start = self.offset_after(self.start, oldest);
+            self.indexes.start += oldest.count();
+            if oldest.len == 0 {
+                self.marked = self.marked.saturating_sub(oldest.size());
+            }
             if self.start == 0 {
                 self.wrap = None;
             }
@@ -161,33 +172,67 @@ impl<'d> RecordBuffer<'d> {
             .filter(|(_, entry)| !entry.is_removed())
     }
 
+    /// Returns the entries that have not been removed, with their indexes.
+    fn indexed(&self) -> impl Iterator<Item = (u64, Position)> {
+        let mut next = self.indexes.start;
+        core::iter::successors(self.oldest(), |position| self.following(*position)).filter_map(
+            move |position| {
+                let entry = self.get(position)?;
+                next += entry.count();
+                (!entry.is_removed()).then_some((next - 1, position))
+            },
+        )
+    }
+
+    pub(super) fn index_of(&self, position: Position) -> Option<u64> {
+        self.indexed().find(|(_, known)| *known == position).map(|(index, _)| index)
+    }
+
+    /// Returns `true` if the entry with this index has not been removed.
+    pub(super) fn contains(&self, index: u64) -> bool {
+        self.indexed().find(|(known, _)| *known >= index).is_some_and(|(known, _)| known == index)
+    }
+
     /// Moves all entries together. Calls `moved` with the buffer, and the old and the new position of each entry, in their
-    /// order. The positions in entries are not changed.
+    /// order. The positions in entries are not changed. Their indexes stay valid only with `keeps_indexes`.
     ///
     /// If the entries were in two parts, and one is left, another call moves that to the start of memory.
-    pub(super) fn compact(&mut self, mut moved: impl FnMut(&mut Self, Position, Position)) {
-        let (mut from, mut left) = (self.start, self.used);
+    pub(super) fn compact(
+        &mut self,
+        keeps_indexes: bool,
+        mut moved: impl FnMut(&mut Self, Position, Position),
+    ) {
+        let mut next = self.oldest();
         if self.wrap.is_none() {
             self.start = 0;
         }
-        let (mut to, mut wrap) = (self.start, None);
-        while left > 0
-            && let Some(entry) = self.get(Position::new(from))
+        let (mut to, mut wrap, mut removed) = (self.start, None, 0);
+        self.marked = 0;
+        while let Some(from) = next
+            && let Some(mut entry) = self.get(from)
         {
-            let after = self.offset_after(from, entry);
-            if !entry.is_removed() {
-                let size = entry.size();
-                // No entry moves past a later one: what did not fit at the end of memory before does not move there.
-                if wrap.is_none() && self.bytes.len() as u32 - to < size {
-                    wrap = Some(to);
-                    to = 0;
+            next = self.following(from);
+            if entry.is_removed() {
+                removed += entry.count();
+                let following = next.and_then(|next| self.get(next)).filter(Entry::is_removed);
+                if !keeps_indexes
+                    || following.is_some_and(|entry| removed + entry.count() <= u32::MAX.into())
+                {
+                    continue;
                 }
-                shift(&mut self.bytes, from as usize, to as usize, size as usize);
-                moved(self, Position::new(from), Position::new(to));
-                to += size;
-                left -= size;
+                entry = Entry::new(State::Removed(core::mem::take(&mut removed) as u32), 0);
+                self.set(from, entry);
+                self.marked += entry.size();
             }
-            from = after;
+            // No entry moves past a later one: what did not fit at the end of memory before does not move there.
+            if wrap.is_none() && self.bytes.len() as u32 - to < entry.size() {
+                (wrap, to) = (Some(to), 0);
+            }
+            shift(&mut self.bytes, from.offset() as usize, to as usize, entry.size() as usize);
+            if !entry.is_removed() {
+                moved(self, from, Position::new(to));
+            }
+            to += entry.size();
         }
         (self.end, self.wrap) = (to, wrap);
     }
@@ -210,6 +255,7 @@ mod tests {
             let mut random = fastrand::Rng::with_seed(seed);
             let mut buffer = RecordBuffer::new(vec![0; random.usize(40..600)].into());
             let mut known: Vec<(Position, Entry, Vec<u8>)> = Vec::new();
+            let mut appended = Vec::new();
             for number in 0..500 {
                 let record: Vec<u8> = (0..random.usize(..60)).map(|_| random.u8(..)).collect();
                 let append = |buffer: &mut RecordBuffer<'_>| {
@@ -219,12 +265,13 @@ mod tests {
                 };
                 let mut position = append(&mut buffer);
                 if position.is_none() && buffer.is_sparse(record.len()) {
-                    buffer.compact(|_, from, to| {
+                    buffer.compact(true, |_, from, to| {
                         let moved = known.iter_mut().find(|(position, ..)| *position == from);
                         moved.expect("an entry that was not removed").0 = to;
                     });
                     position = append(&mut buffer);
                 }
+                appended.extend(position.map(|_| entry(number, record.len())));
                 match position {
                     Some(position) => known.push((position, entry(number, record.len()), record)),
                     None if known.is_empty() => assert!(record.len() > buffer.longest(1)),
@@ -242,6 +289,13 @@ mod tests {
                     })
                     .collect();
                 assert_eq!(found, known, "seed {seed}, entry {number}");
+                for (position, entry, _) in &known {
+                    let index = buffer.index_of(*position).unwrap();
+                    assert!(
+                        appended[index as usize] == *entry && buffer.contains(index),
+                        "seed {seed}"
+                    );
+                }
             }
         }
     }

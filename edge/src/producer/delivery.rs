@@ -1,20 +1,15 @@
 //! Acts on the result of a batch: completes its records, or prepares a retry.
 
-use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::checkpoint::{Check, Doubt, Saved};
 use crate::producer::compression::Compression;
-use crate::producer::ledger::Subject;
-use crate::producer::partition::{Partition, Pipeline};
-use crate::producer::record::{PartitionId, Ticket, TicketKind};
+use crate::producer::partition::{PRODUCER_MEMORY, Partition, Pipeline};
+use crate::producer::record::{PartitionId, Place, Ticket};
 use crate::status::cause::Cause;
-use crate::status::report::{Fate, Reason};
+use crate::status::report::{Fate, Outcome, Reason};
 use kafka_codec::ErrorCode;
-
-/// The time for which a broker surely remembers a producer whose records have timestamps.
-const PRODUCER_MEMORY: Time = 60 * 60_000;
 
 impl Producer<'_> {
     /// Acts on the response to the batch that ends before the record `end`. `result` has its base offset.
@@ -29,9 +24,20 @@ impl Producer<'_> {
         let Some(partition) = self.partitions.get_mut(id) else { return };
         partition.in_flight -= 1;
         cx.wake(Interest::Store);
+        partition.may_be_written |= !is_durable && result.is_err_and(may_follow_append);
+        if let Some(topic) = self.topics.get_mut(partition.topic) {
+            let is_denied = result == Err(ErrorCode::TopicAuthorizationFailed);
+            topic.denials =
+                if is_denied { topic.denials.max(partition.failures.saturating_add(1)) } else { 0 };
+        }
         match result {
             Ok(base_offset) => {
                 let count = end.saturating_sub(partition.completed);
+                // A batch that follows the last acknowledged one without a gap is no copy.
+                let may_be_copy = partition.may_be_written
+                    && cx.now() >= partition.recognized_until
+                    && base_offset != partition.checkpoint.log_offset;
+                let tried = partition.queue.tried();
                 partition.checkpoint.log_offset = base_offset.saturating_add_unsigned(count);
                 partition.checkpoint.doubt = Doubt::None;
                 partition.remembered_until = cx.now() + PRODUCER_MEMORY;
@@ -40,6 +46,9 @@ impl Producer<'_> {
                     partition.pipeline = Pipeline::Open;
                 }
                 cx.resolve(partition.scope());
+                if may_be_copy {
+                    self.risk_duplicates(cx, tried.into());
+                }
                 self.complete(cx, id, end, Fate::Delivered);
             }
             // The batches after one that failed fail too.
@@ -63,7 +72,7 @@ impl Producer<'_> {
             return;
         };
         cx.wake(Interest::Status);
-        let is_empty = partition.queue.is_empty();
+        let may_yield = partition.queue.is_empty() || partition.failures > 0;
         if partition.pipeline != Pipeline::InDoubt {
             partition.rewind();
         } else if !partition.queue.is_retry() {
@@ -72,7 +81,7 @@ impl Producer<'_> {
             partition.schedule_retry(cx.now());
             self.bump_epoch(cx, id);
         }
-        if is_empty {
+        if may_yield {
             // Its slot may be free for another partition.
             self.assign_unpartitioned(cx);
         }
@@ -125,6 +134,8 @@ impl Producer<'_> {
             }
             // Another client has the same producer id.
             ErrorCode::InvalidProducerEpoch => self.bump_epoch(cx, id),
+            // A task that waits for room may get an error now.
+            ErrorCode::TopicAuthorizationFailed => cx.wake(Interest::Room),
             ErrorCode::InvalidTimestamp => cx.clock.forget_unix_time(),
             _ => cx.topics.invalidate(partition.topic),
         }
@@ -132,9 +143,11 @@ impl Producer<'_> {
 
     /// Prepares the retry of a batch whose response will never come.
     pub(super) fn handle_batch_lost(&mut self, cx: &mut Context<'_>, id: PartitionId) {
+        let is_durable = self.is_durable();
         let Some(partition) = self.partitions.get_mut(id) else { return };
         let was_renumbered = partition.pipeline == Pipeline::Renumbering;
         partition.in_flight -= 1;
+        partition.may_be_written = !is_durable;
         partition.rewind();
         partition.schedule_retry(cx.now());
         cx.wake(Interest::Status);
@@ -195,29 +208,27 @@ impl Producer<'_> {
         let Some(partition) = self.partitions.get_mut(id) else { return };
         let is_delivered = fate == Fate::Delivered;
         while partition.completed < end
-            && let stored = partition.queue.first().and_then(|first| self.buffer.number(first))
-            && let Some(entry) = partition.queue.pop(&mut self.buffer)
+            && let Some(position) = partition.queue.first()
         {
-            let mut subject = Subject::Queued(id, partition.completed);
+            let stored = self.buffer.number(position);
+            if let Fate::Refused(reason) = fate
+                && let Some(number) = stored.or_else(|| self.buffer.index_of(position))
+            {
+                self.refusals.add(number, reason);
+            }
             partition.advance(is_delivered);
             match stored {
-                Some(number) => {
-                    subject = Subject::Stored(number);
-                    partition.checkpoint.complete(number, is_delivered);
-                }
+                Some(number) => partition.checkpoint.complete(number, is_delivered),
                 None if is_delivered => self.ledger.delivered += 1,
                 None => self.ledger.refused += 1,
             }
-            if entry.has_topic_ticket
-                && let Some(topic) = self.unpartitioned.get_mut(partition.topic)
+            if partition.queue.pop(&mut self.buffer).is_some_and(|entry| entry.has_topic_ticket)
+                && let Some(topic) = self.topics.get_mut(partition.topic)
             {
                 topic.outstanding -= 1;
-                subject = Subject::Topic(partition.topic);
-            }
-            if let Fate::Refused(reason) = fate {
-                self.ledger.remember_refusal(subject, reason);
             }
         }
+        partition.may_be_written &= partition.queue.is_retry();
         self.spool.lacks_room = false;
         // Tasks that still wait for room, or for all records, flush again.
         self.is_flushing = false;
@@ -226,28 +237,42 @@ impl Producer<'_> {
     }
 
     /// Returns what became of a record without a store, or `None` while it waits.
-    pub(crate) fn fate(&self, ticket: Ticket) -> Option<Fate> {
-        let (subject, is_complete) = match ticket.0 {
-            TicketKind::Record { partition, number } => (
-                Subject::Queued(partition, number),
-                number < self.partitions.get(partition)?.completed,
-            ),
-            TicketKind::Unpartitioned { topic, .. } => {
-                (Subject::Topic(topic), self.unpartitioned.get(topic)?.outstanding == 0)
+    pub(crate) fn outcome(&self, ticket: Ticket) -> Option<Outcome> {
+        let is_queued = match ticket.place {
+            Place::Queued { partition, number } => {
+                number >= self.partitions.get(partition)?.completed
             }
+            Place::Unpartitioned(_) => false,
         };
-        is_complete.then(|| self.ledger.refusal(subject).map_or(Fate::Delivered, Fate::Refused))
+        let is_waiting = is_queued
+            || self.topics.get(ticket.topic)?.outstanding > 0 && self.buffer.contains(ticket.index);
+        (!is_waiting).then(|| self.refusals.outcome(ticket.index))
     }
 
     /// Returns `true` if no loss of power can take a record away, since the store or the cluster has it, or if it was refused.
     pub(crate) fn is_stored(&self, ticket: Ticket) -> bool {
-        match ticket.0 {
-            TicketKind::Unpartitioned { index, .. } if self.is_durable() => {
-                self.spool.first + index < self.ledger.stored
-            }
-            _ => self.fate(ticket).is_some(),
+        match self.is_durable() {
+            true => self.spool.first + ticket.index < self.ledger.stored,
+            false => self.outcome(ticket).is_some(),
         }
     }
+}
+
+/// Returns `true` if a broker can have appended a batch before it met this error.
+fn may_follow_append(error: ErrorCode) -> bool {
+    use ErrorCode::{
+        KafkaStorageError, NetworkException, NotEnoughReplicasAfterAppend, NotLeaderOrFollower,
+        RequestTimedOut, UnknownServerError,
+    };
+    matches!(
+        error,
+        KafkaStorageError
+            | NetworkException
+            | NotEnoughReplicasAfterAppend
+            | NotLeaderOrFollower
+            | RequestTimedOut
+            | UnknownServerError
+    )
 }
 
 /// Returns the reason if an error means that a record of the batch will never be accepted.

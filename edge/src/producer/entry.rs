@@ -13,7 +13,7 @@ pub(super) struct Entry {
     pub(super) len: u32,
     /// `true` if the record was the last of its batch. A broker recognizes a retry only if it has the same records.
     pub(super) ends_batch: bool,
-    /// `true` if the record's ticket names only its topic, since it had no partition when it was appended.
+    /// `true` if the record's ticket does not name its partition.
     pub(super) has_topic_ticket: bool,
     /// `true` if the record is followed by its number in the store.
     pub(super) is_numbered: bool,
@@ -23,20 +23,13 @@ pub(super) struct Entry {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum State {
     /// It waits for the store, for the topic's metadata, or for a partition slot.
-    Unpartitioned {
-        topic: TopicId,
-        target: Target,
-    },
+    Unpartitioned { topic: TopicId, target: Target },
     /// It is in the queue of its partition.
-    Queued {
-        partition: PartitionId,
-        next: Option<Position>,
-    },
-    Removed,
+    Queued { partition: PartitionId, next: Option<Position> },
+    /// It stands for this number of removed entries.
+    Removed(u32),
     /// It is no record, but memory that the recovery of a partition has borrowed.
-    Scratch {
-        partition: PartitionId,
-    },
+    Scratch { partition: PartitionId },
 }
 
 /// The position of an entry in the buffer.
@@ -77,7 +70,12 @@ impl Entry {
     }
 
     pub(super) fn is_removed(&self) -> bool {
-        matches!(self.state, State::Removed)
+        matches!(self.state, State::Removed(_))
+    }
+
+    /// Returns the number of appended entries that this one stands for.
+    pub(super) fn count(&self) -> u64 {
+        if let State::Removed(count) = self.state { count.into() } else { 1 }
     }
 
     /// Returns the next record in the queue of the partition.
@@ -97,7 +95,7 @@ impl Entry {
             State::Queued { partition, next } => {
                 (QUEUED, partition.slot(), next.map_or(0, |next| next.0.get()))
             }
-            State::Removed => (REMOVED, 0, 0),
+            State::Removed(count) => (REMOVED, 0, count),
         };
         let flag = |is_set, bit| if is_set { bit } else { 0 };
         let flags = state
@@ -117,7 +115,7 @@ impl Entry {
             UNPARTITIONED => State::Unpartitioned { topic, target: Target::unpack(value as i32) },
             SCRATCH => State::Scratch { partition },
             QUEUED => State::Queued { partition, next: NonZeroU32::new(value).map(Position) },
-            _ => State::Removed,
+            _ => State::Removed(value),
         };
         Self {
             state,
@@ -158,7 +156,7 @@ mod tests {
             State::Scratch { partition },
             State::Queued { partition, next: None },
             State::Queued { partition, next: Some(Position::new(0)) },
-            State::Removed,
+            State::Removed(7),
         ];
         for state in [targets.map(|target| State::Unpartitioned { topic, target }), others].concat()
         {

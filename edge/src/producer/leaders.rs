@@ -87,6 +87,9 @@ impl Producer<'_> {
         for backlog in self.backlogs.values_mut().filter(|known| known.topic == topic) {
             backlog.candidate = sticky.chosen.filter(|(index, _)| (0..count).contains(index));
         }
+        if count > 0 {
+            self.handle_refreshed(cx, topic);
+        }
         let takes_turns = self.partitions.values().any(|known| known.is_closed);
         for id in self.partitions.ids() {
             let Some(partition) = self.partitions.get_mut(id).filter(|known| known.topic == topic)
@@ -94,6 +97,9 @@ impl Producer<'_> {
                 continue;
             };
             partition.is_new &= partition.index() < count;
+            if let Some(topic) = self.topics.get_mut(topic) {
+                topic.has_shrunk |= (1..=partition.index()).contains(&count);
+            }
             match (partition.target, sticky.chosen) {
                 _ if count <= 0 => continue,
                 // A topic that was recreated, or one of another cluster, can have fewer partitions.
@@ -165,7 +171,7 @@ impl Producer<'_> {
     }
 
     pub(crate) fn needs_topic(&self, topic: TopicId) -> bool {
-        self.unpartitioned(topic).outstanding > 0
+        self.topic(topic).outstanding > 0
             || self.backlogs.values().any(|known| known.topic == topic && known.unassigned > 0)
             || self.partitions.values().any(|known| known.topic == topic && known.has_records())
     }

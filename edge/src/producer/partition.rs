@@ -8,6 +8,9 @@ use crate::producer::queue::Queue;
 use crate::producer::record::Target;
 use crate::status::problems::Scope;
 
+/// The time for which a broker surely remembers a producer whose records have timestamps.
+pub(super) const PRODUCER_MEMORY: Time = 60 * 60_000;
+
 /// A partition that has, or had, records to send.
 ///
 /// It numbers its records from 0. A store has other numbers, which only the checkpoint uses.
@@ -52,6 +55,10 @@ pub(crate) struct Partition {
     pub(super) retry_at: Time,
     /// The time until which the leader surely remembers the producer.
     pub(super) remembered_until: Time,
+    /// `true` if a batch has failed in such a way that it may be in the log, without a store.
+    pub(super) may_be_written: bool,
+    /// The time until which the leader surely recognizes a retry of that batch.
+    pub(super) recognized_until: Time,
 
     pub(super) checkpoint: Checkpoint,
 }
@@ -79,7 +86,7 @@ impl Partition {
             is_closed: false,
             is_new: false,
             leader: None,
-            leader_epoch: 0,
+            leader_epoch: -1,
             producer: ProducerEpoch::default(),
             sequence: 0,
             completed: first,
@@ -93,6 +100,8 @@ impl Partition {
             linger_until: None,
             retry_at: 0,
             remembered_until: 0,
+            may_be_written: false,
+            recognized_until: 0,
             checkpoint: Checkpoint::default(),
         }
     }
@@ -124,6 +133,11 @@ impl Partition {
 
     pub(super) fn is_idle(&self) -> bool {
         !self.has_records() && self.in_flight == 0
+    }
+
+    /// Returns `true` if the log surely has none of the waiting records, without a store.
+    pub(super) fn is_unwritten(&self) -> bool {
+        self.in_flight == 0 && !self.may_be_written
     }
 
     pub(super) fn is_draining(&self) -> bool {

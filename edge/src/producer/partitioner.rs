@@ -2,57 +2,71 @@
 
 use crate::base::ids::TopicId;
 use crate::context::Context;
+use crate::producer::entry::{Entry, State};
 use crate::producer::partition::Partition;
-use crate::producer::record::{PartitionId, SendError, Target};
+use crate::producer::record::{PartitionId, Target};
+use crate::producer::topic::Freshness;
 use crate::producer::{Mode, Producer};
 
+/// The partition of a record.
+pub(super) enum Choice {
+    Slot(PartitionId),
+    /// It needs a slot, and all are busy.
+    NoSlot,
+    /// It cannot be known yet.
+    Unknown,
+}
+
 impl Producer<'_> {
-    /// Returns the partition for a record, or `None` if it cannot be known yet.
-    ///
-    /// # Errors
-    /// [`SendError::Full`] if all slots are busy.
     pub(super) fn choose_partition(
         &mut self,
         cx: &mut Context<'_>,
         topic: TopicId,
         target: Target,
-    ) -> Result<Option<PartitionId>, SendError> {
-        if self.mode != Mode::Volatile || self.unpartitioned(topic).is_blocked {
-            return Ok(None);
+    ) -> Choice {
+        let (state, count) = (self.topic(topic), cx.topics.partition_count(topic));
+        // The records of partitions that are gone go first, so that none of their keys overtakes them.
+        let is_displaced = |known: &Partition| {
+            known.topic == topic
+                && known.has_records()
+                && (known.is_closed || count > 0 && known.index() >= count && !known.is_pinned)
+        };
+        if self.mode != Mode::Volatile
+            || state.freshness != Freshness::Current
+            || state.has_shrunk && self.partitions.values().any(is_displaced)
+        {
+            return Choice::Unknown;
         }
         if target == Target::Any {
-            return self.sticky_partition(cx, topic).map(Some);
+            return self.sticky_partition(cx, topic).map_or(Choice::NoSlot, Choice::Slot);
         }
-        let count = cx.topics.partition_count(topic);
         let target = target.resolve(count);
         let found = self.partitions.position(|known| {
             known.topic == topic
                 && !known.is_closed
                 && (known.target == target || known.target == Target::Any)
         });
-        if let Some(known) = found.and_then(|id| self.partitions.get_mut(id)) {
+        if let Some(id) = found
+            && let Some(known) = self.partitions.get_mut(id)
+        {
             if known.target == Target::Any {
                 known.target = target;
                 cx.topics.invalidate(topic);
             }
-            return Ok(found);
+            return Choice::Slot(id);
         }
         // Until the number of partitions is known, two slots could turn out to be the same partition.
         let may_collide = |known: &Partition| {
             known.topic == topic && !(known.target.is_resolved() && target.is_resolved())
         };
         if count == 0 && self.partitions.values().any(may_collide) {
-            return Ok(None);
+            return Choice::Unknown;
         }
-        self.add_partition(cx, topic, target).map(Some)
+        self.add_partition(cx, topic, target).map_or(Choice::NoSlot, Choice::Slot)
     }
 
     /// Returns the partition that gets the records of a topic without a key.
-    fn sticky_partition(
-        &mut self,
-        cx: &mut Context<'_>,
-        topic: TopicId,
-    ) -> Result<PartitionId, SendError> {
+    fn sticky_partition(&mut self, cx: &mut Context<'_>, topic: TopicId) -> Option<PartitionId> {
         let sticky = self.partitions.position(|known| known.topic == topic && known.is_sticky);
         let Some(id) = sticky
             .or_else(|| self.partitions.position(|known| known.topic == topic && !known.is_closed))
@@ -62,7 +76,7 @@ impl Producer<'_> {
         if let Some(known) = self.partitions.get_mut(id) {
             known.is_sticky = true;
         }
-        Ok(id)
+        Some(id)
     }
 
     pub(super) fn add_partition(
@@ -70,21 +84,70 @@ impl Producer<'_> {
         cx: &mut Context<'_>,
         topic: TopicId,
         target: Target,
-    ) -> Result<PartitionId, SendError> {
-        let id =
-            self.partitions.vacancy().or_else(|| self.reclaim_slot()).ok_or(SendError::Full)?;
+    ) -> Option<PartitionId> {
+        let Some(id) = self.partitions.vacancy().or_else(|| self.reclaim_slot(topic)) else {
+            self.flush(cx);
+            return None;
+        };
         // Numbers continue in a slot, so that old tickets stay complete.
-        let first = self.partitions.get(id).map_or(0, |old| old.completed);
+        let first = self.partitions.get(id).map_or(0, |old| old.appended);
         self.partitions.insert(id, Partition::new(topic, target, first, self.settings.batch_size));
         cx.topics.invalidate(topic);
-        Ok(id)
+        Some(id)
     }
 
-    /// Returns the slot of an idle partition, for another one.
-    fn reclaim_slot(&mut self) -> Option<PartitionId> {
-        let id = self.partitions.position(|known| known.is_idle() && !known.is_sticky)?;
+    /// Returns the slot of another partition for one of `topic`. Partitions that fail cannot take all slots from other topics.
+    fn reclaim_slot(&mut self, topic: TopicId) -> Option<PartitionId> {
+        let slots_of = |topic| self.partitions.values().filter(move |known| known.topic == topic);
+        let has_none = slots_of(topic).next().is_none();
+        let is_failing = slots_of(topic).any(|known| known.keeps_failing() && known.has_records());
+        let is_only_slot = |known: &Partition| slots_of(known.topic).nth(1).is_none();
+        let is_free = |known: &Partition| known.is_idle() && !(is_failing && is_only_slot(known));
+        let is_stuck = |known: &Partition| {
+            (known.failures > 0 || known.leader.is_none())
+                && known.is_unwritten()
+                && !known.is_closed
+        };
+        let id = (self.partitions.position(|known| is_free(known) && !known.is_sticky))
+            .or_else(|| {
+                self.partitions.position(|known| {
+                    is_free(known)
+                        && slots_of(topic).all(|own| own.is_idle() || own.keeps_failing())
+                })
+            })
+            .or_else(|| {
+                self.partitions.position(|known| {
+                    has_none && is_stuck(known) && !known.is_sticky && !is_only_slot(known)
+                })
+            })?;
+        self.unassign(id)?;
         // If the new partition had a slot before, its sequence numbers are forgotten. In a new epoch, they begin at 0.
         self.identity.bump();
         Some(id)
+    }
+
+    /// Lets the records of a partition wait for another slot.
+    fn unassign(&mut self, id: PartitionId) -> Option<()> {
+        let partition = self.partitions.get(id)?;
+        let target = match partition.target {
+            // Like the keys, this finds a partition even if the topic shrinks.
+            Target::Index(index @ 1..) if !partition.is_pinned => Target::Hash(index),
+            target => target,
+        };
+        let mut next = partition.queue.first();
+        while let Some(position) = next {
+            let (old, topic) = (self.buffer.get(position)?, self.topics.get_mut(partition.topic)?);
+            topic.outstanding += u32::from(!old.has_topic_ticket);
+            topic.add_unpartitioned(old.len);
+            // A pass that is under way has left some of them behind.
+            topic.lookahead = 0;
+            let entry = Entry::new(
+                State::Unpartitioned { topic: partition.topic, target },
+                old.len as usize,
+            );
+            self.buffer.set(position, Entry { has_topic_ticket: true, ..entry });
+            next = old.next();
+        }
+        Some(())
     }
 }

@@ -54,6 +54,10 @@ impl Queue {
         self.unsent.is_some()
     }
 
+    pub(super) fn size(&self) -> u32 {
+        self.size
+    }
+
     pub(super) fn unsent_size(&self) -> u32 {
         self.size - self.sent_size
     }

@@ -38,25 +38,22 @@ impl<'a> Record<'a> {
     }
 }
 
-/// Identifies a record that was taken, to ask what became of it.
+/// Identifies a record that was taken, to ask what became of it. No two records of a client have the same ticket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
-pub struct Ticket(pub(super) TicketKind);
+pub struct Ticket {
+    /// The number of records that this run has taken before.
+    pub(super) index: u64,
+    pub(super) topic: TopicId,
+    pub(super) place: Place,
+}
 
+/// The place of a record when it was taken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
-pub(super) enum TicketKind {
-    Record {
-        partition: PartitionId,
-        number: u64,
-    },
-    /// A record that had no partition when it was appended, after `index` others in this run. Without a store, the ticket stands
-    /// for all such records of the topic.
-    Unpartitioned {
-        topic: TopicId,
-        target: Target,
-        index: u64,
-    },
+pub(super) enum Place {
+    Queued { partition: PartitionId, number: u64 },
+    Unpartitioned(Target),
 }
 
 /// The reason why a record was not taken. The network is never a reason.
@@ -70,7 +67,12 @@ pub enum SendError {
     },
     /// There is no room at the moment. [`Kafka::send`](crate::Kafka::send) waits instead.
     Full,
-    /// The client's memory has no place for another topic, or for its name.
+    /// The client cannot take records for this topic. Its [status](crate::Kafka::problems) says why:
+    ///
+    /// - Kafka does not allow the name.
+    /// - The client's memory has no slot for another topic, or no room for its name.
+    /// - The topic has been missing or forbidden for ten retries, the records of such topics take half of the memory or the store,
+    ///   and the program also sends to other topics, which need the rest.
     Topics,
 }
 
@@ -81,7 +83,7 @@ impl fmt::Display for SendError {
                 write!(f, "the record is larger than {limit} bytes: give the client more memory")
             }
             Self::Full => f.write_str("no room until the cluster has stored other records"),
-            Self::Topics => f.write_str("no place for another topic: give the client more memory"),
+            Self::Topics => f.write_str("the topic is invalid, missing or forbidden, or there is no place for it: see the status"),
         }
     }
 }

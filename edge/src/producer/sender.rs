@@ -10,7 +10,7 @@ use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::checkpoint::{Check, Checkpoint, Doubt, Saved};
 use crate::producer::identity::ProducerEpoch;
-use crate::producer::partition::{Partition, Pipeline};
+use crate::producer::partition::{PRODUCER_MEMORY, Partition, Pipeline};
 use crate::producer::record::PartitionId;
 use crate::schedule::Schedule;
 use crate::status::cause::{Cause, Limit};
@@ -76,6 +76,7 @@ impl ProduceRequest {
 
 impl Producer<'_> {
     pub(crate) fn schedule(&self, cx: &Context<'_>, schedule: &mut Schedule) {
+        self.schedule_refreshes(cx, schedule);
         for partition in self.partitions.values().filter(|known| known.has_records()) {
             let time = match partition.queue.has_unsent() && partition.leader.is_some() {
                 true => self.batch_due_at(partition),
@@ -201,6 +202,10 @@ impl Producer<'_> {
         }
         partition.in_flight += 1;
         partition.has_had_turn = true;
+        if !partition.may_be_written {
+            partition.recognized_until =
+                cx.clock.unix_time().map_or(0, |_| cx.now() + PRODUCER_MEMORY);
+        }
         partition.checkpoint.doubt = Doubt::Sent;
         partition.linger_until = None;
         cx.wake(Interest::Status);

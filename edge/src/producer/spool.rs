@@ -3,6 +3,7 @@
 use crate::base::ids::ValueKey;
 use crate::producer::entry::Position;
 use crate::producer::record::Target;
+use crate::status::report::{Outcome, Reason};
 use core::ops::Range;
 
 /// The state of the queue. Records are numbered in the order in which they were accepted, over the life of the store.
@@ -17,6 +18,8 @@ pub(super) struct Spool {
     pub(super) totals: Totals,
     /// Before this record, compaction has left gaps that are no damage.
     pub(super) compacted_end: u64,
+    /// The highest number of records with which the store was full in this run, or 0.
+    pub(super) capacity: u64,
     pub(super) census: CensusState,
     pub(super) lost: LostRanges,
     /// `true` if the next record to load has not found room, and nothing has left the buffer since.
@@ -79,20 +82,29 @@ pub(crate) struct StoredRecord<'r> {
     pub(crate) bytes: &'r [u8],
 }
 
-/// The records of this run that the store has lost. If there are too many ranges, the last one grows to cover the rest.
+/// The records of this run that the store has lost. If there are too many ranges, one more covers the rest.
 #[derive(Clone, Default)]
-pub(super) struct LostRanges([Range<u64>; 4]);
+pub(super) struct LostRanges {
+    exact: [Range<u64>; 4],
+    rest: Range<u64>,
+}
 
 impl LostRanges {
     pub(super) fn add(&mut self, new: Range<u64>) {
-        let [others @ .., last] = &mut self.0;
         let can_take =
             |old: &&mut Range<u64>| old.is_empty() || old.start <= new.end && new.start <= old.end;
-        let old = others.iter_mut().find(can_take).unwrap_or(last);
+        let old = self.exact.iter_mut().find(can_take).unwrap_or(&mut self.rest);
         *old = if old.is_empty() { new } else { old.start.min(new.start)..old.end.max(new.end) };
     }
 
-    pub(super) fn contains(&self, number: u64) -> bool {
-        self.0.iter().any(|range| range.contains(&number))
+    /// Returns the outcome of a record that no broker has refused, once it is complete.
+    pub(super) fn outcome(&self, number: u64) -> Outcome {
+        if self.exact.iter().any(|range| range.contains(&number)) {
+            Outcome::Refused(Reason::Invalid)
+        } else if self.rest.contains(&number) {
+            Outcome::Unknown
+        } else {
+            Outcome::Delivered
+        }
     }
 }

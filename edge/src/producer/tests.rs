@@ -25,10 +25,13 @@ fn start() -> (Producer<'static>, Context<'static>, TopicId) {
     };
     let mut producer = Producer::new(
         settings,
-        vec![0; 1_000].into(),
-        vec![Slot::Free; 2].into(),
-        vec![Slot::Free].into(),
-        vec![Slot::Free].into(),
+        ProducerMemory {
+            records: vec![0; 1_000].into(),
+            partitions: vec![Slot::Free; 2].into(),
+            topics: vec![Slot::Free].into(),
+            backlogs: vec![Slot::Free].into(),
+            refusals: vec![].into(),
+        },
     );
     producer.start(&mut cx);
     let topic = cx.intern_topic(b"readings").unwrap();
@@ -62,7 +65,7 @@ fn after_the_last_epoch_the_producer_gets_a_new_id() {
     let (busy, old) =
         (producer.partitions.get_mut(second).unwrap(), ProducerEpoch { id: 7, epoch: 3 });
     (busy.producer, busy.appended) = (old, 1);
-    assert_eq!(producer.add_partition(&mut cx, topic, Target::Index(2)), Ok(first));
+    assert_eq!(producer.add_partition(&mut cx, topic, Target::Index(2)), Some(first));
     // A record waits, which needs the old id.
     assert_eq!(
         (producer.identity.current.is_valid(), producer.partitions.get(second).unwrap().producer),

@@ -30,7 +30,7 @@ pub(crate) enum Scope {
     Metadata(TopicId),
     /// Connecting with these settings at all.
     Settings,
-    /// Sending to a topic with an invalid name.
+    /// Sending to a topic that has no slot.
     Send,
     /// Getting a producer id.
     ProducerId,

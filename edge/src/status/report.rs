@@ -13,13 +13,39 @@ pub enum Fate {
     Refused(Reason),
 }
 
+/// What became of a record. Unlike a [`Fate`], it tells if the client no longer knows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+#[non_exhaustive]
+pub enum Outcome {
+    /// The cluster has stored it.
+    Delivered,
+    /// The cluster will never store it.
+    Refused(Reason),
+    /// It was delivered or refused. A device remembers eight ranges of refused records, and merges the closest if there are more.
+    /// Likewise, any client remembers four ranges that its store has lost. The counts in the status stay exact.
+    Unknown,
+}
+
+/// An unknown outcome counts as refused, so that no record is falsely reported as delivered.
+impl From<Outcome> for Fate {
+    fn from(outcome: Outcome) -> Self {
+        match outcome {
+            Outcome::Delivered => Self::Delivered,
+            Outcome::Refused(reason) => Self::Refused(reason),
+            Outcome::Unknown => Self::Refused(Reason::Invalid),
+        }
+    }
+}
+
 /// The reason why a record was given up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Reason {
     /// It is larger than the topic accepts.
     TooLarge,
-    /// The topic does not accept it. For example, compacted topics need a key. Also the reason for a record that the store has lost.
+    /// The topic does not accept it. For example, compacted topics need a key. Also the reason for a record that the store has lost,
+    /// or that has made room since its topic is missing or forbidden.
     Invalid,
 }
 

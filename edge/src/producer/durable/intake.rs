@@ -7,7 +7,6 @@ use crate::producer::Producer;
 use crate::producer::backlog::Backlog;
 use crate::producer::checkpoint::Saved;
 use crate::producer::entry::State;
-use crate::producer::ledger::Subject;
 use crate::producer::record::Target;
 use crate::producer::spool::StoredRecord;
 use crate::status::cause::{Cause, Limit, StoreFault};
@@ -100,7 +99,7 @@ impl Producer<'_> {
 
     /// Refuses the next record to push, since it or its topic's name is too long for the store. Earlier records must be synced.
     pub(crate) fn refuse_unpushed(&mut self, cx: &mut Context<'_>) {
-        self.ledger.remember_refusal(Subject::Stored(self.spool.pushed_end), Reason::TooLarge);
+        self.refusals.add(self.spool.pushed_end, Reason::TooLarge);
         self.remove_unpushed();
         self.spool.totals.stored = self.spool.pushed_end;
         self.spool.totals.refused += 1;

@@ -1,12 +1,13 @@
 //! Gives slots to the partitions of stored records, frees them, and follows a topic's number of partitions.
 
-use crate::base::ids::BacklogId;
+use crate::base::ids::{BacklogId, TopicId};
 use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::backlog::Origin;
 use crate::producer::checkpoint::{Check, Checkpoint, Saved, Source};
 use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Target};
+use crate::producer::topic::Freshness;
 
 impl Partition {
     /// Returns `true` if a routing with up to `count` partitions can give records of a backlog to this one.
@@ -20,7 +21,11 @@ impl Producer<'_> {
     /// Returns `true` if the records of a backlog can get their partitions now.
     pub(super) fn can_assign(&self, cx: &Context<'_>, id: BacklogId) -> bool {
         let Some(backlog) = self.backlogs.get(id) else { return false };
-        if backlog.unassigned == 0 || backlog.candidate.is_none() || backlog.awaits_slot {
+        if backlog.unassigned == 0
+            || backlog.candidate.is_none()
+            || backlog.awaits_slot
+            || self.topic(backlog.topic).freshness != Freshness::Current
+        {
             return false;
         }
         let (old, new) = (backlog.routing.count, cx.topics.partition_count(backlog.topic));
@@ -42,11 +47,31 @@ impl Producer<'_> {
         self.spool.max_partitions = count;
     }
 
-    /// Returns a free slot, if the store has room for another partition.
-    fn partition_vacancy(&self) -> Option<PartitionId> {
+    /// Returns the number of further partitions for which there are slots, and room in the store.
+    fn free_slots(&self) -> usize {
         self.partitions
-            .vacancy()
-            .filter(|_| self.partitions.values().count() < self.spool.max_partitions)
+            .capacity()
+            .min(self.spool.max_partitions)
+            .saturating_sub(self.partitions.values().count())
+    }
+
+    /// Returns `true` if a backlog that has a slot may take another. Up to half of them are kept for backlogs that have none, since
+    /// a partition that fails cannot give its slot back.
+    fn has_spare_slot(&self) -> bool {
+        let in_use = self
+            .backlogs
+            .iter()
+            .filter(|(_, known)| known.topic != TopicId::NONE || known.unassigned > 0);
+        let (free, used) = (self.free_slots(), self.partitions.values().count());
+        free > used
+            || free > in_use.filter(|(id, _)| self.partitions_of(*id).next().is_none()).count()
+    }
+
+    /// Returns a free slot, if a backlog may have one.
+    fn partition_vacancy(&self, backlog: BacklogId, has_spare: bool) -> Option<PartitionId> {
+        let is_allowed =
+            has_spare || self.partitions_of(backlog).next().is_none() && self.free_slots() > 0;
+        self.partitions.vacancy().filter(|_| is_allowed)
     }
 
     /// Adds a partition whose first record is at `first`. Returns `None` if the backlog has to wait for a slot.
@@ -56,7 +81,8 @@ impl Producer<'_> {
         index: i32,
         first: u64,
     ) -> Option<PartitionId> {
-        let (id, owner) = (self.partition_vacancy()?, self.backlogs.get(backlog)?);
+        let (id, owner) =
+            (self.partition_vacancy(backlog, self.has_spare_slot())?, self.backlogs.get(backlog)?);
         let mut partition =
             Partition::new(owner.topic, Target::Index(index), 0, self.settings.batch_size);
         partition.checkpoint = Checkpoint {
@@ -88,13 +114,19 @@ impl Producer<'_> {
 
     /// Frees a partition slot, or lets the waiting backlogs go on if there is one. Returns `false` if all slots are busy.
     fn provide_slot(&mut self, cx: &mut Context<'_>) -> bool {
-        if self.partition_vacancy().is_none() {
-            self.flush(cx);
-            return self.retire_some();
-        }
+        let (has_spare, mut has_provided) = (self.has_spare_slot(), false);
         // They share one pass through the store, in which the oldest record gets the slot.
-        self.backlogs.values_mut().for_each(|backlog| backlog.awaits_slot = false);
-        true
+        for id in self.backlogs.ids() {
+            if self.partition_vacancy(id, has_spare).is_some()
+                && let Some(backlog) = self.backlogs.get_mut(id)
+            {
+                has_provided |= core::mem::take(&mut backlog.awaits_slot);
+            }
+        }
+        if !has_provided {
+            self.flush(cx);
+        }
+        has_provided || self.retire_some()
     }
 
     fn advance_backlog(&mut self, cx: &mut Context<'_>, id: BacklogId) -> bool {

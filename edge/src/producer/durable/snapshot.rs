@@ -285,7 +285,7 @@ impl Producer<'_> {
         self.mode = Mode::Durable { max_record };
         self.partitions.limit(max_slots);
         self.backlogs.limit(max_slots);
-        self.unpartitioned.clear();
+        self.topics.values_mut().for_each(|topic| *topic = Default::default());
         let stored = self.spool.totals.stored;
         (self.spool.first, self.spool.pushed_end, self.spool.unpushed) =
             (stored, stored, self.buffer.oldest());

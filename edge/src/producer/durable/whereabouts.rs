@@ -4,11 +4,10 @@ use crate::base::ids::{BacklogId, TopicId};
 use crate::producer::Producer;
 use crate::producer::backlog::Origin;
 use crate::producer::checkpoint::Source;
-use crate::producer::ledger::Subject;
 use crate::producer::partition::Partition;
-use crate::producer::record::{PartitionId, Target, Ticket, TicketKind};
+use crate::producer::record::{PartitionId, Place, Target, Ticket};
 use crate::producer::spool::StoredRecord;
-use crate::status::report::{Fate, Reason};
+use crate::status::report::Outcome;
 
 /// The owner of a record that is incomplete, as far as the store knows.
 #[derive(Clone, Copy)]
@@ -85,21 +84,25 @@ impl Producer<'_> {
     }
 
     /// Returns what became of a record, or `None` while it waits.
-    pub(crate) fn stored_fate(&self, ticket: Ticket) -> Option<Fate> {
-        let TicketKind::Unpartitioned { topic, target, index } = ticket.0 else { return None };
-        let number = self.spool.first + index;
-        let refusal = self.ledger.refusal(Subject::Stored(number));
-        if self.spool.lost.contains(number) {
-            return Some(Fate::Refused(refusal.unwrap_or(Reason::Invalid)));
-        }
-        let owner = self.own_backlog(topic).and_then(|id| self.owner_in(id, target, number));
-        let is_complete = number < self.ledger.stored
-            && match owner {
-                None => true,
-                // It was too large for the store.
-                Some(Owner::Backlog(..)) => refusal.is_some(),
-                Some(Owner::Partition(_)) => false,
-            };
-        is_complete.then_some(refusal.map_or(Fate::Delivered, Fate::Refused))
+    pub(crate) fn stored_outcome(&self, ticket: Ticket) -> Option<Outcome> {
+        let Place::Unpartitioned(target) = ticket.place else { return None };
+        let number = self.spool.first + ticket.index;
+        let outcome = match (self.refusals.outcome(number), self.spool.lost.outcome(number)) {
+            (Outcome::Refused(reason), Outcome::Refused(_)) | (_, Outcome::Refused(reason)) => {
+                return Some(Outcome::Refused(reason));
+            }
+            (Outcome::Delivered, outcome) | (outcome, _) => outcome,
+        };
+        let owner = self
+            .own_backlog(ticket.topic)
+            .and_then(|id| Some((id, self.owner_in(id, target, number)?)));
+        let is_complete = match (owner, outcome) {
+            // The second was too large for the store.
+            (None, _) | (Some((_, Owner::Backlog(..))), Outcome::Refused(_)) => true,
+            // No position passes the last record if the store does not have it.
+            (Some((id, _)), Outcome::Unknown) => self.pending(id) == 0,
+            _ => false,
+        };
+        (is_complete && number < self.ledger.stored).then_some(outcome)
     }
 }

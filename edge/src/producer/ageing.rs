@@ -1,0 +1,72 @@
+//! Holds records with a key back while their topic's number of partitions is too old.
+//!
+//! Metadata expires only when such a record needs it, so an idle device stays asleep.
+
+use crate::base::ids::TopicId;
+use crate::base::wakers::Interest;
+use crate::context::Context;
+use crate::producer::Producer;
+use crate::producer::topic::Freshness;
+use crate::schedule::Schedule;
+
+impl Producer<'_> {
+    /// Has the age of a topic's metadata checked before the next record gets a partition, unless it is surely current.
+    pub(super) fn question_metadata(&mut self, cx: &Context<'_>, id: TopicId) {
+        // The clock stands still while the driver has nothing to do.
+        let may_be_old =
+            self.is_idle() || !cx.brokers.is_connected() || cx.topics.is_expired(id, cx.now());
+        if may_be_old
+            && cx.topics.partition_count(id) > 0
+            && let Some(topic) =
+                self.topics.get_mut(id).filter(|known| known.freshness == Freshness::Current)
+        {
+            (topic.freshness, topic.deferred_size) = (Freshness::Unchecked, 0);
+        }
+    }
+
+    /// Checks those ages, now that the driver has told the time.
+    pub(crate) fn review_metadata(&mut self, cx: &mut Context<'_>) {
+        let mut has_released = false;
+        for id in self.topics.ids() {
+            let Some(topic) = self.topics.get_mut(id) else { continue };
+            if topic.freshness == Freshness::Unchecked {
+                topic.freshness = match cx.topics.is_expired(id, cx.now()) {
+                    true => Freshness::Expired { due_at: cx.now() + self.settings.linger },
+                    false => Freshness::Current,
+                };
+                has_released |= topic.freshness == Freshness::Current;
+            }
+            if let Freshness::Expired { due_at } = topic.freshness {
+                let is_due = cx.now() >= due_at
+                    || self.is_flushing
+                    || topic.deferred_size >= self.settings.batch_size;
+                if is_due || cx.brokers.is_connected() {
+                    cx.topics.invalidate(id);
+                }
+            }
+        }
+        if has_released {
+            self.assign_unpartitioned(cx);
+            cx.wake(Interest::Store);
+        }
+    }
+
+    pub(super) fn schedule_refreshes(&self, cx: &Context<'_>, schedule: &mut Schedule) {
+        for topic in self.topics.values() {
+            if let Freshness::Expired { due_at } = topic.freshness
+                && due_at > cx.now()
+            {
+                schedule.add(cx, None, due_at);
+            }
+        }
+    }
+
+    /// Notes that a topic's number of partitions is current.
+    pub(super) fn handle_refreshed(&mut self, cx: &mut Context<'_>, id: TopicId) {
+        let freshness = self.topics.get_mut(id).map(|topic| core::mem::take(&mut topic.freshness));
+        if matches!(freshness, Some(Freshness::Expired { .. })) {
+            // The records have lingered already.
+            self.flush(cx);
+        }
+    }
+}
