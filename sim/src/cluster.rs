@@ -4,6 +4,7 @@ use crate::acls::{CLUSTER, Operation};
 use crate::complaints::Complaint;
 use crate::faults::{Effect, Fault, Hit};
 use crate::network::Link;
+use crate::sasl::Mechanism;
 use crate::service::Service;
 use crate::settings::Settings;
 use crate::simulation::Simulation;
@@ -342,6 +343,11 @@ impl Cluster {
 
 /// # Access control
 impl Cluster {
+    /// Lets the [users](Settings::users) log in with another mechanism besides PLAIN.
+    pub fn enable_sasl_mechanism(&self, mechanism: Mechanism) {
+        self.state_mut().sasl.enable(mechanism);
+    }
+
     /// Allows or denies READ on a topic for all clients, like an ACL. It is allowed by default.
     ///
     /// Without it, Fetch, DescribeProducers and OffsetCommit fail with `TopicAuthorizationFailed`. Produce, Metadata and

@@ -66,6 +66,7 @@ pub use cluster::Cluster;
 pub use complaints::{Complaint, Reason};
 pub use faults::{Effect, Fault};
 pub use network::Link;
+pub use sasl::Mechanism;
 pub use serve::serve;
 pub use service::Service;
 pub use settings::{Release, Settings};

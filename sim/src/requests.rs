@@ -20,6 +20,8 @@ use call::{Call, Handled, encode};
 use kafka_codec::api::describe_producers::DescribeProducersRequest;
 use kafka_codec::api::fetch::FetchRequest;
 use kafka_codec::api::list_offsets::ListOffsetsRequest;
+use kafka_codec::api::metadata::MetadataRequest;
+use kafka_codec::api::offset_commit::OffsetCommitRequest;
 use kafka_codec::api::offset_for_leader_epoch::OffsetForLeaderEpochRequest;
 use kafka_codec::api::produce::ProduceRequest;
 use kafka_codec::frame::RequestIds;
@@ -94,7 +96,7 @@ fn refuse_malformed(state: &mut State, origin: Origin, api: ApiKey) -> Outcome {
     Outcome::Close
 }
 
-/// Returns the last partition in a request that clients repeat for each partition.
+/// Returns the last partition in a request that clients repeat for each partition, or for each topic.
 fn last_partition(call: &Call, api: ApiKey) -> Option<Target> {
     let (topic, topic_id, partition) = match api {
         ApiKey::PRODUCE => {
@@ -118,6 +120,14 @@ fn last_partition(call: &Call, api: ApiKey) -> Option<Target> {
             let topic =
                 call.frame().decode::<DescribeProducersRequest>().ok()?.topics.iter().last()?;
             (topic.name, Uuid::default(), topic.partition_indexes.iter().last()?)
+        }
+        ApiKey::OFFSET_COMMIT => {
+            let topic = call.frame().decode::<OffsetCommitRequest>().ok()?.topics.iter().last()?;
+            (topic.name, topic.topic_id, topic.partitions.iter().last()?.partition_index)
+        }
+        ApiKey::METADATA => {
+            let topic = call.frame().decode::<MetadataRequest>().ok()?.topics?.iter().last()?;
+            (topic.name.unwrap_or_default(), topic.topic_id, -1)
         }
         _ => return None,
     };

@@ -38,7 +38,7 @@ pub struct Settings {
     pub latency: Duration,
     /// The time in milliseconds since 1970 at which the cluster begins, by default the start of 2026 in UTC.
     pub begins_at: i64,
-    /// Names and passwords, by default none. If there are any, clients have to log in with SASL/PLAIN.
+    /// Names and passwords, by default none. If there are any, clients have to log in with SASL, by default with PLAIN.
     pub users: Vec<(String, String)>,
 }
 

@@ -134,6 +134,9 @@ impl Partition {
         let next = self.nodes().min_by_key(rank);
         for replica in &mut self.replicas {
             replica.is_in_sync = Some(replica.node) == next;
+            if replica.is_in_sync {
+                replica.end = self.log.end();
+            }
         }
         self.begin_epoch(next, keep);
     }
