@@ -19,6 +19,7 @@ mod tests;
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::{NodeId, TopicId};
 use crate::base::strings::StringRef;
+use crate::base::time::Time;
 use crate::base::timing::Timing;
 use crate::base::wakers::Interest;
 use crate::client::route::Route;
@@ -27,7 +28,7 @@ use crate::connection::login::Login;
 use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
 use crate::connection::sasl::Credentials;
-use crate::consumer::fetch::ConsumerRequest;
+use crate::consumer::request::ConsumerRequest;
 use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
 use crate::group::Member;
@@ -88,9 +89,11 @@ struct ConsumerHooks {
     requests: Hooks<ConsumerRequest>,
     /// Returns the number of bytes of a response that the consumer can take now.
     poll_room: fn(&mut Client<'_>, &ConsumerRequest) -> usize,
+    /// Returns the time at which a response that has waited `since` then has to give way to other topics.
+    yield_at: fn(&Client<'_>, &ConsumerRequest, since: Time) -> Time,
     /// Assigns the partitions of a topic, given their number.
     assign_topic: fn(&mut Client<'_>, TopicId, i32),
-    /// Assigns the partitions of all topics, and lets old metadata expire.
+    /// Assigns the partitions of all topics, finds those that were recreated, and lets old metadata expire.
     review_topics: fn(&mut Client<'_>),
 }
 

@@ -1,17 +1,23 @@
 //! The consumer.
 //!
-//! This file has its state. [`assignment`] decides which partitions it reads. Their records pass through [`fetch`],
-//! [`batches`] and [`poll`], and [`offsets`] tracks how far the program has processed them.
+//! This file has its state. [`assignment`] decides which partitions it reads, [`requests`] what it asks a broker for, and
+//! [`position`] where it continues. Records pass through [`fetch`], [`batches`] and [`poll`], in a buffer for which [`sharing`]
+//! has the rules, and [`offsets`] tracks how far the program has processed them.
 
 mod assignment;
+mod batch;
 mod batches;
 mod buffer;
 pub(crate) mod decompressor;
-pub(crate) mod fetch;
+mod fetch;
 mod offsets;
 pub(crate) mod partition;
 mod poll;
+mod position;
 pub(crate) mod received;
+pub(crate) mod request;
+pub(crate) mod requests;
+mod sharing;
 pub(crate) mod subscription;
 
 use crate::base::ids::{ConnectionId, TopicId};
@@ -20,8 +26,11 @@ use crate::base::slots::{SlotMemory, Slots};
 use crate::base::time::Time;
 use crate::consumer::buffer::FetchBuffer;
 use crate::consumer::decompressor::Decompressor;
-use crate::consumer::partition::{AssignedPartition, AssignedPartitions, AssignmentId};
+use crate::consumer::partition::{AssignedPartition, AssignedPartitions};
 use crate::consumer::subscription::Subscription;
+
+/// The version of Fetch from which in-sync followers serve consumers too (KIP-392).
+pub(crate) const FETCH_FROM_FOLLOWER: u8 = 11;
 
 /// The topics that the program subscribes to, its positions in their partitions, and the records that have arrived.
 pub(crate) struct Consumer<'d> {
@@ -33,10 +42,6 @@ pub(crate) struct Consumer<'d> {
     buffer: FetchBuffer<'d>,
     /// The connection that is writing to the buffer.
     buffer_user: Option<ConnectionId>,
-    /// The slot of the partition with which the next Fetch request begins.
-    first_slot: u16,
-    /// The record at the front of the buffer, if the program reads it in chunks. Only its subscription can read or end it.
-    long_record: Option<LongRecord>,
 }
 
 /// The settings of a consumer.
@@ -59,22 +64,6 @@ pub(crate) enum OffsetStore {
     Group,
 }
 
-/// A record that the program reads in chunks.
-#[derive(Clone, Copy)]
-struct LongRecord {
-    topic: TopicId,
-    partition: AssignmentId,
-    offset: i64,
-    /// The number of bytes of the value that the program has.
-    given: usize,
-    /// The number of bytes of the record that follow.
-    left: usize,
-    /// The number of bytes among them that come after the value.
-    tail: usize,
-    /// `true` if the record has to be fetched again, since the connection was lost.
-    needs_refetch: bool,
-}
-
 impl<'d> Consumer<'d> {
     pub(crate) fn new(
         settings: ConsumerSettings,
@@ -88,8 +77,6 @@ impl<'d> Consumer<'d> {
             partitions: AssignedPartitions::new(partitions),
             buffer: FetchBuffer::default(),
             buffer_user: None,
-            first_slot: 0,
-            long_record: None,
         }
     }
 
@@ -135,8 +122,10 @@ impl<'d> Consumer<'d> {
             return false;
         }
         self.buffer.reset();
-        self.long_record = None;
-        (self.buffer_user, self.first_slot) = (Some(connection), 0);
+        for subscription in self.subscriptions.values_mut() {
+            (subscription.cursor, subscription.long_record) = (None, None);
+        }
+        self.buffer_user = Some(connection);
         true
     }
 
@@ -153,10 +142,5 @@ impl<'d> Consumer<'d> {
 
     pub(crate) fn release_scratch(&mut self) {
         self.buffer_user = None;
-    }
-
-    /// Returns `true` if records of a partition may arrive next. A long record that broke off has to come first.
-    fn may_arrive(&self, id: AssignmentId) -> bool {
-        self.long_record.is_none_or(|long| !long.needs_refetch || long.partition == id)
     }
 }

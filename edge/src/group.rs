@@ -8,6 +8,7 @@ mod consumer_protocol;
 pub(crate) mod coordinator;
 mod member_id;
 mod offsets;
+mod stamp;
 
 use crate::base::ids::{NodeId, TopicId};
 use crate::base::slots::SlotMemory;

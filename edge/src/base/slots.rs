@@ -88,6 +88,12 @@ impl<'d, I: SlotId, T> Slots<'d, I, T> {
         (0..self.end).map(I::from_slot)
     }
 
+    /// Returns the same ids, beginning at `first` and wrapping around.
+    pub(crate) fn ids_from(&self, first: I) -> impl Iterator<Item = I> + use<I, T> {
+        let first = first.slot().min(self.end);
+        (first..self.end).chain(0..first).map(I::from_slot)
+    }
+
     pub(crate) fn iter(&self) -> impl Iterator<Item = (I, &T)> {
         self.ids().filter_map(|id| Some((id, self.get(id)?)))
     }

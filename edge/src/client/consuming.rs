@@ -7,8 +7,9 @@ use crate::client::route::Route;
 use crate::client::{Client, ConsumerHooks, Hooks};
 use crate::cluster::topics::is_valid_name;
 use crate::connection::request::RequestWriter;
-use crate::consumer::fetch::{ConsumerRequest, MaxWait};
+use crate::connection::response::Response;
 use crate::consumer::received::Polled;
+use crate::consumer::request::{ConsumerRequest, MaxWait};
 use crate::consumer::subscription::Start;
 use crate::producer::sender::Batches;
 use crate::status::cause::Cause;
@@ -28,11 +29,15 @@ static HOOKS: ConsumerHooks = ConsumerHooks {
         schedule: |client, schedule| client.consumer.schedule(&client.cx, schedule),
         poll_request,
         forget_cluster: |client| client.consumer.forget_cluster(&mut client.cx),
-        handle_response: |client, _, request, response| {
+        handle_response: |client, route, request, response| {
+            if request.ends_turn() && matches!(response, Response::Complete(_)) {
+                route.fetched_at = Some(client.cx.now());
+            }
             client.consumer.handle_response(&mut client.cx, request, response)
         },
     },
     poll_room: |client, request| client.consumer.poll_room(&mut client.cx, request),
+    yield_at: |client, request, since| client.consumer.yield_at(request, since),
     assign_topic: |client, topic, count| client.consumer.assign_topic(&mut client.cx, topic, count),
     review_topics,
 };
@@ -97,6 +102,7 @@ fn review_topics(client: &mut Client<'_>) {
             consumer.assign_topic(cx, topic, cx.topics.partition_count(topic));
         }
     }
+    consumer.review_topic_ids(cx);
 }
 
 fn poll_request(
@@ -106,7 +112,7 @@ fn poll_request(
 ) -> Option<ConsumerRequest> {
     let schedule = client.schedule(route.node());
     let leave_at = schedule.leave_at(route.turn_ends_at());
-    // Each turn has at least one request, however long the handshake took.
+    // Each turn has at least one Fetch request, however long the handshake took.
     if !client.is_started() || route.fetched_at.is_some() && client.cx.now() >= leave_at {
         return None;
     }
@@ -118,7 +124,6 @@ fn poll_request(
     }
     let max_wait = max_wait(client, node, leave_at.min(schedule.priority_at()));
     let request = client.consumer.poll_request(&mut client.cx, route.id(), node, max_wait, out)?;
-    route.fetched_at = Some(client.cx.now());
     out.allow_hold(max_wait.complete);
     Some(request)
 }

@@ -1,11 +1,12 @@
 //! Asks the parts for the next request, and routes each response to the part that wrote the request.
 
+use crate::base::time::{NEVER, Time};
 use crate::client::Client;
 use crate::client::metadata::MetadataRequest;
 use crate::client::route::Route;
 use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
-use crate::consumer::fetch::ConsumerRequest;
+use crate::consumer::request::ConsumerRequest;
 use crate::group::coordinator::GroupRequest;
 use crate::persist::recovery::RecoveryRequest;
 use crate::producer::sender::{Batches, ProduceRequest, ProducerIdRequest};
@@ -113,6 +114,14 @@ impl Request {
         match (self, client.optional.consumer) {
             (Self::Consumer(request), Some(hooks)) => (hooks.poll_room)(client, request),
             _ => usize::MAX,
+        }
+    }
+
+    /// Returns the time at which the response, which has waited `since` then, has to give way to other topics.
+    pub(super) fn yield_at(&self, client: &Client<'_>, since: Time) -> Time {
+        match (self, client.optional.consumer) {
+            (Self::Consumer(request), Some(hooks)) => (hooks.yield_at)(client, request, since),
+            _ => NEVER,
         }
     }
 

@@ -8,7 +8,7 @@ use crate::client::Client;
 use crate::client::route::Route;
 use crate::connection::request::{Api, RequestWriter};
 use crate::connection::response::Response;
-use crate::consumer::fetch::FETCH_FROM_FOLLOWER;
+use crate::consumer::FETCH_FROM_FOLLOWER;
 use crate::producer::leaders::StickyChoice;
 use crate::schedule::Schedule;
 use crate::status::cause::Cause;
@@ -22,7 +22,7 @@ use kafka_codec::{ApiKey, ErrorCode, EventKind, compose};
 
 static METADATA: Api<metadata::MetadataRequest<'_>, 4, 7> = api();
 
-/// The versions with topic ids, which groups need.
+/// The versions with topic ids.
 static METADATA_WITH_IDS: Api<metadata::MetadataRequest<'_>, 11, 13> = api();
 
 const fn api<const FIRST: u8, const LAST: u8>()
@@ -78,7 +78,7 @@ impl MetadataRequest {
         if topic == TopicId::NONE {
             // The list of topics defaults to empty.
             out.write(cx, &METADATA, compose!(metadata::MetadataRequest {}));
-        } else if client.optional.group.is_some() && out.version(&METADATA_WITH_IDS).is_some() {
+        } else if out.version(&METADATA_WITH_IDS).is_some() {
             out.write(cx, &METADATA_WITH_IDS, request);
         } else {
             out.write(cx, &METADATA, request);
@@ -172,7 +172,8 @@ impl MetadataRequest {
                 }
             }
             EventKind::I32(MetadataResponsePartition::leader_epoch, epoch) => {
-                client.producer.set_leader_epoch(topic, index, epoch)
+                client.producer.set_leader_epoch(topic, index, epoch);
+                client.consumer.set_leader_epoch(topic, index, epoch);
             }
             EventKind::I32(MetadataResponsePartition::isr_nodes, id)
                 if self.prefers_local_replica =>
@@ -211,12 +212,13 @@ impl MetadataRequest {
             client.cx.topics.set_partition_count(topic, count, expires_at);
             client.producer.assign_unpartitioned(&mut client.cx);
             if let Some(hooks) = client.optional.consumer {
+                client.consumer.handle_metadata(&mut client.cx, topic, count);
                 (hooks.review_topics)(client);
             }
         }
         let Client { cx, producer, consumer, .. } = client;
         let missing = producer.missing_partition(topic, count);
-        let lacks_leader = producer.lacks_leader(topic) || consumer.lacks_leader(topic);
+        let lacks_leader = producer.lacks_leader(topic) || consumer.lacks_leader(topic, count);
         let error = match error {
             ErrorCode::None if count <= 0 || lacks_leader && self.has_leaderless => {
                 ErrorCode::LeaderNotAvailable

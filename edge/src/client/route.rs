@@ -18,7 +18,7 @@ pub(super) struct Route {
     node: Option<NodeId>,
     /// The time at which the connection moves on, if other brokers wait for it. The turn begins once it is set up.
     turn_ends_at: Time,
-    /// The time of the consumer's last request in this turn.
+    /// The time of the consumer's last response in this turn.
     pub(super) fetched_at: Option<Time>,
     /// The slot of the partition that may send the next batch.
     pub(super) next_slot: u16,
@@ -95,7 +95,7 @@ impl Route {
         self.turn_ends_at != NEVER
     }
 
-    /// Returns `true` if the consumer has had no request for the length of a turn.
+    /// Returns `true` if the consumer has had no response for the length of a turn.
     pub(super) fn owes_fetch(&self, cx: &Context<'_>) -> bool {
         cx.now() >= self.fetched_at.map_or(self.turn_ends_at, |time| time + cx.timing.turn())
     }

@@ -2,7 +2,7 @@
 
 use crate::base::ids::ConnectionId;
 use crate::base::log::emit;
-use crate::base::time::Time;
+use crate::base::time::{NEVER, Time};
 use crate::base::wakers::Interest;
 use crate::client::Client;
 use crate::client::dispatch::Request;
@@ -129,6 +129,7 @@ impl Session {
             client.cx.raise(Scope::Settings, cause);
             return Action::Wait(u32::MAX);
         }
+        let retry_at = retry_at.max(client.cx.brokers.retry_at());
         if client.cx.now() < retry_at && !client.credentials.take_changed() {
             return Action::Wait(until(client, retry_at));
         }
@@ -239,7 +240,10 @@ impl Session {
         // The response blocks batches, heartbeats and commits, and the program may be waiting for one of them. The rest of it is
         // fetched again later.
         let needed_at = if client.producer.is_idle() { self.needed_at(client) } else { 0 };
-        match until(client, needed_at.max(since + client.cx.timing.turn()).min(since + MAX_STALL)) {
+        let yield_at =
+            self.connection.oldest().map_or(NEVER, |request| request.yield_at(client, since));
+        let close_at = needed_at.min(yield_at).max(since + client.cx.timing.turn());
+        match until(client, close_at.min(since + MAX_STALL)) {
             0 => Action::Close,
             time => Action::Wait(time),
         }
@@ -338,6 +342,7 @@ impl Session {
         client.producer.handle_disconnect(self.route.node());
         let retry_at = failure.map_or(0, |cause| self.handle_failure(client, scope, cause, idle));
         (self.socket, self.stalled_since) = (Socket::Closed { retry_at }, None);
+        client.cx.brokers.set_retry_at(retry_at);
         self.route.handle_disconnect(&mut client.cx);
         retry_at
     }

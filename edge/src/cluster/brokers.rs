@@ -3,6 +3,7 @@
 use crate::base::ids::{ConnectionId, Endpoint, NodeId};
 use crate::base::managed::ManagedSlice;
 use crate::base::strings::{StringRef, Strings};
+use crate::base::time::Time;
 use crate::cluster::address::Address;
 use crate::cluster::bootstrap;
 use crate::cluster::directory::Directory;
@@ -20,6 +21,8 @@ pub(crate) struct Brokers<'d> {
     next_bootstrap: u16,
     /// The number of consecutive connections that have not reached the cluster. It wraps around.
     misses: u8,
+    /// The end of the backoff after the last connection that has failed.
+    retry_at: Time,
 }
 
 /// The other end of a connection.
@@ -43,6 +46,7 @@ impl<'d> Brokers<'d> {
             next_known: 0,
             next_bootstrap: 0,
             misses: 0,
+            retry_at: 0,
         }
     }
 
@@ -116,6 +120,15 @@ impl<'d> Brokers<'d> {
             Endpoint::Bootstrap(index) => self.next_bootstrap = index + 1,
             Endpoint::Broker(_) => self.next_known = self.next_known.wrapping_add(1),
         }
+    }
+
+    /// Returns the time before which no connection opens. While none is open, they share one backoff.
+    pub(crate) fn retry_at(&self) -> Time {
+        if self.is_connected() { 0 } else { self.retry_at }
+    }
+
+    pub(crate) fn set_retry_at(&mut self, time: Time) {
+        self.retry_at = time;
     }
 
     /// Returns the host and the port of an endpoint, unless they are unknown or malformed.

@@ -48,6 +48,23 @@ pub(crate) struct Topic {
     is_refused: bool,
 }
 
+/// The XOR of the four words of a topic id. It is part of the store format.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) struct TopicTag(u32);
+
+impl TopicTag {
+    /// The id is not known, or the cluster has none.
+    pub(crate) const NONE: Self = Self(0);
+
+    pub(crate) fn pack(self) -> u32 {
+        self.0
+    }
+
+    pub(crate) fn unpack(number: u32) -> Self {
+        Self(number)
+    }
+}
+
 impl Topic {
     fn new(name: StringRef, serial: u16, is_lent: bool) -> Self {
         Self {
@@ -177,8 +194,18 @@ impl<'d> Topics<'d> {
         self.get(id).map(|topic| topic.uuid).unwrap_or_default()
     }
 
+    pub(crate) fn tag(&self, id: TopicId) -> TopicTag {
+        let bits = u128::from_be_bytes(self.uuid(id).0);
+        TopicTag((bits ^ bits >> 32 ^ bits >> 64 ^ bits >> 96) as u32)
+    }
+
+    pub(crate) fn has_uuid(&self, id: TopicId) -> bool {
+        self.uuid(id) != Uuid::ZERO
+    }
+
+    /// Notes the id of a topic. One that is missing or hidden has none, and keeps its last one.
     pub(crate) fn set_uuid(&mut self, id: TopicId, uuid: Uuid) {
-        if let Some(topic) = self.get_mut(id) {
+        if let Some(topic) = self.get_mut(id).filter(|_| uuid != Uuid::ZERO) {
             topic.uuid = uuid;
         }
     }

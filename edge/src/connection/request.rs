@@ -14,6 +14,9 @@ use kafka_codec::{ApiKey, FieldId, Message, Pinned, Request, compose};
 /// The size of a size field.
 pub(super) const SIZE: usize = 4;
 
+/// The size of the longest header, without the client id.
+const HEADER_LEN: usize = 11;
+
 /// Writes one request to the start of a buffer.
 ///
 /// Writing cannot fail. The connection refuses to send a request that does not fit, or that the broker does not support.
@@ -175,9 +178,9 @@ impl<'b> RequestWriter<'b> {
         Some(Written { api, version: self.version.unwrap_or(0), len, hold: self.hold })
     }
 
-    /// Returns the size of the largest request.
+    /// Returns the size of the largest body of a request.
     pub(crate) fn capacity(&self) -> usize {
-        self.buffer.len()
+        self.buffer.len().saturating_sub(SIZE + HEADER_LEN + self.client_id.capacity())
     }
 
     /// Returns `true` if the request that was written fits into the buffer.

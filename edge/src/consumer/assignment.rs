@@ -116,16 +116,27 @@ impl Consumer<'_> {
     /// Gives up all positions, since the cluster was replaced.
     pub(crate) fn forget_cluster(&mut self, cx: &mut Context<'_>) {
         self.release_all(cx);
-        self.end_long_record(cx);
+        for topic in self.subscriptions.ids() {
+            self.drop_records(cx, topic);
+            cx.resolve(Scope::Assign(topic));
+        }
         self.subscriptions
             .values_mut()
             .for_each(|subscription| subscription.partition_count = None);
-        self.topics().for_each(|topic| cx.resolve(Scope::Assign(topic)));
     }
 
     pub(crate) fn set_leader(&mut self, topic: TopicId, index: i32, leader: Option<NodeId>) {
         if let Some(partition) = self.partitions.find_mut(topic, index) {
             (partition.leader, partition.read_replica) = (leader, leader);
+        }
+    }
+
+    pub(crate) fn set_leader_epoch(&mut self, topic: TopicId, index: i32, epoch: i32) {
+        if let Some(partition) = self.partitions.find_mut(topic, index)
+            && partition.leader_epoch != epoch
+        {
+            // The response to a request in flight would be taken for one of this epoch.
+            (partition.leader_epoch, partition.requested_by) = (epoch, None);
         }
     }
 
@@ -145,12 +156,31 @@ impl Consumer<'_> {
         }
     }
 
+    /// Returns `true` if the next request of a partition goes to a broker.
+    pub(crate) fn has_work_at(&self, node: NodeId) -> bool {
+        self.partitions().any(|known| known.broker() == Some(node))
+    }
+
     pub(crate) fn needs_broker(&self, node: NodeId) -> bool {
         self.partitions().any(|known| known.uses(Some(node)))
     }
 
-    /// Returns `true` if a partition of a topic has no leader.
-    pub(crate) fn lacks_leader(&self, topic: TopicId) -> bool {
-        self.partitions().any(|known| known.topic() == topic && known.leader.is_none())
+    /// Ends a Metadata response for a topic with `count` partitions. A topic that was recreated can have fewer than before.
+    pub(crate) fn handle_metadata(&mut self, cx: &mut Context<'_>, topic: TopicId, count: i32) {
+        for partition in self.partitions.values_mut() {
+            // It keeps its slot and its position, in case that the metadata is stale.
+            if partition.topic() == topic && partition.index() >= count {
+                (partition.leader, partition.read_replica) = (None, None);
+                cx.resolve(partition.scope());
+            }
+        }
+    }
+
+    /// Returns `true` if one of the `count` partitions of a topic has no leader, or one that the group has assigned.
+    pub(crate) fn lacks_leader(&self, topic: TopicId, count: i32) -> bool {
+        let is_member = self.offset_store == Some(OffsetStore::Group);
+        self.partitions().any(|known| {
+            known.topic() == topic && known.leader.is_none() && (is_member || known.index() < count)
+        })
     }
 }

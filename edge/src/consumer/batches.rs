@@ -3,12 +3,17 @@
 use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
 use crate::consumer::Consumer;
-use crate::consumer::buffer::{Arrival, size_of_batch};
-use crate::consumer::partition::AssignmentId;
+use crate::consumer::batch::{Origin, end_offset, size_of_batch};
+use crate::consumer::buffer::Arrival;
+use crate::consumer::partition::AssignedPartition;
+use crate::consumer::request::ConsumerRequest;
 use crate::context::Context;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
-use kafka_codec::record::{BATCH_HEADER_LEN, Compression, ControlRecord, ControlType, RecordBatch};
+use core::ops::Range;
+use kafka_codec::record::{
+    BATCH_HEADER_LEN, BatchHeader, Compression, ControlRecord, ControlType, RecordBatch,
+};
 use kafka_codec::{BatchFault, Chunk, ErrorKind, Result};
 
 /// The number of times that a corrupt batch is fetched before it is skipped.
@@ -19,161 +24,217 @@ impl Consumer<'_> {
     pub(super) fn handle_records(
         &mut self,
         cx: &mut Context<'_>,
-        id: Option<AssignmentId>,
+        request: &ConsumerRequest,
         chunk: Chunk<'_>,
     ) {
         self.buffer.put(chunk.bytes);
-        self.open_batch(cx, id, chunk.left as usize);
         if self.buffer.arrival() == Arrival::Streaming {
             // More arrives only after the program has read this.
             cx.wake(Interest::Progress);
         }
-        if self.buffer.is_complete() && !self.close_batch(cx) {
-            // The batches after a corrupt one are fetched again, too.
-            self.buffer.discard(chunk.left as usize);
-        }
-        if chunk.is_last() {
-            // Brokers truncate the last batch.
-            self.buffer.cut();
+        self.resume_batch(cx, request);
+    }
+
+    /// Takes the arriving batch as far as the bytes and the room allow.
+    pub(super) fn resume_batch(&mut self, cx: &mut Context<'_>, request: &ConsumerRequest) {
+        let left = request.records_left as usize;
+        let Some(header) = self.buffer.header() else {
+            if left == 0 {
+                // Brokers truncate the last batch.
+                let _ = self.buffer.finish();
+            }
+            return;
+        };
+        let handled = match self.buffer.arrival() {
+            Arrival::Header => self.open_batch(cx, request, &header),
+            Arrival::Compressed if self.make_room(cx, request.topic) => {
+                self.publish_batch(cx, request, &header)
+            }
+            _ => Some(()),
+        };
+        if handled.and_then(|()| self.close_batch(cx, request, &header)).is_none() {
+            // The partition's later batches are fetched again, too.
+            self.buffer.discard(left);
+            if left == 0 {
+                let _ = self.buffer.finish();
+            }
         }
     }
 
-    /// Decides about the arriving batch, once its header is complete. `left` bytes of the partition follow.
-    pub(super) fn open_batch(
+    /// Returns the partition that a response is at, if it takes batches.
+    fn receiver(&mut self, request: &ConsumerRequest) -> Option<&mut AssignedPartition> {
+        let subscription = self.subscriptions.get(request.topic)?;
+        (request.current(&mut self.partitions))
+            .filter(|known| !known.is_revoked() && subscription.admits(known.id()))
+    }
+
+    /// Decides about the arriving batch, whose header is complete. Returns `None` to drop the rest of the partition's batches.
+    fn open_batch(
         &mut self,
         cx: &mut Context<'_>,
-        id: Option<AssignmentId>,
-        left: usize,
-    ) {
-        let Some(mut header) = self.buffer.header() else { return };
-        let Some(id) = id.filter(|id| self.may_arrive(*id)) else {
-            return self.buffer.discard(left);
-        };
-        let Some(partition) = self.partitions.get_mut(id).filter(|known| !known.is_revoked())
-        else {
-            return self.buffer.discard(left);
-        };
-        let Some(size) = size_of_batch(&header) else {
+        request: &ConsumerRequest,
+        header: &BatchHeader,
+    ) -> Option<()> {
+        let (origin, fetch_offset) = (request.origin()?, self.receiver(request)?.fetch_offset());
+        let Some(size) = size_of_batch(header) else {
             // A message from before Kafka 0.11. It is not known where it ends.
             let end = header.base_offset.saturating_add(1);
-            self.skip_unreadable(cx, id, end, ErrorKind::Batch(BatchFault::Magic));
-            return self.buffer.discard(left);
+            self.skip_arriving(cx, origin, end, ErrorKind::Batch(BatchFault::Magic));
+            return None;
         };
-        let (missing, end) = (size - BATCH_HEADER_LEN, header.last_offset().saturating_add(1));
-        if missing > left {
-            return self.buffer.discard(left);
-        }
+        let missing =
+            Some(size - BATCH_HEADER_LEN).filter(|len| *len <= request.records_left as usize)?;
         let is_control = header.attributes.is_control();
-        let is_aborted = if is_control { Some(false) } else { self.buffer.is_aborted(&header) };
+        let is_aborted = if is_control { Some(false) } else { self.buffer.is_aborted(header) };
         let is_large = size > self.buffer.capacity();
-        if end <= partition.fetch_offset() {
+        if end_offset(header) <= fetch_offset {
             self.buffer.discard(missing);
         } else if header.record_count <= 0 || is_control && is_large || is_aborted == Some(true) {
-            partition.fetched = end;
+            self.receiver(request)?.handle_fetched(end_offset(header));
             self.buffer.discard(missing);
         } else if is_aborted.is_none()
             || is_large && header.attributes.compression() != Compression::None
+            || self.buffer.longest() == 0
         {
-            self.skip_unreadable(cx, id, end, ErrorKind::BufferTooSmall { need: size as u32 });
+            let reason = ErrorKind::BufferTooSmall { need: size as u32 };
+            self.skip_arriving(cx, origin, end_offset(header), reason)?;
             self.buffer.discard(missing);
         } else {
-            id.mark(&mut header);
-            self.buffer.accept(&header, missing);
+            while self.buffer.accept(origin, missing).is_none() && self.make_room(cx, origin.topic)
+            {
+            }
+            if self.buffer.arrival() == Arrival::Streaming {
+                self.subscriptions.get_mut(origin.topic)?.add_batch(0, cx.now());
+            }
         }
+        Some(())
     }
 
-    /// Acts on the arriving batch, all of which is here. Returns `false` if it is corrupt.
-    fn close_batch(&mut self, cx: &mut Context<'_>) -> bool {
-        let was_streamed = match self.buffer.arrival() {
-            Arrival::Discarded => return self.buffer.finish().is_ok(),
-            arrival => arrival == Arrival::Streaming,
+    /// Acts on the arriving batch if all of it is here. Returns `None` to drop the rest of the partition's batches.
+    fn close_batch(
+        &mut self,
+        cx: &mut Context<'_>,
+        request: &ConsumerRequest,
+        header: &BatchHeader,
+    ) -> Option<()> {
+        let arrival = self.buffer.arrival();
+        let checked = match arrival {
+            _ if !self.buffer.is_complete() => return Some(()),
+            Arrival::Kept => self.buffer.whole().and_then(|batch| batch.verify_crc()),
+            Arrival::Streaming => self.buffer.finish(),
+            _ => return self.buffer.finish().ok(),
         };
-        let Some(header) = self.buffer.arriving() else { return false };
-        let (id, end) = (AssignmentId::of_batch(&header), header.last_offset().saturating_add(1));
-        let checked = match was_streamed {
-            true => self.buffer.finish(),
-            false => self.buffer.whole().and_then(|batch| batch.verify_crc()),
-        };
-        cx.wake(Interest::Progress);
-        // If another member has got the partition, the program skips what was streamed.
-        let Some(partition) = self.partitions.get_mut(id) else { return was_streamed };
         let Err(error) = checked else {
+            let partition = self.receiver(request)?;
             partition.corruptions = 0;
-            match was_streamed {
-                true => partition.fetched = end,
-                false => self.publish_batch(cx),
-            }
-            return true;
+            return match arrival {
+                Arrival::Kept => self.publish_batch(cx, request, header),
+                _ => {
+                    partition.handle_fetched(end_offset(header));
+                    Some(())
+                }
+            };
         };
-        partition.corruptions += 1;
-        partition.back_off(cx);
-        if was_streamed {
+        let origin = request.origin()?;
+        if arrival == Arrival::Streaming {
             // The program gets these records again, also if it restarts now.
+            let partition = self.partitions.get_mut(origin.partition)?;
             (partition.position, partition.wants_commit) = (partition.fetched, true);
             cx.wake(Interest::Store);
-            self.buffer.clear();
-            self.long_record = None;
+            self.drop_records(cx, origin.topic);
         }
+        let partition = self.partitions.get_mut(origin.partition)?;
+        partition.corruptions = partition.corruptions.saturating_add(1);
+        partition.back_off(cx);
         if partition.corruptions >= MAX_CORRUPTIONS {
-            self.skip_unreadable(cx, id, end, error.kind);
+            self.skip_arriving(cx, origin, end_offset(header), error.kind);
         }
-        false
+        None
     }
 
-    /// Lets the program read the arriving batch, all of which is here.
-    pub(super) fn publish_batch(&mut self, cx: &mut Context<'_>) {
-        let Ok(batch) = self.buffer.whole() else { return };
-        let header = batch.header();
-        let (id, end) = (AssignmentId::of_batch(&header), header.last_offset().saturating_add(1));
+    /// Lets the program read the arriving batch, all of which is here, unless it has to wait for room to be decompressed.
+    fn publish_batch(
+        &mut self,
+        cx: &mut Context<'_>,
+        request: &ConsumerRequest,
+        header: &BatchHeader,
+    ) -> Option<()> {
+        let origin = self.receiver(request).and(request.origin())?;
         if header.attributes.is_control() {
-            if is_abort(&batch).unwrap_or(false) {
-                self.buffer.end_aborted(&header);
+            if self.buffer.whole().and_then(|batch| is_abort(&batch)).unwrap_or(false) {
+                self.buffer.end_aborted(header);
             }
-            self.buffer.discard(0);
-        } else if header.attributes.compression() != Compression::None {
-            match self.buffer.decompress(self.settings.decompressor) {
-                Ok(true) => {}
-                Ok(false) => return,
-                Err(error) => {
-                    let size = size_of_batch(&header).unwrap_or(0);
-                    let need = error.needed().map(|need| (need + size) as u32);
-                    let kind = need.map_or(error.kind, |need| ErrorKind::BufferTooSmall { need });
-                    self.skip_unreadable(cx, id, end, kind);
-                    self.buffer.discard(0);
+        } else {
+            while header.attributes.compression() != Compression::None
+                && let Err(error) = self.buffer.decompress(self.settings.decompressor)
+            {
+                if error.needed().is_none() || self.buffer.is_clear() {
+                    let size = size_of_batch(header).unwrap_or(0);
+                    let need = error.needed().map(|need| need.saturating_add(size) as u32);
+                    let reason = need.map_or(error.kind, |need| ErrorKind::BufferTooSmall { need });
+                    self.skip_arriving(cx, origin, end_offset(header), reason)?;
+                    return self.buffer.finish().ok();
+                } else if !self.make_room(cx, origin.topic) {
+                    return Some(());
                 }
             }
+            let start = self.buffer.publish(origin)?;
+            self.subscriptions.get_mut(origin.topic)?.add_batch(start, cx.now());
+            cx.wake(Interest::Progress);
         }
-        if let Some(partition) = self.partitions.get_mut(id) {
-            partition.fetched = end;
+        self.receiver(request)?.handle_fetched(end_offset(header));
+        self.buffer.finish().ok()
+    }
+
+    /// Forgets the arriving batch at the end of a response. The program can still read the complete records of a streamed one.
+    pub(super) fn abandon_batch(&mut self, cx: &mut Context<'_>) {
+        if let Some((batch, _)) = self.buffer.streamed()
+            && let Some(subscription) = self.subscriptions.get_mut(batch.origin.topic)
+        {
+            let most = if subscription.long_record.is_some() { 0 } else { i32::MAX };
+            if !self.buffer.cut_stream(most) && batch.has_records() {
+                subscription.pause();
+                cx.wake(Interest::Progress);
+            }
         }
         let _ = self.buffer.finish();
     }
 
-    /// Forgets an incomplete batch after the loss of the connection. A long record in it is fetched again.
-    pub(super) fn abandon_batch(&mut self) {
-        if self.buffer.arrival() == Arrival::Streaming
-            && let Some(long) = &mut self.long_record
+    /// Skips an arriving batch that cannot be read. Returns `None` if that has to wait for the partition's unread records: they
+    /// can be evicted, and then the batch would be counted twice.
+    fn skip_arriving(
+        &mut self,
+        cx: &mut Context<'_>,
+        origin: Origin,
+        end: i64,
+        reason: ErrorKind,
+    ) -> Option<()> {
+        if self
+            .buffer
+            .batches(origin.topic, 0)
+            .any(|batch| batch.origin.partition == origin.partition)
         {
-            long.needs_refetch = true;
-            self.buffer.clear();
+            return None;
         }
-        self.buffer.cut();
+        let start = self.partitions.get(origin.partition)?.fetch_offset();
+        self.skip_unreadable(cx, origin, start..end, reason)
     }
 
-    /// Skips the records of a partition before the offset `end`, and tells the program.
+    /// Skips records of a partition, and tells the program.
     pub(super) fn skip_unreadable(
         &mut self,
         cx: &mut Context<'_>,
-        id: AssignmentId,
-        end: i64,
+        origin: Origin,
+        offsets: Range<i64>,
         reason: ErrorKind,
-    ) {
-        let Some(partition) = self.partitions.get_mut(id) else { return };
-        let (topic, count) =
-            (partition.topic(), end.saturating_sub(partition.fetch_offset()).max(0));
-        (partition.fetched, partition.corruptions) = (end, 0);
-        cx.raise(Scope::Decode(topic, partition.index()), Cause::Unreadable(reason));
-        self.add_missed(cx, topic, count as u64);
+    ) -> Option<()> {
+        let partition = self.partitions.get_mut(origin.partition)?;
+        partition.handle_fetched(offsets.end);
+        partition.corruptions = 0;
+        cx.raise(Scope::Decode(origin.topic, partition.index()), Cause::Unreadable(reason));
+        let count = offsets.end.saturating_sub(offsets.start).max(0);
+        self.add_missed(cx, origin.topic, count as u64);
+        Some(())
     }
 
     pub(super) fn add_missed(&mut self, cx: &mut Context<'_>, topic: TopicId, count: u64) {

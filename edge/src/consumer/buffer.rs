@@ -1,35 +1,33 @@
 //! Batches that have arrived, until the program has read their records.
 
-use crate::base::bytes::shift;
+use crate::base::bytes::{copy, shift};
+use crate::base::ids::TopicId;
 use crate::base::managed::ManagedSlice;
+use crate::consumer::batch::{Batch, Origin};
 use crate::consumer::decompressor::Decompressor;
 use kafka_codec::Result;
 use kafka_codec::record::{BATCH_HEADER_LEN, BatchCrc, BatchHeader, RecordBatch};
 
-/// The batches that have arrived, one after another, in a part of the client's memory.
+/// The batches that have arrived, one after another, in a part of the client's memory. They can be read in any order.
 ///
 /// The program sees a batch once all of it has arrived and its checksum is right. Only a batch that is larger than the
-/// buffer is streamed in chunks.
+/// buffer is streamed in chunks, and it has the buffer to itself.
 // The memory contains in this order:
-// - batches with unread records, from `batch` to `ready`,
+// - batches that the program can read or has read, up to `ready`,
 // - the batch that is arriving, up to `end`,
 // - free bytes,
 // - the aborted transactions of the partition whose batches are arriving.
 pub(super) struct FetchBuffer<'d> {
     bytes: ManagedSlice<'d, u8>,
-    /// The position of the batch that is being read.
-    batch: usize,
-    /// The position of its next record or, after the last one, of the next batch.
-    next: usize,
-    /// The number of its unread records.
-    left: u32,
-    /// The number of bytes after `next` that the program does not want. They can be more than have arrived.
-    unwanted: usize,
     /// The end of the bytes that the program can read.
     ready: usize,
     /// The end of the bytes that have arrived.
     end: usize,
+    /// The number of batches with unread records.
+    unread: u32,
     arrival: Arrival,
+    /// The header of the arriving batch. It needs no room in the memory, so a full buffer holds up only responses with records.
+    header: heapless::Vec<u8, BATCH_HEADER_LEN, u8>,
     /// The number of bytes of the arriving batch that are missing after its header.
     missing: usize,
     /// The checksum of a batch that is streamed.
@@ -47,16 +45,13 @@ pub(super) enum Arrival {
     Header,
     /// It is kept.
     Kept,
-    /// It is complete. Its records are decompressed once others are read, since there is not enough room.
+    /// It is complete, and waits for room to be decompressed.
     Compressed,
     /// It is larger than the buffer. The program reads the records as they arrive.
     Streaming,
     /// Its bytes are dropped.
     Discarded,
 }
-
-/// The length of a batch counts the bytes from here.
-const LENGTH_FROM: usize = 12;
 
 /// The size of an aborted transaction: the id of its producer, and its first offset.
 const TRANSACTION: usize = 16;
@@ -71,13 +66,11 @@ impl<'d> FetchBuffer<'d> {
     pub(super) const fn new(bytes: ManagedSlice<'d, u8>) -> Self {
         Self {
             bytes,
-            batch: 0,
-            next: 0,
-            left: 0,
-            unwanted: 0,
             ready: 0,
             end: 0,
+            unread: 0,
             arrival: Arrival::Header,
+            header: heapless::Vec::new(),
             missing: 0,
             crc: None,
             aborted: 0,
@@ -95,200 +88,13 @@ impl<'d> FetchBuffer<'d> {
         self.capacity().saturating_sub(BATCH_HEADER_LEN)
     }
 
-    pub(super) fn arrival(&self) -> Arrival {
-        self.arrival
+    /// Returns `true` if the arriving batch is the only one.
+    pub(super) fn is_clear(&self) -> bool {
+        self.ready == 0
     }
 
-    /// Returns `true` if there are no unread records, and none are arriving.
-    pub(super) fn is_empty(&self) -> bool {
-        self.is_read() && self.end == self.ready && self.missing == 0
-    }
-
-    /// Returns `true` if the program has read all that it can read.
-    fn is_read(&self) -> bool {
-        self.left == 0 && self.next == self.ready
-    }
-
-    /// Returns `true` if the program has read the last record of a batch, and has not begun the next one.
-    pub(super) fn is_between_batches(&self) -> bool {
-        self.left == 0
-    }
-
-    /// Returns `true` if all bytes of the arriving batch have arrived.
-    pub(super) fn is_complete(&self) -> bool {
-        !matches!(self.arrival, Arrival::Header | Arrival::Compressed) && self.missing == 0
-    }
-
-    /// Returns the number of bytes that [`put`](Self::put) takes. It is 0 while the program has to read other batches.
-    pub(super) fn room(&mut self) -> usize {
-        let header = BATCH_HEADER_LEN - self.end.saturating_sub(self.ready).min(BATCH_HEADER_LEN);
-        if self.arrival == Arrival::Header && self.end + header > self.capacity() {
-            self.move_to_start();
-        }
-        let free = self.capacity().saturating_sub(self.end);
-        match self.arrival {
-            Arrival::Header => free.min(header),
-            Arrival::Kept | Arrival::Streaming => free.min(self.missing),
-            Arrival::Discarded => self.missing,
-            Arrival::Compressed => 0,
-        }
-    }
-
-    /// Adds bytes to the arriving batch, at most [`room`](Self::room).
-    pub(super) fn put(&mut self, bytes: &[u8]) {
-        if self.arrival != Arrival::Header {
-            self.missing = self.missing.saturating_sub(bytes.len());
-        }
-        if self.arrival == Arrival::Discarded {
-            return;
-        }
-        let end = self.end + bytes.len();
-        if let Some(room) = self.bytes.get_mut(self.end..end) {
-            room.copy_from_slice(bytes);
-            self.end = end;
-        }
-        if self.arrival == Arrival::Streaming {
-            self.ready = self.end;
-            self.crc.iter_mut().for_each(|crc| crc.update(bytes));
-        }
-    }
-
-    /// Returns the header of the arriving batch, if it is complete and nothing has been decided yet.
-    pub(super) fn header(&self) -> Option<BatchHeader> {
-        if self.arrival == Arrival::Header { self.arriving() } else { None }
-    }
-
-    /// Takes the arriving batch, whose header is complete and can be changed. `missing` bytes follow. Does nothing if
-    /// the program has to read other batches before.
-    pub(super) fn accept(&mut self, header: &BatchHeader, missing: usize) {
-        let size = BATCH_HEADER_LEN + missing;
-        if self.ready + size > self.capacity() && !self.move_to_start() {
-            return;
-        }
-        let is_kept = self.ready + size <= self.capacity();
-        let bytes = self.bytes.get_mut(self.ready..).and_then(<[u8]>::first_chunk_mut);
-        let Some(bytes) = bytes else { return };
-        header.write(bytes);
-        self.missing = missing;
-        self.arrival = Arrival::Kept;
-        if !is_kept {
-            self.crc = Some(BatchCrc::new(bytes));
-            (self.arrival, self.ready, self.next) = (Arrival::Streaming, self.end, self.end);
-            self.left = header.record_count.max(0) as u32;
-        }
-    }
-
-    /// Moves the arriving batch to the start of memory. Returns `false` if there are unread records before it.
-    fn move_to_start(&mut self) -> bool {
-        if self.ready > 0 {
-            if !self.is_read() {
-                return false;
-            }
-            shift(&mut self.bytes, self.ready, 0, self.end - self.ready);
-            (self.batch, self.next, self.end) = (0, 0, self.end - self.ready);
-            self.ready = 0;
-        }
-        true
-    }
-
-    /// Drops the arriving batch. `missing` bytes follow.
-    pub(super) fn discard(&mut self, missing: usize) {
-        self.end = self.ready;
-        (self.arrival, self.missing, self.crc) = (Arrival::Discarded, missing, None);
-    }
-
-    /// Returns the header of the arriving batch.
-    pub(super) fn arriving(&self) -> Option<BatchHeader> {
-        let position = if self.arrival == Arrival::Streaming { 0 } else { self.ready };
-        self.bytes.get(position..self.end)?.first_chunk().map(BatchHeader::read)
-    }
-
-    /// Returns the arriving batch, all of which is here.
-    ///
-    /// # Errors
-    /// If it is not a batch.
-    pub(super) fn whole(&self) -> Result<RecordBatch<'_>> {
-        RecordBatch::decode(self.bytes.get(self.ready..self.end).unwrap_or_default())
-    }
-
-    /// Decompresses the arriving batch, all of which is here. Returns `false` if it has to wait until the program has
-    /// read other batches.
-    ///
-    /// # Errors
-    /// The errors of the codec. The buffer is too small if there is not enough room for both forms of the batch.
-    pub(super) fn decompress(&mut self, decompressor: Decompressor) -> Result<bool> {
-        let mut result = self.replace(decompressor);
-        if result.is_err_and(|error| error.needed().is_some()) && self.ready > 0 {
-            if !self.move_to_start() {
-                self.arrival = Arrival::Compressed;
-                return Ok(false);
-            }
-            result = self.replace(decompressor);
-        }
-        result.map(|()| true)
-    }
-
-    /// Replaces the arriving batch by a copy that is not compressed.
-    fn replace(&mut self, decompressor: Decompressor) -> Result<()> {
-        let capacity = self.capacity();
-        let bytes = self.bytes.get_mut(self.ready..capacity).unwrap_or_default();
-        let size = self.end - self.ready;
-        let (batch, free) = bytes.split_at_mut_checked(size).unwrap_or_default();
-        let len = decompressor.copy(&RecordBatch::decode(batch)?, free)?;
-        shift(bytes, size, 0, len);
-        self.end = self.ready + len;
-        Ok(())
-    }
-
-    /// Ends the arriving batch. If it was kept, the program can read it now.
-    ///
-    /// # Errors
-    /// If the batch was streamed, and its checksum is wrong.
-    pub(super) fn finish(&mut self) -> Result<()> {
-        self.ready = self.end;
-        if self.arrival == Arrival::Streaming {
-            self.seal();
-        }
-        self.arrival = Arrival::Header;
-        self.crc.take().map_or(Ok(()), |crc| crc.verdict().check())
-    }
-
-    /// Makes a batch of the records that are left of one that was streamed.
-    fn seal(&mut self) {
-        if let Some(bytes) = self.bytes.first_chunk_mut() {
-            let batch_length = (self.ready - LENGTH_FROM) as i32;
-            BatchHeader { batch_length, ..BatchHeader::read(bytes) }.write(bytes);
-        }
-        if self.left == 0 {
-            (self.next, self.unwanted) = (self.ready, 0);
-        }
-    }
-
-    /// Forgets a batch that has not arrived completely. If it was being streamed, its complete records can be read.
-    pub(super) fn cut(&mut self) {
-        if self.arrival == Arrival::Compressed {
-            return;
-        }
-        if self.arrival == Arrival::Streaming {
-            let (mut end, mut count) = (self.next, 0);
-            while self.unwanted == 0
-                && count < self.left
-                && let Some((header, records)) = self.records(end)
-                && let Ok((_, rest)) = header.split_record(records)
-            {
-                end = self.ready - rest.len();
-                count += 1;
-            }
-            (self.ready, self.left, self.unwanted) = (end, count, 0);
-            self.seal();
-        }
-        self.end = self.ready;
-        (self.arrival, self.missing, self.crc) = (Arrival::Header, 0, None);
-    }
-
-    /// Forgets a batch that is being streamed, or was streamed.
-    pub(super) fn clear(&mut self) {
-        (self.next, self.left, self.unwanted) = (self.ready, 0, 0);
+    pub(super) fn has_unread(&self) -> bool {
+        self.unread > 0
     }
 
     /// Forgets everything, so that the memory can be used for something else while no batches arrive.
@@ -300,87 +106,218 @@ impl<'d> FetchBuffer<'d> {
     pub(super) fn memory(&mut self) -> &mut [u8] {
         &mut self.bytes
     }
+}
 
-    /// Returns the header of the batch that is being read, and its bytes from the position `from` on.
-    fn records(&self, from: usize) -> Option<(BatchHeader, &[u8])> {
-        let header = self.bytes.get(self.batch..self.ready)?.first_chunk()?;
-        Some((BatchHeader::read(header), self.bytes.get(from..self.ready)?))
+/// The arriving batch.
+impl FetchBuffer<'_> {
+    pub(super) fn arrival(&self) -> Arrival {
+        self.arrival
     }
 
-    /// Returns the header of a batch and the bytes from its first unread record on. The record can be incomplete if the
-    /// batch is streamed. Returns `None` if nothing can be read.
-    pub(super) fn front(&mut self) -> Option<(BatchHeader, &[u8])> {
-        self.read(0);
-        if self.left == 0 && self.arrival != Arrival::Streaming {
-            self.batch = self.next;
-            let (header, _) = self.records(self.next)?;
-            self.left = header.record_count.max(0) as u32;
-            self.next += BATCH_HEADER_LEN;
+    /// Returns `true` if all bytes of the arriving batch have arrived.
+    pub(super) fn is_complete(&self) -> bool {
+        !matches!(self.arrival, Arrival::Header | Arrival::Compressed) && self.missing == 0
+    }
+
+    /// Returns the number of bytes that [`put`](Self::put) takes. It is 0 while the program has to read other records.
+    pub(super) fn room(&mut self) -> usize {
+        if self.streamed().is_some_and(|(_, unread)| unread.is_empty()) {
+            self.pull();
         }
-        if self.left == 0 || self.unwanted > 0 { None } else { self.records(self.next) }
-    }
-
-    /// Returns the unread bytes.
-    pub(super) fn unread(&mut self) -> &[u8] {
-        self.read(0);
-        self.bytes.get(self.next..self.ready).unwrap_or_default()
-    }
-
-    /// Removes the next `len` bytes, also if they have not arrived yet.
-    pub(super) fn read(&mut self, len: usize) {
-        let all = self.unwanted + len;
-        let read = all.min(self.ready - self.next);
-        (self.next, self.unwanted) = (self.next + read, all - read);
-    }
-
-    /// Removes the next record, which has `len` bytes.
-    pub(super) fn read_record(&mut self, len: usize) {
-        self.read(len);
-        self.left = self.left.saturating_sub(1);
-        if self.left == 0 {
-            self.end_batch();
+        match self.arrival {
+            Arrival::Header => BATCH_HEADER_LEN - self.header.len(),
+            Arrival::Kept | Arrival::Streaming => {
+                self.capacity().saturating_sub(self.end).min(self.missing)
+            }
+            Arrival::Discarded => self.missing,
+            Arrival::Compressed => 0,
         }
     }
 
-    /// Removes the rest of the batch that is being read.
-    pub(super) fn skip_batch(&mut self) {
-        self.left = 0;
+    /// Adds bytes to the arriving batch, at most [`room`](Self::room).
+    pub(super) fn put(&mut self, bytes: &[u8]) {
+        if self.arrival == Arrival::Header {
+            let _ = self.header.extend_from_slice(bytes);
+            return;
+        }
+        self.missing = self.missing.saturating_sub(bytes.len());
+        if self.arrival != Arrival::Discarded {
+            self.end += copy(bytes, self.bytes.get_mut(self.end..).unwrap_or_default());
+        }
         if self.arrival == Arrival::Streaming {
-            (self.next, self.unwanted) = (self.ready, 0);
-            self.discard(self.missing);
-        } else {
-            self.end_batch();
+            self.ready = self.end;
+            self.crc.iter_mut().for_each(|crc| crc.update(bytes));
         }
     }
 
-    /// Continues after the batch that has been read.
-    fn end_batch(&mut self) {
-        if self.arrival != Arrival::Streaming
-            && let Some((header, _)) = self.records(self.next)
-        {
-            let len = size_of_batch(&header).unwrap_or(0);
-            self.next = (self.batch + len).min(self.ready).max(self.next);
-        }
+    /// Returns the header of the arriving batch, once it is complete.
+    pub(super) fn header(&self) -> Option<BatchHeader> {
+        self.header.first_chunk().map(BatchHeader::read)
     }
 
-    /// Makes room for more bytes of a batch that is streamed, when the program has read what it can.
+    /// Takes the arriving batch, whose header is complete. `missing` bytes follow. Returns `None` if other batches are in its way.
+    pub(super) fn accept(&mut self, origin: Origin, missing: usize) -> Option<()> {
+        let is_kept = BATCH_HEADER_LEN + missing <= self.capacity().saturating_sub(self.ready);
+        let header = self.header.first_chunk().filter(|_| is_kept || self.ready == 0)?;
+        *self.bytes.get_mut(self.ready..)?.first_chunk_mut()? = *header;
+        (self.arrival, self.end, self.missing) =
+            (Arrival::Kept, self.ready + BATCH_HEADER_LEN, missing);
+        if !is_kept {
+            (self.arrival, self.crc) = (Arrival::Streaming, Some(BatchCrc::new(header)));
+            self.publish(origin);
+        }
+        Some(())
+    }
+
+    /// Drops the arriving batch. `missing` bytes follow.
+    pub(super) fn discard(&mut self, missing: usize) {
+        self.end = self.ready;
+        (self.arrival, self.missing, self.crc) = (Arrival::Discarded, missing, None);
+    }
+
+    /// Returns the arriving batch, all of which is here.
+    ///
+    /// # Errors
+    /// If it is not a batch.
+    pub(super) fn whole(&self) -> Result<RecordBatch<'_>> {
+        RecordBatch::decode(self.bytes.get(self.ready..self.end).unwrap_or_default())
+    }
+
+    /// Replaces the arriving batch, all of which is here, by a copy that is not compressed.
+    ///
+    /// # Errors
+    /// The errors of the codec. The buffer is too small if there is not enough room for both forms of the batch.
+    pub(super) fn decompress(&mut self, decompressor: Decompressor) -> Result<()> {
+        let capacity = self.capacity();
+        let bytes = self.bytes.get_mut(self.ready..capacity).unwrap_or_default();
+        let size = self.end - self.ready;
+        let (batch, free) = bytes.split_at_mut_checked(size).unwrap_or_default();
+        self.arrival = Arrival::Compressed;
+        let len = decompressor.copy(&RecordBatch::decode(batch)?, free)?;
+        shift(bytes, size, 0, len);
+        (self.arrival, self.end) = (Arrival::Kept, self.ready + len);
+        Ok(())
+    }
+
+    /// Lets the program read the arriving batch. Returns its position.
+    pub(super) fn publish(&mut self, origin: Origin) -> Option<usize> {
+        let start = core::mem::replace(&mut self.ready, self.end);
+        let (batch, _) = self.batch_at(start)?;
+        self.update(&Batch { origin, read: 0, ..batch });
+        self.unread += 1;
+        Some(start)
+    }
+
+    /// Ends the arriving batch. What was not published of it is dropped.
+    ///
+    /// # Errors
+    /// If the batch was streamed, and its checksum is wrong.
+    pub(super) fn finish(&mut self) -> Result<()> {
+        self.header.clear();
+        (self.arrival, self.end, self.missing) = (Arrival::Header, self.ready, 0);
+        self.crc.take().map_or(Ok(()), |crc| crc.verdict().check())
+    }
+
+    /// Returns the batch that is being streamed, and its unread bytes.
+    pub(super) fn streamed(&self) -> Option<(Batch, &[u8])> {
+        self.batch_at(0).filter(|_| self.arrival == Arrival::Streaming)
+    }
+
+    /// Makes room for more bytes of a batch that is being streamed.
     pub(super) fn pull(&mut self) {
-        if self.arrival == Arrival::Streaming && self.next > BATCH_HEADER_LEN {
-            shift(&mut self.bytes, self.next, BATCH_HEADER_LEN, self.end - self.next);
-            self.end -= self.next - BATCH_HEADER_LEN;
-            (self.next, self.ready) = (BATCH_HEADER_LEN, self.end);
+        let Some((mut batch, unread)) = self.streamed() else { return };
+        let (len, freed) = (unread.len(), self.end - BATCH_HEADER_LEN - unread.len());
+        shift(&mut self.bytes, BATCH_HEADER_LEN + freed, BATCH_HEADER_LEN, len);
+        (self.ready, self.end) = (self.end - freed, self.end - freed);
+        batch.read -= freed;
+        batch.set_size(batch.size() - freed);
+        self.update(&batch);
+    }
+
+    /// Ends a batch that is being streamed where it is now, with up to `most` of its complete records. Returns `true` if it has any.
+    pub(super) fn cut_stream(&mut self, most: i32) -> bool {
+        let Some((mut batch, mut unread)) = self.streamed() else { return false };
+        let mut count = 0;
+        while count < most.min(batch.header.record_count)
+            && let Ok((_, rest)) = batch.header.split_record(unread)
+        {
+            (unread, count) = (rest, count + 1);
         }
+        self.unread -= u32::from(batch.has_records() && count == 0);
+        batch.header.record_count = count;
+        batch.set_size(self.ready);
+        self.update(&batch);
+        self.discard(self.missing);
+        count > 0
+    }
+}
+
+/// The batches that have arrived.
+impl FetchBuffer<'_> {
+    /// Returns a batch and its unread bytes. The last record can be incomplete if the batch is streamed.
+    pub(super) fn batch_at(&self, start: usize) -> Option<(Batch, &[u8])> {
+        let (header, rest) = self.bytes.get(start..self.ready)?.split_first_chunk()?;
+        let batch = Batch::unpack(header, start);
+        let unread = rest.get(batch.read..).unwrap_or_default();
+        Some((batch, unread.get(..batch.left()).unwrap_or(unread)))
+    }
+
+    /// Returns the batches of a topic with unread records, from the position `start` on.
+    pub(super) fn batches(&self, topic: TopicId, start: usize) -> impl Iterator<Item = Batch> {
+        let at = |start| Some(self.batch_at(start)?.0);
+        core::iter::successors(at(start), move |batch| at(batch.start + batch.size()))
+            .filter(move |batch| batch.has_records() && batch.origin.topic == topic)
+    }
+
+    fn update(&mut self, batch: &Batch) {
+        if let Some(bytes) = self.bytes.get_mut(batch.start..).and_then(<[u8]>::first_chunk_mut) {
+            batch.pack(bytes);
+        }
+    }
+
+    /// Removes the next `len` bytes of a batch, in which this number of `records` end. Returns `true` if no records are left.
+    pub(super) fn read(&mut self, mut batch: Batch, len: usize, records: i32) -> bool {
+        batch.header.record_count -= records;
+        batch.read += if batch.has_records() { len.min(batch.left()) } else { batch.left() };
+        self.unread -= u32::from(!batch.has_records());
+        self.update(&batch);
+        !batch.has_records()
+    }
+
+    /// Moves the batches with unread records together. `keep` gets each with its new position, and can have it dropped.
+    /// Returns `true` if that has freed any room.
+    pub(super) fn compact(&mut self, mut keep: impl FnMut(&Batch, usize) -> bool) -> bool {
+        let (mut from, mut to, mut left) = (0, 0, core::mem::take(&mut self.unread));
+        while left > 0
+            && let Some((batch, _)) = self.batch_at(from)
+        {
+            left -= u32::from(batch.has_records());
+            if batch.has_records() && keep(&batch, to) {
+                shift(&mut self.bytes, from, to, batch.size());
+                (to, self.unread) = (to + batch.size(), self.unread + 1);
+            }
+            from += batch.size();
+        }
+        shift(&mut self.bytes, self.ready, to, self.end - self.ready);
+        self.end -= self.ready - to;
+        core::mem::replace(&mut self.ready, to) > to
+    }
+}
+
+/// The aborted transactions.
+impl FetchBuffer<'_> {
+    pub(super) fn has_room_for_aborted(&self) -> bool {
+        self.end + BATCH_HEADER_LEN + TRANSACTION <= self.capacity()
     }
 
     /// Remembers an aborted transaction, if there is room.
     pub(super) fn add_aborted(&mut self, producer_id: i64, first_offset: i64) {
-        let start = self.capacity().saturating_sub(TRANSACTION);
-        if start < self.end + BATCH_HEADER_LEN {
+        if !self.has_room_for_aborted() {
             self.lacks_aborted = true;
             return;
         }
         self.aborted += 1;
-        self.set_aborted(start, producer_id, first_offset);
+        self.set_aborted(self.capacity(), producer_id, first_offset);
     }
 
     fn set_aborted(&mut self, position: usize, producer_id: i64, first_offset: i64) {
@@ -430,15 +367,11 @@ impl<'d> FetchBuffer<'d> {
     }
 }
 
-/// Returns the size of a batch in bytes, or `None` if its header is not that of a batch of magic 2.
-pub(super) fn size_of_batch(header: &BatchHeader) -> Option<usize> {
-    let size = usize::try_from(header.batch_length).ok()?.checked_add(LENGTH_FROM)?;
-    (header.magic == 2 && size >= BATCH_HEADER_LEN).then_some(size)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::base::slots::SlotId;
+    use crate::consumer::partition::AssignmentId;
     use kafka_codec::record::{BatchBuilder, BatchOptions, Record, RecordBatch};
     use std::vec::Vec;
 
@@ -466,45 +399,54 @@ mod tests {
         buffer[..len].to_vec()
     }
 
-    /// Adds a batch that has arrived.
-    fn add(buffer: &mut FetchBuffer<'_>, batch: &[u8]) {
+    /// Adds a batch of a topic that has arrived.
+    fn add(buffer: &mut FetchBuffer<'_>, topic: u16, batch: &[u8]) {
+        let origin =
+            Origin { topic: TopicId::from_slot(topic), partition: AssignmentId::unpack(0) };
         let (header, records) = batch.split_at(BATCH_HEADER_LEN);
         assert_eq!(buffer.room(), BATCH_HEADER_LEN);
         buffer.put(header);
-        buffer.accept(&buffer.header().unwrap(), records.len());
+        buffer.accept(origin, records.len()).unwrap();
         buffer.put(records);
         assert!(buffer.is_complete());
+        buffer.publish(origin).unwrap();
         buffer.finish().unwrap();
     }
 
-    /// Returns the value of the next record.
-    fn next(buffer: &mut FetchBuffer<'_>) -> Option<Vec<u8>> {
-        let (header, bytes) = buffer.front()?;
-        let (record, rest) = header.split_record(bytes).unwrap();
+    /// Returns the value of the next record of a topic.
+    fn next(buffer: &mut FetchBuffer<'_>, topic: u16) -> Option<Vec<u8>> {
+        let start = buffer.batches(TopicId::from_slot(topic), 0).next()?.start;
+        let (batch, bytes) = buffer.batch_at(start)?;
+        let (record, rest) = batch.header.split_record(bytes).unwrap();
         let (value, len) = (record.value.unwrap().to_vec(), bytes.len() - rest.len());
-        buffer.read_record(len);
+        buffer.read(batch, len, 1);
         Some(value)
     }
 
     #[test]
     fn bytes_after_the_last_record_of_a_batch_are_no_records() {
         let mut buffer = FetchBuffer::new(vec![0; 300].into());
-        add(&mut buffer, &batch(&[b"a", b"b"], 1));
-        add(&mut buffer, &batch(&[b"c", b"d"], 2));
-        let values: Vec<_> = core::iter::from_fn(|| next(&mut buffer)).collect();
+        add(&mut buffer, 0, &batch(&[b"a", b"b"], 1));
+        add(&mut buffer, 0, &batch(&[b"c", b"d"], 2));
+        let values: Vec<_> = core::iter::from_fn(|| next(&mut buffer, 0)).collect();
         assert_eq!(values, [b"a", b"c", b"d"]);
-        assert!(buffer.is_empty());
+        assert!(!buffer.has_unread());
     }
 
     #[test]
-    fn the_batch_after_a_malformed_one_is_read() {
+    fn a_batch_keeps_its_progress_while_others_are_read_and_it_moves() {
         let mut buffer = FetchBuffer::new(vec![0; 300].into());
-        add(&mut buffer, &batch(&[b"a", b"b"], 2));
-        add(&mut buffer, &batch(&[b"c"], 1));
-        assert_eq!(next(&mut buffer).unwrap(), b"a");
-        buffer.skip_batch();
-        assert_eq!(next(&mut buffer).unwrap(), b"c");
-        assert!(buffer.is_empty());
+        for (topic, values) in [(0, &[b"a"][..]), (1, &[b"b", b"c"]), (2, &[b"d"])] {
+            let values: Vec<_> = values.iter().map(|value| &value[..]).collect();
+            add(&mut buffer, topic, &batch(&values, values.len() as i32));
+        }
+        assert_eq!([1, 0].map(|topic| next(&mut buffer, topic).unwrap()), [b"b", b"a"]);
+        assert!(buffer.compact(|_, start| start == 0) && !buffer.compact(|_, _| true));
+        assert_eq!(
+            [1, 1, 2].map(|topic| next(&mut buffer, topic)),
+            [Some(b"c".into()), None, None]
+        );
+        assert!(!buffer.has_unread());
     }
 
     #[test]

@@ -4,7 +4,7 @@ use crate::base::ids::{TopicId, ValueKey};
 use crate::base::random::longest_backoff;
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
-use crate::consumer::partition::{AssignedPartition, AssignmentId, FetchState, Offset};
+use crate::consumer::partition::{AssignedPartition, AssignmentId, FetchState, Lineage, Offset};
 use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
 use crate::status::cause::Cause;
@@ -114,12 +114,13 @@ impl Consumer<'_> {
         topic: TopicId,
         index: i32,
         offset: i64,
+        lineage: Lineage,
         key: ValueKey,
     ) {
         if self.partitions.find_mut(topic, index).is_none()
             && let Some(partition) = self.partitions.add(topic, index, offset)
         {
-            (partition.committed, partition.key) = (offset, Some(key));
+            (partition.committed, partition.lineage, partition.key) = (offset, lineage, Some(key));
         }
     }
 
@@ -136,13 +137,17 @@ impl Consumer<'_> {
         }
     }
 
-    /// Chooses up to `limit` partitions of one topic for an OffsetCommit request, and returns the topic. Only these have an
+    /// Chooses up to `limit(topic)` partitions of one topic for an OffsetCommit request, and returns the topic. Only these have an
     /// offset in [`AssignedPartition::committing`].
-    pub(crate) fn begin_group_commit(&mut self, now: Time, limit: usize) -> Option<TopicId> {
+    pub(crate) fn begin_group_commit(
+        &mut self,
+        now: Time,
+        limit: impl FnOnce(TopicId) -> usize,
+    ) -> Option<TopicId> {
         let is_due =
             |known: &AssignedPartition| known.group_commit_at().is_some_and(|time| time <= now);
         let topic = self.partitions().find(|known| is_due(known))?.topic();
-        let mut count = 0;
+        let (mut count, limit) = (0, limit(topic));
         for partition in self.partitions.values_mut() {
             let is_chosen = is_due(partition) && partition.topic() == topic && count < limit;
             count += usize::from(is_chosen);
@@ -175,12 +180,18 @@ impl Consumer<'_> {
     }
 
     /// Begins to read a partition at the group's committed offset. If that is negative, it begins at the subscription's start.
-    pub(crate) fn set_committed(&mut self, topic: TopicId, index: i32, offset: i64) {
+    pub(crate) fn set_committed(
+        &mut self,
+        topic: TopicId,
+        index: i32,
+        offset: i64,
+        lineage: Lineage,
+    ) {
         let Some(partition) = self.partitions.find_mut(topic, index) else { return };
         partition.state = FetchState::Ready;
         if offset >= 0 {
             partition.seek(offset);
-            partition.committed = offset;
+            (partition.committed, partition.lineage) = (offset, lineage);
         }
     }
 }

@@ -1,13 +1,15 @@
 //! The partitions that the consumer reads.
 
-use crate::base::ids::{NodeId, TopicId, ValueKey};
+use crate::base::ids::{ConnectionId, NodeId, TopicId, ValueKey};
 use crate::base::slots::{SlotId, SlotMemory, Slots};
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
+use crate::cluster::topics::TopicTag;
 use crate::context::Context;
+use crate::status::cause::Cause;
 use crate::status::problems::Scope;
 use core::num::NonZeroI64;
-use kafka_codec::record::BatchHeader;
+use kafka_codec::ErrorCode;
 
 /// The offset of a partition that begins with the next new record, until ListOffsets has resolved it.
 pub(super) const LATEST: i64 = -1;
@@ -28,6 +30,14 @@ pub(crate) struct AssignedPartition {
     pub(super) leader: Option<NodeId>,
     /// The broker to fetch from: the leader, or an in-sync follower.
     pub(super) read_replica: Option<NodeId>,
+    /// The epoch of the leader, or -1 if the cluster has none.
+    pub(super) leader_epoch: i32,
+    /// The log to which the offsets belong.
+    pub(super) lineage: Lineage,
+    /// The connection whose request in flight has the partition. Only its response counts.
+    pub(super) requested_by: Option<ConnectionId>,
+    /// `true` if the partition has had its chance in the current round through those of its broker.
+    pub(super) has_had_turn: bool,
 
     pub(super) state: FetchState,
     /// The offset of the next record for the program, or [`LATEST`] or [`EARLIEST`].
@@ -56,6 +66,30 @@ pub(crate) struct AssignedPartition {
     pub(super) next_commit_at: Time,
 }
 
+/// Identifies the log in which an offset was valid.
+#[derive(Clone, Copy)]
+pub(crate) struct Lineage {
+    topic: TopicTag,
+    leader_epoch: i32,
+}
+
+impl Lineage {
+    pub(crate) const UNKNOWN: Self = Self::new(TopicTag::NONE, -1);
+
+    /// `leader_epoch` is -1 if it is not known.
+    pub(crate) const fn new(topic: TopicTag, leader_epoch: i32) -> Self {
+        Self { topic, leader_epoch }
+    }
+
+    pub(crate) fn topic(self) -> TopicTag {
+        self.topic
+    }
+
+    pub(crate) fn leader_epoch(self) -> i32 {
+        self.leader_epoch
+    }
+}
+
 /// The consumer's claim to a partition. Without a group, it is always `Owned`.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Ownership {
@@ -68,7 +102,15 @@ pub(super) enum Ownership {
     },
 }
 
-/// The request that a partition needs next.
+/// The requests that a partition's broker gets.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Kind {
+    Fetch,
+    ListOffsets,
+    OffsetForLeaderEpoch,
+}
+
+/// What is known about the position of a partition.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum FetchState {
     /// Fetch, or ListOffsets while the position is [`LATEST`] or [`EARLIEST`].
@@ -106,6 +148,10 @@ impl AssignedPartition {
         self.committing.map(Offset::get)
     }
 
+    pub(crate) fn lineage(&self) -> Lineage {
+        self.lineage
+    }
+
     /// Returns the offset to commit. After a restart, the program gets a record again that it has not processed.
     pub(super) fn processed(&self) -> i64 {
         // After a corrupt batch, the position goes back.
@@ -132,8 +178,34 @@ impl AssignedPartition {
 
     /// Returns the broker for the next request.
     pub(super) fn broker(&self) -> Option<NodeId> {
-        // Only the leader serves ListOffsets.
-        if self.offset_query().is_some() { self.leader } else { self.read_replica }
+        if self.next_request() == Kind::Fetch { self.read_replica } else { self.leader }
+    }
+
+    pub(super) fn next_request(&self) -> Kind {
+        if self.needs_validation() {
+            Kind::OffsetForLeaderEpoch
+        } else if self.offset_query().is_some() {
+            Kind::ListOffsets
+        } else {
+            Kind::Fetch
+        }
+    }
+
+    /// Returns `true` if the leader has changed since the position was valid, so that the log may have been truncated.
+    fn needs_validation(&self) -> bool {
+        let (valid, current) = (self.lineage.leader_epoch, self.leader_epoch);
+        // With the same topic id, a lower epoch is only stale metadata. Without ids, it shows that the topic was recreated.
+        let has_changed =
+            current > valid || current < valid && self.lineage.topic == TopicTag::NONE;
+        has_changed && valid >= 0 && current >= 0 && self.fetch_offset() > 0
+    }
+
+    /// Notes that the position is valid with the current leader.
+    pub(super) fn confirm_epoch(&mut self) {
+        let keeps_higher = self.lineage.topic != TopicTag::NONE && self.fetch_offset() > 0;
+        if self.leader_epoch > self.lineage.leader_epoch || !keeps_higher {
+            self.lineage.leader_epoch = self.leader_epoch;
+        }
     }
 
     pub(super) fn uses(&self, node: Option<NodeId>) -> bool {
@@ -159,11 +231,53 @@ impl AssignedPartition {
         (self.position, self.fetched) = (offset, offset);
     }
 
+    /// Notes that the batches before the offset `end` have arrived.
+    pub(super) fn handle_fetched(&mut self, end: i64) {
+        (self.fetched, self.has_had_turn) = (self.fetched.max(end), true);
+    }
+
+    /// Goes back to an offset in the current leader's log. What was committed belongs to another one.
+    pub(super) fn restart(&mut self, offset: i64) {
+        self.seek(offset);
+        (self.state, self.requested_by) = (FetchState::Ready, None);
+        (self.committed, self.committing, self.wants_commit) = (-1, None, true);
+        self.lineage.leader_epoch = self.leader_epoch;
+    }
+
+    pub(super) fn scope(&self) -> Scope {
+        Scope::Fetch(self.topic, self.index)
+    }
+
+    /// Notes that a Fetch response has no error for the partition.
+    pub(super) fn succeed(&mut self, cx: &mut Context<'_>) {
+        cx.resolve(self.scope());
+        // The corrupt batch can follow again.
+        self.failures = self.corruptions;
+    }
+
+    /// Ends the partition's part in a request with an error.
+    pub(super) fn fail(&mut self, cx: &mut Context<'_>, error: ErrorCode) {
+        if error == ErrorCode::OffsetOutOfRange && self.fetch_offset() >= 0 {
+            self.state = FetchState::CheckingLogEnd;
+        }
+        (self.requested_by, self.has_had_turn) = (None, true);
+        match error {
+            ErrorCode::TopicAuthorizationFailed => self.pause(cx),
+            _ => self.back_off(cx),
+        }
+        cx.raise(self.scope(), Cause::Refused(error));
+    }
+
     /// Pauses after a failure, and has the leader looked up.
     pub(super) fn back_off(&mut self, cx: &mut Context<'_>) {
-        self.failures = self.failures.saturating_add(1);
-        self.retry_at = cx.retry_at(self.failures);
+        self.pause(cx);
         cx.topics.invalidate(self.topic);
+    }
+
+    fn pause(&mut self, cx: &mut Context<'_>) {
+        self.failures = self.failures.saturating_add(1);
+        // Without jitter, the partitions of a request stay together.
+        self.retry_at = cx.now() + Time::from(cx.timing.backoff(self.failures));
     }
 }
 
@@ -190,7 +304,7 @@ pub(crate) struct AssignmentId {
 }
 
 #[derive(Clone, Copy, PartialEq)]
-struct AssignmentSlot(u16);
+pub(super) struct AssignmentSlot(u16);
 
 impl SlotId for AssignmentSlot {
     fn from_slot(slot: u16) -> Self {
@@ -203,14 +317,12 @@ impl SlotId for AssignmentSlot {
 }
 
 impl AssignmentId {
-    /// Marks a buffered batch with its partition. The mark replaces the leader epoch, which the checksum does not cover.
-    pub(super) fn mark(self, header: &mut BatchHeader) {
-        header.partition_leader_epoch = i32::from(self.generation) << 16 | i32::from(self.slot.0);
+    pub(super) fn pack(self) -> i32 {
+        i32::from(self.generation) << 16 | i32::from(self.slot.0)
     }
 
-    pub(super) fn of_batch(header: &BatchHeader) -> Self {
-        let mark = header.partition_leader_epoch;
-        Self { slot: AssignmentSlot(mark as u16), generation: (mark >> 16) as u16 }
+    pub(super) fn unpack(packed: i32) -> Self {
+        Self { slot: AssignmentSlot(packed as u16), generation: (packed >> 16) as u16 }
     }
 }
 
@@ -241,6 +353,10 @@ impl<'d> AssignedPartitions<'d> {
             ownership: Ownership::Owned,
             leader: None,
             read_replica: None,
+            leader_epoch: -1,
+            lineage: Lineage::UNKNOWN,
+            requested_by: None,
+            has_had_turn: false,
             state: FetchState::Ready,
             position,
             fetched: position,
@@ -266,7 +382,7 @@ impl<'d> AssignedPartitions<'d> {
     ) {
         for slot in self.slots.ids() {
             if let Some(partition) = self.slots.get(slot).filter(|known| matches(known)) {
-                cx.resolve(Scope::Fetch(partition.topic, partition.index));
+                cx.resolve(partition.scope());
                 // Tasks may wait for its commit, or behind its records.
                 cx.wake(Interest::Progress);
                 self.slots.remove(slot);
@@ -282,9 +398,8 @@ impl<'d> AssignedPartitions<'d> {
         self.slots.capacity()
     }
 
-    /// Returns the number of slots up to the last one that has been used.
-    pub(super) fn slot_count(&self) -> usize {
-        self.slots.ids().len()
+    pub(super) fn get(&self, id: AssignmentId) -> Option<&AssignedPartition> {
+        self.slots.get(id.slot).filter(|known| known.id == id)
     }
 
     pub(super) fn get_mut(&mut self, id: AssignmentId) -> Option<&mut AssignedPartition> {
@@ -307,10 +422,23 @@ impl<'d> AssignedPartitions<'d> {
         self.slots.values_mut()
     }
 
-    /// Returns all partitions, beginning at the slot `first` and wrapping around.
-    pub(super) fn values_from(&self, first: u16) -> impl Iterator<Item = &AssignedPartition> {
-        let (first, count) = (usize::from(first), self.slot_count());
-        (first..first + count)
-            .filter_map(move |slot| self.slots.get(AssignmentSlot((slot % count.max(1)) as u16)))
+    /// Returns all partitions, beginning at `first` and wrapping around.
+    pub(super) fn values_from(
+        &self,
+        first: AssignmentId,
+    ) -> impl Iterator<Item = &AssignedPartition> {
+        self.slots_from(first).filter_map(|slot| self.in_slot(slot))
+    }
+
+    /// Returns all slots in the same order, without borrowing the table.
+    pub(super) fn slots_from(
+        &self,
+        first: AssignmentId,
+    ) -> impl Iterator<Item = AssignmentSlot> + use<> {
+        self.slots.ids_from(first.slot)
+    }
+
+    pub(super) fn in_slot(&self, slot: AssignmentSlot) -> Option<&AssignedPartition> {
+        self.slots.get(slot)
     }
 }

@@ -3,10 +3,12 @@
 use crate::base::bytes::copy;
 use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
+use crate::consumer::Consumer;
+use crate::consumer::batch::{Batch, end_offset};
 use crate::consumer::buffer::Arrival;
 use crate::consumer::partition::{AssignmentId, Offset};
 use crate::consumer::received::{Copied, Polled};
-use crate::consumer::{Consumer, LongRecord};
+use crate::consumer::subscription::LongRecord;
 use crate::context::Context;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
@@ -22,24 +24,22 @@ impl Consumer<'_> {
         out: &mut [u8],
     ) -> Option<Polled> {
         self.mark_processed(cx, topic);
-        if let Some(missed) = self.take_missed(topic) {
-            return Some(missed);
+        let polled = self.take_missed(topic).or_else(|| self.read_next(cx, topic, out));
+        if polled.is_none() {
+            self.ask_for_more(cx, topic);
         }
-        if let Some(long) = self.long_record {
-            // Another subscription is in the middle of a record, which holds the buffer as long as its partition is assigned.
-            if self.partitions.get_mut(long.partition).is_some() {
-                return None;
-            }
-            self.end_long_record(cx);
-        }
-        self.read_next(cx, topic, out)
+        polled
     }
 
     fn take_missed(&mut self, topic: TopicId) -> Option<Polled> {
         self.subscriptions.get_mut(topic)?.missed.take().map(Polled::Missed)
     }
 
-    /// Copies the record at the front of the buffer to `out`, if it belongs to the topic.
+    fn cursor(&self, topic: TopicId) -> Option<usize> {
+        Some(self.subscriptions.get(topic)?.cursor? as usize)
+    }
+
+    /// Copies the oldest unread record of a topic to `out`.
     fn read_next(
         &mut self,
         cx: &mut Context<'_>,
@@ -49,64 +49,54 @@ impl Consumer<'_> {
         loop {
             let is_streaming = self.buffer.arrival() == Arrival::Streaming;
             let longest = if is_streaming { self.buffer.longest() } else { usize::MAX };
-            let Some((header, bytes)) = self.buffer.front() else {
-                if self.make_room(cx) { continue } else { return None }
-            };
-            let id = AssignmentId::of_batch(&header);
+            let (batch, bytes) = self.buffer.batch_at(self.cursor(topic)?)?;
+            let id = batch.origin.partition;
             let Some(partition) = self.partitions.get_mut(id).filter(|known| !known.is_revoked())
             else {
-                self.buffer.skip_batch();
+                self.skip_batch(cx, batch);
                 continue;
             };
-            if partition.topic() != topic {
-                return None;
-            }
             let RecordStart { record, value_at, value_len, len: size } =
-                match header.begin_record(bytes) {
+                match begin_record(&batch, bytes) {
                     Ok(start) => start,
-                    Err(error) if is_streaming && needs_more(&error, longest) => break,
+                    Err(error) if is_streaming && needs_more(&error, longest) => return None,
                     Err(error) => {
-                        self.skip_unreadable(
-                            cx,
-                            id,
-                            header.last_offset().saturating_add(1),
-                            error.kind,
-                        );
-                        self.buffer.skip_batch();
+                        let start = partition.position.max(batch.header.base_offset);
+                        let offsets = start..end_offset(&batch.header);
+                        self.skip_unreadable(cx, batch.origin, offsets, error.kind);
+                        self.skip_batch(cx, batch);
                         return self.take_missed(topic);
                     }
                 };
             let Record { offset, timestamp, .. } = record;
             if offset < partition.position {
-                self.pass_record(cx, size);
+                self.pass(cx, batch, size, 1);
                 continue;
             }
             let most = size.min(out.len()).min(longest);
             if bytes.len() < most {
-                break;
+                return None;
             }
             let is_whole = most == size;
             let len = if is_whole { size } else { most.min(value_at + value_len) };
             copy(bytes.get(..len).unwrap_or_default(), out);
             let copied = Copied { partition: partition.index(), offset, timestamp, len };
-            partition.unprocessed = Offset::new(offset);
-            self.subscriptions.get_mut(topic)?.unprocessed = Some(id);
+            let subscription = self.subscriptions.get_mut(topic)?;
+            (partition.unprocessed, subscription.unprocessed) = (Offset::new(offset), Some(id));
             if !is_whole && let Some(given) = len.checked_sub(value_at) {
-                let (left, tail) = (size - len, size - value_at - value_len);
-                self.buffer.read(len);
-                self.long_record = Some(LongRecord {
-                    topic,
+                subscription.long_record = Some(LongRecord {
                     partition: id,
                     offset,
-                    given,
-                    left,
-                    tail,
+                    len: value_len as u32,
+                    given: given as u32,
+                    tail: (size - value_at - value_len) as u32,
                     needs_refetch: false,
                 });
+                self.pass(cx, batch, len, 0);
                 return Some(Polled::Long(copied, value_len));
             }
-            partition.position = offset + 1;
-            self.pass_record(cx, size);
+            (partition.position, subscription.evictions) = (offset.saturating_add(1), 0);
+            self.pass(cx, batch, size, 1);
             if is_whole {
                 return Some(Polled::Record(copied));
             }
@@ -115,9 +105,6 @@ impl Consumer<'_> {
             cx.raise(Scope::Decode(topic, copied.partition), Cause::Unreadable(reason));
             return Some(Polled::Missed(1));
         }
-        // The rest of the record is on its way.
-        self.make_room(cx);
-        None
     }
 
     /// Notes that the program has processed the last record that it got of a topic.
@@ -126,9 +113,7 @@ impl Consumer<'_> {
         if let Some(partition) = last.and_then(|id| self.partitions.get_mut(id)) {
             partition.unprocessed = None;
         }
-        if self.long_record.is_some_and(|long| long.topic == topic) {
-            self.end_long_record(cx);
-        }
+        self.end_long_record(cx, topic);
     }
 
     /// Notes that the program has processed all records that it has read to their end.
@@ -143,83 +128,150 @@ impl Consumer<'_> {
         topic: TopicId,
         out: &mut [u8],
     ) -> Option<usize> {
-        let Some(mut long) = self.long_record.filter(|long| long.topic == topic) else {
-            return Some(0);
-        };
-        if long.needs_refetch {
-            let Some(found) = self.find_again(long) else {
-                self.make_room(cx);
-                return None;
-            };
-            (long, self.long_record) = (found, Some(found));
+        let len = self.read_chunk(cx, topic, out);
+        if len.is_none() {
+            self.ask_for_more(cx, topic);
         }
-        let wanted = out.len().min(long.left - long.tail);
-        if wanted == 0 {
-            self.end_long_record(cx);
-            return Some(0);
-        }
-        let bytes = self.buffer.unread();
-        let len = copy(bytes.get(..wanted).unwrap_or(bytes), out);
-        if len == 0 {
-            self.make_room(cx);
-            return None;
-        }
-        self.buffer.read(len);
-        self.long_record =
-            Some(LongRecord { given: long.given + len, left: long.left - len, ..long });
-        Some(len)
+        len
     }
 
-    /// Finds a long record that was fetched again, and skips the part that the program has.
-    fn find_again(&mut self, long: LongRecord) -> Option<LongRecord> {
+    fn read_chunk(
+        &mut self,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+        out: &mut [u8],
+    ) -> Option<usize> {
+        let Some(mut long) = self.subscriptions.get(topic)?.long_record else { return Some(0) };
+        let wanted = out.len().min((long.len - long.given) as usize);
+        if wanted == 0 {
+            self.end_long_record(cx, topic);
+            return Some(0);
+        }
+        if long.needs_refetch && !self.find_again(cx, topic, long)? {
+            self.forget_long_record(topic, long.partition);
+            return Some(0);
+        }
+        let (batch, bytes) = self.buffer.batch_at(self.cursor(topic)?)?;
+        let len = copy(bytes.get(..wanted).unwrap_or(bytes), out);
+        self.pass(cx, batch, len, 0);
+        (long.given, long.needs_refetch) = (long.given + len as u32, false);
+        self.subscriptions.get_mut(topic)?.long_record = Some(long);
+        (len > 0).then_some(len)
+    }
+
+    /// Finds a long record that is being fetched again, and skips the part that the program has. Returns `false` if the
+    /// record or its partition is gone, and `None` until that is known.
+    fn find_again(
+        &mut self,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+        long: LongRecord,
+    ) -> Option<bool> {
+        let partition = self.partitions.get(long.partition).filter(|known| !known.is_revoked());
+        let has_passed = partition.is_none_or(|known| known.fetched > long.offset);
         loop {
-            let (header, bytes) = self.buffer.front()?;
-            let RecordStart { record, value_at, value_len, len } =
-                header.begin_record(bytes).ok()?;
+            let Some((batch, bytes)) = self.cursor(topic).and_then(|at| self.buffer.batch_at(at))
+            else {
+                return has_passed.then_some(false);
+            };
+            let RecordStart { record, value_at, value_len, len } = match begin_record(&batch, bytes)
+            {
+                Ok(start) => start,
+                Err(error) => {
+                    let is_streaming = self.buffer.arrival() == Arrival::Streaming;
+                    return (!is_streaming || !needs_more(&error, self.buffer.longest()))
+                        .then_some(false);
+                }
+            };
             if record.offset < long.offset {
-                self.buffer.read_record(len);
+                self.pass(cx, batch, len, 1);
                 continue;
             }
-            if record.offset > long.offset || value_len < long.given {
-                // The topic has deleted it.
-                return Some(LongRecord { left: 0, tail: 0, ..long });
+            let is_same = record.offset == long.offset
+                && [value_len, len - value_at - value_len]
+                    == [long.len as usize, long.tail as usize];
+            if is_same {
+                self.pass(cx, batch, value_at + long.given as usize, 0);
             }
-            let (read, tail) = (value_at + long.given, len - value_at - value_len);
-            self.buffer.read(read);
-            return Some(LongRecord { left: len - read, tail, needs_refetch: false, ..long });
+            return Some(is_same);
         }
     }
 
-    /// Continues after the long record, if there is one.
-    pub(super) fn end_long_record(&mut self, cx: &mut Context<'_>) {
-        let Some(long) = self.long_record.take() else { return };
+    /// Continues after the long record of a topic, if there is one.
+    fn end_long_record(&mut self, cx: &mut Context<'_>, topic: TopicId) -> Option<()> {
+        let subscription = self.subscriptions.get_mut(topic)?;
+        let long = subscription.long_record.take()?;
+        subscription.evictions = 0;
         if !long.needs_refetch {
-            self.pass_record(cx, long.left);
+            let (batch, _) = self.buffer.batch_at(self.cursor(topic)?)?;
+            self.pass(cx, batch, (long.len - long.given + long.tail) as usize, 1);
         }
-        if let Some(partition) = self.partitions.get_mut(long.partition) {
-            partition.position = long.offset + 1;
+        self.partitions.get_mut(long.partition)?.position = long.offset.saturating_add(1);
+        Some(())
+    }
+
+    /// Lets a long record of a partition end early if it waits to be fetched again, since the log no longer has it.
+    pub(super) fn forget_long_record(&mut self, topic: TopicId, id: AssignmentId) -> Option<()> {
+        let subscription = self.subscriptions.get_mut(topic)?;
+        subscription
+            .long_record
+            .take_if(|long| long.partition == id && long.needs_refetch)
+            .map(drop)
+    }
+
+    /// Drops all unread records of a topic. Those that the log still has are fetched again.
+    pub(super) fn drop_records(&mut self, cx: &mut Context<'_>, topic: TopicId) {
+        while let Some((batch, _)) = self.cursor(topic).and_then(|at| self.buffer.batch_at(at)) {
+            if let Some(partition) = self.partitions.get_mut(batch.origin.partition) {
+                partition.fetched = partition.fetched.min(batch.header.base_offset);
+                partition.requested_by = None;
+            }
+            self.skip_batch(cx, batch);
+        }
+        if let Some(subscription) = self.subscriptions.get_mut(topic) {
+            subscription.long_record = None;
+        }
+        cx.wake(Interest::Progress);
+    }
+
+    fn skip_batch(&mut self, cx: &mut Context<'_>, batch: Batch) {
+        self.pass(cx, batch, 0, batch.header.record_count);
+        self.buffer.cut_stream(0);
+    }
+
+    /// Moves past the next `len` bytes of a batch, in which this number of `records` end.
+    fn pass(&mut self, cx: &mut Context<'_>, batch: Batch, len: usize, records: i32) {
+        let topic = batch.origin.topic;
+        if self.buffer.read(batch, len, records)
+            && let Some(subscription) = self.subscriptions.get_mut(topic)
+        {
+            subscription.cursor =
+                self.buffer.batches(topic, batch.start).next().map(|next| next.start as u32);
+            if subscription.cursor.is_none() {
+                cx.wake(Interest::Network);
+            }
         }
     }
 
-    /// Moves past the last `len` bytes of a record.
-    fn pass_record(&mut self, cx: &mut Context<'_>, len: usize) {
-        self.buffer.read_record(len);
-        if self.buffer.is_between_batches() {
-            // The next batch may belong to another subscription, whose task waits.
-            cx.wake(Interest::Progress);
+    /// Lets more records of a topic arrive, since the program has read what it can.
+    fn ask_for_more(&mut self, cx: &mut Context<'_>, topic: TopicId) {
+        let Some(subscription) = self.subscriptions.get_mut(topic) else { return };
+        subscription.is_paused = false;
+        if subscription.cursor.is_some() {
+            self.buffer.pull();
         }
-    }
-
-    /// Lets more records arrive, since the program has read what it can. Returns `true` if there are some now.
-    fn make_room(&mut self, cx: &mut Context<'_>) -> bool {
-        let has_batch = self.buffer.arrival() == Arrival::Compressed;
-        if has_batch {
-            self.publish_batch(cx);
-        }
-        self.buffer.pull();
         cx.wake(Interest::Network);
-        has_batch
     }
+}
+
+/// Reads the beginning of the next record in a batch, given the unread bytes that have arrived.
+fn begin_record<'b>(batch: &Batch, bytes: &'b [u8]) -> kafka_codec::Result<RecordStart<'b>> {
+    let start = batch.header.begin_record(bytes)?;
+    if start.len > batch.left() {
+        let (length, remaining) = (start.len as u32, batch.left() as u32);
+        return Err(Error::new(ErrorKind::LengthBeyondEnd { length, remaining }, 0));
+    }
+    Ok(start)
 }
 
 /// Returns `true` if a record can be read once more of it has arrived. The buffer has room for `most` bytes.

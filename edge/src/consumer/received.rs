@@ -19,9 +19,8 @@ pub enum Next<'b> {
     ///
     /// [`Report::trouble`]: crate::Report::trouble
     Missed {
-        /// The number of records, or more if the topic is compacted. 0 if the topic was created again or has lost
-        /// records, so that their number is not known. It is then read from its oldest record on. The client notices that only
-        /// if the new topic has fewer records than the program had read.
+        /// The number of records, or more if the topic is compacted. 0 if the topic was [recreated](crate::Cause::TopicRecreated)
+        /// or a log was [truncated](crate::Cause::LogTruncated), so that their number is not known. Offsets can then repeat.
         records: u64,
     },
 }

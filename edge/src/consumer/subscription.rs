@@ -1,5 +1,6 @@
 //! A topic that the program subscribes to.
 
+use crate::base::time::Time;
 use crate::consumer::partition::{AssignmentId, EARLIEST, LATEST};
 
 /// A topic that the program subscribes to.
@@ -14,6 +15,31 @@ pub(crate) struct Subscription {
     pub(super) unprocessed: Option<AssignmentId>,
     /// The number of records that were skipped, until the program is told.
     pub(super) missed: Option<u64>,
+    pub(super) long_record: Option<LongRecord>,
+
+    /// The position in the fetch buffer of the topic's oldest batch with unread records.
+    pub(super) cursor: Option<u32>,
+    /// The time at which records last arrived while there were none.
+    pub(super) arrived_at: Time,
+    /// `true` if the unread records were dropped. They are fetched again once the program polls the topic.
+    pub(super) is_paused: bool,
+    /// The number of times that this has happened since the program last finished a record.
+    pub(super) evictions: u8,
+}
+
+/// A record that the program reads in chunks.
+#[derive(Clone, Copy)]
+pub(super) struct LongRecord {
+    pub(super) partition: AssignmentId,
+    pub(super) offset: i64,
+    /// The size of the value.
+    pub(super) len: u32,
+    /// The number of its bytes that the program has.
+    pub(super) given: u32,
+    /// The number of bytes of the record after the value.
+    pub(super) tail: u32,
+    /// `true` if the record has to be fetched again, since its batch was dropped.
+    pub(super) needs_refetch: bool,
 }
 
 /// The record from which a topic is read if there is no committed offset, like `auto.offset.reset`.
@@ -28,7 +54,43 @@ pub enum Start {
 
 impl Subscription {
     pub(super) const fn new(start: Start) -> Self {
-        Self { start, is_restored: false, partition_count: None, unprocessed: None, missed: None }
+        Self {
+            start,
+            is_restored: false,
+            partition_count: None,
+            unprocessed: None,
+            missed: None,
+            long_record: None,
+            cursor: None,
+            arrived_at: 0,
+            is_paused: false,
+            evictions: 0,
+        }
+    }
+
+    /// Returns `true` if the program has read all that has arrived, and is expected to ask for more.
+    pub(super) fn wants_records(&self) -> bool {
+        self.cursor.is_none() && !self.is_paused
+    }
+
+    /// Returns `true` if records of a partition may arrive next. A long record that broke off has to come first.
+    pub(super) fn admits(&self, id: AssignmentId) -> bool {
+        !self.is_paused
+            && self.long_record.is_none_or(|long| !long.needs_refetch || long.partition == id)
+    }
+
+    /// Notes that a batch at this position in the fetch buffer can be read.
+    pub(super) fn add_batch(&mut self, start: usize, now: Time) {
+        if self.cursor.is_none() {
+            (self.cursor, self.arrived_at) = (Some(start as u32), now);
+        }
+    }
+
+    /// Notes that all unread records were dropped.
+    pub(super) fn pause(&mut self) {
+        (self.cursor, self.is_paused) = (None, true);
+        self.evictions = self.evictions.saturating_add(1);
+        self.long_record.iter_mut().for_each(|long| long.needs_refetch = true);
     }
 
     /// Returns the position of a partition without a committed offset.

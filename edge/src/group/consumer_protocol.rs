@@ -7,7 +7,6 @@ use crate::connection::response::Response;
 use crate::consumer::Consumer;
 use crate::context::Context;
 use crate::group::{HEARTBEAT_INTERVAL, Member, Protocol, REBALANCE_TIMEOUT, Stage};
-use crate::status::problems::Scope;
 use kafka_codec::api::consumer_group_heartbeat::request::{
     ConsumerGroupHeartbeatRequest, TopicPartitions as OwnedPartitions,
 };
@@ -17,7 +16,7 @@ use kafka_codec::api::consumer_group_heartbeat::response::{
 use kafka_codec::pinned::{self, Nullable, StrBytes};
 use kafka_codec::{ErrorCode, EventKind, compose};
 
-/// The time after which an assignment is requested again while the metadata of a topic is refused.
+/// The time after which an assignment is requested again if it has a topic id that the client does not know.
 const UNKNOWN_TOPIC_BACKOFF: Time = 1_000;
 
 const JOIN_EPOCH: i32 = 0;
@@ -136,9 +135,7 @@ impl Member<'_> {
             _ => HEARTBEAT_INTERVAL,
         };
         self.renew(cx, consumer);
-        if request.has_unknown_topic
-            && consumer.topics().any(|topic| cx.problems.contains(Scope::Metadata(topic)))
-        {
+        if request.has_unknown_topic {
             // Until the metadata arrives, each heartbeat would bring the same assignment, and so the next heartbeat.
             self.paused_until = cx.now() + UNKNOWN_TOPIC_BACKOFF;
         }

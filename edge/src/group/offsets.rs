@@ -5,8 +5,10 @@ use crate::base::wakers::Interest;
 use crate::connection::request::{Api, RequestWriter};
 use crate::connection::response::Response;
 use crate::consumer::Consumer;
+use crate::consumer::partition::Lineage;
 use crate::context::Context;
 use crate::group::Member;
+use crate::group::stamp::Stamp;
 use kafka_codec::api::offset_commit::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
     OffsetCommitResponse, OffsetCommitResponsePartition,
@@ -17,11 +19,12 @@ use kafka_codec::api::offset_fetch::{
 use kafka_codec::pinned::{self, Nullable, StrBytes};
 use kafka_codec::{ErrorCode, EventKind, Remedy, compose};
 
-/// The number of partitions in a request.
-const MAX_PARTITIONS: usize = 16;
+// The largest sizes in either request, besides the names.
+const BODY_LEN: usize = 28;
+const PARTITION_LEN: usize = 19 + Stamp::LEN;
 
 /// Members of the consumer protocol need version 9.
-static OFFSET_COMMIT: Api<OffsetCommitRequest<'_>, 7, 9> =
+static OFFSET_COMMIT: Api<OffsetCommitRequest<'_>, 3, 9> =
     Api::new().throttle(OffsetCommitResponse::throttle_time_ms.id());
 
 static OFFSET_FETCH: Api<OffsetFetchRequest<'_>, 3, 5> = Api::new()
@@ -33,8 +36,10 @@ pub(crate) struct OffsetsRequest {
     topic: TopicId,
     /// The partition that the response is at.
     index: i32,
-    /// The committed offset that the response has named for it.
+    /// The committed offset that the response has named for it, and its leader epoch.
     offset: i64,
+    leader_epoch: i32,
+    stamp: Stamp,
     /// The error of a partition that the member as a whole has to act on.
     error: Option<ErrorCode>,
 }
@@ -47,14 +52,24 @@ impl Member<'_> {
         consumer: &mut Consumer<'_>,
         out: &mut RequestWriter<'_>,
     ) -> Option<OffsetsRequest> {
-        let topic = consumer.begin_group_commit(cx.now(), MAX_PARTITIONS)?;
+        let topic =
+            consumer.begin_group_commit(cx.now(), |topic| self.max_partitions(cx, topic, out))?;
         let name = StrBytes(cx.topic_name(topic));
-        let partitions = pinned::from_iter(consumer.partitions().filter_map(|known| {
-            Some(compose!(OffsetCommitRequestPartition {
-                partition_index: known.index(),
-                committed_offset: known.committing()?,
-            }))
-        }));
+        let partitions = pinned::from_fn(|partitions| {
+            for (known, committed_offset) in
+                consumer.partitions().filter_map(|known| Some((known, known.committing()?)))
+            {
+                let stamp = Stamp::new(cx, known.lineage().topic()).map(Stamp::text);
+                partitions.push(compose!(OffsetCommitRequestPartition {
+                    partition_index: known.index(),
+                    committed_offset,
+                    committed_leader_epoch: known.lineage().leader_epoch(),
+                    committed_metadata: Nullable(Some(StrBytes(
+                        stamp.as_ref().map_or(&[][..], |text| text)
+                    ))),
+                }));
+            }
+        });
         let request = compose!(OffsetCommitRequest {
             group_id: StrBytes(cx.strings.get(self.group_id)),
             generation_id_or_member_epoch: self.epoch,
@@ -74,7 +89,9 @@ impl Member<'_> {
     ) -> Option<OffsetsRequest> {
         let waiting = || consumer.partitions().filter(|known| known.awaits_committed());
         let topic = waiting().next()?.topic();
-        let partitions = waiting().filter(|known| known.topic() == topic).take(MAX_PARTITIONS);
+        let partitions = waiting()
+            .filter(|known| known.topic() == topic)
+            .take(self.max_partitions(cx, topic, out));
         let topics = [compose!(OffsetFetchRequestTopic {
             name: StrBytes(cx.topic_name(topic)),
             partition_indexes: pinned::from_iter(partitions.map(|known| known.index())),
@@ -85,6 +102,12 @@ impl Member<'_> {
         });
         out.write(cx, &OFFSET_FETCH, request);
         Some(OffsetsRequest::new(topic))
+    }
+
+    /// Returns the number of partitions of a topic that fit into a request, and at least 1.
+    fn max_partitions(&self, cx: &Context<'_>, topic: TopicId, out: &RequestWriter<'_>) -> usize {
+        let names = self.group_id.capacity() + self.id.get(cx).len() + cx.topic_name(topic).len();
+        (out.capacity().saturating_sub(BODY_LEN + names) / PARTITION_LEN).max(1)
     }
 
     pub(super) fn handle_offsets(
@@ -107,7 +130,14 @@ impl Member<'_> {
 
 impl OffsetsRequest {
     fn new(topic: TopicId) -> Self {
-        Self { topic, index: -1, offset: -1, error: None }
+        Self {
+            topic,
+            index: -1,
+            offset: -1,
+            leader_epoch: -1,
+            stamp: Stamp::default(),
+            error: None,
+        }
     }
 
     fn handle_field(
@@ -132,14 +162,28 @@ impl OffsetsRequest {
                 }
             }
             EventKind::I32(OffsetFetchResponsePartition::partition_index, index) => {
-                self.index = index
+                (self.index, self.stamp) = (index, Stamp::default())
+            }
+            EventKind::Str(OffsetFetchResponsePartition::metadata, chunk) => {
+                self.stamp.handle_chunk(chunk)
             }
             EventKind::I64(OffsetFetchResponsePartition::committed_offset, offset) => {
                 self.offset = offset
             }
+            EventKind::I32(OffsetFetchResponsePartition::committed_leader_epoch, epoch) => {
+                self.leader_epoch = epoch
+            }
             EventKind::I16(OffsetFetchResponsePartition::error_code, code) => {
                 match ErrorCode::from_code(code) {
-                    ErrorCode::None => consumer.set_committed(self.topic, self.index, self.offset),
+                    ErrorCode::None => {
+                        let topic = self.stamp.topic(cx).unwrap_or(cx.topics.tag(self.topic));
+                        consumer.set_committed(
+                            self.topic,
+                            self.index,
+                            self.offset,
+                            Lineage::new(topic, self.leader_epoch),
+                        )
+                    }
                     error => self.error = Some(error),
                 }
             }

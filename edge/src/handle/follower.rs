@@ -33,8 +33,9 @@ impl<'d> Kafka<'d> {
     /// [`Memory`](crate::Memory). If there are not enough, the follower gets no records, and the client reports
     /// [`Trouble::Partitions`](crate::Trouble::Partitions). So leave some free for partitions that are added later.
     ///
-    /// If the client follows the topic already, both followers share the records. Followers of different topics have
-    /// their own positions, but share one buffer: records that one of them does not read hold up the others.
+    /// If the client follows the topic already, both followers share the records. Followers of different topics are
+    /// independent: one that is slow, or not polled at all, delays the others by about a second at a time. Its records stay in
+    /// the buffer until the others need the room, and are then fetched again when it asks for them.
     pub fn follow(&self, topic: &str, start: Start) -> Follower<'d> {
         let topic = self.with(|client| client.subscribe(topic, start));
         Follower { kafka: *self, topic }

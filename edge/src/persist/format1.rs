@@ -2,6 +2,7 @@
 
 use crate::base::bytes::shift;
 use crate::base::ids::ValueKey;
+use crate::consumer::partition::Lineage;
 use crate::persist::value::{FREE, OffsetSnapshot, Value};
 use crate::persist::varint::MAX_COUNT;
 use crate::producer::backlog::{Origin, Routing};
@@ -43,6 +44,7 @@ impl Slot {
             index: partition as i32,
             partition_count: (partition >> 32) as i32,
             offset: offset as i64,
+            lineage: Lineage::UNKNOWN,
             cluster_changes: 0,
         }
     }

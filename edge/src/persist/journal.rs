@@ -396,6 +396,14 @@ impl<'c, 'd> Journal<'c, 'd> {
         self.recheck_room();
     }
 
+    /// Returns `true` if records or values wait for room in the store.
+    pub(crate) fn lacks_room(&self) -> bool {
+        self.state.is_full()
+            || [Scope::Intake, Scope::StoredOffsets]
+                .iter()
+                .any(|scope| self.cx.problems.contains(*scope))
+    }
+
     /// Returns the milliseconds until the next round, if the last one has failed.
     pub(crate) fn backoff(&self) -> Option<u32> {
         (self.state.failures > 0).then(|| longest_backoff(self.state.failures))

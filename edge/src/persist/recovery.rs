@@ -29,7 +29,7 @@ use kafka_codec::api::list_offsets::{
     ListOffsetsTopic,
 };
 use kafka_codec::pinned::StrBytes;
-use kafka_codec::{ErrorCode, EventKind, compose};
+use kafka_codec::{ApiKey, ErrorCode, EventKind, compose};
 
 /// The number of bytes that a scan fetches at once.
 const SCAN_BYTES: i32 = 64 * 1024;
@@ -40,8 +40,8 @@ const REPLICATION_POLL: Time = 50;
 /// The time after which recovery begins again if a request was refused.
 const RETRY_BACKOFF: Time = 100;
 
-/// The number of records in a log from which only the last batch of store format 1 is compared, if the leader knows its time.
-const MAX_MIGRATION_SCAN: i64 = 10_000;
+/// The number of records in a log from which only the last batch is confirmed, if the leader knows its time.
+const MAX_CONFIRMING_SCAN: i64 = 10_000;
 
 const READ_UNCOMMITTED: i8 = 0;
 
@@ -49,7 +49,10 @@ const READ_UNCOMMITTED: i8 = 0;
 const CONSUMER: i32 = -1;
 const DEBUGGING_CONSUMER: i32 = -2;
 
-static LIST_OFFSETS: Api<ListOffsetsRequest<'_>, 4, 5> = Api::new()
+/// Each Kafka with DescribeProducers has this version of ListOffsets. Redpanda has not, and ignores the replica id.
+const KAFKA_2_8_LIST_OFFSETS: u8 = 6;
+
+static LIST_OFFSETS: Api<ListOffsetsRequest<'_>, 2, 5> = Api::new()
     .throttle(ListOffsetsResponse::throttle_time_ms.id())
     .error(ListOffsetsPartitionResponse::error_code.id());
 
@@ -57,7 +60,7 @@ static DESCRIBE_PRODUCERS: Api<DescribeProducersRequest<'_>, 0> = Api::new()
     .throttle(DescribeProducersResponse::throttle_time_ms.id())
     .error(PartitionResponse::error_code.id());
 
-static FETCH: Api<FetchRequest<'_>, 9, 10> =
+static FETCH: Api<FetchRequest<'_>, 4, 10> =
     Api::new().throttle(FetchResponse::throttle_time_ms.id()).error(PartitionData::error_code.id());
 
 /// The recovery on one connection. It deals with one partition at a time.
@@ -71,6 +74,8 @@ pub(crate) struct Recovery {
     /// The time of the producer's last batch, or -1.
     last_timestamp: i64,
     log_end: i64,
+    /// `true` if `log_end` includes the records that are not replicated yet.
+    sees_unreplicated: bool,
     scanner: Scanner,
 }
 
@@ -88,7 +93,7 @@ enum Step {
     AwaitReplication,
     /// Ask for the offset at the time of the producer's last batch.
     FindLastBatch,
-    /// If the leader has forgotten the producer, or the records are of store format 1, read the batches after the last one known
+    /// If the leader has forgotten the producer, or what it says has to be confirmed, read the batches after the last one known
     /// to be acknowledged.
     Scan,
     /// If those were deleted, ask for the first one that is left.
@@ -166,6 +171,7 @@ impl Recovery {
                     topics: [compose!(ListOffsetsTopic { name: topic, partitions })],
                 });
                 out.write(cx, &LIST_OFFSETS, request);
+                self.sees_unreplicated = out.supports(ApiKey::LIST_OFFSETS, KAFKA_2_8_LIST_OFFSETS);
             }
         }
         Some(RecoveryRequest { offset: self.scanner.offset, ..RecoveryRequest::default() })
@@ -316,8 +322,10 @@ impl Recovery {
     fn begin_scan(&mut self, partition: &Partition) -> Option<Verdict> {
         let start = partition.log_offset();
         self.step = match self.described {
-            Some(Verdict::Has { count: 1.., .. }) if partition.doubt() == Doubt::Migrated => {
-                let is_far = self.log_end.saturating_sub(start) > MAX_MIGRATION_SCAN
+            Some(Verdict::Has { count: count @ 1.., .. })
+                if !self.is_confirmed(partition, count) =>
+            {
+                let is_far = self.log_end.saturating_sub(start) > MAX_CONFIRMING_SCAN
                     && self.last_timestamp >= 0;
                 if is_far { Step::FindLastBatch } else { Step::Scan }
             }
@@ -327,6 +335,13 @@ impl Recovery {
         // A log that ends before the start was truncated or recreated, and can have the batch anywhere.
         (self.scanner.offset, self.scanner.has_hole) = (start, (1..start).contains(&self.log_end));
         self.end_scan(partition)
+    }
+
+    /// Returns `true` if the `count` records that the leader has described are surely the stored ones, and replicated.
+    fn is_confirmed(&self, partition: &Partition, count: u32) -> bool {
+        partition.doubt() != Doubt::Migrated
+            && self.sees_unreplicated
+            && self.log_end >= partition.log_offset().saturating_add(count.into())
     }
 
     /// Returns the result if the search is complete.

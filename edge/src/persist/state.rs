@@ -144,7 +144,7 @@ impl Journal<'_, '_> {
     ) -> Option<i32> {
         let (offset, _) =
             self.offset_in(value).filter(|(_, name)| *name == self.cx.topic_name(topic))?;
-        self.consumer.restore_partition(topic, offset.index, offset.offset, key);
+        self.consumer.restore_partition(topic, offset.index, offset.offset, offset.lineage, key);
         Some(offset.partition_count)
     }
 
@@ -269,6 +269,7 @@ impl Journal<'_, '_> {
                         index,
                         partition_count,
                         offset,
+                        lineage: partition.lineage(),
                         cluster_changes,
                     }),
                     topic,

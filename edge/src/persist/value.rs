@@ -3,6 +3,8 @@
 use crate::base::bytes::copy;
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::ValueKey;
+use crate::cluster::topics::TopicTag;
+use crate::consumer::partition::Lineage;
 use crate::persist::varint::{self, MAX_COUNT};
 use crate::producer::backlog::{Origin, Routing};
 use crate::producer::checkpoint::Source;
@@ -18,7 +20,7 @@ pub(crate) const MEMBER_KEY: u16 = 0;
 const MAX_NAME_LEN: usize = 255;
 
 /// Room for any value.
-pub(crate) type ValueBuffer = [u8; MAX_NAME_LEN + 97];
+pub(crate) type ValueBuffer = [u8; MAX_NAME_LEN + 101];
 
 const TOTALS: usize = 8;
 const MAX_FIELDS: usize = 12;
@@ -57,6 +59,7 @@ pub(crate) struct OffsetSnapshot {
     pub(super) index: i32,
     pub(super) partition_count: i32,
     pub(super) offset: i64,
+    pub(super) lineage: Lineage,
     pub(super) cluster_changes: u32,
 }
 
@@ -158,9 +161,22 @@ impl Value {
                 &[*origin as u64, *cursor, routing.count as u64, bias(routing.sticky.into())],
             ),
             Self::Partition(partition) => (PARTITION, &partition_fields(partition)),
-            Self::Offset(OffsetSnapshot { index, partition_count, offset, cluster_changes }) => (
+            Self::Offset(OffsetSnapshot {
+                index,
+                partition_count,
+                offset,
+                lineage,
+                cluster_changes,
+            }) => (
                 OFFSET,
-                &[(*cluster_changes).into(), *index as u64, *partition_count as u64, bias(*offset)],
+                &[
+                    (*cluster_changes).into(),
+                    *index as u64,
+                    *partition_count as u64,
+                    bias(*offset),
+                    (lineage.leader_epoch().wrapping_add(1) as u32).into(),
+                    lineage.topic().pack().into(),
+                ],
             ),
         };
         let len = varint::put(fields, out, len);
@@ -188,12 +204,18 @@ impl Value {
                 })
             }
             (PARTITION, fields) => Self::Partition(partition_of(fields)?),
-            (OFFSET, &[changes, index, partitions, offset, ..]) => Self::Offset(OffsetSnapshot {
-                index: index as i32,
-                partition_count: partitions as i32,
-                offset: unbias(offset),
-                cluster_changes: changes as u32,
-            }),
+            (OFFSET, &[changes, index, partitions, offset, epoch, topic, ..]) => {
+                Self::Offset(OffsetSnapshot {
+                    index: index as i32,
+                    partition_count: partitions as i32,
+                    offset: unbias(offset),
+                    lineage: Lineage::new(
+                        TopicTag::unpack(topic as u32),
+                        (epoch as i32).wrapping_sub(1),
+                    ),
+                    cluster_changes: changes as u32,
+                })
+            }
             _ => return None,
         })
     }
@@ -298,7 +320,7 @@ mod tests {
     #[test]
     fn each_kind_survives_decoding_and_encoding() {
         let partition = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 3];
-        for (kind, fields) in [(FREE, 0), (IDENTITY, 5), (BACKLOG, 4), (PARTITION, 12), (OFFSET, 4)]
+        for (kind, fields) in [(FREE, 0), (IDENTITY, 5), (BACKLOG, 4), (PARTITION, 12), (OFFSET, 6)]
         {
             let bytes =
                 [b"rain", &[21, 22, 23, 24, 25, 26, 27, 28][..], &partition[..fields], &[4, kind]]

@@ -198,7 +198,11 @@ impl Producer<'_> {
             if self.topic(id).lookahead == 0 {
                 continue;
             }
-            let choice = self.choose_partition(cx, id, target);
+            let choice = match self.choose_partition(cx, id, target) {
+                // Compaction needs each queue in the order of the buffer, so the newer records have to complete first.
+                Choice::Slot(slot) if self.has_newer_record(slot, position) => Choice::Unknown,
+                choice => choice,
+            };
             let Some(topic) = self.topics.get_mut(id) else { continue };
             left -= 1;
             match choice {
@@ -207,10 +211,16 @@ impl Producer<'_> {
                     self.assign(cx, position, entry, partition);
                 }
                 // No slot becomes free in this pass, so only records of other partitions overtake this one.
-                Choice::NoSlot => topic.lookahead -= 1,
+                Choice::NoSlot => topic.lookahead = topic.lookahead.saturating_sub(1),
                 Choice::Unknown => topic.lookahead = 0,
             }
         }
+    }
+
+    /// Returns `true` if a partition has queued a record that was accepted after the one at `position`.
+    fn has_newer_record(&self, id: PartitionId, position: Position) -> bool {
+        let last = self.partitions.get(id).and_then(|known| known.queue.last());
+        last.is_some_and(|last| self.buffer.is_older(position, last))
     }
 
     /// Appends an entry to the buffer, which is compacted if necessary. Returns `None` if there is no room.

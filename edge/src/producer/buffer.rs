@@ -156,6 +156,12 @@ impl<'d> RecordBuffer<'d> {
         (self.used > 0).then(|| Position::new(self.start))
     }
 
+    /// Returns `true` if the entry at `position` was appended before the one at `other`.
+    pub(super) fn is_older(&self, position: Position, other: Position) -> bool {
+        let age = |position: Position| position.offset().wrapping_sub(self.start);
+        age(position) < age(other)
+    }
+
     /// Returns the entry that was appended after this one. It may have been removed.
     pub(super) fn following(&self, position: Position) -> Option<Position> {
         let after = self.offset_after(position.offset(), self.get(position)?);

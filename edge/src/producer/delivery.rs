@@ -9,15 +9,16 @@ use crate::producer::partition::{PRODUCER_MEMORY, Partition, Pipeline};
 use crate::producer::record::{PartitionId, Place, Ticket};
 use crate::status::cause::Cause;
 use crate::status::report::{Fate, Outcome, Reason};
+use core::ops::Range;
 use kafka_codec::ErrorCode;
 
 impl Producer<'_> {
-    /// Acts on the response to the batch that ends before the record `end`. `result` has its base offset.
+    /// Acts on the response to the batch with these `records`. `result` has its base offset.
     pub(super) fn handle_batch_result(
         &mut self,
         cx: &mut Context<'_>,
         id: PartitionId,
-        end: u64,
+        records: Range<u64>,
         result: Result<i64, ErrorCode>,
     ) {
         let is_durable = self.is_durable();
@@ -27,10 +28,17 @@ impl Producer<'_> {
         partition.may_be_written |= !is_durable && result.is_err_and(may_follow_append);
         if let Some(topic) = self.topics.get_mut(partition.topic) {
             let is_denied = result == Err(ErrorCode::TopicAuthorizationFailed);
-            topic.denials =
-                if is_denied { topic.denials.max(partition.failures.saturating_add(1)) } else { 0 };
+            // Other errors count as failures too, and several partitions can be denied in one round.
+            let rounds = partition.failures.min(topic.denials).saturating_add(1);
+            topic.denials = if is_denied { topic.denials.max(rounds) } else { 0 };
         }
+        let end = records.end;
         match result {
+            Ok(base_offset) if !partition.confirms_earlier(records.start, base_offset) => {
+                // All are sent again, so that the log has them in order. This batch is then there twice.
+                partition.pipeline = Pipeline::Restarting;
+                self.risk_duplicates(cx, end - records.start);
+            }
             Ok(base_offset) => {
                 let count = end.saturating_sub(partition.completed);
                 // A batch that follows the last acknowledged one without a gap is no copy.
@@ -60,6 +68,10 @@ impl Producer<'_> {
             {
                 partition.pipeline = Pipeline::InDoubt;
             }
+            // Neither does it have this one. That matters only once the earlier ones are settled.
+            Err(error)
+                if partition.pipeline == Pipeline::InDoubt && permanent_reason(error).is_some() => {
+            }
             Err(error) => self.handle_batch_error(cx, id, end, error),
         }
         self.resume_if_drained(cx, id);
@@ -73,13 +85,15 @@ impl Producer<'_> {
         };
         cx.wake(Interest::Status);
         let may_yield = partition.queue.is_empty() || partition.failures > 0;
-        if partition.pipeline != Pipeline::InDoubt {
-            partition.rewind();
-        } else if !partition.queue.is_retry() {
+        match partition.pipeline {
+            Pipeline::InDoubt if partition.queue.is_retry() => {}
             // The broker expects none of the batches, so it has lost some that it had acknowledged.
-            partition.rewind();
-            partition.schedule_retry(cx.now());
-            self.bump_epoch(cx, id);
+            Pipeline::InDoubt | Pipeline::Restarting => {
+                partition.rewind();
+                partition.schedule_retry(cx.now());
+                self.bump_epoch(cx, id);
+            }
+            _ => partition.rewind(),
         }
         if may_yield {
             // Its slot may be free for another partition.
@@ -98,12 +112,16 @@ impl Producer<'_> {
         let is_durable = self.is_durable();
         let Some(partition) = self.partitions.get_mut(id) else { return };
         cx.raise(partition.scope(), Cause::Refused(error));
-        partition.checkpoint.recheck();
-        partition.batch_size = self.settings.batch_size;
-        partition.failures = partition.failures.saturating_add(1);
+        if partition.batch_size == 0 {
+            // The search for an invalid record is over. A size that the topic's limit has lowered stays.
+            partition.batch_size = self.settings.batch_size;
+        }
 
         if let Some(reason) = permanent_reason(error) {
-            partition.pipeline = Pipeline::Renumbering;
+            // The partition works, so a run of bad records does not make it look stuck.
+            partition.failures = 1;
+
+            (partition.pipeline, partition.checkpoint.doubt) = (Pipeline::Renumbering, Doubt::None);
             partition.schedule_retry(cx.now());
             match end.saturating_sub(partition.completed) {
                 1 => {
@@ -116,11 +134,15 @@ impl Producer<'_> {
                 // Smaller batches find the record at fault.
                 count => {
                     let size = partition.queue.dissolve_batches(&mut self.buffer, count);
-                    partition.batch_size = if reason == Reason::TooLarge { size / 2 } else { 0 };
+                    partition.batch_size =
+                        if reason == Reason::TooLarge { (size / 2).max(1) } else { 0 };
                 }
             }
             return;
         }
+        partition.failures = partition.failures.saturating_add(1);
+        partition.checkpoint.recheck();
+
         partition.pipeline = Pipeline::Draining;
         partition.schedule_retry(cx.retry_at(partition.failures));
         match error {
@@ -145,7 +167,8 @@ impl Producer<'_> {
     pub(super) fn handle_batch_lost(&mut self, cx: &mut Context<'_>, id: PartitionId) {
         let is_durable = self.is_durable();
         let Some(partition) = self.partitions.get_mut(id) else { return };
-        let was_renumbered = partition.pipeline == Pipeline::Renumbering;
+        let was_renumbered =
+            matches!(partition.pipeline, Pipeline::Renumbering | Pipeline::Restarting);
         partition.in_flight -= 1;
         partition.may_be_written = !is_durable;
         partition.rewind();

@@ -97,6 +97,10 @@ impl Producer<'_> {
                 continue;
             };
             partition.is_new &= partition.index() < count;
+            if count > 0 && count != cx.topics.partition_count(topic) {
+                // After an outage, it would look stuck, and stored records would keep the old number of partitions.
+                partition.failures = partition.failures.min(1);
+            }
             if let Some(topic) = self.topics.get_mut(topic) {
                 topic.has_shrunk |= (1..=partition.index()).contains(&count);
             }

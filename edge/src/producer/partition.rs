@@ -73,6 +73,8 @@ pub(super) enum Pipeline {
     Draining,
     /// None, and the records in flight will get other sequence numbers or batches, since the broker has refused some.
     Renumbering,
+    /// None, and all records will get a new epoch, since a broker that had forgotten the producer has taken a batch out of turn.
+    Restarting,
 }
 
 impl Partition {
@@ -141,7 +143,18 @@ impl Partition {
     }
 
     pub(super) fn is_draining(&self) -> bool {
-        matches!(self.pipeline, Pipeline::Draining | Pipeline::Renumbering)
+        matches!(self.pipeline, Pipeline::Draining | Pipeline::Renumbering | Pipeline::Restarting)
+    }
+
+    /// Returns `true` if the acknowledgement of a batch that begins with the record `first` shows that the log has all earlier ones.
+    ///
+    /// A broker that knows the producer takes no batch after a gap. One that has lost its records, as in a recreated topic, takes any.
+    pub(super) fn confirms_earlier(&self, first: u64, base_offset: i64) -> bool {
+        let earlier = first.saturating_sub(self.completed);
+        let has_room = base_offset < 0
+            || base_offset >= self.checkpoint.log_offset.saturating_add_unsigned(earlier);
+        !matches!(self.pipeline, Pipeline::Renumbering | Pipeline::Restarting)
+            && (earlier == 0 || self.may_be_written && has_room)
     }
 
     pub(super) fn keeps_failing(&self) -> bool {

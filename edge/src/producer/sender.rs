@@ -15,6 +15,7 @@ use crate::producer::record::PartitionId;
 use crate::schedule::Schedule;
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
+use core::ops::Range;
 use kafka_codec::api::init_producer_id::{InitProducerIdRequest, InitProducerIdResponse};
 use kafka_codec::api::produce::{
     self, PartitionProduceData, PartitionProduceResponse, ProduceResponse, TopicProduceData,
@@ -55,8 +56,11 @@ pub(crate) struct ProducerIdRequest {
 /// A Produce request in flight. It has one batch.
 pub(crate) struct ProduceRequest {
     partition: PartitionId,
-    /// The number after the last record of the batch.
-    end: u64,
+    /// The numbers of the records in the batch.
+    records: Range<u64>,
+    /// The partition's doubt before this batch.
+    earlier_doubt: Doubt,
+
     /// The offset of the batch, once the response has named the partition.
     base_offset: Option<i64>,
     /// The broker's timestamp of the batch, or -1.
@@ -97,7 +101,11 @@ impl Producer<'_> {
     /// Returns the time of the next request for a broker, if there are records to send to it.
     pub(crate) fn next_request_at(&self, node: Option<NodeId>, batches: Batches) -> Option<Time> {
         let partitions = self.partitions.values().filter(|known| {
-            known.leader == node && known.queue.has_unsent() && batches.include(known)
+            known.leader == node
+                && known.queue.has_unsent()
+                && batches.include(known)
+                // Its former leader has yet to respond, on another connection.
+                && !known.is_draining()
         });
         partitions.map(|known| self.batch_due_at(known)).min()
     }
@@ -173,9 +181,7 @@ impl Producer<'_> {
         out: &mut RequestWriter<'_>,
     ) -> Option<ProduceRequest> {
         // Partitions take turns, so that a busy one starves no other.
-        let (count, first) = (self.partitions.ids().len(), usize::from(*next_slot));
-        let mut ids =
-            (first..first + count).map(|slot| PartitionId::from_slot((slot % count.max(1)) as u16));
+        let mut ids = self.partitions.ids_from(PartitionId::from_slot(*next_slot));
         let id = ids.find(|id| self.poll_due(cx, *id, node, batches))?;
         *next_slot = id.slot() + 1;
         let partition = self.partitions.get(id)?;
@@ -206,10 +212,17 @@ impl Producer<'_> {
             partition.recognized_until =
                 cx.clock.unix_time().map_or(0, |_| cx.now() + PRODUCER_MEMORY);
         }
-        partition.checkpoint.doubt = Doubt::Sent;
+        let earlier_doubt = core::mem::replace(&mut partition.checkpoint.doubt, Doubt::Sent);
         partition.linger_until = None;
         cx.wake(Interest::Status);
-        Some(ProduceRequest { partition: id, end, base_offset: None, log_append_time: -1 })
+        Some(ProduceRequest {
+            partition: id,
+            records: first..end,
+            earlier_doubt,
+
+            base_offset: None,
+            log_append_time: -1,
+        })
     }
 
     /// Returns `true` if a partition has a batch for a broker now. Linger begins once nothing else holds the batch back.
@@ -232,16 +245,19 @@ impl Producer<'_> {
         let is_open = match partition.pipeline {
             Pipeline::Open => true,
             Pipeline::InDoubt => partition.queue.is_retry(),
-            Pipeline::Draining | Pipeline::Renumbering => false,
+            Pipeline::Draining | Pipeline::Renumbering | Pipeline::Restarting => false,
         };
         let is_safe = if is_durable {
             let Checkpoint { check, saved, .. } = partition.checkpoint;
             partition.in_flight == 0 && check == Check::Passed && saved == Saved::Current
         } else {
             // A broker that does not know the producer accepts any batch as the first one, so the first must be acknowledged
-            // before others follow. It can forget a producer whose records have no timestamp at any moment.
+            // before others follow. It can forget a producer whose records have no timestamp at any moment. After a failure, the
+            // next one is likely too, and would waste the batches behind it.
             partition.in_flight == 0
-                || cx.clock.unix_time().is_some() && cx.now() < partition.remembered_until
+                || partition.failures == 0
+                    && cx.clock.unix_time().is_some()
+                    && cx.now() < partition.remembered_until
         };
         if !is_open || !is_safe {
             return false;
@@ -306,7 +322,19 @@ impl Producer<'_> {
                 if request.log_append_time > 0 {
                     cx.clock.observe_unix_time(request.log_append_time);
                 }
-                self.handle_batch_result(cx, request.partition, request.end, request.result(error));
+                if error == ErrorCode::TopicAuthorizationFailed
+                    && self.is_durable()
+                    && let Some(partition) = self.partitions.get_mut(request.partition)
+                {
+                    // This attempt is not in the log, so it gives recovery nothing to look for.
+                    partition.checkpoint.doubt = request.earlier_doubt;
+                }
+                self.handle_batch_result(
+                    cx,
+                    request.partition,
+                    request.records.clone(),
+                    request.result(error),
+                );
             }
             Response::Lost => self.handle_batch_lost(cx, request.partition),
         }

@@ -51,6 +51,11 @@ pub enum Cause {
     TlsRequired,
     /// The program has named a topic that Kafka does not allow. A name has 1 to 249 ASCII letters, digits, `.`, `_` and `-`.
     InvalidTopicName,
+    /// A topic that the program follows was deleted and created again. The client reads the new one from its start.
+    TopicRecreated,
+    /// The cluster has lost records that the program has read, as after an unclean election. The client continues with those
+    /// that have replaced them.
+    LogTruncated,
 }
 
 /// The reason why a store cannot be used.
@@ -131,6 +136,8 @@ impl From<Cause> for Trouble {
             Cause::Unreachable(kind) | Cause::Tls(_, kind) => Self::Unreachable(kind),
             Cause::InvalidAddress | Cause::TlsRequired => Self::Address,
             Cause::InvalidTopicName => Self::Refused(ErrorCode::InvalidTopicException),
+            Cause::TopicRecreated => Self::Refused(ErrorCode::InconsistentTopicId),
+            Cause::LogTruncated => Self::Refused(ErrorCode::OffsetOutOfRange),
             Cause::TimedOut => Self::NoAnswer,
             Cause::Disconnected => Self::Disconnected,
             Cause::Refused(error) => Self::Refused(error),
@@ -175,6 +182,12 @@ impl fmt::Display for Cause {
             }
             Self::InvalidTopicName => {
                 f.write_str("a topic name is not 1 to 249 letters, digits, '.', '_' and '-'")
+            }
+            Self::TopicRecreated => {
+                f.write_str("the topic was recreated, and is read from its start")
+            }
+            Self::LogTruncated => {
+                f.write_str("the log was truncated, and is read again from there")
             }
             Self::TimedOut => f.write_str("timed out"),
             Self::Disconnected => {

@@ -42,7 +42,7 @@ pub(crate) enum Scope {
     Assign(TopicId),
     /// Fetching from a partition.
     Fetch(TopicId, i32),
-    /// Decoding the records of a partition.
+    /// Reading all records of a partition, without a gap.
     Decode(TopicId, i32),
     /// Committing the offset of a partition to the group.
     Commit(TopicId, i32),

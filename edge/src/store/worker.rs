@@ -80,8 +80,12 @@ pub(crate) async fn wait_for_work(kafka: Kafka<'_>) {
     if let Some(backoff) = kafka.journal(|journal| journal.backoff()) {
         Timer::after_millis(backoff.into()).await;
     } else if !kafka.with(|client| client.has_store_work()) {
-        // Others may make room in a full store.
-        select(kafka.notified(Interest::Store), Timer::after_secs(10)).await;
+        let notified = kafka.notified(Interest::Store);
+        match kafka.journal(|journal| journal.lacks_room()) {
+            // Others may make room on the disk.
+            true => _ = select(notified, Timer::after_secs(10)).await,
+            false => notified.await,
+        }
     }
 }
 

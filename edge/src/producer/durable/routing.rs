@@ -9,6 +9,9 @@ use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Target};
 use crate::producer::topic::Freshness;
 
+/// The number of failures after which a partition no longer holds up its topic's other records. It outlasts a leader election.
+const STUCK: u8 = 10;
+
 impl Partition {
     /// Returns `true` if a routing with up to `count` partitions can give records of a backlog to this one.
     fn is_routed_by(&self, backlog: BacklogId, count: i32) -> bool {
@@ -37,7 +40,7 @@ impl Producer<'_> {
                 return false;
             }
             is_stuck |= partition.has_records()
-                && (partition.keeps_failing() || partition.is_pinned && partition.index() >= new);
+                && (partition.failures >= STUCK || partition.is_pinned && partition.index() >= new);
         }
         // A new routing waits until the records of the old one are delivered, unless they cannot be.
         old == new || is_stuck

@@ -1,0 +1,235 @@
+//! Finds the position of a partition, and checks that it is still one in the same log.
+//!
+//! A topic that was recreated has another id. A log can only be truncated by a new leader, which has another epoch, and tells
+//! where the earlier ones end (KIP-320).
+
+use crate::base::ids::{NodeId, TopicId};
+use crate::base::wakers::Interest;
+use crate::cluster::topics::TopicTag;
+use crate::connection::request::{Api, RequestWriter};
+use crate::consumer::Consumer;
+use crate::consumer::fetch::READ_COMMITTED;
+use crate::consumer::partition::{AssignmentId, EARLIEST, FetchState, Kind, LATEST, Lineage};
+use crate::consumer::request::ConsumerRequest;
+use crate::context::Context;
+use crate::status::cause::Cause;
+use crate::status::problems::Scope;
+use kafka_codec::api::list_offsets::{
+    ListOffsetsPartition, ListOffsetsPartitionResponse, ListOffsetsRequest, ListOffsetsResponse,
+    ListOffsetsTopic, ListOffsetsTopicResponse,
+};
+use kafka_codec::api::offset_for_leader_epoch::{
+    EpochEndOffset, OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse,
+    OffsetForLeaderPartition, OffsetForLeaderTopic, OffsetForLeaderTopicResult,
+};
+use kafka_codec::pinned::{self, StrBytes};
+use kafka_codec::{ErrorCode, EventKind, compose};
+
+/// The replica id of a consumer.
+const CONSUMER: i32 = -1;
+
+static LIST_OFFSETS: Api<ListOffsetsRequest<'_>, 2, 5> =
+    Api::new().throttle(ListOffsetsResponse::throttle_time_ms.id());
+
+static OFFSET_FOR_LEADER_EPOCH: Api<OffsetForLeaderEpochRequest<'_>, 2, 3> =
+    Api::new().throttle(OffsetForLeaderEpochResponse::throttle_time_ms.id());
+
+impl Consumer<'_> {
+    pub(super) fn write_list_offsets(
+        &self,
+        cx: &Context<'_>,
+        request: &ConsumerRequest,
+        out: &mut RequestWriter<'_>,
+    ) {
+        let topics = pinned::from_iter(self.requested(request).map(|(topic, partitions)| {
+            let partitions = pinned::from_iter(partitions.map(|partition| {
+                compose!(ListOffsetsPartition {
+                    partition_index: partition.index(),
+                    current_leader_epoch: partition.leader_epoch,
+                    timestamp: partition.offset_query().unwrap_or(LATEST),
+                })
+            }));
+            compose!(ListOffsetsTopic { name: StrBytes(cx.topic_name(topic)), partitions })
+        }));
+        let body = compose!(ListOffsetsRequest {
+            replica_id: CONSUMER,
+            isolation_level: READ_COMMITTED,
+            topics,
+        });
+        out.write(cx, &LIST_OFFSETS, body);
+    }
+
+    /// Asks where the epochs end in which the positions were valid.
+    pub(super) fn write_validation(
+        &self,
+        cx: &Context<'_>,
+        request: &ConsumerRequest,
+        out: &mut RequestWriter<'_>,
+    ) {
+        let topics = pinned::from_iter(self.requested(request).map(|(topic, partitions)| {
+            let partitions = pinned::from_iter(partitions.map(|partition| {
+                compose!(OffsetForLeaderPartition {
+                    partition: partition.index(),
+                    current_leader_epoch: partition.leader_epoch,
+                    leader_epoch: partition.lineage.leader_epoch(),
+                })
+            }));
+            compose!(OffsetForLeaderTopic { topic: StrBytes(cx.topic_name(topic)), partitions })
+        }));
+        let body = compose!(OffsetForLeaderEpochRequest { replica_id: CONSUMER, topics });
+        out.write(cx, &OFFSET_FOR_LEADER_EPOCH, body);
+    }
+
+    /// Takes the positions at a leader for valid if it cannot be asked.
+    pub(super) fn skip_unsupported_validation(&mut self, node: NodeId, out: &RequestWriter<'_>) {
+        if out.version(&OFFSET_FOR_LEADER_EPOCH).is_none() {
+            let led = self.partitions.values_mut().filter(|known| known.leader == Some(node));
+            led.for_each(|partition| partition.confirm_epoch());
+        }
+    }
+
+    /// Takes a field of a ListOffsets or OffsetForLeaderEpoch response.
+    pub(super) fn handle_lookup_field(
+        &mut self,
+        cx: &mut Context<'_>,
+        request: &mut ConsumerRequest,
+        field: &EventKind<'_>,
+    ) {
+        match *field {
+            EventKind::Str(ListOffsetsTopicResponse::name, chunk)
+            | EventKind::Str(OffsetForLeaderTopicResult::topic, chunk) => {
+                request.handle_name(cx, chunk)
+            }
+            EventKind::I32(ListOffsetsPartitionResponse::partition_index, index)
+            | EventKind::I32(EpochEndOffset::partition, index) => {
+                request.handle_index(&mut self.partitions, index)
+            }
+            EventKind::I16(ListOffsetsPartitionResponse::error_code, code)
+            | EventKind::I16(EpochEndOffset::error_code, code) => request.error = code,
+            EventKind::I64(ListOffsetsPartitionResponse::offset, offset)
+            | EventKind::I64(EpochEndOffset::end_offset, offset) => {
+                self.handle_lookup(cx, request, offset);
+            }
+            _ => {}
+        }
+    }
+
+    fn handle_lookup(
+        &mut self,
+        cx: &mut Context<'_>,
+        request: &ConsumerRequest,
+        offset: i64,
+    ) -> Option<()> {
+        let partition = request.current(&mut self.partitions)?;
+        let id = partition.id();
+        let handle = match (request.error(), request.kind) {
+            // Before Kafka 2.3, only brokers may ask where an epoch ends.
+            (
+                ErrorCode::None | ErrorCode::ClusterAuthorizationFailed,
+                Kind::OffsetForLeaderEpoch,
+            ) => Self::handle_epoch_end,
+            (ErrorCode::None, _) if offset < 0 => return None,
+            (ErrorCode::None, _) => Self::handle_listed_offset,
+            (error, _) => {
+                partition.fail(cx, error);
+                return None;
+            }
+        };
+        partition.requested_by = None;
+        cx.resolve(partition.scope());
+        handle(self, cx, id, offset)
+    }
+
+    fn handle_listed_offset(
+        &mut self,
+        cx: &mut Context<'_>,
+        id: AssignmentId,
+        offset: i64,
+    ) -> Option<()> {
+        let partition = self.partitions.get_mut(id)?;
+        let (topic, current) = (partition.topic(), partition.fetch_offset());
+        let (position, missed) = match partition.state {
+            // Neither a topic id nor an epoch has told where the logs part. The program gets all records that there are.
+            FetchState::CheckingLogEnd if offset < current => {
+                return self.restart(cx, id, EARLIEST, Cause::LogTruncated);
+            }
+            FetchState::CheckingLogEnd => {
+                partition.state = FetchState::CheckingLogStart;
+                return None;
+            }
+            FetchState::CheckingLogStart if offset > current => {
+                (offset, Some(offset.abs_diff(current)))
+            }
+            // The broker was mistaken.
+            FetchState::CheckingLogStart => (current, None),
+            FetchState::Ready | FetchState::AwaitingCommitted => (offset, None),
+        };
+        (partition.state, partition.wants_commit) = (FetchState::Ready, true);
+        partition.seek(position);
+        cx.wake(Interest::Store);
+        self.add_missed(cx, topic, missed?);
+        self.forget_long_record(topic, id)
+    }
+
+    /// Takes the offset up to which the leader's log is the one that was read. It is negative if the leader does not know that.
+    fn handle_epoch_end(&mut self, cx: &mut Context<'_>, id: AssignmentId, end: i64) -> Option<()> {
+        let partition = self.partitions.get_mut(id)?;
+        if partition.leader_epoch < partition.lineage.leader_epoch() {
+            return self.restart(cx, id, 0, Cause::TopicRecreated);
+        } else if (0..partition.position).contains(&end) {
+            return self.restart(cx, id, end, Cause::LogTruncated);
+        }
+        partition.confirm_epoch();
+        let topic = partition.topic();
+        if end >= 0 {
+            partition.fetched = partition.fetched.min(end);
+        }
+        // The program may have the beginning of the first record that is gone.
+        (end == partition.position).then(|| self.forget_long_record(topic, id))?
+    }
+
+    /// Begins again in the topics whose id has changed.
+    pub(crate) fn review_topic_ids(&mut self, cx: &mut Context<'_>) {
+        while let Some((id, topic, tag)) = self.next_retagged(cx)
+            && let Some(partition) = self.partitions.get_mut(id)
+        {
+            let is_recreated = partition.lineage.topic() != TopicTag::NONE
+                && partition.state != FetchState::AwaitingCommitted;
+            partition.lineage = Lineage::new(tag, partition.lineage.leader_epoch());
+            if is_recreated {
+                self.drop_records(cx, topic);
+                self.restart(cx, id, 0, Cause::TopicRecreated);
+            }
+        }
+    }
+
+    /// Returns a partition whose position does not have the tag of its topic, and that tag.
+    fn next_retagged(&self, cx: &Context<'_>) -> Option<(AssignmentId, TopicId, TopicTag)> {
+        self.partitions().find_map(|known| {
+            let tag = cx.topics.tag(known.topic());
+            (tag != TopicTag::NONE && tag != known.lineage.topic()).then_some((
+                known.id(),
+                known.topic(),
+                tag,
+            ))
+        })
+    }
+
+    /// Goes back to an offset, since the records from there on were replaced, and tells the program.
+    fn restart(
+        &mut self,
+        cx: &mut Context<'_>,
+        id: AssignmentId,
+        offset: i64,
+        cause: Cause,
+    ) -> Option<()> {
+        let partition = self.partitions.get_mut(id)?;
+        let topic = partition.topic();
+        partition.restart(offset);
+        cx.raise(Scope::Decode(topic, partition.index()), cause);
+        cx.wake(Interest::Store);
+        cx.wake(Interest::Network);
+        self.add_missed(cx, topic, 0);
+        self.forget_long_record(topic, id)
+    }
+}

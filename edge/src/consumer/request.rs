@@ -1,0 +1,99 @@
+//! A request of the consumer in flight.
+
+use crate::base::fingerprint::Fingerprint;
+use crate::base::ids::{ConnectionId, TopicId};
+use crate::base::time::Time;
+use crate::consumer::batch::Origin;
+use crate::consumer::partition::{AssignedPartition, AssignedPartitions, AssignmentId, Kind};
+use crate::context::Context;
+use kafka_codec::{Chunk, ErrorCode};
+
+/// A request in flight, and the place that its response has reached. Its partitions name the connection in
+/// [`AssignedPartition::requested_by`].
+pub(crate) struct ConsumerRequest {
+    pub(super) kind: Kind,
+    pub(super) connection: ConnectionId,
+    /// The partition with which the request begins.
+    pub(super) first: AssignmentId,
+    /// `true` if that partition has failed before.
+    is_retry: bool,
+
+    /// The name of the topic, as far as it has arrived.
+    name: Fingerprint,
+    pub(super) topic: TopicId,
+    pub(super) partition: Option<AssignmentId>,
+    pub(super) error: i16,
+    /// `true` if the response has had any records, so that those of later partitions may not have fitted.
+    pub(super) has_records: bool,
+    /// The number of bytes of the partition's records that have not arrived yet.
+    pub(super) records_left: u32,
+    /// The producer of an aborted transaction.
+    pub(super) aborted_producer: i64,
+}
+
+/// The time for which a broker may wait for records. It serves no other request of the connection meanwhile.
+#[derive(Clone, Copy)]
+pub(crate) struct MaxWait {
+    /// If the request has all partitions that the broker serves.
+    pub(crate) complete: Time,
+    /// If other partitions wait for the next request.
+    pub(crate) partial: Time,
+}
+
+impl ConsumerRequest {
+    pub(super) fn new(connection: ConnectionId, first: &AssignedPartition) -> Self {
+        Self {
+            kind: first.next_request(),
+            connection,
+            first: first.id(),
+            is_retry: first.failures > 0,
+            name: Fingerprint::default(),
+            topic: first.topic(),
+            partition: None,
+            error: 0,
+            has_records: false,
+            records_left: 0,
+            aborted_producer: -1,
+        }
+    }
+
+    /// Returns `true` if the connection may move to another broker afterwards. The first lookup of an offset is followed by a Fetch.
+    pub(crate) fn ends_turn(&self) -> bool {
+        self.kind == Kind::Fetch || self.is_retry
+    }
+
+    pub(super) fn includes(&self, partition: &AssignedPartition) -> bool {
+        partition.requested_by == Some(self.connection)
+    }
+
+    /// Takes a chunk of the name with which the response begins a topic.
+    pub(super) fn handle_name(&mut self, cx: &Context<'_>, chunk: Chunk<'_>) {
+        self.name =
+            if chunk.is_first { Fingerprint::default() } else { self.name }.extend(chunk.bytes);
+        if chunk.is_last() {
+            self.topic = cx.topics.find(&cx.strings, self.name).unwrap_or(TopicId::NONE);
+        }
+    }
+
+    /// Notes that the response is at a partition of the current topic.
+    pub(super) fn handle_index(&mut self, partitions: &mut AssignedPartitions<'_>, index: i32) {
+        self.partition = partitions.find_mut(self.topic, index).map(|known| known.id());
+    }
+
+    /// Returns the partition that the response is at, if it still waits for this response.
+    pub(super) fn current<'p>(
+        &self,
+        partitions: &'p mut AssignedPartitions<'_>,
+    ) -> Option<&'p mut AssignedPartition> {
+        partitions.get_mut(self.partition?).filter(|known| self.includes(known))
+    }
+
+    pub(super) fn origin(&self) -> Option<Origin> {
+        Some(Origin { topic: self.topic, partition: self.partition? })
+    }
+
+    /// Returns the error of the partition that the response is at.
+    pub(super) fn error(&self) -> ErrorCode {
+        ErrorCode::from_code(self.error)
+    }
+}

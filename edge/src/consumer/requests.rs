@@ -1,0 +1,151 @@
+//! Chooses the next request for a broker and its partitions, and routes the response.
+//!
+//! A request or its response can be full before the last partition, so the partitions of a broker take turns at being the first.
+
+use crate::base::ids::{ConnectionId, NodeId};
+use crate::base::time::NEVER;
+use crate::base::wakers::Interest;
+use crate::connection::request::RequestWriter;
+use crate::connection::response::Response;
+use crate::consumer::partition::{AssignedPartition, Kind};
+use crate::consumer::request::{ConsumerRequest, MaxWait};
+use crate::consumer::{Consumer, OffsetStore};
+use crate::context::Context;
+use crate::schedule::Schedule;
+use kafka_codec::ErrorCode;
+
+// The largest sizes in any of the requests.
+const BODY_LEN: usize = 36;
+/// A topic, besides its name. This includes room for an id instead.
+const TOPIC_LEN: usize = 22;
+const PARTITION_LEN: usize = 33;
+
+impl Consumer<'_> {
+    pub(crate) fn schedule(&self, cx: &Context<'_>, schedule: &mut Schedule) {
+        let busy_until = self.busy_until();
+        for partition in self.partitions().filter(|known| self.wants_request(known)) {
+            let broker = partition.broker();
+            schedule.add(cx, broker, broker.map_or(NEVER, |_| partition.retry_at.max(busy_until)));
+        }
+    }
+
+    /// Returns `true` if a partition is ready for a request. Its topic then has no unread records.
+    fn wants_request(&self, partition: &AssignedPartition) -> bool {
+        let Some(subscription) = self.subscriptions.get(partition.topic()) else { return false };
+        let is_assigned = match self.offset_store {
+            Some(OffsetStore::Group) => !partition.is_revoked() && !partition.awaits_committed(),
+            _ => subscription.partition_count.is_some(),
+        };
+        // The initial position is committed before any record is read. Otherwise, a restart could choose a later one.
+        // A group that refuses commits is reported, and does not stop the reading.
+        let is_anchored = partition.committed >= 0
+            || partition.commit_failures > 0
+            || self.offset_store == Some(OffsetStore::Nowhere);
+        is_assigned
+            && (is_anchored || partition.next_request() != Kind::Fetch)
+            && partition.requested_by.is_none()
+            && subscription.wants_records()
+            && subscription.admits(partition.id())
+            && self.buffer.capacity() > 0
+    }
+
+    fn is_due(&self, cx: &Context<'_>, partition: &AssignedPartition, node: NodeId) -> bool {
+        partition.broker() == Some(node)
+            && partition.retry_at <= cx.now()
+            && self.wants_request(partition)
+    }
+
+    /// Asks a broker for records, or first for the offsets at which they begin.
+    pub(crate) fn poll_request(
+        &mut self,
+        cx: &mut Context<'_>,
+        connection: ConnectionId,
+        node: NodeId,
+        max_wait: MaxWait,
+        out: &mut RequestWriter<'_>,
+    ) -> Option<ConsumerRequest> {
+        if cx.now() < self.busy_until() {
+            return None;
+        }
+        self.skip_unsupported_validation(node, out);
+        let due = || self.partitions().filter(|known| self.is_due(cx, known, node));
+        let first =
+            *due().min_by_key(|known| (known.has_had_turn, known.next_request() == Kind::Fetch))?;
+        if first.has_had_turn {
+            let at_broker = self.partitions.values_mut().filter(|known| known.uses(Some(node)));
+            at_broker.for_each(|partition| partition.has_had_turn = false);
+        }
+        let request = ConsumerRequest::new(connection, &first);
+        self.add_partitions(cx, &request, node, out);
+        match request.kind {
+            Kind::Fetch => self.write_fetch(cx, &request, node, max_wait, out),
+            Kind::ListOffsets => self.write_list_offsets(cx, &request, out),
+            Kind::OffsetForLeaderEpoch => self.write_validation(cx, &request, out),
+        }
+        Some(request)
+    }
+
+    /// Gives a request the partitions that are due for it, as far as they fit.
+    fn add_partitions(
+        &mut self,
+        cx: &Context<'_>,
+        request: &ConsumerRequest,
+        node: NodeId,
+        out: &RequestWriter<'_>,
+    ) {
+        let (mut len, mut last_topic) = (BODY_LEN, None);
+        for slot in self.partitions.slots_from(request.first) {
+            let Some(partition) = self.partitions.in_slot(slot).filter(|known| {
+                known.next_request() == request.kind
+                    && self.is_due(cx, known, node)
+                    // A request names all of its topics by id, or none.
+                    && cx.topics.has_uuid(known.topic()) == cx.topics.has_uuid(request.topic)
+            }) else {
+                continue;
+            };
+            let (id, topic) = (partition.id(), partition.topic());
+            if last_topic.replace(topic) != Some(topic) {
+                len += TOPIC_LEN + cx.topic_name(topic).len();
+            }
+            len += PARTITION_LEN;
+            if len > out.capacity() && id != request.first {
+                return;
+            }
+            let Some(partition) = self.partitions.get_mut(id) else { return };
+            partition.requested_by = Some(request.connection);
+            if request.kind != Kind::OffsetForLeaderEpoch {
+                partition.confirm_epoch();
+            }
+        }
+    }
+
+    pub(crate) fn handle_response(
+        &mut self,
+        cx: &mut Context<'_>,
+        request: &mut ConsumerRequest,
+        response: Response<'_>,
+    ) {
+        let error = match (response, request.kind) {
+            (Response::Field(field), Kind::Fetch) => {
+                return self.handle_fetch_field(cx, request, field);
+            }
+            (Response::Field(field), _) => return self.handle_lookup_field(cx, request, field),
+            (Response::Complete(error), Kind::Fetch) => error,
+            // The partitions that are left have got neither an offset nor an error.
+            (Response::Complete(_), _) => ErrorCode::OffsetNotAvailable,
+            (Response::Lost, _) => ErrorCode::None,
+        };
+        for partition in self.partitions.values_mut().filter(|known| request.includes(known)) {
+            partition.requested_by = None;
+            partition.has_had_turn |= partition.id() == request.first;
+            if error != ErrorCode::None {
+                partition.fail(cx, error);
+            }
+        }
+        if self.buffer_user.take_if(|user| *user == request.connection).is_some() {
+            self.abandon_batch(cx);
+            self.buffer.forget_aborted();
+        }
+        cx.wake(Interest::Network);
+    }
+}

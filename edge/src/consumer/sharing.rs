@@ -1,0 +1,91 @@
+//! Lets topics share the fetch buffer, however fast the program reads each of them.
+//!
+//! Unread records hold the next request back for a moment, since the program usually reads them at once. After that, other topics
+//! are fetched without them, and their batches displace them if there is no other room.
+
+use crate::base::ids::TopicId;
+use crate::base::time::{NEVER, Time};
+use crate::consumer::Consumer;
+use crate::consumer::request::ConsumerRequest;
+use crate::consumer::subscription::Subscription;
+use crate::context::Context;
+
+/// The time in which the program is expected to read the records that have arrived.
+const HOLD: Time = 1_000;
+
+impl Subscription {
+    /// Returns the time for which unread records are safe. It doubles with each eviction, so that a rare reader gets them too.
+    fn patience(&self) -> Time {
+        HOLD << self.evictions.min(6)
+    }
+}
+
+impl Consumer<'_> {
+    /// Returns the subscriptions with unread records.
+    fn holders(&self) -> impl Iterator<Item = (TopicId, &Subscription)> {
+        self.subscriptions.iter().filter(|(_, known)| known.cursor.is_some())
+    }
+
+    /// Returns the time before which no request is sent, since the program is about to want more of a topic.
+    pub(super) fn busy_until(&self) -> Time {
+        self.holders().map(|(_, known)| known.arrived_at + HOLD).max().unwrap_or(0)
+    }
+
+    /// Returns the time for which the program has left the records of a topic unread.
+    pub(super) fn neglected_for(&self, cx: &Context<'_>, topic: TopicId) -> Time {
+        let neglected = self.subscriptions.get(topic).filter(|known| !known.wants_records());
+        neglected.map_or(0, |known| cx.now() - known.arrived_at)
+    }
+
+    /// Returns the number of bytes to ask for. Unread records may keep half of the buffer.
+    pub(super) fn fetch_size(&self) -> usize {
+        self.buffer.capacity() / if self.buffer.has_unread() { 2 } else { 1 }
+    }
+
+    /// Returns the time at which a response is given up that has waited for the program `since` then, if other topics wait behind it.
+    pub(crate) fn yield_at(&self, request: &ConsumerRequest, since: Time) -> Time {
+        let blocks_others = self.buffer_user == Some(request.connection)
+            && self.subscriptions.values().any(Subscription::wants_records);
+        let patience = self.holders().map(|(_, known)| known.patience()).max();
+        patience.filter(|_| blocks_others).map_or(NEVER, |patience| since + patience)
+    }
+
+    /// Frees some room for a batch of `topic`. Returns `false` if the program has to read records first.
+    pub(super) fn make_room(&mut self, cx: &Context<'_>, topic: TopicId) -> bool {
+        let has_own = self.holders().any(|(id, _)| id == topic);
+        let others = self.holders().filter(|(id, _)| *id != topic);
+        // Moving batches that are about to be read would take more time than it saves.
+        if others
+            .map(|(_, known)| known.arrived_at + HOLD)
+            .max()
+            .map_or(has_own, |time| cx.now() < time)
+        {
+            return false;
+        }
+        self.evict(cx, topic, self.buffer.capacity() / 2) || !has_own && self.evict(cx, topic, 0)
+    }
+
+    /// Compacts the buffer, and drops the batches of other topics that would not begin before `end`. Returns `false` if that frees nothing.
+    fn evict(&mut self, cx: &Context<'_>, topic: TopicId, end: usize) -> bool {
+        self.subscriptions.values_mut().for_each(|subscription| subscription.cursor = None);
+        self.buffer.compact(|batch, start| {
+            let Some(subscription) = self.subscriptions.get_mut(batch.origin.topic) else {
+                return false;
+            };
+            let is_safe = batch.origin.topic == topic
+                || start < end
+                || cx.now() < subscription.arrived_at + subscription.patience();
+            if is_safe && !subscription.is_paused {
+                subscription.cursor.get_or_insert(start as u32);
+                return true;
+            }
+            if let Some(partition) = self.partitions.get_mut(batch.origin.partition) {
+                partition.fetched = partition.fetched.min(batch.header.base_offset);
+            }
+            if subscription.wants_records() {
+                subscription.pause();
+            }
+            false
+        })
+    }
+}
