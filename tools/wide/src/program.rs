@@ -57,7 +57,7 @@ impl<'w> Outbox<'w> {
     pub fn add_random(&mut self, topic: usize, count: usize) {
         let (spec, max_value) = (&self.world.topics[topic], self.world.firmware.max_value);
         // Other topics pass blocked records only while memory and slots remain.
-        let is_blocked = matches!(spec.obstacle, Some(Obstacle::Missing | Obstacle::Unwritable));
+        let is_blocked = spec.blocks_records();
         let (oversized, keyed) = (self.dice.pick(&[10, 50, 100]), self.dice.pick(&[40, 100]));
         for _ in 0..if is_blocked { count.min(2) } else { count } {
             let route = match (self.world.has(Feature::Keys), self.dice.percent(keyed)) {
@@ -105,6 +105,13 @@ impl<'w> Outbox<'w> {
                 let ticket = match sent {
                     Ok(ticket) => ticket,
                     Err(SendError::Full) => break,
+                    // A topic that is, or was until a moment ago, missing or forbidden has used up its share.
+                    Err(SendError::Topics)
+                        if topic.blocks_records() || self.world.destroys_records() =>
+                    {
+                        break;
+                    }
+
                     Err(error) => fail!(
                         "progress: send refuses a record that fits",
                         "#{id} of {} B: {error}",

@@ -26,6 +26,9 @@ const MAX_BUSY_POLLS: usize = 30_000;
 /// The number of polls between checks of the cost.
 const COST_INTERVAL: usize = 4_096;
 
+/// The time for which the device is off.
+const BOOT_TIME: Duration = Duration::from_millis(50);
+
 /// Runs a world, and returns its first failure.
 pub fn run(world: &World) -> Verdict {
     clock::set(Duration::ZERO);
@@ -39,18 +42,21 @@ pub fn run(world: &World) -> Verdict {
 fn play(world: &World) -> Verdict {
     let (mut site, mut oracle, mut outbox) =
         (Site::new(world), Oracle::new(world), Outbox::new(world));
+    oracle.sync(&site)?;
     let mut meter = Meter::new(world, Period::Faults, oracle.work());
     let network = Network::new(world, site.cluster().clone());
     let mut flash =
         Flash::new(if world.has(Feature::Store) { world.firmware.flash_pages } else { 0 });
+    let wrong_password = "?".repeat(world.firmware.secret.len());
     let login = if world.has(Feature::WrongPassword) {
-        Login::plain(USER, "wrong")
+        Login::plain(USER, &wrong_password)
     } else {
         device::login(world)
     };
     for (restarts, events) in
         story::draw(world).split(|event| matches!(event, Event::PowerCut)).enumerate()
     {
+        site.advance_to(clock::now() + BOOT_TIME);
         trace!("story", "power on");
         device::boot(world, &network, &mut flash, login, |kafka, device| {
             kafka.set_time(site.cluster().timestamp());

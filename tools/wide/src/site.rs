@@ -9,7 +9,7 @@ use crate::world::World;
 use crate::world::broker::{ALIAS, Broker};
 use crate::world::firmware::{GROUP, USER};
 use crate::world::topic::Obstacle;
-use kafka_sim::{Cluster, Effect, Fault, Link, Release, Service, Settings};
+use kafka_sim::{Cluster, Effect, Fault, Link, Mechanism, Release, Service, Settings};
 use std::time::Duration;
 
 pub struct Site<'w> {
@@ -178,6 +178,9 @@ impl<'w> Site<'w> {
             if world.has(feature) {
                 cluster.imitate(service);
             }
+        }
+        for mechanism in [Mechanism::ScramSha256, Mechanism::ScramSha512, Mechanism::OauthBearer] {
+            cluster.enable_sasl_mechanism(mechanism);
         }
         for broker in &self.brokers {
             cluster.add_broker(broker.node, &broker.host, broker.port);

@@ -112,7 +112,8 @@ impl<'w> Meter<'w> {
 
         // Only the connections that were opened earn a handshake.
         let (opened, sent) = (self.used[0] as f64, self.used[1] as f64);
-        let lookups = disturbances * (10.0 + 3.0 * consumed as f64);
+        let recovered = if world.has(Feature::Store) { world.partitions() } else { 0 };
+        let lookups = disturbances * (10 + 3 * consumed + 2 * recovered) as f64;
         let exchanges = lookups + 4.0 * records + 2.0 * retries * topics + 2.0 * polls;
         let requests = 8.0 * opened + exchanges;
 

@@ -7,13 +7,16 @@ use crate::oracle::Work;
 use crate::program::{Draft, Route};
 use crate::trace::trace;
 use crate::world::World;
-use kafka_edge::{Fate, Kafka, Promise, Reason, Status, Ticket};
+use kafka_edge::{Fate, Kafka, Outcome, Promise, Reason, Status, Ticket};
 use kafka_sim::Record;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Java's `metadata.max.age.ms`.
 const METADATA_AGE: Duration = Duration::from_secs(300);
+
+/// The number of ranges of refused records that a device remembers.
+const REFUSED_RANGES: u64 = 8;
 
 pub struct Ledger<'w> {
     world: &'w World,
@@ -25,6 +28,10 @@ pub struct Ledger<'w> {
     newest: BTreeMap<(usize, usize, Route), usize>,
     /// Each topic's numbers of partitions, and the last time at which it had them.
     sizes: Vec<BTreeMap<usize, Duration>>,
+    /// The last time at which each topic shrank after an earlier change of its size. That can merge the partitions of a key.
+    merged_at: Vec<Option<Duration>>,
+    /// Each topic's last number of partitions.
+    last_sizes: Vec<usize>,
     /// The status at the last power cut.
     last_status: Option<Status>,
     has_reported_at_least_once: bool,
@@ -45,7 +52,7 @@ struct Entry {
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum State {
     Waiting(Ticket),
-    Ended(Ticket, Fate),
+    Ended(Ticket, Outcome),
     /// The store has it from before a power cut.
     Restored,
     /// A power cut has taken it from the client.
@@ -60,6 +67,8 @@ impl<'w> Ledger<'w> {
             indexes: BTreeMap::new(),
             newest: BTreeMap::new(),
             sizes: vec![BTreeMap::new(); world.topics.len()],
+            merged_at: vec![None; world.topics.len()],
+            last_sizes: vec![0; world.topics.len()],
             last_status: None,
             has_reported_at_least_once: false,
             work: Work::default(),
@@ -72,6 +81,11 @@ impl<'w> Ledger<'w> {
 
     pub fn note_size(&mut self, topic: usize, partitions: usize) {
         if partitions > 0 {
+            if partitions < std::mem::replace(&mut self.last_sizes[topic], partitions)
+                && self.sizes[topic].len() > 1
+            {
+                self.merged_at[topic] = Some(clock::now());
+            }
             self.sizes[topic].insert(partitions, clock::now());
         }
     }
@@ -145,8 +159,12 @@ impl<'w> Ledger<'w> {
         }
         self.work.add(value.len());
         let newest = self.newest.entry((topic, partition, route.clone())).or_default();
-        // A request from before a power cut can arrive late.
-        let is_ordered = *route != Route::Any && entry.state != State::Forgotten;
+        // A request from before a power cut can arrive late. A broker that has lost the producer's records can take a batch out of
+        // turn, which the client then reports and sends again.
+        let is_ordered = *route != Route::Any
+            && entry.state != State::Forgotten
+            && Some(entry.taken_at) > self.merged_at[topic]
+            && !(self.world.destroys_records() && self.has_reported_at_least_once);
         ensure!(
             !is_ordered || *id >= *newest,
             "order: a record was overtaken",
@@ -169,9 +187,10 @@ impl<'w> Ledger<'w> {
                     .iter()
                     .filter(|(_, until)| Some(*until) == newest || **until + age > entry.taken_at);
                 // If a topic shrinks, records that have a partition keep it, modulo the new size.
-                let fewest = self.world.topics[*topic].min_partitions;
+                let is_folded =
+                    |java: usize| self.sizes[*topic].keys().any(|size| java % size == partition);
                 sizes.map(|(size, _)| hash % size).any(|java| {
-                    java == partition || self.world.destroys_records() && java % fewest == partition
+                    java == partition || self.world.destroys_records() && is_folded(java)
                 })
             }
         };
@@ -191,19 +210,24 @@ impl<'w> Ledger<'w> {
     }
 
     pub fn check_fates(&mut self, kafka: Kafka<'_>) -> Verdict {
+        let has_overflowed = self.may_have_overflowed();
         for entry in &mut self.entries {
             if let State::Waiting(ticket) = entry.state
-                && let Some(fate) = kafka.try_fate(ticket)
+                && let Some(outcome) = entry.check_outcome(kafka, ticket, has_overflowed)?
             {
-                trace!("fate", "#{} {fate:?}", entry.draft.id);
-                entry.check_fate(fate)?;
-                entry.state = State::Ended(ticket, fate);
+                trace!("fate", "#{} {outcome:?}", entry.draft.id);
+                entry.state = State::Ended(ticket, outcome);
                 if !entry.was_written {
                     self.work.add(entry.draft.value.len());
                 }
             }
         }
         Ok(())
+    }
+
+    /// Returns `true` if the refused records can have been in more ranges than a device remembers.
+    fn may_have_overflowed(&self) -> bool {
+        self.count(|entry| entry.is_oversized) > REFUSED_RANGES
     }
 
     /// Counts the records that are part of the client's counts.
@@ -221,7 +245,8 @@ impl<'w> Ledger<'w> {
             "truth: wrong count of taken records",
             "{taken}, but {status}"
         );
-        let delivered = self.count(|entry| matches!(entry.state, State::Ended(_, Fate::Delivered)))
+        let delivered = self
+            .count(|entry| matches!(entry.state, State::Ended(_, Outcome::Delivered)))
             ..=self.count(|entry| entry.was_written);
         ensure!(
             delivered.contains(&status.delivered),
@@ -273,12 +298,11 @@ impl<'w> Ledger<'w> {
 
     /// Asks for all fates again, since the client may have forgotten some.
     pub fn check_old_fates(&self, kafka: Kafka<'_>) -> Verdict {
+        let has_overflowed = self.may_have_overflowed();
         for entry in &self.entries {
             if let State::Ended(ticket, _) = entry.state {
-                let Some(fate) = kafka.try_fate(ticket) else {
-                    fail!("truth: a fate is withdrawn", "#{}", entry.draft.id)
-                };
-                entry.check_fate(fate)?;
+                let outcome = entry.check_outcome(kafka, ticket, has_overflowed)?;
+                ensure!(outcome.is_some(), "truth: a fate is withdrawn", "#{}", entry.draft.id);
             }
         }
         Ok(())
@@ -315,17 +339,31 @@ impl<'w> Ledger<'w> {
 }
 
 impl Entry {
-    fn check_fate(&self, fate: Fate) -> Verdict {
-        let kind = match fate {
-            Fate::Delivered if self.was_written => return Ok(()),
-            Fate::Delivered if self.is_oversized => {
+    /// Returns the outcome that the client reports, if that is true.
+    fn check_outcome(
+        &self,
+        kafka: Kafka<'_>,
+        ticket: Ticket,
+        has_overflowed: bool,
+    ) -> Verdict<Option<Outcome>> {
+        let Some(outcome) = kafka.try_outcome(ticket) else { return Ok(None) };
+        let is_delivered = kafka.try_fate(ticket) == Some(Fate::Delivered);
+        let kind = match outcome {
+            _ if is_delivered != (outcome == Outcome::Delivered) => {
+                "truth: fate and outcome differ"
+            }
+            Outcome::Delivered if self.was_written => return Ok(Some(outcome)),
+            Outcome::Delivered if self.is_oversized => {
                 "truth: an oversized record is called delivered"
             }
-            Fate::Delivered => "loss: a delivered record is not in the log",
-            Fate::Refused(_) if self.was_written => "truth: a written record is called refused",
-            Fate::Refused(Reason::TooLarge) if self.is_oversized => return Ok(()),
-            Fate::Refused(_) => "truth: a record is refused for a false reason",
+            Outcome::Delivered => "loss: a delivered record is not in the log",
+            Outcome::Refused(_) if self.was_written => "truth: a written record is called refused",
+            Outcome::Refused(Reason::TooLarge) if self.is_oversized => return Ok(Some(outcome)),
+            Outcome::Refused(_) => "truth: a record is refused for a false reason",
+            _ if !has_overflowed => "truth: an outcome is unknown without a reason",
+            _ if self.was_written || self.is_oversized => return Ok(Some(outcome)),
+            _ => "loss: a complete record is not in the log",
         };
-        fail!(kind, "#{} is {fate:?}, and was {:?}", self.draft.id, self.state)
+        fail!(kind, "#{} is {outcome:?}, and was {:?}", self.draft.id, self.state)
     }
 }

@@ -19,6 +19,8 @@ pub fn check_causes(world: &World, kafka: Kafka<'_>) -> Verdict {
             Cause::Authentication(ErrorCode::SaslAuthenticationFailed) => &[WrongPassword],
             Cause::Authentication(_) => &[Faults],
             Cause::ClusterReplaced => &[ClusterReplaced],
+            Cause::TopicRecreated => &[TopicRecreated],
+            Cause::LogTruncated => &[TopicRecreated, UncleanElections],
             Cause::Refused(ErrorCode::TopicAuthorizationFailed) => {
                 &[UnwritableTopic, UnreadableTopic, WriteOnly, AclChanges]
             }

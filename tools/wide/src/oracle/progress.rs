@@ -13,6 +13,9 @@ use std::time::Duration;
 /// The round trips of a new connection up to its first acknowledgement, with SCRAM and recovery.
 const ROUND_TRIPS: u32 = 10;
 
+/// The time for which the client waits for a silent address, once that has happened often.
+const MAX_CONNECT_TIMEOUT: Duration = Duration::from_secs(135);
+
 /// The time by which the client has to complete its work, or at least the next record.
 pub struct Deadline<'w> {
     world: &'w World,
@@ -56,10 +59,11 @@ pub fn patience(world: &World) -> Duration {
     let delays: [(&[Feature], Duration); 5] = [
         // A request times out, or a broker is still down.
         (&[Faults, Crashes, Outages, Nat, SlowLink, Bandwidth], 3 * MINUTE),
-        // Each address that is gone takes a backoff, and maybe a timeout.
+        // Every other attempt goes to the bootstrap list, which has up to five entries. Each takes a backoff, and maybe a timeout.
         (
             &[BrokersRetire, BrokersMove, ClusterReplaced, DeadBootstrap],
-            (brokers + 4) * if world.has(Blackhole) { MINUTE } else { 10 * SECOND },
+            10 * (10 * SECOND
+                + if world.has(Blackhole) { MAX_CONNECT_TIMEOUT } else { Duration::ZERO }),
         ),
         // Only the age of metadata reveals new partitions.
         (&[TopicGrows, TopicShrinks], 5 * MINUTE),

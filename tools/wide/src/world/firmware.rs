@@ -23,6 +23,9 @@ pub const MEMORIES: [(usize, usize, usize); 6] = [
 /// The room in a request for all but names, secrets and values.
 const REQUEST_OVERHEAD: usize = 250;
 
+/// The room for the client id, the user name, the group id and the member id.
+const SETTINGS_OVERHEAD: usize = 70;
+
 pub struct Firmware {
     pub bootstrap: String,
     /// The password or token.
@@ -61,12 +64,20 @@ impl Firmware {
         let names: usize = topics.iter().map(|topic| topic.name.len()).sum();
         let consumed: usize =
             topics.iter().filter(|topic| topic.is_consumed).map(|topic| topic.max_partitions).sum();
-        let strings = bootstrap.len() + names + if features.has(Token) { 0 } else { secret_len };
+        let settings =
+            SETTINGS_OVERHEAD + bootstrap.len() + if features.has(Token) { 0 } else { secret_len };
         let assignment = if features.has(Group) { 30 * topics.len() + 8 * consumed } else { 0 };
         let request = REQUEST_OVERHEAD + secret_len.max(names + max_value.max(assignment));
         let fits = |index: &usize| {
             let (bytes, _, followed) = MEMORIES[*index];
-            consumed <= followed && strings <= bytes / 8 && request <= bytes / 4 / connections
+            // A stored record may have a quarter of the memory that the requests, the strings and the consumer leave.
+            let records =
+                (bytes * 11 / 16).saturating_sub(settings) / if consumed > 0 { 2 } else { 1 };
+            consumed <= followed
+                && (!features.has(Store) || max_value + 30 <= records / 4)
+                && settings <= bytes / 8 * 3
+                && names <= (bytes / 16).saturating_sub(settings).max(bytes / 32)
+                && request <= bytes / 4 / connections
         };
         Self {
             memory: (smallest..MEMORIES.len()).find(fits).expect("the largest memory fits"),

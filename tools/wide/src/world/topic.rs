@@ -28,6 +28,11 @@ pub enum Obstacle {
 }
 
 impl Topic {
+    /// Returns `true` if the cluster rejects the topic's records until it is mended.
+    pub fn blocks_records(&self) -> bool {
+        matches!(self.obstacle, Some(Obstacle::Missing | Obstacle::Unwritable))
+    }
+
     /// Returns up to eight topics. Those without an obstacle come first.
     pub fn draw_all(seed: u64, features: Features) -> Vec<Self> {
         let count =
