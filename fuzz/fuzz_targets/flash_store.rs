@@ -4,7 +4,7 @@
 #![no_main]
 
 use embassy_futures::block_on;
-use embedded_storage_async::nor_flash::{ErrorType, NorFlash, NorFlashErrorKind, ReadNorFlash};
+use kafka_codec_fuzz::Flash;
 use kafka_edge::{Cause, FlashStore, Store, StoreFault};
 use libfuzzer_sys::fuzz_target;
 use std::ops::ControlFlow;
@@ -60,42 +60,6 @@ fuzz_target!(|input: &[u8]| {
     assert!(is_forged || (value == *b"value") == is_saved && is_found == is_pushed);
 });
 
-fn open(bytes: &mut [u8]) -> FlashStore<Flash<'_>, 128> {
+fn open(bytes: &mut [u8]) -> FlashStore<Flash<'_, PAGE>, 128> {
     FlashStore::new(Flash(bytes), 0..SIZE as u32)
-}
-
-struct Flash<'f>(&'f mut [u8]);
-
-impl ErrorType for Flash<'_> {
-    type Error = NorFlashErrorKind;
-}
-
-impl ReadNorFlash for Flash<'_> {
-    const READ_SIZE: usize = 1;
-
-    async fn read(&mut self, at: u32, bytes: &mut [u8]) -> Result<(), Self::Error> {
-        bytes.copy_from_slice(&self.0[at as usize..][..bytes.len()]);
-        Ok(())
-    }
-
-    fn capacity(&self) -> usize {
-        SIZE
-    }
-}
-
-impl NorFlash for Flash<'_> {
-    const WRITE_SIZE: usize = 2;
-    const ERASE_SIZE: usize = PAGE;
-
-    async fn erase(&mut self, from: u32, to: u32) -> Result<(), Self::Error> {
-        self.0[from as usize..to as usize].fill(0xff);
-        Ok(())
-    }
-
-    async fn write(&mut self, at: u32, bytes: &[u8]) -> Result<(), Self::Error> {
-        let place = &mut self.0[at as usize..][..bytes.len()];
-        assert!(place.iter().all(|byte| *byte == 0xff), "{at:#x} is written twice");
-        place.copy_from_slice(bytes);
-        Ok(())
-    }
 }

@@ -1,18 +1,23 @@
-//! Shared parts of the fuzz targets: selecting a message, its typed codec, and its events.
+//! Shared parts of the fuzz targets: selecting a message, its typed codec and its events, corrupt responses, and flash.
 //!
 //! For most targets, the first byte of an input selects a message of the registry, and the second
 //! byte one of its versions. The rest depends on the target.
 //! `cargo run -p kafka-codec-verify --example seeds` writes the first inputs to `fuzz/corpus`.
 
+mod corrupt;
 mod edit;
+mod flash;
 mod log;
 mod records;
 mod typed;
+mod wire;
 
 pub use edit::{chunk, edit};
+pub use flash::Flash;
 pub use log::{Log, events};
 pub use records::{Owned, in_pieces, owned, take};
 pub use typed::{Typed, typed};
+pub use wire::{Adversary, Wire};
 
 use kafka_codec::api::MESSAGES;
 use kafka_codec::schema::MessageSchema;
