@@ -186,7 +186,9 @@ impl<'d> Member<'d> {
     }
 
     /// Gives up the membership, since the cluster was replaced.
-    pub(crate) fn forget_cluster(&mut self, cx: &mut Context<'_>) {
+    pub(crate) fn forget_cluster(&mut self, cx: &mut Context<'_>, consumer: &mut Consumer<'_>) {
+        self.abort_sync(consumer);
+
         (self.coordinator, self.protocol) = (None, Protocol::Consumer);
         self.handle_left(cx);
     }
@@ -211,6 +213,14 @@ impl<'d> Member<'d> {
     /// Lets a join that is under way begin again.
     fn abort_join(&mut self) {
         if matches!(self.stage, Stage::Joining | Stage::Syncing { .. }) {
+            self.stage = Stage::Unjoined;
+        }
+    }
+
+    /// Returns the scratch memory, if the member holds it between JoinGroup and SyncGroup.
+    fn abort_sync(&mut self, consumer: &mut Consumer<'_>) {
+        if matches!(self.stage, Stage::Syncing { .. }) {
+            consumer.release_scratch();
             self.stage = Stage::Unjoined;
         }
     }

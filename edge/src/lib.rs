@@ -20,7 +20,7 @@
 //! | `scram` | the logins `Login::scram_sha256` and `Login::scram_sha512` |
 //! | `embassy-net` | `EmbassyTcp`, the connector for that network stack |
 //! | `tls` | `Tls`, for devices |
-//! | `defmt` | `defmt::Format` for reports and errors |
+//! | `defmt` | Log messages through `defmt`, and `defmt::Format` for reports and errors |
 //! | `std` | `host::Client`, `FileStore`, and all codecs and logins |
 //! | `rustls` | `host::Tls`, for hosts |
 //! | `libzstd` | `Compression::LIBZSTD` and `Options::decompress_with_libzstd`, for hosts with a C compiler |

@@ -19,9 +19,6 @@ const MAX_SETUP_SLACK: u32 = 105_000;
 /// The most that it adds to the request timeout.
 const MAX_REQUEST_SLACK: u32 = 585_000;
 
-/// The shortest silence after which a NAT may have dropped a connection.
-const MIN_NAT_TIMEOUT: u32 = 10_000;
-
 /// The times that the program has set, in milliseconds. 0 stands for the default.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct TimingSettings {
@@ -149,13 +146,9 @@ impl Timing {
         *slack = (2 * *slack + REQUEST_TIMEOUT).min(limit);
     }
 
-    /// Notes that a connection has failed right after it was `idle`. Returns `true` if that can be the reason.
-    pub(crate) fn observe_loss_after(&mut self, idle: Time) -> bool {
-        let is_reason = bounded(idle) >= MIN_NAT_TIMEOUT;
-        if is_reason {
-            self.max_idle = self.max_idle.min(bounded(idle) / 2);
-        }
-        is_reason
+    /// Notes that a request has timed out on a connection that was `idle` before, as it does once a NAT has dropped it.
+    pub(crate) fn observe_silence_after(&mut self, idle: Time) {
+        self.max_idle = self.max_idle.min(bounded(idle) / 2);
     }
 
     /// Notes that an idle connection was closed. The next one stays a little longer, in case that an earlier loss was chance.

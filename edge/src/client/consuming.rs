@@ -1,6 +1,6 @@
 //! Connects the consumer to the other parts. A program contains it only if it subscribes to a topic.
 
-use crate::base::ids::{NodeId, TopicId};
+use crate::base::ids::TopicId;
 use crate::base::time::{NEVER, Time};
 use crate::base::wakers::Interest;
 use crate::client::route::Route;
@@ -122,20 +122,22 @@ fn poll_request(
     if client.awaits_store(Some(node), Batches::All) && !route.owes_fetch(&client.cx) {
         return None;
     }
-    let max_wait = max_wait(client, node, leave_at.min(schedule.priority_at()));
+    let max_wait = max_wait(client, route, leave_at.min(schedule.priority_at()));
     let request = client.consumer.poll_request(&mut client.cx, route.id(), node, max_wait, out)?;
     out.allow_hold(max_wait.complete);
     Some(request)
 }
 
-/// Returns the time for which a Fetch request may block the connection to a broker, which has to be free at `needed_at`.
-fn max_wait(client: &Client<'_>, node: NodeId, needed_at: Time) -> MaxWait {
+/// Returns the time for which a Fetch request may block a connection that has to be free at `needed_at`.
+fn max_wait(client: &Client<'_>, route: &Route, needed_at: Time) -> MaxWait {
     let Client { cx, producer, consumer, .. } = client;
     let produce_at = if client.has_store_work() && !producer.is_idle() {
         cx.now() + RELOAD_WAIT
     } else {
         producer
-            .next_request_at(Some(node), Batches::All)
+            .next_request_at(route.node(), Batches::All)
+            // A batch that is due goes before a Fetch request that is not owed, unless it waits for something else.
+            .filter(|time| *time > cx.now() || route.owes_fetch(cx))
             .filter(|_| !client.is_store_failing())
             .unwrap_or(NEVER)
     };

@@ -42,7 +42,7 @@ static HOOKS: Hooks<GroupRequest> = Hooks {
         let Client { cx, consumer, member, .. } = client;
         member.poll_request(cx, consumer, route.id(), route.node(), out)
     },
-    forget_cluster: |client| client.member.forget_cluster(&mut client.cx),
+    forget_cluster: |client| client.member.forget_cluster(&mut client.cx, &mut client.consumer),
     handle_response: |client, route, request, response| {
         let Client { cx, consumer, member, .. } = client;
         let found = member.handle_response(cx, consumer, request, response, &mut route.advertised);

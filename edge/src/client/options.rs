@@ -159,7 +159,7 @@ impl<'o> Options<'o> {
     }
 
     /// Sets `connections.max.idle.ms`, the time after which an idle connection is closed. It should be below the timeouts of NATs
-    /// and load balancers. Defaults to 230 seconds. If an idle connection turns out to be dead, the default becomes half of its idle time.
+    /// and load balancers. Defaults to 230 seconds. If a request times out after a long pause, the default becomes half of that pause.
     #[doc(alias("connections.max.idle.ms"))]
     pub const fn connections_max_idle(mut self, time: Duration) -> Self {
         self.timing.max_idle = positive_millis(time);
@@ -177,7 +177,8 @@ impl<'o> Options<'o> {
     /// Sets `session.timeout.ms`, the time after which the group gives the partitions of a silent member to others. Defaults to
     /// 45 seconds, or to eight times what a connection takes to set up if that is longer.
     ///
-    /// With any other time than 45 seconds, the client prefers the classic protocol, since only that lets a member choose.
+    /// With any other time than 45 seconds, the client prefers the classic protocol, since only that lets a member choose. The
+    /// client asks for at most 30 minutes, and for 5 once the coordinator has refused its time.
     #[doc(alias("session.timeout.ms"))]
     pub const fn session_timeout(mut self, time: Duration) -> Self {
         self.timing.session_timeout = positive_millis(time);

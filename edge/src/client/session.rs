@@ -25,6 +25,9 @@ const STORE_POLL: Time = 1_000;
 /// The time between those checks before the first batch of a turn. Other brokers wait meanwhile.
 const STORE_WAIT: u32 = 10;
 
+/// The shortest idle time after which a NAT or a broker may have dropped a connection.
+const MIN_NAT_TIMEOUT: Time = 10_000;
+
 /// The backoff after a failed authentication. Jitter takes up to half of it away.
 const AUTHENTICATION_BACKOFF: u32 = 120_000;
 
@@ -221,7 +224,8 @@ impl Session {
         }
         let wake_at = match schedule.is_due_here() {
             true if client.has_store_work() || client.is_store_failing() => now + STORE_POLL,
-            true => now + 1,
+            // The request waits for something else, such as a response on another connection.
+            true => now + (self.connection.idle_time(now) / 2).clamp(1, STORE_POLL),
             false => schedule.wake_at(),
         };
         Action::Wait(until(client, close_at.min(wake_at)))
@@ -324,9 +328,12 @@ impl Session {
         failure: Option<Cause>,
     ) {
         client.cx.clock.advance(now);
-        let failure = failure.map(|cause| {
-            if self.route.is_obsolete(&client.cx) { Cause::ClusterReplaced } else { cause }
-        });
+        let failure = match self.route.cluster.filter(|_| self.route.is_obsolete(&client.cx)) {
+            // Its broker has named no cluster id, as in a response with an error.
+            Some(id) if id.is_empty() => None,
+            Some(_) => failure.and(Some(Cause::ClusterReplaced)),
+            None => failure,
+        };
         self.close(client, self.failure().or(failure));
     }
 
@@ -356,9 +363,11 @@ impl Session {
         idle: Time,
     ) -> Time {
         let is_set_up = self.route.is_set_up();
-        let has_expired = is_set_up && client.cx.timing.observe_loss_after(idle);
-        if cause == Cause::TimedOut && !has_expired {
-            client.cx.timing.observe_timeout(is_set_up);
+        let has_expired = is_set_up && idle >= MIN_NAT_TIMEOUT;
+        match cause {
+            Cause::TimedOut if has_expired => client.cx.timing.observe_silence_after(idle),
+            Cause::TimedOut => client.cx.timing.observe_timeout(is_set_up),
+            _ => {}
         }
         // Brokers close idle connections, which holds nothing up.
         if is_set_up && matches!(scope, Scope::Connection(_, None)) && has_expired {

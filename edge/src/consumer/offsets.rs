@@ -1,7 +1,7 @@
 //! Tracks which offsets have to be committed, and which ones the store or the group has.
 
 use crate::base::ids::{TopicId, ValueKey};
-use crate::base::random::longest_backoff;
+
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::consumer::partition::{AssignedPartition, AssignmentId, FetchState, Lineage, Offset};
@@ -170,7 +170,7 @@ impl Consumer<'_> {
             partition.commit_failures = partition.commit_failures.saturating_add(1);
             // Without jitter, the partitions of a request stay together.
             partition.next_commit_at =
-                cx.now() + Time::from(longest_backoff(partition.commit_failures));
+                cx.now() + Time::from(cx.timing.backoff(partition.commit_failures));
             return cx.raise(Scope::Commit(topic, index), Cause::Refused(error));
         }
         (partition.committed, partition.wants_commit) = (offset, false);

@@ -33,8 +33,8 @@ use kafka_codec::{Array, Chunk, ErrorCode, EventKind, Message, Mode, Pinned, com
 /// The number of heartbeats in a session timeout.
 const HEARTBEATS: u32 = 9;
 
-/// The time for which the leader waits for the metadata of topics that only others subscribe to.
-const METADATA_TIMEOUT: Time = 5_000;
+/// The number of turns for which the leader waits for the metadata of topics that only others subscribe to.
+const METADATA_TURNS: Time = 5;
 
 /// The time after which a member checks again whether memory or metadata has arrived.
 const RECHECK: Time = 100;
@@ -238,7 +238,8 @@ impl Member<'_> {
         members_len: usize,
     ) {
         self.epoch = generation;
-        self.stage = Stage::Syncing { members_len, deadline: cx.now() + METADATA_TIMEOUT };
+        let deadline = cx.now() + METADATA_TURNS * cx.timing.turn();
+        self.stage = Stage::Syncing { members_len, deadline };
         self.assignor.clear();
         cx.resolve(Scope::GroupLeader);
         let Some(stashed) = consumer.scratch().get(..members_len) else {

@@ -112,6 +112,8 @@ impl Member<'_> {
                 return None;
             }
             if self.wants_to_leave && !self.id.is_empty() {
+                self.abort_sync(consumer);
+
                 self.stage = Stage::Leaving;
             }
         }

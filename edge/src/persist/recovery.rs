@@ -37,9 +37,6 @@ const SCAN_BYTES: i32 = 64 * 1024;
 /// The time between two checks of the high watermark.
 const REPLICATION_POLL: Time = 50;
 
-/// The time after which recovery begins again if a request was refused.
-const RETRY_BACKOFF: Time = 100;
-
 /// The number of records in a log from which only the last batch is confirmed, if the leader knows its time.
 const MAX_CONFIRMING_SCAN: i64 = 10_000;
 
@@ -212,7 +209,7 @@ impl Recovery {
                 self.partition = None;
                 cx.topics.invalidate(partition.topic());
                 cx.raise(partition.scope(), Cause::Refused(error));
-                producer.postpone(id, cx.now() + RETRY_BACKOFF);
+                producer.back_off(cx, id);
             }
             Response::Lost => {}
         }

@@ -8,7 +8,7 @@ use crate::producer::partitioner::Choice;
 use crate::producer::record::{PartitionId, Place, Record, SendError, Target, Ticket};
 use crate::producer::topic::{Freshness, ProducedTopic};
 use crate::producer::{Mode, Producer};
-use crate::status::cause::Cause;
+use crate::status::cause::{Cause, StoreFault};
 use crate::status::problems::Scope;
 use kafka_codec::record;
 
@@ -37,7 +37,7 @@ impl Producer<'_> {
             (Target::of(record.partition, record.key), *record);
         let record = record::Record { key, value, headers: headers.into(), ..Default::default() };
         let len = record.packed_len();
-        self.admit(topic, len)?;
+        self.admit(cx, topic, len)?;
         let topic = self.add_topic(cx, topic)?;
         self.check_share(cx, topic)?;
         if self.mode != Mode::Volatile && self.buffer.is_above(4, Entry::SIZE + len) {
@@ -101,7 +101,7 @@ impl Producer<'_> {
     }
 
     /// Checks that a record of `len` bytes can be buffered, stored and sent.
-    fn admit(&self, topic: &str, len: usize) -> Result<(), SendError> {
+    fn admit(&self, cx: &mut Context<'_>, topic: &str, len: usize) -> Result<(), SendError> {
         // With a store, new records use half of the buffer, and none is larger than a quarter. So a loaded record finds
         // room even between gaps. Without that, the store would stay full.
         let longest = match self.mode {
@@ -110,6 +110,8 @@ impl Producer<'_> {
         };
         let limit = longest.min(self.room_in_request(topic.as_bytes()));
         if !self.can_store_name(topic.as_bytes()) {
+            cx.raise(Scope::Send, Cause::Store(StoreFault::BufferTooSmall));
+
             return Err(SendError::Topics);
         }
         if len > limit {

@@ -70,7 +70,7 @@ pub enum SendError {
     /// The client cannot take records for this topic. Its [status](crate::Kafka::problems) says why:
     ///
     /// - Kafka does not allow the name.
-    /// - The client's memory has no slot for another topic, or no room for its name.
+    /// - The client's memory has no slot for another topic, or it or the store has no room for its name.
     /// - The topic has been missing or forbidden for ten retries, the records of such topics take half of the memory or the store,
     ///   and the program also sends to other topics, which need the rest.
     Topics,

@@ -101,11 +101,7 @@ impl Producer<'_> {
     /// Returns the time of the next request for a broker, if there are records to send to it.
     pub(crate) fn next_request_at(&self, node: Option<NodeId>, batches: Batches) -> Option<Time> {
         let partitions = self.partitions.values().filter(|known| {
-            known.leader == node
-                && known.queue.has_unsent()
-                && batches.include(known)
-                // Its former leader has yet to respond, on another connection.
-                && !known.is_draining()
+            known.leader == node && known.queue.has_unsent() && batches.include(known)
         });
         partitions.map(|known| self.batch_due_at(known)).min()
     }
@@ -202,8 +198,7 @@ impl Producer<'_> {
         if end == first {
             // The record was accepted or stored when the buffer was larger. It waits, and other partitions go on.
             cx.raise(partition.scope(), Cause::Limit(Limit::RequestBuffer));
-            partition.failures = partition.failures.saturating_add(1);
-            partition.schedule_retry(cx.retry_at(partition.failures));
+            self.back_off(cx, id);
             return None;
         }
         partition.in_flight += 1;

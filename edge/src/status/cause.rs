@@ -68,7 +68,7 @@ pub enum StoreFault {
     /// The range of flash holds only a part of a store: it was shifted or shrunk, or has other page or word sizes. It is left
     /// untouched.
     RegionChanged,
-    /// The buffer of the store is too short for a value, or for an entry of an earlier firmware.
+    /// The buffer of the store is too short for a value, for the name of a topic, or for an entry of an earlier firmware.
     BufferTooSmall,
     /// The store has no room for the state of the client's topics and partitions.
     NoRoomForValues,

@@ -74,6 +74,14 @@ impl Producer<'_> {
         }
     }
 
+    /// Counts a failure of a partition, and holds its next request back accordingly.
+    pub(crate) fn back_off(&mut self, cx: &mut Context<'_>, id: PartitionId) {
+        if let Some(partition) = self.partitions.get_mut(id) {
+            partition.failures = partition.failures.saturating_add(1);
+            partition.schedule_retry(cx.retry_at(partition.failures));
+        }
+    }
+
     /// Takes the result of a recovery. The store's task acts on it.
     pub(crate) fn handle_verdict(
         &mut self,
