@@ -17,8 +17,12 @@ use std::time::Duration;
 
 /// Starts a cluster, and returns the address of its first broker.
 fn start_cluster(brokers: u16) -> String {
+    start_cluster_with(brokers, 6)
+}
+
+fn start_cluster_with(brokers: u16, partitions: i32) -> String {
     let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-    let settings = Settings { brokers, port: address.port(), partitions: 6, ..Settings::default() };
+    let settings = Settings { brokers, port: address.port(), partitions, ..Settings::default() };
     thread::spawn(|| serve(settings).unwrap());
     while TcpStream::connect(address).is_err() {
         thread::yield_now();
@@ -165,4 +169,20 @@ fn a_store_can_be_opened_again_right_after_its_client_was_dropped() {
         let store = FileStore::open(directory.path().join("store")).unwrap();
         assert_eq!(Client::with_store(Config::new(&address), store).resumed().taken, 0);
     }
+}
+
+#[test]
+fn all_partitions_of_six_brokers_are_written_and_read() {
+    let kafka = Client::new(&start_cluster_with(6, 12));
+    for partition in 0..12 {
+        let record = Record { partition: Some(partition), ..Record::new(b"20.5") };
+        kafka.send("readings", record).unwrap();
+    }
+    let mut readings = kafka.follow("readings", Start::Oldest);
+    let mut partitions = [0; 12].map(|_| match readings.read_timeout(Duration::from_secs(30)) {
+        Some(Next::Record(record)) => record.partition,
+        other => panic!("{other:?}"),
+    });
+    partitions.sort();
+    assert!(partitions.into_iter().eq(0..12), "{partitions:?}");
 }

@@ -106,7 +106,7 @@ fn a_login_can_be_corrected() {
 
 #[test]
 fn a_login_that_does_not_fit_is_reported() {
-    let long = "secret".repeat(30);
+    let long = "secret".repeat(300);
     assert_eq!(send(&cluster(), Login::plain("sensor-7", &long)), Some(Trouble::Memory));
 }
 

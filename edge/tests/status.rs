@@ -170,11 +170,11 @@ fn problems_name_their_topics_partitions_and_limits() {
 
 #[test]
 fn problems_name_their_brokers() {
-    let (cluster, mut device) = start(1, Config::new("nowhere:1,localhost"));
+    let (cluster, mut device) = start(1, Config::new("nowhere:1,localhost:port"));
     device.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
     work(&cluster, &mut device, SECOND);
     let expected = [
-        "connection, address localhost: the address is not a host and a port, such as kafka-1:9092",
+        "connection, address localhost:port: the address is not a host of up to 253 bytes and a port, such as kafka-1:9092",
         "connection, address nowhere:1: no connection (NotConnected)",
     ];
     assert_eq!(problems(&device), expected);
@@ -189,6 +189,8 @@ fn problems_name_their_brokers() {
         "1 taken, 0 delivered; connection, broker 1, address localhost:9092, API key 0: timed out";
     assert_eq!(status.to_string(), expected);
     assert!(poll_once(device.kafka.status_changed(&status)).is_pending());
+    // The third timeout takes a minute.
+    work(&cluster, &mut device, 60 * SECOND);
     assert_eq!(deliver(&cluster, &mut device), None);
     assert!(poll_once(device.kafka.status_changed(&status)).is_ready());
 }
@@ -231,7 +233,8 @@ fn heartbeats_do_not_hide_requests_that_always_time_out() {
         work(&cluster, &mut device, 50 * SECOND);
         let problem = device.kafka.status().problem.map(|problem| (problem.api(), problem.cause()));
         assert_eq!(problem, Some((Some(api), Cause::TimedOut)));
-        work(&cluster, &mut device, 50 * SECOND);
+        // The timeout doubles each time.
+        work(&cluster, &mut device, 500 * SECOND);
         assert_eq!(device.kafka.status().problem, None);
     }
 }

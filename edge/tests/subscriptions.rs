@@ -150,21 +150,27 @@ fn missed_records_are_reported_to_their_subscription() {
 }
 
 #[test]
-fn a_task_is_woken_once_the_records_of_another_subscription_are_out_of_its_way() {
+fn a_task_is_woken_although_another_subscription_has_unread_records() {
     let cluster = cluster(Release::V4_4);
     send(&cluster, "updates", &"x".repeat(500));
     let mut program = Program::new(&cluster, CONFIG, Disk::default());
     program.next_update().unwrap();
     let (woken, mut buffer) = (Arc::new(Woken::default()), [0; 100]);
-    let task = pin!(program.commands.next(&mut buffer));
-    assert!(task.poll(&mut Context::from_waker(&woken.clone().into())).is_pending());
-    assert_eq!(next(&mut program.updates), None);
-    assert!(woken.take());
+    let mut commands = program.device.kafka.follow("commands", Start::Oldest);
+    let mut task = pin!(commands.next(&mut buffer));
+    let waker = woken.clone().into();
+    assert!(task.as_mut().poll(&mut Context::from_waker(&waker)).is_pending());
+    send(&cluster, "commands", "open");
+    let is_ready = |_: &mut Program| {
+        (woken.take() && task.as_mut().poll(&mut Context::from_waker(&waker)).is_ready())
+            .then_some(())
+    };
+    program.within(10 * SECOND, is_ready).unwrap();
 }
 
 /// The program neither reads the rest of the record, nor polls its topic again.
 #[test]
-fn an_abandoned_long_record_does_not_outlive_its_partition() {
+fn an_abandoned_long_record_of_a_revoked_partition_holds_nothing_up() {
     for release in [Release::V4_4, Release::V3_9] {
         let cluster = cluster(release);
         send(&cluster, "updates", &"x".repeat(500));
@@ -177,7 +183,11 @@ fn an_abandoned_long_record_does_not_outlive_its_partition() {
         ["open", "close"].iter().for_each(|value| send(&cluster, "commands", value));
         program.device.kafka.follow("commands", Start::Oldest);
         assert_eq!(program.next_command().unwrap(), "open");
-        assert_eq!(program.updates.try_rest(&mut [0; 100]), Some(0));
+        // What has arrived of it can still be read.
+        let mut chunk = [0; 100];
+        while let len @ 1.. = program.updates.try_rest(&mut chunk).unwrap() {
+            assert!(chunk[..len].iter().all(|byte| *byte == b'x'));
+        }
         assert_eq!(program.next_command().unwrap(), "close");
     }
 }

@@ -66,7 +66,7 @@ fn errors_say_what_to_do() {
     let expected = [
         "the record is larger than 700 bytes: give the client more memory",
         "no room until the cluster has stored other records",
-        "no place for another topic: give the client more memory",
+        "the topic is invalid, missing or forbidden, or there is no place for it: see the status",
     ];
     assert_eq!(texts, expected);
 }

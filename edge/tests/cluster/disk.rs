@@ -20,6 +20,9 @@ pub(crate) struct Disk {
     forgotten: usize,
     /// The number of entries for which there is room.
     pub(crate) room: usize,
+    /// The size of the longest entry that it admits.
+    pub(crate) longest: usize,
+
     pub(crate) values: BTreeMap<u8, Vec<u8>>,
 }
 
@@ -37,6 +40,7 @@ impl Default for Disk {
             synced: 0,
             forgotten: 0,
             room: 100,
+            longest: LONGEST,
             values: BTreeMap::new(),
         }
     }
@@ -70,7 +74,7 @@ impl Store for Disk {
     type Error = PowerLost;
 
     fn longest(&self) -> usize {
-        LONGEST
+        self.longest
     }
 
     async fn push(

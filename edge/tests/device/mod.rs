@@ -98,6 +98,7 @@ impl<'d> Device<'d> {
                 self.traffic.request.clear();
                 self.traffic.note(now - self.uptime, &format!("opens {host}:{port}"));
                 // The cluster has a second name, which its brokers do not use themselves.
+                let host = if host.contains(':') { &format!("[{host}]") } else { host };
                 let address = format!("{host}:{port}").replace("kafka.local", "localhost");
                 self.stream = self.is_online.then(|| self.cluster.connect(&address).ok()).flatten();
                 return self.steps.connected(now, self.stream.is_some());

@@ -158,7 +158,8 @@ fn a_name_that_is_too_long_for_the_store_stops_no_other_topic() {
     let (cluster, mut store, mut memory) =
         (Cluster::default(), Disk::default(), Memory::<16_384>::new());
     let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
-    let (kafka, long, record) = (device.kafka, "x".repeat(690), Record::new(b"20.5"));
+    store.longest = 256;
+    let (kafka, long, record) = (device.kafka, "x".repeat(249), Record::new(b"20.5"));
     let tickets = [&long, "readings"].map(|topic| kafka.try_send(topic, record).unwrap());
     work(&mut device, &mut store, 100);
     assert_eq!(
@@ -166,4 +167,5 @@ fn a_name_that_is_too_long_for_the_store_stops_no_other_topic() {
         [Fate::Refused(Reason::TooLarge), Fate::Delivered]
     );
     assert_eq!(kafka.try_send(&long, record), Err(SendError::Topics));
+    assert_eq!(kafka.status().problem.unwrap().cause(), Cause::Store(StoreFault::BufferTooSmall));
 }

@@ -1,0 +1,98 @@
+//! Topics that are not polled, recreated or truncated.
+
+use crate::*;
+use kafka_edge::Start;
+
+const MISSED: &str = "Missed { records: 0 }";
+
+#[test]
+fn a_topic_that_is_not_polled_holds_no_other_up() {
+    for options in [OPTIONS, OPTIONS.group_id("heaters")] {
+        let cluster = cluster(1);
+        ["commands", "updates"].iter().for_each(|topic| cluster.create_topic(topic, 1));
+        // They fill the fetch buffer many times.
+        let values: Vec<_> = (0..200).map(|number| format!("{number:050}")).collect();
+        append(&cluster, "updates", &values.join(" "));
+        let mut rig = Rig::new(&cluster, options);
+        let mut updates = rig.device.kafka.follow("updates", Start::Oldest);
+        let mut commands = rig.device.kafka.follow("commands", Start::Oldest);
+        for command in ["open", "close", "stop"] {
+            rig.work(MINUTE);
+            append(&cluster, "commands", command);
+            assert_eq!(rig.read(&mut commands, 1, 5 * SECOND), [command]);
+        }
+        assert!(cluster.traffic().bytes_received < 50_000, "{:?}", cluster.traffic());
+        assert_eq!(rig.read(&mut updates, 200, MINUTE), values);
+    }
+}
+
+/// The place from which a consumer knows its position.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Kept {
+    InMemory,
+    InStore,
+    InGroup,
+}
+
+/// Returns what a consumer gets next that has read three records before `change`, and the problems that it reports.
+fn read_across(kept: Kept, count: usize, change: fn(&Cluster)) -> (Vec<String>, Vec<Cause>) {
+    let cluster = cluster(3);
+    cluster.create_topic("commands", 1);
+    append(&cluster, "commands", "a b c");
+    let options = if kept == Kept::InGroup { OPTIONS.group_id("heaters") } else { OPTIONS };
+    let mut rig =
+        Rig::new(&cluster, options).with_store((kept == Kept::InStore).then(Disk::default));
+    let mut commands = rig.device.kafka.follow("commands", Start::Oldest);
+    assert_eq!(rig.read(&mut commands, 3, MINUTE), ["a", "b", "c"]);
+    assert!(rig.within(MINUTE, |_| commands.try_done()));
+    if kept != Kept::InMemory {
+        assert!(rig.within(MINUTE, |rig| rig.device.kafka.try_leave()));
+        rig = Rig::new(&cluster, options).with_store(rig.disk.take());
+        commands = rig.device.kafka.follow("commands", Start::Oldest);
+    }
+    change(&cluster);
+    let mut values = rig.read(&mut commands, 1, 2 * MINUTE);
+    let causes = rig.causes();
+    values.extend(rig.read(&mut commands, count - 1, MINUTE));
+    (values, causes)
+}
+
+#[test]
+fn a_recreated_topic_is_reported_and_read_from_its_start() {
+    let recreate = |cluster: &Cluster| {
+        cluster.delete_topic("commands");
+        cluster.create_topic("commands", 1);
+        append(cluster, "commands", "1 2 3 4");
+    };
+    for kept in [Kept::InMemory, Kept::InStore] {
+        let (values, causes) = read_across(kept, 5, recreate);
+        assert_eq!(values, [MISSED, "1", "2", "3", "4"], "{kept:?}");
+        assert!(causes.contains(&Cause::TopicRecreated), "{kept:?}: {causes:?}");
+    }
+    // The coordinator deletes the offsets along with the topic.
+    assert_eq!(read_across(Kept::InGroup, 4, recreate).0, ["1", "2", "3", "4"]);
+}
+
+#[test]
+fn a_truncated_log_is_reported_and_read_from_where_it_diverges() {
+    for kept in [Kept::InMemory, Kept::InStore, Kept::InGroup] {
+        let (values, causes) = read_across(kept, 4, |cluster| {
+            cluster.elect_unclean("commands", 0, 1);
+            append(cluster, "commands", "2 3 4");
+        });
+        assert_eq!(values, [MISSED, "2", "3", "4"], "{kept:?}");
+        assert!(causes.contains(&Cause::LogTruncated), "{kept:?}: {causes:?}");
+    }
+}
+
+#[test]
+fn an_election_that_loses_no_record_is_not_reported() {
+    for kept in [Kept::InMemory, Kept::InStore, Kept::InGroup] {
+        let (values, causes) = read_across(kept, 1, |cluster| {
+            cluster.elect_unclean("commands", 0, 3);
+            append(cluster, "commands", "d");
+        });
+        assert_eq!(values, ["d"], "{kept:?}");
+        assert!(!causes.contains(&Cause::LogTruncated), "{kept:?}");
+    }
+}

@@ -1,0 +1,152 @@
+//! Refused records, and topics that grow, vanish or are forbidden.
+
+use crate::*;
+use kafka_codec::{ApiKey, ErrorCode};
+use kafka_edge::{Fate, Outcome, Promise, Reason, SendError};
+use kafka_sim::{Effect, Fault, Link};
+
+/// Sends `count` records, waiting for room, of which every `period`th is too large for the topic. Returns their outcomes.
+fn send_oversized(count: usize, period: usize, disk: Option<Disk>) -> Vec<(Fate, Outcome)> {
+    let cluster = cluster(1);
+    cluster.create_topic("readings", 1);
+    cluster.configure_topic("readings", "max.message.bytes", "200");
+    let mut rig = Rig::new(&cluster, OPTIONS).with_store(disk);
+    let (kafka, mut tickets) = (rig.device.kafka, Vec::new());
+    rig.within(MINUTE, |_| {
+        while tickets.len() < count {
+            let len = if tickets.len() % period == 0 { 250 } else { 4 };
+            let Ok(ticket) = kafka.try_send("readings", Record::new(&[b'x'; 250][..len])) else {
+                return false;
+            };
+            assert!(!tickets.contains(&ticket));
+            tickets.push(ticket);
+        }
+        true
+    });
+    rig.flush(MINUTE);
+    let refused = count.div_ceil(period);
+    assert_eq!(kafka.status().refused, refused as u64);
+    assert_eq!(cluster.end_offset("readings", 0), (count - refused) as i64);
+    let outcome = |ticket| (kafka.try_fate(ticket).unwrap(), kafka.try_outcome(ticket).unwrap());
+    tickets.into_iter().map(outcome).collect()
+}
+
+#[test]
+fn each_of_twenty_oversized_records_is_called_refused() {
+    let refused = (Fate::Refused(Reason::TooLarge), Outcome::Refused(Reason::TooLarge));
+    for disk in [None, Some(Disk::default())] {
+        assert_eq!(send_oversized(20, 1, disk), [refused; 20]);
+    }
+}
+
+#[test]
+fn more_refusals_than_a_device_remembers_never_make_one_delivered() {
+    for disk in [None, Some(Disk::default())] {
+        let outcomes = send_oversized(60, 2, disk);
+        for (number, (fate, outcome)) in outcomes.iter().enumerate() {
+            let truth = [Outcome::Refused(Reason::TooLarge), Outcome::Delivered][number % 2];
+            assert!([truth, Outcome::Unknown].contains(outcome), "{number}: {outcome:?}");
+            assert_eq!(*fate == Fate::Delivered, *outcome == Outcome::Delivered, "{number}");
+        }
+        assert!(outcomes.iter().any(|(_, outcome)| *outcome == Outcome::Unknown));
+        assert_eq!(outcomes[59].1, Outcome::Delivered);
+    }
+}
+
+#[test]
+fn keys_follow_a_topic_that_grows_without_waking_an_idle_device() {
+    for disk in [None, Some(Disk::default())] {
+        let cluster = cluster(3);
+        cluster.create_topic("readings", 2);
+        let mut rig = Rig::new(&cluster, OPTIONS).with_store(disk);
+        for partitions in [2, 6] {
+            let keys: Vec<_> = (0..12).map(|number| format!("{number}-of-{partitions}")).collect();
+            for key in keys.iter().map(String::as_bytes) {
+                let record = Record { key: Some(key), ..Record::new(key) };
+                rig.device.kafka.try_send("readings", record).unwrap();
+            }
+            rig.flush(MINUTE);
+            for key in keys.into_iter().map(String::into_bytes) {
+                let java = (murmur2::murmur2(&key, 0x9747_b28c) as i32 & i32::MAX) % partitions;
+                assert!(cluster.values("readings", java).contains(&key));
+            }
+            cluster.add_partitions("readings", 4);
+            let requests = cluster.traffic().requests;
+            rig.work(60 * MINUTE);
+            assert_eq!(cluster.traffic().requests, requests);
+        }
+    }
+}
+
+#[test]
+fn an_invalid_topic_name_is_refused_at_once() {
+    let cluster = Cluster::default();
+    let mut rig = Rig::new(&cluster, OPTIONS);
+    for name in ["site/1/alarms", "", ".", "..", "küche", &"x".repeat(250)] {
+        assert_eq!(rig.device.kafka.try_send(name, Record::new(b"hot")), Err(SendError::Topics));
+        assert_eq!(rig.causes(), [Cause::InvalidTopicName]);
+    }
+    rig.send("readings", "20.5");
+    rig.flush(SECOND);
+    assert_eq!(rig.device.kafka.status().delivered, 1);
+}
+
+#[test]
+fn a_missing_or_forbidden_topic_stops_no_other() {
+    for (exists, has_store) in [(false, false), (false, true), (true, false), (true, true)] {
+        let cluster = cluster(3);
+        cluster.create_topic("readings", 1);
+        let mut error = ErrorCode::UnknownTopicOrPartition;
+        if exists {
+            cluster.create_topic("alarms", 1);
+            cluster.set_writable("alarms", false);
+            error = ErrorCode::TopicAuthorizationFailed;
+        }
+        let mut rig = Rig::new(&cluster, OPTIONS);
+        // It is full several times over.
+        rig.flash = has_store.then(|| Flash::blank(16).boot());
+        let mut alarms = 0;
+        for _ in 0..2_000 {
+            alarms += i64::from(rig.device.kafka.try_send("alarms", Record::new(b"hot")).is_ok());
+            rig.send("readings", "20.5");
+            rig.work(SECOND);
+        }
+        rig.work(10 * SECOND);
+        assert_eq!(cluster.end_offset("readings", 0), 2_000, "{error}, store: {has_store}");
+        assert_eq!(rig.causes(), [Cause::Refused(error)]);
+
+        // The alarms that were accepted have waited.
+        if !exists {
+            cluster.create_topic("alarms", 1);
+        }
+        cluster.set_writable("alarms", true);
+        rig.flush(MINUTE);
+        assert_eq!(cluster.end_offset("alarms", 0), alarms);
+    }
+}
+
+/// The new topic knows no producer, so it takes the second of two batches in flight although it has refused the first.
+#[test]
+fn the_acknowledgement_of_a_later_batch_does_not_deliver_an_earlier_one() {
+    let cluster = cluster(1);
+    cluster.create_topic("readings", 1);
+    let mut rig = Rig::new(&cluster, OPTIONS.batch_size(1));
+    // Only batches with a timestamp are pipelined.
+    rig.device.steps.set_time(rig.device.uptime, cluster.timestamp());
+    rig.send("readings", "0");
+    rig.flush(SECOND);
+    cluster.delete_topic("readings");
+    cluster.create_topic("readings", 1);
+    append(&cluster, "readings", "other");
+    cluster.plan([Fault::at(ApiKey::PRODUCE, Effect::Refuse(ErrorCode::NotLeaderOrFollower))]);
+    // Both are on their way before the first response.
+    cluster.set_link(Link::default().round_trip(SECOND));
+    for value in ["1", "2"] {
+        rig.send("readings", value);
+        rig.work(SECOND / 10);
+    }
+
+    rig.flush(MINUTE);
+    assert_eq!(log(&cluster, "readings", 0), "other 2 1 2");
+    assert_eq!(rig.device.kafka.status().promise, Promise::AtLeastOnce);
+}
