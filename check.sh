@@ -3,10 +3,11 @@
 #
 #   ./check.sh [PART]...    all parts, or only those named: style package tests verify drift oracle broker
 #                           torture sim device site fuzz docs features small tests-32 big-endian bare-metal
-#                           size budgets api
+#                           size budgets api wide
 #   ./check.sh oldest       builds with the oldest compiler that Cargo.toml allows
 #   ./check.sh coverage     fails if the tests run fewer than 97 % of the core's lines
 #   ./check.sh slow-cluster runs a device against five brokers, with SCRAM and round trips of 400 ms
+#   ./check.sh wide-all     runs the client in 100,000 random worlds, of which `wide` runs 2,000
 #   ./check.sh publish      builds the packages, and compares their API with that of the last release
 #
 # Runs as root on Debian or Ubuntu with rustup, and installs whatever else it needs. All parts together
@@ -21,7 +22,7 @@ export CARGO_TERM_COLOR=never CARGO_INCREMENTAL=0 RUST_BACKTRACE=1
 
 # The parts of the first row share one build of the workspace with all features.
 first=(package tests verify drift oracle broker torture sim device site fuzz)
-second=(style docs features small tests-32 big-endian bare-metal size budgets api)
+second=(style docs features small tests-32 big-endian bare-metal size budgets api wide)
 
 # The crates that are published, as options for cargo.
 packages=(-p kafka-codec -p kafka-codec-cli -p kafka-edge -p kafka-sim)
@@ -64,7 +65,7 @@ nightly_with_source() {
 # Installs what a part needs besides Rust. Called for all parts first, as apt-get cannot run twice at once.
 prepare() { # PART
     case $1 in
-    style)
+    style | wide)
         cargo clippy --version >/dev/null 2>&1 || rustup component add clippy rustfmt
         need shellcheck shellcheck
         ;;
@@ -137,7 +138,7 @@ build_programs() {
 part_style() {
     cargo fmt --all -- --check
     local apart
-    for apart in fuzz images/gateway tools/size tools/benches/clients tools/benches/peers; do
+    for apart in fuzz images/gateway tools/size tools/benches/clients tools/benches/peers tools/wide; do
         cargo fmt --manifest-path "$apart/Cargo.toml" -- --check
     done
     shellcheck "${scripts[@]}"
@@ -288,8 +289,22 @@ part_fuzz() {
     for name in $(cargo +nightly fuzz list); do
         say "fuzz: $name"
         cargo +nightly fuzz run --sanitizer none "$name" -- \
-            -max_total_time="${FUZZ_SECONDS:-5}" -rss_limit_mb=2048 -verbosity=0 -print_funcs=0
+            -max_total_time="${FUZZ_SECONDS:-5}" -timeout=20 -rss_limit_mb=2048 -verbosity=0 -print_funcs=0
     done
+}
+
+# The client in random worlds: truth, progress and cost.
+part_wide() {
+    cargo clippy -q --manifest-path tools/wide/Cargo.toml -- -D warnings
+    run_wide 0..2000
+}
+
+part_wide-all() {
+    run_wide 0..100000 --jobs "$(nproc)"
+}
+
+run_wide() { # ARGUMENT...
+    cargo run -q --release --manifest-path tools/wide/Cargo.toml -- "$@"
 }
 
 part_oracle() {

@@ -8,6 +8,7 @@ use crate::oracle::Work;
 use crate::trace::trace;
 use crate::world::World;
 use crate::world::firmware::MEMORIES;
+use kafka_edge::ErrorCode;
 use kafka_sim::{Cluster, Reason};
 use std::time::Duration;
 
@@ -140,6 +141,16 @@ pub fn check_complaints(world: &World, cluster: &Cluster) -> Verdict {
                 "Gap".into(),
                 world.features.any(&[Feature::TopicRecreated, Feature::UncleanElections]),
             ),
+            // Event Hubs waits 10 seconds longer than the client, which is less than a slow round trip.
+            Reason::LeftOpen => {
+                ("LeftOpen".into(), world.has(Feature::EventHubs) && world.has(Feature::SlowLink))
+            }
+            // Each of up to five batches in doubt asks whether the broker has it.
+            Reason::NoBackoff(_, ErrorCode::OutOfOrderSequenceNumber)
+                if world.destroys_records() =>
+            {
+                continue;
+            }
             reason => (format!("{reason:?}"), false),
         };
         ensure!(is_excused, format!("cost: the cluster complains of {kind}"), "{complaint:?}");

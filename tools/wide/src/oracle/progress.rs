@@ -14,7 +14,7 @@ use std::time::Duration;
 const ROUND_TRIPS: u32 = 10;
 
 /// The time for which the client waits for a silent address, once that has happened often.
-const MAX_CONNECT_TIMEOUT: Duration = Duration::from_secs(135);
+pub const MAX_CONNECT_TIMEOUT: Duration = Duration::from_secs(135);
 
 /// The time by which the client has to complete its work, or at least the next record.
 pub struct Deadline<'w> {
@@ -76,7 +76,10 @@ pub fn patience(world: &World) -> Duration {
         .filter(|(causes, _)| world.features.any(causes))
         .map(|(_, delay)| *delay)
         .sum();
-    MINUTE + recovery + (2 * brokers + 2) * visit(world)
+    // With a store, the client asks about each partition before its first batch.
+    let partitions: usize = world.topics.iter().map(|topic| topic.max_partitions).sum();
+    let checks = if world.has(Store) { 2 * partitions as u32 } else { 0 };
+    MINUTE + recovery + (2 * brokers + 2) * visit(world) + checks * world.link.round_trip
 }
 
 /// Work that is not done, as the kind and the detail of a failure.

@@ -119,6 +119,10 @@ impl Life<'_, '_, '_, '_> {
         if !self.has_obstacle() {
             return Ok(());
         }
+        if self.world.has(Feature::Blackhole) {
+            // An attempt from the last outage can still time out, and replace the cause for its address.
+            self.wait(progress::MAX_CONNECT_TIMEOUT)?;
+        }
         let unnamed = |life: &Self| {
             problems::unnamed_obstacle(life.world, life.site, &life.oracle.ledger, life.kafka)
         };
