@@ -115,8 +115,7 @@ impl<'d> Context<'d> {
     fn address_text(&self, endpoint: Endpoint) -> Option<Name> {
         if let Endpoint::Bootstrap(index) = endpoint {
             let entry = self.brokers.bootstrap(&self.strings).nth(index.into())?;
-            // A malformed entry may be a URL or a connection string with a password.
-            return name(entry).filter(|_| !entry.iter().any(|byte| matches!(byte, b'@' | b'=')));
+            return name(entry).filter(|_| !self.brokers.may_have_secret(&self.strings));
         }
         let (host, port) = self.brokers.address(&self.strings, endpoint)?;
         let (open, close) = if host.contains(&b':') { ("[", "]") } else { ("", "") };

@@ -110,6 +110,14 @@ pub trait Store {
         Ok(usize::MAX)
     }
 
+    /// Returns `true` if the store has only a reserve of room left for entries. By default, it has no reserve.
+    ///
+    /// If a program sends to several topics, the reserve is for those with few waiting records. So a topic that works finds room
+    /// although the cluster rejects the records of others. [`compact_entries`](Self::compact_entries) has to win the reserve back.
+    fn is_nearly_full(&self) -> bool {
+        false
+    }
+
     /// Appends an entry like [`push`](Self::push), with a number for [`read_from`](Self::read_from) and
     /// [`forget_before`](Self::forget_before). Numbers never decrease, and usually rise by 1. An entry from `push` has the
     /// number of the one before it, or 0.
@@ -321,6 +329,10 @@ impl<S: Store> Store for &mut S {
         S::forget_before(self, number, is_needed)
     }
 
+    fn is_nearly_full(&self) -> bool {
+        S::is_nearly_full(self)
+    }
+
     fn compact_entries(
         &mut self,
         is_needed: impl FnMut(&[u8]) -> bool,
@@ -352,6 +364,10 @@ impl<S: Store> Store for &mut S {
 impl<S: Store> StoreCalls for S {
     fn open(&mut self) -> impl Future<Output = Result<StoreInfo, Cause>> {
         self.open_store()
+    }
+
+    fn uses_reserve(&self) -> bool {
+        self.is_nearly_full()
     }
 
     fn max_entry(&self) -> usize {

@@ -40,6 +40,8 @@ fn connects_retries_and_errors_are_logged_without_secrets() {
     }
     assert_eq!(device.kafka.status().delivered, 1);
 
+    (0..100).for_each(|_| _ = device.kafka.try_send("a/b", Record::new(b"20.5")));
+
     let text = RECORDER.0.lock().unwrap().clone();
     for expected in [
         "INFO connecting to localhost:9092",
@@ -49,5 +51,6 @@ fn connects_retries_and_errors_are_logged_without_secrets() {
     ] {
         assert!(text.contains(expected), "{expected:?} is not in:\n{text}");
     }
+    assert_eq!(text.matches("a topic name is not").count(), 1);
     assert!(!text.contains("secret"), "{text}");
 }

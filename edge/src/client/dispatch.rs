@@ -56,7 +56,7 @@ impl Request {
                 return Some(request);
             }
         }
-        let is_overtime = client.cx.now() >= schedule.leave_at(route.turn_ends_at());
+        let is_overtime = route.is_overtime(&client.cx, &schedule);
         let batches = if is_overtime { Batches::FirstOfTurn } else { Batches::All };
         if let Some(node) = route.node()
             && let Some(request) = client.producer.poll_produce(

@@ -16,7 +16,9 @@ static HOOKS: StoreHooks = StoreHooks {
         schedule: |client, schedule| client.producer.schedule_recovery(&client.cx, schedule),
         poll_request: |client, route, out| {
             let node = route.node()?;
-            route.recovery.poll_request(&mut client.cx, &mut client.producer, node, out)
+            let is_overtime = route.is_overtime(&client.cx, &client.schedule(Some(node)));
+            let Client { cx, producer, .. } = client;
+            route.recovery.poll_request(cx, producer, node, is_overtime, out)
         },
         handle_response: |client, route, request, response| {
             route.recovery.handle_response(&mut client.cx, &mut client.producer, request, response);

@@ -115,7 +115,16 @@ impl MetadataRequest {
         match response {
             Response::Field(field) => self.handle_field(client, route, field),
             Response::Complete(_) if self.topic == TopicId::NONE => self.end_lookup(client, route),
-            Response::Complete(error) => self.complete(client, error),
+            Response::Complete(error) => {
+                self.complete(client, error);
+                // Partitions may have moved to this broker. They must be fetched before the next response moves them on.
+                if self.prefers_local_replica
+                    && client.consumer.is_subscribed(self.topic)
+                    && route.is_overtime(&client.cx, &client.schedule(route.node()))
+                {
+                    route.fetched_at = None;
+                }
+            }
             Response::Lost => {}
         }
     }

@@ -90,6 +90,11 @@ impl Route {
         self.turn_ends_at = cx.now() + cx.timing.turn();
     }
 
+    /// Returns `true` if the turn is over, and another broker waits for the connection.
+    pub(super) fn is_overtime(&self, cx: &Context<'_>, schedule: &Schedule) -> bool {
+        cx.now() >= schedule.leave_at(self.turn_ends_at)
+    }
+
     /// Returns `true` once the handshake and the first Metadata request are complete.
     pub(super) fn is_set_up(&self) -> bool {
         self.turn_ends_at != NEVER

@@ -1,21 +1,27 @@
 //! The syntax of `bootstrap.servers`, as Java's clients and librdkafka accept it.
 
 /// The port of an entry that names none.
-const DEFAULT_PORT: u16 = 9092;
+pub(super) const DEFAULT_PORT: u16 = 9092;
 
 /// Returns the entries of a list. Commas and white space separate them.
 pub(crate) fn entries(list: &[u8]) -> impl Iterator<Item = &[u8]> {
+    let list = list.strip_prefix("\u{feff}".as_bytes()).unwrap_or(list);
     list.split(|byte| *byte == b',' || byte.is_ascii_whitespace()).filter(|entry| !entry.is_empty())
 }
 
-/// Returns the host and the port of an entry, unless it is malformed.
-pub(super) fn parse(entry: &[u8]) -> Option<(&[u8], u16)> {
-    let (_, address) = split_scheme(entry);
+/// Returns `true` if a list looks like a URL or a connection string, so that any of its words can be a password.
+pub(super) fn may_have_secret(list: &[u8]) -> bool {
+    list.iter().any(|byte| matches!(byte, b'@' | b'='))
+}
+
+/// Returns the host and the port of an entry, unless it is malformed. Without `default_port`, it has to name one.
+pub(super) fn parse(entry: &[u8], default_port: Option<u16>) -> Option<(&[u8], u16)> {
+    let address = strip_scheme(entry);
     let address = address.strip_suffix(b"/").unwrap_or(address);
     let colon = address.iter().rposition(|byte| matches!(byte, b':' | b']'));
     let (host, port) = match colon.and_then(|colon| address.split_at_checked(colon)) {
         Some((host, [b':', digits @ ..])) => (host, parse_port(digits)?),
-        _ => (address, DEFAULT_PORT),
+        _ => (address, default_port?),
     };
     let (name, is_ipv6) = match host {
         [b'[', name @ .., b']'] => (name, true),
@@ -27,12 +33,16 @@ pub(super) fn parse(entry: &[u8]) -> Option<(&[u8], u16)> {
             || matches!(byte, b'.' | b'-' | b'_')
             || is_ipv6 && matches!(byte, b':' | b'%')
     };
-    name.iter().all(is_legal).then_some((name, port))
+    // A number is no host, but the port in `kafka: 9093`.
+    (name.iter().all(is_legal) && !name.iter().all(u8::is_ascii_digit)).then_some((name, port))
 }
 
 /// Returns `true` if the scheme of an entry asks for TLS, as `SSL://` and `SASL_SSL://` do.
 pub(crate) fn asks_for_tls(entry: &[u8]) -> bool {
-    let (mut scheme, _) = split_scheme(entry);
+    // A missing slash must not lead to plaintext.
+    let colon = entry.windows(2).position(|pair| pair == b":/");
+    let mut scheme = colon.and_then(|colon| entry.get(..colon)).unwrap_or_default();
+
     while let [_, rest @ ..] = scheme {
         let begins_with = |word: &&[u8]| {
             scheme.get(..word.len()).is_some_and(|start| start.eq_ignore_ascii_case(word))
@@ -45,13 +55,10 @@ pub(crate) fn asks_for_tls(entry: &[u8]) -> bool {
     false
 }
 
-/// Returns the scheme, which can be empty or the name of any listener, and the rest.
-fn split_scheme(entry: &[u8]) -> (&[u8], &[u8]) {
+/// Removes the scheme, which can be the name of any listener.
+fn strip_scheme(entry: &[u8]) -> &[u8] {
     let colon = entry.iter().position(|byte| *byte == b':');
-    match colon.and_then(|colon| entry.split_at_checked(colon)) {
-        Some((scheme, [b':', b'/', b'/', rest @ ..])) => (scheme, rest),
-        _ => (&[], entry),
-    }
+    colon.and_then(|colon| entry.get(colon..)?.strip_prefix(b"://")).unwrap_or(entry)
 }
 
 fn parse_port(digits: &[u8]) -> Option<u16> {
@@ -71,7 +78,9 @@ mod tests {
         let expected =
             [("a", 1), ("b.c", 2), ("::1", 3), ("::1", 4), ("d_e", 9092), ("fe80::1%eth0", 9092)];
         assert!(
-            entries(list).map(parse).eq(expected.map(|(host, port)| Some((host.as_bytes(), port))))
+            entries(list)
+                .map(|entry| parse(entry, Some(DEFAULT_PORT)))
+                .eq(expected.map(|(host, port)| Some((host.as_bytes(), port))))
         );
     }
 
@@ -91,7 +100,7 @@ mod tests {
             "me:secret@a:1",
             "a:1/b",
         ] {
-            assert_eq!(parse(entry.as_bytes()), None, "{entry}");
+            assert_eq!(parse(entry.as_bytes(), Some(DEFAULT_PORT)), None, "{entry}");
         }
     }
 

@@ -139,7 +139,9 @@ impl<'d> Brokers<'d> {
     ) -> Option<(&'s [u8], u16)> {
         match endpoint {
             Endpoint::Bootstrap(index) => {
-                bootstrap::parse(self.bootstrap(strings).nth(index.into())?)
+                let default_port =
+                    Some(bootstrap::DEFAULT_PORT).filter(|_| !self.may_have_secret(strings));
+                bootstrap::parse(self.bootstrap(strings).nth(index.into())?, default_port)
             }
             Endpoint::Broker(node) => self.known.get(node).map(|entry| (entry.host, entry.port)),
         }
@@ -148,6 +150,11 @@ impl<'d> Brokers<'d> {
     /// Returns the entries of the bootstrap list, as the program has written them.
     pub(crate) fn bootstrap<'s>(&self, strings: &'s Strings<'_>) -> impl Iterator<Item = &'s [u8]> {
         bootstrap::entries(strings.get(self.bootstrap))
+    }
+
+    /// Returns `true` if a word of the bootstrap list that is no address can be a password.
+    pub(crate) fn may_have_secret(&self, strings: &Strings<'_>) -> bool {
+        bootstrap::may_have_secret(strings.get(self.bootstrap))
     }
 
     pub(crate) fn set_peer(&mut self, connection: ConnectionId, peer: Peer) {

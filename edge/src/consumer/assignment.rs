@@ -53,7 +53,7 @@ impl Consumer<'_> {
         index: i32,
     ) -> Option<&mut AssignedPartition> {
         let position =
-            self.subscriptions.get(topic).map_or(EARLIEST, Subscription::initial_position);
+            self.subscriptions.get(topic).map_or(EARLIEST, |known| known.initial_position(index));
         let Some(partition) = self.partitions.add(topic, index, position) else {
             cx.raise(Scope::Assign(topic), Cause::Limit(Limit::ConsumerPartitions));
             return None;
@@ -120,9 +120,9 @@ impl Consumer<'_> {
             self.drop_records(cx, topic);
             cx.resolve(Scope::Assign(topic));
         }
-        self.subscriptions
-            .values_mut()
-            .for_each(|subscription| subscription.partition_count = None);
+        for subscription in self.subscriptions.values_mut() {
+            (subscription.partition_count, subscription.first_count) = (None, i32::MAX);
+        }
     }
 
     pub(crate) fn set_leader(&mut self, topic: TopicId, index: i32, leader: Option<NodeId>) {
@@ -167,6 +167,9 @@ impl Consumer<'_> {
 
     /// Ends a Metadata response for a topic with `count` partitions. A topic that was recreated can have fewer than before.
     pub(crate) fn handle_metadata(&mut self, cx: &mut Context<'_>, topic: TopicId, count: i32) {
+        if let Some(subscription) = self.subscriptions.get_mut(topic) {
+            subscription.first_count = subscription.first_count.min(count);
+        }
         for partition in self.partitions.values_mut() {
             // It keeps its slot and its position, in case that the metadata is stale.
             if partition.topic() == topic && partition.index() >= count {

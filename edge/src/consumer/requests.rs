@@ -7,7 +7,7 @@ use crate::base::time::NEVER;
 use crate::base::wakers::Interest;
 use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
-use crate::consumer::partition::{AssignedPartition, Kind};
+use crate::consumer::partition::{AssignedPartition, Kind, LATEST};
 use crate::consumer::request::{ConsumerRequest, MaxWait};
 use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
@@ -22,11 +22,24 @@ const PARTITION_LEN: usize = 33;
 
 impl Consumer<'_> {
     pub(crate) fn schedule(&self, cx: &Context<'_>, schedule: &mut Schedule) {
-        let busy_until = self.busy_until();
-        for partition in self.partitions().filter(|known| self.wants_request(known)) {
+        let (busy_until, may_fetch) = (self.busy_until(), self.may_fetch());
+        let is_wanted = |known: &&AssignedPartition| {
+            self.wants_request(known) && (may_fetch || known.next_request() != Kind::Fetch)
+        };
+        for partition in self.partitions().filter(is_wanted) {
             let broker = partition.broker();
             schedule.add(cx, broker, broker.map_or(NEVER, |_| partition.retry_at.max(busy_until)));
         }
+    }
+
+    /// Returns `false` while the end of a partition has to be looked up, since the records until then are skipped.
+    fn may_fetch(&self) -> bool {
+        !self.partitions().any(|known| {
+            known.position == LATEST
+                && known.failures == 0
+                && known.leader.is_some()
+                && self.wants_request(known)
+        })
     }
 
     /// Returns `true` if a partition is ready for a request. Its topic then has no unread records.
@@ -68,9 +81,12 @@ impl Consumer<'_> {
             return None;
         }
         self.skip_unsupported_validation(node, out);
-        let due = || self.partitions().filter(|known| self.is_due(cx, known, node));
+        let may_fetch = self.may_fetch();
+        let due = self.partitions().filter(|known| {
+            self.is_due(cx, known, node) && (may_fetch || known.next_request() != Kind::Fetch)
+        });
         let first =
-            *due().min_by_key(|known| (known.has_had_turn, known.next_request() == Kind::Fetch))?;
+            *due.min_by_key(|known| (known.has_had_turn, known.next_request() == Kind::Fetch))?;
         if first.has_had_turn {
             let at_broker = self.partitions.values_mut().filter(|known| known.uses(Some(node)));
             at_broker.for_each(|partition| partition.has_had_turn = false);

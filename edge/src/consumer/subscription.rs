@@ -11,6 +11,8 @@ pub(crate) struct Subscription {
     pub(super) is_restored: bool,
     /// The number of partitions when all of them last had a slot, or `None` before that. Not used in a group.
     pub(super) partition_count: Option<i32>,
+    /// The number of partitions that the topic has had at least since the client first saw it, or `i32::MAX` before that.
+    pub(super) first_count: i32,
     /// The partition of the last record that the program got, until it has processed it.
     pub(super) unprocessed: Option<AssignmentId>,
     /// The number of records that were skipped, until the program is told.
@@ -48,7 +50,8 @@ pub(super) struct LongRecord {
 pub enum Start {
     /// The oldest record that the topic has.
     Oldest,
-    /// The next record that is sent after the client has reached the cluster for the first time.
+    /// The next record of each partition once the client has reached its leader for the first time. It visits all leaders before
+    /// it reads, which takes one connection setup each. Partitions that are added later are read from their oldest record.
     Newest,
 }
 
@@ -58,6 +61,7 @@ impl Subscription {
             start,
             is_restored: false,
             partition_count: None,
+            first_count: i32::MAX,
             unprocessed: None,
             missed: None,
             long_record: None,
@@ -94,9 +98,12 @@ impl Subscription {
     }
 
     /// Returns the position of a partition without a committed offset.
-    pub(super) fn initial_position(&self) -> i64 {
+    pub(super) fn initial_position(&self, index: i32) -> i64 {
         // All records of a partition that was added later are new.
-        if self.start == Start::Oldest || self.partition_count.is_some() {
+        if self.start == Start::Oldest
+            || self.partition_count.is_some()
+            || index >= self.first_count
+        {
             EARLIEST
         } else {
             LATEST

@@ -31,7 +31,7 @@ impl<'d> Kafka<'d> {
     ///
     /// The client reads all partitions, in order within each of them. Each needs a place in its
     /// [`Memory`](crate::Memory). If there are not enough, the follower gets no records, and the client reports
-    /// [`Trouble::Partitions`](crate::Trouble::Partitions). So leave some free for partitions that are added later.
+    /// [`Limit::ConsumerPartitions`](crate::Limit::ConsumerPartitions). So leave some free for partitions that are added later.
     ///
     /// If the client follows the topic already, both followers share the records. Followers of different topics are
     /// independent: one that is slow, or not polled at all, delays the others by about a second at a time. Its records stay in

@@ -17,6 +17,7 @@ use crate::producer::durable::migrated::Comparison;
 use crate::producer::durable::snapshot::Part;
 use crate::status::cause::{Cause, StoreFault};
 use crate::status::problems::Scope;
+use crate::status::report::Reason;
 use core::ops::ControlFlow;
 
 /// The number of records that are pushed before they are synced.
@@ -271,7 +272,7 @@ impl<'c, 'd> Journal<'c, 'd> {
             return Some(StoreOp::Read(Pass::Comparison(comparison), 0));
         }
         let pressure = match self.consumer.wanted_memory() {
-            _ if self.state.is_full() => Pressure::StoreFull,
+            _ if self.state.is_full() || self.producer.is_held_back() => Pressure::StoreFull,
             Some(_) => Pressure::ConsumerWaiting,
             None => Pressure::Normal,
         };
@@ -308,13 +309,14 @@ impl<'c, 'd> Journal<'c, 'd> {
 
     fn next_push(&self) -> Option<StoreOp> {
         let (number, fits) = self.unpushed()?;
-        (fits && self.state.room != Room::Full).then_some(StoreOp::Push(number))
+        (fits && self.state.room != Room::Full && !self.producer.is_held_back())
+            .then_some(StoreOp::Push(number))
     }
 
     fn refuse_oversized(&mut self) -> bool {
         self.unpushed()
             .filter(|(_, fits)| !fits)
-            .map(|_| self.producer.refuse_unpushed(self.cx))
+            .map(|_| self.producer.refuse_unpushed(self.cx, Reason::TooLarge))
             .is_some()
     }
 
@@ -328,6 +330,10 @@ impl<'c, 'd> Journal<'c, 'd> {
         (self.state.unsynced_entries, self.state.room) =
             (self.state.unsynced_entries + 1, Room::Enough);
         self.producer.handle_pushed(self.cx);
+    }
+
+    pub(crate) fn set_nearly_full(&mut self, is_nearly_full: bool) {
+        self.producer.set_store_nearly_full(is_nearly_full);
     }
 
     pub(crate) fn handle_full(&mut self) {

@@ -63,6 +63,8 @@ static FETCH: Api<FetchRequest<'_>, 4, 10> =
 /// The recovery on one connection. It deals with one partition at a time.
 #[derive(Default)]
 pub(crate) struct Recovery {
+    /// `true` if a recovery has begun on this connection.
+    has_begun: bool,
     partition: Option<PartitionId>,
     check_id: u8,
     step: Step,
@@ -108,21 +110,31 @@ pub(crate) struct RecoveryRequest {
 }
 
 impl Recovery {
-    /// Writes the next request, if a partition that `node` leads needs recovery.
+    /// Writes the next request, if a partition that `node` leads needs recovery. Each turn has at least one recovery, but
+    /// no further one begins in overtime.
     pub(crate) fn poll_request(
         &mut self,
         cx: &mut Context<'_>,
         producer: &mut Producer<'_>,
         node: NodeId,
+        is_overtime: bool,
         out: &mut RequestWriter<'_>,
     ) -> Option<RecoveryRequest> {
         let partitions = producer.partitions();
         let is_pending = |known: &Partition| known.recovers_at() == Some(node);
         if !self.pending(producer).is_some_and(is_pending) {
+            if is_overtime && self.has_begun {
+                return None;
+            }
             let (id, partition) = partitions
                 .iter()
                 .find(|(_, known)| is_pending(known) && known.retry_at() <= cx.now())?;
-            *self = Self { partition: Some(id), check_id: partition.check_id(), ..Self::default() };
+            *self = Self {
+                partition: Some(id),
+                check_id: partition.check_id(),
+                has_begun: true,
+                ..Self::default()
+            };
         }
         let id = self.partition?;
         let partition = partitions.get(id).filter(|known| known.retry_at() <= cx.now())?;
@@ -217,7 +229,7 @@ impl Recovery {
 
     /// Forgets the progress. It is valid only on one connection.
     pub(crate) fn handle_disconnect(&mut self) {
-        self.partition = None;
+        (self.partition, self.has_begun) = (None, false);
     }
 
     /// Returns the partition, unless its recovery has been overtaken.

@@ -39,7 +39,7 @@ impl Producer<'_> {
         let len = record.packed_len();
         self.admit(cx, topic, len)?;
         let topic = self.add_topic(cx, topic)?;
-        self.check_share(cx, topic)?;
+        self.check_share(cx, topic, target)?;
         if self.mode != Mode::Volatile && self.buffer.is_above(4, Entry::SIZE + len) {
             return Err(SendError::Full);
         }

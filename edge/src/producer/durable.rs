@@ -9,6 +9,7 @@
 
 pub(crate) mod census;
 mod discard;
+mod headroom;
 mod inheritance;
 pub(crate) mod intake;
 pub(crate) mod load;

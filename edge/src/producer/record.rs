@@ -71,8 +71,8 @@ pub enum SendError {
     ///
     /// - Kafka does not allow the name.
     /// - The client's memory has no slot for another topic, or it or the store has no room for its name.
-    /// - The topic has been missing or forbidden for ten retries, the records of such topics take half of the memory or the store,
-    ///   and the program also sends to other topics, which need the rest.
+    /// - The topic or the record's partition has been missing or forbidden for ten retries, such records have used up their share
+    ///   of the memory or the store, and others need the rest.
     Topics,
 }
 

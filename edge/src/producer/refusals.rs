@@ -3,8 +3,8 @@
 use crate::base::managed::ManagedSlice;
 use crate::status::report::{Outcome, Reason};
 
-/// The refused records of this run, as sorted ranges of their numbers. A host's table grows. If that of a device is full, two ranges
-/// merge into one whose records have an unknown outcome.
+/// The refused records of this run, as sorted ranges of their numbers. A host's table grows. If that of a device is full, the two
+/// oldest merge into one whose records have an unknown outcome.
 pub(super) struct Refusals<'d> {
     /// The last one is always free, for the next insertion.
     ranges: ManagedSlice<'d, Refusal>,
@@ -26,13 +26,9 @@ impl Refusal {
     pub(crate) const NONE: Self =
         Self { start: 0, end: 0, reason: Reason::TooLarge, is_mixed: false };
 
-    /// Returns the number of records whose outcome is lost if this range merges with the next.
-    fn cost_of_merging(&self, next: &Self) -> u64 {
-        let known = |range: &Self| if range.is_mixed { 0 } else { range.end - range.start };
-        if self.end == next.start && (self.reason, self.is_mixed) == (next.reason, next.is_mixed) {
-            return 0;
-        }
-        known(self) + (next.start - self.end) + known(next)
+    /// Returns `true` if no outcome is lost if this range merges with the next.
+    fn adjoins(&self, next: &Self) -> bool {
+        self.end == next.start && (self.reason, self.is_mixed) == (next.reason, next.is_mixed)
     }
 }
 
@@ -65,14 +61,13 @@ impl<'d> Refusals<'d> {
             core::mem::swap(range, &mut moved);
         }
         for first in [index, index.saturating_sub(1)] {
-            if self.cost_of_merging(first) == Some(0) {
+            if matches!(self.used().get(first..), Some([range, next, ..]) if range.adjoins(next)) {
                 self.merge(first);
             }
         }
         if self.len == self.ranges.len() {
-            self.merge(
-                (0..self.len - 1).min_by_key(|first| self.cost_of_merging(*first)).unwrap_or(0),
-            );
+            // Programs ask about recent records.
+            self.merge(0);
         }
     }
 
@@ -85,16 +80,12 @@ impl<'d> Refusals<'d> {
         self.used().partition_point(|range| range.end <= number)
     }
 
-    fn cost_of_merging(&self, first: usize) -> Option<u64> {
-        Some(self.used().get(first)?.cost_of_merging(self.used().get(first + 1)?))
-    }
-
     /// Merges the range at the index `first` with the next.
     fn merge(&mut self, first: usize) {
         let Some([range, later @ ..]) = self.ranges.get_mut(first..self.len) else { return };
         let mut next = Refusal::NONE;
         later.iter_mut().rev().for_each(|range| core::mem::swap(range, &mut next));
-        range.is_mixed |= range.cost_of_merging(&next) > 0;
+        range.is_mixed |= !range.adjoins(&next);
         range.end = next.end;
         self.len -= 1;
     }

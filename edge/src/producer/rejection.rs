@@ -1,4 +1,4 @@
-//! Keeps topics that are missing or forbidden from taking the room that others need.
+//! Keeps topics and partitions that are missing or forbidden from taking the room that others need.
 //!
 //! Their records wait, since somebody may create the topic or the ACL.
 
@@ -6,7 +6,8 @@ use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::entry::{Entry, State};
-use crate::producer::record::SendError;
+use crate::producer::partition::Partition;
+use crate::producer::record::{SendError, Target};
 use crate::producer::{Mode, Producer};
 use crate::status::report::{Fate, Reason};
 
@@ -23,15 +24,35 @@ impl Producer<'_> {
         }
     }
 
+    /// Returns the same for the records with a `target`, which can also be a partition that the topic lacks.
+    pub(super) fn rejections_of(&self, cx: &Context<'_>, topic: TopicId, target: Target) -> u8 {
+        let count = cx.topics.partition_count(topic);
+        match target {
+            Target::Index(index) if (1..=index).contains(&count) => cx.topics.failures(topic),
+            _ => self.rejections(cx, topic),
+        }
+    }
+
     /// Returns the number of waiting records in topics with at least `rejections`, and the size of those in memory.
     fn rejected(&self, cx: &Context<'_>, rejections: u8) -> (u64, usize) {
         let is_rejected = |topic| self.rejections(cx, topic) >= rejections;
         let (mut count, mut size) = (0, 0);
-        for (_, topic) in self.topics.iter().filter(|(id, _)| is_rejected(*id)) {
+        // Missing partitions keep their slots, so the records without one count too.
+        let lacks_partition = |topic| {
+            let missing = self.missing_partition(topic, cx.topics.partition_count(topic));
+            missing.is_some_and(|index| {
+                self.rejections_of(cx, topic, Target::Index(index)) >= rejections
+            })
+        };
+        for (_, topic) in
+            self.topics.iter().filter(|(id, _)| is_rejected(*id) || lacks_partition(*id))
+        {
             (count, size) =
                 (count + u64::from(topic.unpartitioned), size + topic.unpartitioned_size as usize);
         }
-        for known in self.partitions.values().filter(|known| is_rejected(known.topic)) {
+        let is_blocked =
+            |known: &&Partition| self.rejections_of(cx, known.topic, known.target) >= rejections;
+        for known in self.partitions.values().filter(is_blocked) {
             (count, size) =
                 (count + (known.appended - known.completed), size + known.queue.size() as usize);
         }
@@ -39,23 +60,32 @@ impl Producer<'_> {
         (count + backlogs.map(|known| known.unassigned).sum::<u64>(), size)
     }
 
-    /// Checks that a topic may have another record. Rejected ones share half of the room, if the program has any other.
-    pub(super) fn check_share(&self, cx: &Context<'_>, topic: TopicId) -> Result<(), SendError> {
-        let rejections = self.rejections(cx, topic);
-        if rejections == 0 || self.topics.iter().all(|(id, _)| self.rejections(cx, id) > 0) {
+    /// Checks that a topic may have another record. Rejected ones share half of the room, if the program has
+    /// any other.
+    pub(super) fn check_share(
+        &self,
+        cx: &Context<'_>,
+        topic: TopicId,
+        target: Target,
+    ) -> Result<(), SendError> {
+        let rejections = self.rejections_of(cx, topic, target);
+        let has_working = || self.topics.iter().any(|(id, _)| self.rejections(cx, id) == 0);
+        if rejections == 0
+            || !(has_working() && self.is_crowded(cx) || self.has_used_reserve(topic))
+        {
             return Ok(());
         }
+        // Otherwise, a task that sends to several topics would wait for ever.
+        Err(if rejections < PATIENCE { SendError::Full } else { SendError::Topics })
+    }
+
+    /// Returns `true` if rejected records take half of the room.
+    fn is_crowded(&self, cx: &Context<'_>) -> bool {
         let (count, size) = self.rejected(cx, 1);
-        let is_crowded = match self.is_durable() {
+        match self.is_durable() {
             true => (1..=2 * count).contains(&self.spool.capacity),
             // Each has an entry, and may get a marker.
             false => size + count as usize * 2 * Entry::SIZE > self.buffer.longest(2),
-        };
-        match rejections {
-            _ if !is_crowded => Ok(()),
-            ..PATIENCE => Err(SendError::Full),
-            // Otherwise, a task that sends to several topics would wait for ever.
-            PATIENCE.. => Err(SendError::Topics),
         }
     }
 
@@ -80,7 +110,7 @@ impl Producer<'_> {
         Some(())
     }
 
-    /// Returns `None` if the oldest record may be in the log.
+    /// Returns `None` if the oldest record may be in the log, or may still get there.
     fn refuse_oldest(&mut self, cx: &mut Context<'_>) -> Option<()> {
         let position = self.buffer.oldest()?;
         match self.buffer.get(position)? {
@@ -89,7 +119,9 @@ impl Producer<'_> {
                     self.partitions.get(id).filter(|known| known.is_unwritten())?.completed + 1;
                 self.complete(cx, id, end, Fate::Refused(Reason::Invalid));
             }
-            Entry { state: State::Unpartitioned { topic, .. }, len, .. } => {
+            Entry { state: State::Unpartitioned { topic, target }, len, .. }
+                if self.rejections_of(cx, topic, target) >= PATIENCE =>
+            {
                 let topic = self.topics.get_mut(topic)?;
                 topic.remove_unpartitioned(len);
                 topic.outstanding -= 1;

@@ -20,6 +20,8 @@ pub(super) struct Spool {
     pub(super) compacted_end: u64,
     /// The highest number of records with which the store was full in this run, or 0.
     pub(super) capacity: u64,
+    /// `true` if the store has only its reserve left.
+    pub(super) is_nearly_full: bool,
     pub(super) census: CensusState,
     pub(super) lost: LostRanges,
     /// `true` if the next record to load has not found room, and nothing has left the buffer since.

@@ -86,7 +86,7 @@ impl Scope {
 }
 
 impl Problems {
-    /// Records a problem. Returns `false` if it is a lasting one that is known already.
+    /// Records a problem. Returns `false` if it is known already, and not the result of a retry.
     pub(crate) fn raise(&mut self, scope: Scope, cause: Cause, now: Time) -> bool {
         // No retry would bring these back.
         let is_lasting = matches!(
@@ -103,13 +103,16 @@ impl Problems {
         if is_lasting && self.contains(scope) {
             return false;
         }
+        // A program can repeat its mistake without a backoff.
+        let is_repeated = scope == Scope::Send
+            && self.0.iter().any(|known| (known.scope, known.cause) == (scope, cause));
         self.resolve(scope);
         if self.0.is_full() {
             self.remove(self.most_dispensable(scope));
         }
         let expires_at = if is_lasting { NEVER } else { now + LIFETIME };
         let _ = self.0.push(Entry { scope, cause, expires_at });
-        true
+        !is_repeated
     }
 
     /// Ends the problem of a scope. Returns `true` if there was one.

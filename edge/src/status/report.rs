@@ -9,7 +9,8 @@ use kafka_codec::ErrorCode;
 pub enum Fate {
     /// The cluster has stored it.
     Delivered,
-    /// The cluster will never store it.
+    /// The cluster will never store it. This also stands for [`Outcome::Unknown`], which may have been delivered, so check the
+    /// [outcome](crate::Kafka::outcome) before sending a record again.
     Refused(Reason),
 }
 
@@ -22,7 +23,7 @@ pub enum Outcome {
     Delivered,
     /// The cluster will never store it.
     Refused(Reason),
-    /// It was delivered or refused. A device remembers eight ranges of refused records, and merges the closest if there are more.
+    /// It was delivered or refused. A device remembers eight ranges of refused records, and merges the oldest if there are more.
     /// Likewise, any client remembers four ranges that its store has lost. The counts in the status stay exact.
     Unknown,
 }

@@ -25,7 +25,7 @@ use crate::store::flash::compaction::Compaction;
 use crate::store::flash::error::{Error, Fallible, FlashError};
 use crate::store::flash::frame::{PAYLOAD, mark_span, max_payload};
 use crate::store::flash::legacy::legacy_longest;
-use crate::store::flash::page::Page;
+use crate::store::flash::page::{Chain, Page};
 use crate::store::flash::pool::{Contents, Pool};
 use crate::store::flash::queue::Queue;
 use crate::store::flash::rank::rank_of_number;
@@ -293,6 +293,15 @@ impl<F: NorFlash, const N: usize> Store for FlashStore<F, N> {
         // Pages that are filled with current values would be erased for each save.
         self.pool.space.reserve(pages(needed.saturating_add(needed / 8)), pages(wanted));
         self.finish(Ok(self.pool.space.value_pages() as usize * (capacity - unused) + unused))
+    }
+
+    fn is_nearly_full(&self) -> bool {
+        let space = &self.pool.space;
+        // The reserve is the last page, or a third of it in a small store.
+        let parts = if space.used(Chain::Entries) < 8 { 3 } else { 1 };
+        let is_in_reserve =
+            |queue: &Queue| queue.head().room::<F>() <= Page::capacity::<F>() / parts;
+        !space.entries_can_grow() && self.queue.as_ref().is_some_and(is_in_reserve)
     }
 
     fn push_numbered(

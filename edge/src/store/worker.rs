@@ -19,6 +19,8 @@ use embassy_time::Timer;
 pub(crate) trait StoreCalls {
     async fn open(&mut self) -> Result<StoreInfo, Cause>;
     fn max_entry(&self) -> usize;
+    fn uses_reserve(&self) -> bool;
+
     async fn reserve(&mut self, needed: usize, wanted: usize) -> Result<usize, Cause>;
     /// Returns `false` if the store is full.
     async fn append(
@@ -70,6 +72,7 @@ pub(crate) async fn catch_up(shared: &impl SharedClient, store: &mut impl StoreC
         && let Some(op) = &mut shared.journal(|journal| journal.poll_op(end))
     {
         result = worker.execute(op).await;
+        shared.journal(|journal| journal.set_nearly_full(worker.store.uses_reserve()));
     }
     shared.journal(|journal| journal.end_round(result));
     result.is_ok()

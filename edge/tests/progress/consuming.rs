@@ -29,9 +29,9 @@ fn a_topic_that_is_not_polled_holds_no_other_up() {
 /// The place from which a consumer knows its position.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Kept {
-    InMemory,
-    InStore,
-    InGroup,
+    Memory,
+    Store,
+    Group,
 }
 
 /// Returns what a consumer gets next that has read three records before `change`, and the problems that it reports.
@@ -39,13 +39,12 @@ fn read_across(kept: Kept, count: usize, change: fn(&Cluster)) -> (Vec<String>, 
     let cluster = cluster(3);
     cluster.create_topic("commands", 1);
     append(&cluster, "commands", "a b c");
-    let options = if kept == Kept::InGroup { OPTIONS.group_id("heaters") } else { OPTIONS };
-    let mut rig =
-        Rig::new(&cluster, options).with_store((kept == Kept::InStore).then(Disk::default));
+    let options = if kept == Kept::Group { OPTIONS.group_id("heaters") } else { OPTIONS };
+    let mut rig = Rig::new(&cluster, options).with_store((kept == Kept::Store).then(Disk::default));
     let mut commands = rig.device.kafka.follow("commands", Start::Oldest);
     assert_eq!(rig.read(&mut commands, 3, MINUTE), ["a", "b", "c"]);
     assert!(rig.within(MINUTE, |_| commands.try_done()));
-    if kept != Kept::InMemory {
+    if kept != Kept::Memory {
         assert!(rig.within(MINUTE, |rig| rig.device.kafka.try_leave()));
         rig = Rig::new(&cluster, options).with_store(rig.disk.take());
         commands = rig.device.kafka.follow("commands", Start::Oldest);
@@ -64,18 +63,18 @@ fn a_recreated_topic_is_reported_and_read_from_its_start() {
         cluster.create_topic("commands", 1);
         append(cluster, "commands", "1 2 3 4");
     };
-    for kept in [Kept::InMemory, Kept::InStore] {
+    for kept in [Kept::Memory, Kept::Store] {
         let (values, causes) = read_across(kept, 5, recreate);
         assert_eq!(values, [MISSED, "1", "2", "3", "4"], "{kept:?}");
         assert!(causes.contains(&Cause::TopicRecreated), "{kept:?}: {causes:?}");
     }
     // The coordinator deletes the offsets along with the topic.
-    assert_eq!(read_across(Kept::InGroup, 4, recreate).0, ["1", "2", "3", "4"]);
+    assert_eq!(read_across(Kept::Group, 4, recreate).0, ["1", "2", "3", "4"]);
 }
 
 #[test]
 fn a_truncated_log_is_reported_and_read_from_where_it_diverges() {
-    for kept in [Kept::InMemory, Kept::InStore, Kept::InGroup] {
+    for kept in [Kept::Memory, Kept::Store, Kept::Group] {
         let (values, causes) = read_across(kept, 4, |cluster| {
             cluster.elect_unclean("commands", 0, 1);
             append(cluster, "commands", "2 3 4");
@@ -87,7 +86,7 @@ fn a_truncated_log_is_reported_and_read_from_where_it_diverges() {
 
 #[test]
 fn an_election_that_loses_no_record_is_not_reported() {
-    for kept in [Kept::InMemory, Kept::InStore, Kept::InGroup] {
+    for kept in [Kept::Memory, Kept::Store, Kept::Group] {
         let (values, causes) = read_across(kept, 1, |cluster| {
             cluster.elect_unclean("commands", 0, 3);
             append(cluster, "commands", "d");
@@ -95,4 +94,30 @@ fn an_election_that_loses_no_record_is_not_reported() {
         assert_eq!(values, ["d"], "{kept:?}");
         assert!(!causes.contains(&Cause::LogTruncated), "{kept:?}");
     }
+}
+
+#[test]
+fn partitions_that_are_added_later_are_read_from_their_start() {
+    for options in [OPTIONS, OPTIONS.group_id("heaters")] {
+        let cluster = cluster(1);
+        cluster.create_topic("commands", 1);
+        append(&cluster, "commands", "old");
+        let mut rig = Rig::new(&cluster, options);
+        let mut commands = rig.device.kafka.follow("commands", Start::Newest);
+        rig.work(MINUTE);
+        cluster.add_partitions("commands", 1);
+        cluster.append("commands", 1, None, b"new");
+        assert_eq!(rig.read(&mut commands, 2, 10 * MINUTE), ["new"]);
+    }
+}
+
+#[test]
+fn the_ends_of_all_partitions_are_looked_up_before_any_fetch() {
+    let cluster = cluster(12);
+    cluster.create_topic("commands", 12);
+    let mut rig = Rig::new(&cluster, OPTIONS);
+    let mut commands = rig.device.kafka.follow("commands", Start::Newest);
+    rig.work(SECOND / 4);
+    (0..12).for_each(|partition| cluster.append("commands", partition, None, b"open"));
+    assert_eq!(rig.read(&mut commands, 12, MINUTE), ["open"; 12]);
 }

@@ -89,7 +89,9 @@ impl Rig {
     }
 
     fn send(&self, topic: &str, value: &str) -> Ticket {
-        self.device.kafka.try_send(topic, Record::new(value.as_bytes())).unwrap()
+        let kafka = self.device.kafka;
+        let sent = kafka.try_send(topic, Record::new(value.as_bytes()));
+        sent.unwrap_or_else(|error| panic!("{error}: {:?}", kafka.status()))
     }
 
     fn send_to(&self, topic: &str, partition: i32, value: &str) -> Ticket {

@@ -49,7 +49,8 @@ fn more_refusals_than_a_device_remembers_never_make_one_delivered() {
             assert_eq!(*fate == Fate::Delivered, *outcome == Outcome::Delivered, "{number}");
         }
         assert!(outcomes.iter().any(|(_, outcome)| *outcome == Outcome::Unknown));
-        assert_eq!(outcomes[59].1, Outcome::Delivered);
+        // The newest ranges are exact.
+        assert!(outcomes[48..].iter().all(|(_, outcome)| *outcome != Outcome::Unknown));
     }
 }
 
@@ -149,4 +150,71 @@ fn the_acknowledgement_of_a_later_batch_does_not_deliver_an_earlier_one() {
     rig.flush(MINUTE);
     assert_eq!(log(&cluster, "readings", 0), "other 2 1 2");
     assert_eq!(rig.device.kafka.status().promise, Promise::AtLeastOnce);
+}
+
+#[test]
+fn records_for_a_missing_partition_still_wait_after_a_restart() {
+    let cluster = cluster(3);
+    cluster.create_topic("readings", 3);
+    let mut disk = Some(Disk::default());
+    for boot in 0..3 {
+        let mut rig = Rig::new(&cluster, OPTIONS).with_store(disk);
+        if boot == 0 {
+            ["a", "b"].iter().for_each(|value| _ = rig.send_to("readings", 7, value));
+        }
+        rig.work(MINUTE);
+        assert_eq!(rig.device.kafka.status().delivered, 0, "boot {boot}");
+        assert_eq!(rig.causes(), [Cause::Refused(ErrorCode::UnknownTopicOrPartition)]);
+        disk = rig.disk;
+    }
+    cluster.add_partitions("readings", 5);
+    Rig::new(&cluster, OPTIONS).with_store(disk).work(MINUTE);
+    assert_eq!(log(&cluster, "readings", 7), "a b");
+}
+
+#[test]
+fn missing_partitions_stop_no_other() {
+    for has_store in [false, true] {
+        let cluster = cluster(3);
+        ["alarms", "readings"].iter().for_each(|topic| cluster.create_topic(topic, 1));
+        let mut rig = Rig::new(&cluster, OPTIONS);
+        rig.flash = has_store.then(|| Flash::blank(16).boot());
+        // There are more of them than slots.
+        (1..20).for_each(|partition| _ = rig.send_to("alarms", partition, "hot"));
+        rig.work(MINUTE);
+        for _ in 0..2_000 {
+            let alarm = Record { partition: Some(1), ..Record::new(b"hot") };
+            _ = rig.device.kafka.try_send("alarms", alarm);
+            rig.send("readings", "20.5");
+            rig.work(SECOND);
+        }
+        rig.work(10 * SECOND);
+        assert_eq!(cluster.end_offset("readings", 0), 2_000, "store: {has_store}");
+    }
+}
+
+#[test]
+fn a_store_that_a_missing_topic_has_filled_in_an_outage_has_room_for_others() {
+    for alarms in [1, 2, 50] {
+        let (cluster, chip) = (cluster(1), Flash::blank(16));
+        cluster.create_topic("readings", 1);
+        let mut stored = 0;
+        for is_online in [false, true, true] {
+            cluster.set_online(is_online);
+            let mut rig = Rig::new(&cluster, OPTIONS);
+            rig.flash = Some(chip.boot());
+            let (kafka, mut tickets) = (rig.device.kafka, Vec::new());
+            for _ in 0..1_000 {
+                tickets.extend(kafka.try_send("readings", Record::new(b"20.5")));
+                (0..alarms).for_each(|_| _ = kafka.try_send("alarms", Record::new(b"hot")));
+                rig.work(SECOND);
+            }
+            rig.work(MINUTE);
+
+            stored += tickets.into_iter().filter(|ticket| kafka.is_stored(*ticket)).count() as i64;
+            assert!(is_online || kafka.status().is_store_full);
+        }
+        assert!(stored > 1_950, "{stored} beside {alarms}");
+        assert_eq!(cluster.end_offset("readings", 0), stored);
+    }
 }

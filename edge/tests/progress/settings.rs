@@ -27,6 +27,7 @@ fn bootstrap_lists_are_written_as_for_java_and_librdkafka() {
         "h",
         "[::1]:9092",
         "PLAINTEXT://[::1]",
+        "\u{feff}h:9092\r\n",
     ] {
         let cluster = Cluster::default();
         ["h:9092", "[::1]:9092"].iter().for_each(|address| cluster.add_alias(address));
@@ -36,8 +37,12 @@ fn bootstrap_lists_are_written_as_for_java_and_librdkafka() {
 
 #[test]
 fn a_list_that_asks_for_tls_is_never_dialled_without_it() {
-    for list in ["SSL://localhost:9092", "sasl_ssl://localhost:9092", "localhost:9092,SSL://b:9093"]
-    {
+    for list in [
+        "SSL://localhost:9092",
+        "sasl_ssl://localhost:9092",
+        "localhost:9092,SSL://b:9093",
+        "SSL:/b:9093,localhost:9092",
+    ] {
         let cluster = Cluster::default();
         assert_eq!(obstacles::<4096>(&cluster, Options::new(list)), [Cause::TlsRequired]);
         assert_eq!(cluster.traffic().bytes_sent, 0, "{list}");
@@ -46,9 +51,12 @@ fn a_list_that_asks_for_tls_is_never_dialled_without_it() {
 
 #[test]
 fn an_address_that_cannot_be_dialled_is_reported() {
-    for list in ["", "h:port", "h:65536", "[::1", &"h".repeat(255)] {
+    for list in ["", "h:port", "h:65536", "[::1", "9093", &"h".repeat(255)] {
         let causes = obstacles::<4096>(&Cluster::default(), Options::new(list));
-        assert_eq!(causes, [Cause::InvalidAddress], "{list:?}");
+        assert!(
+            !causes.is_empty() && causes.iter().all(|cause| *cause == Cause::InvalidAddress),
+            "{list:?}"
+        );
     }
 }
 
@@ -83,4 +91,17 @@ fn a_token_works_if_it_fits_into_a_request() {
     assert_eq!(try_token::<4096, 470>(), []);
     assert_eq!(try_token::<12_288, 2048>(), []);
     assert_eq!(try_token::<4096, 2048>(), [Cause::Limit(Limit::SaslMessage)]);
+}
+
+#[test]
+fn a_password_in_the_bootstrap_list_is_neither_shown_nor_dialled() {
+    for list in ["me:hunter2@h:1", "me:hunter2,x@h:1", "h:1 password= hunter2"] {
+        let mut rig = Rig::new(&Cluster::default(), Options::new(list));
+        rig.device.traffic.is_wanted = true;
+        rig.send("readings", "20.5");
+        rig.work(MINUTE);
+        let problems: Vec<_> = rig.device.kafka.problems().map(|own| own.to_string()).collect();
+        let text = format!("{problems:?} {:?}", rig.device.traffic.lines);
+        assert!(!problems.is_empty() && !text.contains("hunter2"), "{text}");
+    }
 }

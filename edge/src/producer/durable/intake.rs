@@ -14,13 +14,13 @@ use crate::status::problems::Scope;
 use crate::status::report::Reason;
 
 impl Producer<'_> {
-    fn unpushed(&self) -> Option<(TopicId, Target, &[u8])> {
+    pub(super) fn unpushed(&self) -> Option<(TopicId, Target, &[u8])> {
         let (entry, bytes) = self.buffer.record(self.spool.unpushed?)?;
         let State::Unpartitioned { topic, target } = entry.state else { return None };
         Some((topic, target, bytes))
     }
 
-    /// Returns the oldest record that the store does not have, once the store knows its topic.
+    /// Returns the oldest record that the store does not have, once the store knows its topic .
     pub(crate) fn next_unpushed(&self) -> Option<StoredRecord<'_>> {
         let (topic, target, bytes) = self.unpushed()?;
         let backlog = self
@@ -54,10 +54,10 @@ impl Producer<'_> {
         let lacked_backlog = core::mem::take(&mut self.spool.lacks_backlog);
         if self.own_backlog(topic).is_some() {
             cx.resolve(Scope::Intake);
-            return None;
+            return self.gives_way(cx).then(|| self.refuse_unpushed(cx, Reason::Invalid));
         }
         if !self.can_store_name(cx.topic_name(topic)) {
-            self.refuse_unpushed(cx);
+            self.refuse_unpushed(cx, Reason::TooLarge);
         } else if let Some(id) = self.backlogs.vacancy().filter(|_| admits_backlog) {
             let backlog = Backlog::new(cx.topic_name(topic), self.spool.pushed_end);
             self.backlogs.insert(id, Backlog { topic, saved: Saved::Behind, ..backlog });
@@ -97,9 +97,9 @@ impl Producer<'_> {
         self.remove_unpushed();
     }
 
-    /// Refuses the next record to push, since it or its topic's name is too long for the store. Earlier records must be synced.
-    pub(crate) fn refuse_unpushed(&mut self, cx: &mut Context<'_>) {
-        self.refusals.add(self.spool.pushed_end, Reason::TooLarge);
+    /// Refuses the next record to push. Earlier records must be synced.
+    pub(crate) fn refuse_unpushed(&mut self, cx: &mut Context<'_>, reason: Reason) {
+        self.refusals.add(self.spool.pushed_end, reason);
         self.remove_unpushed();
         self.spool.totals.stored = self.spool.pushed_end;
         self.spool.totals.refused += 1;

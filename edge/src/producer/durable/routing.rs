@@ -32,16 +32,17 @@ impl Producer<'_> {
             return false;
         }
         let (old, new) = (backlog.routing.count, cx.topics.partition_count(backlog.topic));
-        let mut is_stuck = false;
-        for partition in
-            self.partitions.values().filter(|known| known.is_routed_by(id, old.max(new)))
+        // Even a record that names an index beyond both counts would get into a slot that was redirected from there.
+        if self.partitions.values().any(|known| known.is_closed && known.is_routed_by(id, i32::MAX))
         {
-            if partition.is_closed {
-                return false;
-            }
-            is_stuck |= partition.has_records()
-                && (partition.failures >= STUCK || partition.is_pinned && partition.index() >= new);
+            return false;
         }
+        let mut routed =
+            self.partitions.values().filter(|known| known.is_routed_by(id, old.max(new)));
+        let is_stuck = routed.any(|known| {
+            known.has_records()
+                && (known.failures >= STUCK || known.is_pinned && known.index() >= new)
+        });
         // A new routing waits until the records of the old one are delivered, unless they cannot be.
         old == new || is_stuck
     }
@@ -66,8 +67,14 @@ impl Producer<'_> {
             .iter()
             .filter(|(_, known)| known.topic != TopicId::NONE || known.unassigned > 0);
         let (free, used) = (self.free_slots(), self.partitions.values().count());
-        free > used
-            || free > in_use.filter(|(id, _)| self.partitions_of(*id).next().is_none()).count()
+        let without_slot =
+            in_use.filter(|(id, _)| self.partitions_of(*id).next().is_none()).count();
+        // Missing partitions can wait for ever, so they also leave one for a topic that has yet to come.
+        let has_missing = self.partitions.values().any(|known| {
+            let backlog = self.backlogs.get(known.checkpoint.backlog);
+            backlog.is_some_and(|backlog| (1..=known.index()).contains(&backlog.routing.count))
+        });
+        free > used || free > without_slot.max(has_missing.into())
     }
 
     /// Returns a free slot, if a backlog may have one.

@@ -120,8 +120,9 @@ impl<'w> Meter<'w> {
 
         let names: usize = world.topics.iter().map(|topic| topic.name.len()).sum();
         let handshakes = opened * (1_000 + firmware.secret.len()) as f64;
-        let metadata =
-            (opened + records + retries * topics + 5.0 * disturbances) * world.metadata_size as f64;
+        // A connection asks for the cluster id, and may have to look up the address of the next broker.
+        let metadata = (2.0 * opened + records + retries * topics + 5.0 * disturbances)
+            * world.metadata_size as f64;
         let envelopes = exchanges.min(sent) * (200 + 2 * names + 80 * consumed) as f64;
         let resent =
             disturbances * (MEMORIES[firmware.memory].0 + firmware.max_foreign_value) as f64;
@@ -141,10 +142,12 @@ pub fn check_complaints(world: &World, cluster: &Cluster) -> Verdict {
                 "Gap".into(),
                 world.features.any(&[Feature::TopicRecreated, Feature::UncleanElections]),
             ),
-            // Event Hubs waits 10 seconds longer than the client, which is less than a slow round trip.
-            Reason::LeftOpen => {
-                ("LeftOpen".into(), world.has(Feature::EventHubs) && world.has(Feature::SlowLink))
-            }
+            // Event Hubs waits 10 seconds longer than the client, which a slow response can use up.
+            Reason::LeftOpen => (
+                "LeftOpen".into(),
+                world.has(Feature::EventHubs)
+                    && world.features.any(&[Feature::SlowLink, Feature::Faults]),
+            ),
             // Each of up to five batches in doubt asks whether the broker has it.
             Reason::NoBackoff(_, ErrorCode::OutOfOrderSequenceNumber)
                 if world.destroys_records() =>
