@@ -1,7 +1,7 @@
 //! Slow links, NATs and outages.
 
 use crate::*;
-use kafka_codec::ApiKey;
+use kafka_codec::{ApiKey, ErrorCode};
 use kafka_edge::{Login, Start};
 use kafka_sim::{Effect, Fault, Link, Mechanism};
 
@@ -23,6 +23,16 @@ fn a_connection_does_its_work_before_it_moves_to_the_next_leader() {
         assert_eq!(rig.device.kafka.status().delivered, 12);
         assert!(rig.device.opened <= 3, "{login:?}: {} connections", rig.device.opened);
     }
+}
+
+#[test]
+fn scram_with_a_wrong_password_is_reported() {
+    let cluster = guarded_cluster(1, "secret");
+    cluster.enable_sasl_mechanism(Mechanism::ScramSha256);
+    let mut rig = Rig::new(&cluster, OPTIONS.sasl(Login::scram_sha256("sensor", "guess", [7; 16])));
+    rig.send("readings", "20.5");
+    rig.work(MINUTE);
+    assert_eq!(rig.causes(), [Cause::Authentication(ErrorCode::SaslAuthenticationFailed)]);
 }
 
 #[test]

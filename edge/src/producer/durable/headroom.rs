@@ -31,7 +31,7 @@ impl Producer<'_> {
         self.unpushed().is_some_and(|(topic, ..)| self.has_used_reserve(topic))
     }
 
-    /// Returns `true` if that record has to be refused, since the cluster rejects it, and other topics would wait behind it.
+    /// Returns `true` if that record has to be refused, since the cluster rejects it, and other topics would have to wait for it.
     pub(super) fn gives_way(&self, cx: &Context<'_>) -> bool {
         let is_rejected = |(topic, target, _)| self.rejections_of(cx, topic, target) >= PATIENCE;
         self.is_held_back() && self.unpushed().is_some_and(is_rejected)
