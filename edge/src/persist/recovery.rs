@@ -128,7 +128,9 @@ impl Recovery {
             }
             let (id, partition) = partitions
                 .iter()
-                .find(|(_, known)| is_pending(known) && known.retry_at() <= cx.now())?;
+                .filter(|(_, known)| is_pending(known) && known.retry_at() <= cx.now())
+                // One that keeps failing must not take each turn.
+                .min_by_key(|(_, known)| known.retry_at())?;
             *self = Self {
                 partition: Some(id),
                 check_id: partition.check_id(),

@@ -12,7 +12,7 @@ use crate::producer::{Mode, Producer};
 use crate::status::report::{Fate, Reason};
 
 /// The number of rejections after which a topic is not just being created. The default backoffs add up to about 20 seconds.
-const PATIENCE: u8 = 10;
+pub(super) const PATIENCE: u8 = 10;
 
 impl Producer<'_> {
     /// Returns the number of consecutive failures of a topic that is missing or forbidden, and otherwise 0.

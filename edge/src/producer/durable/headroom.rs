@@ -6,12 +6,10 @@
 use crate::base::ids::TopicId;
 use crate::context::Context;
 use crate::producer::Producer;
+use crate::producer::rejection::PATIENCE;
 
 /// The number of stored records up to which a topic may use the reserve.
 const FEW: u64 = 8;
-
-/// The number of rejections after which a record that the store has no room for is refused. They take about a second.
-const PATIENCE: u8 = 4;
 
 impl Producer<'_> {
     pub(crate) fn set_store_nearly_full(&mut self, is_nearly_full: bool) {
