@@ -32,7 +32,7 @@ const REBALANCE_TIMEOUT: i32 = 60_000;
 /// The default of `group.max.session.timeout.ms`.
 const MAX_SESSION_TIMEOUT: u32 = 30 * 60_000;
 
-/// The same in Kafka 2.1 and in other implementations.
+/// The longest session timeout that Kafka 2.1 and other implementations allow by default.
 const SAFE_SESSION_TIMEOUT: u32 = 5 * 60_000;
 
 /// The size of the longest member id that is stored. After a restart, a member with a longer one times out instead of leaving.

@@ -25,7 +25,7 @@ impl Client<'_> {
             uncertain,
             held: self.producer.held(),
             cluster_changes: self.cx.cluster.changes(),
-            is_store_full: self.journal.is_full() || self.producer.is_held_back(),
+            is_store_full: self.journal.is_full() || self.producer.is_held_back(&self.cx),
             promise,
             problem: self.cx.problems.iter().next().map(|problem| self.describe(problem)),
         }

@@ -19,8 +19,8 @@ use crate::status::problems::Scope;
 /// The time for which a response may wait for the program to read records. Then the connection is closed.
 const MAX_STALL: Time = 60_000;
 
-/// The time after which a connection checks again whether the store has saved a value.
-const STORE_POLL: Time = 1_000;
+/// The longest time after which a connection checks again whether a due request can be sent, as once the store has saved a value.
+const RECHECK: Time = 1_000;
 
 /// The time between those checks before the first batch of a turn. Other brokers wait meanwhile.
 const STORE_WAIT: u32 = 10;
@@ -223,9 +223,9 @@ impl Session {
             client.cx.wake(Interest::Network);
         }
         let wake_at = match schedule.is_due_here() {
-            true if client.has_store_work() || client.is_store_failing() => now + STORE_POLL,
+            true if client.has_store_work() || client.is_store_failing() => now + RECHECK,
             // The request waits for something else, such as a response on another connection.
-            true => now + (self.connection.idle_time(now) / 2).clamp(1, STORE_POLL),
+            true => now + (self.connection.idle_time(now) / 2).clamp(1, RECHECK),
             false => schedule.wake_at(),
         };
         Action::Wait(until(client, close_at.min(wake_at)))

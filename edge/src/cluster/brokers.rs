@@ -17,7 +17,7 @@ pub(crate) struct Brokers<'d> {
     next_turn: i32,
     /// The known broker that is tried for work that any can do. It moves on after a failure.
     next_known: u16,
-    /// The same for the bootstrap list.
+    /// The entry of the bootstrap list that is tried next. It moves on after a failure.
     next_bootstrap: u16,
     /// The number of consecutive connections that have not reached the cluster. It wraps around.
     misses: u8,

@@ -121,7 +121,7 @@ impl Consumer<'_> {
             cx.resolve(Scope::Assign(topic));
         }
         for subscription in self.subscriptions.values_mut() {
-            (subscription.partition_count, subscription.first_count) = (None, i32::MAX);
+            (subscription.partition_count, subscription.fewest_partitions) = (None, i32::MAX);
         }
     }
 
@@ -168,7 +168,7 @@ impl Consumer<'_> {
     /// Ends a Metadata response for a topic with `count` partitions. A topic that was recreated can have fewer than before.
     pub(crate) fn handle_metadata(&mut self, cx: &mut Context<'_>, topic: TopicId, count: i32) {
         if let Some(subscription) = self.subscriptions.get_mut(topic) {
-            subscription.first_count = subscription.first_count.min(count);
+            subscription.fewest_partitions = subscription.fewest_partitions.min(count);
         }
         for partition in self.partitions.values_mut() {
             // It keeps its slot and its position, in case that the metadata is stale.

@@ -110,7 +110,7 @@ pub(super) enum Kind {
     OffsetForLeaderEpoch,
 }
 
-/// What is known about the position of a partition.
+/// The step that a partition is at in finding its position.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum FetchState {
     /// Fetch, or ListOffsets while the position is [`LATEST`] or [`EARLIEST`].

@@ -42,7 +42,7 @@ impl Consumer<'_> {
         self.buffer.capacity() / if self.buffer.has_unread() { 2 } else { 1 }
     }
 
-    /// Returns the time at which a response is given up that has waited for the program `since` then, if other topics wait behind it.
+    /// Returns the time at which to abandon a response that holds up other topics. The program has not read it `since` then.
     pub(crate) fn yield_at(&self, request: &ConsumerRequest, since: Time) -> Time {
         let blocks_others = self.buffer_user == Some(request.connection)
             && self.subscriptions.values().any(Subscription::wants_records);

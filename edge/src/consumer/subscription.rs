@@ -11,8 +11,8 @@ pub(crate) struct Subscription {
     pub(super) is_restored: bool,
     /// The number of partitions when all of them last had a slot, or `None` before that. Not used in a group.
     pub(super) partition_count: Option<i32>,
-    /// The number of partitions that the topic has had at least since the client first saw it, or `i32::MAX` before that.
-    pub(super) first_count: i32,
+    /// The lowest number of partitions that metadata has shown, or `i32::MAX`. Those beyond it were added later.
+    pub(super) fewest_partitions: i32,
     /// The partition of the last record that the program got, until it has processed it.
     pub(super) unprocessed: Option<AssignmentId>,
     /// The number of records that were skipped, until the program is told.
@@ -61,7 +61,7 @@ impl Subscription {
             start,
             is_restored: false,
             partition_count: None,
-            first_count: i32::MAX,
+            fewest_partitions: i32::MAX,
             unprocessed: None,
             missed: None,
             long_record: None,
@@ -102,7 +102,7 @@ impl Subscription {
         // All records of a partition that was added later are new.
         if self.start == Start::Oldest
             || self.partition_count.is_some()
-            || index >= self.first_count
+            || index >= self.fewest_partitions
         {
             EARLIEST
         } else {

@@ -272,7 +272,7 @@ impl<'c, 'd> Journal<'c, 'd> {
             return Some(StoreOp::Read(Pass::Comparison(comparison), 0));
         }
         let pressure = match self.consumer.wanted_memory() {
-            _ if self.state.is_full() || self.producer.is_held_back() => Pressure::StoreFull,
+            _ if self.state.is_full() || self.producer.is_held_back(self.cx) => Pressure::StoreFull,
             Some(_) => Pressure::ConsumerWaiting,
             None => Pressure::Normal,
         };
@@ -283,7 +283,8 @@ impl<'c, 'd> Journal<'c, 'd> {
     }
 
     fn next_cleanup(&self) -> Option<StoreOp> {
-        let (totals, is_full) = (self.producer.totals(), self.state.room == Room::Full);
+        let totals = self.producer.totals();
+        let is_full = self.state.room == Room::Full || self.producer.is_held_back(self.cx);
         let completed = totals.completed();
         // The store does not know the numbers of entries of format 1.
         let oldest = if self.producer.has_format_1() { 0 } else { totals.oldest };
@@ -309,7 +310,7 @@ impl<'c, 'd> Journal<'c, 'd> {
 
     fn next_push(&self) -> Option<StoreOp> {
         let (number, fits) = self.unpushed()?;
-        (fits && self.state.room != Room::Full && !self.producer.is_held_back())
+        (fits && self.state.room != Room::Full && !self.producer.is_held_back(self.cx))
             .then_some(StoreOp::Push(number))
     }
 

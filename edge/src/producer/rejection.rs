@@ -24,12 +24,12 @@ impl Producer<'_> {
         }
     }
 
-    /// Returns the same for the records with a `target`, which can also be a partition that the topic lacks.
+    /// Returns the number of consecutive rejections of the records with a `target`, whose topic or partition may be missing.
     pub(super) fn rejections_of(&self, cx: &Context<'_>, topic: TopicId, target: Target) -> u8 {
-        let count = cx.topics.partition_count(topic);
-        match target {
-            Target::Index(index) if (1..=index).contains(&count) => cx.topics.failures(topic),
-            _ => self.rejections(cx, topic),
+        if is_missing(cx, topic, target) {
+            cx.topics.failures(topic)
+        } else {
+            self.rejections(cx, topic)
         }
     }
 
@@ -71,7 +71,7 @@ impl Producer<'_> {
         let rejections = self.rejections_of(cx, topic, target);
         let has_working = || self.topics.iter().any(|(id, _)| self.rejections(cx, id) == 0);
         if rejections == 0
-            || !(has_working() && self.is_crowded(cx) || self.has_used_reserve(topic))
+            || !(has_working() && self.is_crowded(cx) || self.has_used_reserve(cx, topic, target))
         {
             return Ok(());
         }
@@ -146,4 +146,9 @@ impl Producer<'_> {
             .max(without_gaps)
             .max(spool.pushed_end.saturating_sub(totals.completed()));
     }
+}
+
+/// Returns `true` if `target` names a partition that the topic is known to lack.
+pub(super) fn is_missing(cx: &Context<'_>, topic: TopicId, target: Target) -> bool {
+    matches!(target, Target::Index(index) if (1..=index).contains(&cx.topics.partition_count(topic)))
 }

@@ -218,3 +218,43 @@ fn a_store_that_a_missing_topic_has_filled_in_an_outage_has_room_for_others() {
         assert_eq!(cluster.end_offset("readings", 0), stored);
     }
 }
+
+#[test]
+fn stored_records_for_a_missing_partition_do_not_stop_their_own_topic() {
+    for (burst, each_second) in [(10, 0), (0, 2), (0, 20)] {
+        let cluster = cluster(1);
+        ["alarms", "readings"].iter().for_each(|topic| cluster.create_topic(topic, 1));
+        let mut rig = Rig::new(&cluster, OPTIONS);
+        rig.flash = Some(Flash::blank(16).boot());
+        let stray = Record { partition: Some(7), ..Record::new(b"lost") };
+        for second in 0..1_000 {
+            for _ in 0..if second == 0 { burst } else { each_second } {
+                _ = rig.device.kafka.try_send("readings", stray);
+            }
+            _ = rig.device.kafka.try_send("readings", Record { partition: Some(0), ..stray });
+            _ = rig.device.kafka.try_send("alarms", Record::new(b"hot"));
+            rig.work(SECOND);
+        }
+        let counts = ["alarms", "readings"].map(|topic| cluster.end_offset(topic, 0));
+        assert!(counts.iter().all(|count| *count > 950), "{counts:?} beside {each_second}");
+    }
+}
+
+#[test]
+fn stored_records_for_a_failing_partition_do_not_stop_their_own_topic() {
+    let cluster = cluster(2);
+    ["alarms", "readings"].iter().for_each(|topic| cluster.create_topic(topic, 2));
+    let mut rig = Rig::new(&cluster, OPTIONS);
+    rig.flash = Some(Flash::blank(16).boot());
+    rig.send("alarms", "hot");
+    rig.flush(MINUTE);
+    let refusal = Fault::at(ApiKey::PRODUCE, Effect::Refuse(ErrorCode::NotEnoughReplicas));
+    cluster.plan([Fault { node: cluster.leader("readings", 1), count: u32::MAX, ..refusal }]);
+    (0..10).for_each(|_| _ = rig.send_to("readings", 1, "stuck"));
+    for _ in 0..1_000 {
+        rig.send_to("readings", 0, "20.5");
+        rig.work(SECOND);
+    }
+    rig.work(MINUTE);
+    assert_eq!(cluster.end_offset("readings", 0), 1_000);
+}

@@ -20,7 +20,7 @@ impl Producer<'_> {
         Some((topic, target, bytes))
     }
 
-    /// Returns the oldest record that the store does not have, once the store knows its topic .
+    /// Returns the oldest record that the store does not have, once the store knows its topic.
     pub(crate) fn next_unpushed(&self) -> Option<StoredRecord<'_>> {
         let (topic, target, bytes) = self.unpushed()?;
         let backlog = self
