@@ -6,10 +6,13 @@ pub(crate) mod config;
 mod consuming;
 mod dispatch;
 mod durability;
+pub(crate) mod finish;
 mod health;
 pub(crate) mod membership;
 mod metadata;
+mod opening;
 pub(crate) mod options;
+mod rhythm;
 mod route;
 pub(crate) mod session;
 pub(crate) mod setup;
@@ -22,7 +25,9 @@ use crate::base::strings::StringRef;
 use crate::base::time::Time;
 use crate::base::timing::Timing;
 use crate::base::wakers::Interest;
-use crate::client::route::Route;
+
+use crate::client::rhythm::Rhythm;
+use crate::client::route::{FirstRequest, Route};
 use crate::cluster::topics::is_valid_name;
 use crate::connection::login::Login;
 use crate::connection::request::RequestWriter;
@@ -37,6 +42,7 @@ use crate::persist::journal::JournalState;
 use crate::persist::recovery::RecoveryRequest;
 use crate::producer::Producer;
 use crate::producer::record::{Record, SendError, Ticket};
+use crate::producer::sender::WriteBatch;
 use crate::schedule::Schedule;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
@@ -52,6 +58,7 @@ pub(crate) struct Client<'d> {
     consumer: Consumer<'d>,
     member: Member<'d>,
     journal: JournalState,
+    rhythm: Rhythm,
     optional: OptionalParts,
     /// `true` if the driver has one connection for all brokers.
     has_single_connection: bool,
@@ -83,6 +90,13 @@ struct StoreHooks {
     /// Takes a slot for a topic from those that the store has borrowed. Returns `true` if the topic has to wait for their names.
     reclaim_topic: fn(&mut Client<'_>, &str, can_wait: bool) -> bool,
     outcome: fn(&Client<'_>, Ticket) -> Option<Outcome>,
+    write_batch: WriteBatch,
+    review_doubts: fn(&mut Client<'_>),
+    /// Returns `true` once the hints in the store are read.
+    poll_recalled: fn(&mut Client<'_>) -> bool,
+    trust_hints: fn(&mut Client<'_>),
+    awaits_batch: fn(&mut Client<'_>, NodeId) -> bool,
+    first_request: fn(&mut Client<'_>, &Route, &RequestWriter<'_>) -> Option<FirstRequest>,
 }
 
 struct ConsumerHooks {
@@ -163,6 +177,21 @@ impl Client<'_> {
         self.cx.wake(Interest::Network);
     }
 
+    /// Replaces the bootstrap list. All connections close, and the next one finds out whether it leads to another cluster.
+    pub(crate) fn set_brokers(&mut self, list: &str) -> Result<(), Cause> {
+        let cx = &mut self.cx;
+        if cx.brokers.set_bootstrap(&mut cx.strings, list.as_bytes())? {
+            cx.topics.ids().for_each(|topic| cx.topics.invalidate(topic));
+            let is_about_address =
+                |scope, _| matches!(scope, Scope::Connection(..) | Scope::Settings);
+            while let Some(scope) = cx.problems.find(0, is_about_address) {
+                cx.resolve(scope);
+            }
+            cx.wake(Interest::Network);
+        }
+        Ok(())
+    }
+
     /// Sets the Unix time at a reading of the driver's millisecond counter.
     pub(crate) fn set_unix_time(&mut self, now: u64, unix_ms: i64) {
         self.cx.clock.advance(now);
@@ -215,6 +244,14 @@ impl Client<'_> {
         schedule
     }
 
+    /// Returns a number that changes whenever the program gives the connections new work.
+    fn news(&self) -> u32 {
+        let topics = self.consumer.topics().count() as u32;
+        (self.producer.accepted() as u32)
+            .wrapping_add(topics)
+            .wrapping_add(self.cx.brokers.generation().into())
+    }
+
     fn needs_topic(&self, topic: TopicId) -> bool {
         self.consumer.is_subscribed(topic)
             || self.member.needs_topic(topic)
@@ -235,6 +272,7 @@ impl Client<'_> {
     /// all connections close, this one too: the client knew its broker by the old cluster's node id.
     fn learn_cluster(&mut self, route: &mut Route, id: Fingerprint) {
         route.cluster = Some(self.cx.cluster.id());
+        self.trust_hints();
         if id.is_empty() || id == self.cx.cluster.id() {
             return;
         }

@@ -5,4 +5,5 @@ pub(crate) mod bootstrap;
 pub(crate) mod brokers;
 pub(crate) mod directory;
 pub(crate) mod identity;
+pub(crate) mod profile;
 pub(crate) mod topics;

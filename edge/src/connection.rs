@@ -9,6 +9,7 @@ pub(crate) mod sasl;
 use crate::base::strings::StringRef;
 use crate::base::time::{NEVER, Time};
 use crate::base::timing::Timing;
+use crate::cluster::profile::Profile;
 use crate::connection::api_versions::{ApiVersionsRequest, before_negotiation};
 use crate::connection::request::{ApiInfo, RequestWriter, Written};
 use crate::connection::response::{ProtocolError, ResponseDecoder};
@@ -27,8 +28,10 @@ pub(crate) struct Connection<T> {
     client_id: StringRef,
     stage: Stage,
     versions: ApiVersions,
+    /// `true` if the versions are those of an earlier connection.
+    is_assumed: bool,
     sasl: Exchange,
-    in_flight: heapless::Deque<InFlight<T>, MAX_IN_FLIGHT>,
+    in_flight: heapless::Deque<InFlight<T>, { MAX_IN_FLIGHT + 1 }>,
     next_correlation_id: i32,
     /// Decodes the response to the oldest request, once it has begun to arrive.
     response: Option<ResponseDecoder>,
@@ -84,6 +87,7 @@ impl<T> Connection<T> {
             client_id,
             stage: Stage::ApiVersions,
             versions: before_negotiation(),
+            is_assumed: false,
             sasl: Exchange::default(),
             in_flight: heapless::Deque::new(),
             next_correlation_id: 0,
@@ -104,12 +108,36 @@ impl<T> Connection<T> {
         while let Some(mut request) = self.in_flight.pop_front() {
             request.sender.tag_mut().map(&mut on_lost);
         }
-        (self.stage, self.versions) = (Stage::ApiVersions, before_negotiation());
+        (self.stage, self.versions, self.is_assumed) =
+            (Stage::ApiVersions, before_negotiation(), false);
         (self.sasl, self.response, self.failure) = (Exchange::default(), None, None);
         (self.paused_until, self.expires_at, self.round_trip) = (0, NEVER, NEVER);
     }
 
-    /// Returns `true` once the handshake is complete.
+    /// Skips ApiVersions, since the broker had this profile before.
+    pub(crate) fn assume(&mut self, profile: Profile, credentials: &Credentials) {
+        profile.apply_to(&mut self.versions);
+        (self.stage, self.is_assumed) =
+            (if credentials.uses_sasl() { Stage::Sasl } else { Stage::Ready }, true);
+    }
+
+    /// Returns the broker's profile, if this connection has asked for it.
+    pub(crate) fn negotiated(&self) -> Option<Profile> {
+        (!self.is_assumed).then(|| Profile::of(&self.versions))
+    }
+
+    /// Returns `true` while the broker has not answered the login.
+    pub(crate) fn is_logging_in(&self) -> bool {
+        self.in_flight.front().is_some_and(|request| matches!(request.sender, Sender::Sasl))
+    }
+
+    /// Returns `true` if the next request may be sent before the response to the last one, which belongs to the login.
+    pub(crate) fn pipelines_login(&self) -> bool {
+        self.sasl.is_pipelined()
+            && self.in_flight.back().is_some_and(|request| matches!(request.sender, Sender::Sasl))
+    }
+
+    /// Returns `true` once other requests than those of the handshake may be sent.
     pub(crate) fn is_ready(&self) -> bool {
         self.stage == Stage::Ready
     }
@@ -121,7 +149,8 @@ impl<T> Connection<T> {
 
     /// Returns `true` if there is room for another request, and the SASL session allows it.
     pub(crate) fn can_send(&self, now: Time) -> bool {
-        !self.in_flight.is_full() && now < self.expires_at
+        self.in_flight.len() < MAX_IN_FLIGHT + usize::from(self.is_logging_in())
+            && now < self.expires_at
     }
 
     /// Returns the tag of the request whose response comes next.
@@ -139,7 +168,12 @@ impl<T> Connection<T> {
         self.active_at.max(self.paused_until) + self.hold
     }
 
-    /// Notes that the client reads again, after it has kept a response waiting.
+    /// Returns the time until which the broker may hold the next response back on purpose, or 0.
+    pub(crate) fn held_until(&self) -> Time {
+        if self.hold > 0 && !self.is_idle() { self.waits_since() } else { 0 }
+    }
+
+    /// Notes that the socket has opened, or that the client reads again after it has kept a response waiting.
     pub(crate) fn resume(&mut self, now: Time) {
         self.active_at = now;
     }
@@ -172,7 +206,9 @@ impl<T> Connection<T> {
     pub(crate) fn failed_api(&self) -> Option<ApiKey> {
         let request =
             if self.failure.is_some() { self.in_flight.back() } else { self.in_flight.front() };
-        request.filter(|_| self.is_ready()).map(|request| request.api.response.api_key)
+        let is_login =
+            self.is_logging_in() || matches!(self.failure, Some(Cause::Authentication(_)));
+        request.filter(|_| self.is_ready() && !is_login).map(|request| request.api.response.api_key)
     }
 
     pub(crate) fn has_secret(&self) -> bool {
@@ -200,8 +236,12 @@ impl<T> Connection<T> {
             Sender::ApiVersions(ApiVersionsRequest::write(cx, &mut out))
         } else {
             self.has_secret = true;
-            match self.sasl.poll_request(cx, credentials, &mut out) {
+            match self.sasl.poll_request(cx, credentials, self.is_assumed, &mut out) {
                 Progress::Request => Sender::Sasl,
+                Progress::LastRequest => {
+                    self.stage = Stage::Ready;
+                    Sender::Sasl
+                }
                 Progress::Busy => return None,
                 Progress::Done => {
                     (self.stage, self.sasl) = (Stage::Ready, Exchange::default());
@@ -292,7 +332,7 @@ impl<T> Connection<T> {
             }
             (Sender::ApiVersions(_), _) => self.failure = Some(Cause::Refused(error)),
             (Sender::Sasl, ErrorCode::None) => self.expires_at = self.sasl.handle_success(cx.now()),
-            (Sender::Sasl, _) => self.failure = Some(Cause::Authentication(error)),
+            (Sender::Sasl, _) => _ = self.failure.get_or_insert(Cause::Authentication(error)),
         }
         Some(Completion::Handshake)
     }

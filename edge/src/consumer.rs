@@ -89,6 +89,10 @@ impl<'d> Consumer<'d> {
         self.offset_store.is_some()
     }
 
+    pub(crate) fn uses_group(&self) -> bool {
+        self.offset_store == Some(OffsetStore::Group)
+    }
+
     pub(crate) fn max_wait(&self) -> Time {
         self.settings.max_wait
     }

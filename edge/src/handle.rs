@@ -4,10 +4,12 @@ pub(crate) mod follower;
 
 use crate::base::wakers::Interest;
 use crate::client::Client;
+use crate::client::finish::PowerOff;
 use crate::connection::login::Login;
 use crate::producer::record::{Record, SendError, Ticket};
 use crate::producer::spool::Inheritance;
 use crate::status::Status;
+use crate::status::cause::Cause;
 use crate::status::problem::Problem;
 use crate::status::report::{Fate, Outcome, Report};
 use core::cell::{RefCell, RefMut};
@@ -124,6 +126,22 @@ impl<'d> Kafka<'d> {
         self.wait(|client| client.poll_flush()).await
     }
 
+    /// Waits until the power can go with [no work left](PowerOff::Done): the records are delivered, the program has read the topics
+    /// that it follows, and the store knows all that.
+    ///
+    /// This needs the network, so give it a timeout. [`Runner::run_until`](crate::Runner::run_until) then stores what is left.
+    pub async fn finish(&self) -> Report {
+        self.wait(|client| (client.poll_finish() == PowerOff::Done).then(|| client.report())).await
+    }
+
+    /// Does the same as [`finish`](Self::finish) without waiting, and returns what a loss of power would mean now.
+    ///
+    /// A device sleeps at [`PowerOff::Done`] or, once it has been awake for long enough, at [`PowerOff::Safe`].
+    #[doc(alias("sleep", "close", "shutdown"))]
+    pub fn try_finish(&self) -> PowerOff {
+        self.with(Client::poll_finish)
+    }
+
     /// Leaves the [group](crate::Options::group_id), so that its other members get the partitions at once.
     /// Returns once the cluster knows that, and how far the program has read. If the group keeps refusing that last commit,
     /// the client leaves without it after a few seconds, and reports the error. While there is no working coordinator, this waits.
@@ -215,6 +233,18 @@ impl<'d> Kafka<'d> {
     /// login before, this connects again at once.
     pub fn set_login(&self, login: Login<'_>) {
         self.with(|client| client.set_login(login));
+    }
+
+    /// Replaces the [bootstrap list](crate::Options::new), and reconnects unless it is the same. Waiting records go to these brokers.
+    /// If they are another cluster, the client reports [`Cause::ClusterReplaced`]. A store does not keep the list.
+    ///
+    /// # Errors
+    /// The old list stays in use.
+    /// - [`Cause::InvalidAddress`] if no entry is an address.
+    /// - [`Limit::Settings`](crate::Limit::Settings) if the list is longer than earlier ones, and the room for names is too small.
+    #[doc(alias = "bootstrap.servers")]
+    pub fn set_brokers(&self, bootstrap_servers: &str) -> Result<(), Cause> {
+        self.with(|client| client.set_brokers(bootstrap_servers))
     }
 
     /// Tells the client the time, in milliseconds since 1970.

@@ -49,6 +49,7 @@ mod store;
 mod transport;
 
 pub use client::config::Config;
+pub use client::finish::PowerOff;
 pub use client::membership::Group;
 pub use client::options::Options;
 pub use connection::login::Login;

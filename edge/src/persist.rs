@@ -3,9 +3,13 @@
 //! The [`journal`] decides what the store does next. If a batch is in doubt, [`recovery`] asks its leader about it.
 
 mod budget;
+mod caching;
 pub(crate) mod entry;
 pub(crate) mod format1;
+pub(crate) mod hint;
+pub(crate) mod hints;
 pub(crate) mod journal;
+mod recall;
 pub(crate) mod recovery;
 mod scanner;
 pub(crate) mod state;

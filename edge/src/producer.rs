@@ -78,6 +78,8 @@ pub(crate) struct ProducerSettings {
     /// The size of the buffer for a request.
     pub(crate) request_size: usize,
     pub(crate) client_id_len: usize,
+    /// The seconds for which brokers surely recognize a batch after its timestamp, or 0 if the program has not stated that.
+    pub(crate) producer_memory: u32,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -142,9 +144,14 @@ impl<'d> Producer<'d> {
         self.ledger.held
     }
 
-    /// Returns `true` if the program has ever sent a record.
-    pub(crate) fn is_used(&self) -> bool {
-        self.ledger.accepted > 0
+    /// Returns the number of records that the program has sent since the start.
+    pub(crate) fn accepted_in_run(&self) -> u64 {
+        self.ledger.accepted - self.spool.first
+    }
+
+    /// Returns `true` if a loss of power would take away a record, or an acknowledgement.
+    pub(crate) fn has_unstored(&self) -> bool {
+        self.ledger.stored < self.ledger.accepted || self.next_unsaved().is_some()
     }
 
     pub(crate) fn linger(&self) -> Time {

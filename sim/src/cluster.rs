@@ -184,7 +184,7 @@ impl Cluster {
     }
 
     /// Sets the cluster id, which defaults to `kafka-sim`. Two clusters with the same addresses and different ids simulate
-    /// a cluster that was rebuilt.
+    /// a cluster that was rebuilt. Like real ones, they share no topic id, so existing topics get new ids.
     pub fn set_cluster_id(&self, id: &str) {
         self.state_mut().set_cluster_id(id);
     }

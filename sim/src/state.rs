@@ -16,6 +16,8 @@ use kafka_codec::Uuid;
 use kafka_codec::api::create_topics::CreatableTopic;
 use kafka_codec::record::{BATCH_HEADER_LEN, BatchOptions, Record, RecordBatch, encode_batch};
 
+const DEFAULT_CLUSTER_ID: &str = "kafka-sim";
+
 /// The interval in which brokers look for expired producers (`producer.id.expiration.check.interval.ms`).
 const EXPIRY_INTERVAL_SECS: u64 = 600;
 
@@ -48,7 +50,7 @@ impl State {
             groups: Groups::default(),
             sessions: Sessions::default(),
             complaints: Complaints::default(),
-            cluster_id: "kafka-sim".into(),
+            cluster_id: DEFAULT_CLUSTER_ID.into(),
             clock: Clock::new(settings.begins_at),
             last_id: 0,
             settings,
@@ -64,7 +66,26 @@ impl State {
     }
 
     pub(crate) fn set_cluster_id(&mut self, id: &str) {
-        self.cluster_id = id.into();
+        if core::mem::replace(&mut self.cluster_id, id.into()) != id {
+            let names: Vec<String> = self.topics.iter().map(|topic| topic.name().into()).collect();
+            for name in names {
+                let id = self.new_topic_id();
+                self.topics.set_id(&name, id);
+            }
+        }
+    }
+
+    /// Returns an id that no topic of a cluster with another id has.
+    fn new_topic_id(&mut self) -> Uuid {
+        let cluster = match &*self.cluster_id {
+            DEFAULT_CLUSTER_ID => 0,
+            id => {
+                id.bytes()
+                    .fold(1, |hash: u64, byte| hash.wrapping_mul(0x100_0000_01b3) ^ u64::from(byte))
+                    << 32
+            }
+        };
+        Uuid(fastrand::Rng::with_seed(cluster ^ self.next_id()).u128(1..).to_be_bytes())
     }
 
     pub(crate) const fn next_id(&mut self) -> u64 {
@@ -145,7 +166,7 @@ impl State {
         request.configs.iter().try_for_each(|setting| config.set(setting.name, setting.value))?;
         let replicas = place(request, &self.settings, &self.brokers)?;
         // Like Kafka's ids, it looks random, but the same run always gives the same one.
-        let id = Uuid(fastrand::Rng::with_seed(self.next_id()).u128(1..).to_be_bytes());
+        let id = self.new_topic_id();
         Ok(Topic::new(request.name, id, config, &replicas))
     }
 

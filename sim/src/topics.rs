@@ -19,8 +19,8 @@ pub(crate) use topic::{Key, Topic, is_valid_name};
 
 use crate::brokers::Brokers;
 use crate::error::{Result, ensure};
-use kafka_codec::ErrorCode;
 use kafka_codec::record::{BatchHeader, RecordBatch};
+use kafka_codec::{ErrorCode, Uuid};
 use std::collections::BTreeMap;
 
 #[derive(Debug, Default)]
@@ -77,6 +77,10 @@ impl Topics {
 
     pub(crate) fn remove(&mut self, name: &str) {
         self.by_name.remove(name).expect("the cluster has the topic");
+    }
+
+    pub(crate) fn set_id(&mut self, name: &str, id: Uuid) {
+        self.topic_mut(name).set_id(id);
     }
 
     pub(crate) fn add_partitions(&mut self, name: &str, replicas: &[Vec<i32>]) {

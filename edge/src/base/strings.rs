@@ -74,6 +74,18 @@ impl<'d> Strings<'d> {
         Some(())
     }
 
+    /// Returns room for `capacity` bytes in place of a lasting string, whose contents may be lost. Returns `None` if there is none.
+    pub(crate) fn widen(&mut self, old: StringRef, capacity: usize) -> Option<StringRef> {
+        if capacity <= old.capacity() {
+            Some(old)
+        } else if old.start + old.capacity == self.used {
+            self.reserve(capacity - old.capacity())
+                .map(|more| StringRef { capacity: old.capacity + more.capacity, ..old })
+        } else {
+            self.reserve(capacity)
+        }
+    }
+
     /// Erases `old`, and copies a string into its room if it fits there. Otherwise like [`add`](Self::add).
     pub(crate) fn replace(&mut self, old: StringRef, text: &[u8]) -> Option<StringRef> {
         self.room(old)?.fill(0);

@@ -17,6 +17,8 @@ pub(crate) struct Clock {
     skew: Time,
     /// The Unix time in milliseconds at which `now` was 0.
     origin: Option<i64>,
+    /// `true` if the program has set that. The timestamps of brokers only give a lower bound.
+    is_set: bool,
 }
 
 impl Clock {
@@ -40,9 +42,17 @@ impl Clock {
         self.origin.map(|origin| origin.wrapping_add(self.now as i64))
     }
 
+    /// Returns the Unix time in seconds if the program has set it, and otherwise 0.
+    pub(crate) fn trusted_seconds(&self) -> u32 {
+        let millis =
+            self.unix_time().filter(|_| self.is_set).and_then(|time| u64::try_from(time).ok());
+        (millis.unwrap_or(0) / 1_000).try_into().unwrap_or(0)
+    }
+
     /// Sets the Unix time at a reading of the driver's counter.
     pub(crate) fn set_unix_time(&mut self, counter: u64, unix_ms: i64) {
         self.origin = Some(unix_ms.wrapping_sub(counter.wrapping_add(self.skew) as i64));
+        self.is_set = true;
     }
 
     /// Moves the Unix time forward to a time that is known to have passed.
@@ -51,7 +61,7 @@ impl Clock {
     }
 
     pub(crate) fn forget_unix_time(&mut self) {
-        self.origin = None;
+        (self.origin, self.is_set) = (None, false);
     }
 }
 

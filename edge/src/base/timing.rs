@@ -10,6 +10,7 @@ const BACKOFF: u32 = 100;
 const MAX_BACKOFF: u32 = 10_000;
 const METADATA_MAX_AGE: u32 = 5 * 60_000;
 const TURN: u32 = 1_000;
+const FETCHES_PER_REFRESH: Time = 30;
 /// Brokers close an idle connection after 10 minutes, and Azure after 4.
 const MAX_IDLE: u32 = 230_000;
 
@@ -105,6 +106,13 @@ impl Timing {
 
     pub(crate) fn metadata_max_age(&self) -> Time {
         or(self.settings.metadata_max_age, METADATA_MAX_AGE).into()
+    }
+
+    /// Returns the time for which a consumer goes on with expired metadata, so that refreshes cost less than its long polls.
+    pub(crate) fn metadata_slack(&self, fetch_max_wait: Time) -> Time {
+        let is_default = self.settings.metadata_max_age == 0;
+        (FETCHES_PER_REFRESH * fetch_max_wait * Time::from(is_default))
+            .saturating_sub(METADATA_MAX_AGE.into())
     }
 
     /// Returns the time for which a connection stays at a broker while others have work. It is worth the cost of connecting.

@@ -3,6 +3,7 @@
 use crate::base::ids::TopicId;
 use crate::base::time::{NEVER, Time};
 use crate::base::wakers::Interest;
+use crate::client::rhythm::SHARED_WAIT;
 use crate::client::route::Route;
 use crate::client::{Client, ConsumerHooks, Hooks};
 use crate::cluster::topics::is_valid_name;
@@ -14,9 +15,8 @@ use crate::consumer::subscription::Start;
 use crate::producer::sender::Batches;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
-
-/// The time for which a Fetch request may block a connection that has other uses.
-const SHARED_WAIT: Time = 500;
+use kafka_codec::EventKind;
+use kafka_codec::api::fetch::PartitionData;
 
 /// The time for which a Fetch request may wait if the store is about to provide records to send.
 const RELOAD_WAIT: Time = 10;
@@ -32,6 +32,9 @@ static HOOKS: ConsumerHooks = ConsumerHooks {
         handle_response: |client, route, request, response| {
             if request.ends_turn() && matches!(response, Response::Complete(_)) {
                 route.fetched_at = Some(client.cx.now());
+            }
+            if let Response::Field(EventKind::I16(PartitionData::error_code, 0)) = response {
+                client.confirm_cluster(route);
             }
             client.consumer.handle_response(&mut client.cx, request, response)
         },
@@ -98,7 +101,14 @@ fn review_topics(client: &mut Client<'_>) {
     let Client { cx, consumer, member, .. } = client;
     for topic in cx.topics.ids() {
         if consumer.is_subscribed(topic) || member.needs_topic(topic) {
-            cx.topics.invalidate_if_expired(topic, cx.clock.now());
+            let slack = if cx.topics.is_recalled(topic) {
+                0
+            } else {
+                cx.timing.metadata_slack(consumer.max_wait())
+            };
+            if cx.clock.now() >= cx.topics.expires_at(topic).saturating_add(slack) {
+                cx.topics.invalidate(topic);
+            }
             consumer.assign_topic(cx, topic, cx.topics.partition_count(topic));
         }
     }
@@ -122,6 +132,8 @@ fn poll_request(
     if client.awaits_store(Some(node), Batches::All) && !route.owes_fetch(&client.cx) {
         return None;
     }
+    client.rhythm.observe(client.cx.now(), client.producer.accepted_in_run());
+    route.news = client.news();
     let max_wait = max_wait(client, route, leave_at.min(schedule.priority_at()));
     let request = client.consumer.poll_request(&mut client.cx, route.id(), node, max_wait, out)?;
     out.allow_hold(max_wait.complete);
@@ -141,8 +153,16 @@ fn max_wait(client: &Client<'_>, route: &Route, needed_at: Time) -> MaxWait {
             .filter(|_| !client.is_store_failing())
             .unwrap_or(NEVER)
     };
-    let longest = consumer.max_wait().min(needed_at.min(produce_at).saturating_sub(cx.now()));
+    // Until the broker has responded, it may be the wrong one.
+    let limit = if route.cluster.is_some() { consumer.max_wait() } else { 0 };
+    let longest = limit.min(needed_at.min(produce_at).saturating_sub(cx.now()));
     let shared = longest.min(SHARED_WAIT.max(producer.linger()));
-    let only_consumes = !producer.is_used() && cx.now() >= STARTUP;
-    MaxWait { complete: if only_consumes { longest } else { shared }, partial: shared }
+    let is_shared = match producer.accepted_in_run() {
+        0 => cx.now() < STARTUP,
+        // A member does not give its connection up for a record, since heartbeats keep its waits short.
+        _ => consumer.uses_group(),
+    };
+    let quiet =
+        if is_shared || !producer.is_idle() { 0 } else { client.rhythm.quiet_time(cx.now()) };
+    MaxWait { complete: quiet.min(longest).max(shared), partial: shared }
 }

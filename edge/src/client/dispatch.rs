@@ -3,13 +3,14 @@
 use crate::base::time::{NEVER, Time};
 use crate::client::Client;
 use crate::client::metadata::MetadataRequest;
-use crate::client::route::Route;
+
+use crate::client::route::{FirstRequest, Opening, Route};
 use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
 use crate::consumer::request::ConsumerRequest;
 use crate::group::coordinator::GroupRequest;
 use crate::persist::recovery::RecoveryRequest;
-use crate::producer::sender::{Batches, ProduceRequest, ProducerIdRequest};
+use crate::producer::sender::{BY_NAME, Batches, ProduceRequest, ProducerIdRequest};
 use crate::schedule::Schedule;
 use kafka_codec::ErrorCode;
 
@@ -32,6 +33,14 @@ impl Request {
         out: &mut RequestWriter<'_>,
     ) -> Option<Self> {
         let schedule = client.schedule(route.node());
+        if route.opening != Opening::None {
+            let request = Self::poll_first(client, route, &schedule, out);
+            if request.is_some() || route.opening == Opening::Begun {
+                route.opening = Opening::Begun;
+                return request;
+            }
+            route.opening = Opening::None;
+        }
         if let Some(request) = MetadataRequest::poll(client, route, &schedule, out) {
             return Some(Self::Metadata(request));
         }
@@ -58,18 +67,38 @@ impl Request {
         }
         let is_overtime = route.is_overtime(&client.cx, &schedule);
         let batches = if is_overtime { Batches::FirstOfTurn } else { Batches::All };
-        if let Some(node) = route.node()
-            && let Some(request) = client.producer.poll_produce(
-                &mut client.cx,
-                node,
-                batches,
-                &mut route.next_slot,
-                out,
-            )
-        {
-            return Some(Self::Produce(request));
+        Self::poll_produce(client, route, batches, out)
+            .or_else(|| is_idle.then(|| Self::poll_consumer(client, route, out))?)
+    }
+
+    /// Writes one of the requests that go before the first response.
+    fn poll_first(
+        client: &mut Client<'_>,
+        route: &mut Route,
+        schedule: &Schedule,
+        out: &mut RequestWriter<'_>,
+    ) -> Option<Self> {
+        match (client.optional.store?.first_request)(client, route, out)? {
+            FirstRequest::Produce => Self::poll_produce(client, route, Batches::All, out),
+            FirstRequest::Metadata => {
+                MetadataRequest::poll(client, route, schedule, out).map(Self::Metadata)
+            }
+            FirstRequest::Fetch => Self::poll_consumer(client, route, out),
         }
-        is_idle.then(|| Self::poll_consumer(client, route, out))?
+    }
+
+    fn poll_produce(
+        client: &mut Client<'_>,
+        route: &mut Route,
+        batches: Batches,
+        out: &mut RequestWriter<'_>,
+    ) -> Option<Self> {
+        let (node, write) =
+            (route.node()?, client.optional.store.map_or(BY_NAME, |hooks| hooks.write_batch));
+        client
+            .producer
+            .poll_produce(&mut client.cx, node, batches, &mut route.next_slot, write, out)
+            .map(Self::Produce)
     }
 
     fn poll_consumer(
@@ -127,7 +156,16 @@ impl Request {
 
     /// Returns `true` if another request may follow before the response.
     pub(super) fn allows_pipelining(&self) -> bool {
-        matches!(self, Self::Produce(_))
+        matches!(self, Self::Produce(_)) || self.has_companions(Opening::None)
+    }
+
+    /// Returns `true` if further requests may belong to the same round trip.
+    pub(super) fn has_companions(&self, opening: Opening) -> bool {
+        match self {
+            Self::Produce(_) | Self::Metadata(_) => opening == Opening::Begun,
+            Self::Recovery(request) => request.allows_pipelining(),
+            Self::Group(_) | Self::ProducerId(_) | Self::Consumer(_) => false,
+        }
     }
 
     /// Returns `true` if the response shows that the connection gets work done, so that its earlier failures no longer count.

@@ -2,11 +2,11 @@
 
 use crate::base::ids::{NodeId, TopicId};
 use crate::base::wakers::Interest;
-use crate::client::{Client, Hooks, StoreHooks};
+use crate::client::{Client, Hooks, StoreHooks, opening};
 use crate::consumer::OffsetStore;
 use crate::persist::journal::Journal;
 use crate::persist::state::Survey;
-use crate::producer::sender::Batches;
+use crate::producer::sender::{BY_ID, Batches};
 use crate::producer::spool::Inheritance;
 use crate::status::cause::Limit;
 use crate::status::problems::Scope;
@@ -33,6 +33,12 @@ static HOOKS: StoreHooks = StoreHooks {
         }
     },
     outcome: |client, ticket| client.producer.stored_outcome(ticket),
+    write_batch: BY_ID,
+    review_doubts: |client| client.producer.review_doubts(&mut client.cx),
+    poll_recalled: |client| client.journal().poll_recalled(),
+    trust_hints: |client| client.journal().trust_hints(),
+    awaits_batch: opening::awaits_batch,
+    first_request: opening::next_request,
 };
 
 impl<'d> Client<'d> {
@@ -57,6 +63,14 @@ impl<'d> Client<'d> {
         }
         self.cx.topics.invalidate(topic);
         self.cx.wake(Interest::Network);
+    }
+
+    /// Returns `true` if a connection may open. The store may know a better address than the bootstrap list.
+    pub(super) fn poll_recalled(&mut self) -> bool {
+        match self.optional.store {
+            Some(hooks) => (hooks.poll_recalled)(self),
+            None => self.is_started() || self.is_store_failing(),
+        }
     }
 
     /// Returns `true` if the client has started without a store.

@@ -65,8 +65,9 @@ impl MetadataRequest {
     ) -> Option<Self> {
         let now = client.cx.now();
         let due = client.cx.topics.next_refresh(now, |topic| client.needs_topic(topic));
-        let wanted = schedule.unlocated(&client.cx).filter(|_| due.is_none() && route.is_set_up());
-        let topic = due.or((wanted.is_some() || !route.is_set_up()).then_some(TopicId::NONE))?;
+        let is_verified = route.cluster.is_some();
+        let wanted = schedule.unlocated(&client.cx).filter(|_| due.is_none() && is_verified);
+        let topic = due.or((wanted.is_some() || !is_verified).then_some(TopicId::NONE))?;
         client.cx.topics.begin_refresh(topic, now);
 
         let (cx, name) = (&client.cx, client.cx.topic_name(topic));
@@ -177,7 +178,8 @@ impl MetadataRequest {
                 client.consumer.set_leader(topic, index, leader);
                 let is_candidate = client.producer.set_leader(topic, index, leader);
                 if is_candidate && let Some(node) = leader {
-                    self.sticky.offer(&mut client.cx, index, node, leader == route.node());
+                    let is_shared = client.producer.shares_broker(topic, node);
+                    self.sticky.offer(&mut client.cx, index, node, is_shared);
                 }
             }
             EventKind::I32(MetadataResponsePartition::leader_epoch, epoch) => {
@@ -227,7 +229,10 @@ impl MetadataRequest {
         }
         let Client { cx, producer, consumer, .. } = client;
         let missing = producer.missing_partition(topic, count);
-        let lacks_leader = producer.lacks_leader(topic) || consumer.lacks_leader(topic, count);
+        // The metadata is refreshed again once there is a producer id.
+        let awaits_id = !cx.random.is_distinct() && count > 1 && !self.has_leaderless;
+        let lacks_leader =
+            !awaits_id && producer.lacks_leader(topic) || consumer.lacks_leader(topic, count);
         let error = match error {
             ErrorCode::None if count <= 0 || lacks_leader && self.has_leaderless => {
                 ErrorCode::LeaderNotAvailable

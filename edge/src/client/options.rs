@@ -1,5 +1,6 @@
 //! The settings of a client.
 
+use crate::base::random::DEFAULT_SEED;
 use crate::base::timing::TimingSettings;
 use crate::client::membership::Group;
 use crate::connection::login::Login;
@@ -40,6 +41,10 @@ pub struct Options<'o> {
     pub(super) decompressor: Decompressor,
     pub(super) group: Group<'o>,
     pub(super) fetch_max_bytes: u32,
+    /// In milliseconds, or 0 for the platform's default.
+    pub(super) fetch_max_wait: u32,
+    /// In seconds, or 0 if it is not known.
+    pub(super) producer_memory: u32,
     pub(super) timing: TimingSettings,
     pub(super) seed: u32,
     pub(super) device_id: &'o [u8],
@@ -64,8 +69,10 @@ impl<'o> Options<'o> {
             decompressor: Decompressor::BuiltIn,
             group: Group::NONE,
             fetch_max_bytes: u32::MAX,
+            fetch_max_wait: 0,
+            producer_memory: 0,
             timing: TimingSettings::DEFAULT,
-            seed: 1,
+            seed: DEFAULT_SEED,
             device_id: &[],
         }
     }
@@ -123,6 +130,33 @@ impl<'o> Options<'o> {
         Self { fetch_max_bytes: bytes, ..self }
     }
 
+    /// Sets `fetch.max.wait.ms`, the time for which a broker waits for new records. They arrive at once in any case, so a longer time
+    /// only saves traffic. It has to be below the idle timeouts of NATs, load balancers and brokers. Defaults to 10 seconds on
+    /// devices, and to 500 ms on hosts.
+    ///
+    /// A waiting request blocks its connection. So the client shortens the wait while the program sends often, and otherwise
+    /// reconnects for a record.
+    #[doc(alias("fetch.max.wait.ms", "fetch.wait.max.ms", "long poll"))]
+    pub const fn fetch_max_wait(self, time: Duration) -> Self {
+        Self { fetch_max_wait: positive_millis(time), ..self }
+    }
+
+    /// States how long the cluster recognizes a batch: the brokers' `producer.id.expiration.ms`, which defaults to a day, and the
+    /// shortest time for which the topics keep a record, by `retention.ms` and `retention.bytes`. By default, the client assumes nothing.
+    ///
+    /// If the power or the link fails before a batch is acknowledged, a client with a store asks the leader about it. That needs READ,
+    /// and 37 bytes for each producer in the partition. Within half of the shorter time, it now just sends the batch again, provided
+    /// that the program has [set the time](crate::Kafka::set_time). If either time is overstated, or the clock is wrong by hours, records
+    /// can be written twice unnoticed.
+    #[doc(alias("producer.id.expiration.ms"))]
+    pub const fn producer_id_expiration(self, expiration: Duration, retention: Duration) -> Self {
+        let (expiration, retention) = (millis(expiration), millis(retention));
+        Self {
+            producer_memory: if expiration < retention { expiration } else { retention } / 1_000,
+            ..self
+        }
+    }
+
     /// Sets `request.timeout.ms`, the time in which a broker has to begin a response, or to continue it. The time for which the
     /// client lets it wait on purpose, as for new records, does not count. After a timeout, the client reconnects and retries.
     ///
@@ -167,7 +201,10 @@ impl<'o> Options<'o> {
     }
 
     /// Sets `metadata.max.age.ms`, the time after which the client looks for new partitions. A producer does so only when it has
-    /// a record with a key to send, so this wakes no idle device. Defaults to 5 minutes.
+    /// a record with a key to send, so this wakes no idle device. Defaults to 5 minutes, and for a consumer to at least 30 times
+    /// [`fetch_max_wait`](Self::fetch_max_wait).
+    ///
+    /// A store keeps the metadata over a restart. If the device does not know the time, it is refreshed after 16 records.
     #[doc(alias("metadata.max.age.ms"))]
     pub const fn metadata_max_age(mut self, time: Duration) -> Self {
         self.timing.metadata_max_age = positive_millis(time);
@@ -186,7 +223,8 @@ impl<'o> Options<'o> {
     }
 
     /// Seeds the jitter of backoffs, and the choice of a partition for records without a key. Use a number that differs from
-    /// device to device, such as a serial number. Defaults to 1.
+    /// device to device, such as a serial number. Defaults to 1. The client mixes in its [device id](Self::device_id) and its producer id,
+    /// so a seed matters only until the first connection.
     ///
     /// Kafka's clients have no such setting, since they get random numbers from the operating system. So does `host::Client`.
     pub const fn seed(self, seed: u32) -> Self {

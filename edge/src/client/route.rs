@@ -20,13 +20,37 @@ pub(super) struct Route {
     turn_ends_at: Time,
     /// The time of the consumer's last response in this turn.
     pub(super) fetched_at: Option<Time>,
+    /// The client's news when the consumer wrote its last request.
+    pub(super) news: u32,
     /// The slot of the partition that may send the next batch.
     pub(super) next_slot: u16,
-    /// The cluster that the connection has reached. Until that is known, it only asks for metadata.
+    /// The cluster that the connection has reached. Until that is known, it only asks for metadata, or names topics by their ids.
     pub(super) cluster: Option<Fingerprint>,
+    pub(super) opening: Opening,
+    /// The generation of the bootstrap list when the connection was opened.
+    generation: u8,
     pub(super) recovery: Recovery,
     /// The address of the broker that a response is describing.
     pub(super) advertised: Address,
+}
+
+/// The progress of a connection's first requests, which rely on what the client knew before.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Opening {
+    /// The connection relies on nothing, or has had a response.
+    None,
+    /// No request has been written.
+    Pending,
+    /// Further requests can join those in flight.
+    Begun,
+}
+
+/// The next of those requests.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum FirstRequest {
+    Produce,
+    Metadata,
+    Fetch,
 }
 
 impl Route {
@@ -38,8 +62,11 @@ impl Route {
             node: None,
             turn_ends_at: NEVER,
             fetched_at: None,
+            news: 0,
             next_slot: 0,
             cluster: None,
+            opening: Opening::None,
+            generation: 0,
             recovery: Recovery::default(),
             advertised: Address::default(),
         }
@@ -69,6 +96,7 @@ impl Route {
 
     /// Aims at the next broker with work, or else at any. Returns `None` if the address is malformed.
     pub(super) fn choose(&mut self, cx: &mut Context<'_>, schedule: &Schedule) -> Option<()> {
+        self.generation = cx.brokers.generation();
         self.endpoint = cx.brokers.choose(&cx.strings, schedule.next_broker());
         let (host, port) = cx.brokers.address(&cx.strings, self.endpoint)?;
         self.address.clear();
@@ -95,7 +123,7 @@ impl Route {
         cx.now() >= schedule.leave_at(self.turn_ends_at)
     }
 
-    /// Returns `true` once the handshake and the first Metadata request are complete.
+    /// Returns `true` once the handshake and the first request after it are complete.
     pub(super) fn is_set_up(&self) -> bool {
         self.turn_ends_at != NEVER
     }
@@ -107,7 +135,12 @@ impl Route {
 
     /// Returns `true` if the connection has to close, since the client has moved on to another cluster.
     pub(super) fn is_obsolete(&self, cx: &Context<'_>) -> bool {
-        self.cluster.is_some_and(|id| id != cx.cluster.id())
+        self.cluster.is_some_and(|id| id != cx.cluster.id()) || self.has_old_bootstrap(cx)
+    }
+
+    /// Returns `true` if the program has changed the bootstrap list since the last attempt to connect.
+    pub(super) fn has_old_bootstrap(&self, cx: &Context<'_>) -> bool {
+        self.generation != cx.brokers.generation()
     }
 
     /// Compares the advertised address of `node` with that of the connection, to find out which broker it has reached.
@@ -131,7 +164,7 @@ impl Route {
 
     pub(super) fn handle_disconnect(&mut self, cx: &mut Context<'_>) {
         self.recovery.handle_disconnect();
-        (self.cluster, self.node) = (None, None);
+        (self.cluster, self.node, self.opening) = (None, None, Opening::None);
         (self.turn_ends_at, self.fetched_at) = (NEVER, None);
         self.announce(cx, Peer::None);
     }

@@ -1,20 +1,25 @@
 //! Tells a driver what to do with one socket: when to open it and where, what to write, and when to close it.
 
+mod closing;
+mod flight;
+
 use crate::base::ids::ConnectionId;
 use crate::base::log::emit;
 use crate::base::time::{NEVER, Time};
 use crate::base::wakers::Interest;
 use crate::client::Client;
 use crate::client::dispatch::Request;
-use crate::client::route::Route;
+use crate::client::route::{Opening, Route};
 use crate::cluster::address::Address;
 use crate::cluster::bootstrap::asks_for_tls;
+
 use crate::connection::response::{ProtocolError, Response};
 use crate::connection::{Completion, Connection};
-use crate::producer::sender::Batches;
+use crate::producer::sender::{Batches, ProduceRequest};
 use crate::schedule::Schedule;
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
+use kafka_codec::ErrorCode;
 
 /// The time for which a response may wait for the program to read records. Then the connection is closed.
 const MAX_STALL: Time = 60_000;
@@ -24,12 +29,6 @@ const RECHECK: Time = 1_000;
 
 /// The time between those checks before the first batch of a turn. Other brokers wait meanwhile.
 const STORE_WAIT: u32 = 10;
-
-/// The shortest idle time after which a NAT or a broker may have dropped a connection.
-const MIN_NAT_TIMEOUT: Time = 10_000;
-
-/// The backoff after a failed authentication. Jitter takes up to half of it away.
-const AUTHENTICATION_BACKOFF: u32 = 120_000;
 
 /// One of the client's connections, through all of its reconnects.
 ///
@@ -46,6 +45,8 @@ pub(crate) struct Session {
     failures: u8,
     /// The time since which a response has waited for the program to read records.
     stalled_since: Option<Time>,
+    /// A batch whose acknowledgement waits for the metadata behind it. Otherwise, a device could sleep before each refresh.
+    acknowledged: Option<ProduceRequest>,
 }
 
 #[derive(Clone, Copy)]
@@ -79,6 +80,7 @@ impl Session {
             dialled_at: 0,
             failures: 0,
             stalled_since: None,
+            acknowledged: None,
         }
     }
 
@@ -106,6 +108,9 @@ impl Session {
     pub(crate) fn poll(&mut self, client: &mut Client<'_>, now: u64, buffer: &mut [u8]) -> Action {
         client.cx.clock.advance(now);
         client.producer.review_metadata(&mut client.cx);
+        if let Some(hooks) = client.optional.store {
+            (hooks.review_doubts)(client);
+        }
         self.connection.erase_secret(buffer);
         let paused_until = self.connection.paused_until();
         match self.socket {
@@ -117,7 +122,8 @@ impl Session {
             Socket::Open if client.cx.now() < paused_until && self.connection.is_idle() => {
                 Action::Wait(until(client, paused_until))
             }
-            Socket::Open => match self.poll_request(client, buffer) {
+            Socket::Open if self.awaits_first_batch(client) => Action::Wait(STORE_WAIT),
+            Socket::Open => match self.poll_flight(client, buffer) {
                 Some(len) => Action::Write(len),
                 None if self.failure().is_some() => Action::Close,
                 None if self.connection.is_idle() => self.poll_idle(client),
@@ -132,17 +138,21 @@ impl Session {
             client.cx.raise(Scope::Settings, cause);
             return Action::Wait(u32::MAX);
         }
-        let retry_at = retry_at.max(client.cx.brokers.retry_at());
+        let is_redirected = self.route.has_old_bootstrap(&client.cx);
+        let retry_at = if is_redirected { 0 } else { retry_at }.max(client.cx.brokers.retry_at());
         if client.cx.now() < retry_at && !client.credentials.take_changed() {
             return Action::Wait(until(client, retry_at));
         }
         client.producer.begin_linger(client.cx.now(), None);
         let schedule = self.schedule(client);
-        if !schedule.needs_connection(&client.cx) {
+        if !schedule.needs_connection(&client.cx) || !client.poll_recalled() {
             self.route.stand_by(&mut client.cx);
             return Action::Wait(until(client, schedule.wake_at()));
         }
         client.cx.resolve(Scope::Settings);
+        if is_redirected {
+            self.failures = 0;
+        }
         (self.socket, self.dialled_at) = (Socket::Opening, client.cx.now());
         if self.route.choose(&mut client.cx, &schedule).is_none() {
             let retry_at = self.close(client, Some(Cause::InvalidAddress));
@@ -163,32 +173,6 @@ impl Session {
         } else {
             Ok(())
         }
-    }
-
-    /// Writes the next request to the start of `buffer`, if there is one, and returns its size.
-    fn poll_request(&mut self, client: &mut Client<'_>, buffer: &mut [u8]) -> Option<usize> {
-        let (now, is_idle) = (client.cx.now(), self.connection.is_idle());
-        if !self.connection.can_send(now) || !is_idle && !self.may_pipeline(client) {
-            return None;
-        }
-        if !self.connection.is_ready() {
-            let len = self.connection.poll_handshake(&mut client.cx, &client.credentials, buffer);
-            if !self.connection.is_ready() {
-                return len;
-            }
-            self.connection.erase_secret(buffer);
-        }
-        if is_idle {
-            client.producer.begin_linger(now, self.route.node());
-        }
-        self.connection
-            .send(now, buffer, |out| Request::poll(client, &mut self.route, is_idle, out))
-    }
-
-    /// Returns `true` if a request may follow those in flight.
-    fn may_pipeline(&mut self, client: &Client<'_>) -> bool {
-        self.connection.newest().is_some_and(|request| request.allows_pipelining())
-            && client.cx.now() < self.schedule(client).priority_at()
     }
 
     /// Returns the time at which the connection has to be free, for a priority request or to move to another broker.
@@ -260,6 +244,12 @@ impl Session {
     pub(crate) fn handle_open(&mut self, client: &mut Client<'_>, now: u64) {
         client.cx.clock.advance(now);
         self.socket = Socket::Open;
+        self.connection.resume(client.cx.now());
+        let profile = self.route.node().map(|node| client.cx.brokers.profile(node));
+        if let Some(profile) = profile.filter(|profile| profile.is_known()) {
+            self.connection.assume(profile, &client.credentials);
+            self.route.opening = Opening::Pending;
+        }
     }
 
     /// Handles bytes that have arrived, and returns how many it has consumed. Pass the rest again.
@@ -299,7 +289,7 @@ impl Session {
     }
 
     fn handle_completion(&mut self, client: &mut Client<'_>, completion: Completion<Request>) {
-        let Completion::Part(mut request, api, error) = completion else { return };
+        let Completion::Part(request, api, error) = completion else { return };
         if !self.route.is_set_up() {
             let setup = client.cx.now() - self.dialled_at;
             emit!(
@@ -316,87 +306,49 @@ impl Session {
             self.failures = 0;
             client.cx.timing.observe_progress();
         }
-        request.handle_response(client, &mut self.route, Response::Complete(error));
+        self.deliver(client, request, error);
         client.review_problems(self.route.endpoint(), api);
     }
 
-    /// Notes that the socket is closed, or could not be opened. `failure` is the driver's reason, if it has one.
-    pub(crate) fn handle_close(
-        &mut self,
-        client: &mut Client<'_>,
-        now: u64,
-        failure: Option<Cause>,
-    ) {
-        client.cx.clock.advance(now);
-        let failure = match self.route.cluster.filter(|_| self.route.is_obsolete(&client.cx)) {
-            // Its broker has named no cluster id, as in a response with an error.
-            Some(id) if id.is_empty() => None,
-            Some(_) => failure.and(Some(Cause::ClusterReplaced)),
-            None => failure,
-        };
-        self.close(client, self.failure().or(failure));
-    }
-
-    /// Gives up the requests in flight. Returns the earliest time for the next attempt.
-    fn close(&mut self, client: &mut Client<'_>, failure: Option<Cause>) -> Time {
-        // This includes an attempt that the program has cut short, whose address may be silent.
-        if !matches!(self.socket, Socket::Closed { .. }) && self.route.cluster.is_none() {
-            client.cx.brokers.handle_miss(self.route.endpoint());
+    /// Passes the end of a response to its part.
+    fn deliver(&mut self, client: &mut Client<'_>, mut request: Request, error: ErrorCode) {
+        let is_acknowledged =
+            matches!(&request, Request::Produce(batch) if batch.result(error).is_ok());
+        if is_acknowledged {
+            client.confirm_cluster(&mut self.route);
         }
-        let (scope, idle) = (self.scope(), self.connection.idle_time(client.cx.now()));
-        self.connection
-            .reset(|request| request.handle_response(client, &mut self.route, Response::Lost));
-        client.producer.handle_disconnect(self.route.node());
-        let retry_at = failure.map_or(0, |cause| self.handle_failure(client, scope, cause, idle));
-        (self.socket, self.stalled_since) = (Socket::Closed { retry_at }, None);
-        client.cx.brokers.set_retry_at(retry_at);
-        self.route.handle_disconnect(&mut client.cx);
-        retry_at
-    }
-
-    /// Reports the failure of a connection that was `idle` before it, and returns the end of the backoff.
-    fn handle_failure(
-        &mut self,
-        client: &mut Client<'_>,
-        scope: Scope,
-        cause: Cause,
-        idle: Time,
-    ) -> Time {
-        let is_set_up = self.route.is_set_up();
-        let has_expired = is_set_up && idle >= MIN_NAT_TIMEOUT;
-        match cause {
-            Cause::TimedOut if has_expired => client.cx.timing.observe_silence_after(idle),
-            Cause::TimedOut => client.cx.timing.observe_timeout(is_set_up),
-            _ => {}
+        self.route.opening = Opening::None;
+        let precedes_metadata = matches!(self.connection.oldest(), Some(Request::Metadata(_)));
+        match request {
+            Request::Produce(batch) if is_acknowledged && precedes_metadata => {
+                self.acknowledged = Some(batch)
+            }
+            _ => request.handle_response(client, &mut self.route, Response::Complete(error)),
         }
-        // Brokers close idle connections, which holds nothing up.
-        if is_set_up && matches!(scope, Scope::Connection(_, None)) && has_expired {
-            return 0;
+        if !precedes_metadata {
+            self.release_acknowledged(client);
         }
-        client.cx.raise(scope, cause);
-        self.failures = self.failures.saturating_add(1);
-        // A connection that has worked is reopened at once. Otherwise, another broker may know another leader.
-        if is_set_up && self.failures == 1 {
-            return 0;
-        }
-        client.forget_broker(self.route.node());
-        let mut retry_at = client.cx.retry_at(self.failures);
-        if let Cause::Authentication(_)
-        | Cause::Limit(Limit::Credentials | Limit::SaslMessage | Limit::SaslChallenge) = cause
+        // A group needs more versions than a profile has.
+        if let (Some(_), None, Some(node)) =
+            (client.optional.store, client.optional.group, self.route.node())
+            && let Some(profile) = self.connection.negotiated()
         {
-            retry_at =
-                retry_at.max(client.cx.now() + client.cx.random.jitter(AUTHENTICATION_BACKOFF));
+            client.cx.brokers.set_profile(node, profile);
         }
-        emit!(info, "next attempt to connect in {} ms", until(client, retry_at));
-        retry_at
+    }
+
+    fn release_acknowledged(&mut self, client: &mut Client<'_>) {
+        if let Some(mut batch) = self.acknowledged.take() {
+            client.producer.handle_produce(
+                &mut client.cx,
+                &mut batch,
+                Response::Complete(ErrorCode::None),
+            );
+        }
     }
 
     fn schedule(&self, client: &Client<'_>) -> Schedule {
         client.schedule(self.route.node())
-    }
-
-    fn scope(&self) -> Scope {
-        Scope::Connection(self.route.endpoint(), self.connection.failed_api())
     }
 }
 

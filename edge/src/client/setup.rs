@@ -1,9 +1,11 @@
 //! Builds a client from its settings and its memory.
 
+use crate::base::fingerprint::Fingerprint;
 use crate::base::managed::ManagedSlice;
 use crate::base::slots::SlotMemory;
 use crate::base::time::Time;
 use crate::client::options::{Options, millis};
+use crate::client::rhythm::Rhythm;
 use crate::client::{Client, OptionalParts};
 use crate::cluster::topics::Topic;
 use crate::consumer::partition::AssignedPartition;
@@ -77,6 +79,9 @@ impl<'d> Client<'d> {
             options.timing,
             options.seed,
         );
+        if !options.device_id.is_empty() {
+            cx.random.mix(Fingerprint::of(options.device_id).pack());
+        }
         let client_id = cx.strings.add(options.client_id.as_bytes()).unwrap_or_default();
         let credentials = options.sasl.copy_to(&mut cx.strings);
         let mut member = Member::new(memory.subscribers);
@@ -89,10 +94,15 @@ impl<'d> Client<'d> {
             compression: options.compression,
             request_size: memory.request_size,
             client_id_len: client_id.capacity(),
+            producer_memory: options.producer_memory,
         };
         let consumer = ConsumerSettings {
             buffer_size: options.fetch_max_bytes,
-            max_wait: platform.fetch_max_wait,
+            max_wait: if options.fetch_max_wait > 0 {
+                options.fetch_max_wait.into()
+            } else {
+                platform.fetch_max_wait
+            },
             commit_interval: platform.commit_interval,
             decompressor: options.decompressor,
         };
@@ -104,6 +114,7 @@ impl<'d> Client<'d> {
             consumer: Consumer::new(consumer, memory.subscriptions, memory.consumed),
             member,
             journal: JournalState::new(options.device_id),
+            rhythm: Rhythm::default(),
             optional: OptionalParts { group: options.group.hooks, ..Default::default() },
             has_single_connection: true,
             has_all_settings,

@@ -7,11 +7,18 @@ use crate::base::time::Time;
 use crate::cluster::address::Address;
 use crate::cluster::bootstrap;
 use crate::cluster::directory::Directory;
+use crate::cluster::profile::{Profile, Profiles};
+use crate::status::cause::{Cause, Limit};
 
 /// The brokers of the cluster. If not all addresses fit, it keeps those whose turn comes next, and the others are looked up.
 pub(crate) struct Brokers<'d> {
     bootstrap: StringRef,
+    /// Changes with the bootstrap list.
+    generation: u8,
     known: Directory<'d>,
+    /// `true` if the addresses are from the store, and the cluster has not listed its brokers since.
+    is_recalled: bool,
+    profiles: Profiles,
     peers: [Peer; ConnectionId::COUNT],
     /// Brokers take turns in the order of their ids, beginning at this one.
     next_turn: i32,
@@ -37,10 +44,13 @@ pub(crate) enum Peer {
 }
 
 impl<'d> Brokers<'d> {
-    pub(crate) const fn new(bootstrap: StringRef, memory: ManagedSlice<'d, u8>) -> Self {
+    pub(crate) fn new(bootstrap: StringRef, memory: ManagedSlice<'d, u8>) -> Self {
         Self {
             bootstrap,
+            generation: 0,
             known: Directory::new(memory),
+            is_recalled: false,
+            profiles: Profiles::default(),
             peers: [Peer::None; ConnectionId::COUNT],
             next_turn: 0,
             next_known: 0,
@@ -73,15 +83,69 @@ impl<'d> Brokers<'d> {
         });
     }
 
+    /// Remembers an address from the store.
+    pub(crate) fn recall(&mut self, node: NodeId, address: &Address) {
+        self.is_recalled = true;
+        self.insert(node, address, &|_| true);
+    }
+
     /// Forgets the brokers that the list has not named.
     pub(crate) fn end_list(&mut self) {
         self.known.remove_doubtful();
+        self.is_recalled = false;
+        self.handle_reached();
+    }
+
+    /// Notes that a connection has reached the cluster.
+    pub(crate) fn handle_reached(&mut self) {
         self.misses = 0;
     }
 
     /// Forgets all addresses but the bootstrap list.
     pub(crate) fn reset(&mut self) {
         self.known.clear();
+        self.profiles = Profiles::default();
+    }
+
+    /// Replaces the bootstrap list, and forgets all other addresses. Returns `false` if it is the same list.
+    ///
+    /// # Errors
+    /// The list has no valid entry, or there is no room for it. Nothing changes.
+    pub(crate) fn set_bootstrap(
+        &mut self,
+        strings: &mut Strings<'_>,
+        list: &[u8],
+    ) -> Result<bool, Cause> {
+        if strings.get(self.bootstrap) == list {
+            return Ok(false);
+        }
+        let default_port =
+            Some(bootstrap::DEFAULT_PORT).filter(|_| !bootstrap::may_have_secret(list));
+        bootstrap::entries(list)
+            .find_map(|entry| bootstrap::parse(entry, default_port))
+            .ok_or(Cause::InvalidAddress)?;
+        let room = strings.widen(self.bootstrap, list.len());
+        self.bootstrap = room
+            .and_then(|room| strings.replace(room, list))
+            .ok_or(Cause::Limit(Limit::Settings))?;
+        (self.generation, self.next_bootstrap) = (self.generation.wrapping_add(1), 0);
+        (self.misses, self.retry_at) = (0, 0);
+        self.reset();
+        Ok(true)
+    }
+
+    /// Returns a number that changes with the bootstrap list.
+    pub(crate) fn generation(&self) -> u8 {
+        self.generation
+    }
+
+    /// Returns the versions that a broker had on the last connection, if they are remembered.
+    pub(crate) fn profile(&self, node: NodeId) -> Profile {
+        self.profiles.get(node)
+    }
+
+    pub(crate) fn set_profile(&mut self, node: NodeId, profile: Profile) {
+        self.profiles.set(node, profile);
     }
 
     /// Returns a number that is lower for a broker whose turn comes sooner.
@@ -115,7 +179,9 @@ impl<'d> Brokers<'d> {
 
     /// Notes that a connection has ended before it reached the cluster.
     pub(crate) fn handle_miss(&mut self, endpoint: Endpoint) {
-        self.misses = self.misses.wrapping_add(1);
+        // The store may know only this broker, so the bootstrap list comes next.
+        self.misses =
+            if self.is_recalled && self.misses == 0 { 2 } else { self.misses.wrapping_add(1) };
         match endpoint {
             Endpoint::Bootstrap(index) => self.next_bootstrap = index + 1,
             Endpoint::Broker(_) => self.next_known = self.next_known.wrapping_add(1),

@@ -46,10 +46,12 @@ pub(crate) struct Topic {
     failures: u8,
     /// `true` if the cluster does not have the topic, or hides it.
     is_refused: bool,
+    /// `true` if the metadata is from the store, and no broker has confirmed it since.
+    is_recalled: bool,
 }
 
 /// The XOR of the four words of a topic id. It is part of the store format.
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, Copy, Default, PartialEq)]
 pub(crate) struct TopicTag(u32);
 
 impl TopicTag {
@@ -78,6 +80,7 @@ impl Topic {
             expires_at: 0,
             failures: 0,
             is_refused: false,
+            is_recalled: false,
         }
     }
 }
@@ -217,21 +220,37 @@ impl<'d> Topics<'d> {
 
     pub(crate) fn set_partition_count(&mut self, id: TopicId, count: i32, expires_at: Time) {
         if let Some(topic) = self.get_mut(id) {
-            (topic.partition_count, topic.expires_at, topic.is_refused) =
-                (count, expires_at, false);
+            (topic.partition_count, topic.expires_at) = (count, expires_at);
+            (topic.is_refused, topic.is_recalled) = (false, false);
         }
+    }
+
+    /// Takes the metadata that the store has.
+    pub(crate) fn recall(&mut self, id: TopicId, uuid: Uuid, count: i32, expires_at: Time) {
+        if let Some(topic) = self.get_mut(id) {
+            *topic = Topic {
+                uuid,
+                partition_count: count,
+                expires_at,
+                is_stale: false,
+                is_recalled: true,
+                ..*topic
+            };
+        }
+    }
+
+    pub(crate) fn is_recalled(&self, id: TopicId) -> bool {
+        self.get(id).is_some_and(|topic| topic.is_recalled)
+    }
+
+    pub(crate) fn expires_at(&self, id: TopicId) -> Time {
+        self.get(id).map_or(0, |topic| topic.expires_at)
     }
 
     /// Marks the metadata of a topic as stale. It is refreshed as soon as a part needs the topic.
     pub(crate) fn invalidate(&mut self, id: TopicId) {
         if let Some(topic) = self.get_mut(id) {
             topic.is_stale = true;
-        }
-    }
-
-    pub(crate) fn invalidate_if_expired(&mut self, id: TopicId, now: Time) {
-        if let Some(topic) = self.get_mut(id) {
-            topic.is_stale |= now >= topic.expires_at;
         }
     }
 

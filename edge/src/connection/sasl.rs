@@ -28,6 +28,8 @@ static AUTHENTICATE: Api<SaslAuthenticateRequest<'_>, 0, 1> =
 pub(super) struct Exchange {
     /// `true` once the broker has accepted the mechanism.
     is_accepted: bool,
+    /// `true` if no request waits for the response to the one before.
+    is_pipelined: bool,
     pub(super) challenge: Option<heapless::Vec<u8, MAX_CHALLENGE>>,
     /// `true` if the end of the challenge did not fit.
     is_cut: bool,
@@ -41,6 +43,8 @@ pub(super) struct Exchange {
 pub(super) enum Progress {
     /// A request was written.
     Request,
+    /// A request was written, and others may follow it at once.
+    LastRequest,
     /// The mechanism is computing. Other tasks should run before the next step.
     Busy,
     Done,
@@ -92,16 +96,25 @@ pub(crate) struct Credentials {
 }
 
 impl Exchange {
+    /// Writes the next request. `is_known` is `true` if the broker has accepted a connection of this client before.
     pub(super) fn poll_request(
         &mut self,
         cx: &mut Context<'_>,
         credentials: &Credentials,
+        is_known: bool,
         out: &mut RequestWriter<'_>,
     ) -> Progress {
         match credentials.method.mechanism {
-            Some(mechanism) => (mechanism.step)(mechanism, self, cx, credentials, out),
+            Some(mechanism) => {
+                self.is_pipelined |= is_known && !self.is_accepted && credentials.is_plain();
+                (mechanism.step)(mechanism, self, cx, credentials, out)
+            }
             None => Progress::Done,
         }
+    }
+
+    pub(super) fn is_pipelined(&self) -> bool {
+        self.is_pipelined
     }
 
     pub(super) fn handle_field(&mut self, field: &EventKind<'_>) {
@@ -143,12 +156,13 @@ impl Mechanism {
     ) -> Progress {
         if !exchange.is_accepted {
             out.write(cx, &HANDSHAKE, compose!(SaslHandshakeRequest { mechanism: self.name }));
+            exchange.is_accepted = exchange.is_pipelined;
             return Progress::Request;
         }
         let Some(mut secrets) = credentials.secrets(&cx.strings) else {
             return Progress::Failed(Cause::Limit(Limit::Credentials));
         };
-        // The generator repeats no number within 2^32 calls, so no two nonces since the start are the same.
+        // Each login has another nonce.
         secrets.method.add_random(&cx.random.below(u32::MAX).to_le_bytes());
         if exchange.is_cut && self.name.starts_with("SCRAM") {
             return Progress::Failed(Cause::Limit(Limit::SaslChallenge));
@@ -163,6 +177,7 @@ impl Mechanism {
         match step {
             Ok(Step::Busy) => Progress::Busy,
             Ok(Step::Done) => Progress::Done,
+            Ok(Step::Send(_)) if exchange.is_pipelined => Progress::LastRequest,
             Ok(Step::Send(_)) => {
                 exchange.challenge = Some(heapless::Vec::new());
                 Progress::Request
@@ -202,6 +217,16 @@ impl Credentials {
     /// Returns `true` if the program has replaced the credentials since the last call.
     pub(crate) fn take_changed(&mut self) -> bool {
         core::mem::take(&mut self.is_changed)
+    }
+
+    /// Returns the size of the user name and the password.
+    pub(crate) fn len(&self) -> usize {
+        [self.username, self.password].iter().flatten().map(|string| string.capacity()).sum()
+    }
+
+    /// Returns `true` for the only mechanism that never has to answer a challenge.
+    pub(crate) fn is_plain(&self) -> bool {
+        self.method.mechanism.is_some_and(|mechanism| mechanism.name == "PLAIN")
     }
 
     pub(super) fn uses_sasl(&self) -> bool {

@@ -2,6 +2,7 @@
 
 use crate::base::ids::{NodeId, TopicId};
 use crate::base::time::Time;
+use crate::cluster::profile::FETCH_WITH_IDS;
 use crate::connection::request::{Api, RequestWriter};
 use crate::consumer::partition::{AssignedPartition, Kind};
 use crate::consumer::request::{ConsumerRequest, MaxWait};
@@ -20,7 +21,7 @@ pub(super) const READ_COMMITTED: i8 = 1;
 static FETCH: Api<FetchRequest<'_>, 4, FETCH_FROM_FOLLOWER> = api();
 
 /// With topic ids, a topic that was recreated refuses the offsets of the old one.
-static FETCH_BY_ID: Api<FetchRequest<'_>, 13> = api();
+static FETCH_BY_ID: Api<FetchRequest<'_>, FETCH_WITH_IDS> = api();
 
 const fn api<const FIRST: u8, const LAST: u8>() -> Api<FetchRequest<'static>, FIRST, LAST> {
     Api::new().throttle(FetchResponse::throttle_time_ms.id()).error(FetchResponse::error_code.id())

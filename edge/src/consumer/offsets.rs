@@ -30,6 +30,29 @@ impl Consumer<'_> {
         is_committed
     }
 
+    /// Has the offsets of all processed records committed. Returns `true` once they are.
+    pub(crate) fn poll_processed(&mut self, cx: &mut Context<'_>) -> bool {
+        let has_place = !matches!(self.offset_store, None | Some(OffsetStore::Nowhere));
+        let mut is_committed = true;
+        for partition in self.partitions.values_mut() {
+            if has_place
+                && partition.processed() >= 0
+                && partition.committed != partition.processed()
+            {
+                is_committed = false;
+                if !core::mem::replace(&mut partition.wants_commit, true) {
+                    cx.wake(Interest::Store);
+                    cx.wake(Interest::Network);
+                }
+            }
+        }
+        is_committed
+    }
+
+    pub(crate) fn is_settled(&self) -> bool {
+        true
+    } // MERGE
+
     /// Has the store save the offsets that have changed, unless it has done so lately.
     pub(crate) fn auto_commit_to_store(&mut self, cx: &mut Context<'_>) {
         if self.offset_store != Some(OffsetStore::Store) {

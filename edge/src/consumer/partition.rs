@@ -152,6 +152,16 @@ impl AssignedPartition {
         self.lineage
     }
 
+    /// Returns the broker to fetch from, and the leader epoch.
+    pub(crate) fn source(&self) -> Option<(NodeId, i32)> {
+        Some((self.read_replica?, self.leader_epoch))
+    }
+
+    /// Returns `true` if the next request goes to a broker, and looks an offset up.
+    pub(crate) fn needs_lookup_at(&self, node: NodeId) -> bool {
+        self.leader == Some(node) && self.next_request() != Kind::Fetch
+    }
+
     /// Returns the offset to commit. After a restart, the program gets a record again that it has not processed.
     pub(super) fn processed(&self) -> i64 {
         // After a corrupt batch, the position goes back.

@@ -19,6 +19,7 @@ use crate::driver::host::threads::{Encrypt, REQUEST_SIZE, Shared};
 use crate::producer::record::{Record, SendError, Ticket};
 use crate::producer::spool::Inheritance;
 use crate::status::Status;
+use crate::status::cause::Cause;
 use crate::status::problem::Problem;
 use crate::status::report::{Fate, Outcome, Report};
 use crate::store::Store;
@@ -212,6 +213,18 @@ impl Client {
             self.0.wait(Interest::Progress, |client| client.poll_discarded());
         }
         has_begun
+    }
+
+    /// Replaces the [bootstrap list](crate::Options::new), and reconnects unless it is the same. Waiting records go to these brokers.
+    /// If they are another cluster, the client reports [`Cause::ClusterReplaced`]. A store does not keep the list.
+    ///
+    /// # Errors
+    /// The old list stays in use.
+    /// - [`Cause::InvalidAddress`] if no entry is an address.
+    /// - [`Limit::Settings`](crate::Limit::Settings) if the list is longer than earlier ones, and the room for names is too small.
+    #[doc(alias = "bootstrap.servers")]
+    pub fn set_brokers(&self, bootstrap_servers: &str) -> Result<(), Cause> {
+        self.0.with(|client| client.set_brokers(bootstrap_servers))
     }
 
     /// Returns the counts of records, the delivery guarantee, and the newest problem.

@@ -285,7 +285,11 @@ async fn exchange(
             Action::Read(time) => {
                 if unread.is_empty() {
                     let time = Duration::from_millis(time.into());
-                    let read = with_timeout(time, connection.read(buffer)).await;
+                    let read = with_timeout(time, connection.read(buffer));
+                    let Either::First(read) = select(read, interruption(kafka, session)).await
+                    else {
+                        return Ok(());
+                    };
                     let len = read
                         .map_err(|_| Cause::TimedOut)?
                         .map_err(|error| Cause::Unreachable(error.kind()))?;
@@ -302,6 +306,17 @@ async fn exchange(
             Action::Open | Action::Close => return Ok(()),
         }
     }
+}
+
+/// Waits until the connection has to close, although a read is under way.
+async fn interruption(kafka: Kafka<'_>, session: &mut Session) {
+    while kafka.with(|client| session.is_interruptible(client)) {
+        match kafka.with(|client| session.poll_patience(client, now())) {
+            0 => return,
+            time => pause(kafka, time).await,
+        }
+    }
+    pending().await
 }
 
 async fn write(connection: &mut impl Write, mut bytes: &[u8]) -> Result<(), Cause> {

@@ -229,6 +229,12 @@ impl<'d> Steps<'d> {
         }
         match self.kafka.with(|client| self.session.poll(client, now, self.buffer)) {
             Action::Read(0) => Err(Cause::TimedOut),
+            Action::Read(timeout) => {
+                match self.kafka.with(|client| self.session.poll_patience(client, now)) {
+                    0 => Ok(Action::Close),
+                    patience => Ok(Action::Read(timeout.min(patience))),
+                }
+            }
             action => Ok(action),
         }
     }

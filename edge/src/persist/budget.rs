@@ -8,6 +8,8 @@
 const UNNAMED_LEN: usize = 48;
 /// A backlog, an offset or the member id, without the name.
 const NAMED_LEN: usize = 28;
+/// The fields of a partition that it can do without.
+const PARTITION_EXTRAS_LEN: usize = 15;
 const TYPICAL_NAME_LEN: usize = 20;
 
 /// The room for values, and its use. All sizes include the store's overhead.
@@ -33,6 +35,10 @@ pub(super) struct Demand {
 impl Budget {
     pub(super) fn new(overhead: usize) -> Self {
         Self { overhead, ..Self::default() }
+    }
+
+    pub(super) fn overhead(&self) -> usize {
+        self.overhead
     }
 
     /// Returns the size of a backlog or an offset.
@@ -102,6 +108,12 @@ impl Budget {
         name_len.is_none_or(|len| {
             self.used(demand, demand.partitions) + self.named_size(len) <= self.room
         })
+    }
+
+    /// Returns `true` if `bytes` that only save round trips leave room for all other values, and for another partition.
+    pub(super) fn has_spare(&self, demand: &Demand, bytes: usize) -> bool {
+        let partitions = demand.partitions * (self.unnamed_size() + PARTITION_EXTRAS_LEN);
+        self.needed(demand) + partitions + bytes <= self.room - self.room / 4
     }
 
     /// Returns the number of partitions that may have a value.

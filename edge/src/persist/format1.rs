@@ -2,11 +2,12 @@
 
 use crate::base::bytes::shift;
 use crate::base::ids::ValueKey;
+use crate::cluster::topics::TopicTag;
 use crate::consumer::partition::Lineage;
 use crate::persist::value::{FREE, OffsetSnapshot, Value};
 use crate::persist::varint::MAX_COUNT;
 use crate::producer::backlog::{Origin, Routing};
-use crate::producer::checkpoint::Source;
+use crate::producer::checkpoint::{Search, Source};
 use crate::producer::durable::snapshot::{BacklogSnapshot, PartitionSnapshot};
 use crate::producer::identity::ProducerEpoch;
 use crate::producer::record::Target;
@@ -97,6 +98,9 @@ impl Slot {
             log_offset,
             is_migrated: is_in_doubt,
             is_uncertain: false,
+            topic_tag: TopicTag::NONE,
+            reserved_at: 0,
+            search: Search::default(),
         })
     }
 }

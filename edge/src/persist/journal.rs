@@ -10,6 +10,7 @@ use crate::context::Context;
 use crate::group::Member;
 use crate::persist::budget::{Budget, Demand};
 use crate::persist::entry;
+use crate::persist::hints::{Hints, Whereabouts};
 use crate::producer::Producer;
 use crate::producer::durable::census::Census;
 use crate::producer::durable::load::{Load, Pressure};
@@ -50,7 +51,9 @@ pub(crate) struct JournalState {
     /// The number of values that are consumer offsets.
     pub(super) offsets: u16,
     pub(super) max_entry: usize,
+    pub(super) max_value: usize,
     pub(super) budget: Budget,
+    pub(super) hints: Hints,
 
     /// The value that is being saved. It stays here if that fails, or if the future is dropped.
     pub(super) saving: Option<(Item, ValueKey)>,
@@ -80,7 +83,8 @@ enum Room {
 pub(crate) enum Item {
     Producer(Part),
     Offset(AssignmentId),
-    /// An offset whose key becomes free.
+    Hint(Whereabouts),
+    /// An offset or a hint whose key becomes free.
     Evicted,
 }
 
@@ -104,6 +108,7 @@ pub(crate) enum StoreOp {
     /// Load the name of a backlog's topic.
     LoadName(BacklogId, ValueKey),
     LoadOffsets(TopicId),
+    LoadHint(TopicId, ValueKey),
     /// Forget the entries before this number or, without one, those before the first that is needed.
     Trim(Option<u64>),
     Compact,
@@ -123,6 +128,11 @@ impl JournalState {
 
     pub(crate) fn is_full(&self) -> bool {
         self.room != Room::Enough
+    }
+
+    /// Returns `true` if the store has taken entries or values that a loss of power can take away.
+    pub(crate) fn has_unsynced(&self) -> bool {
+        self.has_unsynced_values || self.unsynced_entries > 0
     }
 
     /// Notes that the keys of stored offsets are free, since the cluster was replaced.
@@ -202,7 +212,7 @@ impl<'c, 'd> Journal<'c, 'd> {
         }
     }
 
-    fn demand(&self) -> Demand {
+    pub(super) fn demand(&self) -> Demand {
         let offset = self.consumer.next_unstored_offset().map(Item::Offset);
         Demand {
             partitions: self.producer.partitions().values().count(),
@@ -233,6 +243,9 @@ impl<'c, 'd> Journal<'c, 'd> {
         {
             return Some(push);
         }
+        if let Some(removal) = self.next_hint_removal(demand) {
+            return Some(removal);
+        }
         // A clone must forget the member id before the store becomes its own.
         if self.member.has_unsaved_id() {
             return Some(StoreOp::SaveMember);
@@ -244,7 +257,9 @@ impl<'c, 'd> Journal<'c, 'd> {
         if let Some((id, key)) = self.consumer.next_changed_offset() {
             return Some(StoreOp::Save(Item::Offset(id), Some(key)));
         }
-        self.next_new_offset(demand).or(self.state.has_unsynced_values.then_some(StoreOp::Sync))
+        self.next_new_offset(demand)
+            .or_else(|| self.next_hint_save(demand))
+            .or(self.state.has_unsynced_values.then_some(StoreOp::Sync))
     }
 
     /// Saves an offset that has no key yet, or makes room for it.
@@ -267,6 +282,9 @@ impl<'c, 'd> Journal<'c, 'd> {
         }
         if let Some(topic) = self.consumer.next_unrestored() {
             return Some(StoreOp::LoadOffsets(topic));
+        }
+        if let Some(op) = self.next_recall() {
+            return Some(op);
         }
         if let Some(comparison) = self.producer.next_comparison() {
             return Some(StoreOp::Read(Pass::Comparison(comparison), 0));
@@ -420,11 +438,13 @@ impl<'c, 'd> Journal<'c, 'd> {
     pub(crate) fn end_round(&mut self, result: Result<(), Cause>) {
         self.state.failures =
             if result.is_ok() { 0 } else { self.state.failures.saturating_add(1) };
+        self.release_connections(result.is_err());
         match result {
             Ok(()) => self.cx.resolve(Scope::Store),
             Err(cause) => {
                 self.cx.wakers.end_store_work();
                 self.cx.raise(Scope::Store, cause);
+                self.cx.wake(Interest::Network);
             }
         }
     }

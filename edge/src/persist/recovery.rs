@@ -1,8 +1,7 @@
 //! Finds out which of the producer's records a leader has.
 //!
 //! A broker forgets producers, and then stores a batch twice, without an error. So a batch in doubt is sent again only after
-//! all of the requests in [`Step`]. A partition's first batch needs the first two: they find the offset from which a later
-//! search begins, and show whether a copy of the store has used the producer id.
+//! the requests in [`Step`]. A partition's first batch only needs the offset from which a later search begins.
 
 use crate::base::ids::NodeId;
 use crate::base::time::Time;
@@ -11,7 +10,7 @@ use crate::connection::response::Response;
 use crate::context::Context;
 use crate::persist::scanner::Scanner;
 use crate::producer::Producer;
-use crate::producer::checkpoint::{Doubt, Verdict};
+use crate::producer::checkpoint::{Doubt, Listing, Search, Verdict};
 use crate::producer::identity::ProducerEpoch;
 use crate::producer::partition::Partition;
 use crate::producer::record::PartitionId;
@@ -34,6 +33,10 @@ use kafka_codec::{ApiKey, ErrorCode, EventKind, compose};
 /// The number of bytes that a scan fetches at once.
 const SCAN_BYTES: i32 = 64 * 1024;
 
+/// The time after which the store saves the progress of a scan again.
+const SAVE_INTERVAL: Time = 1_000;
+/// The number of producers from which their list may not arrive within a short wake. It then has 7 KB.
+const LONG_LISTING: u16 = 200;
 /// The time between two checks of the high watermark.
 const REPLICATION_POLL: Time = 50;
 
@@ -67,7 +70,12 @@ pub(crate) struct Recovery {
     has_begun: bool,
     partition: Option<PartitionId>,
     check_id: u8,
+    /// Tells the recoveries on a connection apart, since one can end while its requests are in flight.
+    serial: u8,
+    /// The next request to send.
     step: Step,
+    /// `true` if the log is read without asking for the list of producers.
+    skips_listing: bool,
     /// The result of DescribeProducers, if it lists the producer.
     described: Option<Verdict>,
     /// The time of the producer's last batch, or -1.
@@ -75,10 +83,13 @@ pub(crate) struct Recovery {
     log_end: i64,
     /// `true` if `log_end` includes the records that are not replicated yet.
     sees_unreplicated: bool,
+    /// The offset at which the scan ends.
+    scan_end: i64,
     scanner: Scanner,
+    next_save_at: Time,
 }
 
-/// The next request, in their usual order.
+/// The requests, in their usual order. A broker serves them in order, so the first four are pipelined.
 #[derive(Clone, Copy, Default, PartialEq)]
 enum Step {
     /// Ask for the high watermark. Only the leader tells it.
@@ -97,16 +108,29 @@ enum Step {
     Scan,
     /// If those were deleted, ask for the first one that is left.
     FindLogStart,
+    /// If no batch is in doubt, only ask for the high watermark.
+    Locate,
 }
 
 /// A request of the recovery in flight, and what its response has said so far.
 #[derive(Default)]
 pub(crate) struct RecoveryRequest {
+    serial: u8,
+    step: Step,
+    /// The number of producers that DescribeProducers has listed.
+    listed: u16,
     /// The result of ListOffsets, or the offset that Fetch asks for.
     offset: i64,
     /// `true` if DescribeProducers is at this client's producer id.
     is_own_producer: bool,
     producer_epoch: i16,
+}
+
+impl RecoveryRequest {
+    /// Returns `true` if the next request of the recovery does not depend on the response.
+    pub(crate) fn allows_pipelining(&self) -> bool {
+        matches!(self.step, Step::ConfirmLeader | Step::DescribeProducers | Step::FindLogEnd)
+    }
 }
 
 impl Recovery {
@@ -135,14 +159,26 @@ impl Recovery {
                 partition: Some(id),
                 check_id: partition.check_id(),
                 has_begun: true,
+                serial: self.serial.wrapping_add(1),
+                step: if partition.doubt() == Doubt::None {
+                    Step::Locate
+                } else {
+                    Step::ConfirmLeader
+                },
+                sees_unreplicated: out.supports(ApiKey::LIST_OFFSETS, KAFKA_2_8_LIST_OFFSETS),
                 ..Self::default()
+            };
+            self.skips_listing = match partition.search().listing {
+                Listing::Wanted => false,
+                Listing::Interrupted => self.sees_unreplicated && partition.doubt() == Doubt::Sent,
+                Listing::Lacking => true,
             };
         }
         let id = self.partition?;
         let partition = partitions.get(id).filter(|known| known.retry_at() <= cx.now())?;
         let (topic, index) = (StrBytes(cx.topic_name(partition.topic())), partition.index());
         match self.step {
-            Step::DescribeProducers if out.version(&DESCRIBE_PRODUCERS).is_none() => {
+            Step::ConfirmLeader if out.version(&DESCRIBE_PRODUCERS).is_none() => {
                 self.give_up(cx, producer, id);
                 return None;
             }
@@ -182,10 +218,16 @@ impl Recovery {
                     topics: [compose!(ListOffsetsTopic { name: topic, partitions })],
                 });
                 out.write(cx, &LIST_OFFSETS, request);
-                self.sees_unreplicated = out.supports(ApiKey::LIST_OFFSETS, KAFKA_2_8_LIST_OFFSETS);
             }
         }
-        Some(RecoveryRequest { offset: self.scanner.offset, ..RecoveryRequest::default() })
+        let (serial, step, offset) = (self.serial, self.step, self.scanner.offset);
+        self.step = match step {
+            Step::ConfirmLeader if !self.skips_listing => Step::DescribeProducers,
+            Step::ConfirmLeader | Step::DescribeProducers => Step::FindLogEnd,
+            Step::FindLogEnd => Step::AwaitReplication,
+            step => step,
+        };
+        Some(RecoveryRequest { serial, step, offset, ..RecoveryRequest::default() })
     }
 
     pub(crate) fn handle_response(
@@ -195,20 +237,32 @@ impl Recovery {
         request: &mut RecoveryRequest,
         response: Response<'_>,
     ) {
-        let Some(id) = self.partition else { return };
+        let Some(id) = self.partition.filter(|_| request.serial == self.serial) else { return };
         if !matches!(response, Response::Field(_)) {
             self.scanner.end_response(producer, id);
         }
         let Some(partition) = self.pending(producer) else { return };
         match response {
             Response::Field(EventKind::Records(_, chunk)) => {
-                _ = self.scanner.scan(producer, id, chunk.bytes)
+                self.scanner.scan(producer, id, chunk.bytes);
+                self.note_progress(cx, producer, id);
+                // The rest of the response may take longer than the device stays awake.
+                if let Some(verdict) = self.early_verdict(producer, id) {
+                    self.partition = None;
+                    producer.handle_verdict(cx, id, verdict);
+                }
+            }
+            Response::Field(EventKind::I32(ProducerState::coordinator_epoch, _)) => {
+                request.listed = request.listed.saturating_add(1);
+                if request.listed == LONG_LISTING {
+                    set_listing(cx, producer, id, Listing::Interrupted);
+                }
             }
             Response::Field(field) => {
                 self.handle_field(producer.producer_of(partition), partition, request, field)
             }
             Response::Complete(ErrorCode::None) => {
-                if let Some(verdict) = self.advance(cx, producer, id, request.offset) {
+                if let Some(verdict) = self.advance(cx, producer, id, request) {
                     self.partition = None;
                     producer.handle_verdict(cx, id, verdict);
                 }
@@ -229,7 +283,7 @@ impl Recovery {
         }
     }
 
-    /// Forgets the progress. It is valid only on one connection.
+    /// Forgets what the leader has said. The checkpoint keeps the progress of a scan.
     pub(crate) fn handle_disconnect(&mut self) {
         (self.partition, self.has_begun) = (None, false);
     }
@@ -244,7 +298,34 @@ impl Recovery {
 
     fn give_up(&mut self, cx: &mut Context<'_>, producer: &mut Producer<'_>, id: PartitionId) {
         self.partition = None;
-        producer.handle_recovery_denied(cx, id);
+        producer.handle_verdict(cx, id, Verdict::UNKNOWN);
+    }
+
+    /// Keeps the progress of a scan that has found nothing so far.
+    fn note_progress(
+        &mut self,
+        cx: &mut Context<'_>,
+        producer: &mut Producer<'_>,
+        id: PartitionId,
+    ) -> Option<()> {
+        let search = producer
+            .partitions()
+            .get(id)
+            .filter(|_| self.described.is_none() && self.scanner.count() == 0)?
+            .search();
+        // The list gets another chance, in case that it has only broken off by accident.
+        let listing =
+            if search.listing == Listing::Lacking { Listing::Lacking } else { Listing::Wanted };
+        producer.set_search(
+            id,
+            self.scanner.offset,
+            Search { end: self.scan_end, has_hole: self.scanner.has_hole, listing },
+        );
+        if cx.now() >= self.next_save_at {
+            self.next_save_at = cx.now() + SAVE_INTERVAL;
+            producer.save_search(cx, id);
+        }
+        Some(())
     }
 
     fn handle_field(
@@ -291,22 +372,22 @@ impl Recovery {
         cx: &mut Context<'_>,
         producer: &mut Producer<'_>,
         id: PartitionId,
-        offset: i64,
+        request: &RecoveryRequest,
     ) -> Option<Verdict> {
-        let partition = producer.partitions().get(id)?;
-        match self.step {
-            Step::ConfirmLeader => {
+        let (partition, offset) = (producer.partitions().get(id)?, request.offset);
+        match request.step {
+            Step::Locate => {
                 producer.observe_log_end(id, offset);
-                self.step = Step::DescribeProducers;
+                return Some(Verdict::Has { count: 0, is_exact: true });
             }
-            Step::DescribeProducers if partition.doubt() == Doubt::None => {
-                return Some(match self.described {
-                    Some(Verdict::Has { count: 1.., .. }) => Verdict::Foreign,
-                    described => described.unwrap_or(Verdict::Has { count: 0, is_exact: true }),
-                });
+            Step::ConfirmLeader => {}
+            Step::DescribeProducers => {
+                let listing =
+                    if self.described.is_some() { Listing::Wanted } else { Listing::Lacking };
+                let search = Search { listing, ..partition.search() };
+                producer.set_search(id, partition.log_offset(), search);
             }
-            Step::DescribeProducers => self.step = Step::FindLogEnd,
-            Step::FindLogEnd => (self.log_end, self.step) = (offset, Step::AwaitReplication),
+            Step::FindLogEnd => self.log_end = offset,
             Step::AwaitReplication if offset < self.log_end => {
                 producer.postpone(id, cx.now() + REPLICATION_POLL)
             }
@@ -322,7 +403,7 @@ impl Recovery {
             Step::Scan if self.scanner.offset > offset => return self.end_scan(partition),
             // The rest of the log was truncated or compacted away.
             Step::FindLogStart | Step::Scan => {
-                (self.scanner.offset, self.scanner.has_hole) = (self.log_end, true);
+                (self.scanner.offset, self.scanner.has_hole) = (self.scan_end, true);
                 return self.end_scan(partition);
             }
         }
@@ -331,7 +412,7 @@ impl Recovery {
 
     /// Returns the result if it needs no search.
     fn begin_scan(&mut self, partition: &Partition) -> Option<Verdict> {
-        let start = partition.log_offset();
+        let (start, search) = (partition.log_offset(), partition.search());
         self.step = match self.described {
             Some(Verdict::Has { count: count @ 1.., .. })
                 if !self.is_confirmed(partition, count) =>
@@ -344,7 +425,9 @@ impl Recovery {
             None => Step::Scan,
         };
         // A log that ends before the start was truncated or recreated, and can have the batch anywhere.
-        (self.scanner.offset, self.scanner.has_hole) = (start, (1..start).contains(&self.log_end));
+        (self.scanner.offset, self.scanner.has_hole) =
+            (start, search.has_hole || (1..start).contains(&self.log_end));
+        self.scan_end = if search.end > 0 { search.end.min(self.log_end) } else { self.log_end };
         self.end_scan(partition)
     }
 
@@ -355,19 +438,52 @@ impl Recovery {
             && self.log_end >= partition.log_offset().saturating_add(count.into())
     }
 
+    /// Returns the result if no further batch in the log can change it.
+    fn early_verdict(&mut self, producer: &Producer<'_>, id: PartitionId) -> Option<Verdict> {
+        let partition =
+            producer.partitions().get(id).filter(|known| known.doubt() == Doubt::Sent)?;
+        let is_absent = self.scanner.offset >= self.scan_end && !self.scanner.has_hole;
+        (is_absent || self.scanner.count() > 0).then(|| self.end_scan(partition))?
+    }
+
     /// Returns the result if the search is complete.
-    fn end_scan(&self, partition: &Partition) -> Option<Verdict> {
+    fn end_scan(&mut self, partition: &Partition) -> Option<Verdict> {
         let (most, is_described) = match self.described {
             Some(Verdict::Has { count, .. }) => (count, true),
             _ => (partition.reserved(), false),
         };
-        match self.scanner.count().cmp(&most) {
+        let (found, doubt) = (self.scanner.count(), partition.doubt());
+        // A partition sends its next batch only after the store has the last acknowledgement.
+        let has_last_batch = found > 0 && doubt == Doubt::Sent && !is_described;
+        match found.cmp(&most) {
             Ordering::Greater => Some(Verdict::Foreign),
-            Ordering::Equal => Some(self.scanner.verdict(partition.doubt(), true)),
-            Ordering::Less if self.scanner.offset < self.log_end => None,
-            Ordering::Less => Some(
-                self.scanner.verdict(partition.doubt(), !self.scanner.has_hole && !is_described),
-            ),
+            Ordering::Equal => Some(self.scanner.verdict(doubt, true)),
+            Ordering::Less if has_last_batch => Some(self.scanner.verdict(doubt, true)),
+            Ordering::Less if self.scanner.offset < self.scan_end => None,
+            Ordering::Less
+                if self.scanner.has_hole
+                    && self.skips_listing
+                    && partition.search().listing != Listing::Lacking =>
+            {
+                // Only the leader's list can still tell.
+                (self.step, self.skips_listing) = (Step::ConfirmLeader, false);
+                None
+            }
+            Ordering::Less => {
+                Some(self.scanner.verdict(doubt, !self.scanner.has_hole && !is_described))
+            }
         }
     }
+}
+
+/// Has the store save the state of the list of producers.
+fn set_listing(
+    cx: &mut Context<'_>,
+    producer: &mut Producer<'_>,
+    id: PartitionId,
+    listing: Listing,
+) {
+    let Some(partition) = producer.partitions().get(id) else { return };
+    producer.set_search(id, partition.log_offset(), Search { listing, ..partition.search() });
+    producer.save_search(cx, id);
 }

@@ -5,6 +5,7 @@ use crate::base::ids::{BacklogId, TopicId, ValueKey};
 use crate::persist::budget::Budget;
 use crate::persist::entry::HEADER_LEN;
 use crate::persist::format1::{FIRST_OFFSET_KEY, Slot};
+use crate::persist::hints::Hints;
 use crate::persist::journal::{Item, Journal};
 use crate::persist::value::{self, IdentitySnapshot, OffsetSnapshot, Value, ValueBuffer};
 use crate::producer::durable::snapshot::Part;
@@ -25,7 +26,14 @@ pub(crate) struct Survey {
 
 impl Journal<'_, '_> {
     /// Prepares to load the store.
-    pub(crate) fn begin_restore(&mut self, max_key: u16, max_entry: usize, value_overhead: u16) {
+    pub(crate) fn begin_restore(
+        &mut self,
+        max_key: u16,
+        max_entry: usize,
+        max_value: usize,
+        value_overhead: u16,
+    ) {
+        (self.state.max_value, self.state.hints) = (max_value.min(max_entry), Hints::default());
         (self.state.max_key, self.state.max_entry, self.state.offsets) = (max_key, max_entry, 0);
         self.producer.begin_restore();
         // Offsets may take half of the keys, and partitions and backlogs a quarter each.
@@ -48,8 +56,10 @@ impl Journal<'_, '_> {
             Some(Value::Identity(identity)) => {
                 (self.state.identity_key, survey.device) = (Some(key), identity.device);
                 self.cx.cluster.restore(identity.cluster, identity.cluster_changes);
-                self.producer.restore_identity(identity.producer);
+                self.producer.restore_identity(self.cx, identity.producer);
+                self.state.hints.is_distrusted = identity.distrusts_hints;
             }
+            Some(Value::Hint(hint)) => self.state.hints.restore(key, &hint, value::name_of(value)),
             Some(Value::Backlog(backlog)) => {
                 self.state.budget.backlog_bytes +=
                     self.state.budget.named_size(value::name_of(value).len());
@@ -158,9 +168,13 @@ impl Journal<'_, '_> {
     }
 
     /// Returns `true` if a new item may take the key of a value.
-    pub(crate) fn is_free(&self, value: &[u8]) -> bool {
+    pub(crate) fn is_free(&self, key: ValueKey, value: &[u8]) -> bool {
         self.offset_in(value).is_none()
-            && matches!(Value::decode(value), None | Some(Value::Free | Value::Offset(_)))
+            && !self.state.hints.has_key(key)
+            && matches!(
+                Value::decode(value),
+                None | Some(Value::Free | Value::Offset(_) | Value::Hint(_))
+            )
     }
 
     /// Gives a key to an item that had none.
@@ -172,7 +186,7 @@ impl Journal<'_, '_> {
                 self.state.offsets += 1;
                 self.state.budget.offset_bytes += size;
             }
-            Item::Producer(_) | Item::Evicted => {}
+            Item::Producer(_) | Item::Hint(_) | Item::Evicted => {}
         }
         (self.state.used_keys, self.state.saving) = (key.get(), Some((item, key)));
     }
@@ -200,7 +214,7 @@ impl Journal<'_, '_> {
         let topic = match item {
             Item::Producer(Part::Backlog(id)) => self.producer.topic_of(id),
             Item::Offset(id) => self.consumer.topic_of(id),
-            Item::Producer(_) | Item::Evicted => None,
+            Item::Producer(_) | Item::Hint(_) | Item::Evicted => None,
         };
         topic.map_or(0, |topic| self.cx.topic_name(topic).len())
     }
@@ -217,9 +231,15 @@ impl Journal<'_, '_> {
     ) -> usize {
         let is_retry = self.state.saving.replace((item, key)).is_some();
         self.state.has_unsynced_values = true;
-        let (value, name_len) = match self.snapshot(item, key) {
-            Some((value, TopicId::NONE)) => (value, name_len),
-            Some((value, topic)) => (value, value::put_name(self.cx.topic_name(topic), out)),
+        let snapshot = match item {
+            Item::Hint(partition) => self.snapshot_hint(partition, key, out),
+            _ => self.snapshot(item, key).map(|(value, topic)| match topic {
+                TopicId::NONE => (value, name_len),
+                _ => (value, value::put_name(self.cx.topic_name(topic), out)),
+            }),
+        };
+        let (mut value, name_len) = match snapshot {
+            Some(snapshot) => snapshot,
             None => {
                 self.state.used_keys = self.state.used_keys.min(key.get() - 1);
                 if matches!(item, Item::Producer(Part::Backlog(_))) && !is_retry {
@@ -230,6 +250,12 @@ impl Journal<'_, '_> {
                 (Value::Free, 0)
             }
         };
+        let is_too_long = value.len(self.producer.totals(), name_len) > self.state.max_value;
+        if let Value::Partition(partition) = &mut value
+            && (is_too_long || !self.state.budget.has_spare(&self.demand(), 0))
+        {
+            partition.shorten();
+        }
         value.encode(self.producer.totals(), name_len, out)
     }
 
@@ -246,6 +272,7 @@ impl Journal<'_, '_> {
                         cluster,
                         cluster_changes,
                         device,
+                        distrusts_hints: self.state.hints.is_distrusted,
                     }),
                     TopicId::NONE,
                 )
@@ -258,7 +285,7 @@ impl Journal<'_, '_> {
                 Value::Partition(self.producer.snapshot_partition(self.cx, id, key)?),
                 TopicId::NONE,
             ),
-            Item::Evicted => return None,
+            Item::Hint(_) | Item::Evicted => return None,
             Item::Offset(id) => {
                 let partition = self.consumer.begin_store_commit(id, key)?;
                 let (topic, index, offset) =

@@ -5,9 +5,10 @@ use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::ValueKey;
 use crate::cluster::topics::TopicTag;
 use crate::consumer::partition::Lineage;
+use crate::persist::hint::Hint;
 use crate::persist::varint::{self, MAX_COUNT};
 use crate::producer::backlog::{Origin, Routing};
-use crate::producer::checkpoint::Source;
+use crate::producer::checkpoint::{Listing, Search, Source};
 use crate::producer::durable::snapshot::{BacklogSnapshot, PartitionSnapshot};
 use crate::producer::identity::ProducerEpoch;
 use crate::producer::record::Target;
@@ -23,7 +24,7 @@ const MAX_NAME_LEN: usize = 255;
 pub(crate) type ValueBuffer = [u8; MAX_NAME_LEN + 101];
 
 const TOTALS: usize = 8;
-const MAX_FIELDS: usize = 12;
+const MAX_FIELDS: usize = 15;
 
 // The last byte. In format 1, that is 0 or a part of a name, and UTF-8 has none of these.
 pub(super) const FREE: u8 = 0xf8;
@@ -35,6 +36,9 @@ const OFFSET: u8 = 0xfc;
 // The flags of a partition.
 const MIGRATED: u64 = 1;
 const UNCERTAIN: u64 = 2;
+const HOLE: u64 = 4;
+/// The next two bits have the `Listing`.
+const LISTING_SHIFT: u32 = 3;
 
 /// The contents of a value, besides a topic's name and the totals.
 pub(crate) enum Value {
@@ -44,6 +48,8 @@ pub(crate) enum Value {
     Backlog(BacklogSnapshot),
     Partition(PartitionSnapshot),
     Offset(OffsetSnapshot),
+    /// Cached metadata. Its kind is that of a free key, since nothing is lost with it.
+    Hint(Hint),
 }
 
 /// The cluster and the device to which a store belongs, and its producer id.
@@ -52,6 +58,8 @@ pub(crate) struct IdentitySnapshot {
     pub(super) cluster: Fingerprint,
     pub(super) cluster_changes: u32,
     pub(super) device: Fingerprint,
+    /// `true` if the last run that used hints may not have reached a broker with them.
+    pub(super) distrusts_hints: bool,
 }
 
 /// The committed offset of a consumer without a group.
@@ -127,8 +135,13 @@ impl Value {
         }
     }
 
+    /// Returns the size of the value with a name of `name_len` bytes.
+    pub(crate) fn len(&self, totals: &Totals, name_len: usize) -> usize {
+        self.encode(totals, name_len, &mut [])
+    }
+
     /// Completes a value that begins with a name of `name_len` bytes, and returns its size.
-    pub(crate) fn encode(&self, totals: &Totals, name_len: usize, out: &mut ValueBuffer) -> usize {
+    pub(crate) fn encode(&self, totals: &Totals, name_len: usize, out: &mut [u8]) -> usize {
         let Totals {
             oldest,
             stored,
@@ -146,7 +159,14 @@ impl Value {
         );
         let (kind, fields): (u8, &[u64]) = match self {
             Self::Free => (FREE, &[]),
-            Self::Identity(IdentitySnapshot { producer, cluster, cluster_changes, device }) => (
+            Self::Hint(hint) => (FREE, &hint.fields()),
+            Self::Identity(IdentitySnapshot {
+                producer,
+                cluster,
+                cluster_changes,
+                device,
+                distrusts_hints,
+            }) => (
                 IDENTITY,
                 &[
                     (*cluster_changes).into(),
@@ -154,6 +174,8 @@ impl Value {
                     producer.epoch as u64,
                     cluster.pack(),
                     device.pack(),
+                    0,
+                    (*distrusts_hints).into(),
                 ],
             ),
             Self::Backlog(BacklogSnapshot { origin, cursor, routing }) => (
@@ -179,7 +201,9 @@ impl Value {
                 ],
             ),
         };
-        let len = varint::put(fields, out, len);
+        // Readers take missing fields for 0.
+        let used = fields.iter().rposition(|field| *field != 0).map_or(0, |last| last + 1);
+        let len = varint::put(fields.get(..used).unwrap_or(fields), out, len);
         len + copy(&[name_len as u8, kind], out.get_mut(len..).unwrap_or_default())
     }
 
@@ -187,13 +211,16 @@ impl Value {
     pub(crate) fn decode(value: &[u8]) -> Option<Self> {
         let numbers = numbers_of(value)?;
         Some(match (*value.last()?, numbers.last_chunk::<MAX_FIELDS>()?) {
-            (FREE, _) => Self::Free,
-            (IDENTITY, &[changes, id, epoch, cluster, device, ..]) => {
+            (FREE, fields) => {
+                fields.first_chunk().and_then(Hint::from_fields).map_or(Self::Free, Self::Hint)
+            }
+            (IDENTITY, &[changes, id, epoch, cluster, device, _, distrust, ..]) => {
                 Self::Identity(IdentitySnapshot {
                     producer: ProducerEpoch { id: unbias(id), epoch: epoch as i16 },
                     cluster: Fingerprint::unpack(cluster),
                     cluster_changes: changes as u32,
                     device: Fingerprint::unpack(device),
+                    distrusts_hints: distrust != 0,
                 })
             }
             (BACKLOG, &[origin, cursor, partitions, sticky, ..]) => {
@@ -238,7 +265,13 @@ fn partition_fields(partition: &PartitionSnapshot) -> [u64; MAX_FIELDS] {
         partition.reserved.into(),
         partition.reserved_end,
         bias(partition.log_offset),
-        flag(partition.is_migrated, MIGRATED) | flag(partition.is_uncertain, UNCERTAIN),
+        flag(partition.is_migrated, MIGRATED)
+            | flag(partition.is_uncertain, UNCERTAIN)
+            | flag(partition.search.has_hole, HOLE)
+            | (partition.search.listing as u64) << LISTING_SHIFT,
+        partition.topic_tag.pack().into(),
+        partition.reserved_at.into(),
+        partition.search.end as u64,
     ]
 }
 
@@ -256,7 +289,12 @@ fn partition_of(fields: &[u64; MAX_FIELDS]) -> Option<PartitionSnapshot> {
         reserved_end,
         log_offset,
         flags,
+        topic,
+        reserved_at,
+        search_end,
     ] = *fields;
+    let listings = [Listing::Wanted, Listing::Interrupted, Listing::Lacking];
+    let listing = listings.get((flags >> LISTING_SHIFT & 3) as usize).copied().unwrap_or_default();
     Some(PartitionSnapshot {
         cluster_changes: changes as u32,
         producer: ProducerEpoch { id: unbias(id), epoch: epoch as i16 },
@@ -270,6 +308,9 @@ fn partition_of(fields: &[u64; MAX_FIELDS]) -> Option<PartitionSnapshot> {
         log_offset: unbias(log_offset),
         is_migrated: flags & MIGRATED != 0,
         is_uncertain: flags & UNCERTAIN != 0,
+        topic_tag: TopicTag::unpack(topic as u32),
+        reserved_at: reserved_at as u32,
+        search: Search { end: search_end as i64, has_hole: flags & HOLE != 0, listing },
     })
 }
 
@@ -319,9 +360,16 @@ mod tests {
 
     #[test]
     fn each_kind_survives_decoding_and_encoding() {
-        let partition = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 3];
-        for (kind, fields) in [(FREE, 0), (IDENTITY, 5), (BACKLOG, 4), (PARTITION, 12), (OFFSET, 6)]
-        {
+        let partition = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 23, 13, 14, 15];
+        for (kind, fields) in [
+            (FREE, 0),
+            (FREE, 10),
+            (IDENTITY, 5),
+            (BACKLOG, 4),
+            (PARTITION, 12),
+            (PARTITION, 15),
+            (OFFSET, 6),
+        ] {
             let bytes =
                 [b"rain", &[21, 22, 23, 24, 25, 26, 27, 28][..], &partition[..fields], &[4, kind]]
                     .concat();

@@ -31,8 +31,7 @@ pub(crate) struct Backlog {
     pub(super) candidate: Option<(i32, NodeId)>,
     /// `true` if the record at the cursor needs a partition slot.
     pub(super) awaits_slot: bool,
-    /// `true` if a leader has not described its producers, so that new partitions do not ask.
-    pub(super) is_write_only: bool,
+
     /// `true` while a pass through the store has assigned each of the backlog's records that it has met.
     pub(super) is_loading: bool,
 }
@@ -83,7 +82,7 @@ impl Backlog {
             routing: Routing::UNKNOWN,
             candidate: None,
             awaits_slot: false,
-            is_write_only: false,
+
             is_loading: false,
         }
     }

@@ -1,6 +1,7 @@
 //! The progress of a partition through the stored records.
 
 use crate::base::ids::{BacklogId, ValueKey};
+use crate::cluster::topics::TopicTag;
 
 /// The part of a partition that matters only with a store. Its positions are the numbers of stored records.
 ///
@@ -36,7 +37,13 @@ pub(super) struct Checkpoint {
     pub(super) wants_reservation: bool,
     /// A log offset before all reserved records that the leader has.
     pub(super) log_offset: i64,
-
+    /// The topic to which that offset and the sequence numbers belong.
+    pub(super) topic_tag: TopicTag,
+    /// The Unix time in seconds before the first attempt to send the reserved records, or 0 if it is not known.
+    pub(super) reserved_at: u32,
+    /// `true` if the batch in doubt needs no recovery, since the leader still recognizes it.
+    pub(super) is_recognizable: bool,
+    pub(super) search: Search,
     pub(super) doubt: Doubt,
     pub(super) check: Check,
     /// Changes whenever a recovery that is under way becomes obsolete.
@@ -100,6 +107,28 @@ pub(super) enum Check {
     Passed,
 }
 
+/// The progress of a recovery that outlasts its connection, and a restart. The log has been read up to the checkpoint's offset.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(crate) struct Search {
+    /// The end of the log when the search began, or 0. The batch in doubt was sent before.
+    pub(crate) end: i64,
+    /// `true` if records that had to be read were deleted.
+    pub(crate) has_hole: bool,
+    pub(crate) listing: Listing,
+}
+
+/// The state of the leader's list of producers, in a recovery.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(crate) enum Listing {
+    /// It is asked for next.
+    #[default]
+    Wanted = 0,
+    /// It is long, and has broken off. The log is read instead, since that makes progress in any time.
+    Interrupted = 1,
+    /// It does not have the producer.
+    Lacking = 2,
+}
+
 /// The result of a recovery.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Verdict {
@@ -142,6 +171,7 @@ impl Checkpoint {
 
     pub(super) fn cancel_reservation(&mut self) {
         (self.reserved, self.doubt, self.saved) = (0, Doubt::None, Saved::Behind);
+        (self.search, self.is_recognizable) = (Search::default(), false);
         self.recheck();
         if self.check != Check::Passed {
             self.check = Check::Pending;

@@ -69,6 +69,11 @@ impl Compression {
         if self.compress.is_some() { room / 2 } else { room }
     }
 
+    /// Returns the room in which a batch of `len` bytes is not cut short.
+    pub(super) fn room_for(self, len: usize) -> usize {
+        if self.compress.is_some() { 2 * len } else { len }
+    }
+
     /// Compresses the batch in the first `len` bytes of `buffer`, and returns its new size. Leaves the batch unchanged if
     /// it would not become smaller.
     pub(super) fn apply(self, buffer: &mut [u8], len: usize) -> usize {

@@ -1,6 +1,7 @@
 //! Acts on the result of a batch: completes its records, or prepares a retry.
 
 use crate::base::wakers::Interest;
+use crate::cluster::topics::TopicTag;
 use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::checkpoint::{Check, Doubt, Saved};
@@ -48,6 +49,9 @@ impl Producer<'_> {
                 let tried = partition.queue.tried();
                 partition.checkpoint.log_offset = base_offset.saturating_add_unsigned(count);
                 partition.checkpoint.doubt = Doubt::None;
+                if core::mem::take(&mut partition.checkpoint.is_recognizable) {
+                    partition.checkpoint.check = Check::Passed;
+                }
                 partition.remembered_until = cx.now() + PRODUCER_MEMORY;
                 partition.failures = 0;
                 if partition.pipeline == Pipeline::InDoubt {
@@ -189,10 +193,17 @@ impl Producer<'_> {
         }
     }
 
-    /// Gives up the leader and the sequence numbers of a partition whose log is gone. An unacknowledged batch becomes uncertain.
+    /// Gives up the leader and the sequence numbers of a partition whose log is gone.
     pub(super) fn abandon_attempt(&mut self, cx: &mut Context<'_>, id: PartitionId) {
         let Some(partition) = self.partitions.get_mut(id) else { return };
         partition.set_leader(None);
+        (partition.checkpoint.topic_tag, partition.checkpoint.log_offset) = (TopicTag::NONE, 0);
+        self.give_up_sequence(cx, id);
+    }
+
+    /// Lets a partition begin anew in another log. An unacknowledged batch becomes uncertain.
+    pub(super) fn give_up_sequence(&mut self, cx: &mut Context<'_>, id: PartitionId) {
+        let Some(partition) = self.partitions.get_mut(id) else { return };
         (partition.checkpoint.check, partition.checkpoint.saved) = (Check::Pending, Saved::Behind);
         if partition.has_attempt() {
             self.distrust(cx, id, 0);
@@ -296,6 +307,24 @@ fn may_follow_append(error: ErrorCode) -> bool {
             | RequestTimedOut
             | UnknownServerError
     )
+}
+
+/// Returns `true` if an error without an offset shows that the broker has refused a batch before it appended it.
+///
+/// Kafka names the offset if it loses the leadership afterwards. Only the versions with topic ids are trusted to do that.
+pub(super) fn precedes_append(error: ErrorCode, is_by_id: bool) -> bool {
+    use ErrorCode::{
+        InconsistentTopicId, NotEnoughReplicas, NotLeaderOrFollower, TopicAuthorizationFailed,
+        UnknownTopicId, UnknownTopicOrPartition,
+    };
+    matches!(
+        error,
+        InconsistentTopicId
+            | NotEnoughReplicas
+            | TopicAuthorizationFailed
+            | UnknownTopicId
+            | UnknownTopicOrPartition
+    ) || is_by_id && error == NotLeaderOrFollower
 }
 
 /// Returns the reason if an error means that a record of the batch will never be accepted.

@@ -9,12 +9,14 @@
 
 pub(crate) mod census;
 mod discard;
+mod doubt;
 mod headroom;
 mod inheritance;
 pub(crate) mod intake;
 pub(crate) mod load;
 pub(crate) mod migrated;
 mod names;
+mod recall;
 mod reservation;
 mod routing;
 pub(crate) mod snapshot;

@@ -8,14 +8,14 @@ use crate::producer::checkpoint::Saved;
 use crate::producer::partition::Partition;
 use crate::producer::record::Target;
 
-/// Draws the partition for records without a key from a Metadata response, by reservoir sampling. It prefers those that the
-/// connected broker leads.
+/// Draws the partition for records without a key from a Metadata response, by reservoir sampling. It prefers those at a
+/// broker that the producer needs for another topic.
 #[derive(Default)]
 pub(crate) struct StickyChoice {
     chosen: Option<(i32, NodeId)>,
     candidates: u32,
-    /// `true` if the connected broker leads the candidates.
-    is_local: bool,
+    /// `true` if the candidates are at such brokers.
+    is_shared: bool,
 }
 
 impl StickyChoice {
@@ -24,12 +24,12 @@ impl StickyChoice {
         cx: &mut Context<'_>,
         index: i32,
         leader: NodeId,
-        is_local: bool,
+        is_shared: bool,
     ) {
-        if is_local && !self.is_local {
-            (self.is_local, self.candidates) = (true, 0);
+        if is_shared && !self.is_shared {
+            (self.is_shared, self.candidates) = (true, 0);
         }
-        if is_local == self.is_local {
+        if is_shared == self.is_shared {
             self.candidates += 1;
             if cx.random.below(self.candidates) == 0 {
                 self.chosen = Some((index, leader));
@@ -70,6 +70,23 @@ impl Producer<'_> {
             || self.partitions.values().all(|known| !known.is(topic, index) || known.is_closed)
     }
 
+    /// Returns `true` if the records of another topic than `topic` go to a broker.
+    pub(crate) fn shares_broker(&self, topic: TopicId, node: NodeId) -> bool {
+        self.partitions.values().any(|known| known.topic != topic && known.leader == Some(node))
+            || self.backlogs.values().any(|known| {
+                let is_new = known.topic != topic && known.routing.sticky < 0;
+                is_new && known.candidate.is_some_and(|(_, leader)| leader == node)
+            })
+    }
+
+    /// Has the partitions for records without a key drawn, now that the producer id sets this device apart from others.
+    pub(super) fn redraw_sticky(&self, cx: &mut Context<'_>) {
+        let topics = cx.topics.ids().chain([TopicId::SPARE]);
+        topics
+            .filter(|topic| self.lacks_leader(*topic))
+            .for_each(|topic| cx.topics.invalidate(topic));
+    }
+
     pub(crate) fn set_leader_epoch(&mut self, topic: TopicId, index: i32, epoch: i32) {
         for partition in self.partitions.values_mut().filter(|known| known.is(topic, index)) {
             partition.leader_epoch = epoch;
@@ -84,8 +101,10 @@ impl Producer<'_> {
         count: i32,
         sticky: &StickyChoice,
     ) {
+        // Otherwise, all devices with the default seed would draw the same one.
+        let chosen = sticky.chosen.filter(|_| cx.random.is_distinct() || count == 1);
         for backlog in self.backlogs.values_mut().filter(|known| known.topic == topic) {
-            backlog.candidate = sticky.chosen.filter(|(index, _)| (0..count).contains(index));
+            backlog.candidate = chosen.filter(|(index, _)| (0..count).contains(index));
         }
         if count > 0 {
             self.handle_refreshed(cx, topic);
@@ -104,7 +123,7 @@ impl Producer<'_> {
             if let Some(topic) = self.topics.get_mut(topic) {
                 topic.has_shrunk |= (1..=partition.index()).contains(&count);
             }
-            match (partition.target, sticky.chosen) {
+            match (partition.target, chosen) {
                 _ if count <= 0 => continue,
                 // A topic that was recreated, or one of another cluster, can have fewer partitions.
                 (Target::Index(index), _) if index >= count && partition.may_redirect() => {

@@ -120,6 +120,10 @@ impl Partition {
         }
     }
 
+    pub(crate) fn leader(&self) -> Option<NodeId> {
+        self.leader
+    }
+
     pub(crate) fn leader_epoch(&self) -> i32 {
         self.leader_epoch
     }

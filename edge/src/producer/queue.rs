@@ -160,6 +160,12 @@ impl Queue {
         size
     }
 
+    /// Forgets that any record has been sent.
+    pub(super) fn forget_attempts(&mut self, buffer: &mut RecordBuffer<'_>) {
+        self.dissolve_batches(buffer, 0);
+        self.tried = 0;
+    }
+
     /// Prepares for a compaction of the buffer, which calls [`relocate`](Self::relocate) for each record in order.
     pub(super) fn begin_compaction(&mut self) {
         self.last = None;

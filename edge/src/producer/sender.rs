@@ -4,14 +4,16 @@ use crate::base::ids::NodeId;
 use crate::base::slots::SlotId;
 use crate::base::time::{NEVER, Time};
 use crate::base::wakers::Interest;
+use crate::cluster::profile::PRODUCE_WITH_IDS;
 use crate::connection::request::{Api, RequestWriter};
 use crate::connection::response::Response;
 use crate::context::Context;
-use crate::producer::Producer;
-use crate::producer::checkpoint::{Check, Checkpoint, Doubt, Saved};
+use crate::producer::checkpoint::Doubt;
+use crate::producer::delivery::precedes_append;
 use crate::producer::identity::ProducerEpoch;
 use crate::producer::partition::{PRODUCER_MEMORY, Partition, Pipeline};
 use crate::producer::record::PartitionId;
+use crate::producer::{Producer, REQUEST_OVERHEAD};
 use crate::schedule::Schedule;
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
@@ -25,14 +27,45 @@ use kafka_codec::record::{BATCH_HEADER_LEN, BatchBuilder, BatchOptions};
 use kafka_codec::{ErrorCode, EventKind, compose};
 
 const ACKS_ALL: i16 = -1;
+/// The most that a batch adds to a record: its length, attributes, timestamp and offset.
+const RECORD_OVERHEAD: usize = 21;
+/// The room that a flexible request needs after its batch: for three counts of tagged fields, and for a longer length.
+const FLEXIBLE_TRAILER: usize = 6;
 
 static INIT_PRODUCER_ID: Api<InitProducerIdRequest<'_>, 0, 1> = Api::new()
     .throttle(InitProducerIdResponse::throttle_time_ms.id())
     .error(InitProducerIdResponse::error_code.id());
 
-static PRODUCE: Api<produce::ProduceRequest<'_>, 3, 8> = Api::new()
-    .throttle(ProduceResponse::throttle_time_ms.id())
-    .error(PartitionProduceResponse::error_code.id());
+static PRODUCE: Api<produce::ProduceRequest<'_>, 3, 8> = api();
+/// Another cluster, or a topic that was recreated, refuses a topic id. So this needs no metadata from the same connection.
+static PRODUCE_BY_ID: Api<produce::ProduceRequest<'_>, PRODUCE_WITH_IDS> = api();
+
+const fn api<const FIRST: u8, const LAST: u8>() -> Api<produce::ProduceRequest<'static>, FIRST, LAST>
+{
+    Api::new()
+        .throttle(ProduceResponse::throttle_time_ms.id())
+        .error(PartitionProduceResponse::error_code.id())
+}
+
+/// Writes the request with the next batch of a partition. Returns `true` if it names the topic by its id.
+// A pointer, so that programs without a store do not link the second encoder.
+pub(crate) type WriteBatch =
+    fn(&mut Producer<'_>, &Context<'_>, PartitionId, &mut RequestWriter<'_>) -> bool;
+
+pub(crate) const BY_NAME: WriteBatch = |producer, cx, id, out| {
+    producer.write_batch(cx, id, &PRODUCE, out);
+    false
+};
+
+/// Falls back to the name if the broker or the topic is too old.
+pub(crate) const BY_ID: WriteBatch = |producer, cx, id, out| {
+    let has_id = producer.partitions.get(id).is_some_and(|known| cx.topics.has_uuid(known.topic));
+    if !has_id || out.version(&PRODUCE_BY_ID).is_none() {
+        return BY_NAME(producer, cx, id, out);
+    }
+    producer.write_batch(cx, id, &PRODUCE_BY_ID, out);
+    true
+};
 
 /// The batches that a connection may send.
 #[derive(Clone, Copy, PartialEq)]
@@ -60,6 +93,9 @@ pub(crate) struct ProduceRequest {
     records: Range<u64>,
     /// The partition's doubt before this batch.
     earlier_doubt: Doubt,
+    is_by_id: bool,
+    /// `true` if the broker has closed the connection without reading the request.
+    is_unread: bool,
 
     /// The offset of the batch, once the response has named the partition.
     base_offset: Option<i64>,
@@ -68,6 +104,11 @@ pub(crate) struct ProduceRequest {
 }
 
 impl ProduceRequest {
+    /// Notes that the request has followed a login that failed.
+    pub(crate) fn set_unread(&mut self) {
+        self.is_unread = true;
+    }
+
     /// Returns the offset of the batch if the broker has it, given the error code of the complete response.
     pub(crate) fn result(&self, error: ErrorCode) -> Result<i64, ErrorCode> {
         let offset = self.base_offset.ok_or(ErrorCode::UnknownServerError)?;
@@ -81,6 +122,10 @@ impl ProduceRequest {
 impl Producer<'_> {
     pub(crate) fn schedule(&self, cx: &Context<'_>, schedule: &mut Schedule) {
         self.schedule_refreshes(cx, schedule);
+        if !cx.random.is_distinct() && self.needs_id() {
+            // Records without a key get no leader before that.
+            schedule.add(cx, None, self.identity.retry_at);
+        }
         for partition in self.partitions.values().filter(|known| known.has_records()) {
             let time = match partition.queue.has_unsent() && partition.leader.is_some() {
                 true => self.batch_due_at(partition),
@@ -119,17 +164,27 @@ impl Producer<'_> {
         }
     }
 
+    pub(crate) fn needs_id(&self) -> bool {
+        !self.identity.current.is_valid() && !self.is_idle() && self.is_started()
+    }
+
+    /// Returns a bound on the size of the next request for a broker, besides its names.
+    pub(crate) fn longest_request(&self, node: Option<NodeId>) -> usize {
+        let at_broker = self.partitions.values().filter(|known| known.leader == node);
+        let sizes = at_broker.map(|known| {
+            known.queue.size() as usize + known.queue.len() as usize * RECORD_OVERHEAD
+        });
+        REQUEST_OVERHEAD
+            + self.settings.compression.room_for(sizes.max().unwrap_or(0) + BATCH_HEADER_LEN)
+    }
+
     /// Requests a producer id, if records need one.
     pub(crate) fn poll_producer_id(
         &self,
         cx: &Context<'_>,
         out: &mut RequestWriter<'_>,
     ) -> Option<ProducerIdRequest> {
-        if self.identity.current.is_valid()
-            || self.is_idle()
-            || !self.is_started()
-            || cx.now() < self.identity.retry_at
-        {
+        if !self.needs_id() || cx.now() < self.identity.retry_at {
             return None;
         }
         out.write(
@@ -154,7 +209,10 @@ impl Producer<'_> {
             // Another connection has asked too.
             Response::Complete(_) if self.identity.current.is_valid() => {}
             Response::Complete(ErrorCode::None) if request.id.is_some() => {
-                self.identity.set(ProducerEpoch { id: request.id.unwrap_or(-1), epoch: 0 });
+                let id = request.id.unwrap_or(-1);
+                self.identity.set(ProducerEpoch { id, epoch: 0 });
+                cx.random.mix(id as u64);
+                self.redraw_sticky(cx);
                 cx.wake(Interest::Network);
                 cx.resolve(Scope::ProducerId);
                 cx.wake(Interest::Store);
@@ -174,24 +232,15 @@ impl Producer<'_> {
         node: NodeId,
         batches: Batches,
         next_slot: &mut u16,
+        write: WriteBatch,
         out: &mut RequestWriter<'_>,
     ) -> Option<ProduceRequest> {
         // Partitions take turns, so that a busy one starves no other.
         let mut ids = self.partitions.ids_from(PartitionId::from_slot(*next_slot));
         let id = ids.find(|id| self.poll_due(cx, *id, node, batches))?;
         *next_slot = id.slot() + 1;
-        let partition = self.partitions.get(id)?;
-        let first = partition.next_to_send();
-        let (name, index) = (StrBytes(cx.topic_name(partition.topic)), partition.index());
-        let batch = pinned::in_place(|room| Ok(self.build_batch(cx, id, room).unwrap_or(0)));
-        let partition_data =
-            [compose!(PartitionProduceData { index, records: Nullable(Some(batch)) })];
-        let request = compose!(produce::ProduceRequest {
-            acks: ACKS_ALL,
-            timeout_ms: cx.timing.replication_timeout(),
-            topic_data: [compose!(TopicProduceData { name, partition_data })],
-        });
-        out.write(cx, &PRODUCE, request);
+        let first = self.partitions.get(id)?.next_to_send();
+        let is_by_id = write(self, cx, id, out);
 
         let partition = self.partitions.get_mut(id)?;
         let end = partition.next_to_send();
@@ -214,10 +263,47 @@ impl Producer<'_> {
             partition: id,
             records: first..end,
             earlier_doubt,
-
+            is_by_id,
+            is_unread: false,
             base_offset: None,
             log_append_time: -1,
         })
+    }
+
+    fn write_batch<const FIRST: u8, const LAST: u8>(
+        &mut self,
+        cx: &Context<'_>,
+        id: PartitionId,
+        api: &'static Api<produce::ProduceRequest<'static>, FIRST, LAST>,
+        out: &mut RequestWriter<'_>,
+    ) {
+        let Some((topic, index)) =
+            self.partitions.get(id).map(|known| (known.topic, known.index()))
+        else {
+            return;
+        };
+        let (name, topic_id) = (StrBytes(cx.topic_name(topic)), cx.topics.uuid(topic));
+        let batch = pinned::in_place(|room| {
+            let len = room.len().saturating_sub(if FIRST < PRODUCE_WITH_IDS {
+                0
+            } else {
+                FLEXIBLE_TRAILER
+            });
+            Ok(room.get_mut(..len).and_then(|room| self.build_batch(cx, id, room)).unwrap_or(0))
+        });
+        let partition_data =
+            [compose!(PartitionProduceData { index, records: Nullable(Some(batch)) })];
+        let request = compose!(produce::ProduceRequest {
+            acks: ACKS_ALL,
+            timeout_ms: cx.timing.replication_timeout(),
+            topic_data: [compose!(TopicProduceData { name, topic_id, partition_data })],
+        });
+        out.write(cx, api, request);
+    }
+
+    /// Has the store prepare the batches for a broker that are due. Returns `true` if one can be sent now.
+    pub(crate) fn poll_ready(&mut self, cx: &mut Context<'_>, node: NodeId) -> bool {
+        self.partitions.ids().filter(|id| self.poll_due(cx, *id, node, Batches::All)).count() > 0
     }
 
     /// Returns `true` if a partition has a batch for a broker now. Linger begins once nothing else holds the batch back.
@@ -243,8 +329,7 @@ impl Producer<'_> {
             Pipeline::Draining | Pipeline::Renumbering | Pipeline::Restarting => false,
         };
         let is_safe = if is_durable {
-            let Checkpoint { check, saved, .. } = partition.checkpoint;
-            partition.in_flight == 0 && check == Check::Passed && saved == Saved::Current
+            partition.is_cleared()
         } else {
             // A broker that does not know the producer accepts any batch as the first one, so the first must be acknowledged
             // before others follow. It can forget a producer whose records have no timestamp at any moment. After a failure, the
@@ -317,12 +402,9 @@ impl Producer<'_> {
                 if request.log_append_time > 0 {
                     cx.clock.observe_unix_time(request.log_append_time);
                 }
-                if error == ErrorCode::TopicAuthorizationFailed
-                    && self.is_durable()
-                    && let Some(partition) = self.partitions.get_mut(request.partition)
-                {
-                    // This attempt is not in the log, so it gives recovery nothing to look for.
-                    partition.checkpoint.doubt = request.earlier_doubt;
+                let has_no_offset = request.base_offset.is_some_and(|offset| offset < 0);
+                if self.is_durable() && has_no_offset && precedes_append(error, request.is_by_id) {
+                    self.retract_attempt(request.partition, request.earlier_doubt);
                 }
                 self.handle_batch_result(
                     cx,
@@ -331,7 +413,12 @@ impl Producer<'_> {
                     request.result(error),
                 );
             }
-            Response::Lost => self.handle_batch_lost(cx, request.partition),
+            Response::Lost => {
+                if request.is_unread {
+                    self.retract_attempt(request.partition, request.earlier_doubt);
+                }
+                self.handle_batch_lost(cx, request.partition)
+            }
         }
     }
 }

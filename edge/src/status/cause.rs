@@ -214,6 +214,8 @@ impl fmt::Display for Cause {
     }
 }
 
+impl core::error::Error for Cause {}
+
 impl fmt::Display for StoreFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {

@@ -263,6 +263,7 @@ impl Store for FileStore {
         self.run(|store| store.container.commit()).map_err(|error| self.cause_of(&error))?;
         let header = self.container.header();
         Ok(StoreInfo {
+            max_value: usize::MAX,
             max_key: u16::MAX,
             value_overhead: OVERHEAD as u16,
             synced_end: header.tail.rank,

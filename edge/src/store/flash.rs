@@ -267,6 +267,7 @@ impl<F: NorFlash, const N: usize> Store for FlashStore<F, N> {
         self.prepare(Access::Read).await.map_err(|error| self.cause_of(&error))?;
         Ok(StoreInfo {
             max_key: u16::MAX,
+            max_value: max_payload::<F>(),
             value_overhead: PAYLOAD as u16 + Chip::<F>::UNIT as u16 - 1,
             synced_end: self.queue.as_ref().map_or(0, Queue::end_number),
             has_lost_values: self.values.report_loss(),

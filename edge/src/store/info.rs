@@ -8,6 +8,8 @@ use crate::store::pairs::MAX_KEY;
 pub struct StoreInfo {
     /// The highest key for [`Store::save_deferred`](crate::Store::save_deferred) and [`Store::load_value`](crate::Store::load_value). Defaults to 511.
     pub max_key: u16,
+    /// The size of the longest value, if that is less than [`Store::longest`](crate::Store::longest). Defaults to no such limit.
+    pub max_value: usize,
     /// The number of bytes that a value takes besides its contents, for [`Store::reserve_values`](crate::Store::reserve_values).
     pub value_overhead: u16,
     /// The number after that of the newest synced entry from [`Store::push_numbered`](crate::Store::push_numbered), even if that entry is damaged. Defaults
@@ -19,6 +21,12 @@ pub struct StoreInfo {
 
 impl Default for StoreInfo {
     fn default() -> Self {
-        Self { max_key: MAX_KEY, value_overhead: 0, synced_end: 0, has_lost_values: false }
+        Self {
+            max_key: MAX_KEY,
+            max_value: usize::MAX,
+            value_overhead: 0,
+            synced_end: 0,
+            has_lost_values: false,
+        }
     }
 }

@@ -27,7 +27,7 @@ impl<C: SharedClient, S: StoreCalls> Worker<'_, C, S> {
         loop {
             let max_entry = self.store.max_entry();
             shared.journal(|journal| {
-                journal.begin_restore(info.max_key, max_entry, info.value_overhead)
+                journal.begin_restore(info.max_key, max_entry, info.max_value, info.value_overhead)
             });
             survey = Survey { has_lost_values: info.has_lost_values, ..Survey::default() };
             self.find_value(1, &mut |journal, key, value| {

@@ -115,7 +115,7 @@ impl<C: SharedClient, S: StoreCalls> Worker<'_, C, S> {
             StoreOp::Save(item, None) => {
                 let first = shared.journal(|journal| journal.first_candidate_key());
                 let key = self
-                    .find_value(first, &mut |journal, _, value| Ok(journal.is_free(value)))
+                    .find_value(first, &mut |journal, key, value| Ok(journal.is_free(key, value)))
                     .await?;
                 let key = key.ok_or(Cause::Store(StoreFault::NoRoomForValues))?;
                 shared.journal(|journal| journal.claim_key(item, key));
@@ -161,6 +161,10 @@ impl<C: SharedClient, S: StoreCalls> Worker<'_, C, S> {
             StoreOp::LoadName(id, key) => {
                 self.load(key.get()).await?;
                 shared.journal(|journal| journal.handle_name(id, self.value()));
+            }
+            StoreOp::LoadHint(topic, key) => {
+                self.load(key.get()).await?;
+                shared.journal(|journal| journal.handle_hint(topic, key, self.value()));
             }
             StoreOp::LoadOffsets(topic) => self.load_offsets(topic).await?,
             StoreOp::Trim(end) => {

@@ -6,7 +6,7 @@ use kafka_codec::api::metadata::MetadataRequest;
 use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use kafka_codec::frame::{RequestIds, decode_request};
 use kafka_codec::record::{BatchOptions, Compression, Record, RecordBatch, encode_batch};
-use kafka_codec::{ApiKey, Connection, Records};
+use kafka_codec::{ApiKey, Connection, Records, Uuid};
 use kafka_sim::{Cluster, Reason, Settings, Stream};
 use std::cell::{Ref, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,7 +31,8 @@ pub(crate) struct Sent {
     pub(crate) value: String,
     pub(crate) producer_id: i64,
     epoch: i16,
-    topic: String,
+    /// The name or the id.
+    topic: (String, Uuid),
     partition: i32,
     sequence: i32,
 }
@@ -80,7 +81,7 @@ impl Site {
                     value: text(record.unwrap().value.unwrap()),
                     producer_id: batch.producer_id(),
                     epoch: batch.producer_epoch(),
-                    topic: topic.name.into(),
+                    topic: (topic.name.into(), topic.topic_id),
                     partition: partition.index,
                     sequence,
                 }));
@@ -92,10 +93,14 @@ impl Site {
         self.sent.borrow()
     }
 
-    /// Returns the producer ids with which devices have sent values that begin with `prefix`.
+    /// Returns the producer ids with which devices have last sent the values that begin with `prefix`. An earlier attempt can have
+    /// named a topic of another cluster.
     pub(crate) fn producer_ids(&self, prefix: &str) -> BTreeSet<i64> {
         let sent = self.sent();
-        sent.iter().filter(|own| own.value.starts_with(prefix)).map(|own| own.producer_id).collect()
+        let attempts = sent.iter().filter(|own| own.value.starts_with(prefix));
+        BTreeMap::from_iter(attempts.map(|own| (&own.value, own.producer_id)))
+            .into_values()
+            .collect()
     }
 
     /// Asserts that no sequence number was used for two values, and that the brokers have no complaints.

@@ -79,7 +79,7 @@ fn a_device_that_may_not_read_goes_on_after_a_loss_of_power() {
         }
         work(&mut device, &mut store, 1_000);
         let report = device.kafka.report();
-        assert_eq!((report.delivered, report.promise), (start * 20, Promise::AtLeastOnce));
+        assert_eq!((report.delivered, report.promise), (start * 20, Promise::Once));
         fail(&mut store);
     }
 }
@@ -124,9 +124,11 @@ fn a_device_follows_a_topic_that_was_made_anew_with_fewer_partitions() {
 #[test]
 fn a_device_sends_to_a_topic_that_was_made_anew_with_fewer_partitions() {
     for seed in 1..10 {
-        let mut store = Disk::default();
+        let (cluster, mut store) = (Cluster::default(), Disk::default());
         for (start, count) in (0..).zip([6, 2, 1]) {
-            let cluster = Cluster::default();
+            if start > 0 {
+                cluster.delete_topic("readings");
+            }
             cluster.create_topic("readings", count);
             let mut memory: Memory<4096> = Memory::new();
             let mut device = Device::new(&cluster, &mut memory, Config { seed, ..CONFIG });

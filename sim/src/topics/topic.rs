@@ -26,6 +26,10 @@ impl Topic {
         &self.name
     }
 
+    pub(super) fn set_id(&mut self, id: Uuid) {
+        self.id = id;
+    }
+
     pub(crate) const fn id(&self) -> Uuid {
         self.id
     }

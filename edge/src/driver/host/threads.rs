@@ -36,6 +36,9 @@ impl<S: Read + Write> Stream for S {}
 /// Encrypts a connection to a host with this name.
 pub(super) type Encrypt = dyn Fn(&str, TcpStream) -> io::Result<Box<dyn Stream>> + Send + Sync;
 
+/// The milliseconds after which a thread checks whether a long poll holds up other work.
+const LONG_POLL_SLICE: u32 = 50;
+
 /// The part of a client that its threads share.
 pub(super) struct Shared {
     inner: Mutex<Inner>,
@@ -261,12 +264,24 @@ impl Shared {
                 Some(Action::Write(_) | Action::Wait(_)) => {}
                 Some(Action::Read(time)) => {
                     if unread.is_empty() {
-                        let time = Duration::from_millis(time.max(1).into());
+                        let is_interruptible = session.is_interruptible(&self.lock().client);
+                        let slice = if is_interruptible { time.min(LONG_POLL_SLICE) } else { time };
+                        let time = Duration::from_millis(slice.max(1).into());
                         if time != timeout {
                             socket.set_read_timeout(Some(time))?;
                             timeout = time;
                         }
-                        unread = 0..stream.read(buffer)?;
+                        unread = match stream.read(buffer) {
+                            Err(error)
+                                if is_interruptible && cause_of(&error) == Cause::TimedOut =>
+                            {
+                                match session.poll_patience(&mut self.lock().client, self.now()) {
+                                    0 => return Ok(()),
+                                    _ => continue,
+                                }
+                            }
+                            read => 0..read?,
+                        };
                         if unread.is_empty() {
                             return Err(ErrorKind::ConnectionReset.into());
                         }

@@ -212,6 +212,11 @@ impl Producer<'_> {
         if !self.backlogs.get(backlog)?.is_loading {
             return Some(());
         }
+        if !self.poll_routable(cx, record, backlog, index) {
+            self.backlogs.get_mut(backlog)?.is_loading = false;
+            pass.takers -= 1;
+            return Some(());
+        }
         let id = self
             .routed_partition(backlog, index)
             .or_else(|| self.add_routed_partition(backlog, index, record.number));

@@ -5,7 +5,7 @@ use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::checkpoint::{Check, Doubt, Saved, Verdict};
+use crate::producer::checkpoint::{Check, Doubt, Saved, Search, Verdict};
 use crate::producer::identity::ProducerEpoch;
 use crate::producer::partition::Partition;
 use crate::producer::record::PartitionId;
@@ -16,7 +16,10 @@ impl Partition {
     /// Returns the leader, if it has to be asked which records it has.
     pub(crate) fn recovers_at(&self) -> Option<NodeId> {
         self.leader.filter(|_| {
-            self.has_records() && self.checkpoint.check == Check::Pending && self.in_flight == 0
+            self.has_records()
+                && self.checkpoint.check == Check::Pending
+                && !self.checkpoint.is_recognizable
+                && self.in_flight == 0
         })
     }
 
@@ -34,6 +37,10 @@ impl Partition {
 
     pub(crate) fn log_offset(&self) -> i64 {
         self.checkpoint.log_offset
+    }
+
+    pub(crate) fn search(&self) -> Search {
+        self.checkpoint.search
     }
 
     /// Returns the distance from the oldest incomplete record to the one with a sequence number.
@@ -95,17 +102,19 @@ impl Producer<'_> {
         }
     }
 
-    /// Lets a partition go on, although its leader does not say which records it has.
-    pub(crate) fn handle_recovery_denied(&mut self, cx: &mut Context<'_>, id: PartitionId) {
-        if let Some(backlog) = self
-            .partitions
-            .get(id)
-            .and_then(|known| self.backlogs.get_mut(known.checkpoint.backlog))
-        {
-            backlog.is_write_only = true;
+    /// Notes the progress of a recovery: the log has none of the reserved records before `offset`, unless there is a hole.
+    pub(crate) fn set_search(&mut self, id: PartitionId, offset: i64, search: Search) {
+        if let Some(Partition { checkpoint, .. }) = self.partitions.get_mut(id) {
+            (checkpoint.log_offset, checkpoint.search) = (offset, search);
         }
-        self.risk_duplicates(cx, 0);
-        self.handle_verdict(cx, id, Verdict::UNKNOWN);
+    }
+
+    /// Has the store save that progress.
+    pub(crate) fn save_search(&mut self, cx: &mut Context<'_>, id: PartitionId) {
+        if let Some(partition) = self.partitions.get_mut(id) {
+            partition.checkpoint.saved = Saved::Behind;
+            cx.wake(Interest::Store);
+        }
     }
 
     /// Takes each partition a step closer to its next batch. Returns `false` if none has moved.
@@ -116,7 +125,7 @@ impl Producer<'_> {
     fn advance_reservation(&mut self, cx: &mut Context<'_>, id: PartitionId) -> Option<()> {
         let partition = self.partitions.get_mut(id).filter(|known| known.in_flight == 0)?;
         match partition.checkpoint.check {
-            Check::Passed if partition.checkpoint.wants_reservation => self.reserve(id),
+            Check::Passed if partition.checkpoint.wants_reservation => self.reserve(cx, id),
             Check::Answered(Verdict::Has { count, is_exact }) => {
                 self.skip_delivered(cx, id, count, is_exact)
             }
@@ -132,7 +141,7 @@ impl Producer<'_> {
     }
 
     /// Reserves the records in memory. Their batches end at the same records after a restart.
-    fn reserve(&mut self, id: PartitionId) -> Option<()> {
+    fn reserve(&mut self, cx: &Context<'_>, id: PartitionId) -> Option<()> {
         let (partition, current) = (self.partitions.get_mut(id)?, self.identity.current);
         let is_discarded =
             self.backlogs.get(partition.checkpoint.backlog).is_some_and(|known| known.is_discarded);
@@ -144,6 +153,9 @@ impl Producer<'_> {
         partition.checkpoint.reserved_end = self.buffer.number(partition.queue.last()?)? + 1;
         (partition.checkpoint.reserved, partition.checkpoint.saved) =
             (partition.queue.len(), Saved::Behind);
+        let has_use_for_time = self.settings.producer_memory > 0;
+        partition.checkpoint.reserved_at =
+            if has_use_for_time { cx.clock.trusted_seconds() } else { 0 };
         if partition.producer.id != current.id {
             (partition.producer, partition.sequence) = (current, 0);
         }
@@ -206,6 +218,15 @@ impl Producer<'_> {
         let is_migrated = partition.doubt() == Doubt::Migrated;
         partition.checkpoint.check = if is_migrated { Check::Pending } else { Check::Passed };
         partition.rewind();
+        let search = core::mem::take(&mut partition.checkpoint.search);
+        if search != Search::default() {
+            partition.checkpoint.saved = Saved::Behind;
+        }
+        if search.end > 0 {
+            // If the power fails before the next attempt, the reservation would cost another search.
+            partition.queue.forget_attempts(&mut self.buffer);
+            partition.checkpoint.cancel_reservation();
+        }
         if must_renumber {
             partition.drop_producer(&mut self.identity);
         } else if partition.reserved() == 0 {

@@ -4,7 +4,7 @@ use crate::base::ids::{BacklogId, TopicId};
 use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::backlog::Origin;
-use crate::producer::checkpoint::{Check, Checkpoint, Saved, Source};
+use crate::producer::checkpoint::{Checkpoint, Saved, Source};
 use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Target};
 use crate::producer::topic::Freshness;
@@ -97,7 +97,7 @@ impl Producer<'_> {
             Partition::new(owner.topic, Target::Index(index), 0, self.settings.batch_size);
         partition.checkpoint = Checkpoint {
             saved: Saved::Behind,
-            check: if owner.is_write_only { Check::Passed } else { Check::Pending },
+
             ..Checkpoint::new(backlog, Source::Index(index), first)
         };
         match owner
@@ -160,9 +160,10 @@ impl Producer<'_> {
             self.flush(cx);
             return is_drained && self.retire_idle(&mut is_affected);
         }
-        if !(0..count).contains(&backlog.routing.sticky) {
-            backlog.routing.sticky = candidate;
-        }
+        // In a topic that has shrunk, the records follow those that were redirected.
+        let sticky = backlog.routing.sticky;
+        backlog.routing.sticky =
+            sticky.checked_rem(count).filter(|_| sticky >= 0).unwrap_or(candidate);
         (backlog.routing.count, backlog.saved) = (count, Saved::Behind);
         true
     }

@@ -2,9 +2,10 @@
 
 use crate::base::ids::{BacklogId, TopicId, ValueKey};
 use crate::base::wakers::Interest;
+use crate::cluster::topics::TopicTag;
 use crate::context::Context;
 use crate::producer::backlog::{Backlog, Origin, Routing};
-use crate::producer::checkpoint::{Checkpoint, Doubt, Saved, Source};
+use crate::producer::checkpoint::{Check, Checkpoint, Doubt, Saved, Search, Source};
 use crate::producer::identity::ProducerEpoch;
 use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Target};
@@ -27,6 +28,16 @@ pub(crate) struct PartitionSnapshot {
     pub(crate) log_offset: i64,
     pub(crate) is_migrated: bool,
     pub(crate) is_uncertain: bool,
+    pub(crate) topic_tag: TopicTag,
+    pub(crate) reserved_at: u32,
+    pub(crate) search: Search,
+}
+
+impl PartitionSnapshot {
+    /// Leaves out the fields that only save round trips.
+    pub(crate) fn shorten(&mut self) {
+        (self.topic_tag, self.reserved_at, self.search.end) = (TopicTag::NONE, 0, 0);
+    }
 }
 
 /// The fields of a backlog that survive a restart, besides its name.
@@ -126,6 +137,9 @@ impl Producer<'_> {
             log_offset: checkpoint.log_offset,
             is_migrated: checkpoint.doubt == Doubt::Migrated,
             is_uncertain: checkpoint.is_uncertain,
+            topic_tag: checkpoint.topic_tag,
+            reserved_at: if checkpoint.reserved > 0 { checkpoint.reserved_at } else { 0 },
+            search: checkpoint.search,
         })
     }
 
@@ -164,7 +178,10 @@ impl Producer<'_> {
         self.backlogs.clear();
     }
 
-    pub(crate) fn restore_identity(&mut self, identity: ProducerEpoch) {
+    pub(crate) fn restore_identity(&mut self, cx: &mut Context<'_>, identity: ProducerEpoch) {
+        if identity.is_valid() {
+            cx.random.mix(identity.id as u64);
+        }
         self.identity.current = identity;
     }
 
@@ -203,6 +220,9 @@ impl Producer<'_> {
             reserved_end,
             log_offset,
             is_uncertain,
+            topic_tag,
+            reserved_at,
+            search,
             ..
         } = *snapshot;
         let backlog = self.backlogs.position(|known| known.key == Some(snapshot.backlog));
@@ -219,6 +239,11 @@ impl Producer<'_> {
             log_offset,
             doubt,
             is_uncertain,
+            topic_tag,
+            reserved_at,
+            search,
+            // Only a partition that has had an acknowledgement knows an offset in the log.
+            check: if reserved == 0 && sequence > 0 { Check::Passed } else { Check::Pending },
             ..new
         };
         match backlog.and_then(|id| self.backlogs.get_mut(id)) {

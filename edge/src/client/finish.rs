@@ -1,0 +1,40 @@
+//! Tells a device when it can switch its power off.
+
+use crate::client::Client;
+
+/// What a loss of power would mean now. [`Kafka::try_finish`](crate::Kafka::try_finish) returns it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+pub enum PowerOff {
+    /// Records, acknowledgements or offsets are only in memory. With a store, this ends as soon as that has caught up, unless it
+    /// is full or fails.
+    Unsafe,
+    /// Nothing is lost, and the next start continues the work.
+    Safe,
+    /// No work is left: all records are delivered or refused, the program has read all topics that it follows to their end, and
+    /// the store or the group knows that.
+    Done,
+}
+
+impl Client<'_> {
+    /// Ends the linger of batches, and commits the offsets of processed records.
+    pub(crate) fn poll_finish(&mut self) -> PowerOff {
+        let (is_flushed, is_committed) =
+            (self.poll_flush().is_some(), self.consumer.poll_processed(&mut self.cx));
+        let is_at_risk = match self.producer.is_durable() {
+            true => {
+                self.producer.has_unstored()
+                    || self.journal.has_unsynced()
+                    || !is_committed && !self.consumer.uses_group()
+            }
+            false => !self.producer.is_idle(),
+        };
+        if is_at_risk {
+            PowerOff::Unsafe
+        } else if is_flushed && is_committed && self.consumer.is_settled() {
+            PowerOff::Done
+        } else {
+            PowerOff::Safe
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! The first requests on a connection to a broker that the client knows already. They share one round trip.
+//!
+//! Anything can have changed since the last connection, even the cluster. So these requests name topics by their ids, which no
+//! other cluster has, and a response without an error proves the cluster. After any other, the connection asks for metadata.
+
+use crate::base::ids::NodeId;
+use crate::base::time::Time;
+use crate::client::Client;
+use crate::client::route::{FirstRequest, Opening, Route};
+use crate::cluster::profile::{FETCH_WITH_IDS, PRODUCE_WITH_IDS};
+use crate::connection::request::RequestWriter;
+use crate::producer::sender::Batches;
+use kafka_codec::ApiKey;
+
+/// The longest linger for which the first requests wait, so that they do not go without the batch.
+const SHORT_LINGER: Time = 100;
+
+/// Returns `true` if there is no batch for a broker yet, and the store or the end of a short linger is about to provide one.
+pub(super) fn awaits_batch(client: &mut Client<'_>, node: NodeId) -> bool {
+    let soon = client.cx.now() + SHORT_LINGER;
+    let is_ready = client.producer.poll_ready(&mut client.cx, node);
+    let lingers = client
+        .producer
+        .next_request_at(Some(node), Batches::All)
+        .is_some_and(|time| time > client.cx.now() && time <= soon);
+    !is_ready && !client.producer.is_idle() && (lingers || client.has_store_work())
+}
+
+/// Chooses the next request. Metadata that has expired follows the batches, and Fetch comes last, since its response can stall.
+pub(super) fn next_request(
+    client: &mut Client<'_>,
+    route: &Route,
+    out: &RequestWriter<'_>,
+) -> Option<FirstRequest> {
+    let node = route.node()?;
+    let has_batch = client.producer.poll_ready(&mut client.cx, node);
+    let Client { cx, producer, consumer, .. } = &*client;
+    let produces_by_id = out.supports(ApiKey::PRODUCE, PRODUCE_WITH_IDS)
+        && producer
+            .partitions()
+            .values()
+            .all(|known| known.leader() != Some(node) || cx.topics.has_uuid(known.topic()));
+    let fetches_by_id = out.supports(ApiKey::FETCH, FETCH_WITH_IDS)
+        && consumer.has_work_at(node)
+        && consumer
+            .partitions()
+            .all(|known| cx.topics.has_uuid(known.topic()) && !known.needs_lookup_at(node));
+    // The later requests of the producer need a proof of the cluster in any case.
+    let needs_proof =
+        route.opening == Opening::Pending && (producer.needs_broker(node) || !fetches_by_id);
+    if has_batch && produces_by_id {
+        Some(FirstRequest::Produce)
+    } else if needs_proof
+        || cx.topics.next_refresh(cx.now(), |topic| client.needs_topic(topic)).is_some()
+    {
+        Some(FirstRequest::Metadata)
+    } else {
+        fetches_by_id.then_some(FirstRequest::Fetch)
+    }
+}
+
+impl Client<'_> {
+    /// Notes that a connection has reached the cluster that the client knows, since a broker has recognized a topic id.
+    pub(super) fn confirm_cluster(&mut self, route: &mut Route) {
+        if route.cluster.is_none() && route.opening != Opening::None {
+            route.cluster = Some(self.cx.cluster.id());
+            self.cx.brokers.handle_reached();
+            self.trust_hints();
+        }
+    }
+
+    pub(super) fn trust_hints(&mut self) {
+        if let Some(hooks) = self.optional.store {
+            (hooks.trust_hints)(self);
+        }
+    }
+
+    /// Returns a bound on the size of any of the first requests for a broker, if it is to be the same as in a buffer of its own.
+    pub(super) fn longest_request(&self, node: Option<NodeId>) -> usize {
+        let longest_name = self.cx.topics.ids().map(|topic| self.cx.topic_name(topic).len()).max();
+        self.producer.longest_request(node) + self.client_id.capacity() + longest_name.unwrap_or(0)
+    }
+}

@@ -1,0 +1,142 @@
+//! The end of a connection: its requests in flight, its problem, and the backoff.
+
+use crate::base::log::emit;
+use crate::base::time::{NEVER, Time};
+use crate::client::Client;
+use crate::client::dispatch::Request;
+use crate::client::session::{Session, Socket, until};
+use crate::cluster::profile::Profile;
+use crate::connection::response::Response;
+use crate::producer::sender::Batches;
+use crate::status::cause::{Cause, Limit};
+use crate::status::problems::Scope;
+
+/// The shortest idle time after which a NAT or a broker may have dropped a connection.
+const MIN_NAT_TIMEOUT: Time = 10_000;
+/// The backoff after a failed authentication. Jitter takes up to half of it away.
+const AUTHENTICATION_BACKOFF: u32 = 120_000;
+
+impl Session {
+    /// Returns `true` if [`poll_patience`](Self::poll_patience) can end the current read.
+    pub(crate) fn is_interruptible(&self, client: &Client<'_>) -> bool {
+        self.connection.held_until() > client.cx.now() + client.cx.timing.turn()
+            && !client.consumer.uses_group()
+    }
+
+    /// Returns the time until the connection has to close, since a Fetch request waits while the program has new work.
+    ///
+    /// During a read, a driver calls this again at that time, and whenever there is work for the network.
+    pub(crate) fn poll_patience(&mut self, client: &mut Client<'_>, now: u64) -> u32 {
+        client.cx.clock.advance(now);
+        if self.route.news == client.news() || !self.is_interruptible(client) {
+            return u32::MAX;
+        }
+        client.producer.review_metadata(&mut client.cx);
+        client.producer.begin_linger(client.cx.now(), None);
+        let batch_at = client.producer.next_request_at(self.route.node(), Batches::All);
+        let needed_at = self.needed_at(client).min(batch_at.unwrap_or(NEVER));
+        let recovers = client
+            .producer
+            .partitions()
+            .values()
+            .any(|known| known.recovers_at() == self.route.node());
+        match recovers || self.route.is_obsolete(&client.cx) {
+            true => 0,
+            false => until(client, needed_at),
+        }
+    }
+
+    /// Notes that the socket is closed, or could not be opened. `failure` is the driver's reason, if it has one.
+    pub(crate) fn handle_close(
+        &mut self,
+        client: &mut Client<'_>,
+        now: u64,
+        failure: Option<Cause>,
+    ) {
+        client.cx.clock.advance(now);
+        let failure = match self.route.cluster.filter(|_| self.route.is_obsolete(&client.cx)) {
+            // Its broker has named no cluster id, as in a response with an error.
+            Some(id) if id.is_empty() => None,
+            Some(_) => failure.and(Some(Cause::ClusterReplaced)),
+            None => failure,
+        };
+        let is_redirected = self.route.has_old_bootstrap(&client.cx);
+        self.close(client, self.failure().or(failure).filter(|_| !is_redirected));
+    }
+
+    /// Gives up the requests in flight. Returns the earliest time for the next attempt.
+    pub(super) fn close(&mut self, client: &mut Client<'_>, failure: Option<Cause>) -> Time {
+        if self.route.cluster.is_none() && !self.route.has_old_bootstrap(&client.cx) {
+            self.handle_miss(client, failure);
+        }
+        let scope = Scope::Connection(self.route.endpoint(), self.connection.failed_api());
+        let idle = self.connection.idle_time(client.cx.now());
+        self.release_acknowledged(client);
+        self.connection.reset(|request| {
+            if let (Request::Produce(batch), Some(Cause::Authentication(_))) =
+                (&mut *request, failure)
+            {
+                batch.set_unread();
+            }
+            request.handle_response(client, &mut self.route, Response::Lost)
+        });
+        client.producer.handle_disconnect(self.route.node());
+        let retry_at = failure.map_or(0, |cause| self.handle_failure(client, scope, cause, idle));
+        (self.socket, self.stalled_since) = (Socket::Closed { retry_at }, None);
+        client.cx.brokers.set_retry_at(retry_at);
+        self.route.handle_disconnect(&mut client.cx);
+        retry_at
+    }
+
+    /// Notes that the connection has not reached the cluster.
+    fn handle_miss(&self, client: &mut Client<'_>, failure: Option<Cause>) {
+        match (self.socket, self.route.node(), failure) {
+            (Socket::Closed { .. }, ..) => return,
+            // A broker closes the connection at a version that it does not support.
+            (Socket::Open, Some(node), Some(_)) => {
+                client.cx.brokers.set_profile(node, Profile::default())
+            }
+            (Socket::Opening, _, Some(Cause::Unreachable(_))) => client.trust_hints(),
+            _ => {}
+        }
+        // This includes an attempt that the program has cut short, whose address may be silent.
+        client.cx.brokers.handle_miss(self.route.endpoint());
+    }
+
+    /// Reports the failure of a connection that was `idle` before it, and returns the end of the backoff.
+    fn handle_failure(
+        &mut self,
+        client: &mut Client<'_>,
+        scope: Scope,
+        cause: Cause,
+        idle: Time,
+    ) -> Time {
+        let is_set_up = self.route.is_set_up();
+        let has_expired = is_set_up && idle >= MIN_NAT_TIMEOUT;
+        match cause {
+            Cause::TimedOut if has_expired => client.cx.timing.observe_silence_after(idle),
+            Cause::TimedOut => client.cx.timing.observe_timeout(is_set_up),
+            _ => {}
+        }
+        // Brokers close idle connections, which holds nothing up.
+        if is_set_up && matches!(scope, Scope::Connection(_, None)) && has_expired {
+            return 0;
+        }
+        client.cx.raise(scope, cause);
+        self.failures = self.failures.saturating_add(1);
+        // A connection that has worked is reopened at once. Otherwise, another broker may know another leader.
+        if is_set_up && self.failures == 1 {
+            return 0;
+        }
+        client.forget_broker(self.route.node());
+        let mut retry_at = client.cx.retry_at(self.failures);
+        if let Cause::Authentication(_)
+        | Cause::Limit(Limit::Credentials | Limit::SaslMessage | Limit::SaslChallenge) = cause
+        {
+            retry_at =
+                retry_at.max(client.cx.now() + client.cx.random.jitter(AUTHENTICATION_BACKOFF));
+        }
+        emit!(info, "next attempt to connect in {} ms", until(client, retry_at));
+        retry_at
+    }
+}
