@@ -2,21 +2,27 @@
 //!
 //! This file has its state. [`assignment`] decides which partitions it reads, [`requests`] what it asks a broker for, and
 //! [`position`] where it continues. Records pass through [`fetch`], [`batches`] and [`poll`], in a buffer for which [`sharing`]
-//! has the rules, and [`offsets`] tracks how far the program has processed them.
+//! has the rules, and [`offsets`] tracks how far the program has processed them. [`selection`] and [`key`] narrow a
+//! subscription to some partitions, and [`ends`] tells when it is caught up.
 
 mod assignment;
 mod batch;
 mod batches;
 mod buffer;
 pub(crate) mod decompressor;
+mod ends;
 mod fetch;
-mod offsets;
+pub(crate) mod handover;
+mod key;
+pub(crate) mod lineage;
+pub(crate) mod offsets;
 pub(crate) mod partition;
 mod poll;
 mod position;
 pub(crate) mod received;
 pub(crate) mod request;
 pub(crate) mod requests;
+pub(crate) mod selection;
 mod sharing;
 pub(crate) mod subscription;
 
@@ -28,6 +34,7 @@ use crate::consumer::buffer::FetchBuffer;
 use crate::consumer::decompressor::Decompressor;
 use crate::consumer::partition::{AssignedPartition, AssignedPartitions};
 use crate::consumer::subscription::Subscription;
+use crate::context::Context;
 
 /// The version of Fetch from which in-sync followers serve consumers too (KIP-392).
 pub(crate) const FETCH_FROM_FOLLOWER: u8 = 11;
@@ -42,6 +49,12 @@ pub(crate) struct Consumer<'d> {
     buffer: FetchBuffer<'d>,
     /// The connection that is writing to the buffer.
     buffer_user: Option<ConnectionId>,
+    /// The time at which the newest Fetch request was sent that has had a response.
+    ends_asked_at: Time,
+    /// `true` if the store may have offsets of partitions that their subscription has not chosen.
+    has_unchosen_offsets: bool,
+    /// Follows the partition of a key. A pointer, so that it is linked only if the program selects partitions.
+    key_reviewer: Option<fn(&mut Consumer<'_>, &mut Context<'_>, TopicId)>,
 }
 
 /// The settings of a consumer.
@@ -77,6 +90,9 @@ impl<'d> Consumer<'d> {
             partitions: AssignedPartitions::new(partitions),
             buffer: FetchBuffer::default(),
             buffer_user: None,
+            ends_asked_at: 0,
+            has_unchosen_offsets: false,
+            key_reviewer: None,
         }
     }
 
@@ -95,6 +111,19 @@ impl<'d> Consumer<'d> {
 
     pub(crate) fn is_subscribed(&self, topic: TopicId) -> bool {
         self.subscriptions.get(topic).is_some()
+    }
+
+    /// Returns `true` if the consumer chooses the partitions of a topic itself, and knows their stored offsets.
+    fn may_assign(&self, topic: TopicId) -> bool {
+        self.offset_store == Some(OffsetStore::Nowhere)
+            || self.subscriptions.get(topic).is_some_and(|known| known.is_restored)
+    }
+
+    /// Moves to another partition if the subscription to a topic is that of a key, and that is due.
+    fn review_choice(&mut self, cx: &mut Context<'_>, topic: TopicId) {
+        if let Some(review) = self.key_reviewer {
+            review(self, cx, topic);
+        }
     }
 
     pub(crate) fn topics(&self) -> impl Iterator<Item = TopicId> {

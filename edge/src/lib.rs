@@ -53,6 +53,7 @@ pub use client::membership::Group;
 pub use client::options::Options;
 pub use connection::login::Login;
 pub use consumer::received::{Next, Received};
+pub use consumer::selection::Selection;
 pub use consumer::subscription::Start;
 #[cfg(feature = "std")]
 pub use driver::host;
@@ -67,7 +68,7 @@ pub use kafka_codec::{ApiKey, ErrorCode};
 pub use producer::compression::Compression;
 pub use producer::record::{Record, SendError, Ticket};
 pub use status::Status;
-pub use status::cause::{Cause, Limit, StoreFault, TlsFault};
+pub use status::cause::{Cause, Limit, SelectionFault, StoreFault, TlsFault};
 pub use status::problem::{Activity, Problem};
 pub use status::report::{Fate, Outcome, Promise, Reason, Report, Trouble};
 #[cfg(feature = "std")]

@@ -21,7 +21,7 @@ const LAYERS: [&[&str]; 12] = [
 ];
 
 /// Structs that carry values from one module to another, and have no state of their own.
-const CARRIERS: [&str; 14] = [
+const CARRIERS: [&str; 15] = [
     "BacklogSnapshot",
     "ConsumerSettings",
     "Context",
@@ -32,6 +32,7 @@ const CARRIERS: [&str; 14] = [
     "ProducerSettings",
     "Resources",
     "Routing",
+    "StoredOffset",
     "StoredRecord",
     "Survey",
     "TimingSettings",

@@ -10,7 +10,9 @@ use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
 use crate::consumer::received::Polled;
 use crate::consumer::request::{ConsumerRequest, MaxWait};
+use crate::consumer::selection::Selection;
 use crate::consumer::subscription::Start;
+use crate::producer::record::Target;
 use crate::producer::sender::Batches;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
@@ -43,8 +45,28 @@ static HOOKS: ConsumerHooks = ConsumerHooks {
 };
 
 impl Client<'_> {
-    /// Subscribes to a topic. Returns `None` if its name is invalid, or there is no room for it.
+    /// Subscribes to all partitions of a topic. Returns `None` if that fails, and reports why.
     pub(crate) fn subscribe(&mut self, name: &str, start: Start) -> Option<TopicId> {
+        let topic = self.begin_subscribe(name)?;
+        let result = self.consumer.subscribe(&mut self.cx, topic, start);
+        self.end_subscribe(topic, result)
+    }
+
+    /// Subscribes to the chosen partitions of a topic. Returns `None` if that fails, and reports why.
+    pub(crate) fn select(&mut self, name: &str, selection: &Selection<'_>) -> Option<TopicId> {
+        let (topic, is_member) = (self.begin_subscribe(name)?, self.optional.group.is_some());
+        let result = self.consumer.select(&mut self.cx, topic, selection, is_member, |key| {
+            match Target::of(None, Some(key)) {
+                Target::Hash(hash) => hash,
+                // A hash of 0 is the first partition of any topic.
+                Target::Index(_) | Target::Any => 0,
+            }
+        });
+        self.end_subscribe(topic, result)
+    }
+
+    /// Returns the topic with this name, unless the name is invalid or there is no room for it.
+    fn begin_subscribe(&mut self, name: &str) -> Option<TopicId> {
         if !is_valid_name(name.as_bytes()) {
             self.cx.raise(Scope::Subscribe, Cause::InvalidTopicName);
             return None;
@@ -54,9 +76,12 @@ impl Client<'_> {
             (hooks.reclaim_topic)(self, name, false);
         }
         let topic = self.cx.intern_topic(name.as_bytes());
-        let topic =
-            topic.map_err(|limit| self.cx.raise(Scope::Subscribe, Cause::Limit(limit))).ok()?;
-        let is_new = self.consumer.subscribe(&mut self.cx, topic, start);
+        topic.map_err(|limit| self.cx.raise(Scope::Subscribe, Cause::Limit(limit))).ok()
+    }
+
+    /// Acts on the consumer's `result`, which is `true` if the subscription is new.
+    fn end_subscribe(&mut self, topic: TopicId, result: Result<bool, Cause>) -> Option<TopicId> {
+        let is_new = result.map_err(|cause| self.cx.raise(Scope::Select(topic), cause)).ok()?;
         self.member.handle_subscribe(is_new);
         review_topics(self);
         self.provide_fetch_buffer();
@@ -69,6 +94,25 @@ impl Client<'_> {
     pub(crate) fn poll_record(&mut self, topic: Option<TopicId>, out: &mut [u8]) -> Option<Polled> {
         self.provide_fetch_buffer();
         self.consumer.poll(&mut self.cx, topic?, out)
+    }
+
+    /// Does the same as [`poll_record`](Self::poll_record), but returns `Some(None)` if the topic is caught up.
+    pub(crate) fn poll_until_caught_up(
+        &mut self,
+        topic: Option<TopicId>,
+        out: &mut [u8],
+    ) -> Option<Option<Polled>> {
+        let polled = self.poll_record(topic, out);
+        (polled.is_some() || self.is_caught_up(topic)).then_some(polled)
+    }
+
+    pub(crate) fn is_caught_up(&self, topic: Option<TopicId>) -> bool {
+        topic.is_some_and(|topic| self.consumer.is_caught_up(&self.cx, topic))
+    }
+
+    /// Notes that the driver has stopped, so that records can arrive unnoticed.
+    pub(crate) fn handle_stop(&mut self) {
+        self.consumer.forget_ends();
     }
 
     /// Copies the next chunk of a long record to `out`, if it has arrived, and returns its size.

@@ -2,44 +2,63 @@
 
 use crate::base::ids::{NodeId, TopicId};
 use crate::base::time::Time;
-use crate::consumer::partition::{AssignedPartition, EARLIEST, FetchState, Ownership};
-use crate::consumer::subscription::{Start, Subscription};
+use crate::base::wakers::Interest;
+use crate::consumer::partition::{
+    AssignedPartition, EARLIEST, FetchState, Ownership, UNKNOWN_INDEX,
+};
+use crate::consumer::subscription::{Choice, Start, StartAt, Subscription};
 use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
-use crate::status::cause::{Cause, Limit};
+use crate::status::cause::{Cause, Limit, SelectionFault};
 use crate::status::problems::Scope;
+use kafka_codec::ErrorCode;
 
 /// The time in which a program should process a record before another member gets its partition.
 const GRACE: Time = 10_000;
 
 impl Consumer<'_> {
-    /// Subscribes to a topic. Returns `false` if the consumer is subscribed already.
-    pub(crate) fn subscribe(&mut self, cx: &mut Context<'_>, topic: TopicId, start: Start) -> bool {
-        let is_new = !self.is_subscribed(topic);
-        if is_new {
-            self.subscriptions.insert(topic, Subscription::new(start));
-            cx.topics.invalidate(topic);
+    /// Subscribes to all partitions of a topic. Returns `false` if the consumer is subscribed to them already.
+    pub(crate) fn subscribe(
+        &mut self,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+        start: Start,
+    ) -> Result<bool, Cause> {
+        match self.subscriptions.get(topic).map(|known| known.choice) {
+            Some(Choice::All) => return Ok(false),
+            Some(_) => return Err(Cause::Selection(SelectionFault::Conflict)),
+            None => {}
         }
-        is_new
+        self.subscriptions.insert(topic, Subscription::new(Choice::All, StartAt::of(start)));
+        cx.topics.invalidate(topic);
+        Ok(true)
     }
 
-    /// Assigns all partitions of a subscribed topic, which has `count` of them, unless a group does that.
+    /// Assigns the chosen partitions of a subscribed topic, which has at least `count`, unless a group does that.
     ///
-    /// If there are too few slots from the start, the program gets no records of the topic. If partitions are added later, it
-    /// continues without those.
+    /// If all are chosen and there are too few slots from the start, the program gets no records of the topic. If partitions are
+    /// added later, it continues without those.
     pub(crate) fn assign_topic(&mut self, cx: &mut Context<'_>, topic: TopicId, count: i32) {
-        let Some(subscription) = self.subscriptions.get(topic) else { return };
-        let assigns_itself =
-            self.offset_store == Some(OffsetStore::Nowhere) || subscription.is_restored;
-        if !assigns_itself || count <= subscription.partition_count.unwrap_or(0) {
+        let may_assign = self.may_assign(topic);
+        let Some(subscription) = self.subscriptions.get_mut(topic) else { return };
+        if let Choice::Key { count: known, .. } = &mut subscription.choice {
+            *known = count.max(*known);
+            return self.review_choice(cx, topic);
+        }
+        if !may_assign || count <= subscription.partition_count.unwrap_or(0) {
             return;
         }
-        for index in 0..count {
-            if self.partitions.find_mut(topic, index).is_some() {
-                continue;
+        if subscription.choice == Choice::All {
+            for index in 0..count {
+                if self.partitions.find_mut(topic, index).is_some() {
+                    continue;
+                }
+                let Some(partition) = self.add_partition(cx, topic, index) else { return };
+                partition.wants_commit = true;
             }
-            let Some(partition) = self.add_partition(cx, topic, index) else { return };
-            partition.wants_commit = true;
+        } else {
+            let listed = self.partitions.values_mut().filter(|known| known.topic() == topic);
+            listed.for_each(|partition| partition.wants_commit |= partition.key.is_none());
         }
         if let Some(subscription) = self.subscriptions.get_mut(topic) {
             subscription.partition_count = Some(count);
@@ -115,13 +134,29 @@ impl Consumer<'_> {
 
     /// Gives up all positions, since the cluster was replaced.
     pub(crate) fn forget_cluster(&mut self, cx: &mut Context<'_>) {
-        self.release_all(cx);
+        let choice_of =
+            |topic| self.subscriptions.get(topic).map(|known| (known.choice, known.start));
+        self.partitions.remove_if(cx, |known| {
+            matches!(choice_of(known.topic()), None | Some((Choice::All, _)))
+        });
+        // The slots are the only record of which partitions are chosen.
+        for slot in self.partitions.slots() {
+            if let Some(old) = self.partitions.in_slot(slot)
+                && let Some((choice, start)) = choice_of(old.topic())
+            {
+                let index = if choice == Choice::Listed { old.index() } else { UNKNOWN_INDEX };
+                self.partitions.replace(cx, old.id(), index, start.position());
+            }
+        }
         for topic in self.subscriptions.ids() {
             self.drop_records(cx, topic);
             cx.resolve(Scope::Assign(topic));
         }
         for subscription in self.subscriptions.values_mut() {
             (subscription.partition_count, subscription.fewest_partitions) = (None, i32::MAX);
+            if let Choice::Key { count, .. } = &mut subscription.choice {
+                *count = 0;
+            }
         }
     }
 
@@ -167,23 +202,36 @@ impl Consumer<'_> {
 
     /// Ends a Metadata response for a topic with `count` partitions. A topic that was recreated can have fewer than before.
     pub(crate) fn handle_metadata(&mut self, cx: &mut Context<'_>, topic: TopicId, count: i32) {
-        if let Some(subscription) = self.subscriptions.get_mut(topic) {
-            subscription.fewest_partitions = subscription.fewest_partitions.min(count);
+        let Some(subscription) = self.subscriptions.get_mut(topic) else { return };
+        subscription.fewest_partitions = subscription.fewest_partitions.min(count);
+        if let Choice::Key { count: known, .. } = &mut subscription.choice {
+            *known = count;
         }
         for partition in self.partitions.values_mut() {
+            if partition.topic() != topic || partition.index() < count {
+                continue;
+            }
             // It keeps its slot and its position, in case that the metadata is stale.
-            if partition.topic() == topic && partition.index() >= count {
-                (partition.leader, partition.read_replica) = (None, None);
+            (partition.leader, partition.read_replica, partition.end) = (None, None, None);
+            if subscription.choice != Choice::Listed {
                 cx.resolve(partition.scope());
+                continue;
+            }
+            cx.raise(partition.scope(), Cause::Refused(ErrorCode::UnknownTopicOrPartition));
+            if partition.position < 0 && partition.position != EARLIEST {
+                // All records that it gets are new.
+                partition.restart(EARLIEST);
             }
         }
+        // The topic may be caught up now.
+        cx.wake(Interest::Progress);
     }
 
-    /// Returns `true` if one of the `count` partitions of a topic has no leader, or one that the group has assigned.
+    /// Returns `true` if one of the `count` partitions of a topic has no leader, or one that the group or the program has named.
     pub(crate) fn lacks_leader(&self, topic: TopicId, count: i32) -> bool {
-        let is_member = self.offset_store == Some(OffsetStore::Group);
-        self.partitions().any(|known| {
-            known.topic() == topic && known.leader.is_none() && (is_member || known.index() < count)
-        })
+        let is_named = self.offset_store == Some(OffsetStore::Group)
+            || self.subscriptions.get(topic).is_some_and(|known| known.choice == Choice::Listed);
+        (self.partitions.of(topic))
+            .any(|known| known.leader.is_none() && (is_named || known.index() < count))
     }
 }

@@ -88,6 +88,9 @@ impl Consumer<'_> {
         node: NodeId,
         max_wait: MaxWait,
     ) -> Time {
+        if request.seeks_end {
+            return 0;
+        }
         let left_out =
             self.partitions().filter(|known| known.uses(Some(node)) && !request.includes(known));
         // The longer the program has left a topic unread, the less it minds.
@@ -131,6 +134,11 @@ impl Consumer<'_> {
                     error => partition.fail(cx, error),
                 }
             }
+            // The last stable offset follows, unless the broker has none.
+            EventKind::I64(PartitionData::high_watermark, end)
+            | EventKind::I64(PartitionData::last_stable_offset, end @ 0..) => {
+                self.handle_end(cx, request, end)
+            }
             EventKind::I64(AbortedTransaction::producer_id, id) => request.aborted_producer = id,
             EventKind::I64(AbortedTransaction::first_offset, offset) => {
                 while !self.buffer.has_room_for_aborted() && !self.buffer.is_clear() {
@@ -145,6 +153,9 @@ impl Consumer<'_> {
             EventKind::Records(PartitionData::records, chunk) => {
                 request.records_left = chunk.left;
                 request.has_records |= !chunk.bytes.is_empty();
+                if !request.has_records && chunk.is_last() {
+                    self.handle_no_batches(cx, request);
+                }
                 self.handle_records(cx, request, chunk);
             }
             _ => {}
@@ -177,7 +188,7 @@ mod tests {
         let mut consumer = Consumer::new(settings, vec![].into(), vec![Slot::Free].into());
         consumer.set_memory(vec![0; 200].into());
         let first = consumer.partitions.add(cx.intern_topic(b"readings").unwrap(), 0, 0).unwrap();
-        let mut request = ConsumerRequest::new(ConnectionId::new(0), first);
+        let mut request = ConsumerRequest::new(ConnectionId::new(0), first, 0);
         for (field, is_aborted) in [
             (EventKind::I64(AbortedTransaction::producer_id, 7), false),
             (EventKind::I64(AbortedTransaction::first_offset, -1), true),

@@ -4,12 +4,27 @@ use crate::base::ids::{TopicId, ValueKey};
 
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
-use crate::consumer::partition::{AssignedPartition, AssignmentId, FetchState, Lineage, Offset};
+use crate::consumer::handover::Handover;
+use crate::consumer::key::partition_of;
+use crate::consumer::lineage::Lineage;
+use crate::consumer::partition::{
+    AssignedPartition, AssignmentId, FetchState, Offset, REQUESTED, UNKNOWN_INDEX,
+};
+use crate::consumer::subscription::Choice;
 use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
 use kafka_codec::ErrorCode;
+
+/// A position that a store has kept.
+pub(crate) struct StoredOffset {
+    pub(crate) index: i32,
+    pub(crate) partition_count: i32,
+    pub(crate) offset: i64,
+    pub(crate) lineage: Lineage,
+    pub(crate) handover: Option<Handover>,
+}
 
 impl Consumer<'_> {
     /// Has the positions in a topic committed. Returns `true` once they are.
@@ -48,8 +63,14 @@ impl Consumer<'_> {
     /// Returns the partitions whose offsets the store has to save.
     fn store_commits(&self) -> impl Iterator<Item = &AssignedPartition> {
         let uses_store = self.offset_store == Some(OffsetStore::Store);
-        self.partitions()
-            .filter(move |known| uses_store && known.wants_commit && known.committing.is_none())
+        self.partitions().filter(move |known| {
+            uses_store
+                && known.wants_commit
+                && known.committing.is_none()
+                // Chosen partitions have their slots before their offsets are restored.
+                && self.may_assign(known.topic())
+                && known.index() != UNKNOWN_INDEX
+        })
     }
 
     /// Returns a partition whose stored offset has to be replaced, and its key.
@@ -108,20 +129,87 @@ impl Consumer<'_> {
         self.subscriptions.position(|known| !known.is_restored)
     }
 
-    /// Restores a partition. If there is no slot, the assignment reports that.
+    /// Returns the number of partitions to store with the offsets of a topic.
+    pub(crate) fn stored_partition_count(&self, cx: &Context<'_>, topic: TopicId) -> i32 {
+        let of_key = self
+            .subscriptions
+            .get(topic)
+            .filter(|known| matches!(known.choice, Choice::Key { .. }));
+        of_key.and_then(|known| known.partition_count).unwrap_or(cx.topics.partition_count(topic))
+    }
+
+    /// Restores a partition. Returns `false` if it is not chosen. If there is no slot, the assignment reports that.
     pub(crate) fn restore_partition(
         &mut self,
+        cx: &mut Context<'_>,
         topic: TopicId,
-        index: i32,
-        offset: i64,
-        lineage: Lineage,
         key: ValueKey,
-    ) {
-        if self.partitions.find_mut(topic, index).is_none()
-            && let Some(partition) = self.partitions.add(topic, index, offset)
-        {
+        stored: &StoredOffset,
+    ) -> bool {
+        let StoredOffset { index, partition_count, offset, lineage, handover } = *stored;
+        let Some(subscription) = self.subscriptions.get_mut(topic) else { return false };
+        let partition = match &mut subscription.choice {
+            Choice::All if self.partitions.find_mut(topic, index).is_some() => None,
+            Choice::All => self.partitions.add(topic, index, offset),
+            Choice::Listed => {
+                self.partitions.find_mut(topic, index).filter(|known| known.key.is_none())
+            }
+            Choice::Key { hash, count } => {
+                let is_of_key = partition_of(*hash, partition_count).is_some_and(|home| {
+                    home == index || handover.is_some_and(|other| other.index == home)
+                });
+                // Of several offsets from a subscription to more partitions, the one from before the key has moved loses nothing.
+                let is_first =
+                    subscription.partition_count.is_none_or(|known| partition_count < known);
+                let old = self.partitions.of(topic).next().filter(|_| is_of_key && is_first);
+                self.has_unchosen_offsets |= old.is_some_and(|old| old.key.is_some());
+                old.map(AssignedPartition::id).and_then(|id| {
+                    (subscription.partition_count, *count) =
+                        (Some(partition_count), partition_count.max(*count));
+                    let partition = self.partitions.replace(cx, id, index, offset)?;
+                    partition.handover = handover.map(|handover| handover.resume(cx.now()));
+                    Some(partition)
+                })
+            }
+        };
+        if let Some(partition) = partition {
+            // The offset or the time itself is not stored.
+            partition.seek(if offset == REQUESTED {
+                subscription.start.position()
+            } else {
+                offset
+            });
             (partition.committed, partition.lineage, partition.key) = (offset, lineage, Some(key));
+            return true;
         }
+        let is_chosen = !self.is_unchosen(topic, key);
+        self.has_unchosen_offsets |= !is_chosen;
+        is_chosen
+    }
+
+    /// Returns `true` if the subscription to a topic has no use for the offset under `key`.
+    fn is_unchosen(&self, topic: TopicId, key: ValueKey) -> bool {
+        self.subscriptions.get(topic).is_some_and(|known| known.choice != Choice::All)
+            && self.partitions.of(topic).all(|known| known.key != Some(key))
+    }
+
+    /// Returns `true` if the store may have offsets of partitions that are no longer chosen.
+    pub(crate) fn has_unchosen_offsets(&self) -> bool {
+        self.has_unchosen_offsets
+    }
+
+    /// Returns `true` if the offset under `key` may be removed. Those of partitions that are no longer chosen go first, and then
+    /// those of topics that the program does not read.
+    pub(crate) fn may_evict(&self, cx: &Context<'_>, topic_name: &[u8], key: ValueKey) -> bool {
+        match self.topics().find(|topic| cx.topic_name(*topic) == topic_name) {
+            Some(topic) => self.may_assign(topic) && self.is_unchosen(topic, key),
+            None => !self.has_unchosen_offsets,
+        }
+    }
+
+    /// Notes that the store has no offset to remove. Returns `true` if the search was for those that are no longer chosen.
+    pub(crate) fn end_evictions(&mut self) -> bool {
+        core::mem::take(&mut self.has_unchosen_offsets)
     }
 
     pub(crate) fn end_restore(&mut self, topic: TopicId) {

@@ -5,6 +5,8 @@ use crate::base::slots::{SlotId, SlotMemory, Slots};
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::cluster::topics::TopicTag;
+use crate::consumer::handover::Handover;
+use crate::consumer::lineage::Lineage;
 use crate::context::Context;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
@@ -16,6 +18,12 @@ pub(super) const LATEST: i64 = -1;
 
 /// The offset of a partition that begins with its oldest record, until ListOffsets has resolved it.
 pub(super) const EARLIEST: i64 = -2;
+
+/// The offset of a partition that begins at its subscription's offset or time, until ListOffsets has resolved it.
+pub(super) const REQUESTED: i64 = -3;
+
+/// The index of a key's partition, until the number of partitions is known.
+pub(super) const UNKNOWN_INDEX: i32 = -1;
 
 /// The number of refused commits after which a revoked partition is given up, so that the rebalance can end.
 const FINAL_COMMIT_ATTEMPTS: u8 = 6;
@@ -40,10 +48,12 @@ pub(crate) struct AssignedPartition {
     pub(super) has_had_turn: bool,
 
     pub(super) state: FetchState,
-    /// The offset of the next record for the program, or [`LATEST`] or [`EARLIEST`].
+    /// The offset of the next record for the program, or [`LATEST`], [`EARLIEST`] or [`REQUESTED`].
     pub(super) position: i64,
     /// The offset after the batches that have arrived.
     pub(super) fetched: i64,
+    /// The offset up to which a broker has lately said that there are committed records.
+    pub(super) end: Option<Offset>,
     /// The end of the backoff.
     pub(super) retry_at: Time,
     /// The number of consecutive failures.
@@ -64,30 +74,9 @@ pub(crate) struct AssignedPartition {
     pub(super) commit_failures: u8,
     /// The earliest time at which the client commits again by itself: after a refusal, or after an automatic commit to a store.
     pub(super) next_commit_at: Time,
-}
 
-/// Identifies the log in which an offset was valid.
-#[derive(Clone, Copy)]
-pub(crate) struct Lineage {
-    topic: TopicTag,
-    leader_epoch: i32,
-}
-
-impl Lineage {
-    pub(crate) const UNKNOWN: Self = Self::new(TopicTag::NONE, -1);
-
-    /// `leader_epoch` is -1 if it is not known.
-    pub(crate) const fn new(topic: TopicTag, leader_epoch: i32) -> Self {
-        Self { topic, leader_epoch }
-    }
-
-    pub(crate) fn topic(self) -> TopicTag {
-        self.topic
-    }
-
-    pub(crate) fn leader_epoch(self) -> i32 {
-        self.leader_epoch
-    }
+    /// The other partition of a key that has moved.
+    pub(super) handover: Option<Handover>,
 }
 
 /// The consumer's claim to a partition. Without a group, it is always `Owned`.
@@ -113,7 +102,7 @@ pub(super) enum Kind {
 /// The step that a partition is at in finding its position.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum FetchState {
-    /// Fetch, or ListOffsets while the position is [`LATEST`] or [`EARLIEST`].
+    /// Fetch, or ListOffsets while the position is negative.
     Ready,
     /// OffsetFetch, for the group's committed offset.
     AwaitingCommitted,
@@ -121,6 +110,8 @@ pub(super) enum FetchState {
     CheckingLogEnd,
     /// It was not. ListOffsets shows whether it is before the start of the log.
     CheckingLogStart,
+    /// The end of the log is known. ListOffsets shows whether a record has the subscription's time, or a later one.
+    SearchingTime,
 }
 
 impl AssignedPartition {
@@ -150,6 +141,17 @@ impl AssignedPartition {
 
     pub(crate) fn lineage(&self) -> Lineage {
         self.lineage
+    }
+
+    pub(crate) fn handover(&self) -> Option<Handover> {
+        self.handover
+    }
+
+    /// Returns `true` if all batches up to the end of the log have arrived.
+    pub(super) fn is_at_end(&self) -> bool {
+        self.position >= 0
+            && self.end.is_some_and(|end| self.fetch_offset() >= end.get())
+            && self.next_request() == Kind::Fetch
     }
 
     /// Returns the offset to commit. After a restart, the program gets a record again that it has not processed.
@@ -212,14 +214,17 @@ impl AssignedPartition {
         self.leader == node || self.read_replica == node
     }
 
-    /// Returns the offset to fetch next, or [`LATEST`] or [`EARLIEST`].
+    /// Returns the offset to fetch next. It is negative until ListOffsets has resolved it.
     pub(super) fn fetch_offset(&self) -> i64 {
         self.position.max(self.fetched)
     }
 
-    /// Returns [`LATEST`] or [`EARLIEST`] if ListOffsets has to resolve it before the next Fetch.
+    /// Returns [`LATEST`], [`EARLIEST`] or [`REQUESTED`] if ListOffsets has to resolve it before the next Fetch.
     pub(super) fn offset_query(&self) -> Option<i64> {
         match self.state {
+            // The end comes first, so that no record can arrive unseen between the search for a time and this.
+            FetchState::Ready if self.position == REQUESTED => Some(LATEST),
+            FetchState::SearchingTime => Some(REQUESTED),
             FetchState::Ready => Some(self.fetch_offset()).filter(|offset| *offset < 0),
             FetchState::AwaitingCommitted => None,
             FetchState::CheckingLogEnd => Some(LATEST),
@@ -228,7 +233,7 @@ impl AssignedPartition {
     }
 
     pub(super) fn seek(&mut self, offset: i64) {
-        (self.position, self.fetched) = (offset, offset);
+        (self.position, self.fetched, self.end) = (offset, offset, None);
     }
 
     /// Notes that the batches before the offset `end` have arrived.
@@ -275,7 +280,7 @@ impl AssignedPartition {
     }
 
     fn pause(&mut self, cx: &mut Context<'_>) {
-        self.failures = self.failures.saturating_add(1);
+        (self.failures, self.end) = (self.failures.saturating_add(1), None);
         // Without jitter, the partitions of a request stay together.
         self.retry_at = cx.now() + Time::from(cx.timing.backoff(self.failures));
     }
@@ -344,7 +349,32 @@ impl<'d> AssignedPartitions<'d> {
         index: i32,
         position: i64,
     ) -> Option<&mut AssignedPartition> {
-        let slot = self.slots.vacancy()?;
+        self.insert(self.slots.vacancy()?, topic, index, position)
+    }
+
+    /// Gives the slot of a partition to another one of its topic, which is read from `position` on.
+    pub(super) fn replace(
+        &mut self,
+        cx: &mut Context<'_>,
+        id: AssignmentId,
+        index: i32,
+        position: i64,
+    ) -> Option<&mut AssignedPartition> {
+        let old = self.get(id)?;
+        let topic = old.topic;
+        cx.resolve(old.scope());
+        cx.topics.invalidate(topic);
+        cx.wake(Interest::Network);
+        self.insert(id.slot, topic, index, position)
+    }
+
+    fn insert(
+        &mut self,
+        slot: AssignmentSlot,
+        topic: TopicId,
+        index: i32,
+        position: i64,
+    ) -> Option<&mut AssignedPartition> {
         self.generation = self.generation.wrapping_add(1);
         let partition = AssignedPartition {
             id: AssignmentId { slot, generation: self.generation },
@@ -360,6 +390,7 @@ impl<'d> AssignedPartitions<'d> {
             state: FetchState::Ready,
             position,
             fetched: position,
+            end: None,
             retry_at: 0,
             failures: 0,
             corruptions: 0,
@@ -370,6 +401,7 @@ impl<'d> AssignedPartitions<'d> {
             key: None,
             commit_failures: 0,
             next_commit_at: 0,
+            handover: None,
         };
         self.slots.insert(slot, partition);
         self.slots.get_mut(slot)
@@ -414,6 +446,10 @@ impl<'d> AssignedPartitions<'d> {
         self.values_mut().find(|known| known.topic == topic && known.index == index)
     }
 
+    pub(super) fn of(&self, topic: TopicId) -> impl Iterator<Item = &AssignedPartition> {
+        self.values().filter(move |known| known.topic == topic)
+    }
+
     pub(super) fn values(&self) -> impl Iterator<Item = &AssignedPartition> {
         self.slots.values()
     }
@@ -430,7 +466,12 @@ impl<'d> AssignedPartitions<'d> {
         self.slots_from(first).filter_map(|slot| self.in_slot(slot))
     }
 
-    /// Returns all slots in the same order, without borrowing the table.
+    /// Returns all slots, without borrowing the table.
+    pub(super) fn slots(&self) -> impl Iterator<Item = AssignmentSlot> + use<> {
+        self.slots.ids()
+    }
+
+    /// Returns all slots in the order of [`values_from`](Self::values_from), without borrowing the table.
     pub(super) fn slots_from(
         &self,
         first: AssignmentId,

@@ -26,6 +26,7 @@ impl Consumer<'_> {
         self.mark_processed(cx, topic);
         let polled = self.take_missed(topic).or_else(|| self.read_next(cx, topic, out));
         if polled.is_none() {
+            self.review_choice(cx, topic);
             self.ask_for_more(cx, topic);
         }
         polled

@@ -9,8 +9,12 @@ use crate::cluster::topics::TopicTag;
 use crate::connection::request::{Api, RequestWriter};
 use crate::consumer::Consumer;
 use crate::consumer::fetch::READ_COMMITTED;
-use crate::consumer::partition::{AssignmentId, EARLIEST, FetchState, Kind, LATEST, Lineage};
+use crate::consumer::lineage::Lineage;
+use crate::consumer::partition::{
+    AssignedPartition, AssignmentId, EARLIEST, FetchState, Kind, LATEST, Offset, REQUESTED,
+};
 use crate::consumer::request::ConsumerRequest;
+use crate::consumer::subscription::StartAt;
 use crate::context::Context;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
@@ -46,7 +50,7 @@ impl Consumer<'_> {
                 compose!(ListOffsetsPartition {
                     partition_index: partition.index(),
                     current_leader_epoch: partition.leader_epoch,
-                    timestamp: partition.offset_query().unwrap_or(LATEST),
+                    timestamp: self.timestamp_to_list(partition),
                 })
             }));
             compose!(ListOffsetsTopic { name: StrBytes(cx.topic_name(topic)), partitions })
@@ -57,6 +61,14 @@ impl Consumer<'_> {
             topics,
         });
         out.write(cx, &LIST_OFFSETS, body);
+    }
+
+    fn timestamp_to_list(&self, partition: &AssignedPartition) -> i64 {
+        let start = self.subscriptions.get(partition.topic()).map(|known| known.start);
+        match (partition.offset_query(), start) {
+            (Some(REQUESTED), Some(StartAt::Time(time))) => time,
+            (query, _) => query.unwrap_or(LATEST),
+        }
     }
 
     /// Asks where the epochs end in which the positions were valid.
@@ -128,7 +140,9 @@ impl Consumer<'_> {
                 ErrorCode::None | ErrorCode::ClusterAuthorizationFailed,
                 Kind::OffsetForLeaderEpoch,
             ) => Self::handle_epoch_end,
-            (ErrorCode::None, _) if offset < 0 => return None,
+            (ErrorCode::None, _) if offset < 0 && partition.state != FetchState::SearchingTime => {
+                return None;
+            }
             (ErrorCode::None, _) => Self::handle_listed_offset,
             (error, _) => {
                 partition.fail(cx, error);
@@ -162,7 +176,28 @@ impl Consumer<'_> {
             }
             // The broker was mistaken.
             FetchState::CheckingLogStart => (current, None),
-            FetchState::Ready | FetchState::AwaitingCommitted => (offset, None),
+            FetchState::Ready if current == REQUESTED => match self.subscriptions.get(topic)?.start
+            {
+                StartAt::Offset(start) => {
+                    if start > offset {
+                        let cause = Cause::Refused(ErrorCode::OffsetOutOfRange);
+                        cx.raise(Scope::Decode(topic, partition.index()), cause);
+                    }
+                    (start.min(offset), None)
+                }
+                _ => {
+                    (partition.state, partition.end) =
+                        (FetchState::SearchingTime, Offset::new(offset));
+                    return None;
+                }
+            },
+            // No record is that late. If a failure has made the end unknown, the search begins again.
+            FetchState::SearchingTime if offset < 0 => {
+                (partition.end.map_or(REQUESTED, Offset::get), None)
+            }
+            FetchState::Ready | FetchState::AwaitingCommitted | FetchState::SearchingTime => {
+                (offset, None)
+            }
         };
         (partition.state, partition.wants_commit) = (FetchState::Ready, true);
         partition.seek(position);

@@ -17,6 +17,9 @@ pub(crate) struct ConsumerRequest {
     pub(super) first: AssignmentId,
     /// `true` if that partition has failed before.
     is_retry: bool,
+    pub(super) sent_at: Time,
+    /// `true` if the response can make a topic caught up, so that the broker must not hold it back.
+    pub(super) seeks_end: bool,
 
     /// The name of the topic, as far as it has arrived.
     name: Fingerprint,
@@ -41,12 +44,14 @@ pub(crate) struct MaxWait {
 }
 
 impl ConsumerRequest {
-    pub(super) fn new(connection: ConnectionId, first: &AssignedPartition) -> Self {
+    pub(super) fn new(connection: ConnectionId, first: &AssignedPartition, now: Time) -> Self {
         Self {
             kind: first.next_request(),
             connection,
             first: first.id(),
             is_retry: first.failures > 0,
+            sent_at: now,
+            seeks_end: false,
             name: Fingerprint::default(),
             topic: first.topic(),
             partition: None,

@@ -22,9 +22,9 @@ const PARTITION_LEN: usize = 33;
 
 impl Consumer<'_> {
     pub(crate) fn schedule(&self, cx: &Context<'_>, schedule: &mut Schedule) {
-        let (busy_until, may_fetch) = (self.busy_until(), self.may_fetch());
+        let (busy_until, may_fetch) = (self.busy_until(), self.may_fetch(cx));
         let is_wanted = |known: &&AssignedPartition| {
-            self.wants_request(known) && (may_fetch || known.next_request() != Kind::Fetch)
+            self.wants_request(cx, known) && (may_fetch || known.next_request() != Kind::Fetch)
         };
         for partition in self.partitions().filter(is_wanted) {
             let broker = partition.broker();
@@ -33,39 +33,45 @@ impl Consumer<'_> {
     }
 
     /// Returns `false` while the end of a partition has to be looked up, since the records until then are skipped.
-    fn may_fetch(&self) -> bool {
+    fn may_fetch(&self, cx: &Context<'_>) -> bool {
         !self.partitions().any(|known| {
             known.position == LATEST
                 && known.failures == 0
                 && known.leader.is_some()
-                && self.wants_request(known)
+                && self.wants_request(cx, known)
         })
     }
 
     /// Returns `true` if a partition is ready for a request. Its topic then has no unread records.
-    fn wants_request(&self, partition: &AssignedPartition) -> bool {
+    fn wants_request(&self, cx: &Context<'_>, partition: &AssignedPartition) -> bool {
         let Some(subscription) = self.subscriptions.get(partition.topic()) else { return false };
         let is_assigned = match self.offset_store {
             Some(OffsetStore::Group) => !partition.is_revoked() && !partition.awaits_committed(),
-            _ => subscription.partition_count.is_some(),
+            // The offset of a key comes with a number of partitions, before the rest of the store is loaded.
+            _ => subscription.partition_count.is_some() && self.may_assign(partition.topic()),
         };
         // The initial position is committed before any record is read. Otherwise, a restart could choose a later one.
         // A group that refuses commits is reported, and does not stop the reading.
         let is_anchored = partition.committed >= 0
             || partition.commit_failures > 0
             || self.offset_store == Some(OffsetStore::Nowhere);
+        // A long poll would hold up the other partition of a key.
+        let is_leaving = subscription.awaits_swap(partition, cx.now())
+            && partition.is_at_end()
+            && cx.now() < self.ends_expire_at(cx);
         is_assigned
             && (is_anchored || partition.next_request() != Kind::Fetch)
             && partition.requested_by.is_none()
             && subscription.wants_records()
             && subscription.admits(partition.id())
             && self.buffer.capacity() > 0
+            && !is_leaving
     }
 
     fn is_due(&self, cx: &Context<'_>, partition: &AssignedPartition, node: NodeId) -> bool {
         partition.broker() == Some(node)
             && partition.retry_at <= cx.now()
-            && self.wants_request(partition)
+            && self.wants_request(cx, partition)
     }
 
     /// Asks a broker for records, or first for the offsets at which they begin.
@@ -80,8 +86,9 @@ impl Consumer<'_> {
         if cx.now() < self.busy_until() {
             return None;
         }
+        self.expire_ends(cx);
         self.skip_unsupported_validation(node, out);
-        let may_fetch = self.may_fetch();
+        let may_fetch = self.may_fetch(cx);
         let due = self.partitions().filter(|known| {
             self.is_due(cx, known, node) && (may_fetch || known.next_request() != Kind::Fetch)
         });
@@ -91,8 +98,9 @@ impl Consumer<'_> {
             let at_broker = self.partitions.values_mut().filter(|known| known.uses(Some(node)));
             at_broker.for_each(|partition| partition.has_had_turn = false);
         }
-        let request = ConsumerRequest::new(connection, &first);
+        let mut request = ConsumerRequest::new(connection, &first, cx.now());
         self.add_partitions(cx, &request, node, out);
+        request.seeks_end = request.kind == Kind::Fetch && self.seeks_end(cx, &request);
         match request.kind {
             Kind::Fetch => self.write_fetch(cx, &request, node, max_wait, out),
             Kind::ListOffsets => self.write_list_offsets(cx, &request, out),
@@ -161,6 +169,9 @@ impl Consumer<'_> {
         if self.buffer_user.take_if(|user| *user == request.connection).is_some() {
             self.abandon_batch(cx);
             self.buffer.forget_aborted();
+        }
+        if request.seeks_end || request.has_records {
+            cx.wake(Interest::Progress);
         }
         cx.wake(Interest::Network);
     }

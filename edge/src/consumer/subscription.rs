@@ -1,15 +1,17 @@
 //! A topic that the program subscribes to.
 
 use crate::base::time::Time;
-use crate::consumer::partition::{AssignmentId, EARLIEST, LATEST};
+use crate::consumer::partition::{AssignmentId, EARLIEST, LATEST, REQUESTED};
 
 /// A topic that the program subscribes to.
 #[derive(Clone, Copy)]
 pub(crate) struct Subscription {
-    pub(super) start: Start,
+    pub(super) choice: Choice,
+    pub(super) start: StartAt,
     /// `true` once the offsets that a store has in the topic are loaded.
     pub(super) is_restored: bool,
-    /// The number of partitions when all of them last had a slot, or `None` before that. Not used in a group.
+    /// The number of partitions when all of them last had a slot, or `None` before that. For a key, the number by which
+    /// its partition was chosen. Not used in a group.
     pub(super) partition_count: Option<i32>,
     /// The lowest number of partitions that metadata has shown, or `i32::MAX`. Those beyond it were added later.
     pub(super) fewest_partitions: i32,
@@ -27,6 +29,47 @@ pub(crate) struct Subscription {
     pub(super) is_paused: bool,
     /// The number of times that this has happened since the program last finished a record.
     pub(super) evictions: u8,
+}
+
+/// The partitions that a subscription reads.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Choice {
+    All,
+    /// Those that have got a slot when the program subscribed.
+    Listed,
+    /// That of a key. It has one slot from the start.
+    Key {
+        hash: i32,
+        /// The number of partitions that the topic has by the newest information, or 0.
+        count: i32,
+    },
+}
+
+/// The record from which a partition is read if there is no committed offset.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum StartAt {
+    Oldest,
+    Newest,
+    Offset(i64),
+    /// The first record with this Unix time in milliseconds, or a later one.
+    Time(i64),
+}
+
+impl StartAt {
+    pub(super) const fn of(start: Start) -> Self {
+        match start {
+            Start::Oldest => Self::Oldest,
+            Start::Newest => Self::Newest,
+        }
+    }
+
+    pub(super) fn position(self) -> i64 {
+        match self {
+            Self::Oldest => EARLIEST,
+            Self::Newest => LATEST,
+            Self::Offset(_) | Self::Time(_) => REQUESTED,
+        }
+    }
 }
 
 /// A record that the program reads in chunks.
@@ -56,8 +99,9 @@ pub enum Start {
 }
 
 impl Subscription {
-    pub(super) const fn new(start: Start) -> Self {
+    pub(super) const fn new(choice: Choice, start: StartAt) -> Self {
         Self {
+            choice,
             start,
             is_restored: false,
             partition_count: None,
@@ -75,6 +119,11 @@ impl Subscription {
     /// Returns `true` if the program has read all that has arrived, and is expected to ask for more.
     pub(super) fn wants_records(&self) -> bool {
         self.cursor.is_none() && !self.is_paused
+    }
+
+    /// Returns `true` if the program has taken all records that have arrived, and knows about those that it has missed.
+    pub(super) fn is_drained(&self) -> bool {
+        self.cursor.is_none() && self.missed.is_none() && self.long_record.is_none()
     }
 
     /// Returns `true` if records of a partition may arrive next. A long record that broke off has to come first.
@@ -100,13 +149,10 @@ impl Subscription {
     /// Returns the position of a partition without a committed offset.
     pub(super) fn initial_position(&self, index: i32) -> i64 {
         // All records of a partition that was added later are new.
-        if self.start == Start::Oldest
-            || self.partition_count.is_some()
-            || index >= self.fewest_partitions
-        {
+        if self.partition_count.is_some() || index >= self.fewest_partitions {
             EARLIEST
         } else {
-            LATEST
+            self.start.position()
         }
     }
 }

@@ -1,19 +1,20 @@
 //! A client for programs with an operating system: it blocks, and threads do its work.
 
+mod follower;
 mod threads;
 #[cfg(feature = "rustls")]
 mod tls;
 
+pub use crate::driver::host::follower::Follower;
 #[cfg(feature = "rustls")]
 pub use crate::driver::host::tls::Tls;
 
-use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
 use crate::client::Client as Core;
 use crate::client::config::Config;
 use crate::client::options::Options;
 use crate::client::setup::{Platform, Resources};
-use crate::consumer::received::Next;
+use crate::consumer::selection::Selection;
 use crate::consumer::subscription::Start;
 use crate::driver::host::threads::{Encrypt, REQUEST_SIZE, Shared};
 use crate::producer::record::{Record, SendError, Ticket};
@@ -151,9 +152,25 @@ impl Client {
     /// }
     /// ```
     pub fn follow(&self, topic: &str, start: Start) -> Follower<'_> {
-        let topic = self.0.with(|client| client.subscribe(topic, start));
-        // Only the part that records need takes memory.
-        Follower { client: self, topic, buffer: vec![0; MEMORY / 2] }
+        Follower::new(&self.0, self.0.with(|client| client.subscribe(topic, start)), MEMORY / 2)
+    }
+
+    /// Does the same as [`follow`](Self::follow) for chosen partitions, or from an offset or a time on, like
+    /// [`Kafka::follow_with`](crate::Kafka::follow_with).
+    ///
+    /// ```no_run
+    /// use kafka_edge::{Next, Selection, host::Client};
+    ///
+    /// let kafka = Client::new("localhost:9092");
+    /// let mut lines = kafka.follow_with("lines", Selection::new().partitions(&[2]).start_offset(100));
+    /// while let Some(next) = lines.read_until_caught_up() {
+    ///     if let Next::Record(line) = next {
+    ///         println!("{}", String::from_utf8_lossy(line.value));
+    ///     }
+    /// }
+    /// ```
+    pub fn follow_with(&self, topic: &str, selection: Selection<'_>) -> Follower<'_> {
+        Follower::new(&self.0, self.0.with(|client| client.select(topic, &selection)), MEMORY / 2)
     }
 
     /// Waits until the cluster has stored a record, or refuses it for ever.
@@ -267,47 +284,6 @@ impl<'o, S: Store + Send + 'static> Builder<'o, S> {
 impl<S> fmt::Debug for Builder<'_, S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Builder").field("options", &self.options).finish_non_exhaustive()
-    }
-}
-
-/// Reads the records of a topic. [`Client::follow`] returns it.
-pub struct Follower<'c> {
-    client: &'c Client,
-    /// `None` if there was no room for the topic.
-    topic: Option<TopicId>,
-    buffer: Vec<u8>,
-}
-
-impl Follower<'_> {
-    /// Waits for the next record. To ask for it is to be done with the last one.
-    ///
-    /// Records up to 32 MB are never [long](Next::Long).
-    pub fn read(&mut self) -> Next<'_> {
-        let Self { client, topic, buffer } = self;
-        let ready = |client: &mut Core<'static>| client.poll_record(*topic, buffer);
-        client.0.wait(Interest::Progress, ready).view(buffer)
-    }
-
-    /// Does the same, but returns `None` if there is no record within this time.
-    pub fn read_timeout(&mut self, timeout: Duration) -> Option<Next<'_>> {
-        let Self { client, topic, buffer } = self;
-        let ready = |client: &mut Core<'static>| client.poll_record(*topic, buffer);
-        let polled = client.0.wait_timeout(Interest::Progress, timeout, ready)?;
-        Some(polled.view(buffer))
-    }
-
-    /// Tells that the program is done with the last record. Returns once the store or the group knows it.
-    ///
-    /// Without this, the store learns it after up to a second. If the process is killed, the program gets the records again
-    /// that the store does not know about.
-    pub fn done(&mut self) {
-        self.client.0.wait(Interest::Progress, |client| client.poll_commit(self.topic));
-    }
-}
-
-impl fmt::Debug for Follower<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Follower").field("client", self.client).finish_non_exhaustive()
     }
 }
 

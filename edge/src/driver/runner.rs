@@ -223,6 +223,7 @@ struct Guard<'d> {
 impl Drop for Guard<'_> {
     fn drop(&mut self) {
         self.kafka.with(|client| self.session.handle_close(client, now(), None));
+        self.kafka.with(Client::handle_stop);
     }
 }
 

@@ -5,7 +5,7 @@ use crate::base::wakers::Interest;
 use crate::connection::request::{Api, RequestWriter};
 use crate::connection::response::Response;
 use crate::consumer::Consumer;
-use crate::consumer::partition::Lineage;
+use crate::consumer::lineage::Lineage;
 use crate::context::Context;
 use crate::group::Member;
 use crate::group::stamp::Stamp;

@@ -2,13 +2,14 @@
 
 use crate::base::ids::TopicId;
 use crate::consumer::received::Next;
+use crate::consumer::selection::Selection;
 use crate::consumer::subscription::Start;
 use crate::handle::Kafka;
 
 /// Reads the records of a topic. [`Kafka::follow`] returns it.
 pub struct Follower<'d> {
     kafka: Kafka<'d>,
-    /// `None` if there was no room for the topic.
+    /// `None` if the subscription has failed.
     topic: Option<TopicId>,
 }
 
@@ -40,6 +41,35 @@ impl<'d> Kafka<'d> {
         let topic = self.with(|client| client.subscribe(topic, start));
         Follower { kafka: *self, topic }
     }
+
+    /// Does the same as [`follow`](Self::follow) for chosen partitions, or from an offset or a time on.
+    ///
+    /// A sensor that sleeps most of the time runs this at each wake:
+    ///
+    /// ```
+    /// use kafka_edge::{Kafka, Next, Selection, Start};
+    ///
+    /// async fn check_commands(kafka: Kafka<'_>, id: &[u8]) {
+    ///     let mut commands = kafka.follow_with("commands", Selection::new().key(id).start(Start::Newest));
+    ///     let mut buffer = [0; 256];
+    ///     while let Some(next) = commands.next_until_caught_up(&mut buffer).await {
+    ///         if let Next::Record(command) = next && command.key == Some(id) {
+    ///             // Do what `command.value` says.
+    ///         }
+    ///     }
+    ///     commands.done().await;
+    /// }
+    /// ```
+    ///
+    /// Only the chosen partitions take slots in the client's [`Memory`](crate::Memory). A store forgets the offsets of the topic's
+    /// other partitions.
+    ///
+    /// The follower gets no records if there are too few slots, or if the selection is [refused](crate::SelectionFault), as in a
+    /// group. The client reports that. If it follows the same partitions already, both followers share the records.
+    pub fn follow_with(&self, topic: &str, selection: Selection<'_>) -> Follower<'d> {
+        let topic = self.with(|client| client.select(topic, &selection));
+        Follower { kafka: *self, topic }
+    }
 }
 
 impl Follower<'_> {
@@ -62,6 +92,29 @@ impl Follower<'_> {
     pub fn try_next<'b>(&mut self, buffer: &'b mut [u8]) -> Option<Next<'b>> {
         let polled = self.kafka.with(|client| client.poll_record(self.topic, buffer))?;
         Some(polled.view(buffer))
+    }
+
+    /// Does the same as [`next`](Self::next), but returns `None` if the follower [is caught up](Self::is_caught_up).
+    ///
+    /// It waits for as long as a chosen partition cannot be read, so a device with a battery needs a timeout. Call
+    /// [`done`](Self::done) before the power goes.
+    ///
+    /// # Cancellation
+    /// The future can be dropped at any time. No record is lost.
+    pub async fn next_until_caught_up<'b>(&mut self, buffer: &'b mut [u8]) -> Option<Next<'b>> {
+        let topic = self.topic;
+        let polled = self.kafka.wait(|client| client.poll_until_caught_up(topic, buffer)).await?;
+        Some(polled.view(buffer))
+    }
+
+    /// Returns `true` if the program has taken all committed records that the brokers have lately had in the chosen partitions.
+    /// After [`Start::Newest`], this also tells that no later record is skipped.
+    ///
+    /// It is `false` until each partition has had a Fetch response, and again after newer records, a failure, a stop of the
+    /// [`Runner`](crate::Runner), or about a minute without a response. [`Steps`](crate::Steps) learns how much time has passed
+    /// only in `poll`, so call that first. A member of a group is not caught up while it has no partition of the topic.
+    pub fn is_caught_up(&self) -> bool {
+        self.kafka.with(|client| client.is_caught_up(self.topic))
     }
 
     /// Tells that the program is done with the last record. Returns once the store or the group knows it.

@@ -2,7 +2,7 @@
 
 use crate::base::bytes::shift;
 use crate::base::ids::ValueKey;
-use crate::consumer::partition::Lineage;
+use crate::consumer::lineage::Lineage;
 use crate::persist::value::{FREE, OffsetSnapshot, Value};
 use crate::persist::varint::MAX_COUNT;
 use crate::producer::backlog::{Origin, Routing};
@@ -45,6 +45,7 @@ impl Slot {
             partition_count: (partition >> 32) as i32,
             offset: offset as i64,
             lineage: Lineage::UNKNOWN,
+            handover: None,
             cluster_changes: 0,
         }
     }

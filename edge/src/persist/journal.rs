@@ -94,7 +94,7 @@ pub(crate) enum StoreOp {
     /// Save a value. Without a key, it needs a free one.
     Save(Item, Option<ValueKey>),
     SaveMember,
-    /// Find an offset in a topic that the program no longer reads.
+    /// Find an offset in a partition that the program no longer reads.
     EvictOffset,
     /// Push the record with this number.
     Push(u64),
@@ -243,6 +243,9 @@ impl<'c, 'd> Journal<'c, 'd> {
         }
         if let Some((id, key)) = self.consumer.next_changed_offset() {
             return Some(StoreOp::Save(Item::Offset(id), Some(key)));
+        }
+        if self.consumer.has_unchosen_offsets() {
+            return Some(StoreOp::EvictOffset);
         }
         self.next_new_offset(demand).or(self.state.has_unsynced_values.then_some(StoreOp::Sync))
     }

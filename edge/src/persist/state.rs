@@ -2,6 +2,7 @@
 
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::{BacklogId, TopicId, ValueKey};
+use crate::consumer::offsets::StoredOffset;
 use crate::persist::budget::Budget;
 use crate::persist::entry::HEADER_LEN;
 use crate::persist::format1::{FIRST_OFFSET_KEY, Slot};
@@ -135,17 +136,17 @@ impl Journal<'_, '_> {
         (offset.cluster_changes == self.cx.cluster.changes()).then_some((offset, name))
     }
 
-    /// Restores a value if it is an offset in a topic. Returns the number of partitions that the topic had then.
+    /// Restores a value if it is an offset in a chosen partition of a topic. Returns the number of partitions that the topic had then.
     pub(crate) fn restore_offset(
         &mut self,
         topic: TopicId,
         key: ValueKey,
         value: &[u8],
     ) -> Option<i32> {
-        let (offset, _) =
+        let (OffsetSnapshot { index, partition_count, offset, lineage, handover, .. }, _) =
             self.offset_in(value).filter(|(_, name)| *name == self.cx.topic_name(topic))?;
-        self.consumer.restore_partition(topic, offset.index, offset.offset, offset.lineage, key);
-        Some(offset.partition_count)
+        let stored = StoredOffset { index, partition_count, offset, lineage, handover };
+        self.consumer.restore_partition(self.cx, topic, key, &stored).then_some(partition_count)
     }
 
     pub(crate) fn max_key(&self) -> u16 {
@@ -177,10 +178,9 @@ impl Journal<'_, '_> {
         (self.state.used_keys, self.state.saving) = (key.get(), Some((item, key)));
     }
 
-    /// Schedules the removal of a value if it is an offset in a topic that the program no longer reads. Returns `true` in that case.
+    /// Schedules the removal of a value if it is an offset in a partition that the program no longer reads. Returns `true` in that case.
     pub(crate) fn evict(&mut self, key: ValueKey, value: &[u8]) -> bool {
-        let is_unread =
-            |name| self.consumer.topics().all(|topic| self.cx.topic_name(topic) != name);
+        let is_unread = |name| self.consumer.may_evict(self.cx, name, key);
         let Some((_, name)) = self.offset_in(value).filter(|(_, name)| is_unread(*name)) else {
             return false;
         };
@@ -190,9 +190,11 @@ impl Journal<'_, '_> {
         true
     }
 
-    /// Counts an eviction, also if it has found no offset, so that the search ends.
+    /// Counts an eviction. One that makes room also counts if it has found no offset, so that the search ends.
     pub(crate) fn end_eviction(&mut self) {
-        self.state.offsets = self.state.offsets.saturating_sub(1);
+        if self.state.saving.is_some() || !self.consumer.end_evictions() {
+            self.state.offsets = self.state.offsets.saturating_sub(1);
+        }
     }
 
     /// Returns the size of the name that the value of a new item gets.
@@ -260,16 +262,17 @@ impl Journal<'_, '_> {
             ),
             Item::Evicted => return None,
             Item::Offset(id) => {
-                let partition = self.consumer.begin_store_commit(id, key)?;
+                let partition = *self.consumer.begin_store_commit(id, key)?;
                 let (topic, index, offset) =
                     (partition.topic(), partition.index(), partition.committing()?);
-                let partition_count = self.cx.topics.partition_count(topic);
+                let partition_count = self.consumer.stored_partition_count(self.cx, topic);
                 (
                     Value::Offset(OffsetSnapshot {
                         index,
                         partition_count,
                         offset,
                         lineage: partition.lineage(),
+                        handover: partition.handover(),
                         cluster_changes,
                     }),
                     topic,

@@ -4,7 +4,8 @@ use crate::base::bytes::copy;
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::ValueKey;
 use crate::cluster::topics::TopicTag;
-use crate::consumer::partition::Lineage;
+use crate::consumer::handover::Handover;
+use crate::consumer::lineage::Lineage;
 use crate::persist::varint::{self, MAX_COUNT};
 use crate::producer::backlog::{Origin, Routing};
 use crate::producer::checkpoint::Source;
@@ -60,6 +61,7 @@ pub(crate) struct OffsetSnapshot {
     pub(super) partition_count: i32,
     pub(super) offset: i64,
     pub(super) lineage: Lineage,
+    pub(super) handover: Option<Handover>,
     pub(super) cluster_changes: u32,
 }
 
@@ -167,6 +169,7 @@ impl Value {
                 offset,
                 lineage,
                 cluster_changes,
+                ..
             }) => (
                 OFFSET,
                 &[
@@ -174,12 +177,15 @@ impl Value {
                     *index as u64,
                     *partition_count as u64,
                     bias(*offset),
-                    (lineage.leader_epoch().wrapping_add(1) as u32).into(),
+                    epoch_field(*lineage),
                     lineage.topic().pack().into(),
                 ],
             ),
         };
-        let len = varint::put(fields, out, len);
+        let mut len = varint::put(fields, out, len);
+        if let Self::Offset(OffsetSnapshot { handover: Some(handover), .. }) = self {
+            len = varint::put(&handover_fields(*handover), out, len);
+        }
         len + copy(&[name_len as u8, kind], out.get_mut(len..).unwrap_or_default())
     }
 
@@ -204,21 +210,43 @@ impl Value {
                 })
             }
             (PARTITION, fields) => Self::Partition(partition_of(fields)?),
-            (OFFSET, &[changes, index, partitions, offset, epoch, topic, ..]) => {
+            (OFFSET, &[changes, index, partitions, offset, epoch, topic, ref rest @ ..]) => {
                 Self::Offset(OffsetSnapshot {
                     index: index as i32,
                     partition_count: partitions as i32,
                     offset: unbias(offset),
-                    lineage: Lineage::new(
-                        TopicTag::unpack(topic as u32),
-                        (epoch as i32).wrapping_sub(1),
-                    ),
+                    lineage: lineage_of(epoch, topic),
+                    handover: rest.first_chunk().and_then(handover_of),
                     cluster_changes: changes as u32,
                 })
             }
             _ => return None,
         })
     }
+}
+
+fn epoch_field(lineage: Lineage) -> u64 {
+    (lineage.leader_epoch().wrapping_add(1) as u32).into()
+}
+
+fn lineage_of(epoch: u64, topic: u64) -> Lineage {
+    Lineage::new(TopicTag::unpack(topic as u32), (epoch as i32).wrapping_sub(1))
+}
+
+fn handover_fields(handover: Handover) -> [u64; 5] {
+    let (index, offset, lineage, restarts) = handover.parts();
+    [
+        bias(index.into()),
+        bias(offset),
+        epoch_field(lineage),
+        lineage.topic().pack().into(),
+        restarts.into(),
+    ]
+}
+
+fn handover_of(&[index, offset, epoch, topic, restarts]: &[u64; 5]) -> Option<Handover> {
+    let index = i32::try_from(unbias(index)).ok().filter(|index| *index >= 0)?;
+    Some(Handover::new(index, unbias(offset), lineage_of(epoch, topic), restarts as u8))
 }
 
 fn partition_fields(partition: &PartitionSnapshot) -> [u64; MAX_FIELDS] {
@@ -320,7 +348,8 @@ mod tests {
     #[test]
     fn each_kind_survives_decoding_and_encoding() {
         let partition = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 3];
-        for (kind, fields) in [(FREE, 0), (IDENTITY, 5), (BACKLOG, 4), (PARTITION, 12), (OFFSET, 6)]
+        for (kind, fields) in
+            [(FREE, 0), (IDENTITY, 5), (BACKLOG, 4), (PARTITION, 12), (OFFSET, 6), (OFFSET, 11)]
         {
             let bytes =
                 [b"rain", &[21, 22, 23, 24, 25, 26, 27, 28][..], &partition[..fields], &[4, kind]]

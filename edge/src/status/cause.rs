@@ -56,6 +56,23 @@ pub enum Cause {
     /// The cluster has lost records that the program has read, as after an unclean election. The client continues with those
     /// that have replaced them.
     LogTruncated,
+    /// A [`Selection`](crate::Selection) is refused, for this reason. Its follower gets no records.
+    Selection(SelectionFault),
+}
+
+/// The reason why a [`Selection`](crate::Selection) is refused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+#[non_exhaustive]
+pub enum SelectionFault {
+    /// Its list of partitions is empty.
+    Empty,
+    /// A partition, the offset or the time is negative.
+    Negative,
+    /// It names partitions or a key, and the client is in a group, which assigns the partitions.
+    InGroup,
+    /// The client already follows the topic with other partitions or another key. That subscription continues.
+    Conflict,
 }
 
 /// The reason why a store cannot be used.
@@ -138,6 +155,7 @@ impl From<Cause> for Trouble {
             Cause::InvalidTopicName => Self::Refused(ErrorCode::InvalidTopicException),
             Cause::TopicRecreated => Self::Refused(ErrorCode::InconsistentTopicId),
             Cause::LogTruncated => Self::Refused(ErrorCode::OffsetOutOfRange),
+            Cause::Selection(_) => Self::Refused(ErrorCode::InvalidRequest),
             Cause::TimedOut => Self::NoAnswer,
             Cause::Disconnected => Self::Disconnected,
             Cause::Refused(error) => Self::Refused(error),
@@ -189,6 +207,7 @@ impl fmt::Display for Cause {
             Self::LogTruncated => {
                 f.write_str("the log was truncated, and is read again from there")
             }
+            Self::Selection(fault) => fault.fmt(f),
             Self::TimedOut => f.write_str("timed out"),
             Self::Disconnected => {
                 f.write_str("the connection was closed; if it always is, try TLS or SASL")
@@ -211,6 +230,17 @@ impl fmt::Display for Cause {
                 f.write_str("the cluster was replaced: producer id and offsets begin anew")
             }
         }
+    }
+}
+
+impl fmt::Display for SelectionFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Empty => "the selection has no partitions",
+            Self::Negative => "the selection has a negative partition, offset or time",
+            Self::InGroup => "a member of a group cannot choose its partitions",
+            Self::Conflict => "the topic is already followed with other partitions",
+        })
     }
 }
 

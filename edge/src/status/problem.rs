@@ -65,9 +65,11 @@ impl Problem {
             Scope::Connection(..) | Scope::Settings => Activity::Connection,
             Scope::Metadata(_) | Scope::Cluster => Activity::Metadata,
             Scope::Send | Scope::ProducerId | Scope::Produce(..) => Activity::Produce,
-            Scope::Subscribe | Scope::Assign(_) | Scope::Fetch(..) | Scope::Decode(..) => {
-                Activity::Consume
-            }
+            Scope::Subscribe
+            | Scope::Select(_)
+            | Scope::Assign(_)
+            | Scope::Fetch(..)
+            | Scope::Decode(..) => Activity::Consume,
             Scope::Commit(..) => Activity::Commit,
             Scope::Group | Scope::GroupLeader => Activity::Group,
             Scope::Store

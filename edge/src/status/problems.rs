@@ -38,6 +38,8 @@ pub(crate) enum Scope {
     Produce(TopicId, i32),
     /// Subscribing to a topic that has no slot.
     Subscribe,
+    /// Subscribing to the chosen partitions of a topic.
+    Select(TopicId),
     /// Finding slots for the partitions of a subscribed topic.
     Assign(TopicId),
     /// Fetching from a partition.
@@ -69,7 +71,7 @@ pub(crate) enum Scope {
 impl Scope {
     pub(crate) fn topic(self) -> Option<TopicId> {
         match self {
-            Self::Metadata(topic) | Self::Assign(topic) => Some(topic),
+            Self::Metadata(topic) | Self::Select(topic) | Self::Assign(topic) => Some(topic),
             _ => self.partition().map(|(topic, _)| topic),
         }
     }
@@ -93,6 +95,7 @@ impl Problems {
             scope,
             Scope::Settings
                 | Scope::Subscribe
+                | Scope::Select(_)
                 | Scope::Assign(_)
                 | Scope::GroupLeader
                 | Scope::Intake

@@ -1,0 +1,111 @@
+//! Follows the partition of a key, which changes with the number of partitions.
+//!
+//! The old and the new partition take turns in one slot, and share one value in the store, so a move is atomic and needs no room.
+//! The old one is read to its end first. Producers with old metadata still write to it, so it gets further visits: one after each
+//! restart, and a last one when the [`Handover`] ends.
+
+use crate::base::ids::TopicId;
+use crate::base::time::Time;
+use crate::base::wakers::Interest;
+use crate::consumer::handover::Handover;
+use crate::consumer::lineage::Lineage;
+use crate::consumer::partition::{AssignedPartition, EARLIEST, UNKNOWN_INDEX};
+use crate::consumer::subscription::{Choice, Subscription};
+use crate::consumer::{Consumer, OffsetStore};
+use crate::context::Context;
+
+/// Returns the partition of a key's hash, if the number of partitions is known.
+pub(super) fn partition_of(hash: i32, count: i32) -> Option<i32> {
+    hash.checked_rem(count).filter(|_| count > 0)
+}
+
+impl Subscription {
+    /// Returns the partition to which the key has last moved.
+    fn home(&self) -> Option<i32> {
+        let Choice::Key { hash, .. } = self.choice else { return None };
+        partition_of(hash, self.partition_count?)
+    }
+
+    /// Returns `true` if the key has to move again, which waits for the end of the handover.
+    fn is_outgrown(&self) -> bool {
+        matches!(self.choice, Choice::Key { count, .. } if self.partition_count != Some(count))
+    }
+
+    /// Returns `true` if the other partition of the key has to be read after this one.
+    pub(super) fn awaits_swap(&self, partition: &AssignedPartition, now: Time) -> bool {
+        partition.handover.is_some_and(|handover| {
+            handover.owes_visit || now >= handover.ends_at || self.is_outgrown()
+        })
+    }
+}
+
+impl Consumer<'_> {
+    /// Chooses the partition of a topic's key, and moves on to its other one when that is due.
+    pub(super) fn review_key(&mut self, cx: &mut Context<'_>, topic: TopicId) {
+        if self.may_assign(topic) {
+            self.locate_key(cx, topic);
+            if self.swap_partitions(cx, topic).is_some() {
+                self.locate_key(cx, topic);
+            }
+        }
+    }
+
+    /// Acts on a new number of partitions.
+    fn locate_key(&mut self, cx: &mut Context<'_>, topic: TopicId) -> Option<()> {
+        let subscription = self.subscriptions.get_mut(topic).filter(|known| known.is_outgrown())?;
+        let Choice::Key { hash, count } = subscription.choice else { return None };
+        let (target, id) = (partition_of(hash, count)?, self.partitions.of(topic).next()?.id());
+        let mut partition = self.partitions.get_mut(id)?;
+        if partition.index() == UNKNOWN_INDEX {
+            partition = self.partitions.replace(cx, id, target, subscription.start.position())?;
+        } else if subscription.home() != Some(target) {
+            // Nothing tells at which offset the records of the key begin there.
+            let other =
+                partition.handover.unwrap_or(Handover::new(target, EARLIEST, Lineage::UNKNOWN, 0));
+            if target != other.index && target != partition.index() {
+                return None;
+            }
+            (partition.handover, partition.end) = (Some(other.begin(cx.now())), None);
+        }
+        (subscription.partition_count, partition.wants_commit) = (Some(count), true);
+        cx.wake(Interest::Store);
+        Some(())
+    }
+
+    /// Gives the slot to the key's other partition, once the program has processed all records of this one.
+    fn swap_partitions(&mut self, cx: &mut Context<'_>, topic: TopicId) -> Option<()> {
+        let (subscription, old) =
+            (self.subscriptions.get(topic)?, *self.partitions.of(topic).next()?);
+        let Choice::Key { count, .. } = subscription.choice else { return None };
+        let handover = old.handover.filter(|_| subscription.awaits_swap(&old, cx.now()))?;
+        // A topic that was recreated can lack the partition.
+        let is_read = old.is_at_end() || old.index() >= count;
+        if !is_read || !subscription.is_drained() || old.unprocessed.is_some() {
+            return None;
+        }
+        // The store must not be saving the slot, and `done` can only wait for the partition that has it.
+        let is_saved =
+            old.committed == old.position && !old.wants_commit && old.committing.is_none();
+        if self.offset_store == Some(OffsetStore::Store) && !is_saved {
+            self.partitions.get_mut(old.id())?.wants_commit |= old.committed != old.position;
+            cx.wake(Interest::Store);
+            return None;
+        }
+        let begins_visit = subscription.home() == Some(old.index());
+        let is_over = cx.now() >= handover.ends_at || subscription.is_outgrown();
+        let parked = Handover {
+            index: old.index(),
+            offset: old.position,
+            lineage: old.lineage,
+            owes_visit: begins_visit,
+            is_last_visit: handover.is_last_visit || begins_visit && is_over,
+            ..handover
+        };
+        let new = self.partitions.replace(cx, old.id(), handover.index, handover.offset)?;
+        (new.lineage, new.key, new.wants_commit) = (handover.lineage, old.key, true);
+        new.committed = handover.offset;
+        new.handover = (begins_visit || !handover.is_last_visit).then_some(parked);
+        cx.wake(Interest::Store);
+        Some(())
+    }
+}

@@ -1,0 +1,153 @@
+//! The partitions that a program chooses, and where it starts in them.
+
+use crate::base::ids::TopicId;
+use crate::consumer::Consumer;
+use crate::consumer::partition::UNKNOWN_INDEX;
+use crate::consumer::subscription::{Choice, Start, StartAt, Subscription};
+use crate::context::Context;
+use crate::status::cause::{Cause, Limit, SelectionFault};
+
+/// The partitions of a topic to read, and the record to start at. [`Kafka::follow_with`](crate::Kafka::follow_with) takes it.
+///
+/// It defaults to all partitions, from their oldest records on. A committed offset takes precedence over the start.
+///
+/// ```
+/// use kafka_edge::{Selection, Start};
+///
+/// let own_commands = Selection::new().key(b"sensor-7").start(Start::Newest);
+/// let replay = Selection::new().partitions(&[0, 3]).start_time(1_790_000_000_000);
+/// ```
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[must_use]
+pub struct Selection<'s> {
+    partitions: Partitions<'s>,
+    start: StartAt,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Partitions<'s> {
+    All,
+    Listed(&'s [i32]),
+    OfKey(&'s [u8]),
+}
+
+impl<'s> Selection<'s> {
+    /// Returns all partitions, from their oldest records on.
+    pub const fn new() -> Self {
+        Self { partitions: Partitions::All, start: StartAt::Oldest }
+    }
+
+    /// Reads only these partitions, like `assign` in Java's consumer. Replaces a [`key`](Self::key).
+    ///
+    /// A partition that the topic lacks is reported, and read from its oldest record once it exists.
+    pub const fn partitions(self, partitions: &'s [i32]) -> Self {
+        Self { partitions: Partitions::Listed(partitions), ..self }
+    }
+
+    /// Reads only the partition to which this client and Java's producer send the records with `key`. Replaces
+    /// [`partitions`](Self::partitions).
+    ///
+    /// The follower gets all records of that partition, so compare [their keys](crate::Received::key). If the topic grows and the
+    /// key moves, the client finishes the old partition, and reads the new one from its oldest record. That needs no second slot.
+    /// If the topic grows again before the device has caught up, records in the partition in between may not be read.
+    pub const fn key(self, key: &'s [u8]) -> Self {
+        Self { partitions: Partitions::OfKey(key), ..self }
+    }
+
+    /// Starts at the oldest record, or after the newest one.
+    pub const fn start(self, start: Start) -> Self {
+        Self { start: StartAt::of(start), ..self }
+    }
+
+    /// Starts at this offset in each partition.
+    ///
+    /// If the topic has deleted the record, the follower gets [`Next::Missed`](crate::Next::Missed) first. If the log ends before
+    /// `offset`, the client starts at its end, and reports `OffsetOutOfRange`.
+    pub const fn start_offset(self, offset: i64) -> Self {
+        Self { start: StartAt::Offset(offset), ..self }
+    }
+
+    /// Starts at the first record of each partition whose timestamp is at least `unix_ms`, in milliseconds since 1970. If there is
+    /// none, starts at the end of the log.
+    pub const fn start_time(self, unix_ms: i64) -> Self {
+        Self { start: StartAt::Time(unix_ms), ..self }
+    }
+
+    fn list(&self) -> &'s [i32] {
+        if let Partitions::Listed(list) = self.partitions { list } else { &[] }
+    }
+
+    fn check(&self, is_member: bool) -> Result<(), SelectionFault> {
+        if matches!(self.start, StartAt::Offset(..0) | StartAt::Time(..0))
+            || self.list().iter().any(|index| *index < 0)
+        {
+            return Err(SelectionFault::Negative);
+        }
+        match self.partitions {
+            Partitions::Listed([]) => Err(SelectionFault::Empty),
+            Partitions::Listed(_) | Partitions::OfKey(_) if is_member => {
+                Err(SelectionFault::InGroup)
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+impl Default for Selection<'_> {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+impl Consumer<'_> {
+    /// Subscribes to the chosen partitions of a topic, which take their slots at once. Returns `false` if the consumer is subscribed
+    /// to them already. `hash_of` is the producer's hash of keys.
+    pub(crate) fn select(
+        &mut self,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+        selection: &Selection<'_>,
+        is_member: bool,
+        hash_of: fn(&[u8]) -> i32,
+    ) -> Result<bool, Cause> {
+        selection.check(is_member).map_err(Cause::Selection)?;
+        let (choice, indexes) = match selection.partitions {
+            Partitions::All => (Choice::All, [].as_slice()),
+            Partitions::Listed(list) => (Choice::Listed, list),
+            Partitions::OfKey(key) => {
+                (Choice::Key { hash: hash_of(key), count: 0 }, [UNKNOWN_INDEX].as_slice())
+            }
+        };
+        if let Some(known) = self.subscriptions.get(topic) {
+            let is_same = match (known.choice, choice) {
+                (Choice::Key { hash: old, .. }, Choice::Key { hash: new, .. }) => old == new,
+                (Choice::Listed, Choice::Listed) => self.has_exactly(topic, indexes),
+                (old, new) => old == new,
+            };
+            return if is_same {
+                Ok(false)
+            } else {
+                Err(Cause::Selection(SelectionFault::Conflict))
+            };
+        }
+        for &index in indexes {
+            if self.partitions.find_mut(topic, index).is_none()
+                && self.partitions.add(topic, index, selection.start.position()).is_none()
+            {
+                self.partitions.remove_if(cx, |known| known.topic() == topic);
+                return Err(Cause::Limit(Limit::ConsumerPartitions));
+            }
+        }
+        self.key_reviewer = Some(|consumer, cx, topic| consumer.review_key(cx, topic));
+        self.subscriptions.insert(topic, Subscription::new(choice, selection.start));
+        cx.topics.invalidate(topic);
+        Ok(true)
+    }
+
+    /// Returns `true` if these partitions of a topic have slots, and no others.
+    fn has_exactly(&self, topic: TopicId, indexes: &[i32]) -> bool {
+        let assigned = || self.partitions.of(topic).map(|known| known.index());
+        assigned().all(|index| indexes.contains(&index))
+            && indexes.iter().all(|index| assigned().any(|known| known == *index))
+    }
+}
