@@ -21,7 +21,7 @@ const LAYERS: [&[&str]; 12] = [
 ];
 
 /// Structs that carry values from one module to another, and have no state of their own.
-const CARRIERS: [&str; 15] = [
+const CARRIERS: [&str; 16] = [
     "BacklogSnapshot",
     "ConsumerSettings",
     "Context",
@@ -33,6 +33,7 @@ const CARRIERS: [&str; 15] = [
     "Resources",
     "Routing",
     "Search",
+    "StoredOffset",
     "StoredRecord",
     "Survey",
     "TimingSettings",

@@ -31,7 +31,7 @@ impl Client<'_> {
         };
         if is_at_risk {
             PowerOff::Unsafe
-        } else if is_flushed && is_committed && self.consumer.is_settled() {
+        } else if is_flushed && is_committed && self.consumer.is_settled(&self.cx) {
             PowerOff::Done
         } else {
             PowerOff::Safe

@@ -33,6 +33,9 @@ pub(super) fn next_request(
     out: &RequestWriter<'_>,
 ) -> Option<FirstRequest> {
     let node = route.node()?;
+    if let Some(hooks) = client.optional.consumer {
+        (hooks.review_topics)(client);
+    }
     let has_batch = client.producer.poll_ready(&mut client.cx, node);
     let Client { cx, producer, consumer, .. } = &*client;
     let produces_by_id = out.supports(ApiKey::PRODUCE, PRODUCE_WITH_IDS)

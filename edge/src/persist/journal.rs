@@ -98,7 +98,7 @@ pub(crate) enum StoreOp {
     /// Save a value. Without a key, it needs a free one.
     Save(Item, Option<ValueKey>),
     SaveMember,
-    /// Find an offset in a topic that the program no longer reads.
+    /// Find an offset in a partition that the program no longer reads.
     EvictOffset,
     /// Push the record with this number.
     Push(u64),
@@ -256,6 +256,9 @@ impl<'c, 'd> Journal<'c, 'd> {
         }
         if let Some((id, key)) = self.consumer.next_changed_offset() {
             return Some(StoreOp::Save(Item::Offset(id), Some(key)));
+        }
+        if self.consumer.has_unchosen_offsets() {
+            return Some(StoreOp::EvictOffset);
         }
         self.next_new_offset(demand)
             .or_else(|| self.next_hint_save(demand))

@@ -4,7 +4,8 @@ use crate::base::bytes::copy;
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::ValueKey;
 use crate::cluster::topics::TopicTag;
-use crate::consumer::partition::Lineage;
+use crate::consumer::handover::Handover;
+use crate::consumer::lineage::Lineage;
 use crate::persist::hint::Hint;
 use crate::persist::varint::{self, MAX_COUNT};
 use crate::producer::backlog::{Origin, Routing};
@@ -68,6 +69,7 @@ pub(crate) struct OffsetSnapshot {
     pub(super) partition_count: i32,
     pub(super) offset: i64,
     pub(super) lineage: Lineage,
+    pub(super) handover: Option<Handover>,
     pub(super) cluster_changes: u32,
 }
 
@@ -183,23 +185,7 @@ impl Value {
                 &[*origin as u64, *cursor, routing.count as u64, bias(routing.sticky.into())],
             ),
             Self::Partition(partition) => (PARTITION, &partition_fields(partition)),
-            Self::Offset(OffsetSnapshot {
-                index,
-                partition_count,
-                offset,
-                lineage,
-                cluster_changes,
-            }) => (
-                OFFSET,
-                &[
-                    (*cluster_changes).into(),
-                    *index as u64,
-                    *partition_count as u64,
-                    bias(*offset),
-                    (lineage.leader_epoch().wrapping_add(1) as u32).into(),
-                    lineage.topic().pack().into(),
-                ],
-            ),
+            Self::Offset(offset) => (OFFSET, &offset_fields(offset)),
         };
         // Readers take missing fields for 0.
         let used = fields.iter().rposition(|field| *field != 0).map_or(0, |last| last + 1);
@@ -231,21 +217,58 @@ impl Value {
                 })
             }
             (PARTITION, fields) => Self::Partition(partition_of(fields)?),
-            (OFFSET, &[changes, index, partitions, offset, epoch, topic, ..]) => {
+            (OFFSET, &[changes, index, partitions, offset, epoch, topic, ref rest @ ..]) => {
                 Self::Offset(OffsetSnapshot {
                     index: index as i32,
                     partition_count: partitions as i32,
                     offset: unbias(offset),
-                    lineage: Lineage::new(
-                        TopicTag::unpack(topic as u32),
-                        (epoch as i32).wrapping_sub(1),
-                    ),
+                    lineage: lineage_of(epoch, topic),
+                    handover: rest.first_chunk().and_then(handover_of),
                     cluster_changes: changes as u32,
                 })
             }
             _ => return None,
         })
     }
+}
+
+fn epoch_field(lineage: Lineage) -> u64 {
+    (lineage.leader_epoch().wrapping_add(1) as u32).into()
+}
+
+fn lineage_of(epoch: u64, topic: u64) -> Lineage {
+    Lineage::new(TopicTag::unpack(topic as u32), (epoch as i32).wrapping_sub(1))
+}
+
+fn offset_fields(snapshot: &OffsetSnapshot) -> [u64; 11] {
+    let [index, offset, epoch, topic, restarts] = snapshot.handover.map_or([0; 5], |handover| {
+        let (index, offset, lineage, restarts) = handover.parts();
+        [
+            bias(index.into()),
+            bias(offset),
+            epoch_field(lineage),
+            lineage.topic().pack().into(),
+            restarts.into(),
+        ]
+    });
+    [
+        snapshot.cluster_changes.into(),
+        snapshot.index as u64,
+        snapshot.partition_count as u64,
+        bias(snapshot.offset),
+        epoch_field(snapshot.lineage),
+        snapshot.lineage.topic().pack().into(),
+        index,
+        offset,
+        epoch,
+        topic,
+        restarts,
+    ]
+}
+
+fn handover_of(&[index, offset, epoch, topic, restarts]: &[u64; 5]) -> Option<Handover> {
+    let index = i32::try_from(unbias(index)).ok().filter(|index| *index >= 0)?;
+    Some(Handover::new(index, unbias(offset), lineage_of(epoch, topic), restarts as u8))
 }
 
 fn partition_fields(partition: &PartitionSnapshot) -> [u64; MAX_FIELDS] {
@@ -369,6 +392,7 @@ mod tests {
             (PARTITION, 12),
             (PARTITION, 15),
             (OFFSET, 6),
+            (OFFSET, 11),
         ] {
             let bytes =
                 [b"rain", &[21, 22, 23, 24, 25, 26, 27, 28][..], &partition[..fields], &[4, kind]]
