@@ -119,6 +119,15 @@ impl Client<'_> {
     }
 
     pub(crate) fn send(&mut self, topic: &str, record: &Record<'_>) -> Result<Ticket, SendError> {
+        self.send_at(topic, record, None)
+    }
+
+    pub(crate) fn send_at(
+        &mut self,
+        topic: &str,
+        record: &Record<'_>,
+        timestamp: Option<i64>,
+    ) -> Result<Ticket, SendError> {
         if !is_valid_name(topic.as_bytes()) {
             self.cx.raise(Scope::Send, Cause::InvalidTopicName);
             return Err(SendError::Topics);
@@ -128,7 +137,7 @@ impl Client<'_> {
         {
             return Err(SendError::Full);
         }
-        self.producer.append(&mut self.cx, topic, record)
+        self.producer.append(&mut self.cx, topic, record, timestamp)
     }
 
     pub(crate) fn outcome(&self, ticket: Ticket) -> Option<Outcome> {

@@ -74,6 +74,50 @@ impl<'d> Kafka<'d> {
         self.with(|client| client.send(topic, &record))
     }
 
+    /// Does the same as [`send`](Self::send), and gives the record a timestamp in milliseconds since 1970, such as the time of its
+    /// measurement. A store keeps it. A negative one counts as none, so the record gets the time at which it is sent.
+    ///
+    /// ```
+    /// use kafka_edge::{Kafka, Record};
+    ///
+    /// async fn report(kafka: Kafka<'_>, reading: &[u8], measured_at: i64) {
+    ///     kafka.send_at("readings", Record::new(reading), measured_at).await.unwrap();
+    /// }
+    /// ```
+    ///
+    /// Retention goes by timestamps, so a broker can delete a backdated record at once. A record whose timestamp the topic does not
+    /// accept, by default one more than an hour ahead, is refused with [`Reason::Invalid`](crate::Reason::Invalid).
+    ///
+    /// # Errors
+    /// The errors of [`send`](Self::send). The timestamp takes 8 bytes of the record's size limit.
+    pub async fn send_at(
+        &self,
+        topic: &str,
+        record: Record<'_>,
+        unix_ms: i64,
+    ) -> Result<Ticket, SendError> {
+        self.wait_for(Interest::Room, |client| {
+            match client.send_at(topic, &record, Some(unix_ms)) {
+                Err(SendError::Full) => None,
+                result => Some(result),
+            }
+        })
+        .await
+    }
+
+    /// Does the same as [`send_at`](Self::send_at) without waiting.
+    ///
+    /// # Errors
+    /// The errors of [`try_send`](Self::try_send).
+    pub fn try_send_at(
+        &self,
+        topic: &str,
+        record: Record<'_>,
+        unix_ms: i64,
+    ) -> Result<Ticket, SendError> {
+        self.with(|client| client.send_at(topic, &record, Some(unix_ms)))
+    }
+
     /// Waits until the cluster has stored a record, or refuses it for ever.
     ///
     /// It never calls a refused record delivered. It calls one refused whose [`outcome`](Self::outcome) is unknown.
@@ -219,7 +263,7 @@ impl<'d> Kafka<'d> {
 
     /// Tells the client the time, in milliseconds since 1970.
     ///
-    /// Until then, records have no timestamp, unless their topic is configured with
+    /// Until then, records have no timestamp, unless they have [their own](Self::send_at), or their topic is configured with
     /// `message.timestamp.type=LogAppendTime`. For other topics, call this as soon as the device knows the time.
     ///
     /// Programs without an executor use [`Steps::set_time`](crate::Steps::set_time) instead.

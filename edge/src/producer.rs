@@ -25,6 +25,7 @@ pub(crate) mod sender;
 pub(crate) mod spool;
 #[cfg(test)]
 mod tests;
+mod timestamp;
 pub(crate) mod topic;
 
 use crate::base::ids::{BacklogId, TopicId};

@@ -137,6 +137,23 @@ impl Client {
         })
     }
 
+    /// Does the same as [`send`](Self::send), and gives the record a timestamp in milliseconds since 1970, as
+    /// [`Kafka::send_at`](crate::Kafka::send_at) does. A negative one counts as none.
+    ///
+    /// # Errors
+    /// The errors of [`send`](Self::send).
+    pub fn send_at(
+        &self,
+        topic: &str,
+        record: Record<'_>,
+        unix_ms: i64,
+    ) -> Result<Ticket, SendError> {
+        self.0.wait(Interest::Room, |client| match client.send_at(topic, &record, Some(unix_ms)) {
+            Err(SendError::Full) => None,
+            result => Some(result),
+        })
+    }
+
     /// Reads a topic from `start` on, or, with a store, from where it stopped.
     ///
     /// ```no_run

@@ -3,7 +3,7 @@
 use crate::base::bytes::copy;
 use crate::base::ids::ValueKey;
 use crate::persist::varint::{self, MAX_COUNT};
-use crate::producer::record::Target;
+use crate::producer::record::{Target, split_timestamp};
 use crate::producer::spool::StoredRecord;
 
 /// The room that an entry usually has to have before its record.
@@ -12,6 +12,7 @@ pub(super) const HEADER_LEN: usize = 9;
 // The flags in the first byte. In format 1, that is a key below 128.
 const FORMAT_2: u8 = 0x80;
 const HAS_PARTITION: u8 = 1;
+const HAS_TIMESTAMP: u8 = 2;
 
 /// Writes the entry of a record, and returns its size. That is more than `out` has if it does not fit.
 pub(crate) fn encode(record: &StoredRecord<'_>, out: &mut [u8]) -> usize {
@@ -20,13 +21,14 @@ pub(crate) fn encode(record: &StoredRecord<'_>, out: &mut [u8]) -> usize {
     if let Some(Target::Index(index)) = record.target {
         (flags, len) = (flags | HAS_PARTITION, varint::put(&[index as u64], out, len));
     }
-    copy(&[flags], out);
+    copy(&[if record.has_timestamp { flags | HAS_TIMESTAMP } else { flags }], out);
     len + copy(record.bytes, out.get_mut(len..).unwrap_or_default())
 }
 
 /// Returns the record of an entry in either format, or `None` if it is malformed.
 pub(crate) fn decode(entry: &[u8]) -> Option<StoredRecord<'_>> {
     let (&flags, mut bytes) = entry.split_first()?;
+    let has_timestamp = flags & (FORMAT_2 | HAS_TIMESTAMP) == FORMAT_2 | HAS_TIMESTAMP;
     let (owner, number, target) = if flags & FORMAT_2 == 0 {
         let number;
         (number, bytes) = bytes.split_first_chunk()?;
@@ -35,12 +37,17 @@ pub(crate) fn decode(entry: &[u8]) -> Option<StoredRecord<'_>> {
         let (owner, number) = (varint::take(&mut bytes)?, varint::take(&mut bytes)?);
         let partition =
             if flags & HAS_PARTITION == 0 { None } else { Some(varint::take(&mut bytes)? as i32) };
-        (owner as u16, number, Some(Target::of(partition, key_of(bytes))))
+        let (timestamp, packed) = split_timestamp(bytes, has_timestamp);
+        if has_timestamp && timestamp? < 0 {
+            return None;
+        }
+        (owner as u16, number, Some(Target::of(partition, key_of(packed))))
     };
     (number < MAX_COUNT).then_some(StoredRecord {
         owner: ValueKey::new(owner)?,
         number,
         target,
+        has_timestamp,
         bytes,
     })
 }
@@ -60,8 +67,16 @@ mod tests {
         let (bytes, owner) = (b"\x0cgarden\x023\x00", ValueKey::new(2).unwrap());
         let keyed = (Target::of(None, Some(b"garden")), &b"\x80\x02\xac\x02"[..]);
         for (target, header) in [keyed, (Target::Index(7), b"\x81\x02\xac\x02\x07")] {
-            let (record, mut out) =
-                (StoredRecord { owner, number: 300, target: Some(target), bytes }, [0xa5; 20]);
+            let (record, mut out) = (
+                StoredRecord {
+                    owner,
+                    number: 300,
+                    target: Some(target),
+                    has_timestamp: false,
+                    bytes,
+                },
+                [0xa5; 20],
+            );
             let len = encode(&record, &mut out);
             assert_eq!(
                 (&out[..len], encode(&record, &mut [])),
@@ -74,5 +89,19 @@ mod tests {
             );
             assert!((0..header.len()).all(|len| decode(&out[..len]).is_none()));
         }
+    }
+
+    #[test]
+    fn a_timestamp_comes_before_the_key() {
+        let entry = b"\x82\x02\xac\x02\xe8\x03\0\0\0\0\0\0\x0cgarden\x023\x00";
+        let (record, mut out) = (decode(entry).unwrap(), [0xa5; 30]);
+        assert_eq!(record.target, Some(Target::of(None, Some(b"garden"))));
+        assert_eq!(
+            split_timestamp(record.bytes, record.has_timestamp),
+            (Some(1_000), &entry[12..])
+        );
+        let len = encode(&record, &mut out);
+        assert_eq!(out[..len], *entry);
+        assert!((0..12).all(|len| decode(&entry[..len]).is_none()));
     }
 }

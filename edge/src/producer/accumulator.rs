@@ -1,11 +1,14 @@
 //! Accepts records, and queues them by partition.
 
+use crate::base::bytes::copy;
 use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::entry::{Entry, Position, State};
 use crate::producer::partitioner::Choice;
-use crate::producer::record::{PartitionId, Place, Record, SendError, Target, Ticket};
+use crate::producer::record::{
+    PartitionId, Place, Record, SendError, TIMESTAMP_LEN, Target, Ticket,
+};
 use crate::producer::topic::{Freshness, ProducedTopic};
 use crate::producer::{Mode, Producer};
 use crate::status::cause::{Cause, StoreFault};
@@ -13,14 +16,15 @@ use crate::status::problems::Scope;
 use kafka_codec::record;
 
 impl Producer<'_> {
-    /// Accepts a record. If there is no room, batches stop lingering.
+    /// Accepts a record, which may have its own `timestamp`. If there is no room, batches stop lingering.
     pub(crate) fn append(
         &mut self,
         cx: &mut Context<'_>,
         topic: &str,
         record: &Record<'_>,
+        timestamp: Option<i64>,
     ) -> Result<Ticket, SendError> {
-        let result = self.try_append(cx, topic, record);
+        let result = self.try_append(cx, topic, record, timestamp);
         if matches!(result, Err(SendError::Full)) {
             self.flush(cx);
         }
@@ -32,24 +36,35 @@ impl Producer<'_> {
         cx: &mut Context<'_>,
         topic: &str,
         record: &Record<'_>,
+        timestamp: Option<i64>,
     ) -> Result<Ticket, SendError> {
         let (target, Record { key, value, headers, .. }) =
             (Target::of(record.partition, record.key), *record);
         let record = record::Record { key, value, headers: headers.into(), ..Default::default() };
-        let len = record.packed_len();
-        self.admit(cx, topic, len)?;
+        let timestamp = timestamp.filter(|time| *time >= 0);
+        let prefix = if timestamp.is_some() { TIMESTAMP_LEN } else { 0 };
+        let len = prefix + record.packed_len();
+        self.admit(cx, topic, len, prefix)?;
         let topic = self.add_topic(cx, topic)?;
         self.check_share(cx, topic, target)?;
         if self.mode != Mode::Volatile && self.buffer.is_above(4, Entry::SIZE + len) {
             return Err(SendError::Full);
         }
-        let entry = Entry::new(State::Unpartitioned { topic, target }, len);
+        let entry = Entry {
+            has_timestamp: timestamp.is_some(),
+            ..Entry::new(State::Unpartitioned { topic, target }, len)
+        };
         let position = self
             .allocate(entry)
             .or_else(|| self.evict_rejected(cx, topic, len).and_then(|()| self.allocate(entry)));
         let position = position.ok_or(SendError::Full)?;
         // The room has exactly the size that the record needs.
-        let _ = record.pack(self.buffer.room(position));
+        let room = self.buffer.room(position);
+        if let Some(timestamp) = timestamp {
+            // The delta to a record without a timestamp, which is -1, has to fit into an `i64`.
+            copy(&timestamp.min(i64::MAX - 1).to_le_bytes(), room);
+        }
+        let _ = record.pack(room.get_mut(prefix..).unwrap_or_default());
         if matches!(target, Target::Hash(_)) {
             self.question_metadata(cx, topic);
         }
@@ -100,8 +115,14 @@ impl Producer<'_> {
         }
     }
 
-    /// Checks that a record of `len` bytes can be buffered, stored and sent.
-    fn admit(&self, cx: &mut Context<'_>, topic: &str, len: usize) -> Result<(), SendError> {
+    /// Checks that a record of `len` bytes, of which its timestamp takes `prefix`, can be buffered, stored and sent.
+    fn admit(
+        &self,
+        cx: &mut Context<'_>,
+        topic: &str,
+        len: usize,
+        prefix: usize,
+    ) -> Result<(), SendError> {
         // With a store, new records use half of the buffer, and none is larger than a quarter. So a loaded record finds
         // room even between gaps. Without that, the store would stay full.
         let longest = match self.mode {
@@ -115,7 +136,7 @@ impl Producer<'_> {
             return Err(SendError::Topics);
         }
         if len > limit {
-            return Err(SendError::TooLarge { limit });
+            return Err(SendError::TooLarge { limit: limit.saturating_sub(prefix) });
         }
         Ok(())
     }

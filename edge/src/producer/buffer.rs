@@ -3,6 +3,7 @@
 use crate::base::bytes::shift;
 use crate::base::managed::ManagedSlice;
 use crate::producer::entry::{Entry, Position, State};
+use crate::producer::record::split_timestamp;
 use core::ops::Range;
 
 /// A ring of entries, each followed by its record without a break. They can be removed in any order.
@@ -104,11 +105,17 @@ impl<'d> RecordBuffer<'d> {
         }
     }
 
-    /// Returns an entry and its record.
+    /// Returns an entry and its record, which begins with its timestamp if it has one.
     pub(super) fn record(&self, position: Position) -> Option<(Entry, &[u8])> {
         let entry = self.get(position)?;
         let start = position.offset() as usize + Entry::SIZE;
         Some((entry, self.bytes.get(start..start + entry.len as usize)?))
+    }
+
+    /// Returns the timestamp that the program has given to a record.
+    pub(super) fn timestamp(&self, position: Position) -> Option<i64> {
+        let (entry, bytes) = self.record(position)?;
+        split_timestamp(bytes, entry.has_timestamp).0
     }
 
     pub(super) fn record_mut(&mut self, position: Position) -> Option<&mut [u8]> {

@@ -5,7 +5,7 @@ use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::checkpoint::{Check, Doubt, Saved};
 use crate::producer::compression::Compression;
-use crate::producer::partition::{PRODUCER_MEMORY, Partition, Pipeline};
+use crate::producer::partition::{Partition, Pipeline};
 use crate::producer::record::{PartitionId, Place, Ticket};
 use crate::status::cause::Cause;
 use crate::status::report::{Fate, Outcome, Reason};
@@ -22,6 +22,7 @@ impl Producer<'_> {
         result: Result<i64, ErrorCode>,
     ) {
         let is_durable = self.is_durable();
+        let reason = result.err().and_then(|error| self.permanent_reason(id, &records, error));
         let Some(partition) = self.partitions.get_mut(id) else { return };
         partition.in_flight -= 1;
         cx.wake(Interest::Store);
@@ -48,7 +49,11 @@ impl Producer<'_> {
                 let tried = partition.queue.tried();
                 partition.checkpoint.log_offset = base_offset.saturating_add_unsigned(count);
                 partition.checkpoint.doubt = Doubt::None;
-                partition.remembered_until = cx.now() + PRODUCER_MEMORY;
+                partition.remembered_until = partition.memory_end(cx.now());
+                if partition.batch_size == 0 && !partition.queue.is_retry() {
+                    // The search for an invalid record has found none. A timestamp can become valid.
+                    partition.batch_size = self.settings.batch_size;
+                }
                 partition.failures = 0;
                 if partition.pipeline == Pipeline::InDoubt {
                     partition.pipeline = Pipeline::Open;
@@ -69,10 +74,8 @@ impl Producer<'_> {
                 partition.pipeline = Pipeline::InDoubt;
             }
             // Neither does it have this one. That matters only once the earlier ones are settled.
-            Err(error)
-                if partition.pipeline == Pipeline::InDoubt && permanent_reason(error).is_some() => {
-            }
-            Err(error) => self.handle_batch_error(cx, id, end, error),
+            Err(_) if partition.pipeline == Pipeline::InDoubt && reason.is_some() => {}
+            Err(error) => self.handle_batch_error(cx, id, end, error, reason),
         }
         self.resume_if_drained(cx, id);
     }
@@ -108,6 +111,7 @@ impl Producer<'_> {
         id: PartitionId,
         end: u64,
         error: ErrorCode,
+        permanent_reason: Option<Reason>,
     ) {
         let is_durable = self.is_durable();
         let Some(partition) = self.partitions.get_mut(id) else { return };
@@ -117,7 +121,10 @@ impl Producer<'_> {
             partition.batch_size = self.settings.batch_size;
         }
 
-        if let Some(reason) = permanent_reason(error) {
+        if let Some(reason) = permanent_reason {
+            // Brokers check timestamps before they look for duplicates, and an earlier attempt may have passed.
+            let may_be_copy = error == ErrorCode::InvalidTimestamp && partition.may_be_written;
+            let tried = partition.queue.tried();
             // The partition works, so a run of bad records does not make it look stuck.
             partition.failures = 1;
 
@@ -137,6 +144,10 @@ impl Producer<'_> {
                     partition.batch_size =
                         if reason == Reason::TooLarge { (size / 2).max(1) } else { 0 };
                 }
+            }
+            if may_be_copy {
+                self.risk_duplicates(cx, tried.into());
+                self.bump_epoch(cx, id);
             }
             return;
         }
@@ -160,6 +171,24 @@ impl Producer<'_> {
             ErrorCode::TopicAuthorizationFailed => cx.wake(Interest::Room),
             ErrorCode::InvalidTimestamp => cx.clock.forget_unix_time(),
             _ => cx.topics.invalidate(partition.topic),
+        }
+    }
+
+    /// Returns the reason if an error means that one of the `records` of a batch is not accepted as it is.
+    fn permanent_reason(
+        &self,
+        id: PartitionId,
+        records: &Range<u64>,
+        error: ErrorCode,
+    ) -> Option<Reason> {
+        match error {
+            ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge => Some(Reason::TooLarge),
+            ErrorCode::InvalidRecord | ErrorCode::InvalidTopicException => Some(Reason::Invalid),
+            // Only a batch without such a record shows that the clock is wrong.
+            ErrorCode::InvalidTimestamp if self.has_own_timestamp(id, records) => {
+                Some(Reason::Invalid)
+            }
+            _ => None,
         }
     }
 
@@ -296,13 +325,4 @@ fn may_follow_append(error: ErrorCode) -> bool {
             | RequestTimedOut
             | UnknownServerError
     )
-}
-
-/// Returns the reason if an error means that a record of the batch will never be accepted.
-fn permanent_reason(error: ErrorCode) -> Option<Reason> {
-    match error {
-        ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge => Some(Reason::TooLarge),
-        ErrorCode::InvalidRecord | ErrorCode::InvalidTopicException => Some(Reason::Invalid),
-        _ => None,
-    }
 }

@@ -9,7 +9,7 @@ use core::num::NonZeroU32;
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Entry {
     pub(super) state: State,
-    /// The size of the record.
+    /// The size of the record, with its timestamp.
     pub(super) len: u32,
     /// `true` if the record was the last of its batch. A broker recognizes a retry only if it has the same records.
     pub(super) ends_batch: bool,
@@ -17,6 +17,8 @@ pub(super) struct Entry {
     pub(super) has_topic_ticket: bool,
     /// `true` if the record is followed by its number in the store.
     pub(super) is_numbered: bool,
+    /// `true` if the record begins with its own timestamp.
+    pub(super) has_timestamp: bool,
 }
 
 /// The stages of a record, in their order. It can skip the first.
@@ -46,6 +48,7 @@ const REMOVED: u8 = 3;
 const ENDS_BATCH: u8 = 0b100;
 const TOPIC_TICKET: u8 = 0b1000;
 const NUMBERED: u8 = 0b1_0000;
+const TIMESTAMP: u8 = 0b10_0000;
 
 impl Entry {
     /// The size of a packed entry. Unpacked, it takes 20 bytes, as much as a typical reading.
@@ -61,6 +64,7 @@ impl Entry {
             ends_batch: false,
             has_topic_ticket: false,
             is_numbered: false,
+            has_timestamp: false,
         }
     }
 
@@ -101,7 +105,8 @@ impl Entry {
         let flags = state
             | flag(self.ends_batch, ENDS_BATCH)
             | flag(self.has_topic_ticket, TOPIC_TICKET)
-            | flag(self.is_numbered, NUMBERED);
+            | flag(self.is_numbered, NUMBERED)
+            | flag(self.has_timestamp, TIMESTAMP);
         let ([a, b, c, d], [e, f, g, _]) = (value.to_le_bytes(), self.len.to_le_bytes());
         let [h, i] = slot.to_le_bytes();
         [a, b, c, d, e, f, g, flags, h, i]
@@ -123,6 +128,7 @@ impl Entry {
             ends_batch: flags & ENDS_BATCH != 0,
             has_topic_ticket: flags & TOPIC_TICKET != 0,
             is_numbered: flags & NUMBERED != 0,
+            has_timestamp: flags & TIMESTAMP != 0,
         }
     }
 }
@@ -167,6 +173,7 @@ mod tests {
                     ends_batch,
                     has_topic_ticket: !ends_batch,
                     is_numbered: ends_batch,
+                    has_timestamp: !ends_batch,
                 };
                 assert_eq!(Entry::unpack(&entry.pack()), entry);
             }

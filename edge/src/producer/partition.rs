@@ -8,7 +8,7 @@ use crate::producer::queue::Queue;
 use crate::producer::record::Target;
 use crate::status::problems::Scope;
 
-/// The time for which a broker surely remembers a producer whose records have timestamps.
+/// The time for which a broker surely remembers a producer, from the newest timestamp in its last batch.
 pub(super) const PRODUCER_MEMORY: Time = 60 * 60_000;
 
 /// A partition that has, or had, records to send.
@@ -59,6 +59,8 @@ pub(crate) struct Partition {
     pub(super) may_be_written: bool,
     /// The time until which the leader surely recognizes a retry of that batch.
     pub(super) recognized_until: Time,
+    /// The age in minutes at which the most backdated batch was sent, since the log last surely had none of the waiting records.
+    pub(super) batch_age: u8,
 
     pub(super) checkpoint: Checkpoint,
 }
@@ -104,6 +106,7 @@ impl Partition {
             remembered_until: 0,
             may_be_written: false,
             recognized_until: 0,
+            batch_age: 0,
             checkpoint: Checkpoint::default(),
         }
     }

@@ -2,6 +2,7 @@
 
 use crate::producer::buffer::RecordBuffer;
 use crate::producer::entry::{Entry, Position, State};
+use crate::producer::record::split_timestamp;
 
 /// A linked list through the record buffer, oldest record first, with a cursor at the next one to send.
 #[derive(Clone, Copy, Default)]
@@ -67,11 +68,14 @@ impl Queue {
         self.sent < self.tried
     }
 
+    /// Returns the records, oldest first.
+    pub(super) fn positions(&self, buffer: &RecordBuffer<'_>) -> impl Iterator<Item = Position> {
+        core::iter::successors(self.first, |position| buffer.get(*position)?.next())
+    }
+
     /// Returns the number of records whose number in the store is below `end`.
     pub(super) fn count_before(&self, buffer: &RecordBuffer<'_>, end: u64) -> u32 {
-        let positions =
-            core::iter::successors(self.first, |position| buffer.get(*position)?.next());
-        positions
+        self.positions(buffer)
             .take_while(|position| buffer.number(*position).is_some_and(|number| number < end))
             .count() as u32
     }
@@ -112,17 +116,18 @@ impl Queue {
         Some(entry)
     }
 
-    /// Offers the unsent records to `append` until it declines one, and counts the others as sent. A retry ends where the
+    /// Offers the unsent records and their timestamps to `append` until it declines one, and counts the others as sent. A retry ends where the
     /// first attempt did.
     pub(super) fn take_batch(
         &mut self,
         buffer: &mut RecordBuffer<'_>,
-        mut append: impl FnMut(&[u8]) -> bool,
+        mut append: impl FnMut(Option<i64>, &[u8]) -> bool,
     ) {
         let mut last = None;
         while let Some(position) = self.unsent
             && let Some((entry, record)) = buffer.record(position)
-            && append(record)
+            && let (timestamp, record) = split_timestamp(record, entry.has_timestamp)
+            && append(timestamp, record)
         {
             last = Some(position);
             self.unsent = entry.next();

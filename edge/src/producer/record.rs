@@ -9,10 +9,13 @@ use murmur2::murmur2;
 /// The seed that Kafka's Java client uses for the hashes of keys.
 const SEED: u32 = 0x9747_b28c;
 
+/// The size of a record's own timestamp. In memory and in a store, it comes before the key, as a little-endian `i64`.
+pub(crate) const TIMESTAMP_LEN: usize = size_of::<i64>();
+
 /// A record to send.
 ///
-/// The client sets its timestamp when it sends the record, since brokers delete records by their age. If you need the
-/// time of a measurement, write it into the value.
+/// The client sets its timestamp when it sends the record, since brokers delete records by their age. To give it the time of a
+/// measurement, use [`Kafka::send_at`](crate::Kafka::send_at).
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Record<'a> {
     /// The key. Records with the same key go to the same partition, in order. It is the partition that Java's producer
@@ -89,6 +92,16 @@ impl fmt::Display for SendError {
 }
 
 impl core::error::Error for SendError {}
+
+/// Returns the own timestamp of a record, if it has one, and its packed key, value and headers.
+pub(crate) fn split_timestamp(bytes: &[u8], has_timestamp: bool) -> (Option<i64>, &[u8]) {
+    match bytes.split_first_chunk() {
+        Some((timestamp, packed)) if has_timestamp => {
+            (Some(i64::from_le_bytes(*timestamp)), packed)
+        }
+        _ => (None, bytes),
+    }
+}
 
 /// The partition that a record asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -10,8 +10,9 @@ use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::checkpoint::{Check, Checkpoint, Doubt, Saved};
 use crate::producer::identity::ProducerEpoch;
-use crate::producer::partition::{PRODUCER_MEMORY, Partition, Pipeline};
+use crate::producer::partition::{Partition, Pipeline};
 use crate::producer::record::PartitionId;
+use crate::producer::timestamp::Stamper;
 use crate::schedule::Schedule;
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
@@ -21,7 +22,7 @@ use kafka_codec::api::produce::{
     self, PartitionProduceData, PartitionProduceResponse, ProduceResponse, TopicProduceData,
 };
 use kafka_codec::pinned::{self, Nullable, StrBytes};
-use kafka_codec::record::{BATCH_HEADER_LEN, BatchBuilder, BatchOptions};
+use kafka_codec::record::{BatchBuilder, BatchOptions};
 use kafka_codec::{ErrorCode, EventKind, compose};
 
 const ACKS_ALL: i16 = -1;
@@ -203,10 +204,6 @@ impl Producer<'_> {
         }
         partition.in_flight += 1;
         partition.has_had_turn = true;
-        if !partition.may_be_written {
-            partition.recognized_until =
-                cx.clock.unix_time().map_or(0, |_| cx.now() + PRODUCER_MEMORY);
-        }
         let earlier_doubt = core::mem::replace(&mut partition.checkpoint.doubt, Doubt::Sent);
         partition.linger_until = None;
         cx.wake(Interest::Status);
@@ -281,18 +278,16 @@ impl Producer<'_> {
         let mut allowed = 0..if is_durable { partition.checkpoint.reserved } else { u32::MAX };
         let compression = self.settings.compression;
         let limit = compression.limit(room.len()).min(partition.batch_size as usize);
-        let timestamp = cx.clock.unix_time().unwrap_or(-1);
+        let mut stamper = Stamper::new(cx.clock.unix_time(), limit);
         let options = BatchOptions {
             base_sequence: partition.next_sequence(),
             ..BatchOptions::idempotent(partition.producer.id, partition.producer.epoch)
         };
         let mut batch = BatchBuilder::new(&mut *room, options).ok()?;
-        partition.queue.take_batch(&mut self.buffer, |record| {
-            let is_first = batch.len() <= BATCH_HEADER_LEN;
-            allowed.next().is_some()
-                && (is_first || batch.len() + record.len() <= limit)
-                && batch.append_packed(timestamp, record).is_ok()
+        partition.queue.take_batch(&mut self.buffer, |timestamp, record| {
+            allowed.next().is_some() && stamper.append(&mut batch, timestamp, record)
         });
+        partition.note_batch(cx, stamper.age());
         let len = batch.finish();
         Some(compression.apply(room, len))
     }
@@ -314,7 +309,10 @@ impl Producer<'_> {
                 _ => {}
             },
             Response::Complete(error) => {
-                if request.log_append_time > 0 {
+                // For a retry, a broker returns the batch's own timestamp, which may be any time.
+                if request.log_append_time > 0
+                    && !self.has_own_timestamp(request.partition, &request.records)
+                {
                     cx.clock.observe_unix_time(request.log_append_time);
                 }
                 if error == ErrorCode::TopicAuthorizationFailed

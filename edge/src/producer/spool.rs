@@ -81,6 +81,8 @@ pub(crate) struct StoredRecord<'r> {
     pub(crate) number: u64,
     /// `None` in format 1.
     pub(crate) target: Option<Target>,
+    /// `true` if `bytes` begin with the record's own timestamp.
+    pub(crate) has_timestamp: bool,
     pub(crate) bytes: &'r [u8],
 }
 

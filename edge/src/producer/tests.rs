@@ -46,7 +46,7 @@ fn connections_are_woken_for_the_first_record_of_a_batch_and_for_the_last() {
         let wakes = [(); 6].map(|()| {
             assert!(cx.wakers.register(Interest::Network, &woken.clone().into()));
             // Each takes 20 bytes.
-            producer.append(&mut cx, "readings", &Record::new(&[0; 17])).unwrap();
+            producer.append(&mut cx, "readings", &Record::new(&[0; 17]), None).unwrap();
             woken.take()
         });
         assert_eq!(wakes, [true, false, false, false, true, false]);

@@ -31,6 +31,7 @@ impl Producer<'_> {
             owner: backlog.key?,
             number: self.spool.pushed_end,
             target: Some(target),
+            has_timestamp: self.buffer.timestamp(self.spool.unpushed?).is_some(),
             bytes,
         })
     }

@@ -297,6 +297,7 @@ impl Producer<'_> {
         }
         let entry = Entry {
             is_numbered: true,
+            has_timestamp: record.has_timestamp,
             ..Entry::new(State::Queued { partition: id, next: None }, record.bytes.len())
         };
         let position = self.allocate(entry);

@@ -1,0 +1,99 @@
+//! Records with their own timestamp, and what that means for batches and for the broker's memory of the producer.
+
+use crate::base::time::Time;
+use crate::context::Context;
+use crate::producer::Producer;
+use crate::producer::partition::{PRODUCER_MEMORY, Partition};
+use crate::producer::record::PartitionId;
+use core::ops::Range;
+use kafka_codec::record::{BATCH_HEADER_LEN, BatchBuilder};
+
+/// The most that a record's length, attributes, timestamp delta and offset delta take in a batch.
+const MAX_RECORD_OVERHEAD: usize = 4 + 1 + 10 + 5;
+
+const MINUTE: Time = 60_000;
+
+/// Appends records to a batch, each with its own timestamp or the current time.
+///
+/// A retry must have the same records, so the end of the batch does not depend on the clock.
+pub(super) struct Stamper {
+    now: Option<i64>,
+    limit: usize,
+    /// The newest of the records' own timestamps.
+    newest: Option<i64>,
+    uses_clock: bool,
+    /// The size of the batch. Once it has both kinds of records, the largest size that it can have at any time.
+    size: usize,
+}
+
+impl Stamper {
+    /// Prepares for a batch that is full at `limit` bytes.
+    pub(super) fn new(now: Option<i64>, limit: usize) -> Self {
+        Self { now, limit, newest: None, uses_clock: false, size: BATCH_HEADER_LEN }
+    }
+
+    /// Appends a packed record. Returns `false` if the batch is full.
+    pub(super) fn append(
+        &mut self,
+        batch: &mut BatchBuilder<'_>,
+        timestamp: Option<i64>,
+        record: &[u8],
+    ) -> bool {
+        let (newest, uses_clock) =
+            (self.newest.max(timestamp), self.uses_clock || timestamp.is_none());
+        let overhead = if newest.is_some() { MAX_RECORD_OVERHEAD } else { 0 };
+        let size = self.size + record.len() + overhead;
+        let is_appended = (batch.is_empty() || size <= self.limit)
+            && batch.append_packed(timestamp.or(self.now).unwrap_or(-1), record).is_ok();
+        if is_appended {
+            (self.newest, self.uses_clock) = (newest, uses_clock);
+            self.size = if newest.is_some() && uses_clock { size } else { batch.len() };
+        }
+        is_appended
+    }
+
+    /// Returns the age of the batch's newest timestamp in minutes, rounded up. Without a clock, own timestamps can have any age.
+    pub(super) fn age(&self) -> u8 {
+        match (self.newest, self.now) {
+            (Some(_), None) => u8::MAX,
+            (Some(newest), Some(now)) if !self.uses_clock => {
+                let age = now.saturating_sub(newest).clamp(0, PRODUCER_MEMORY as i64) as u32;
+                age.div_ceil(MINUTE as u32) as u8
+            }
+            _ => 0,
+        }
+    }
+}
+
+impl Partition {
+    /// Notes a batch that is about to be sent, whose newest timestamp is `age` minutes old.
+    ///
+    /// A broker forgets a producer by the timestamp of its last batch, and any unacknowledged one can become that.
+    pub(super) fn note_batch(&mut self, cx: &Context<'_>, age: u8) {
+        self.batch_age = if self.is_unwritten() { age } else { self.batch_age.max(age) };
+        let until = self.memory_end(cx.now());
+        self.remembered_until = self.remembered_until.min(until);
+        self.recognized_until = match self.may_be_written {
+            true => self.recognized_until.min(until),
+            false => cx.clock.unix_time().map_or(0, |_| until),
+        };
+    }
+
+    /// Returns the time until which a broker that takes one of the unacknowledged batches `now` surely remembers the producer.
+    pub(super) fn memory_end(&self, now: Time) -> Time {
+        now + PRODUCER_MEMORY.saturating_sub(Time::from(self.batch_age) * MINUTE)
+    }
+}
+
+impl Producer<'_> {
+    /// Returns `true` if one of these queued `records` of a partition has its own timestamp.
+    pub(super) fn has_own_timestamp(&self, id: PartitionId, records: &Range<u64>) -> bool {
+        self.partitions.get(id).is_some_and(|partition| {
+            (partition.completed..records.end).zip(partition.queue.positions(&self.buffer)).any(
+                |(number, position)| {
+                    number >= records.start && self.buffer.timestamp(position).is_some()
+                },
+            )
+        })
+    }
+}
