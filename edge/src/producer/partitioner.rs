@@ -141,11 +141,9 @@ impl Producer<'_> {
             topic.add_unpartitioned(old.len);
             // A pass that is under way has left some of them behind.
             topic.lookahead = 0;
-            let entry = Entry::new(
-                State::Unpartitioned { topic: partition.topic, target },
-                old.len as usize,
-            );
-            self.buffer.set(position, Entry { has_topic_ticket: true, ..entry });
+            let state = State::Unpartitioned { topic: partition.topic, target };
+            self.buffer
+                .set(position, Entry { state, has_topic_ticket: true, ends_batch: false, ..old });
             next = old.next();
         }
         Some(())

@@ -47,6 +47,23 @@ fn timestamps_and_keys_survive_a_restart() {
     assert_recent(&cluster, records[1].timestamp);
 }
 
+#[test]
+fn a_record_keeps_its_timestamp_if_its_partition_yields_its_slot() {
+    let cluster = cluster(1, 1);
+    let mut rig = Rig::start(&cluster, Ram, OPTIONS);
+    for index in 1..=8 {
+        let record = Record { partition: Some(index), ..Record::new(b"20.5") };
+        rig.kafka.try_send_at("readings", record, index.into()).unwrap();
+    }
+    let alarm = rig.send("alarms", "fire");
+    rig.until(|rig| rig.kafka.try_fate(alarm).is_some());
+    cluster.add_partitions("readings", 9);
+    rig.flush();
+    assert!(
+        (1..=8).all(|index| cluster.records("readings", index, 0)[0].timestamp == i64::from(index))
+    );
+}
+
 fn send_largest(store: impl Store) {
     let cluster = cluster(1, 1);
     let mut rig = Rig::start(&cluster, store, OPTIONS);
