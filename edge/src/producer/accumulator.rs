@@ -47,7 +47,7 @@ impl Producer<'_> {
         self.admit(cx, topic, len, prefix)?;
         let topic = self.add_topic(cx, topic)?;
         self.check_share(cx, topic, target)?;
-        if self.mode != Mode::Volatile && self.buffer.is_above(4, Entry::SIZE + len) {
+        if self.mode != Mode::Volatile && !self.has_intake_room(topic, Entry::SIZE + len) {
             return Err(SendError::Full);
         }
         let entry = Entry {
@@ -109,9 +109,13 @@ impl Producer<'_> {
             topic.outstanding += 1;
             topic.add_unpartitioned(entry.len);
             cx.wake(Interest::Network);
-        } else if self.spool.unpushed.is_none() {
-            self.spool.unpushed = Some(position);
-            cx.wake(Interest::Store);
+        } else {
+            topic.unpushed += 1;
+            // A topic's first record can end the wait of those before it for the store's reserve.
+            if topic.unpushed == 1 {
+                cx.wake(Interest::Store);
+            }
+            self.spool.unpushed.get_or_insert(position);
         }
     }
 

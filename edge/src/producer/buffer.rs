@@ -70,6 +70,15 @@ impl<'d> RecordBuffer<'d> {
         self.used as usize + size > self.bytes.len() / 8 * eighths
     }
 
+    /// Returns the size of all entries.
+    pub(super) fn used(&self) -> usize {
+        self.used as usize
+    }
+
+    pub(super) fn capacity(&self) -> usize {
+        self.bytes.len()
+    }
+
     /// Appends an entry. Returns `None` if there is no room for it and its record.
     pub(super) fn append(&mut self, entry: Entry) -> Option<Position> {
         let size = entry.size();

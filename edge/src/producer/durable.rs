@@ -9,6 +9,7 @@
 
 pub(crate) mod census;
 mod discard;
+mod express;
 mod headroom;
 mod inheritance;
 pub(crate) mod intake;

@@ -10,6 +10,8 @@ pub(crate) struct ProducedTopic {
     /// The number of those that still have none. Later records wait too, to keep their order.
     pub(super) unpartitioned: u32,
     pub(super) unpartitioned_size: u32,
+    /// The number of records in memory that the store does not have yet.
+    pub(super) unpushed: u32,
     /// The number of further records that a pass through the buffer may skip, since their partitions have no slot.
     pub(super) lookahead: u8,
     /// The size of the records that have come since the number of partitions was last current.

@@ -1,5 +1,6 @@
 //! Records that wait: their timestamps, their turn beside a backlog, and a store that is full.
 
+mod alarms;
 #[allow(dead_code, reason = "other tests use the rest")]
 #[path = "../flash/chip.rs"]
 mod chip;
@@ -22,7 +23,7 @@ const OPTIONS: Options<'_> = Options::new("localhost:9092");
 fn cluster(brokers: u16, partitions: i32) -> Cluster {
     let cluster = Cluster::new(Settings { brokers, creates_topics: false, ..Settings::default() });
     cluster.create_topic("readings", partitions);
-    cluster.create_topic("alarms", 1);
+    cluster.create_topic("alarms", 2);
     cluster
 }
 

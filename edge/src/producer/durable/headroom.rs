@@ -1,4 +1,4 @@
-//! Keeps the reserve of a store for topics with few waiting records.
+//! Keeps the reserve of a store, and some memory on the way to it, for topics with few waiting records.
 //!
 //! Any topic can turn out to be missing or forbidden after an outage. If its records had filled the store, no other topic could
 //! send, since a store frees the room between waiting records only if that is large.
@@ -6,6 +6,7 @@
 use crate::base::ids::TopicId;
 use crate::context::Context;
 use crate::producer::Producer;
+use crate::producer::partition::Partition;
 use crate::producer::record::Target;
 use crate::producer::rejection::{PATIENCE, is_missing};
 
@@ -41,7 +42,46 @@ impl Producer<'_> {
 
     /// Returns `true` if the next record to push has to stay out of the reserve.
     pub(crate) fn is_held_back(&self, cx: &Context<'_>) -> bool {
-        self.unpushed().is_some_and(|(topic, target, _)| self.has_used_reserve(cx, topic, target))
+        self.unpushed().is_some_and(|(topic, target, _)| {
+            self.has_used_reserve(cx, topic, target) && !self.clears_way(cx, topic, target)
+        })
+    }
+
+    /// Returns `true` if the next record to push may use the reserve after all, since a topic with few records waits behind it.
+    /// Records are stored in order. The reserve comes back, since the cluster is taking the topic's records.
+    fn clears_way(&self, cx: &Context<'_>, topic: TopicId, target: Target) -> bool {
+        let is_flowing = |known: &Partition| {
+            known.topic == topic
+                && known.completed > 0
+                && known.failures == 0
+                && known.leader.is_some()
+        };
+        self.rejections_of(cx, topic, target) == 0
+            && self.partitions.values().any(is_flowing)
+            && self
+                .topics
+                .iter()
+                .any(|(id, known)| known.unpushed > 0 && id != topic && self.has_few_records(id))
+    }
+
+    fn has_few_records(&self, topic: TopicId) -> bool {
+        let stored = self.own_backlog(topic).map_or(0, |id| self.pending(id));
+        stored + u64::from(self.topic(topic).unpushed) < RECORDS_IN_RESERVE
+    }
+
+    /// Returns `true` if a new entry of `size` bytes may wait in memory for the store.
+    ///
+    /// Such entries take up to half of the buffer, whose last eighth is for topics with few records. Other topics also leave that
+    /// half to loaded records.
+    pub(crate) fn has_intake_room(&self, topic: TopicId, size: usize) -> bool {
+        let (buffer, half) = (&self.buffer, self.buffer.capacity() / 8 * 4);
+        let needed = buffer.used() + size;
+        if needed <= half - half / 8 || !self.is_durable() {
+            return needed <= half;
+        }
+        let unpushed = needed - self.partitions.values().map(Partition::loaded_size).sum::<usize>();
+        needed <= half && unpushed <= half - half / 8
+            || unpushed <= half && self.has_few_records(topic)
     }
 
     /// Returns `true` if the next record to push has to be refused, since the cluster rejects it, and other topics would have to wait for it.

@@ -110,6 +110,11 @@ impl Producer<'_> {
 
     fn remove_unpushed(&mut self) {
         let Some(position) = self.spool.unpushed else { return };
+        if let Some(topic) =
+            self.unpushed().map(|(id, ..)| id).and_then(|id| self.topics.get_mut(id))
+        {
+            topic.unpushed -= 1;
+        }
         let mut newer = self.buffer.entries(self.buffer.following(position));
         let next = newer.find(|(_, entry)| matches!(entry.state, State::Unpartitioned { .. }));
         drop(newer);

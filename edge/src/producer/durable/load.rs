@@ -32,6 +32,8 @@ pub(crate) struct Load {
     /// Gaps before this record are taken for compaction, unless the store reports damage.
     compacted_end: u64,
     pressure: Pressure,
+    /// The number of bytes that may still be loaded, whatever the pressure is, if the pass is only for short backlogs.
+    allowance: Option<usize>,
     /// The number of backlogs and partitions that still take records.
     takers: u32,
     /// Each of them has got all of its records before this one.
@@ -42,7 +44,16 @@ pub(crate) struct Load {
 impl Partition {
     /// Returns `true` if the store has records of the partition that are not in memory.
     fn has_spilled(&self) -> bool {
-        self.appended > self.next_to_queue()
+        self.spilled() > 0
+    }
+
+    pub(super) fn spilled(&self) -> u64 {
+        self.appended.saturating_sub(self.next_to_queue())
+    }
+
+    /// Returns the memory that the loaded records take.
+    pub(super) fn loaded_size(&self) -> usize {
+        self.queue.size() as usize + self.queue.len() as usize * (Entry::SIZE + size_of::<u64>())
     }
 
     /// Returns `true` if records may be loaded. Of those that a broker keeps refusing, only one is, to find out when it
@@ -65,7 +76,7 @@ impl Partition {
         self.checkpoint.reserved > self.queue.len() && self.wants_load()
     }
 
-    fn wants_load(&self) -> bool {
+    pub(super) fn wants_load(&self) -> bool {
         self.has_spilled() && self.accepts_load()
     }
 }
@@ -82,13 +93,13 @@ impl Producer<'_> {
         if is_wanted && !self.has_room(pressure) {
             // Batches cannot grow any more.
             self.flush(cx);
-            return false;
+            return self.express_allowance(cx).is_some();
         }
         is_wanted
     }
 
     /// Returns `true` if a backlog is about to get its metadata. Waiting for it saves a pass through the store.
-    fn awaits_metadata(&self, cx: &Context<'_>) -> bool {
+    pub(super) fn awaits_metadata(&self, cx: &Context<'_>) -> bool {
         self.backlogs.values().any(|known| {
             known.unassigned > 0
                 && known.candidate.is_none()
@@ -134,16 +145,26 @@ impl Producer<'_> {
     /// Begins a pass. Also returns the number from which the store has to be read.
     pub(crate) fn begin_load(&mut self, cx: &Context<'_>, pressure: Pressure) -> (Load, u64) {
         let (mut start, mut takers, mut has_format_1) = (self.spool.totals.stored, 0, false);
+        let allowance = self.express_allowance(cx);
         for id in self.backlogs.ids() {
-            let can_assign = self.can_assign(cx, id);
+            let can_assign = if allowance.is_some() {
+                self.can_assign_early(cx, id)
+            } else {
+                self.can_assign(cx, id)
+            };
             let Some(backlog) = self.backlogs.get_mut(id) else { continue };
             backlog.is_loading = can_assign;
             if can_assign {
                 (start, takers) = (start.min(backlog.cursor), takers + 1);
             }
         }
-        for partition in self.partitions.values_mut() {
-            partition.checkpoint.is_loading = partition.wants_load();
+        for id in self.partitions.ids() {
+            let takes_part = self
+                .partitions
+                .get(id)
+                .is_some_and(|known| allowance.is_none() || self.is_short(known));
+            let Some(partition) = self.partitions.get_mut(id) else { continue };
+            partition.checkpoint.is_loading = takes_part && partition.wants_load();
             if partition.checkpoint.is_loading {
                 (start, takers) = (start.min(partition.checkpoint.next), takers + 1);
                 has_format_1 |= partition.checkpoint.is_format_1();
@@ -159,6 +180,7 @@ impl Producer<'_> {
                 self.spool.compacted_end
             },
             pressure: self.adjust(pressure),
+            allowance,
             takers,
             reached: start,
             is_cut_short: false,
@@ -214,7 +236,7 @@ impl Producer<'_> {
         }
         let id = self
             .routed_partition(backlog, index)
-            .or_else(|| self.add_routed_partition(backlog, index, record.number));
+            .or_else(|| self.add_routed_partition(backlog, index, record.number, cx.now()));
         let Some(id) = id else {
             let backlog = self.backlogs.get_mut(backlog)?;
             (backlog.cursor, backlog.is_loading, backlog.awaits_slot) =
@@ -288,11 +310,11 @@ impl Producer<'_> {
     fn enqueue_stored(
         &mut self,
         cx: &mut Context<'_>,
-        pass: &Load,
+        pass: &mut Load,
         record: &StoredRecord<'_>,
         id: PartitionId,
     ) -> Option<()> {
-        if !self.has_room(pass.pressure) {
+        if !pass.allowance.map_or(self.has_room(pass.pressure), |left| left > 0) {
             return None;
         }
         let entry = Entry {
@@ -300,6 +322,7 @@ impl Producer<'_> {
             has_timestamp: record.has_timestamp,
             ..Entry::new(State::Queued { partition: id, next: None }, record.bytes.len())
         };
+        pass.allowance = pass.allowance.map(|left| left.saturating_sub(entry.size() as usize));
         let position = self.allocate(entry);
         self.spool.lacks_room = position.is_none();
         let (bytes, number) = self.buffer.room(position?).split_last_chunk_mut()?;

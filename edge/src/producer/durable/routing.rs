@@ -1,6 +1,7 @@
 //! Gives slots to the partitions of stored records, frees them, and follows a topic's number of partitions.
 
 use crate::base::ids::{BacklogId, TopicId};
+use crate::base::time::Time;
 use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::backlog::Origin;
@@ -27,6 +28,7 @@ impl Producer<'_> {
         if backlog.unassigned == 0
             || backlog.candidate.is_none()
             || backlog.awaits_slot
+            || self.yields_slot(backlog)
             || self.topic(backlog.topic).freshness != Freshness::Current
         {
             return false;
@@ -52,7 +54,7 @@ impl Producer<'_> {
     }
 
     /// Returns the number of further partitions for which there are slots, and room in the store.
-    fn free_slots(&self) -> usize {
+    pub(super) fn free_slots(&self) -> usize {
         self.partitions
             .capacity()
             .min(self.spool.max_partitions)
@@ -90,6 +92,7 @@ impl Producer<'_> {
         backlog: BacklogId,
         index: i32,
         first: u64,
+        now: Time,
     ) -> Option<PartitionId> {
         let (id, owner) =
             (self.partition_vacancy(backlog, self.has_spare_slot())?, self.backlogs.get(backlog)?);
@@ -100,6 +103,8 @@ impl Producer<'_> {
             check: if owner.is_write_only { Check::Passed } else { Check::Pending },
             ..Checkpoint::new(backlog, Source::Index(index), first)
         };
+        // Recovery takes the partition that has waited longest, so those of short backlogs come first.
+        partition.retry_at = if owner.is_short() { 0 } else { now };
         match owner
             .candidate
             .filter(|_| !self.partitions.values().any(|known| known.is(owner.topic, index)))

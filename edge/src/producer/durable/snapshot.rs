@@ -9,6 +9,7 @@ use crate::producer::identity::ProducerEpoch;
 use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Target};
 use crate::producer::spool::Totals;
+use crate::producer::topic::ProducedTopic;
 use crate::producer::{Mode, Producer};
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
@@ -285,7 +286,9 @@ impl Producer<'_> {
         self.mode = Mode::Durable { max_record };
         self.partitions.limit(max_slots);
         self.backlogs.limit(max_slots);
-        self.topics.values_mut().for_each(|topic| *topic = Default::default());
+        for topic in self.topics.values_mut() {
+            *topic = ProducedTopic { unpushed: topic.unpartitioned, ..Default::default() };
+        }
         let stored = self.spool.totals.stored;
         (self.spool.first, self.spool.pushed_end, self.spool.unpushed) =
             (stored, stored, self.buffer.oldest());
