@@ -6,6 +6,7 @@ mod budget;
 pub(crate) mod entry;
 pub(crate) mod format1;
 pub(crate) mod journal;
+pub(crate) mod overflow;
 pub(crate) mod recovery;
 mod scanner;
 pub(crate) mod state;

@@ -53,6 +53,9 @@ const REQUEST_OVERHEAD: usize = 60 + BATCH_HEADER_LEN;
 /// The number of bytes by which a topic's name in a store needs more room than a record.
 const NAME_OVERHEAD: usize = 31;
 
+/// The number of further bytes that its value needs once records are dropped.
+const DROP_OVERHEAD: usize = 12;
+
 /// The records that the program has sent, until they are delivered or refused.
 pub(crate) struct Producer<'d> {
     settings: ProducerSettings,
@@ -79,6 +82,8 @@ pub(crate) struct ProducerSettings {
     /// The size of the buffer for a request.
     pub(crate) request_size: usize,
     pub(crate) client_id_len: usize,
+    /// `true` if a full store drops its oldest records, so that new ones must not wait for the cluster.
+    pub(crate) drops_oldest: bool,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -141,6 +146,10 @@ impl<'d> Producer<'d> {
 
     pub(crate) fn held(&self) -> u64 {
         self.ledger.held
+    }
+
+    pub(crate) fn dropped(&self) -> u64 {
+        self.ledger.dropped
     }
 
     /// Returns `true` if the program has ever sent a record.
@@ -210,7 +219,8 @@ impl<'d> Producer<'d> {
 
     /// Returns `false` if the values of the store have no room for the name of a topic.
     fn can_store_name(&self, topic: &[u8]) -> bool {
-        !matches!(self.mode, Mode::Durable { max_record } if topic.len() + NAME_OVERHEAD > max_record)
+        let overhead = NAME_OVERHEAD + if self.settings.drops_oldest { DROP_OVERHEAD } else { 0 };
+        !matches!(self.mode, Mode::Durable { max_record } if topic.len() + overhead > max_record)
     }
 
     fn topic(&self, id: TopicId) -> ProducedTopic {

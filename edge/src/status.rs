@@ -40,21 +40,25 @@ pub struct Status {
     pub in_flight: u64,
     /// The number of records that the cluster has stored. With a store, it counts those whose acknowledgement is saved.
     pub delivered: u64,
-    /// The number of records that the cluster will never store: it refuses them, the store has lost them, or the program
-    /// has discarded them.
+    /// The number of records that the cluster will never store: it refuses them, the store has lost or dropped them, or
+    /// the program has discarded them.
     pub refused: u64,
     /// The number of refused records that the store has lost. If it has also lost a part of the client's state, this is an estimate.
     pub lost: u64,
     /// The number of refused records that the program has discarded, as [inherited](crate::Kafka::discard_inherited) or by
     /// [topic](crate::Kafka::discard_topic).
     pub discarded: u64,
+    /// The number of refused records that were [dropped](crate::Options::drop_oldest) from a full store. If a batch in doubt had to
+    /// go, the log may have it, and `uncertain` counts it too.
+    pub dropped: u64,
     /// The number of records that may be in the log more than once, or a higher one. A store keeps this count.
     pub uncertain: u64,
     /// The number of waiting records that are [another device's](crate::Options::device_id), and need the program's decision.
     pub held: u64,
     /// The number of times that the cluster was [replaced](crate::Cause::ClusterReplaced). A store keeps this count.
     pub cluster_changes: u32,
-    /// `true` if new records wait in memory until the store has room.
+    /// `true` if new records wait in memory until the store has room. A store remembers this across a restart, unless it was
+    /// draining.
     pub is_store_full: bool,
     /// The promise for records that the client takes now.
     pub promise: Promise,
@@ -77,10 +81,16 @@ impl From<&Status> for Report {
     }
 }
 
-/// Shows the numbers of records that were taken, delivered and refused, and the problem.
+/// Shows the numbers of records that were taken, delivered and refused, a full store, and the problem.
 impl fmt::Display for Status {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         Report { trouble: None, ..self.into() }.fmt(f)?;
+        if self.dropped > 0 {
+            write!(f, " ({} dropped)", self.dropped)?;
+        }
+        if self.is_store_full {
+            f.write_str("; the store is full")?;
+        }
         self.problem.iter().try_for_each(|problem| write!(f, "; {problem}"))
     }
 }

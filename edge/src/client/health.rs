@@ -22,10 +22,11 @@ impl Client<'_> {
             refused,
             lost,
             discarded,
+            dropped: self.producer.dropped(),
             uncertain,
             held: self.producer.held(),
             cluster_changes: self.cx.cluster.changes(),
-            is_store_full: self.journal.is_full() || self.producer.is_held_back(&self.cx),
+            is_store_full: self.producer.is_store_full(&self.cx, self.journal.is_full()),
             promise,
             problem: self.cx.problems.iter().next().map(|problem| self.describe(problem)),
         }

@@ -5,6 +5,8 @@ use crate::client::membership::Group;
 use crate::connection::login::Login;
 use crate::consumer::decompressor::Decompressor;
 use crate::group::Member;
+use crate::persist::journal::DropHooks;
+use crate::persist::overflow::DROP_OLDEST;
 use crate::producer::compression::Compression;
 use core::time::Duration;
 
@@ -43,6 +45,7 @@ pub struct Options<'o> {
     pub(super) timing: TimingSettings,
     pub(super) seed: u32,
     pub(super) device_id: &'o [u8],
+    pub(super) drop_hooks: Option<&'static DropHooks>,
 }
 
 impl<'o> Options<'o> {
@@ -67,6 +70,7 @@ impl<'o> Options<'o> {
             timing: TimingSettings::DEFAULT,
             seed: 1,
             device_id: &[],
+            drop_hooks: None,
         }
     }
 
@@ -201,6 +205,16 @@ impl<'o> Options<'o> {
     /// [`discard_inherited`](crate::Kafka::discard_inherited). An unbound store becomes this device's, with its records.
     pub const fn device_id(self, device_id: &'o [u8]) -> Self {
         Self { device_id, ..self }
+    }
+
+    /// Drops the oldest records when the store is full, so that [`send`](crate::Kafka::send) does not wait for the cluster, and
+    /// the newest records survive an outage. Defaults to `false`: nothing is dropped. Without a store, it has no effect.
+    ///
+    /// The topic with the most waiting records loses them first. [`Status::dropped`](crate::Status::dropped) counts them, and their
+    /// fate is [`Reason::Invalid`](crate::Reason::Invalid). A batch that the log may have stays, unless nothing else makes room.
+    #[inline]
+    pub const fn drop_oldest(self, drops: bool) -> Self {
+        Self { drop_hooks: if drops { Some(&DROP_OLDEST) } else { None }, ..self }
     }
 
     /// Returns the number of bytes that the client's copies of the strings take.

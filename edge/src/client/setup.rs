@@ -89,6 +89,7 @@ impl<'d> Client<'d> {
             compression: options.compression,
             request_size: memory.request_size,
             client_id_len: client_id.capacity(),
+            drops_oldest: options.drop_hooks.is_some(),
         };
         let consumer = ConsumerSettings {
             buffer_size: options.fetch_max_bytes,
@@ -103,7 +104,7 @@ impl<'d> Client<'d> {
             producer: Producer::new(producer, memory.producer),
             consumer: Consumer::new(consumer, memory.subscriptions, memory.consumed),
             member,
-            journal: JournalState::new(options.device_id),
+            journal: JournalState::new(options.device_id, options.drop_hooks),
             optional: OptionalParts { group: options.group.hooks, ..Default::default() },
             has_single_connection: true,
             has_all_settings,

@@ -61,6 +61,7 @@ impl Slot {
         Value::Backlog(BacklogSnapshot {
             origin: Origin::Own,
             cursor: 0,
+            floor: 0,
             routing: Routing { sticky, ..Routing::UNKNOWN },
         })
     }

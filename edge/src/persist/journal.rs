@@ -12,9 +12,11 @@ use crate::persist::budget::{Budget, Demand};
 use crate::persist::entry;
 use crate::producer::Producer;
 use crate::producer::durable::census::Census;
+use crate::producer::durable::eviction::Eviction;
 use crate::producer::durable::load::{Load, Pressure};
 use crate::producer::durable::migrated::Comparison;
 use crate::producer::durable::snapshot::Part;
+use crate::producer::spool::StoredRecord;
 use crate::status::cause::{Cause, StoreFault};
 use crate::status::problems::Scope;
 use crate::status::report::Reason;
@@ -64,6 +66,31 @@ pub(crate) struct JournalState {
     compacted_at: u64,
     /// The number of consecutive rounds that have failed.
     failures: u8,
+
+    pub(super) drop_hooks: Option<&'static DropHooks>,
+    pub(super) dropping: Dropping,
+    /// `true` if the store's compaction looks at entries, once one has run.
+    pub(super) compacts: Option<bool>,
+}
+
+/// The entry points of the code that drops records from a full store.
+#[derive(Debug)]
+pub(crate) struct DropHooks {
+    pub(super) next_op: fn(&mut Journal<'_, '_>) -> Option<StoreOp>,
+    pub(super) visit:
+        fn(&mut Journal<'_, '_>, &mut Eviction, Option<&StoredRecord<'_>>) -> ControlFlow<()>,
+    pub(super) end: fn(&mut Journal<'_, '_>, &Eviction),
+}
+
+/// The records that are dropped next in this round, if the store is full.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) enum Dropping {
+    /// Those of the longest backlog that the log surely does not have.
+    #[default]
+    Longest,
+    /// The oldest of all.
+    Oldest,
+    Nothing,
 }
 
 #[derive(Clone, Copy, Default, PartialEq)]
@@ -114,11 +141,12 @@ pub(crate) enum Pass {
     Census(Census),
     Load(Load),
     Comparison(Comparison),
+    Eviction(Eviction),
 }
 
 impl JournalState {
-    pub(crate) fn new(device_id: &[u8]) -> Self {
-        Self { device: Fingerprint::of(device_id), ..Self::default() }
+    pub(crate) fn new(device_id: &[u8], drop_hooks: Option<&'static DropHooks>) -> Self {
+        Self { device: Fingerprint::of(device_id), drop_hooks, ..Self::default() }
     }
 
     pub(crate) fn is_full(&self) -> bool {
@@ -146,6 +174,7 @@ impl<'c, 'd> Journal<'c, 'd> {
     pub(crate) fn begin_round(&mut self) -> u64 {
         // Others may have made room on the disk.
         self.recheck_room();
+        self.state.dropping = Dropping::Longest;
         self.producer.age_census();
         self.producer.accepted()
     }
@@ -197,7 +226,10 @@ impl<'c, 'd> Journal<'c, 'd> {
                 } else {
                     self.cx.raise(Scope::StoredOffsets, Cause::Store(StoreFault::NoRoomForValues));
                 }
-                return self.next_cleanup().or_else(|| self.next_push());
+                return self
+                    .next_cleanup()
+                    .or_else(|| self.next_push())
+                    .or_else(|| self.next_overflow());
             }
         }
     }
@@ -261,7 +293,7 @@ impl<'c, 'd> Journal<'c, 'd> {
         budget.admits_offset(demand).then_some(StoreOp::Save(Item::Offset(id), None))
     }
 
-    fn next_read(&mut self) -> Option<StoreOp> {
+    pub(super) fn next_read(&mut self) -> Option<StoreOp> {
         if let Some((id, key)) = self.producer.poll_unnamed(self.cx) {
             return Some(StoreOp::LoadName(id, key));
         }
@@ -272,7 +304,8 @@ impl<'c, 'd> Journal<'c, 'd> {
             return Some(StoreOp::Read(Pass::Comparison(comparison), 0));
         }
         let pressure = match self.consumer.wanted_memory() {
-            _ if self.state.is_full() || self.producer.is_held_back(self.cx) => Pressure::StoreFull,
+            _ if self.state.is_full() && !self.is_dropping() => Pressure::StoreFull,
+            _ if self.producer.is_held_back(self.cx) => Pressure::StoreFull,
             Some(_) => Pressure::ConsumerWaiting,
             None => Pressure::Normal,
         };
@@ -282,9 +315,14 @@ impl<'c, 'd> Journal<'c, 'd> {
         })
     }
 
+    /// Returns `true` if the next record has found no room in this round, or may not use it.
+    pub(super) fn has_no_room(&self) -> bool {
+        self.state.room == Room::Full || self.producer.is_held_back(self.cx)
+    }
+
     fn next_cleanup(&self) -> Option<StoreOp> {
         let totals = self.producer.totals();
-        let is_full = self.state.room == Room::Full || self.producer.is_held_back(self.cx);
+        let is_full = self.has_no_room();
         let completed = totals.completed();
         // The store does not know the numbers of entries of format 1.
         let oldest = if self.producer.has_format_1() { 0 } else { totals.oldest };
@@ -297,7 +335,7 @@ impl<'c, 'd> Journal<'c, 'd> {
             totals.stored.saturating_sub(completed),
             completed.saturating_sub(self.state.compacted_at.max(oldest)),
         );
-        let is_pinned = is_full && !self.producer.is_draining_store();
+        let is_pinned = is_full && (self.is_dropping() || !self.producer.is_draining_store());
         (garbage >= if is_pinned { 1 } else { pending.max(COMPACT_AFTER) })
             .then_some(StoreOp::Compact)
     }
@@ -367,6 +405,11 @@ impl<'c, 'd> Journal<'c, 'd> {
             }
             Pass::Load(load) => self.producer.load(self.cx, load, record.as_ref()),
             Pass::Comparison(comparison) => comparison.add(record.as_ref()),
+            Pass::Eviction(eviction) => {
+                self.state.drop_hooks.map_or(ControlFlow::Break(()), |hooks| {
+                    (hooks.visit)(self, eviction, record.as_ref())
+                })
+            }
         }
     }
 
@@ -375,6 +418,9 @@ impl<'c, 'd> Journal<'c, 'd> {
             Pass::Census(census) => self.producer.end_census(self.cx, census),
             Pass::Load(load) => self.producer.end_load(load),
             Pass::Comparison(comparison) => _ = self.producer.end_comparison(self.cx, comparison),
+            Pass::Eviction(eviction) => {
+                _ = self.state.drop_hooks.map(|hooks| (hooks.end)(self, eviction))
+            }
         }
         self.cx.wake(Interest::Network);
     }
@@ -394,11 +440,13 @@ impl<'c, 'd> Journal<'c, 'd> {
 
     /// Returns `true` if [`StoreOp::Compact`] has to keep an entry.
     pub(crate) fn survives_compaction(&mut self, entry: &[u8]) -> bool {
+        self.state.compacts = Some(true);
         self.producer.handle_compaction();
         entry::decode(entry).is_some_and(|record| self.producer.is_needed(&record))
     }
 
     pub(crate) fn handle_compacted(&mut self) {
+        self.state.compacts.get_or_insert(false);
         self.state.compacted_at = self.producer.totals().completed();
         self.recheck_room();
     }

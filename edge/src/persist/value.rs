@@ -20,7 +20,7 @@ pub(crate) const MEMBER_KEY: u16 = 0;
 const MAX_NAME_LEN: usize = 255;
 
 /// Room for any value.
-pub(crate) type ValueBuffer = [u8; MAX_NAME_LEN + 101];
+pub(crate) type ValueBuffer = [u8; MAX_NAME_LEN + 111];
 
 const TOTALS: usize = 8;
 const MAX_FIELDS: usize = 12;
@@ -82,9 +82,26 @@ pub(crate) fn is_newer(value: &[u8]) -> bool {
 
 /// Raises `totals` to the counts in a value.
 pub(crate) fn merge_totals(value: &[u8], totals: &mut Totals) {
-    let Totals { oldest, stored, delivered, refused, lost, discarded, uncertain, uncertain_end } =
-        totals;
     let numbers = numbers_of(value).unwrap_or_default();
+    // These totals are younger than the format, so they follow the fields.
+    let (dropped, full_mark) = match (value.last(), numbers.get(TOTALS..)) {
+        (Some(&IDENTITY), Some(&[_, _, _, _, _, dropped, ..])) => (dropped, 0),
+        (Some(&BACKLOG), Some(&[_, _, _, _, full_mark, dropped, ..])) => (dropped, full_mark),
+        _ => (0, 0),
+    };
+    (totals.dropped, totals.full_mark) =
+        (totals.dropped.max(count(dropped)), totals.full_mark.max(full_mark));
+    let Totals {
+        oldest,
+        stored,
+        delivered,
+        refused,
+        lost,
+        discarded,
+        uncertain,
+        uncertain_end,
+        ..
+    } = totals;
     for (total, number) in
         [oldest, stored, delivered, refused, lost, discarded, uncertain, uncertain_end]
             .iter_mut()
@@ -138,6 +155,8 @@ impl Value {
             discarded,
             uncertain,
             uncertain_end,
+            dropped,
+            full_mark,
         } = *totals;
         let len = varint::put(
             &[oldest, stored, delivered, refused, lost, discarded, uncertain, uncertain_end],
@@ -154,11 +173,20 @@ impl Value {
                     producer.epoch as u64,
                     cluster.pack(),
                     device.pack(),
+                    dropped,
                 ],
             ),
-            Self::Backlog(BacklogSnapshot { origin, cursor, routing }) => (
+            Self::Backlog(BacklogSnapshot { origin, cursor, floor, routing }) => (
                 BACKLOG,
-                &[*origin as u64, *cursor, routing.count as u64, bias(routing.sticky.into())],
+                &[
+                    *origin as u64,
+                    *cursor,
+                    routing.count as u64,
+                    bias(routing.sticky.into()),
+                    full_mark,
+                    dropped,
+                    *floor,
+                ],
             ),
             Self::Partition(partition) => (PARTITION, &partition_fields(partition)),
             Self::Offset(OffsetSnapshot {
@@ -179,7 +207,7 @@ impl Value {
                 ],
             ),
         };
-        let len = varint::put(fields, out, len);
+        let len = varint::put(without_unused(kind, fields), out, len);
         len + copy(&[name_len as u8, kind], out.get_mut(len..).unwrap_or_default())
     }
 
@@ -196,10 +224,11 @@ impl Value {
                     device: Fingerprint::unpack(device),
                 })
             }
-            (BACKLOG, &[origin, cursor, partitions, sticky, ..]) => {
+            (BACKLOG, &[origin, cursor, partitions, sticky, _, _, floor, ..]) => {
                 Self::Backlog(BacklogSnapshot {
                     origin: *[Origin::Own, Origin::Held, Origin::Released].get(origin as usize)?,
                     cursor: count(cursor),
+                    floor: count(floor),
                     routing: Routing { count: partitions as i32, sticky: unbias(sticky) as i32 },
                 })
             }
@@ -219,6 +248,21 @@ impl Value {
             _ => return None,
         })
     }
+}
+
+/// Leaves out the optional fields at the end that are 0, so that only programs that use them pay for them.
+fn without_unused(kind: u8, mut fields: &[u64]) -> &[u64] {
+    let required = match kind {
+        IDENTITY => 5,
+        BACKLOG => 4,
+        _ => MAX_FIELDS,
+    };
+    while let [rest @ .., 0] = fields
+        && rest.len() >= required
+    {
+        fields = rest;
+    }
+    fields
 }
 
 fn partition_fields(partition: &PartitionSnapshot) -> [u64; MAX_FIELDS] {
@@ -311,6 +355,7 @@ mod tests {
         let value = Value::Backlog(BacklogSnapshot {
             origin: Origin::Own,
             cursor: 3,
+            floor: 0,
             routing: Routing { count: 6, sticky: 2 },
         });
         let len = value.encode(&totals, put_name(b"rain", &mut out), &mut out);
@@ -320,8 +365,15 @@ mod tests {
     #[test]
     fn each_kind_survives_decoding_and_encoding() {
         let partition = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 3];
-        for (kind, fields) in [(FREE, 0), (IDENTITY, 5), (BACKLOG, 4), (PARTITION, 12), (OFFSET, 6)]
-        {
+        for (kind, fields) in [
+            (FREE, 0),
+            (IDENTITY, 5),
+            (IDENTITY, 6),
+            (BACKLOG, 4),
+            (BACKLOG, 7),
+            (PARTITION, 12),
+            (OFFSET, 6),
+        ] {
             let bytes =
                 [b"rain", &[21, 22, 23, 24, 25, 26, 27, 28][..], &partition[..fields], &[4, kind]]
                     .concat();

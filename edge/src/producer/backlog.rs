@@ -24,6 +24,8 @@ pub(crate) struct Backlog {
 
     /// Each record before this one is complete, or belongs to a partition that has a slot.
     pub(super) cursor: u64,
+    /// Each record before this one is complete or dropped, unless it is before the `reserved_end` of its partition.
+    pub(super) floor: u64,
     /// The number of records from the cursor on.
     pub(super) unassigned: u64,
     pub(super) routing: Routing,
@@ -79,6 +81,7 @@ impl Backlog {
             is_discarded: false,
             is_retired: false,
             cursor,
+            floor: 0,
             unassigned: 0,
             routing: Routing::UNKNOWN,
             candidate: None,

@@ -26,6 +26,8 @@ pub(super) struct Checkpoint {
     pub(super) next: u64,
     /// `true` while a pass through the store has loaded each of the partition's records that it has met.
     pub(super) is_loading: bool,
+    /// `true` if the next record to load comes after dropped ones, and waits for the queue to drain.
+    pub(super) waits_at_floor: bool,
 
     pub(super) reserved: u32,
     /// The position after the newest record that is or was reserved.
@@ -138,6 +140,14 @@ impl Checkpoint {
         self.reserved = self.reserved.saturating_sub(1);
         self.unsaved_delivered += u32::from(is_delivered);
         self.unsaved_refused += u8::from(!is_delivered);
+    }
+
+    /// Moves past dropped records. The store knows them from the `floor` of the backlog, so this needs no save.
+    pub(super) fn skip_to(&mut self, floor: u64) {
+        self.done = self.done.max(floor);
+        if self.saved == Saved::Current {
+            self.reported = self.done;
+        }
     }
 
     pub(super) fn cancel_reservation(&mut self) {

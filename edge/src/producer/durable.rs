@@ -9,6 +9,7 @@
 
 pub(crate) mod census;
 mod discard;
+pub(crate) mod eviction;
 mod express;
 mod headroom;
 mod inheritance;

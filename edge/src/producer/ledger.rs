@@ -7,6 +7,8 @@ pub(super) struct Ledger {
     pub(super) stored: u64,
     pub(super) delivered: u64,
     pub(super) refused: u64,
+    /// The number of refused records that were dropped from a full store.
+    pub(super) dropped: u64,
     /// The number of inherited records that wait for the program's decision.
     pub(super) held: u64,
 }

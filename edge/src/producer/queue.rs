@@ -116,6 +116,29 @@ impl Queue {
         Some(entry)
     }
 
+    /// Removes all but the `len` oldest records from the queue and from the buffer. None of them may be in flight.
+    pub(super) fn truncate(&mut self, buffer: &mut RecordBuffer<'_>, len: u32) {
+        self.last = len.checked_sub(1).and_then(|index| self.positions(buffer).nth(index as usize));
+        let mut next = match self.last.and_then(|last| Some((last, buffer.get(last)?))) {
+            Some((last, mut entry)) => {
+                let next = entry.next();
+                if let State::Queued { next, .. } = &mut entry.state {
+                    *next = None;
+                }
+                buffer.set(last, entry);
+                next
+            }
+            None => self.first.take(),
+        };
+        while let Some(entry) = next.and_then(|position| buffer.remove(position)) {
+            (next, self.len, self.size) = (entry.next(), self.len - 1, self.size - entry.len);
+        }
+        self.tried = self.tried.min(self.len);
+        if self.sent >= self.len {
+            (self.unsent, self.sent, self.sent_size) = (None, self.len, self.size);
+        }
+    }
+
     /// Offers the unsent records and their timestamps to `append` until it declines one, and counts the others as sent. A retry ends where the
     /// first attempt did.
     pub(super) fn take_batch(

@@ -47,6 +47,11 @@ impl<'d> Refusals<'d> {
     }
 
     pub(super) fn add(&mut self, number: u64, reason: Reason) {
+        self.insert(number, reason, false);
+    }
+
+    /// Adds a record. Its outcome is unknown if it `may_be_written`.
+    pub(super) fn insert(&mut self, number: u64, reason: Reason, may_be_written: bool) {
         if self.outcome(number) != Outcome::Delivered {
             return;
         }
@@ -55,7 +60,8 @@ impl<'d> Refusals<'d> {
             ranges.resize(self.len + 2, Refusal::NONE);
         }
         let index = self.position(number);
-        let mut moved = Refusal { start: number, end: number + 1, reason, is_mixed: false };
+        let mut moved =
+            Refusal { start: number, end: number + 1, reason, is_mixed: may_be_written };
         self.len += 1;
         for range in self.ranges.get_mut(index..self.len).unwrap_or_default() {
             core::mem::swap(range, &mut moved);

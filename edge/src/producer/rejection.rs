@@ -71,6 +71,7 @@ impl Producer<'_> {
         let rejections = self.rejections_of(cx, topic, target);
         let has_working = || self.topics.iter().any(|(id, _)| self.rejections(cx, id) == 0);
         if rejections == 0
+            || self.settings.drops_oldest && self.is_durable()
             || !(has_working() && self.is_crowded(cx) || self.has_used_reserve(cx, topic, target))
         {
             return Ok(());

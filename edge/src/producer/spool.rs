@@ -48,11 +48,20 @@ pub(crate) struct Totals {
     pub(crate) uncertain: u64,
     /// No record from this one on is uncertain.
     pub(crate) uncertain_end: u64,
+    /// The number of refused records that were dropped from a full store.
+    pub(crate) dropped: u64,
+    /// The [`mark`](Self::mark) at which the store was last found full, or 0.
+    pub(crate) full_mark: u64,
 }
 
 impl Totals {
     pub(crate) fn completed(&self) -> u64 {
         self.delivered + self.refused + self.lost + self.discarded
+    }
+
+    /// Returns a number that rises whenever a record is stored or completes.
+    pub(super) fn mark(&self) -> u64 {
+        1 + self.stored + self.completed()
     }
 }
 

@@ -22,6 +22,7 @@ fn start() -> (Producer<'static>, Context<'static>, TopicId) {
         compression: Compression::NONE,
         request_size: 500,
         client_id_len: 0,
+        drops_oldest: false,
     };
     let mut producer = Producer::new(
         settings,

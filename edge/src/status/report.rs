@@ -45,8 +45,8 @@ impl From<Outcome> for Fate {
 pub enum Reason {
     /// It is larger than the topic accepts.
     TooLarge,
-    /// The topic does not accept it. For example, compacted topics need a key. Also the reason for a record that the store has lost,
-    /// or that has made room since its topic is missing or forbidden.
+    /// The topic does not accept it. For example, compacted topics need a key. Also the reason for a record that the store has lost
+    /// or dropped, or that has made room since its topic is missing or forbidden.
     Invalid,
 }
 

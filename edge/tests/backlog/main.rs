@@ -7,12 +7,18 @@ mod chip;
 #[allow(dead_code, reason = "other tests use the rest")]
 #[path = "../device/mod.rs"]
 mod device;
+#[allow(dead_code, reason = "other tests use the rest")]
+#[path = "../cluster/disk.rs"]
+mod disk;
+mod full;
+#[path = "../seeds/mod.rs"]
+mod seeds;
 mod timestamps;
 
 use chip::Flash;
 use device::Device;
 use embassy_futures::block_on;
-use kafka_edge::{ApiKey, Kafka, Memory, Options, Record, SendError, Store, Ticket};
+use kafka_edge::{ApiKey, Kafka, Memory, Options, Record, SendError, Store, StoreError, Ticket};
 use kafka_sim::{Cluster, Effect, Fault, Settings};
 use std::time::Duration;
 

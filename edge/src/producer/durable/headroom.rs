@@ -3,7 +3,7 @@
 //! Any topic can turn out to be missing or forbidden after an outage. If its records had filled the store, no other topic could
 //! send, since a store frees the room between waiting records only if that is large.
 
-use crate::base::ids::TopicId;
+use crate::base::ids::{BacklogId, TopicId, ValueKey};
 use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::partition::Partition;
@@ -15,7 +15,31 @@ const RECORDS_IN_RESERVE: u64 = 8;
 
 impl Producer<'_> {
     pub(crate) fn set_store_nearly_full(&mut self, is_nearly_full: bool) {
-        self.spool.is_nearly_full = is_nearly_full;
+        // Dropping records makes room for any topic.
+        self.spool.is_nearly_full = is_nearly_full && !self.settings.drops_oldest;
+    }
+
+    /// Notes for later runs that the next record has found no room. Returns the backlog to save, unless that is known already, or
+    /// acknowledgements are about to make room.
+    pub(crate) fn mark_store_full(&mut self) -> Option<(BacklogId, ValueKey)> {
+        let id = self.own_backlog(self.unpushed()?.0)?;
+        if self.is_marked_full() || self.is_draining_store() {
+            return None;
+        }
+        self.spool.totals.full_mark = self.spool.totals.mark();
+        Some((id, self.backlogs.get(id)?.key?))
+    }
+
+    /// Returns `true` if no record was stored or has completed since the store was full.
+    fn is_marked_full(&self) -> bool {
+        self.spool.totals.full_mark == self.spool.totals.mark()
+    }
+
+    /// Returns `true` if new records have to wait in memory. `has_failed` is `true` if the last push has found no room.
+    pub(crate) fn is_store_full(&self, cx: &Context<'_>, has_failed: bool) -> bool {
+        has_failed && self.spool.unpushed.is_some()
+            || self.is_held_back(cx)
+            || self.is_marked_full()
     }
 
     /// Returns `true` if the store has only its reserve left, and a record has to leave that to other topics.
@@ -72,7 +96,7 @@ impl Producer<'_> {
     /// Returns `true` if a new entry of `size` bytes may wait in memory for the store.
     ///
     /// Such entries take up to half of the buffer, whose last eighth is for topics with few records. Other topics also leave that
-    /// half to loaded records.
+    /// half to loaded records, unless they must not wait for the cluster.
     pub(crate) fn has_intake_room(&self, topic: TopicId, size: usize) -> bool {
         let (buffer, half) = (&self.buffer, self.buffer.capacity() / 8 * 4);
         let needed = buffer.used() + size;
@@ -81,7 +105,7 @@ impl Producer<'_> {
         }
         let unpushed = needed - self.partitions.values().map(Partition::loaded_size).sum::<usize>();
         needed <= half && unpushed <= half - half / 8
-            || unpushed <= half && self.has_few_records(topic)
+            || unpushed <= half && (self.settings.drops_oldest || self.has_few_records(topic))
     }
 
     /// Returns `true` if the next record to push has to be refused, since the cluster rejects it, and other topics would have to wait for it.

@@ -34,6 +34,8 @@ pub(crate) struct Load {
     pressure: Pressure,
     /// The number of bytes that may still be loaded, whatever the pressure is, if the pass is only for short backlogs.
     allowance: Option<usize>,
+    /// `true` if the pass ends with the reserved records, since new records must find room in memory.
+    is_for_reserved: bool,
     /// The number of backlogs and partitions that still take records.
     takers: u32,
     /// Each of them has got all of its records before this one.
@@ -76,8 +78,14 @@ impl Partition {
         self.checkpoint.reserved > self.queue.len() && self.wants_load()
     }
 
+    fn takes_next(&self, is_for_reserved: bool) -> bool {
+        if is_for_reserved { self.loads_reserved() } else { self.wants_load() }
+    }
+
     pub(super) fn wants_load(&self) -> bool {
-        self.has_spilled() && self.accepts_load()
+        self.has_spilled()
+            && self.accepts_load()
+            && (!self.checkpoint.waits_at_floor || self.queue.is_empty())
     }
 }
 
@@ -146,6 +154,8 @@ impl Producer<'_> {
     pub(crate) fn begin_load(&mut self, cx: &Context<'_>, pressure: Pressure) -> (Load, u64) {
         let (mut start, mut takers, mut has_format_1) = (self.spool.totals.stored, 0, false);
         let allowance = self.express_allowance(cx);
+        let loads_reserved = self.partitions.values().any(Partition::loads_reserved);
+        let is_for_reserved = loads_reserved && self.settings.drops_oldest && allowance.is_none();
         for id in self.backlogs.ids() {
             let can_assign = if allowance.is_some() {
                 self.can_assign_early(cx, id)
@@ -153,8 +163,8 @@ impl Producer<'_> {
                 self.can_assign(cx, id)
             };
             let Some(backlog) = self.backlogs.get_mut(id) else { continue };
-            backlog.is_loading = can_assign;
-            if can_assign {
+            backlog.is_loading = can_assign && !is_for_reserved;
+            if backlog.is_loading {
                 (start, takers) = (start.min(backlog.cursor), takers + 1);
             }
         }
@@ -164,7 +174,7 @@ impl Producer<'_> {
                 .get(id)
                 .is_some_and(|known| allowance.is_none() || self.is_short(known));
             let Some(partition) = self.partitions.get_mut(id) else { continue };
-            partition.checkpoint.is_loading = takes_part && partition.wants_load();
+            partition.checkpoint.is_loading = takes_part && partition.takes_next(is_for_reserved);
             if partition.checkpoint.is_loading {
                 (start, takers) = (start.min(partition.checkpoint.next), takers + 1);
                 has_format_1 |= partition.checkpoint.is_format_1();
@@ -174,13 +184,10 @@ impl Producer<'_> {
         let pass = Load {
             numbering: Numbering::new(start),
             // A gap among reserved records would shift their sequence numbers.
-            compacted_end: if self.partitions.values().any(Partition::loads_reserved) {
-                0
-            } else {
-                self.spool.compacted_end
-            },
+            compacted_end: if loads_reserved { 0 } else { self.spool.compacted_end },
             pressure: self.adjust(pressure),
             allowance,
+            is_for_reserved,
             takers,
             reached: start,
             is_cut_short: false,
@@ -214,7 +221,7 @@ impl Producer<'_> {
     }
 
     /// Returns `None` if there is a gap that a census has to account for first.
-    fn pass_gap(&mut self, is_gap: bool) -> Option<()> {
+    pub(super) fn pass_gap(&mut self, is_gap: bool) -> Option<()> {
         if is_gap && self.spool.census != CensusState::Fresh {
             self.spool.census = CensusState::Needed;
             return None;
@@ -263,7 +270,7 @@ impl Producer<'_> {
         partition.is_pinned |= matches!(record.target, Some(Target::Index(_)));
         if !partition.has_spilled() {
             partition.checkpoint.next = record.number;
-            if partition.accepts_load() {
+            if partition.accepts_load() && self.passes_floor(id, record.number) {
                 self.enqueue_stored(cx, pass, record, id)?;
             }
         }
@@ -297,11 +304,11 @@ impl Producer<'_> {
             partition.checkpoint.next = record.number + 1;
             partition.checkpoint.complete(record.number, true);
             partition.advance(true);
-        } else {
+        } else if self.passes_floor(id, record.number) {
             self.enqueue_stored(cx, pass, record, id)?;
         }
         let partition = self.partitions.get_mut(id)?;
-        partition.checkpoint.is_loading = partition.wants_load();
+        partition.checkpoint.is_loading = partition.takes_next(pass.is_for_reserved);
         pass.takers -= u32::from(!partition.checkpoint.is_loading);
         Some(())
     }

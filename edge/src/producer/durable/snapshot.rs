@@ -34,6 +34,7 @@ pub(crate) struct PartitionSnapshot {
 pub(crate) struct BacklogSnapshot {
     pub(crate) origin: Origin,
     pub(crate) cursor: u64,
+    pub(crate) floor: u64,
     pub(crate) routing: Routing,
 }
 
@@ -88,13 +89,13 @@ impl Producer<'_> {
     ) -> Option<(BacklogSnapshot, TopicId)> {
         let backlog = self.backlogs.get_mut(id)?;
         (backlog.key, backlog.saved) = (Some(key), Saved::Unsynced);
-        let Backlog { origin, cursor, routing, topic, is_retired, .. } = *backlog;
+        let Backlog { origin, cursor, floor, routing, topic, is_retired, .. } = *backlog;
         if is_retired {
             self.spool.totals.discarded += self.pending(id);
             self.backlogs.remove(id);
             return None;
         }
-        Some((BacklogSnapshot { origin, cursor, routing }, topic))
+        Some((BacklogSnapshot { origin, cursor, floor, routing }, topic))
     }
 
     /// Returns the value of a partition, or `None` if its key becomes free. The totals then include its complete records.
@@ -145,6 +146,12 @@ impl Producer<'_> {
             if checkpoint.saved.sync() {
                 checkpoint.reported = checkpoint.done;
             }
+            if let Some(backlog) = self.backlogs.get(checkpoint.backlog)
+                && checkpoint.done >= checkpoint.reserved_end
+                && !checkpoint.is_format_1()
+            {
+                checkpoint.skip_to(backlog.floor);
+            }
             if !checkpoint.is_format_1() && (has_records || checkpoint.saved != Saved::Current) {
                 oldest = oldest.min(checkpoint.reported);
             }
@@ -153,6 +160,7 @@ impl Producer<'_> {
         (totals.stored, totals.oldest) = (self.spool.pushed_end, totals.oldest.max(oldest));
         (self.ledger.stored, self.ledger.delivered) = (totals.stored, totals.delivered);
         self.ledger.refused = totals.refused + totals.lost + totals.discarded;
+        self.ledger.dropped = totals.dropped;
         self.report_held(cx);
         [Interest::Room, Interest::Progress, Interest::Network]
             .into_iter()
@@ -182,8 +190,9 @@ impl Producer<'_> {
         name: &[u8],
         snapshot: &BacklogSnapshot,
     ) -> Result<(), Limit> {
-        let BacklogSnapshot { origin, cursor, routing } = *snapshot;
-        let backlog = Backlog { key: Some(key), origin, routing, ..Backlog::new(name, cursor) };
+        let BacklogSnapshot { origin, cursor, floor, routing } = *snapshot;
+        let backlog =
+            Backlog { key: Some(key), origin, floor, routing, ..Backlog::new(name, cursor) };
         self.backlogs.insert(self.backlogs.vacancy().ok_or(Limit::Topics)?, backlog);
         Ok(())
     }

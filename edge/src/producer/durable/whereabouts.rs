@@ -44,8 +44,9 @@ impl Producer<'_> {
             return Some(Owner::Backlog(id, index));
         }
         let partition = self.routed_partition(id, index)?;
-        (number >= self.partitions.get(partition)?.checkpoint.reported)
-            .then_some(Owner::Partition(partition))
+        let checkpoint = &self.partitions.get(partition)?.checkpoint;
+        let is_dropped = (checkpoint.reserved_end..backlog.floor).contains(&number);
+        (number >= checkpoint.reported && !is_dropped).then_some(Owner::Partition(partition))
     }
 
     /// Returns the slot for the records that a backlog routes to `index`.
@@ -86,6 +87,10 @@ impl Producer<'_> {
     /// Returns what became of a record, or `None` while it waits.
     pub(crate) fn stored_outcome(&self, ticket: Ticket) -> Option<Outcome> {
         let Place::Unpartitioned(target) = ticket.place else { return None };
+        if self.ledger.dropped != self.spool.totals.dropped {
+            // A loss of power would bring the dropped records back.
+            return None;
+        }
         let number = self.spool.first + ticket.index;
         let outcome = match (self.refusals.outcome(number), self.spool.lost.outcome(number)) {
             (Outcome::Refused(reason), Outcome::Refused(_)) | (_, Outcome::Refused(reason)) => {
