@@ -95,6 +95,7 @@ impl<'d> Client<'d> {
             request_size: memory.request_size,
             client_id_len: client_id.capacity(),
             producer_memory: options.producer_memory,
+            drops_oldest: options.drop_hooks.is_some(),
         };
         let consumer = ConsumerSettings {
             buffer_size: options.fetch_max_bytes,
@@ -113,7 +114,7 @@ impl<'d> Client<'d> {
             producer: Producer::new(producer, memory.producer),
             consumer: Consumer::new(consumer, memory.subscriptions, memory.consumed),
             member,
-            journal: JournalState::new(options.device_id),
+            journal: JournalState::new(options.device_id, options.drop_hooks),
             rhythm: Rhythm::default(),
             optional: OptionalParts { group: options.group.hooks, ..Default::default() },
             has_single_connection: true,

@@ -22,7 +22,7 @@ pub(crate) const MEMBER_KEY: u16 = 0;
 const MAX_NAME_LEN: usize = 255;
 
 /// Room for any value.
-pub(crate) type ValueBuffer = [u8; MAX_NAME_LEN + 101];
+pub(crate) type ValueBuffer = [u8; MAX_NAME_LEN + 111];
 
 const TOTALS: usize = 8;
 const MAX_FIELDS: usize = 15;
@@ -92,9 +92,26 @@ pub(crate) fn is_newer(value: &[u8]) -> bool {
 
 /// Raises `totals` to the counts in a value.
 pub(crate) fn merge_totals(value: &[u8], totals: &mut Totals) {
-    let Totals { oldest, stored, delivered, refused, lost, discarded, uncertain, uncertain_end } =
-        totals;
     let numbers = numbers_of(value).unwrap_or_default();
+    // These totals are younger than the format, so they follow the fields.
+    let (dropped, full_mark) = match (value.last(), numbers.get(TOTALS..)) {
+        (Some(&IDENTITY), Some(&[_, _, _, _, _, dropped, ..])) => (dropped, 0),
+        (Some(&BACKLOG), Some(&[_, _, _, _, full_mark, dropped, ..])) => (dropped, full_mark),
+        _ => (0, 0),
+    };
+    (totals.dropped, totals.full_mark) =
+        (totals.dropped.max(count(dropped)), totals.full_mark.max(full_mark));
+    let Totals {
+        oldest,
+        stored,
+        delivered,
+        refused,
+        lost,
+        discarded,
+        uncertain,
+        uncertain_end,
+        ..
+    } = totals;
     for (total, number) in
         [oldest, stored, delivered, refused, lost, discarded, uncertain, uncertain_end]
             .iter_mut()
@@ -153,6 +170,8 @@ impl Value {
             discarded,
             uncertain,
             uncertain_end,
+            dropped,
+            full_mark,
         } = *totals;
         let len = varint::put(
             &[oldest, stored, delivered, refused, lost, discarded, uncertain, uncertain_end],
@@ -176,13 +195,21 @@ impl Value {
                     producer.epoch as u64,
                     cluster.pack(),
                     device.pack(),
-                    0,
+                    dropped,
                     (*distrusts_hints).into(),
                 ],
             ),
-            Self::Backlog(BacklogSnapshot { origin, cursor, routing }) => (
+            Self::Backlog(BacklogSnapshot { origin, cursor, floor, routing }) => (
                 BACKLOG,
-                &[*origin as u64, *cursor, routing.count as u64, bias(routing.sticky.into())],
+                &[
+                    *origin as u64,
+                    *cursor,
+                    routing.count as u64,
+                    bias(routing.sticky.into()),
+                    full_mark,
+                    dropped,
+                    *floor,
+                ],
             ),
             Self::Partition(partition) => (PARTITION, &partition_fields(partition)),
             Self::Offset(offset) => (OFFSET, &offset_fields(offset)),
@@ -209,10 +236,11 @@ impl Value {
                     distrusts_hints: distrust != 0,
                 })
             }
-            (BACKLOG, &[origin, cursor, partitions, sticky, ..]) => {
+            (BACKLOG, &[origin, cursor, partitions, sticky, _, _, floor, ..]) => {
                 Self::Backlog(BacklogSnapshot {
                     origin: *[Origin::Own, Origin::Held, Origin::Released].get(origin as usize)?,
                     cursor: count(cursor),
+                    floor: count(floor),
                     routing: Routing { count: partitions as i32, sticky: unbias(sticky) as i32 },
                 })
             }
@@ -375,6 +403,7 @@ mod tests {
         let value = Value::Backlog(BacklogSnapshot {
             origin: Origin::Own,
             cursor: 3,
+            floor: 0,
             routing: Routing { count: 6, sticky: 2 },
         });
         let len = value.encode(&totals, put_name(b"rain", &mut out), &mut out);
@@ -388,7 +417,9 @@ mod tests {
             (FREE, 0),
             (FREE, 10),
             (IDENTITY, 5),
+            (IDENTITY, 6),
             (BACKLOG, 4),
+            (BACKLOG, 7),
             (PARTITION, 12),
             (PARTITION, 15),
             (OFFSET, 6),

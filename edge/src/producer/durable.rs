@@ -10,6 +10,8 @@
 pub(crate) mod census;
 mod discard;
 mod doubt;
+pub(crate) mod eviction;
+mod express;
 mod headroom;
 mod inheritance;
 pub(crate) mod intake;

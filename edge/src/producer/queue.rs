@@ -2,6 +2,7 @@
 
 use crate::producer::buffer::RecordBuffer;
 use crate::producer::entry::{Entry, Position, State};
+use crate::producer::record::split_timestamp;
 
 /// A linked list through the record buffer, oldest record first, with a cursor at the next one to send.
 #[derive(Clone, Copy, Default)]
@@ -67,11 +68,14 @@ impl Queue {
         self.sent < self.tried
     }
 
+    /// Returns the records, oldest first.
+    pub(super) fn positions(&self, buffer: &RecordBuffer<'_>) -> impl Iterator<Item = Position> {
+        core::iter::successors(self.first, |position| buffer.get(*position)?.next())
+    }
+
     /// Returns the number of records whose number in the store is below `end`.
     pub(super) fn count_before(&self, buffer: &RecordBuffer<'_>, end: u64) -> u32 {
-        let positions =
-            core::iter::successors(self.first, |position| buffer.get(*position)?.next());
-        positions
+        self.positions(buffer)
             .take_while(|position| buffer.number(*position).is_some_and(|number| number < end))
             .count() as u32
     }
@@ -112,17 +116,41 @@ impl Queue {
         Some(entry)
     }
 
-    /// Offers the unsent records to `append` until it declines one, and counts the others as sent. A retry ends where the
+    /// Removes all but the `len` oldest records from the queue and from the buffer. None of them may be in flight.
+    pub(super) fn truncate(&mut self, buffer: &mut RecordBuffer<'_>, len: u32) {
+        self.last = len.checked_sub(1).and_then(|index| self.positions(buffer).nth(index as usize));
+        let mut next = match self.last.and_then(|last| Some((last, buffer.get(last)?))) {
+            Some((last, mut entry)) => {
+                let next = entry.next();
+                if let State::Queued { next, .. } = &mut entry.state {
+                    *next = None;
+                }
+                buffer.set(last, entry);
+                next
+            }
+            None => self.first.take(),
+        };
+        while let Some(entry) = next.and_then(|position| buffer.remove(position)) {
+            (next, self.len, self.size) = (entry.next(), self.len - 1, self.size - entry.len);
+        }
+        self.tried = self.tried.min(self.len);
+        if self.sent >= self.len {
+            (self.unsent, self.sent, self.sent_size) = (None, self.len, self.size);
+        }
+    }
+
+    /// Offers the unsent records and their timestamps to `append` until it declines one, and counts the others as sent. A retry ends where the
     /// first attempt did.
     pub(super) fn take_batch(
         &mut self,
         buffer: &mut RecordBuffer<'_>,
-        mut append: impl FnMut(&[u8]) -> bool,
+        mut append: impl FnMut(Option<i64>, &[u8]) -> bool,
     ) {
         let mut last = None;
         while let Some(position) = self.unsent
             && let Some((entry, record)) = buffer.record(position)
-            && append(record)
+            && let (timestamp, record) = split_timestamp(record, entry.has_timestamp)
+            && append(timestamp, record)
         {
             last = Some(position);
             self.unsent = entry.next();

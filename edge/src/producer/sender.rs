@@ -11,8 +11,9 @@ use crate::context::Context;
 use crate::producer::checkpoint::Doubt;
 use crate::producer::delivery::precedes_append;
 use crate::producer::identity::ProducerEpoch;
-use crate::producer::partition::{PRODUCER_MEMORY, Partition, Pipeline};
+use crate::producer::partition::{Partition, Pipeline};
 use crate::producer::record::PartitionId;
+use crate::producer::timestamp::{MAX_RECORD_OVERHEAD, Stamper};
 use crate::producer::{Producer, REQUEST_OVERHEAD};
 use crate::schedule::Schedule;
 use crate::status::cause::{Cause, Limit};
@@ -27,8 +28,7 @@ use kafka_codec::record::{BATCH_HEADER_LEN, BatchBuilder, BatchOptions};
 use kafka_codec::{ErrorCode, EventKind, compose};
 
 const ACKS_ALL: i16 = -1;
-/// The most that a batch adds to a record: its length, attributes, timestamp and offset.
-const RECORD_OVERHEAD: usize = 21;
+
 /// The room that a flexible request needs after its batch: for three counts of tagged fields, and for a longer length.
 const FLEXIBLE_TRAILER: usize = 6;
 
@@ -172,7 +172,7 @@ impl Producer<'_> {
     pub(crate) fn longest_request(&self, node: Option<NodeId>) -> usize {
         let at_broker = self.partitions.values().filter(|known| known.leader == node);
         let sizes = at_broker.map(|known| {
-            known.queue.size() as usize + known.queue.len() as usize * RECORD_OVERHEAD
+            known.queue.size() as usize + known.queue.len() as usize * MAX_RECORD_OVERHEAD
         });
         REQUEST_OVERHEAD
             + self.settings.compression.room_for(sizes.max().unwrap_or(0) + BATCH_HEADER_LEN)
@@ -252,10 +252,6 @@ impl Producer<'_> {
         }
         partition.in_flight += 1;
         partition.has_had_turn = true;
-        if !partition.may_be_written {
-            partition.recognized_until =
-                cx.clock.unix_time().map_or(0, |_| cx.now() + PRODUCER_MEMORY);
-        }
         let earlier_doubt = core::mem::replace(&mut partition.checkpoint.doubt, Doubt::Sent);
         partition.linger_until = None;
         cx.wake(Interest::Status);
@@ -366,18 +362,16 @@ impl Producer<'_> {
         let mut allowed = 0..if is_durable { partition.checkpoint.reserved } else { u32::MAX };
         let compression = self.settings.compression;
         let limit = compression.limit(room.len()).min(partition.batch_size as usize);
-        let timestamp = cx.clock.unix_time().unwrap_or(-1);
+        let mut stamper = Stamper::new(cx.clock.unix_time(), limit);
         let options = BatchOptions {
             base_sequence: partition.next_sequence(),
             ..BatchOptions::idempotent(partition.producer.id, partition.producer.epoch)
         };
         let mut batch = BatchBuilder::new(&mut *room, options).ok()?;
-        partition.queue.take_batch(&mut self.buffer, |record| {
-            let is_first = batch.len() <= BATCH_HEADER_LEN;
-            allowed.next().is_some()
-                && (is_first || batch.len() + record.len() <= limit)
-                && batch.append_packed(timestamp, record).is_ok()
+        partition.queue.take_batch(&mut self.buffer, |timestamp, record| {
+            allowed.next().is_some() && stamper.append(&mut batch, timestamp, record)
         });
+        partition.note_batch(cx, stamper.age());
         let len = batch.finish();
         Some(compression.apply(room, len))
     }
@@ -399,7 +393,10 @@ impl Producer<'_> {
                 _ => {}
             },
             Response::Complete(error) => {
-                if request.log_append_time > 0 {
+                // For a retry, a broker returns the batch's own timestamp, which may be any time.
+                if request.log_append_time > 0
+                    && !self.has_own_timestamp(request.partition, &request.records)
+                {
                     cx.clock.observe_unix_time(request.log_append_time);
                 }
                 let has_no_offset = request.base_offset.is_some_and(|offset| offset < 0);

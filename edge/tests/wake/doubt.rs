@@ -2,7 +2,7 @@
 
 use crate::sensor::Sensor;
 use crate::{DAY, MINUTE, OPTIONS, SECOND, TOPIC, log, one_broker};
-use kafka_edge::{ApiKey, Options, Promise};
+use kafka_edge::{ApiKey, Options, Promise, Record};
 use kafka_sim::{Cluster, Effect, Fault, Link};
 
 const STATED: Options<'_> = OPTIONS.producer_id_expiration(DAY, DAY.saturating_mul(7));
@@ -132,4 +132,18 @@ fn a_hole_in_the_log_is_remembered_over_a_restart() {
     sensor.boot(|awake| awake.work(5 * SECOND));
     let (_, status) = sensor.wake();
     assert_eq!((status.promise, status.uncertain), (Promise::AtLeastOnce, 1));
+}
+
+#[test]
+fn a_backdated_batch_is_looked_for_however_recent_its_attempt() {
+    let cluster = one_broker();
+    let mut sensor = Sensor::new(&cluster, STATED);
+    sensor.wake();
+    sensor.boot(|awake| {
+        let measured_at = cluster.timestamp() - 2 * DAY.as_millis() as i64;
+        awake.kafka.try_send_at(TOPIC, Record::new(&[b'0'; 20]), measured_at).unwrap();
+        assert!(awake.within(MINUTE, |awake| awake.cost.has(ApiKey::PRODUCE)));
+    });
+    cluster.advance(20 * MINUTE);
+    assert_eq!((sensor.wake().1.promise, log(&cluster, 0)), (Promise::Once, vec![0, 0, 1]));
 }

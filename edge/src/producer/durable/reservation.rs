@@ -153,9 +153,18 @@ impl Producer<'_> {
         partition.checkpoint.reserved_end = self.buffer.number(partition.queue.last()?)? + 1;
         (partition.checkpoint.reserved, partition.checkpoint.saved) =
             (partition.queue.len(), Saved::Behind);
-        let has_use_for_time = self.settings.producer_memory > 0;
-        partition.checkpoint.reserved_at =
-            if has_use_for_time { cx.clock.trusted_seconds() } else { 0 };
+        if self.settings.producer_memory > 0 {
+            // Brokers forget a producer by the timestamp of its last batch.
+            let backdated = partition
+                .queue
+                .positions(&self.buffer)
+                .filter_map(|position| self.buffer.timestamp(position));
+            let oldest = backdated.min().and_then(|millis| (millis as u64 / 1_000).try_into().ok());
+            partition.checkpoint.reserved_at =
+                cx.clock.trusted_seconds().min(oldest.unwrap_or(u32::MAX));
+        } else {
+            partition.checkpoint.reserved_at = 0;
+        }
         if partition.producer.id != current.id {
             (partition.producer, partition.sequence) = (current, 0);
         }

@@ -10,6 +10,7 @@ use crate::producer::identity::ProducerEpoch;
 use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Target};
 use crate::producer::spool::Totals;
+use crate::producer::topic::ProducedTopic;
 use crate::producer::{Mode, Producer};
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
@@ -44,6 +45,7 @@ impl PartitionSnapshot {
 pub(crate) struct BacklogSnapshot {
     pub(crate) origin: Origin,
     pub(crate) cursor: u64,
+    pub(crate) floor: u64,
     pub(crate) routing: Routing,
 }
 
@@ -98,13 +100,13 @@ impl Producer<'_> {
     ) -> Option<(BacklogSnapshot, TopicId)> {
         let backlog = self.backlogs.get_mut(id)?;
         (backlog.key, backlog.saved) = (Some(key), Saved::Unsynced);
-        let Backlog { origin, cursor, routing, topic, is_retired, .. } = *backlog;
+        let Backlog { origin, cursor, floor, routing, topic, is_retired, .. } = *backlog;
         if is_retired {
             self.spool.totals.discarded += self.pending(id);
             self.backlogs.remove(id);
             return None;
         }
-        Some((BacklogSnapshot { origin, cursor, routing }, topic))
+        Some((BacklogSnapshot { origin, cursor, floor, routing }, topic))
     }
 
     /// Returns the value of a partition, or `None` if its key becomes free. The totals then include its complete records.
@@ -158,6 +160,12 @@ impl Producer<'_> {
             if checkpoint.saved.sync() {
                 checkpoint.reported = checkpoint.done;
             }
+            if let Some(backlog) = self.backlogs.get(checkpoint.backlog)
+                && checkpoint.done >= checkpoint.reserved_end
+                && !checkpoint.is_format_1()
+            {
+                checkpoint.skip_to(backlog.floor);
+            }
             if !checkpoint.is_format_1() && (has_records || checkpoint.saved != Saved::Current) {
                 oldest = oldest.min(checkpoint.reported);
             }
@@ -166,6 +174,7 @@ impl Producer<'_> {
         (totals.stored, totals.oldest) = (self.spool.pushed_end, totals.oldest.max(oldest));
         (self.ledger.stored, self.ledger.delivered) = (totals.stored, totals.delivered);
         self.ledger.refused = totals.refused + totals.lost + totals.discarded;
+        self.ledger.dropped = totals.dropped;
         self.report_held(cx);
         [Interest::Room, Interest::Progress, Interest::Network]
             .into_iter()
@@ -198,8 +207,9 @@ impl Producer<'_> {
         name: &[u8],
         snapshot: &BacklogSnapshot,
     ) -> Result<(), Limit> {
-        let BacklogSnapshot { origin, cursor, routing } = *snapshot;
-        let backlog = Backlog { key: Some(key), origin, routing, ..Backlog::new(name, cursor) };
+        let BacklogSnapshot { origin, cursor, floor, routing } = *snapshot;
+        let backlog =
+            Backlog { key: Some(key), origin, floor, routing, ..Backlog::new(name, cursor) };
         self.backlogs.insert(self.backlogs.vacancy().ok_or(Limit::Topics)?, backlog);
         Ok(())
     }
@@ -310,7 +320,9 @@ impl Producer<'_> {
         self.mode = Mode::Durable { max_record };
         self.partitions.limit(max_slots);
         self.backlogs.limit(max_slots);
-        self.topics.values_mut().for_each(|topic| *topic = Default::default());
+        for topic in self.topics.values_mut() {
+            *topic = ProducedTopic { unpushed: topic.unpartitioned, ..Default::default() };
+        }
         let stored = self.spool.totals.stored;
         (self.spool.first, self.spool.pushed_end, self.spool.unpushed) =
             (stored, stored, self.buffer.oldest());
