@@ -94,12 +94,9 @@ impl Consumer<'_> {
         }
     }
 
-    /// Returns `true` if [`is_caught_up`](Self::is_caught_up) waits for the response to a request, or for a refresh after it.
-    pub(super) fn seeks_end(&self, cx: &Context<'_>, request: &ConsumerRequest) -> bool {
-        self.partitions().any(|known| {
-            request.includes(known)
-                && (!known.is_at_end() || cx.topics.expects_refresh(known.topic()))
-        })
+    /// Returns `true` if [`is_caught_up`](Self::is_caught_up) waits for the response to a request.
+    pub(super) fn seeks_end(&self, request: &ConsumerRequest) -> bool {
+        self.partitions().any(|known| request.includes(known) && !known.is_at_end())
     }
 }
 

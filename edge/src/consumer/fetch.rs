@@ -95,7 +95,11 @@ impl Consumer<'_> {
             self.partitions().filter(|known| known.uses(Some(node)) && !request.includes(known));
         // The longer the program has left a topic unread, the less it minds.
         let shortest = left_out.map(|known| self.neglected_for(cx, known.topic())).min();
-        shortest.map_or(max_wait.complete, |time| time.max(max_wait.partial).min(max_wait.complete))
+        let wait = shortest
+            .map_or(max_wait.complete, |time| time.max(max_wait.partial).min(max_wait.complete));
+        // A topic is not caught up until its metadata is refreshed.
+        let refreshes = cx.topics.stale().filter(|(topic, _)| self.is_subscribed(*topic));
+        refreshes.fold(wait, |wait, (_, time)| wait.min(time.saturating_sub(cx.now())))
     }
 
     /// Returns the number of bytes of a response that the consumer can take now.

@@ -100,7 +100,7 @@ impl Consumer<'_> {
         }
         let mut request = ConsumerRequest::new(connection, &first, cx.now());
         self.add_partitions(cx, &request, node, out);
-        request.seeks_end = request.kind == Kind::Fetch && self.seeks_end(cx, &request);
+        request.seeks_end = request.kind == Kind::Fetch && self.seeks_end(&request);
         match request.kind {
             Kind::Fetch => self.write_fetch(cx, &request, node, max_wait, out),
             Kind::ListOffsets => self.write_list_offsets(cx, &request, out),
