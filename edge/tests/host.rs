@@ -43,6 +43,15 @@ fn a_client_that_is_dropped_delivers_its_records() {
 }
 
 #[test]
+fn a_record_has_the_timestamp_that_it_was_sent_with() {
+    let kafka = Client::new(&start_cluster(1));
+    kafka.send_at("readings", Record::new(b"20.5"), 1_000).unwrap();
+    let mut readings = kafka.follow("readings", Start::Oldest);
+    let next = readings.read();
+    assert!(matches!(next, Next::Record(record) if record.timestamp == 1_000), "{next:?}");
+}
+
+#[test]
 fn a_client_with_a_store_goes_on_where_it_has_stopped() {
     let (address, directory) = (start_cluster(1), tempfile::tempdir().unwrap());
     let path = directory.path().join("readings.state");

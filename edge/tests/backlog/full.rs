@@ -3,11 +3,13 @@
 use crate::chip::{self, Tear};
 use crate::disk::Disk;
 use crate::{Flash, OPTIONS, Rig, SECOND, cluster, log, reading, seeds};
+use embassy_futures::poll_once;
 use fastrand::Rng;
 use kafka_edge::{ApiKey, Fate, Options, Outcome, Promise, Reason, Record, Status, Store, Ticket};
 use kafka_sim::{Cluster, Effect, Fault, Link};
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::pin::pin;
 
 const DROPPING: Options<'_> = OPTIONS.drop_oldest(true);
 const DROPPED: Outcome = Outcome::Refused(Reason::Invalid);
@@ -23,6 +25,15 @@ impl<S: Store> Rig<S> {
     #[track_caller]
     fn store_readings(&mut self, numbers: Range<usize>) -> Vec<Ticket> {
         numbers.map(|number| self.store_now("readings", &reading(number)).expect("room")).collect()
+    }
+
+    /// Lets the network have a step after this number of calls to a store that yields in each.
+    fn interrupt_keep(&mut self, calls: usize) {
+        {
+            let mut keep = pin!(self.device.steps.keep(&mut self.store));
+            _ = (0..calls).any(|_| poll_once(keep.as_mut()).is_ready());
+        }
+        self.device.step(SECOND / 10);
     }
 
     /// Sends readings until one is not stored, and returns the number of the others.
@@ -244,6 +255,9 @@ impl Reports {
                         let (key, value) = ([random.u8(..)], reading(self.sent));
                         let ticket =
                             rig.kafka.try_send(topic, Record::keyed(&key, value.as_bytes()));
+                        if random.u8(..4) == 0 {
+                            rig.interrupt_keep(random.usize(..12));
+                        }
                         rig.keep();
                         self.sent += 1;
                         let is_stored = ticket.is_ok_and(|ticket| rig.kafka.is_stored(ticket));

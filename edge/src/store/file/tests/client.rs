@@ -3,7 +3,7 @@
 use super::migration::{RESERVE, frame, mark_synced};
 use super::model::{Disk, FAULTS, at_every_operation};
 use super::*;
-use crate::{Config, Line, Memory, Promise, Record, Report, Steps};
+use crate::{Config, Line, Memory, Options, Promise, Record, Report, Steps};
 use kafka_sim::{Cluster, Settings, Stream};
 use std::io::{ErrorKind, Read, Write};
 use std::time::Duration;
@@ -82,6 +82,36 @@ fn a_record_for_a_missing_topic_does_not_pin_a_full_disk() {
     }
     assert_eq!(cluster.values("missing", 0), [b"stuck"]);
     assert_eq!(cluster.values(TOPIC, 0).len() + cluster.values(TOPIC, 1).len(), 400);
+}
+
+#[test]
+fn a_full_disk_drops_the_oldest_readings_and_keeps_an_alarm() {
+    let disk = Disk::new(0);
+    disk.state().free = 100 << 10;
+    let cluster = Gateway::new(&disk, 0).cluster;
+    cluster.create_topic("alarms", 1);
+    let (mut store, mut memory) = (disk.open().unwrap(), Memory::<16_384>::new());
+    let (kafka, runner) = crate::with_options(&mut memory, Options::new(BROKER).drop_oldest(true));
+    let (mut steps, mut link) = (runner.into_steps(), Link::default());
+    kafka.try_send("alarms", Record::new(b"fire")).unwrap();
+    for number in 0..600 {
+        let value = entry(number, 500);
+        let ticket = kafka.try_send(TOPIC, Record { partition: Some(0), ..Record::new(&value) });
+        now(steps.keep(&mut store));
+        assert!(kafka.is_stored(ticket.unwrap()), "{:?}", kafka.status());
+    }
+    while kafka.report().waiting() > 0 {
+        assert!(cluster.now() < Duration::from_secs(600), "{:?}", kafka.status());
+        link.step(&cluster, &mut steps, true);
+        now(steps.keep(&mut store));
+    }
+    let dropped = kafka.status().dropped;
+    assert!((400..550).contains(&dropped), "{dropped}");
+    assert_eq!(
+        cluster.values(TOPIC, 0),
+        Vec::from_iter((dropped..600).map(|number| entry(number, 500)))
+    );
+    assert_eq!(cluster.values("alarms", 0), [b"fire"]);
 }
 
 #[test]
