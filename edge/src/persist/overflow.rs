@@ -56,8 +56,9 @@ impl Journal<'_, '_> {
         })
     }
 
-    /// Returns `true` if dropping records may make room, so that new ones need not wait for the cluster.
+    /// Returns `true` if dropping records may make room, now or after a response. Loaded records then leave memory for new ones.
     pub(super) fn is_dropping(&self) -> bool {
-        self.state.drop_hooks.is_some() && self.state.dropping != Dropping::Nothing
+        self.state.drop_hooks.is_some()
+            && (self.state.dropping != Dropping::Nothing || self.producer.awaits_response())
     }
 }

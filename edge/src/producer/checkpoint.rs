@@ -32,6 +32,8 @@ pub(super) struct Checkpoint {
     pub(super) reserved: u32,
     /// The position after the newest record that is or was reserved.
     pub(super) reserved_end: u64,
+    /// The number of records before `reserved_end` whose reservation was cancelled.
+    pub(super) cancelled: u32,
     /// The number of reserved records that the store has lost.
     pub(super) missing: u32,
     /// `true` if a batch is due, and has no reserved records.
@@ -137,7 +139,8 @@ impl Checkpoint {
     /// Notes that the oldest record, which is at `number`, is complete.
     pub(super) fn complete(&mut self, number: u64, is_delivered: bool) {
         (self.done, self.saved) = (number + 1, Saved::Behind);
-        self.reserved = self.reserved.saturating_sub(1);
+        (self.reserved, self.cancelled) =
+            (self.reserved.saturating_sub(1), self.cancelled.saturating_sub(1));
         self.unsaved_delivered += u32::from(is_delivered);
         self.unsaved_refused += u8::from(!is_delivered);
     }
@@ -150,7 +153,20 @@ impl Checkpoint {
         }
     }
 
+    /// Reserves the `count` oldest records, which are those before `end`, and all that were reserved before.
+    ///
+    /// `reserved_end` never falls, since it keeps records that the log may have from being dropped.
+    pub(super) fn reserve(&mut self, count: u32, end: u64) {
+        let cancelled = core::mem::take(&mut self.cancelled);
+        (self.reserved, self.reserved_end) = match cancelled > count && !self.is_format_1() {
+            true => (cancelled, self.reserved_end),
+            false => (count, end),
+        };
+        self.saved = Saved::Behind;
+    }
+
     pub(super) fn cancel_reservation(&mut self) {
+        self.cancelled += self.reserved.saturating_sub(self.missing);
         (self.reserved, self.doubt, self.saved) = (0, Doubt::None, Saved::Behind);
         self.recheck();
         if self.check != Check::Passed {

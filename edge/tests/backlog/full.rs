@@ -336,14 +336,22 @@ fn live<M: Medium>(medium: &M, random: &mut Rng) -> Result<Status, String> {
     reports.check(&cluster, &status).map(|()| status)
 }
 
+fn live_seed(seed: u64) -> Result<Status, String> {
+    let (random, _context) = (&mut Rng::with_seed(seed), chip::Context(format!("seed {seed}")));
+    match seed % 4 {
+        0 => live(&Minimal(random.usize(5..80)), random),
+        _ => live(&Flash::<4, 512>::blank(random.usize(4..10)), random),
+    }
+}
+
+#[test]
+fn seeds_that_have_found_faults_pass() {
+    // Loaded records left no memory for new ones; a shorter reservation exposed records to the floor.
+    [140, 226].into_iter().for_each(|seed| _ = live_seed(seed).unwrap());
+}
+
 #[test]
 fn reports_stay_true_if_the_power_fails_at_any_write() {
-    let ends = seeds::live(|seed| {
-        let (random, _context) = (&mut Rng::with_seed(seed), chip::Context(format!("seed {seed}")));
-        match seed % 4 {
-            0 => live(&Minimal(random.usize(5..80)), random),
-            _ => live(&Flash::<4, 512>::blank(random.usize(4..10)), random),
-        }
-    });
+    let ends = seeds::live(live_seed);
     assert!(ends.iter().filter(|status| status.dropped > 0).count() > ends.len() / 2);
 }

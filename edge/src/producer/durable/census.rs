@@ -72,6 +72,8 @@ impl Producer<'_> {
             let loaded =
                 partition.queue.count_before(&self.buffer, partition.checkpoint.reserved_end);
             partition.checkpoint.missing = partition.checkpoint.reserved.saturating_sub(loaded);
+            partition.checkpoint.cancelled =
+                if partition.checkpoint.reserved == 0 { loaded } else { 0 };
         }
         let oldest = self.spool.totals.oldest;
         let census = Census { numbering: Numbering::new(oldest), gaps: self.spool.lost.clone() };
@@ -106,7 +108,9 @@ impl Producer<'_> {
         partition.appended += 1;
         partition.is_pinned |= matches!(record.target, Some(Target::Index(_)));
         let checkpoint = &mut partition.checkpoint;
-        if checkpoint.reserved > 0 && record.number < checkpoint.reserved_end {
+        if checkpoint.reserved == 0 {
+            checkpoint.cancelled += u32::from(record.number < checkpoint.reserved_end);
+        } else if record.number < checkpoint.reserved_end {
             match checkpoint.missing.checked_sub(1) {
                 Some(missing) => checkpoint.missing = missing,
                 // A lost record is back, so it is unknown which ones the sequence numbers stand for.

@@ -44,9 +44,7 @@ impl Producer<'_> {
         let (longest, backlog) = self.backlogs.iter().max_by_key(|(id, _)| self.pending(*id))?;
         let waiting: u64 = self.backlogs.ids().map(|id| self.pending(id)).sum();
         // A response may make room, and its batch cannot be given up before.
-        let awaits_response =
-            is_strict && self.partitions.values().any(|known| known.in_flight > 0);
-        if waiting == 0 || awaits_response || self.has_format_1() {
+        if waiting == 0 || is_strict && self.awaits_response() || self.has_format_1() {
             return None;
         }
         let start = self.spool.totals.oldest.max(if is_strict { 0 } else { backlog.floor });
@@ -58,6 +56,10 @@ impl Producer<'_> {
             has_cancelled: false,
         };
         Some((pass, start))
+    }
+
+    pub(crate) fn awaits_response(&self) -> bool {
+        self.partitions.values().any(|known| known.in_flight > 0)
     }
 
     /// Takes an entry, which is `None` if it is damaged. Breaks if enough are dropped.
@@ -137,6 +139,7 @@ impl Producer<'_> {
             self.spool.lacks_room = false;
         }
         partition.appended -= 1;
+        checkpoint.cancelled = checkpoint.cancelled.saturating_sub(was_reserved.into());
         let backlog = checkpoint.backlog;
         self.count_dropped(pass, backlog, number, was_reserved)
     }

@@ -141,9 +141,8 @@ impl Producer<'_> {
         }
         (partition.checkpoint.wants_reservation, partition.checkpoint.is_uncertain) =
             (false, false);
-        partition.checkpoint.reserved_end = self.buffer.number(partition.queue.last()?)? + 1;
-        (partition.checkpoint.reserved, partition.checkpoint.saved) =
-            (partition.queue.len(), Saved::Behind);
+        let end = self.buffer.number(partition.queue.last()?)? + 1;
+        partition.checkpoint.reserve(partition.queue.len(), end);
         if partition.producer.id != current.id {
             (partition.producer, partition.sequence) = (current, 0);
         }
