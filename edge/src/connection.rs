@@ -19,7 +19,7 @@ use crate::status::cause::Cause;
 use kafka_codec::session::ApiVersions;
 use kafka_codec::{ApiKey, ErrorCode, EventKind};
 
-/// The number of requests in flight. Brokers recognize the last five batches of a producer.
+/// The number of requests in flight up to a batch. Brokers recognize the last five batches of a producer.
 const MAX_IN_FLIGHT: usize = 5;
 
 /// A connection to a broker. It knows none of the client's parts: with each request it keeps a tag `T`, which it hands back
@@ -127,7 +127,7 @@ impl<T> Connection<T> {
     }
 
     /// Returns `true` while the broker has not answered the login.
-    pub(crate) fn is_logging_in(&self) -> bool {
+    fn is_logging_in(&self) -> bool {
         self.in_flight.front().is_some_and(|request| matches!(request.sender, Sender::Sasl))
     }
 
@@ -148,9 +148,8 @@ impl<T> Connection<T> {
     }
 
     /// Returns `true` if there is room for another request, and the SASL session allows it.
-    pub(crate) fn can_send(&self, now: Time) -> bool {
-        self.in_flight.len() < MAX_IN_FLIGHT + usize::from(self.is_logging_in())
-            && now < self.expires_at
+    pub(crate) fn can_send(&self, now: Time, may_be_batch: bool) -> bool {
+        self.in_flight.len() < MAX_IN_FLIGHT + usize::from(!may_be_batch) && now < self.expires_at
     }
 
     /// Returns the tag of the request whose response comes next.

@@ -16,9 +16,9 @@ use kafka_codec::ErrorCode;
 
 /// A request in flight, in the order of priority.
 pub(super) enum Request {
+    ProducerId(ProducerIdRequest),
     Metadata(MetadataRequest),
     Group(GroupRequest),
-    ProducerId(ProducerIdRequest),
     Recovery(RecoveryRequest),
     Produce(ProduceRequest),
     Consumer(ConsumerRequest),
@@ -35,11 +35,21 @@ impl Request {
         let schedule = client.schedule(route.node());
         if route.opening != Opening::None {
             let request = Self::poll_first(client, route, &schedule, out);
-            if request.is_some() || route.opening == Opening::Begun {
-                route.opening = Opening::Begun;
+            route.opening = match (&request, route.opening) {
+                (Some(Self::Produce(_)), _) => Opening::Producing,
+                (Some(_), _) => Opening::Asking,
+                (None, Opening::Pending) => Opening::None,
+                (None, opening) => opening,
+            };
+            if route.opening != Opening::None {
                 return request;
             }
-            route.opening = Opening::None;
+        }
+        // The choice of partitions waits for the producer id.
+        if route.cluster.is_some()
+            && let Some(request) = client.producer.poll_producer_id(&client.cx, out)
+        {
+            return Some(Self::ProducerId(request));
         }
         if let Some(request) = MetadataRequest::poll(client, route, &schedule, out) {
             return Some(Self::Metadata(request));
@@ -49,9 +59,7 @@ impl Request {
         {
             return Some(Self::Group(request));
         }
-        if let Some(request) = client.producer.poll_producer_id(&client.cx, out) {
-            return Some(Self::ProducerId(request));
-        }
+
         if let Some(hooks) = client.optional.store
             && let Some(request) = (hooks.recovery.poll_request)(client, route, out)
         {
@@ -162,7 +170,9 @@ impl Request {
     /// Returns `true` if further requests may belong to the same round trip.
     pub(super) fn has_companions(&self, opening: Opening) -> bool {
         match self {
-            Self::Produce(_) | Self::Metadata(_) => opening == Opening::Begun,
+            Self::Produce(_) | Self::Metadata(_) => {
+                matches!(opening, Opening::Producing | Opening::Asking)
+            }
             Self::Recovery(request) => request.allows_pipelining(),
             Self::Group(_) | Self::ProducerId(_) | Self::Consumer(_) => false,
         }

@@ -56,7 +56,9 @@ impl Session {
     /// Writes one request to the start of `buffer`, if there is one, and returns its size.
     fn poll_request(&mut self, client: &mut Client<'_>, buffer: &mut [u8]) -> Option<usize> {
         let (now, is_idle) = (client.cx.now(), self.connection.is_idle());
-        if !self.connection.can_send(now) || !is_idle && !self.may_pipeline(client) {
+        if !self.connection.can_send(now, self.route.opening != Opening::Asking)
+            || !is_idle && !self.may_pipeline(client)
+        {
             return None;
         }
         if !self.connection.is_ready() {
