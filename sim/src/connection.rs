@@ -3,7 +3,7 @@
 use crate::network::Socket;
 use crate::requests::{Origin, Pending};
 use crate::time::Time;
-use kafka_codec::frame;
+use kafka_codec::{ApiKey, frame};
 
 #[derive(Debug, Default)]
 pub(crate) struct Connection {
@@ -57,7 +57,10 @@ impl Connection {
         let mut rest = self.incoming.as_slice();
         let Some(frame) = frame::next(&mut rest, max_len)? else { return Ok(None) };
         let len = self.incoming.len() - rest.len();
-        let later = std::iter::from_fn(|| frame::next(&mut rest, max_len).ok()?).count();
+        // Only a later batch can displace this one from the broker's memory.
+        let is_batch = |frame: &&[u8]| frame.starts_with(&ApiKey::PRODUCE.0.to_be_bytes());
+        let later =
+            std::iter::from_fn(|| frame::next(&mut rest, max_len).ok()?).filter(is_batch).count();
         self.consumed += len as u64;
         let origin = Origin {
             connection: self.id,

@@ -205,7 +205,7 @@ impl<'o> Options<'o> {
     }
 
     /// Sets `metadata.max.age.ms`, the time after which the client looks for new partitions. A producer does so only when it has
-    /// a record with a key to send, so this wakes no idle device. Defaults to 5 minutes, and for a consumer to at least 30 times
+    /// a record with a key to send, so this wakes no idle device. Defaults to 5 minutes, and for a consumer to at least six times
     /// [`fetch_max_wait`](Self::fetch_max_wait).
     ///
     /// A store keeps the metadata over a restart. If the device does not know the time, it is refreshed after 16 records.

@@ -73,13 +73,14 @@ impl Consumer<'_> {
     }
 
     /// Notes the end of the partition that a Fetch response is at.
-    pub(super) fn handle_end(&mut self, cx: &Context<'_>, request: &ConsumerRequest, end: i64) {
+    pub(super) fn handle_end(&mut self, cx: &Context<'_>, request: &mut ConsumerRequest, end: i64) {
         if self.ends_asked_at != request.sent_at {
             self.expire_ends(cx);
             self.ends_asked_at = self.ends_asked_at.max(request.sent_at);
         }
         if let Some(partition) = request.current(&mut self.partitions) {
-            partition.end = Offset::new(end);
+            request.has_first_end |=
+                core::mem::replace(&mut partition.end, Offset::new(end)).is_none();
         }
     }
 

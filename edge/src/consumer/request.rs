@@ -20,6 +20,8 @@ pub(crate) struct ConsumerRequest {
     pub(super) sent_at: Time,
     /// `true` if the response can make a topic caught up, so that the broker must not hold it back.
     pub(super) seeks_end: bool,
+    /// `true` if the response has named an end that was not known.
+    pub(super) has_first_end: bool,
 
     /// The name of the topic, as far as it has arrived.
     name: Fingerprint,
@@ -52,6 +54,7 @@ impl ConsumerRequest {
             is_retry: first.failures > 0,
             sent_at: now,
             seeks_end: false,
+            has_first_end: false,
             name: Fingerprint::default(),
             topic: first.topic(),
             partition: None,

@@ -3,7 +3,7 @@
 //! A request or its response can be full before the last partition, so the partitions of a broker take turns at being the first.
 
 use crate::base::ids::{ConnectionId, NodeId};
-use crate::base::time::NEVER;
+use crate::base::time::{NEVER, Time};
 use crate::base::wakers::Interest;
 use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
@@ -13,6 +13,9 @@ use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
 use crate::schedule::Schedule;
 use kafka_codec::ErrorCode;
+
+/// The time without a request once a partition is first read to its end. A device that only checks for records sleeps meanwhile.
+const PAUSE_AT_END: Time = 100;
 
 // The largest sizes in any of the requests.
 const BODY_LEN: usize = 36;
@@ -162,6 +165,9 @@ impl Consumer<'_> {
         for partition in self.partitions.values_mut().filter(|known| request.includes(known)) {
             partition.requested_by = None;
             partition.has_had_turn |= partition.id() == request.first;
+            if request.has_first_end && partition.is_at_end() {
+                partition.retry_at = cx.now() + PAUSE_AT_END;
+            }
             if error != ErrorCode::None {
                 partition.fail(cx, error);
             }

@@ -3,7 +3,7 @@
 pub mod flash;
 mod superloop;
 
-use crate::clock;
+use crate::clock::{self, HOUR, MINUTE};
 use crate::device::flash::Flash;
 use crate::feature::Feature;
 use crate::network::Network;
@@ -115,6 +115,15 @@ fn options(world: &World) -> Options<'_> {
         .seed(world.seed as u32)
         .linger(world.firmware.linger)
         .compression(if world.has(Feature::Lz4) { Compression::LZ4 } else { Compression::NONE });
+    let options = match world.has(Feature::StatedExpiry) {
+        true => options.producer_id_expiration(24 * HOUR, 7 * 24 * HOUR),
+        false => options,
+    };
+    let options = if world.has(Feature::LongPoll) {
+        options.fetch_max_wait(2 * MINUTE).metadata_max_age(3 * MINUTE)
+    } else {
+        options
+    };
     if world.has(Feature::Group) { options.group_id(GROUP) } else { options }
 }
 

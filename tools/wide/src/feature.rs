@@ -90,6 +90,11 @@ features! {
     TopicRecreated 8,
     TopicShrinks 50 needs TopicRecreated | ClusterReplaced,
     UncleanElections 8,
+    // A sensor that sleeps.
+    Sleeps 60 needs Store,
+    StatedExpiry 50 needs Store,
+    NoClock 15 needs Store,
+    LongPoll 15 needs Consumer excludes Nat | Outages | Faults,
 }
 
 struct Rule {

@@ -56,10 +56,16 @@ fn play(world: &World) -> Verdict {
     for (restarts, events) in
         story::draw(world).split(|event| matches!(event, Event::PowerCut)).enumerate()
     {
-        site.advance_to(clock::now() + BOOT_TIME);
+        let (off, events) = match events {
+            [Event::Off(time), rest @ ..] => (*time, rest),
+            _ => (BOOT_TIME, events),
+        };
+        site.advance_to(clock::now() + off);
         trace!("story", "power on");
         device::boot(world, &network, &mut flash, login, |kafka, device| {
-            kafka.set_time(site.cluster().timestamp());
+            if !world.has(Feature::NoClock) {
+                kafka.set_time(site.cluster().timestamp());
+            }
             let mut life = Life {
                 world,
                 network: &network,
@@ -139,7 +145,7 @@ impl Life<'_, '_, '_, '_> {
             Event::Wait(time) => self.wait(time),
             Event::Polls(count) => self.wait_for_polls(count),
             Event::Change(change) => self.change(change),
-            Event::PowerCut => unreachable!("it ends a life"),
+            Event::PowerCut | Event::Off(_) => unreachable!("it ends a life"),
             Event::Calm => self.calm(),
             Event::Settle => self.settle(),
             Event::Sweep => self.sweep(),

@@ -23,6 +23,8 @@ pub enum Event {
     /// The device runs for this number of polls, so that the next event meets it at work.
     Polls(usize),
     PowerCut,
+    /// The power stays off for this time. It follows a power cut.
+    Off(Duration),
     Change(Change),
     /// The faults end.
     Calm,
@@ -54,7 +56,7 @@ pub enum Change {
 }
 
 /// The features that are episodes of a story.
-const EPISODES: [Feature; 15] = {
+const EPISODES: [Feature; 16] = {
     use Feature::*;
     [
         InvalidNames,
@@ -72,6 +74,7 @@ const EPISODES: [Feature; 15] = {
         TopicGrows,
         TopicRecreated,
         UncleanElections,
+        Sleeps,
     ]
 };
 
@@ -146,6 +149,7 @@ impl Episode<'_> {
             ),
             Feature::PowerCuts => Event::PowerCut,
             Feature::Outages => return self.outage(),
+            Feature::Sleeps => return self.wakes(topic),
             Feature::AclChanges => {
                 return self.interval(Change::Allow(topic, false), Change::Allow(topic, true));
             }
@@ -184,6 +188,37 @@ impl Episode<'_> {
             self.work();
         }
         self.events.push(Event::Change(end));
+    }
+
+    /// Adds wakes with a record or two each. The cluster changes in between, and some are cut short.
+    fn wakes(&mut self, topic: usize) {
+        use Feature::*;
+        let enough = Event::Wait(20 * (self.world.link.round_trip + SECOND / 10));
+        for _ in 0..self.dice.size(2..=8) {
+            let times = [self.dice.seconds(1..=1_200), self.dice.seconds(40_000..=200_000)];
+            self.events
+                .extend([Event::PowerCut, Event::Off(times[usize::from(self.dice.percent(20))])]);
+            for feature in [
+                Crashes,
+                OtherProducers,
+                ClusterGrows,
+                BrokersRetire,
+                BrokersMove,
+                ClusterReplaced,
+                TopicGrows,
+                TopicRecreated,
+                UncleanElections,
+            ] {
+                if self.dice.percent(15) && self.world.has(feature) {
+                    self.add(feature);
+                }
+            }
+            let ends = [enough, Event::Polls(self.dice.size(1..=12))];
+            self.events.extend([
+                Event::Records { topic, count: self.dice.size(1..=2) },
+                self.dice.pick(&ends),
+            ]);
+        }
     }
 
     fn outage(&mut self) {

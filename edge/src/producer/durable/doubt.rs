@@ -50,6 +50,9 @@ impl Producer<'_> {
 
     /// Decides whether a batch in doubt is young enough to be sent again as it is.
     fn review_age(&mut self, cx: &mut Context<'_>, id: PartitionId, now: u32) -> Option<()> {
+        let partition = self.partitions.get(id)?;
+        let gets_whole =
+            partition.queue.len() >= partition.reserved() || self.can_load_reserved(partition);
         let checkpoint = &mut self.partitions.get_mut(id)?.checkpoint;
         if now == 0 && checkpoint.reserved_at != 0 && checkpoint.check == Check::Passed {
             // The next attempt has no timestamp, so brokers can forget it at any moment.
@@ -61,6 +64,7 @@ impl Producer<'_> {
         checkpoint.is_recognizable = age.is_some_and(|age| age < self.settings.producer_memory / 2)
             && (checkpoint.doubt, checkpoint.check) == (Doubt::Sent, Check::Pending)
             && checkpoint.missing == 0
+            && gets_whole
             && checkpoint.search == Search::default();
         Some(())
     }

@@ -122,6 +122,11 @@ impl Producer<'_> {
         if needs_more { Pressure::StoreFull } else { pressure }
     }
 
+    /// Returns `true` if the next pass loads further reserved records of a partition.
+    pub(super) fn can_load_reserved(&self, partition: &Partition) -> bool {
+        partition.loads_reserved() && self.has_room(Pressure::StoreFull)
+    }
+
     fn has_room(&self, pressure: Pressure) -> bool {
         !self.spool.lacks_room && !self.buffer.is_above(pressure as usize, 0)
     }

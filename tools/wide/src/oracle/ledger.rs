@@ -35,6 +35,8 @@ pub struct Ledger<'w> {
     /// The status at the last power cut.
     last_status: Option<Status>,
     has_reported_at_least_once: bool,
+    /// `true` from a restart with a store until the first record is complete.
+    is_waking: bool,
     work: Work,
 }
 
@@ -42,6 +44,8 @@ struct Entry {
     draft: Draft,
     taken_at: Duration,
     is_oversized: bool,
+    /// `true` if the record may go ahead of the Metadata request, by the number of partitions in the store.
+    may_go_ahead: bool,
     state: State,
     /// `true` if the log has ever had the record.
     was_written: bool,
@@ -71,6 +75,7 @@ impl<'w> Ledger<'w> {
             last_sizes: vec![0; world.topics.len()],
             last_status: None,
             has_reported_at_least_once: false,
+            is_waking: false,
             work: Work::default(),
         }
     }
@@ -119,6 +124,7 @@ impl<'w> Ledger<'w> {
             is_oversized: limit.is_some_and(|limit| draft.value.len() > limit),
             draft,
             taken_at: clock::now(),
+            may_go_ahead: self.is_waking || self.world.has(Feature::NoClock),
             state: State::Waiting(ticket),
             was_written: false,
             copies: 0,
@@ -183,9 +189,9 @@ impl<'w> Ledger<'w> {
                 let hash = murmur2::murmur2(key.as_bytes(), 0x9747_b28c) as usize & 0x7fff_ffff;
                 let age = METADATA_AGE + MINUTE + 10 * self.world.link.round_trip;
                 let newest = self.sizes[*topic].values().max();
-                let sizes = self.sizes[*topic]
-                    .iter()
-                    .filter(|(_, until)| Some(*until) == newest || **until + age > entry.taken_at);
+                let sizes = self.sizes[*topic].iter().filter(|(_, until)| {
+                    Some(*until) == newest || entry.may_go_ahead || **until + age > entry.taken_at
+                });
                 // If a topic shrinks, records that have a partition keep it, modulo the new size.
                 let is_folded =
                     |java: usize| self.sizes[*topic].keys().any(|size| java % size == partition);
@@ -216,7 +222,7 @@ impl<'w> Ledger<'w> {
                 && let Some(outcome) = entry.check_outcome(kafka, ticket, has_overflowed)?
             {
                 trace!("fate", "#{} {outcome:?}", entry.draft.id);
-                entry.state = State::Ended(ticket, outcome);
+                (entry.state, self.is_waking) = (State::Ended(ticket, outcome), false);
                 if !entry.was_written {
                     self.work.add(entry.draft.value.len());
                 }
@@ -319,6 +325,7 @@ impl<'w> Ledger<'w> {
 
     /// Checks what the store has kept over a power cut, and forgets the other records.
     pub fn resume(&mut self, status: &Status) -> Verdict {
+        self.is_waking = true;
         if let Some(last) = &self.last_status {
             ensure!(
                 status.taken >= last.stored,
