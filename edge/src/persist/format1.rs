@@ -100,6 +100,7 @@ impl Slot {
             log_offset,
             is_migrated: is_in_doubt,
             is_uncertain: false,
+            has_create_time: false,
             topic_tag: TopicTag::NONE,
             reserved_at: 0,
             search: Search::default(),

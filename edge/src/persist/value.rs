@@ -40,6 +40,7 @@ const UNCERTAIN: u64 = 2;
 const HOLE: u64 = 4;
 /// The next two bits have the `Listing`.
 const LISTING_SHIFT: u32 = 3;
+const CREATE_TIME: u64 = 32;
 
 /// The contents of a value, besides a topic's name and the totals.
 pub(crate) enum Value {
@@ -319,6 +320,7 @@ fn partition_fields(partition: &PartitionSnapshot) -> [u64; MAX_FIELDS] {
         flag(partition.is_migrated, MIGRATED)
             | flag(partition.is_uncertain, UNCERTAIN)
             | flag(partition.search.has_hole, HOLE)
+            | flag(partition.has_create_time, CREATE_TIME)
             | (partition.search.listing as u64) << LISTING_SHIFT,
         partition.topic_tag.pack().into(),
         partition.reserved_at.into(),
@@ -359,6 +361,7 @@ fn partition_of(fields: &[u64; MAX_FIELDS]) -> Option<PartitionSnapshot> {
         log_offset: unbias(log_offset),
         is_migrated: flags & MIGRATED != 0,
         is_uncertain: flags & UNCERTAIN != 0,
+        has_create_time: flags & CREATE_TIME != 0,
         topic_tag: TopicTag::unpack(topic as u32),
         reserved_at: reserved_at as u32,
         search: Search { end: search_end as i64, has_hole: flags & HOLE != 0, listing },
@@ -412,7 +415,7 @@ mod tests {
 
     #[test]
     fn each_kind_survives_decoding_and_encoding() {
-        let partition = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 23, 13, 14, 15];
+        let partition = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 55, 13, 14, 15];
         for (kind, fields) in [
             (FREE, 0),
             (FREE, 10),

@@ -47,6 +47,8 @@ pub(super) struct Checkpoint {
     pub(super) reserved_at: u32,
     /// `true` if the batch in doubt needs no recovery, since the leader still recognizes it.
     pub(super) is_recognizable: bool,
+    /// `true` if the last new batch has got no timestamp from the broker.
+    pub(super) has_create_time: bool,
     pub(super) search: Search,
     pub(super) doubt: Doubt,
     pub(super) check: Check,

@@ -8,7 +8,7 @@ use crate::cluster::profile::PRODUCE_WITH_IDS;
 use crate::connection::request::{Api, RequestWriter};
 use crate::connection::response::Response;
 use crate::context::Context;
-use crate::producer::checkpoint::Doubt;
+use crate::producer::checkpoint::{Doubt, Verdict};
 use crate::producer::delivery::precedes_append;
 use crate::producer::identity::ProducerEpoch;
 use crate::producer::partition::{Partition, Pipeline};
@@ -101,6 +101,8 @@ pub(crate) struct ProduceRequest {
     base_offset: Option<i64>,
     /// The broker's timestamp of the batch, or -1.
     log_append_time: i64,
+    /// The Unix time at which the batch was sent, or -1.
+    sent_at: i64,
 }
 
 impl ProduceRequest {
@@ -263,6 +265,7 @@ impl Producer<'_> {
             is_unread: false,
             base_offset: None,
             log_append_time: -1,
+            sent_at: cx.clock.unix_time().unwrap_or(-1),
         })
     }
 
@@ -403,12 +406,18 @@ impl Producer<'_> {
                 if self.is_durable() && has_no_offset && precedes_append(error, request.is_by_id) {
                     self.retract_attempt(request.partition, request.earlier_doubt);
                 }
-                self.handle_batch_result(
-                    cx,
-                    request.partition,
-                    request.records.clone(),
-                    request.result(error),
-                );
+                let (id, mut result) = (request.partition, request.result(error));
+                let is_new =
+                    result.is_ok() && self.is_durable() && request.earlier_doubt == Doubt::None;
+                let is_foreign =
+                    is_new && self.is_taken_for_copy(id, request.log_append_time, request.sent_at);
+                if is_foreign {
+                    result = Err(ErrorCode::DuplicateSequenceNumber);
+                }
+                self.handle_batch_result(cx, id, request.records.clone(), result);
+                if is_foreign {
+                    self.handle_verdict(cx, id, Verdict::Foreign);
+                }
             }
             Response::Lost => {
                 if request.is_unread {

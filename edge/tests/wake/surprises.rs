@@ -178,3 +178,27 @@ fn the_brokers_can_be_changed_at_run_time() {
         assert_eq!(log(&cluster, 0), [0, 1]);
     }
 }
+
+#[test]
+fn a_restored_backup_loses_no_record_to_the_sequence_numbers_of_its_original() {
+    for behind in 1..8 {
+        let cluster = one_broker();
+        cluster.set_readable(TOPIC, false);
+        let mut sensor = Sensor::new(&cluster, OPTIONS);
+        sensor.wake();
+        let backup = sensor.flash.fork();
+        (0..behind).for_each(|_| _ = sensor.wake());
+        sensor.flash = backup;
+        assert_eq!(sensor.wake().1.promise, Promise::AtLeastOnce);
+        assert_eq!(log(&cluster, 0), Vec::from_iter(0..behind + 2));
+    }
+}
+
+#[test]
+fn a_topic_can_change_to_the_timestamps_of_its_broker() {
+    let cluster = one_broker();
+    let change = |_: &mut Sensor<'_>| {
+        cluster.configure_topic(TOPIC, "message.timestamp.type", "LogAppendTime")
+    };
+    assert_eq!(survives(&cluster, change), [0, 1, 2, 3]);
+}

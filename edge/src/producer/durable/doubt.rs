@@ -69,6 +69,21 @@ impl Producer<'_> {
         Some(())
     }
 
+    /// Returns `true` if the acknowledgement of a new batch is that of an earlier one, which a copy of the store has sent.
+    ///
+    /// With CreateTime, Kafka names a `timestamp` only for a duplicate. A topic that has changed to LogAppendTime names one from
+    /// after the batch was sent.
+    pub(crate) fn is_taken_for_copy(
+        &mut self,
+        id: PartitionId,
+        timestamp: i64,
+        sent_at: i64,
+    ) -> bool {
+        let Some(partition) = self.partitions.get_mut(id) else { return false };
+        core::mem::replace(&mut partition.checkpoint.has_create_time, timestamp < 0)
+            && (0..sent_at).contains(&timestamp)
+    }
+
     /// Takes back an attempt that is surely not in the log. `earlier` is the partition's doubt before it.
     pub(crate) fn retract_attempt(&mut self, id: PartitionId, earlier: Doubt) {
         let Some(partition) = self.partitions.get_mut(id) else { return };

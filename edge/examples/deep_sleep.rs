@@ -1,0 +1,48 @@
+//! A sensor with a battery. Each run is one wake: it delivers a reading, obeys its commands, and switches itself off. From the
+//! second wake on, the network part takes one round trip.
+
+mod flash;
+mod network;
+
+use embassy_executor::Spawner;
+use embassy_time::{Duration, WithTimeout};
+use flash::Flash;
+use kafka_edge::{FlashStore, Memory, Next, Options, Record, Selection, Start, Tcp};
+use network::Network;
+use static_cell::ConstStaticCell;
+use std::time::UNIX_EPOCH;
+
+const ID: &[u8] = b"sensor-7";
+static MEMORY: ConstStaticCell<Memory<4096, 2, 1>> = ConstStaticCell::new(Memory::new());
+
+#[embassy_executor::main]
+async fn main(_: Spawner) {
+    let options = Options::new("localhost:9092").device_id(ID);
+    let (kafka, mut runner) = kafka_edge::with_options(MEMORY.take(), options);
+    let now = UNIX_EPOCH.elapsed().unwrap().as_millis() as i64; // On a device, from its real-time clock.
+    kafka.set_time(now);
+
+    let work = async {
+        kafka.send_at("readings", Record::keyed(ID, b"20.5"), now).await.unwrap();
+        let mut commands =
+            kafka.follow_with("commands", Selection::new().key(ID).start(Start::Newest));
+        let mut buffer = [0; 128];
+        while let Some(next) = commands.next_until_caught_up(&mut buffer).await {
+            match next {
+                Next::Record(command) if command.key == Some(ID) => {
+                    println!("obeys {}", command.value.escape_ascii())
+                }
+                _ => {} // Other devices share the partition.
+            }
+        }
+        kafka.finish().await
+    };
+    // Without a network, the reading waits in flash for a later wake.
+    let store = FlashStore::<_, 256>::new(Flash::open("deep_sleep.flash"), 0..0x10000);
+    let _ = runner
+        .run_until(Tcp::new(Network, Network), store, work.with_timeout(Duration::from_secs(20)))
+        .await;
+
+    println!("{}", kafka.status());
+    std::process::exit(0); // On a device, enter deep sleep.
+}
