@@ -31,6 +31,7 @@ pub(crate) struct Chip {
     /// The number of reads for which the chip stays busy, and the byte that they return.
     pub(crate) busy: (usize, u8),
     pub(crate) bytes_read: usize,
+    pub(crate) bytes_written: usize,
     /// The number of writes and erases.
     pub(crate) changes: usize,
     /// The number of erases of each page.
@@ -178,6 +179,7 @@ impl Chip {
             "{at:#x} is written twice"
         );
         self.changes += 1;
+        self.bytes_written += data.map_or(0, <[u8]>::len);
         self.wear[at / P] += usize::from(data.is_none());
         let mut outcome = Ok(());
         if let Some(Fault::Cut(tear)) = fault {

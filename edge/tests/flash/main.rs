@@ -15,6 +15,7 @@ mod long;
 mod migration;
 mod oracle;
 mod region;
+mod wakes;
 
 fn seeds() -> std::ops::Range<u64> {
     let seeds = std::env::var("FLASH_SEEDS").unwrap_or("0..1".into());
