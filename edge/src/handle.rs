@@ -4,10 +4,12 @@ pub(crate) mod follower;
 
 use crate::base::wakers::Interest;
 use crate::client::Client;
+use crate::client::finish::PowerOff;
 use crate::connection::login::Login;
 use crate::producer::record::{Record, SendError, Ticket};
 use crate::producer::spool::Inheritance;
 use crate::status::Status;
+use crate::status::cause::Cause;
 use crate::status::problem::Problem;
 use crate::status::report::{Fate, Outcome, Report};
 use core::cell::{RefCell, RefMut};
@@ -74,6 +76,50 @@ impl<'d> Kafka<'d> {
         self.with(|client| client.send(topic, &record))
     }
 
+    /// Does the same as [`send`](Self::send), and gives the record a timestamp in milliseconds since 1970, such as the time of its
+    /// measurement. A store keeps it. A negative one counts as none, so the record gets the time at which it is sent.
+    ///
+    /// ```
+    /// use kafka_edge::{Kafka, Record};
+    ///
+    /// async fn report(kafka: Kafka<'_>, reading: &[u8], measured_at: i64) {
+    ///     kafka.send_at("readings", Record::new(reading), measured_at).await.unwrap();
+    /// }
+    /// ```
+    ///
+    /// Retention goes by timestamps, so a broker can delete a backdated record at once. A record whose timestamp the topic does not
+    /// accept, by default one more than an hour ahead, is refused with [`Reason::Invalid`](crate::Reason::Invalid).
+    ///
+    /// # Errors
+    /// The errors of [`send`](Self::send). The timestamp takes 8 bytes of the record's size limit.
+    pub async fn send_at(
+        &self,
+        topic: &str,
+        record: Record<'_>,
+        unix_ms: i64,
+    ) -> Result<Ticket, SendError> {
+        self.wait_for(Interest::Room, |client| {
+            match client.send_at(topic, &record, Some(unix_ms)) {
+                Err(SendError::Full) => None,
+                result => Some(result),
+            }
+        })
+        .await
+    }
+
+    /// Does the same as [`send_at`](Self::send_at) without waiting.
+    ///
+    /// # Errors
+    /// The errors of [`try_send`](Self::try_send).
+    pub fn try_send_at(
+        &self,
+        topic: &str,
+        record: Record<'_>,
+        unix_ms: i64,
+    ) -> Result<Ticket, SendError> {
+        self.with(|client| client.send_at(topic, &record, Some(unix_ms)))
+    }
+
     /// Waits until the cluster has stored a record, or refuses it for ever.
     ///
     /// It never calls a refused record delivered. It calls one refused whose [`outcome`](Self::outcome) is unknown.
@@ -122,6 +168,22 @@ impl<'d> Kafka<'d> {
     /// While a task waits for this, batches do not wait for more records.
     pub async fn flush(&self) -> Report {
         self.wait(|client| client.poll_flush()).await
+    }
+
+    /// Waits until the power can go with [no work left](PowerOff::Done): the records are delivered, the program has read the topics
+    /// that it follows, and the store knows all that.
+    ///
+    /// This needs the network, so give it a timeout. [`Runner::run_until`](crate::Runner::run_until) then stores what is left.
+    pub async fn finish(&self) -> Report {
+        self.wait(|client| (client.poll_finish() == PowerOff::Done).then(|| client.report())).await
+    }
+
+    /// Does the same as [`finish`](Self::finish) without waiting, and returns what a loss of power would mean now.
+    ///
+    /// A device sleeps at [`PowerOff::Done`] or, once it has been awake for long enough, at [`PowerOff::Safe`].
+    #[doc(alias("sleep", "close", "shutdown"))]
+    pub fn try_finish(&self) -> PowerOff {
+        self.with(Client::poll_finish)
     }
 
     /// Leaves the [group](crate::Options::group_id), so that its other members get the partitions at once.
@@ -217,9 +279,21 @@ impl<'d> Kafka<'d> {
         self.with(|client| client.set_login(login));
     }
 
+    /// Replaces the [bootstrap list](crate::Options::new), and reconnects unless it is the same. Waiting records go to these brokers.
+    /// If they are another cluster, the client reports [`Cause::ClusterReplaced`]. A store does not keep the list.
+    ///
+    /// # Errors
+    /// The old list stays in use.
+    /// - [`Cause::InvalidAddress`] if no entry is an address.
+    /// - [`Limit::Settings`](crate::Limit::Settings) if the list is longer than earlier ones, and the room for names is too small.
+    #[doc(alias = "bootstrap.servers")]
+    pub fn set_brokers(&self, bootstrap_servers: &str) -> Result<(), Cause> {
+        self.with(|client| client.set_brokers(bootstrap_servers))
+    }
+
     /// Tells the client the time, in milliseconds since 1970.
     ///
-    /// Until then, records have no timestamp, unless their topic is configured with
+    /// Until then, records have no timestamp, unless they have [their own](Self::send_at), or their topic is configured with
     /// `message.timestamp.type=LogAppendTime`. For other topics, call this as soon as the device knows the time.
     ///
     /// Programs without an executor use [`Steps::set_time`](crate::Steps::set_time) instead.

@@ -25,6 +25,7 @@ pub(crate) mod sender;
 pub(crate) mod spool;
 #[cfg(test)]
 mod tests;
+mod timestamp;
 pub(crate) mod topic;
 
 use crate::base::ids::{BacklogId, TopicId};
@@ -52,6 +53,9 @@ const REQUEST_OVERHEAD: usize = 60 + BATCH_HEADER_LEN;
 /// The number of bytes by which a topic's name in a store needs more room than a record.
 const NAME_OVERHEAD: usize = 31;
 
+/// The number of further bytes that its value needs once records are dropped.
+const DROP_OVERHEAD: usize = 12;
+
 /// The records that the program has sent, until they are delivered or refused.
 pub(crate) struct Producer<'d> {
     settings: ProducerSettings,
@@ -78,6 +82,10 @@ pub(crate) struct ProducerSettings {
     /// The size of the buffer for a request.
     pub(crate) request_size: usize,
     pub(crate) client_id_len: usize,
+    /// The seconds for which brokers surely recognize a batch after its timestamp, or 0 if the program has not stated that.
+    pub(crate) producer_memory: u32,
+    /// `true` if a full store drops its oldest records, so that new ones must not wait for the cluster.
+    pub(crate) drops_oldest: bool,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -142,9 +150,18 @@ impl<'d> Producer<'d> {
         self.ledger.held
     }
 
-    /// Returns `true` if the program has ever sent a record.
-    pub(crate) fn is_used(&self) -> bool {
-        self.ledger.accepted > 0
+    pub(crate) fn dropped(&self) -> u64 {
+        self.ledger.dropped
+    }
+
+    /// Returns the number of records that the program has sent since the start.
+    pub(crate) fn accepted_in_run(&self) -> u64 {
+        self.ledger.accepted - self.spool.first
+    }
+
+    /// Returns `true` if a loss of power would take away a record, or an acknowledgement.
+    pub(crate) fn has_unstored(&self) -> bool {
+        self.ledger.stored < self.ledger.accepted || self.next_unsaved().is_some()
     }
 
     pub(crate) fn linger(&self) -> Time {
@@ -209,7 +226,8 @@ impl<'d> Producer<'d> {
 
     /// Returns `false` if the values of the store have no room for the name of a topic.
     fn can_store_name(&self, topic: &[u8]) -> bool {
-        !matches!(self.mode, Mode::Durable { max_record } if topic.len() + NAME_OVERHEAD > max_record)
+        let overhead = NAME_OVERHEAD + if self.settings.drops_oldest { DROP_OVERHEAD } else { 0 };
+        !matches!(self.mode, Mode::Durable { max_record } if topic.len() + overhead > max_record)
     }
 
     fn topic(&self, id: TopicId) -> ProducedTopic {

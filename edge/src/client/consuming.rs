@@ -3,6 +3,7 @@
 use crate::base::ids::TopicId;
 use crate::base::time::{NEVER, Time};
 use crate::base::wakers::Interest;
+use crate::client::rhythm::SHARED_WAIT;
 use crate::client::route::Route;
 use crate::client::{Client, ConsumerHooks, Hooks};
 use crate::cluster::topics::is_valid_name;
@@ -10,13 +11,14 @@ use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
 use crate::consumer::received::Polled;
 use crate::consumer::request::{ConsumerRequest, MaxWait};
+use crate::consumer::selection::Selection;
 use crate::consumer::subscription::Start;
+use crate::producer::record::Target;
 use crate::producer::sender::Batches;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
-
-/// The time for which a Fetch request may block a connection that has other uses.
-const SHARED_WAIT: Time = 500;
+use kafka_codec::EventKind;
+use kafka_codec::api::fetch::PartitionData;
 
 /// The time for which a Fetch request may wait if the store is about to provide records to send.
 const RELOAD_WAIT: Time = 10;
@@ -33,6 +35,9 @@ static HOOKS: ConsumerHooks = ConsumerHooks {
             if request.ends_turn() && matches!(response, Response::Complete(_)) {
                 route.fetched_at = Some(client.cx.now());
             }
+            if let Response::Field(EventKind::I16(PartitionData::error_code, 0)) = response {
+                client.confirm_cluster(route);
+            }
             client.consumer.handle_response(&mut client.cx, request, response)
         },
     },
@@ -43,8 +48,28 @@ static HOOKS: ConsumerHooks = ConsumerHooks {
 };
 
 impl Client<'_> {
-    /// Subscribes to a topic. Returns `None` if its name is invalid, or there is no room for it.
+    /// Subscribes to all partitions of a topic. Returns `None` if that fails, and reports why.
     pub(crate) fn subscribe(&mut self, name: &str, start: Start) -> Option<TopicId> {
+        let topic = self.begin_subscribe(name)?;
+        let result = self.consumer.subscribe(&mut self.cx, topic, start);
+        self.end_subscribe(topic, result)
+    }
+
+    /// Subscribes to the chosen partitions of a topic. Returns `None` if that fails, and reports why.
+    pub(crate) fn select(&mut self, name: &str, selection: &Selection<'_>) -> Option<TopicId> {
+        let (topic, is_member) = (self.begin_subscribe(name)?, self.optional.group.is_some());
+        let result = self.consumer.select(&mut self.cx, topic, selection, is_member, |key| {
+            match Target::of(None, Some(key)) {
+                Target::Hash(hash) => hash,
+                // A hash of 0 is the first partition of any topic.
+                Target::Index(_) | Target::Any => 0,
+            }
+        });
+        self.end_subscribe(topic, result)
+    }
+
+    /// Returns the topic with this name, unless the name is invalid or there is no room for it.
+    fn begin_subscribe(&mut self, name: &str) -> Option<TopicId> {
         if !is_valid_name(name.as_bytes()) {
             self.cx.raise(Scope::Subscribe, Cause::InvalidTopicName);
             return None;
@@ -54,9 +79,12 @@ impl Client<'_> {
             (hooks.reclaim_topic)(self, name, false);
         }
         let topic = self.cx.intern_topic(name.as_bytes());
-        let topic =
-            topic.map_err(|limit| self.cx.raise(Scope::Subscribe, Cause::Limit(limit))).ok()?;
-        let is_new = self.consumer.subscribe(&mut self.cx, topic, start);
+        topic.map_err(|limit| self.cx.raise(Scope::Subscribe, Cause::Limit(limit))).ok()
+    }
+
+    /// Acts on the consumer's `result`, which is `true` if the subscription is new.
+    fn end_subscribe(&mut self, topic: TopicId, result: Result<bool, Cause>) -> Option<TopicId> {
+        let is_new = result.map_err(|cause| self.cx.raise(Scope::Select(topic), cause)).ok()?;
         self.member.handle_subscribe(is_new);
         review_topics(self);
         self.provide_fetch_buffer();
@@ -69,6 +97,25 @@ impl Client<'_> {
     pub(crate) fn poll_record(&mut self, topic: Option<TopicId>, out: &mut [u8]) -> Option<Polled> {
         self.provide_fetch_buffer();
         self.consumer.poll(&mut self.cx, topic?, out)
+    }
+
+    /// Does the same as [`poll_record`](Self::poll_record), but returns `Some(None)` if the topic is caught up.
+    pub(crate) fn poll_until_caught_up(
+        &mut self,
+        topic: Option<TopicId>,
+        out: &mut [u8],
+    ) -> Option<Option<Polled>> {
+        let polled = self.poll_record(topic, out);
+        (polled.is_some() || self.is_caught_up(topic)).then_some(polled)
+    }
+
+    pub(crate) fn is_caught_up(&self, topic: Option<TopicId>) -> bool {
+        topic.is_some_and(|topic| self.consumer.is_caught_up(&self.cx, topic))
+    }
+
+    /// Notes that the driver has stopped, so that records can arrive unnoticed.
+    pub(crate) fn handle_stop(&mut self) {
+        self.consumer.forget_ends();
     }
 
     /// Copies the next chunk of a long record to `out`, if it has arrived, and returns its size.
@@ -98,7 +145,14 @@ fn review_topics(client: &mut Client<'_>) {
     let Client { cx, consumer, member, .. } = client;
     for topic in cx.topics.ids() {
         if consumer.is_subscribed(topic) || member.needs_topic(topic) {
-            cx.topics.invalidate_if_expired(topic, cx.clock.now());
+            let slack = if cx.topics.is_recalled(topic) {
+                0
+            } else {
+                cx.timing.metadata_slack(consumer.max_wait())
+            };
+            if cx.clock.now() >= cx.topics.expires_at(topic).saturating_add(slack) {
+                cx.topics.invalidate(topic);
+            }
             consumer.assign_topic(cx, topic, cx.topics.partition_count(topic));
         }
     }
@@ -122,6 +176,8 @@ fn poll_request(
     if client.awaits_store(Some(node), Batches::All) && !route.owes_fetch(&client.cx) {
         return None;
     }
+    client.rhythm.observe(client.cx.now(), client.producer.accepted_in_run());
+    route.news = client.news();
     let max_wait = max_wait(client, route, leave_at.min(schedule.priority_at()));
     let request = client.consumer.poll_request(&mut client.cx, route.id(), node, max_wait, out)?;
     out.allow_hold(max_wait.complete);
@@ -141,8 +197,16 @@ fn max_wait(client: &Client<'_>, route: &Route, needed_at: Time) -> MaxWait {
             .filter(|_| !client.is_store_failing())
             .unwrap_or(NEVER)
     };
-    let longest = consumer.max_wait().min(needed_at.min(produce_at).saturating_sub(cx.now()));
+    // Until the broker has responded, it may be the wrong one.
+    let limit = if route.cluster.is_some() { consumer.max_wait() } else { 0 };
+    let longest = limit.min(needed_at.min(produce_at).saturating_sub(cx.now()));
     let shared = longest.min(SHARED_WAIT.max(producer.linger()));
-    let only_consumes = !producer.is_used() && cx.now() >= STARTUP;
-    MaxWait { complete: if only_consumes { longest } else { shared }, partial: shared }
+    let is_shared = match producer.accepted_in_run() {
+        0 => cx.now() < STARTUP,
+        // A member does not give its connection up for a record, since heartbeats keep its waits short.
+        _ => consumer.uses_group(),
+    };
+    let quiet =
+        if is_shared || !producer.is_idle() { 0 } else { client.rhythm.quiet_time(cx.now()) };
+    MaxWait { complete: quiet.min(longest).max(shared), partial: shared }
 }

@@ -2,11 +2,12 @@
 
 use crate::base::bytes::shift;
 use crate::base::ids::ValueKey;
-use crate::consumer::partition::Lineage;
+use crate::cluster::topics::TopicTag;
+use crate::consumer::lineage::Lineage;
 use crate::persist::value::{FREE, OffsetSnapshot, Value};
 use crate::persist::varint::MAX_COUNT;
 use crate::producer::backlog::{Origin, Routing};
-use crate::producer::checkpoint::Source;
+use crate::producer::checkpoint::{Search, Source};
 use crate::producer::durable::snapshot::{BacklogSnapshot, PartitionSnapshot};
 use crate::producer::identity::ProducerEpoch;
 use crate::producer::record::Target;
@@ -45,6 +46,7 @@ impl Slot {
             partition_count: (partition >> 32) as i32,
             offset: offset as i64,
             lineage: Lineage::UNKNOWN,
+            handover: None,
             cluster_changes: 0,
         }
     }
@@ -61,6 +63,7 @@ impl Slot {
         Value::Backlog(BacklogSnapshot {
             origin: Origin::Own,
             cursor: 0,
+            floor: 0,
             routing: Routing { sticky, ..Routing::UNKNOWN },
         })
     }
@@ -97,6 +100,9 @@ impl Slot {
             log_offset,
             is_migrated: is_in_doubt,
             is_uncertain: false,
+            topic_tag: TopicTag::NONE,
+            reserved_at: 0,
+            search: Search::default(),
         })
     }
 }

@@ -10,11 +10,14 @@ use crate::context::Context;
 use crate::group::Member;
 use crate::persist::budget::{Budget, Demand};
 use crate::persist::entry;
+use crate::persist::hints::{Hints, Whereabouts};
 use crate::producer::Producer;
 use crate::producer::durable::census::Census;
+use crate::producer::durable::eviction::Eviction;
 use crate::producer::durable::load::{Load, Pressure};
 use crate::producer::durable::migrated::Comparison;
 use crate::producer::durable::snapshot::Part;
+use crate::producer::spool::StoredRecord;
 use crate::status::cause::{Cause, StoreFault};
 use crate::status::problems::Scope;
 use crate::status::report::Reason;
@@ -50,7 +53,9 @@ pub(crate) struct JournalState {
     /// The number of values that are consumer offsets.
     pub(super) offsets: u16,
     pub(super) max_entry: usize,
+    pub(super) max_value: usize,
     pub(super) budget: Budget,
+    pub(super) hints: Hints,
 
     /// The value that is being saved. It stays here if that fails, or if the future is dropped.
     pub(super) saving: Option<(Item, ValueKey)>,
@@ -64,6 +69,31 @@ pub(crate) struct JournalState {
     compacted_at: u64,
     /// The number of consecutive rounds that have failed.
     failures: u8,
+
+    pub(super) drop_hooks: Option<&'static DropHooks>,
+    pub(super) dropping: Dropping,
+    /// `true` if the store's compaction looks at entries, once one has run.
+    pub(super) compacts: Option<bool>,
+}
+
+/// The entry points of the code that drops records from a full store.
+#[derive(Debug)]
+pub(crate) struct DropHooks {
+    pub(super) next_op: fn(&mut Journal<'_, '_>) -> Option<StoreOp>,
+    pub(super) visit:
+        fn(&mut Journal<'_, '_>, &mut Eviction, Option<&StoredRecord<'_>>) -> ControlFlow<()>,
+    pub(super) end: fn(&mut Journal<'_, '_>, &Eviction),
+}
+
+/// The records that are dropped next in this round, if the store is full.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) enum Dropping {
+    /// Those of the longest backlog that the log surely does not have.
+    #[default]
+    Longest,
+    /// The oldest of all.
+    Oldest,
+    Nothing,
 }
 
 #[derive(Clone, Copy, Default, PartialEq)]
@@ -80,7 +110,8 @@ enum Room {
 pub(crate) enum Item {
     Producer(Part),
     Offset(AssignmentId),
-    /// An offset whose key becomes free.
+    Hint(Whereabouts),
+    /// An offset or a hint whose key becomes free.
     Evicted,
 }
 
@@ -94,7 +125,7 @@ pub(crate) enum StoreOp {
     /// Save a value. Without a key, it needs a free one.
     Save(Item, Option<ValueKey>),
     SaveMember,
-    /// Find an offset in a topic that the program no longer reads.
+    /// Find an offset in a partition that the program no longer reads.
     EvictOffset,
     /// Push the record with this number.
     Push(u64),
@@ -104,6 +135,7 @@ pub(crate) enum StoreOp {
     /// Load the name of a backlog's topic.
     LoadName(BacklogId, ValueKey),
     LoadOffsets(TopicId),
+    LoadHint(TopicId, ValueKey),
     /// Forget the entries before this number or, without one, those before the first that is needed.
     Trim(Option<u64>),
     Compact,
@@ -114,15 +146,21 @@ pub(crate) enum Pass {
     Census(Census),
     Load(Load),
     Comparison(Comparison),
+    Eviction(Eviction),
 }
 
 impl JournalState {
-    pub(crate) fn new(device_id: &[u8]) -> Self {
-        Self { device: Fingerprint::of(device_id), ..Self::default() }
+    pub(crate) fn new(device_id: &[u8], drop_hooks: Option<&'static DropHooks>) -> Self {
+        Self { device: Fingerprint::of(device_id), drop_hooks, ..Self::default() }
     }
 
     pub(crate) fn is_full(&self) -> bool {
         self.room != Room::Enough
+    }
+
+    /// Returns `true` if the store has taken entries or values that a loss of power can take away.
+    pub(crate) fn has_unsynced(&self) -> bool {
+        self.has_unsynced_values || self.unsynced_entries > 0
     }
 
     /// Notes that the keys of stored offsets are free, since the cluster was replaced.
@@ -146,6 +184,7 @@ impl<'c, 'd> Journal<'c, 'd> {
     pub(crate) fn begin_round(&mut self) -> u64 {
         // Others may have made room on the disk.
         self.recheck_room();
+        self.state.dropping = Dropping::Longest;
         self.producer.age_census();
         self.producer.accepted()
     }
@@ -197,12 +236,15 @@ impl<'c, 'd> Journal<'c, 'd> {
                 } else {
                     self.cx.raise(Scope::StoredOffsets, Cause::Store(StoreFault::NoRoomForValues));
                 }
-                return self.next_cleanup().or_else(|| self.next_push());
+                return self
+                    .next_cleanup()
+                    .or_else(|| self.next_push())
+                    .or_else(|| self.next_overflow());
             }
         }
     }
 
-    fn demand(&self) -> Demand {
+    pub(super) fn demand(&self) -> Demand {
         let offset = self.consumer.next_unstored_offset().map(Item::Offset);
         Demand {
             partitions: self.producer.partitions().values().count(),
@@ -233,6 +275,9 @@ impl<'c, 'd> Journal<'c, 'd> {
         {
             return Some(push);
         }
+        if let Some(removal) = self.next_hint_removal(demand) {
+            return Some(removal);
+        }
         // A clone must forget the member id before the store becomes its own.
         if self.member.has_unsaved_id() {
             return Some(StoreOp::SaveMember);
@@ -244,7 +289,12 @@ impl<'c, 'd> Journal<'c, 'd> {
         if let Some((id, key)) = self.consumer.next_changed_offset() {
             return Some(StoreOp::Save(Item::Offset(id), Some(key)));
         }
-        self.next_new_offset(demand).or(self.state.has_unsynced_values.then_some(StoreOp::Sync))
+        if self.consumer.has_unchosen_offsets() {
+            return Some(StoreOp::EvictOffset);
+        }
+        self.next_new_offset(demand)
+            .or_else(|| self.next_hint_save(demand))
+            .or(self.state.has_unsynced_values.then_some(StoreOp::Sync))
     }
 
     /// Saves an offset that has no key yet, or makes room for it.
@@ -261,18 +311,22 @@ impl<'c, 'd> Journal<'c, 'd> {
         budget.admits_offset(demand).then_some(StoreOp::Save(Item::Offset(id), None))
     }
 
-    fn next_read(&mut self) -> Option<StoreOp> {
+    pub(super) fn next_read(&mut self) -> Option<StoreOp> {
         if let Some((id, key)) = self.producer.poll_unnamed(self.cx) {
             return Some(StoreOp::LoadName(id, key));
         }
         if let Some(topic) = self.consumer.next_unrestored() {
             return Some(StoreOp::LoadOffsets(topic));
         }
+        if let Some(op) = self.next_recall() {
+            return Some(op);
+        }
         if let Some(comparison) = self.producer.next_comparison() {
             return Some(StoreOp::Read(Pass::Comparison(comparison), 0));
         }
         let pressure = match self.consumer.wanted_memory() {
-            _ if self.state.is_full() || self.producer.is_held_back(self.cx) => Pressure::StoreFull,
+            _ if self.state.is_full() && !self.is_dropping() => Pressure::StoreFull,
+            _ if self.producer.is_held_back(self.cx) => Pressure::StoreFull,
             Some(_) => Pressure::ConsumerWaiting,
             None => Pressure::Normal,
         };
@@ -282,9 +336,14 @@ impl<'c, 'd> Journal<'c, 'd> {
         })
     }
 
+    /// Returns `true` if the next record has found no room in this round, or may not use it.
+    pub(super) fn has_no_room(&self) -> bool {
+        self.state.room == Room::Full || self.producer.is_held_back(self.cx)
+    }
+
     fn next_cleanup(&self) -> Option<StoreOp> {
         let totals = self.producer.totals();
-        let is_full = self.state.room == Room::Full || self.producer.is_held_back(self.cx);
+        let is_full = self.has_no_room();
         let completed = totals.completed();
         // The store does not know the numbers of entries of format 1.
         let oldest = if self.producer.has_format_1() { 0 } else { totals.oldest };
@@ -297,7 +356,7 @@ impl<'c, 'd> Journal<'c, 'd> {
             totals.stored.saturating_sub(completed),
             completed.saturating_sub(self.state.compacted_at.max(oldest)),
         );
-        let is_pinned = is_full && !self.producer.is_draining_store();
+        let is_pinned = is_full && (self.is_dropping() || !self.producer.is_draining_store());
         (garbage >= if is_pinned { 1 } else { pending.max(COMPACT_AFTER) })
             .then_some(StoreOp::Compact)
     }
@@ -367,6 +426,11 @@ impl<'c, 'd> Journal<'c, 'd> {
             }
             Pass::Load(load) => self.producer.load(self.cx, load, record.as_ref()),
             Pass::Comparison(comparison) => comparison.add(record.as_ref()),
+            Pass::Eviction(eviction) => {
+                self.state.drop_hooks.map_or(ControlFlow::Break(()), |hooks| {
+                    (hooks.visit)(self, eviction, record.as_ref())
+                })
+            }
         }
     }
 
@@ -375,6 +439,9 @@ impl<'c, 'd> Journal<'c, 'd> {
             Pass::Census(census) => self.producer.end_census(self.cx, census),
             Pass::Load(load) => self.producer.end_load(load),
             Pass::Comparison(comparison) => _ = self.producer.end_comparison(self.cx, comparison),
+            Pass::Eviction(eviction) => {
+                _ = self.state.drop_hooks.map(|hooks| (hooks.end)(self, eviction))
+            }
         }
         self.cx.wake(Interest::Network);
     }
@@ -394,11 +461,13 @@ impl<'c, 'd> Journal<'c, 'd> {
 
     /// Returns `true` if [`StoreOp::Compact`] has to keep an entry.
     pub(crate) fn survives_compaction(&mut self, entry: &[u8]) -> bool {
+        self.state.compacts = Some(true);
         self.producer.handle_compaction();
         entry::decode(entry).is_some_and(|record| self.producer.is_needed(&record))
     }
 
     pub(crate) fn handle_compacted(&mut self) {
+        self.state.compacts.get_or_insert(false);
         self.state.compacted_at = self.producer.totals().completed();
         self.recheck_room();
     }
@@ -420,11 +489,13 @@ impl<'c, 'd> Journal<'c, 'd> {
     pub(crate) fn end_round(&mut self, result: Result<(), Cause>) {
         self.state.failures =
             if result.is_ok() { 0 } else { self.state.failures.saturating_add(1) };
+        self.release_connections(result.is_err());
         match result {
             Ok(()) => self.cx.resolve(Scope::Store),
             Err(cause) => {
                 self.cx.wakers.end_store_work();
                 self.cx.raise(Scope::Store, cause);
+                self.cx.wake(Interest::Network);
             }
         }
     }

@@ -2,9 +2,11 @@
 
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::{BacklogId, TopicId, ValueKey};
+use crate::consumer::offsets::StoredOffset;
 use crate::persist::budget::Budget;
 use crate::persist::entry::HEADER_LEN;
 use crate::persist::format1::{FIRST_OFFSET_KEY, Slot};
+use crate::persist::hints::Hints;
 use crate::persist::journal::{Item, Journal};
 use crate::persist::value::{self, IdentitySnapshot, OffsetSnapshot, Value, ValueBuffer};
 use crate::producer::durable::snapshot::Part;
@@ -25,7 +27,14 @@ pub(crate) struct Survey {
 
 impl Journal<'_, '_> {
     /// Prepares to load the store.
-    pub(crate) fn begin_restore(&mut self, max_key: u16, max_entry: usize, value_overhead: u16) {
+    pub(crate) fn begin_restore(
+        &mut self,
+        max_key: u16,
+        max_entry: usize,
+        max_value: usize,
+        value_overhead: u16,
+    ) {
+        (self.state.max_value, self.state.hints) = (max_value.min(max_entry), Hints::default());
         (self.state.max_key, self.state.max_entry, self.state.offsets) = (max_key, max_entry, 0);
         self.producer.begin_restore();
         // Offsets may take half of the keys, and partitions and backlogs a quarter each.
@@ -48,8 +57,10 @@ impl Journal<'_, '_> {
             Some(Value::Identity(identity)) => {
                 (self.state.identity_key, survey.device) = (Some(key), identity.device);
                 self.cx.cluster.restore(identity.cluster, identity.cluster_changes);
-                self.producer.restore_identity(identity.producer);
+                self.producer.restore_identity(self.cx, identity.producer);
+                self.state.hints.is_distrusted = identity.distrusts_hints;
             }
+            Some(Value::Hint(hint)) => self.state.hints.restore(key, &hint, value::name_of(value)),
             Some(Value::Backlog(backlog)) => {
                 self.state.budget.backlog_bytes +=
                     self.state.budget.named_size(value::name_of(value).len());
@@ -135,17 +146,17 @@ impl Journal<'_, '_> {
         (offset.cluster_changes == self.cx.cluster.changes()).then_some((offset, name))
     }
 
-    /// Restores a value if it is an offset in a topic. Returns the number of partitions that the topic had then.
+    /// Restores a value if it is an offset in a chosen partition of a topic. Returns the number of partitions that the topic had then.
     pub(crate) fn restore_offset(
         &mut self,
         topic: TopicId,
         key: ValueKey,
         value: &[u8],
     ) -> Option<i32> {
-        let (offset, _) =
+        let (OffsetSnapshot { index, partition_count, offset, lineage, handover, .. }, _) =
             self.offset_in(value).filter(|(_, name)| *name == self.cx.topic_name(topic))?;
-        self.consumer.restore_partition(topic, offset.index, offset.offset, offset.lineage, key);
-        Some(offset.partition_count)
+        let stored = StoredOffset { index, partition_count, offset, lineage, handover };
+        self.consumer.restore_partition(self.cx, topic, key, &stored).then_some(partition_count)
     }
 
     pub(crate) fn max_key(&self) -> u16 {
@@ -158,9 +169,13 @@ impl Journal<'_, '_> {
     }
 
     /// Returns `true` if a new item may take the key of a value.
-    pub(crate) fn is_free(&self, value: &[u8]) -> bool {
+    pub(crate) fn is_free(&self, key: ValueKey, value: &[u8]) -> bool {
         self.offset_in(value).is_none()
-            && matches!(Value::decode(value), None | Some(Value::Free | Value::Offset(_)))
+            && !self.state.hints.has_key(key)
+            && matches!(
+                Value::decode(value),
+                None | Some(Value::Free | Value::Offset(_) | Value::Hint(_))
+            )
     }
 
     /// Gives a key to an item that had none.
@@ -172,15 +187,14 @@ impl Journal<'_, '_> {
                 self.state.offsets += 1;
                 self.state.budget.offset_bytes += size;
             }
-            Item::Producer(_) | Item::Evicted => {}
+            Item::Producer(_) | Item::Hint(_) | Item::Evicted => {}
         }
         (self.state.used_keys, self.state.saving) = (key.get(), Some((item, key)));
     }
 
-    /// Schedules the removal of a value if it is an offset in a topic that the program no longer reads. Returns `true` in that case.
+    /// Schedules the removal of a value if it is an offset in a partition that the program no longer reads. Returns `true` in that case.
     pub(crate) fn evict(&mut self, key: ValueKey, value: &[u8]) -> bool {
-        let is_unread =
-            |name| self.consumer.topics().all(|topic| self.cx.topic_name(topic) != name);
+        let is_unread = |name| self.consumer.may_evict(self.cx, name, key);
         let Some((_, name)) = self.offset_in(value).filter(|(_, name)| is_unread(*name)) else {
             return false;
         };
@@ -190,9 +204,11 @@ impl Journal<'_, '_> {
         true
     }
 
-    /// Counts an eviction, also if it has found no offset, so that the search ends.
+    /// Counts an eviction. One that makes room also counts if it has found no offset, so that the search ends.
     pub(crate) fn end_eviction(&mut self) {
-        self.state.offsets = self.state.offsets.saturating_sub(1);
+        if self.state.saving.is_some() || !self.consumer.end_evictions() {
+            self.state.offsets = self.state.offsets.saturating_sub(1);
+        }
     }
 
     /// Returns the size of the name that the value of a new item gets.
@@ -200,7 +216,7 @@ impl Journal<'_, '_> {
         let topic = match item {
             Item::Producer(Part::Backlog(id)) => self.producer.topic_of(id),
             Item::Offset(id) => self.consumer.topic_of(id),
-            Item::Producer(_) | Item::Evicted => None,
+            Item::Producer(_) | Item::Hint(_) | Item::Evicted => None,
         };
         topic.map_or(0, |topic| self.cx.topic_name(topic).len())
     }
@@ -217,9 +233,15 @@ impl Journal<'_, '_> {
     ) -> usize {
         let is_retry = self.state.saving.replace((item, key)).is_some();
         self.state.has_unsynced_values = true;
-        let (value, name_len) = match self.snapshot(item, key) {
-            Some((value, TopicId::NONE)) => (value, name_len),
-            Some((value, topic)) => (value, value::put_name(self.cx.topic_name(topic), out)),
+        let snapshot = match item {
+            Item::Hint(partition) => self.snapshot_hint(partition, key, out),
+            _ => self.snapshot(item, key).map(|(value, topic)| match topic {
+                TopicId::NONE => (value, name_len),
+                _ => (value, value::put_name(self.cx.topic_name(topic), out)),
+            }),
+        };
+        let (mut value, name_len) = match snapshot {
+            Some(snapshot) => snapshot,
             None => {
                 self.state.used_keys = self.state.used_keys.min(key.get() - 1);
                 if matches!(item, Item::Producer(Part::Backlog(_))) && !is_retry {
@@ -230,6 +252,12 @@ impl Journal<'_, '_> {
                 (Value::Free, 0)
             }
         };
+        let is_too_long = value.len(self.producer.totals(), name_len) > self.state.max_value;
+        if let Value::Partition(partition) = &mut value
+            && (is_too_long || !self.state.budget.has_spare(&self.demand(), 0))
+        {
+            partition.shorten();
+        }
         value.encode(self.producer.totals(), name_len, out)
     }
 
@@ -246,6 +274,7 @@ impl Journal<'_, '_> {
                         cluster,
                         cluster_changes,
                         device,
+                        distrusts_hints: self.state.hints.is_distrusted,
                     }),
                     TopicId::NONE,
                 )
@@ -258,18 +287,19 @@ impl Journal<'_, '_> {
                 Value::Partition(self.producer.snapshot_partition(self.cx, id, key)?),
                 TopicId::NONE,
             ),
-            Item::Evicted => return None,
+            Item::Hint(_) | Item::Evicted => return None,
             Item::Offset(id) => {
-                let partition = self.consumer.begin_store_commit(id, key)?;
+                let partition = *self.consumer.begin_store_commit(id, key)?;
                 let (topic, index, offset) =
                     (partition.topic(), partition.index(), partition.committing()?);
-                let partition_count = self.cx.topics.partition_count(topic);
+                let partition_count = self.consumer.stored_partition_count(self.cx, topic);
                 (
                     Value::Offset(OffsetSnapshot {
                         index,
                         partition_count,
                         offset,
                         lineage: partition.lineage(),
+                        handover: partition.handover(),
                         cluster_changes,
                     }),
                     topic,

@@ -4,10 +4,12 @@ use crate::base::bytes::copy;
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::ValueKey;
 use crate::cluster::topics::TopicTag;
-use crate::consumer::partition::Lineage;
+use crate::consumer::handover::Handover;
+use crate::consumer::lineage::Lineage;
+use crate::persist::hint::Hint;
 use crate::persist::varint::{self, MAX_COUNT};
 use crate::producer::backlog::{Origin, Routing};
-use crate::producer::checkpoint::Source;
+use crate::producer::checkpoint::{Listing, Search, Source};
 use crate::producer::durable::snapshot::{BacklogSnapshot, PartitionSnapshot};
 use crate::producer::identity::ProducerEpoch;
 use crate::producer::record::Target;
@@ -20,10 +22,10 @@ pub(crate) const MEMBER_KEY: u16 = 0;
 const MAX_NAME_LEN: usize = 255;
 
 /// Room for any value.
-pub(crate) type ValueBuffer = [u8; MAX_NAME_LEN + 101];
+pub(crate) type ValueBuffer = [u8; MAX_NAME_LEN + 111];
 
 const TOTALS: usize = 8;
-const MAX_FIELDS: usize = 12;
+const MAX_FIELDS: usize = 15;
 
 // The last byte. In format 1, that is 0 or a part of a name, and UTF-8 has none of these.
 pub(super) const FREE: u8 = 0xf8;
@@ -35,6 +37,9 @@ const OFFSET: u8 = 0xfc;
 // The flags of a partition.
 const MIGRATED: u64 = 1;
 const UNCERTAIN: u64 = 2;
+const HOLE: u64 = 4;
+/// The next two bits have the `Listing`.
+const LISTING_SHIFT: u32 = 3;
 
 /// The contents of a value, besides a topic's name and the totals.
 pub(crate) enum Value {
@@ -44,6 +49,8 @@ pub(crate) enum Value {
     Backlog(BacklogSnapshot),
     Partition(PartitionSnapshot),
     Offset(OffsetSnapshot),
+    /// Cached metadata. Its kind is that of a free key, since nothing is lost with it.
+    Hint(Hint),
 }
 
 /// The cluster and the device to which a store belongs, and its producer id.
@@ -52,6 +59,8 @@ pub(crate) struct IdentitySnapshot {
     pub(super) cluster: Fingerprint,
     pub(super) cluster_changes: u32,
     pub(super) device: Fingerprint,
+    /// `true` if the last run that used hints may not have reached a broker with them.
+    pub(super) distrusts_hints: bool,
 }
 
 /// The committed offset of a consumer without a group.
@@ -60,6 +69,7 @@ pub(crate) struct OffsetSnapshot {
     pub(super) partition_count: i32,
     pub(super) offset: i64,
     pub(super) lineage: Lineage,
+    pub(super) handover: Option<Handover>,
     pub(super) cluster_changes: u32,
 }
 
@@ -82,9 +92,26 @@ pub(crate) fn is_newer(value: &[u8]) -> bool {
 
 /// Raises `totals` to the counts in a value.
 pub(crate) fn merge_totals(value: &[u8], totals: &mut Totals) {
-    let Totals { oldest, stored, delivered, refused, lost, discarded, uncertain, uncertain_end } =
-        totals;
     let numbers = numbers_of(value).unwrap_or_default();
+    // These totals are younger than the format, so they follow the fields.
+    let (dropped, full_mark) = match (value.last(), numbers.get(TOTALS..)) {
+        (Some(&IDENTITY), Some(&[_, _, _, _, _, dropped, ..])) => (dropped, 0),
+        (Some(&BACKLOG), Some(&[_, _, _, _, full_mark, dropped, ..])) => (dropped, full_mark),
+        _ => (0, 0),
+    };
+    (totals.dropped, totals.full_mark) =
+        (totals.dropped.max(count(dropped)), totals.full_mark.max(full_mark));
+    let Totals {
+        oldest,
+        stored,
+        delivered,
+        refused,
+        lost,
+        discarded,
+        uncertain,
+        uncertain_end,
+        ..
+    } = totals;
     for (total, number) in
         [oldest, stored, delivered, refused, lost, discarded, uncertain, uncertain_end]
             .iter_mut()
@@ -127,8 +154,13 @@ impl Value {
         }
     }
 
+    /// Returns the size of the value with a name of `name_len` bytes.
+    pub(crate) fn len(&self, totals: &Totals, name_len: usize) -> usize {
+        self.encode(totals, name_len, &mut [])
+    }
+
     /// Completes a value that begins with a name of `name_len` bytes, and returns its size.
-    pub(crate) fn encode(&self, totals: &Totals, name_len: usize, out: &mut ValueBuffer) -> usize {
+    pub(crate) fn encode(&self, totals: &Totals, name_len: usize, out: &mut [u8]) -> usize {
         let Totals {
             oldest,
             stored,
@@ -138,6 +170,8 @@ impl Value {
             discarded,
             uncertain,
             uncertain_end,
+            dropped,
+            full_mark,
         } = *totals;
         let len = varint::put(
             &[oldest, stored, delivered, refused, lost, discarded, uncertain, uncertain_end],
@@ -146,7 +180,14 @@ impl Value {
         );
         let (kind, fields): (u8, &[u64]) = match self {
             Self::Free => (FREE, &[]),
-            Self::Identity(IdentitySnapshot { producer, cluster, cluster_changes, device }) => (
+            Self::Hint(hint) => (FREE, &hint.fields()),
+            Self::Identity(IdentitySnapshot {
+                producer,
+                cluster,
+                cluster_changes,
+                device,
+                distrusts_hints,
+            }) => (
                 IDENTITY,
                 &[
                     (*cluster_changes).into(),
@@ -154,32 +195,28 @@ impl Value {
                     producer.epoch as u64,
                     cluster.pack(),
                     device.pack(),
+                    dropped,
+                    (*distrusts_hints).into(),
                 ],
             ),
-            Self::Backlog(BacklogSnapshot { origin, cursor, routing }) => (
+            Self::Backlog(BacklogSnapshot { origin, cursor, floor, routing }) => (
                 BACKLOG,
-                &[*origin as u64, *cursor, routing.count as u64, bias(routing.sticky.into())],
+                &[
+                    *origin as u64,
+                    *cursor,
+                    routing.count as u64,
+                    bias(routing.sticky.into()),
+                    full_mark,
+                    dropped,
+                    *floor,
+                ],
             ),
             Self::Partition(partition) => (PARTITION, &partition_fields(partition)),
-            Self::Offset(OffsetSnapshot {
-                index,
-                partition_count,
-                offset,
-                lineage,
-                cluster_changes,
-            }) => (
-                OFFSET,
-                &[
-                    (*cluster_changes).into(),
-                    *index as u64,
-                    *partition_count as u64,
-                    bias(*offset),
-                    (lineage.leader_epoch().wrapping_add(1) as u32).into(),
-                    lineage.topic().pack().into(),
-                ],
-            ),
+            Self::Offset(offset) => (OFFSET, &offset_fields(offset)),
         };
-        let len = varint::put(fields, out, len);
+        // Readers take missing fields for 0.
+        let used = fields.iter().rposition(|field| *field != 0).map_or(0, |last| last + 1);
+        let len = varint::put(fields.get(..used).unwrap_or(fields), out, len);
         len + copy(&[name_len as u8, kind], out.get_mut(len..).unwrap_or_default())
     }
 
@@ -187,38 +224,79 @@ impl Value {
     pub(crate) fn decode(value: &[u8]) -> Option<Self> {
         let numbers = numbers_of(value)?;
         Some(match (*value.last()?, numbers.last_chunk::<MAX_FIELDS>()?) {
-            (FREE, _) => Self::Free,
-            (IDENTITY, &[changes, id, epoch, cluster, device, ..]) => {
+            (FREE, fields) => {
+                fields.first_chunk().and_then(Hint::from_fields).map_or(Self::Free, Self::Hint)
+            }
+            (IDENTITY, &[changes, id, epoch, cluster, device, _, distrust, ..]) => {
                 Self::Identity(IdentitySnapshot {
                     producer: ProducerEpoch { id: unbias(id), epoch: epoch as i16 },
                     cluster: Fingerprint::unpack(cluster),
                     cluster_changes: changes as u32,
                     device: Fingerprint::unpack(device),
+                    distrusts_hints: distrust != 0,
                 })
             }
-            (BACKLOG, &[origin, cursor, partitions, sticky, ..]) => {
+            (BACKLOG, &[origin, cursor, partitions, sticky, _, _, floor, ..]) => {
                 Self::Backlog(BacklogSnapshot {
                     origin: *[Origin::Own, Origin::Held, Origin::Released].get(origin as usize)?,
                     cursor: count(cursor),
+                    floor: count(floor),
                     routing: Routing { count: partitions as i32, sticky: unbias(sticky) as i32 },
                 })
             }
             (PARTITION, fields) => Self::Partition(partition_of(fields)?),
-            (OFFSET, &[changes, index, partitions, offset, epoch, topic, ..]) => {
+            (OFFSET, &[changes, index, partitions, offset, epoch, topic, ref rest @ ..]) => {
                 Self::Offset(OffsetSnapshot {
                     index: index as i32,
                     partition_count: partitions as i32,
                     offset: unbias(offset),
-                    lineage: Lineage::new(
-                        TopicTag::unpack(topic as u32),
-                        (epoch as i32).wrapping_sub(1),
-                    ),
+                    lineage: lineage_of(epoch, topic),
+                    handover: rest.first_chunk().and_then(handover_of),
                     cluster_changes: changes as u32,
                 })
             }
             _ => return None,
         })
     }
+}
+
+fn epoch_field(lineage: Lineage) -> u64 {
+    (lineage.leader_epoch().wrapping_add(1) as u32).into()
+}
+
+fn lineage_of(epoch: u64, topic: u64) -> Lineage {
+    Lineage::new(TopicTag::unpack(topic as u32), (epoch as i32).wrapping_sub(1))
+}
+
+fn offset_fields(snapshot: &OffsetSnapshot) -> [u64; 11] {
+    let [index, offset, epoch, topic, restarts] = snapshot.handover.map_or([0; 5], |handover| {
+        let (index, offset, lineage, restarts) = handover.parts();
+        [
+            bias(index.into()),
+            bias(offset),
+            epoch_field(lineage),
+            lineage.topic().pack().into(),
+            restarts.into(),
+        ]
+    });
+    [
+        snapshot.cluster_changes.into(),
+        snapshot.index as u64,
+        snapshot.partition_count as u64,
+        bias(snapshot.offset),
+        epoch_field(snapshot.lineage),
+        snapshot.lineage.topic().pack().into(),
+        index,
+        offset,
+        epoch,
+        topic,
+        restarts,
+    ]
+}
+
+fn handover_of(&[index, offset, epoch, topic, restarts]: &[u64; 5]) -> Option<Handover> {
+    let index = i32::try_from(unbias(index)).ok().filter(|index| *index >= 0)?;
+    Some(Handover::new(index, unbias(offset), lineage_of(epoch, topic), restarts as u8))
 }
 
 fn partition_fields(partition: &PartitionSnapshot) -> [u64; MAX_FIELDS] {
@@ -238,7 +316,13 @@ fn partition_fields(partition: &PartitionSnapshot) -> [u64; MAX_FIELDS] {
         partition.reserved.into(),
         partition.reserved_end,
         bias(partition.log_offset),
-        flag(partition.is_migrated, MIGRATED) | flag(partition.is_uncertain, UNCERTAIN),
+        flag(partition.is_migrated, MIGRATED)
+            | flag(partition.is_uncertain, UNCERTAIN)
+            | flag(partition.search.has_hole, HOLE)
+            | (partition.search.listing as u64) << LISTING_SHIFT,
+        partition.topic_tag.pack().into(),
+        partition.reserved_at.into(),
+        partition.search.end as u64,
     ]
 }
 
@@ -256,7 +340,12 @@ fn partition_of(fields: &[u64; MAX_FIELDS]) -> Option<PartitionSnapshot> {
         reserved_end,
         log_offset,
         flags,
+        topic,
+        reserved_at,
+        search_end,
     ] = *fields;
+    let listings = [Listing::Wanted, Listing::Interrupted, Listing::Lacking];
+    let listing = listings.get((flags >> LISTING_SHIFT & 3) as usize).copied().unwrap_or_default();
     Some(PartitionSnapshot {
         cluster_changes: changes as u32,
         producer: ProducerEpoch { id: unbias(id), epoch: epoch as i16 },
@@ -270,6 +359,9 @@ fn partition_of(fields: &[u64; MAX_FIELDS]) -> Option<PartitionSnapshot> {
         log_offset: unbias(log_offset),
         is_migrated: flags & MIGRATED != 0,
         is_uncertain: flags & UNCERTAIN != 0,
+        topic_tag: TopicTag::unpack(topic as u32),
+        reserved_at: reserved_at as u32,
+        search: Search { end: search_end as i64, has_hole: flags & HOLE != 0, listing },
     })
 }
 
@@ -311,6 +403,7 @@ mod tests {
         let value = Value::Backlog(BacklogSnapshot {
             origin: Origin::Own,
             cursor: 3,
+            floor: 0,
             routing: Routing { count: 6, sticky: 2 },
         });
         let len = value.encode(&totals, put_name(b"rain", &mut out), &mut out);
@@ -319,9 +412,19 @@ mod tests {
 
     #[test]
     fn each_kind_survives_decoding_and_encoding() {
-        let partition = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 3];
-        for (kind, fields) in [(FREE, 0), (IDENTITY, 5), (BACKLOG, 4), (PARTITION, 12), (OFFSET, 6)]
-        {
+        let partition = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 23, 13, 14, 15];
+        for (kind, fields) in [
+            (FREE, 0),
+            (FREE, 10),
+            (IDENTITY, 5),
+            (IDENTITY, 6),
+            (BACKLOG, 4),
+            (BACKLOG, 7),
+            (PARTITION, 12),
+            (PARTITION, 15),
+            (OFFSET, 6),
+            (OFFSET, 11),
+        ] {
             let bytes =
                 [b"rain", &[21, 22, 23, 24, 25, 26, 27, 28][..], &partition[..fields], &[4, kind]]
                     .concat();

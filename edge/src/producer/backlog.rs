@@ -24,6 +24,8 @@ pub(crate) struct Backlog {
 
     /// Each record before this one is complete, or belongs to a partition that has a slot.
     pub(super) cursor: u64,
+    /// Each record before this one is complete or dropped, unless it is before the `reserved_end` of its partition.
+    pub(super) floor: u64,
     /// The number of records from the cursor on.
     pub(super) unassigned: u64,
     pub(super) routing: Routing,
@@ -31,8 +33,7 @@ pub(crate) struct Backlog {
     pub(super) candidate: Option<(i32, NodeId)>,
     /// `true` if the record at the cursor needs a partition slot.
     pub(super) awaits_slot: bool,
-    /// `true` if a leader has not described its producers, so that new partitions do not ask.
-    pub(super) is_write_only: bool,
+
     /// `true` while a pass through the store has assigned each of the backlog's records that it has met.
     pub(super) is_loading: bool,
 }
@@ -79,11 +80,12 @@ impl Backlog {
             is_discarded: false,
             is_retired: false,
             cursor,
+            floor: 0,
             unassigned: 0,
             routing: Routing::UNKNOWN,
             candidate: None,
             awaits_slot: false,
-            is_write_only: false,
+
             is_loading: false,
         }
     }

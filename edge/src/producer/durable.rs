@@ -9,12 +9,16 @@
 
 pub(crate) mod census;
 mod discard;
+mod doubt;
+pub(crate) mod eviction;
+mod express;
 mod headroom;
 mod inheritance;
 pub(crate) mod intake;
 pub(crate) mod load;
 pub(crate) mod migrated;
 mod names;
+mod recall;
 mod reservation;
 mod routing;
 pub(crate) mod snapshot;

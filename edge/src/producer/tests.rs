@@ -22,6 +22,8 @@ fn start() -> (Producer<'static>, Context<'static>, TopicId) {
         compression: Compression::NONE,
         request_size: 500,
         client_id_len: 0,
+        producer_memory: 0,
+        drops_oldest: false,
     };
     let mut producer = Producer::new(
         settings,
@@ -46,7 +48,7 @@ fn connections_are_woken_for_the_first_record_of_a_batch_and_for_the_last() {
         let wakes = [(); 6].map(|()| {
             assert!(cx.wakers.register(Interest::Network, &woken.clone().into()));
             // Each takes 20 bytes.
-            producer.append(&mut cx, "readings", &Record::new(&[0; 17])).unwrap();
+            producer.append(&mut cx, "readings", &Record::new(&[0; 17]), None).unwrap();
             woken.take()
         });
         assert_eq!(wakes, [true, false, false, false, true, false]);

@@ -32,6 +32,10 @@ pub(crate) struct Load {
     /// Gaps before this record are taken for compaction, unless the store reports damage.
     compacted_end: u64,
     pressure: Pressure,
+    /// The number of bytes that may still be loaded, whatever the pressure is, if the pass is only for short backlogs.
+    allowance: Option<usize>,
+    /// `true` if the pass ends with the reserved records, since new records must find room in memory.
+    is_for_reserved: bool,
     /// The number of backlogs and partitions that still take records.
     takers: u32,
     /// Each of them has got all of its records before this one.
@@ -42,7 +46,16 @@ pub(crate) struct Load {
 impl Partition {
     /// Returns `true` if the store has records of the partition that are not in memory.
     fn has_spilled(&self) -> bool {
-        self.appended > self.next_to_queue()
+        self.spilled() > 0
+    }
+
+    pub(super) fn spilled(&self) -> u64 {
+        self.appended.saturating_sub(self.next_to_queue())
+    }
+
+    /// Returns the memory that the loaded records take.
+    pub(super) fn loaded_size(&self) -> usize {
+        self.queue.size() as usize + self.queue.len() as usize * (Entry::SIZE + size_of::<u64>())
     }
 
     /// Returns `true` if records may be loaded. Of those that a broker keeps refusing, only one is, to find out when it
@@ -65,8 +78,14 @@ impl Partition {
         self.checkpoint.reserved > self.queue.len() && self.wants_load()
     }
 
-    fn wants_load(&self) -> bool {
-        self.has_spilled() && self.accepts_load()
+    fn takes_next(&self, is_for_reserved: bool) -> bool {
+        if is_for_reserved { self.loads_reserved() } else { self.wants_load() }
+    }
+
+    pub(super) fn wants_load(&self) -> bool {
+        self.has_spilled()
+            && self.accepts_load()
+            && (!self.checkpoint.waits_at_floor || self.queue.is_empty())
     }
 }
 
@@ -82,13 +101,13 @@ impl Producer<'_> {
         if is_wanted && !self.has_room(pressure) {
             // Batches cannot grow any more.
             self.flush(cx);
-            return false;
+            return self.express_allowance(cx).is_some();
         }
         is_wanted
     }
 
     /// Returns `true` if a backlog is about to get its metadata. Waiting for it saves a pass through the store.
-    fn awaits_metadata(&self, cx: &Context<'_>) -> bool {
+    pub(super) fn awaits_metadata(&self, cx: &Context<'_>) -> bool {
         self.backlogs.values().any(|known| {
             known.unassigned > 0
                 && known.candidate.is_none()
@@ -134,16 +153,28 @@ impl Producer<'_> {
     /// Begins a pass. Also returns the number from which the store has to be read.
     pub(crate) fn begin_load(&mut self, cx: &Context<'_>, pressure: Pressure) -> (Load, u64) {
         let (mut start, mut takers, mut has_format_1) = (self.spool.totals.stored, 0, false);
+        let allowance = self.express_allowance(cx);
+        let loads_reserved = self.partitions.values().any(Partition::loads_reserved);
+        let is_for_reserved = loads_reserved && self.settings.drops_oldest && allowance.is_none();
         for id in self.backlogs.ids() {
-            let can_assign = self.can_assign(cx, id);
+            let can_assign = if allowance.is_some() {
+                self.can_assign_early(cx, id)
+            } else {
+                self.can_assign(cx, id)
+            };
             let Some(backlog) = self.backlogs.get_mut(id) else { continue };
-            backlog.is_loading = can_assign;
-            if can_assign {
+            backlog.is_loading = can_assign && !is_for_reserved;
+            if backlog.is_loading {
                 (start, takers) = (start.min(backlog.cursor), takers + 1);
             }
         }
-        for partition in self.partitions.values_mut() {
-            partition.checkpoint.is_loading = partition.wants_load();
+        for id in self.partitions.ids() {
+            let takes_part = self
+                .partitions
+                .get(id)
+                .is_some_and(|known| allowance.is_none() || self.is_short(known));
+            let Some(partition) = self.partitions.get_mut(id) else { continue };
+            partition.checkpoint.is_loading = takes_part && partition.takes_next(is_for_reserved);
             if partition.checkpoint.is_loading {
                 (start, takers) = (start.min(partition.checkpoint.next), takers + 1);
                 has_format_1 |= partition.checkpoint.is_format_1();
@@ -153,12 +184,10 @@ impl Producer<'_> {
         let pass = Load {
             numbering: Numbering::new(start),
             // A gap among reserved records would shift their sequence numbers.
-            compacted_end: if self.partitions.values().any(Partition::loads_reserved) {
-                0
-            } else {
-                self.spool.compacted_end
-            },
+            compacted_end: if loads_reserved { 0 } else { self.spool.compacted_end },
             pressure: self.adjust(pressure),
+            allowance,
+            is_for_reserved,
             takers,
             reached: start,
             is_cut_short: false,
@@ -192,7 +221,7 @@ impl Producer<'_> {
     }
 
     /// Returns `None` if there is a gap that a census has to account for first.
-    fn pass_gap(&mut self, is_gap: bool) -> Option<()> {
+    pub(super) fn pass_gap(&mut self, is_gap: bool) -> Option<()> {
         if is_gap && self.spool.census != CensusState::Fresh {
             self.spool.census = CensusState::Needed;
             return None;
@@ -212,9 +241,14 @@ impl Producer<'_> {
         if !self.backlogs.get(backlog)?.is_loading {
             return Some(());
         }
+        if !self.poll_routable(cx, record, backlog, index) {
+            self.backlogs.get_mut(backlog)?.is_loading = false;
+            pass.takers -= 1;
+            return Some(());
+        }
         let id = self
             .routed_partition(backlog, index)
-            .or_else(|| self.add_routed_partition(backlog, index, record.number));
+            .or_else(|| self.add_routed_partition(backlog, index, record.number, cx.now()));
         let Some(id) = id else {
             let backlog = self.backlogs.get_mut(backlog)?;
             (backlog.cursor, backlog.is_loading, backlog.awaits_slot) =
@@ -241,7 +275,7 @@ impl Producer<'_> {
         partition.is_pinned |= matches!(record.target, Some(Target::Index(_)));
         if !partition.has_spilled() {
             partition.checkpoint.next = record.number;
-            if partition.accepts_load() {
+            if partition.accepts_load() && self.passes_floor(id, record.number) {
                 self.enqueue_stored(cx, pass, record, id)?;
             }
         }
@@ -275,11 +309,11 @@ impl Producer<'_> {
             partition.checkpoint.next = record.number + 1;
             partition.checkpoint.complete(record.number, true);
             partition.advance(true);
-        } else {
+        } else if self.passes_floor(id, record.number) {
             self.enqueue_stored(cx, pass, record, id)?;
         }
         let partition = self.partitions.get_mut(id)?;
-        partition.checkpoint.is_loading = partition.wants_load();
+        partition.checkpoint.is_loading = partition.takes_next(pass.is_for_reserved);
         pass.takers -= u32::from(!partition.checkpoint.is_loading);
         Some(())
     }
@@ -288,17 +322,19 @@ impl Producer<'_> {
     fn enqueue_stored(
         &mut self,
         cx: &mut Context<'_>,
-        pass: &Load,
+        pass: &mut Load,
         record: &StoredRecord<'_>,
         id: PartitionId,
     ) -> Option<()> {
-        if !self.has_room(pass.pressure) {
+        if !pass.allowance.map_or(self.has_room(pass.pressure), |left| left > 0) {
             return None;
         }
         let entry = Entry {
             is_numbered: true,
+            has_timestamp: record.has_timestamp,
             ..Entry::new(State::Queued { partition: id, next: None }, record.bytes.len())
         };
+        pass.allowance = pass.allowance.map(|left| left.saturating_sub(entry.size() as usize));
         let position = self.allocate(entry);
         self.spool.lacks_room = position.is_none();
         let (bytes, number) = self.buffer.room(position?).split_last_chunk_mut()?;

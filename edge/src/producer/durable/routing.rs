@@ -1,10 +1,11 @@
 //! Gives slots to the partitions of stored records, frees them, and follows a topic's number of partitions.
 
 use crate::base::ids::{BacklogId, TopicId};
+use crate::base::time::Time;
 use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::backlog::Origin;
-use crate::producer::checkpoint::{Check, Checkpoint, Saved, Source};
+use crate::producer::checkpoint::{Checkpoint, Saved, Source};
 use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Target};
 use crate::producer::topic::Freshness;
@@ -27,6 +28,7 @@ impl Producer<'_> {
         if backlog.unassigned == 0
             || backlog.candidate.is_none()
             || backlog.awaits_slot
+            || self.yields_slot(backlog)
             || self.topic(backlog.topic).freshness != Freshness::Current
         {
             return false;
@@ -52,7 +54,7 @@ impl Producer<'_> {
     }
 
     /// Returns the number of further partitions for which there are slots, and room in the store.
-    fn free_slots(&self) -> usize {
+    pub(super) fn free_slots(&self) -> usize {
         self.partitions
             .capacity()
             .min(self.spool.max_partitions)
@@ -90,6 +92,7 @@ impl Producer<'_> {
         backlog: BacklogId,
         index: i32,
         first: u64,
+        now: Time,
     ) -> Option<PartitionId> {
         let (id, owner) =
             (self.partition_vacancy(backlog, self.has_spare_slot())?, self.backlogs.get(backlog)?);
@@ -97,9 +100,11 @@ impl Producer<'_> {
             Partition::new(owner.topic, Target::Index(index), 0, self.settings.batch_size);
         partition.checkpoint = Checkpoint {
             saved: Saved::Behind,
-            check: if owner.is_write_only { Check::Passed } else { Check::Pending },
+
             ..Checkpoint::new(backlog, Source::Index(index), first)
         };
+        // Recovery takes the partition that has waited longest, so those of short backlogs come first.
+        partition.retry_at = if owner.is_short() { 0 } else { now };
         match owner
             .candidate
             .filter(|_| !self.partitions.values().any(|known| known.is(owner.topic, index)))
@@ -160,9 +165,10 @@ impl Producer<'_> {
             self.flush(cx);
             return is_drained && self.retire_idle(&mut is_affected);
         }
-        if !(0..count).contains(&backlog.routing.sticky) {
-            backlog.routing.sticky = candidate;
-        }
+        // In a topic that has shrunk, the records follow those that were redirected.
+        let sticky = backlog.routing.sticky;
+        backlog.routing.sticky =
+            sticky.checked_rem(count).filter(|_| sticky >= 0).unwrap_or(candidate);
         (backlog.routing.count, backlog.saved) = (count, Saved::Behind);
         true
     }

@@ -2,13 +2,15 @@
 
 use crate::base::ids::{BacklogId, TopicId, ValueKey};
 use crate::base::wakers::Interest;
+use crate::cluster::topics::TopicTag;
 use crate::context::Context;
 use crate::producer::backlog::{Backlog, Origin, Routing};
-use crate::producer::checkpoint::{Checkpoint, Doubt, Saved, Source};
+use crate::producer::checkpoint::{Check, Checkpoint, Doubt, Saved, Search, Source};
 use crate::producer::identity::ProducerEpoch;
 use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Target};
 use crate::producer::spool::Totals;
+use crate::producer::topic::ProducedTopic;
 use crate::producer::{Mode, Producer};
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
@@ -27,12 +29,23 @@ pub(crate) struct PartitionSnapshot {
     pub(crate) log_offset: i64,
     pub(crate) is_migrated: bool,
     pub(crate) is_uncertain: bool,
+    pub(crate) topic_tag: TopicTag,
+    pub(crate) reserved_at: u32,
+    pub(crate) search: Search,
+}
+
+impl PartitionSnapshot {
+    /// Leaves out the fields that only save round trips.
+    pub(crate) fn shorten(&mut self) {
+        (self.topic_tag, self.reserved_at, self.search.end) = (TopicTag::NONE, 0, 0);
+    }
 }
 
 /// The fields of a backlog that survive a restart, besides its name.
 pub(crate) struct BacklogSnapshot {
     pub(crate) origin: Origin,
     pub(crate) cursor: u64,
+    pub(crate) floor: u64,
     pub(crate) routing: Routing,
 }
 
@@ -87,13 +100,13 @@ impl Producer<'_> {
     ) -> Option<(BacklogSnapshot, TopicId)> {
         let backlog = self.backlogs.get_mut(id)?;
         (backlog.key, backlog.saved) = (Some(key), Saved::Unsynced);
-        let Backlog { origin, cursor, routing, topic, is_retired, .. } = *backlog;
+        let Backlog { origin, cursor, floor, routing, topic, is_retired, .. } = *backlog;
         if is_retired {
             self.spool.totals.discarded += self.pending(id);
             self.backlogs.remove(id);
             return None;
         }
-        Some((BacklogSnapshot { origin, cursor, routing }, topic))
+        Some((BacklogSnapshot { origin, cursor, floor, routing }, topic))
     }
 
     /// Returns the value of a partition, or `None` if its key becomes free. The totals then include its complete records.
@@ -126,6 +139,9 @@ impl Producer<'_> {
             log_offset: checkpoint.log_offset,
             is_migrated: checkpoint.doubt == Doubt::Migrated,
             is_uncertain: checkpoint.is_uncertain,
+            topic_tag: checkpoint.topic_tag,
+            reserved_at: if checkpoint.reserved > 0 { checkpoint.reserved_at } else { 0 },
+            search: checkpoint.search,
         })
     }
 
@@ -144,6 +160,12 @@ impl Producer<'_> {
             if checkpoint.saved.sync() {
                 checkpoint.reported = checkpoint.done;
             }
+            if let Some(backlog) = self.backlogs.get(checkpoint.backlog)
+                && checkpoint.done >= checkpoint.reserved_end
+                && !checkpoint.is_format_1()
+            {
+                checkpoint.skip_to(backlog.floor);
+            }
             if !checkpoint.is_format_1() && (has_records || checkpoint.saved != Saved::Current) {
                 oldest = oldest.min(checkpoint.reported);
             }
@@ -152,6 +174,7 @@ impl Producer<'_> {
         (totals.stored, totals.oldest) = (self.spool.pushed_end, totals.oldest.max(oldest));
         (self.ledger.stored, self.ledger.delivered) = (totals.stored, totals.delivered);
         self.ledger.refused = totals.refused + totals.lost + totals.discarded;
+        self.ledger.dropped = totals.dropped;
         self.report_held(cx);
         [Interest::Room, Interest::Progress, Interest::Network]
             .into_iter()
@@ -164,7 +187,10 @@ impl Producer<'_> {
         self.backlogs.clear();
     }
 
-    pub(crate) fn restore_identity(&mut self, identity: ProducerEpoch) {
+    pub(crate) fn restore_identity(&mut self, cx: &mut Context<'_>, identity: ProducerEpoch) {
+        if identity.is_valid() {
+            cx.random.mix(identity.id as u64);
+        }
         self.identity.current = identity;
     }
 
@@ -181,8 +207,9 @@ impl Producer<'_> {
         name: &[u8],
         snapshot: &BacklogSnapshot,
     ) -> Result<(), Limit> {
-        let BacklogSnapshot { origin, cursor, routing } = *snapshot;
-        let backlog = Backlog { key: Some(key), origin, routing, ..Backlog::new(name, cursor) };
+        let BacklogSnapshot { origin, cursor, floor, routing } = *snapshot;
+        let backlog =
+            Backlog { key: Some(key), origin, floor, routing, ..Backlog::new(name, cursor) };
         self.backlogs.insert(self.backlogs.vacancy().ok_or(Limit::Topics)?, backlog);
         Ok(())
     }
@@ -203,6 +230,9 @@ impl Producer<'_> {
             reserved_end,
             log_offset,
             is_uncertain,
+            topic_tag,
+            reserved_at,
+            search,
             ..
         } = *snapshot;
         let backlog = self.backlogs.position(|known| known.key == Some(snapshot.backlog));
@@ -219,6 +249,11 @@ impl Producer<'_> {
             log_offset,
             doubt,
             is_uncertain,
+            topic_tag,
+            reserved_at,
+            search,
+            // Only a partition that has had an acknowledgement knows an offset in the log.
+            check: if reserved == 0 && sequence > 0 { Check::Passed } else { Check::Pending },
             ..new
         };
         match backlog.and_then(|id| self.backlogs.get_mut(id)) {
@@ -285,7 +320,9 @@ impl Producer<'_> {
         self.mode = Mode::Durable { max_record };
         self.partitions.limit(max_slots);
         self.backlogs.limit(max_slots);
-        self.topics.values_mut().for_each(|topic| *topic = Default::default());
+        for topic in self.topics.values_mut() {
+            *topic = ProducedTopic { unpushed: topic.unpartitioned, ..Default::default() };
+        }
         let stored = self.spool.totals.stored;
         (self.spool.first, self.spool.pushed_end, self.spool.unpushed) =
             (stored, stored, self.buffer.oldest());
