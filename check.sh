@@ -8,6 +8,9 @@
 #   ./check.sh coverage     fails if the tests run fewer than 97 % of the core's lines
 #   ./check.sh slow-cluster runs a device against five brokers, with SCRAM and round trips of 400 ms
 #   ./check.sh wide-all     runs the client in 100,000 random worlds, of which `wide` runs 2,000
+#   ./check.sh fleet-bench  prints the cost of a sensor's wake beside MQTT, and fails if a target is missed
+#   ./check.sh fleet-all    runs 10,000 sensors with power cuts on real brokers, of which `broker` runs 200
+#   ./check.sh fleet-memory measures the heap and disk space that a broker needs for a producer
 #   ./check.sh publish      builds the packages, and compares their API with that of the last release
 #
 # Runs as root on Debian or Ubuntu with rustup, and installs whatever else it needs. All parts together
@@ -28,7 +31,7 @@ second=(style docs features small tests-32 big-endian bare-metal size budgets ap
 packages=(-p kafka-codec -p kafka-codec-cli -p kafka-edge -p kafka-sim)
 
 # The scripts that have to pass shellcheck. Add every new script.
-scripts=(tools/released/{api,stores,unpack} tools/broker/slow)
+scripts=(tools/released/{api,stores,unpack} tools/broker/{cluster,slow,test} tools/fleet/run)
 
 say() { printf '\n=== %s (%ds)\n' "$*" "$SECONDS"; }
 
@@ -95,6 +98,11 @@ prepare() { # PART
         ;;
     budgets) need valgrind valgrind ;;
     drift | oracle | broker | slow-cluster) need mvn maven ;;
+    fleet-*)
+        need mvn maven
+        need jcmd default-jdk-headless
+        [ "$1" != fleet-bench ] || need mosquitto_passwd mosquitto
+        ;;
     torture)
         need mvn maven
         need python3 python3
@@ -317,6 +325,19 @@ part_broker() {
 
 part_slow-cluster() {
     tools/broker/slow
+}
+
+part_fleet-bench() {
+    tools/fleet/run bench
+}
+
+part_fleet-all() {
+    tools/fleet/run changes
+    tools/fleet/run cuts
+}
+
+part_fleet-memory() {
+    tools/fleet/run memory
 }
 
 # The client and real brokers are killed, frozen and cut off.
