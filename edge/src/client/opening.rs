@@ -51,7 +51,7 @@ pub(super) fn next_request(
     // The later requests of the producer need a proof of the cluster in any case.
     let needs_proof =
         route.opening == Opening::Pending && (producer.needs_broker(node) || !fetches_by_id);
-    if has_batch && produces_by_id {
+    if has_batch && produces_by_id && route.opening != Opening::Asking {
         Some(FirstRequest::Produce)
     } else if needs_proof
         || cx.topics.next_refresh(cx.now(), |topic| client.needs_topic(topic)).is_some()

@@ -41,8 +41,10 @@ pub(super) enum Opening {
     None,
     /// No request has been written.
     Pending,
-    /// Further requests can join those in flight.
-    Begun,
+    /// Only batches are in flight. Further requests can join them.
+    Producing,
+    /// Other requests are in flight too. No batch can join them.
+    Asking,
 }
 
 /// The next of those requests.

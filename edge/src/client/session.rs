@@ -184,7 +184,7 @@ impl Session {
     /// Returns what to do if there is no request to send, and none in flight.
     fn poll_idle(&self, client: &mut Client<'_>) -> Action {
         let now = client.cx.now();
-        if !self.connection.is_ready() && self.connection.can_send(now) {
+        if !self.connection.is_ready() && self.connection.can_send(now, true) {
             // SASL is computing. Other tasks run before the next step.
             return Action::Wait(0);
         }
