@@ -195,3 +195,17 @@ fn all_partitions_of_six_brokers_are_written_and_read() {
     partitions.sort();
     assert!(partitions.into_iter().eq(0..12), "{partitions:?}");
 }
+
+#[test]
+fn a_record_ends_a_long_poll() {
+    let address = start_cluster(1);
+    let kafka =
+        Client::builder(Options::new(&address).fetch_max_wait(Duration::from_secs(500))).start();
+    let mut readings = kafka.follow("readings", Start::Oldest);
+    kafka.send("alarms", Record::new(b"hot")).unwrap();
+    kafka.flush();
+    assert!(readings.read_timeout(Duration::from_secs(1)).is_none());
+    kafka.send("readings", Record::new(b"20.5")).unwrap();
+    let next = readings.read_timeout(Duration::from_secs(60));
+    assert!(matches!(next, Some(Next::Record(record)) if record.value == b"20.5"), "{next:?}");
+}
