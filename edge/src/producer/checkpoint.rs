@@ -158,10 +158,11 @@ impl Checkpoint {
     /// `reserved_end` never falls, since it keeps records that the log may have from being dropped.
     pub(super) fn reserve(&mut self, count: u32, end: u64) {
         let cancelled = core::mem::take(&mut self.cancelled);
-        (self.reserved, self.reserved_end) = match cancelled > count && !self.is_format_1() {
-            true => (cancelled, self.reserved_end),
-            false => (count, end),
-        };
+        (self.reserved, self.reserved_end) =
+            match cancelled > count && end < self.reserved_end && !self.is_format_1() {
+                true => (cancelled, self.reserved_end),
+                false => (count, end),
+            };
         self.saved = Saved::Behind;
     }
 
