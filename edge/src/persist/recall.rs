@@ -25,7 +25,10 @@ impl Journal<'_, '_> {
     pub(crate) fn poll_recalled(&mut self) -> bool {
         let hints = &mut self.state.hints;
         if hints.phase == Phase::Unread {
-            let is_usable = !hints.is_distrusted && !self.cx.problems.contains(Scope::Store);
+            // A group needs more versions than a hint has.
+            let is_usable = !hints.is_distrusted
+                && !self.consumer.uses_group()
+                && !self.cx.problems.contains(Scope::Store);
             hints.phase = if is_usable { Phase::Wanted } else { Phase::Over };
             self.cx.wake(Interest::Store);
         }

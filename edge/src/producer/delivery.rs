@@ -79,6 +79,14 @@ impl Producer<'_> {
             }
             // Neither does it have this one. That matters only once the earlier ones are settled.
             Err(_) if partition.pipeline == Pipeline::InDoubt && reason.is_some() => {}
+            // Brokers check a batch before they look for duplicates, so only a recovery tells whether an earlier attempt has passed.
+            Err(_)
+                if is_durable
+                    && reason.is_some()
+                    && partition.checkpoint.check == Check::Pending =>
+            {
+                (partition.checkpoint.reserved_at, partition.pipeline) = (0, Pipeline::Draining);
+            }
             Err(error) => self.handle_batch_error(cx, id, end, error, reason),
         }
         self.resume_if_drained(cx, id);

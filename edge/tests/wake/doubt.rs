@@ -147,3 +147,13 @@ fn a_backdated_batch_is_looked_for_however_recent_its_attempt() {
     cluster.advance(20 * MINUTE);
     assert_eq!((sensor.wake().1.promise, log(&cluster, 0)), (Promise::Once, vec![0, 0, 1]));
 }
+
+#[test]
+fn a_written_record_is_not_refused_if_the_topic_would_no_longer_take_it() {
+    let cluster = one_broker();
+    in_doubt(&cluster, STATED, true, true).boot(|awake| {
+        cluster.configure_topic(TOPIC, "max.message.bytes", "70");
+        awake.deliver();
+        assert_eq!((awake.kafka.status().delivered, awake.kafka.status().refused), (2, 0));
+    });
+}

@@ -2,7 +2,7 @@
 
 use crate::sensor::Sensor;
 use crate::{MINUTE, OPTIONS, SECOND, TOPIC, cluster, log, one_broker};
-use kafka_edge::{ApiKey, Cause, ErrorCode, Limit, Login, Options, Promise};
+use kafka_edge::{ApiKey, Cause, ErrorCode, Limit, Login, Options, Promise, Start};
 use kafka_sim::{Cluster, Effect, Fault, Release, Settings};
 
 /// Checks that a sensor with only WRITE is in no doubt after a change, and is quick again at the next wake.
@@ -201,4 +201,18 @@ fn a_topic_can_change_to_the_timestamps_of_its_broker() {
         cluster.configure_topic(TOPIC, "message.timestamp.type", "LogAppendTime")
     };
     assert_eq!(survives(&cluster, change), [0, 1, 2, 3]);
+}
+
+#[test]
+fn a_new_firmware_can_join_a_group() {
+    let cluster = one_broker();
+    let mut sensor = Sensor::new(&cluster, OPTIONS);
+    sensor.wake();
+    sensor.options = OPTIONS.group_id("sensors");
+    sensor.boot(|awake| {
+        let mut readings = awake.kafka.follow(TOPIC, Start::Oldest);
+        awake.measure();
+        assert!(awake.within(MINUTE, |_| readings.try_next(&mut [0; 100]).is_some()));
+        assert_eq!((awake.cost.flights[0][0], awake.cost.connections), (ApiKey::API_VERSIONS, 1));
+    });
 }
