@@ -16,7 +16,7 @@ const ID: &[u8] = b"sensor-7";
 static MEMORY: ConstStaticCell<Memory<4096, 2, 1>> = ConstStaticCell::new(Memory::new());
 
 #[embassy_executor::main]
-async fn main(_: Spawner) {
+async fn main(_spawner: Spawner) {
     let options = Options::new("localhost:9092").device_id(ID);
     let (kafka, mut runner) = kafka_edge::with_options(MEMORY.take(), options);
     let now = UNIX_EPOCH.elapsed().unwrap().as_millis() as i64; // On a device, from its real-time clock.

@@ -21,13 +21,20 @@ fn start_cluster(brokers: u16) -> String {
 }
 
 fn start_cluster_with(brokers: u16, partitions: i32) -> String {
-    let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-    let settings = Settings { brokers, port: address.port(), partitions, ..Settings::default() };
-    thread::spawn(|| serve(settings).unwrap());
-    while TcpStream::connect(address).is_err() {
-        thread::yield_now();
+        loop {
+        let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+        let settings = Settings { brokers, port, partitions, ..Settings::default() };
+        // The brokers take consecutive ports, of which another process can have one.
+        let server = thread::spawn(|| serve(settings));
+        let is_up = |broker| TcpStream::connect(("127.0.0.1", port + broker)).is_ok();
+        while !server.is_finished() {
+            if (0..brokers).all(is_up) {
+                return format!("127.0.0.1:{port}");
+            }
+            thread::yield_now();
+        }
     }
-    address.to_string()
+
 }
 
 #[test]

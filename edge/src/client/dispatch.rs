@@ -60,11 +60,12 @@ impl Request {
             return Some(Self::Group(request));
         }
 
-        if let Some(hooks) = client.optional.store
-            && let Some(request) = (hooks.recovery.poll_request)(client, route, out)
-        {
-            return Some(Self::Recovery(request));
+        let is_overtime = route.is_overtime(&client.cx, &schedule);
+        let batches = if is_overtime { Batches::FirstOfTurn } else { Batches::All };
+        if let Some(request) = Self::poll_recovery(client, route, batches, out) {
+            return Some(request);
         }
+
         // Batches come first, but a producer that always has some must not starve the consumer.
         if route.owes_fetch(&client.cx) && wants_fetch(client, route) {
             if !is_idle {
@@ -73,8 +74,6 @@ impl Request {
                 return Some(request);
             }
         }
-        let is_overtime = route.is_overtime(&client.cx, &schedule);
-        let batches = if is_overtime { Batches::FirstOfTurn } else { Batches::All };
         Self::poll_produce(client, route, batches, out)
             .or_else(|| is_idle.then(|| Self::poll_consumer(client, route, out))?)
     }
@@ -93,6 +92,24 @@ impl Request {
             }
             FirstRequest::Fetch => Self::poll_consumer(client, route, out),
         }
+    }
+
+    /// Writes a request of the recovery, or a batch that goes before it: a partition's first one, and one for each round
+    /// trip of the recovery. So neither starves the other.
+    fn poll_recovery(
+        client: &mut Client<'_>,
+        route: &mut Route,
+        batches: Batches,
+        out: &mut RequestWriter<'_>,
+    ) -> Option<Self> {
+        let hooks = client.optional.store?;
+        let batches =
+            if core::mem::take(&mut route.owes_batch) { batches } else { Batches::FirstOfTurn };
+        Self::poll_produce(client, route, batches, out).or_else(|| {
+            let request = (hooks.recovery.poll_request)(client, route, out)?;
+            route.owes_batch = !request.allows_pipelining();
+            Some(Self::Recovery(request))
+        })
     }
 
     fn poll_produce(

@@ -24,6 +24,8 @@ pub(super) struct Route {
     pub(super) news: u32,
     /// The slot of the partition that may send the next batch.
     pub(super) next_slot: u16,
+    /// `true` if the recovery has had the last round trip.
+    pub(super) owes_batch: bool,
     /// The cluster that the connection has reached. Until that is known, it only asks for metadata, or names topics by their ids.
     pub(super) cluster: Option<Fingerprint>,
     pub(super) opening: Opening,
@@ -66,6 +68,8 @@ impl Route {
             fetched_at: None,
             news: 0,
             next_slot: 0,
+            owes_batch: false,
+
             cluster: None,
             opening: Opening::None,
             generation: 0,

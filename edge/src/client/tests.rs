@@ -104,7 +104,8 @@ fn a_broker_gets_no_requests_while_it_throttles_the_client() {
     script.now = 1_000;
     assert_eq!(script.poll(), Action::Wait(59_500));
     script.now = 60_500;
-    assert!(matches!(script.poll(), Action::Write(_)));
+        let action = script.poll();
+    assert!(matches!(action, Action::Write(_)), "{action:?}");
 }
 
 #[test]

@@ -89,7 +89,7 @@ fn with_backlog(cluster: &Cluster, flash: &Flash<4, 4096>, count: u64) -> Rig<im
 
 #[test]
 fn an_alarm_passes_a_backlog_that_drains() {
-    assert_round_trips([7, 10, 8, 39], |cluster| {
+    assert_round_trips([4, 9, 9, 27], |cluster| {
         let mut rig = with_backlog(cluster, &Flash::blank(40), 2_000);
         rig.go_online();
         rig.drain_some();
@@ -101,7 +101,7 @@ fn an_alarm_passes_a_backlog_that_drains() {
 
 #[test]
 fn an_alarm_passes_a_backlog_after_a_restart() {
-    assert_round_trips([12, 16, 31, 20], |cluster| {
+    assert_round_trips([9, 13, 11, 20], |cluster| {
         let flash = Flash::blank(40);
         with_backlog(cluster, &flash, 2_000);
         Rig::start(cluster, flash.boot(), OPTIONS).time_alarm(None, false)
@@ -110,7 +110,7 @@ fn an_alarm_passes_a_backlog_after_a_restart() {
 
 #[test]
 fn an_alarm_passes_a_store_that_stays_full() {
-    assert_round_trips([2, 11, 13, 30], |cluster| {
+    assert_round_trips([2, 7, 7, 19], |cluster| {
         let mut rig = Rig::start(cluster, Flash::<4, 4096>::blank(24).boot(), OPTIONS);
         rig.time_alarm(None, false);
         let mut rig = rig.offline();
@@ -126,7 +126,7 @@ fn an_alarm_passes_a_store_that_stays_full() {
 
 #[test]
 fn a_first_alarm_waits_only_for_a_page_of_a_store_without_a_reserve() {
-    assert_round_trips([19, 22, 49, 214], |cluster| {
+    assert_round_trips([15, 20, 33, 164], |cluster| {
         let mut rig = with_backlog(cluster, &Flash::blank(24), u64::MAX);
         assert!(rig.kafka.status().is_store_full);
         let ticket = rig.kafka.try_send("alarms", ALARM).ok();

@@ -12,6 +12,8 @@ use crate::producer::topic::Freshness;
 
 /// The number of failures after which a partition no longer holds up its topic's other records. It outlasts a leader election.
 const STUCK: u8 = 10;
+/// The time for which a new partition of a long backlog lets those of short ones go first.
+const HEAD_START: Time = 30_000;
 
 impl Partition {
     /// Returns `true` if a routing with up to `count` partitions can give records of a backlog to this one.
@@ -104,7 +106,7 @@ impl Producer<'_> {
             ..Checkpoint::new(backlog, Source::Index(index), first)
         };
         // Recovery takes the partition that has waited longest, so those of short backlogs come first.
-        partition.retry_at = if owner.is_short() { 0 } else { now };
+        partition.retry_at = now.saturating_sub(if owner.is_short() { HEAD_START } else { 0 });
         match owner
             .candidate
             .filter(|_| !self.partitions.values().any(|known| known.is(owner.topic, index)))
