@@ -115,7 +115,10 @@ impl<'w> Meter<'w> {
         let (opened, sent) = (self.used[0] as f64, self.used[1] as f64);
         let recovered = if world.has(Feature::Store) { world.partitions() } else { 0 };
         let lookups = disturbances * (10 + 3 * consumed + 2 * recovered) as f64;
-        let exchanges = lookups + 4.0 * records + 2.0 * retries * topics + 2.0 * polls;
+        // Four requests go before each attempt with a stored batch that is in doubt.
+        let attempt = if world.has(Feature::Store) { 5.0 } else { 2.0 };
+        let exchanges = lookups + 4.0 * records + attempt * retries * topics + 2.0 * polls;
+
         let requests = 8.0 * opened + exchanges;
 
         let names: usize = world.topics.iter().map(|topic| topic.name.len()).sum();

@@ -38,6 +38,8 @@ pub struct Ledger<'w> {
     /// `true` from a restart with a store until the first record is complete.
     is_waking: bool,
     work: Work,
+    /// The number of refused records in the last status.
+    refused: u64,
 }
 
 struct Entry {
@@ -77,6 +79,7 @@ impl<'w> Ledger<'w> {
             has_reported_at_least_once: false,
             is_waking: false,
             work: Work::default(),
+            refused: 0,
         }
     }
 
@@ -217,6 +220,13 @@ impl<'w> Ledger<'w> {
 
     pub fn check_fates(&mut self, kafka: Kafka<'_>) -> Verdict {
         let has_overflowed = self.may_have_overflowed();
+        // A record from before a restart has no ticket, so only the count shows that it was refused.
+        let refused = kafka.report().refused;
+        if std::mem::replace(&mut self.refused, refused) < refused
+            && self.entries.iter().any(|entry| entry.state == State::Restored && entry.is_oversized)
+        {
+            self.work.add(0);
+        }
         for entry in &mut self.entries {
             if let State::Waiting(ticket) = entry.state
                 && let Some(outcome) = entry.check_outcome(kafka, ticket, has_overflowed)?
