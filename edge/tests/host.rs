@@ -21,7 +21,7 @@ fn start_cluster(brokers: u16) -> String {
 }
 
 fn start_cluster_with(brokers: u16, partitions: i32) -> String {
-        loop {
+    loop {
         let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
         let settings = Settings { brokers, port, partitions, ..Settings::default() };
         // The brokers take consecutive ports, of which another process can have one.
@@ -34,7 +34,6 @@ fn start_cluster_with(brokers: u16, partitions: i32) -> String {
             thread::yield_now();
         }
     }
-
 }
 
 #[test]

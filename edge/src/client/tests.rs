@@ -98,14 +98,13 @@ fn the_response_to_another_request_is_refused() {
 #[test]
 fn a_broker_gets_no_requests_while_it_throttles_the_client() {
     let mut script = Script::with_record(CONFIG);
-    script.connect(&[(ApiKey::METADATA, 7)]);
+    script.connect(&[(ApiKey::METADATA, 7), (ApiKey::INIT_PRODUCER_ID, 1)]);
     script.now = 500;
     script.exchange(&MetadataResponse { throttle_time_ms: 60_000, ..Default::default() });
     script.now = 1_000;
     assert_eq!(script.poll(), Action::Wait(59_500));
     script.now = 60_500;
-        let action = script.poll();
-    assert!(matches!(action, Action::Write(_)), "{action:?}");
+    assert!(matches!(script.poll(), Action::Write(_)));
 }
 
 #[test]

@@ -15,6 +15,9 @@ use kafka_codec::api::fetch::{
 use kafka_codec::pinned::{self, StrBytes};
 use kafka_codec::{ErrorCode, EventKind, compose};
 
+/// The longest wait of a request that leaves out a topic, which the program may poll at any time.
+const MAX_PARTIAL_WAIT: Time = 10_000;
+
 pub(super) const READ_COMMITTED: i8 = 1;
 
 /// Brokers check the leader epoch from version 9 on, and send batches of Zstandard from version 10 on.
@@ -96,8 +99,10 @@ impl Consumer<'_> {
             self.partitions().filter(|known| known.uses(Some(node)) && !request.includes(known));
         // The longer the program has left a topic unread, the less it minds.
         let shortest = left_out.map(|known| self.neglected_for(cx, known.topic())).min();
-        let wait = shortest
-            .map_or(max_wait.complete, |time| time.max(max_wait.partial).min(max_wait.complete));
+        let wait = shortest.map_or(max_wait.complete, |time| {
+            time.min(MAX_PARTIAL_WAIT).max(max_wait.partial).min(max_wait.complete)
+        });
+
         // A topic is not caught up until its metadata is refreshed.
         let refreshes = cx.topics.stale().filter(|(topic, _)| self.is_subscribed(*topic));
         refreshes.fold(wait, |wait, (_, time)| wait.min(time.saturating_sub(cx.now())))
