@@ -45,7 +45,6 @@ impl Consumer<'_> {
     }
 
     /// Returns `true` if all subscriptions are caught up, and the program has processed their records.
-
     pub(crate) fn is_settled(&self, cx: &Context<'_>) -> bool {
         self.topics().all(|topic| self.is_caught_up(cx, topic))
             && self.partitions().all(|known| known.unprocessed.is_none())

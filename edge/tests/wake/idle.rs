@@ -79,7 +79,7 @@ fn a_new_subscription_does_not_wait_for_a_long_poll() {
 fn a_topic_that_was_left_unread_does_not_wait_for_a_long_poll() {
     listen(OPTIONS.fetch_max_wait(5 * MINUTE), |cluster, awake, _| {
         cluster.create_topic("firmware", 1);
-        (0..40).for_each(|_| _ = cluster.append("firmware", 0, None, &[7; 90]));
+        (0..40).for_each(|_| cluster.append("firmware", 0, None, &[7; 90]));
         let mut firmware = awake.kafka.follow("firmware", Start::Oldest);
         awake.work(12 * MINUTE);
         let mut count = 0;
