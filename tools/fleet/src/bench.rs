@@ -22,7 +22,7 @@ pub(crate) fn run(cluster: &Cluster, old: &Cluster, mqtt_ports: [u16; 2]) -> boo
     table.begin_wakes("Wake");
     wakes::measure(&mut table, cluster, old);
     mqtt::measure(&mut table, mqtt_ports);
-    table.begin_wakes("Wake with commands");
+    table.begin_wakes("Partitions of commands: wake with a reading");
     commands::measure(&mut table, cluster);
     table.begin_figures();
     flash(&mut table, cluster);

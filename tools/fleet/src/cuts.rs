@@ -7,7 +7,7 @@ mod ledger;
 use crate::admin::topic::Topic;
 use crate::admin::{Resource, configure, warm_up};
 use crate::cluster::Cluster;
-use crate::cuts::ledger::{Ledger, Totals};
+use crate::cuts::ledger::{Class, Ledger, Totals};
 use crate::device::link::{Cut, Plan};
 use crate::device::{DAY, RETENTION, Sensor, plain, reading};
 use std::sync::Mutex;
@@ -98,11 +98,17 @@ impl<'a> Device<'a> {
         sensor.has_clock = random.u8(..3) > 0;
         sensor.age = (random.u8(..5) == 0).then_some(2 * DAY);
         sensor.key = is_keyed.then(|| format!("sensor-{id}"));
+        let is_remembered = sensor.has_clock && sensor.age.is_none() && expiration >= DAY;
+        let class = match can_read {
+            true => Class::Asks,
+            false if states_expiration && is_remembered => Class::Knows,
+            false => Class::Risks,
+        };
         let name = format!(
             "device {id} on {} (clock: {}, backdated by: {:?}, stated expiration: {states_expiration}, key: {is_keyed})",
             topic.name, sensor.has_clock, sensor.age
         );
-        Self { sensor, random, ledger: Ledger::new(id, name, can_read, is_keyed) }
+        Self { sensor, random, ledger: Ledger::new(id, name, class, is_keyed) }
     }
 
     fn wake(&mut self, has_reading: bool) {

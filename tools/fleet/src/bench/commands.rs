@@ -4,10 +4,9 @@ use crate::admin::log::batch;
 use crate::admin::topic::Topic;
 use crate::bench::table::{Budget, Table};
 use crate::cluster::Cluster;
-use crate::device::{MINUTE, Sensor, reading};
+use crate::device::{DAY, MINUTE, Sensor, reading};
 use kafka_codec::ErrorCode;
 use kafka_codec::record::BatchOptions;
-use std::time::Duration;
 
 const DEVICES: usize = 10_000;
 const OWN: usize = 4_711;
@@ -15,26 +14,28 @@ const OWN: usize = 4_711;
 pub(super) fn measure(table: &mut Table, cluster: &Cluster) {
     let readings = Topic::create(cluster, "measured", 1, &[]);
     let own_key = key(OWN);
-    for partitions in [100, 10, 1] {
+    for partitions in [1, 10, 100] {
         let topic = Topic::create(cluster, &format!("commands-{partitions}"), partitions, &[]);
         let commands = Some((topic.name.as_str(), own_key.as_str()));
-        let sensor = Sensor { commands, ..Sensor::new(cluster.address(), &readings.name) };
-        let wake = |ago: Duration, expected: &[String]| {
-            let wake = sensor.deliver(&reading(OWN, 0), ago);
+        let mut sensor = Sensor { commands, ..Sensor::new(cluster.address(), &readings.name) };
+        sensor.deliver(&reading(OWN, 0), 50 * MINUTE);
+        let mut row = |name: &str, sensor: &Sensor<'_>, ago, expected: &[String], budget| {
+            let wake = sensor.deliver(&reading(OWN, 0), ago * MINUTE);
             assert_eq!(wake.commands, expected);
-            wake.cost
+            table.wake(&format!("{partitions}: {name}"), &wake.cost, budget);
         };
-        wake(30 * MINUTE, &[]);
+        let one_trip = Budget::RoundTrips(1);
+        row("no command", &sensor, 40, &[], one_trip);
         if partitions == 100 {
-            table.wake("reading, no command", &wake(20 * MINUTE, &[]), Budget::RoundTrips(1));
+            let default = sensor.options;
+            sensor.options = default.metadata_max_age(DAY);
+            row("no command, `metadata_max_age` of a day", &sensor, 30, &[], one_trip);
             send(&topic, OWN..OWN + 1, 0);
-            let cost = wake(10 * MINUTE, &[reading(OWN, 0)]);
-            table.wake("reading, one command", &cost, Budget::RoundTrips(1));
+            row("one command, the same setting", &sensor, 20, &[reading(OWN, 0)], one_trip);
+            sensor.options = default;
         }
         send(&topic, 0..DEVICES, 1);
-        let name =
-            format!("reading, a command for each of 10,000 devices, partitions: {partitions}");
-        table.wake(&name, &wake(Duration::ZERO, &[reading(OWN, 1)]), Budget::None);
+        row("a command for each of 10,000 devices", &sensor, 10, &[reading(OWN, 1)], Budget::None);
     }
 }
 

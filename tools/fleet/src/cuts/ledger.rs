@@ -9,10 +9,23 @@ use std::fmt;
 const CUTS: [&str; 5] =
     ["in flash", "before the send", "during it", "after it", "before the acknowledgement is saved"];
 
+/// The means that a device has to settle a batch in doubt.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Class {
+    /// It may read.
+    Asks,
+    /// It may only write, and knows that the broker remembers its batch.
+    Knows,
+    /// It may only write, and has to resend without knowing.
+    Risks,
+}
+
+const CLASSES: [&str; 3] = ["READ and WRITE", "WRITE, within a stated expiration", "WRITE, others"];
+
 pub(super) struct Ledger {
     pub(super) id: usize,
     name: String,
-    can_read: bool,
+    class: Class,
     is_keyed: bool,
     /// The index of a wake is the number of its reading.
     pub(super) wakes: Vec<Entry>,
@@ -43,7 +56,7 @@ impl Counts {
     }
 }
 
-/// The results of the devices with READ, or of those without.
+/// The results of a class.
 #[derive(Default)]
 struct Group {
     devices: usize,
@@ -55,15 +68,14 @@ struct Group {
 
 #[derive(Default)]
 pub(super) struct Totals {
-    /// The devices with WRITE only, and those with READ too.
-    groups: [Group; 2],
+    groups: [Group; CLASSES.len()],
     cuts: [usize; CUTS.len()],
     failures: usize,
 }
 
 impl Ledger {
-    pub(super) fn new(id: usize, name: String, can_read: bool, is_keyed: bool) -> Self {
-        Self { id, name, can_read, is_keyed, wakes: Vec::new() }
+    pub(super) fn new(id: usize, name: String, class: Class, is_keyed: bool) -> Self {
+        Self { id, name, class, is_keyed, wakes: Vec::new() }
     }
 
     pub(super) fn add(&mut self, cut: Option<Cut>, wake: &Wake) {
@@ -91,7 +103,7 @@ impl Ledger {
             doubled as u64 <= last.uncertain && self.wakes.iter().any(|wake| wake.may_repeat);
         let faults = [
             (lost > 0, "has lost stored readings"),
-            (doubled > 0 && self.can_read, "has doubled readings, although it may read"),
+            (doubled > 0 && self.class != Class::Risks, "has doubled readings needlessly"),
             (doubled > 0 && !is_admitted, "has doubled readings without reporting it"),
             (!partitions.values().all(|numbers| numbers.is_sorted()), "has reordered readings"),
             (self.is_keyed && partitions.len() > 1, "has sent its key to several partitions"),
@@ -107,7 +119,7 @@ impl Ledger {
             }
         }
 
-        let group = &mut totals.groups[usize::from(self.can_read)];
+        let group = &mut totals.groups[self.class as usize];
         group.devices += 1;
         group.stored += found.len() + lost;
         group.lost += lost;
@@ -152,7 +164,7 @@ impl fmt::Display for Totals {
             "| ACL | Devices | Stored readings | Lost | Doubled | Reported as uncertain |"
         )?;
         writeln!(f, "|---|---|---|---|---|---|")?;
-        for (name, group) in ["WRITE", "READ, WRITE"].iter().zip(&self.groups).rev() {
+        for (name, group) in CLASSES.iter().zip(&self.groups) {
             let Group { devices, stored, lost, doubled, uncertain } = group;
             writeln!(f, "| {name} | {devices} | {stored} | {lost} | {doubled} | {uncertain} |")?;
         }
