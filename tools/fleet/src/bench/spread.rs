@@ -32,7 +32,7 @@ pub(super) fn measure(table: &mut Table, cluster: &Cluster) {
     times.sort_unstable();
     let crowd = |start: &Duration| {
         let window = *start..*start + Duration::from_millis(100);
-        times.iter().filter(|time| window.contains(time)).count()
+        times.iter().filter(|&time| window.contains(time)).count()
     };
     let name = "the same, broker gone: most tenth attempts within 100 ms (simulated)";
     table.figure(name, times.iter().map(crowd).max().unwrap_or(0), Target::AtMost(DEVICES / 10));
