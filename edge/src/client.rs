@@ -25,7 +25,6 @@ use crate::base::strings::StringRef;
 use crate::base::time::Time;
 use crate::base::timing::Timing;
 use crate::base::wakers::Interest;
-
 use crate::client::rhythm::Rhythm;
 use crate::client::route::{FirstRequest, Route};
 use crate::cluster::topics::is_valid_name;

@@ -9,6 +9,7 @@ pub(crate) mod format1;
 pub(crate) mod hint;
 pub(crate) mod hints;
 pub(crate) mod journal;
+pub(crate) mod operation;
 pub(crate) mod overflow;
 mod recall;
 pub(crate) mod recovery;

@@ -3,7 +3,6 @@
 use crate::base::time::{NEVER, Time};
 use crate::client::Client;
 use crate::client::metadata::MetadataRequest;
-
 use crate::client::route::{FirstRequest, Opening, Route};
 use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;

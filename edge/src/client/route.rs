@@ -69,7 +69,6 @@ impl Route {
             news: 0,
             next_slot: 0,
             owes_batch: false,
-
             cluster: None,
             opening: Opening::None,
             generation: 0,

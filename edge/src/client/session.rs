@@ -12,7 +12,6 @@ use crate::client::dispatch::Request;
 use crate::client::route::{Opening, Route};
 use crate::cluster::address::Address;
 use crate::cluster::bootstrap::asks_for_tls;
-
 use crate::connection::response::{ProtocolError, Response};
 use crate::connection::{Completion, Connection};
 use crate::producer::sender::{Batches, ProduceRequest};

@@ -7,7 +7,8 @@ use crate::base::ids::{Endpoint, TopicId, ValueKey};
 use crate::persist::budget::Demand;
 use crate::persist::hint::Hint;
 use crate::persist::hints::{MAX_HINTS, StoredHint, Whereabouts};
-use crate::persist::journal::{Item, Journal, StoreOp};
+use crate::persist::journal::Journal;
+use crate::persist::operation::{Item, StoreOp};
 use crate::persist::value::{self, Value, ValueBuffer};
 
 /// The number of producer slots above which they get no hints. Partitions may then take turns, and each turn would be a write.

@@ -1,21 +1,19 @@
 //! Decides what the store does next. It does no I/O.
 
 use crate::base::fingerprint::Fingerprint;
-use crate::base::ids::{BacklogId, TopicId, ValueKey};
+use crate::base::ids::ValueKey;
 use crate::base::random::longest_backoff;
 use crate::base::wakers::Interest;
 use crate::consumer::Consumer;
-use crate::consumer::partition::AssignmentId;
 use crate::context::Context;
 use crate::group::Member;
 use crate::persist::budget::{Budget, Demand};
 use crate::persist::entry;
-use crate::persist::hints::{Hints, Whereabouts};
+use crate::persist::hints::Hints;
+use crate::persist::operation::{Item, Pass, StoreOp};
 use crate::producer::Producer;
-use crate::producer::durable::census::Census;
 use crate::producer::durable::eviction::Eviction;
-use crate::producer::durable::load::{Load, Pressure};
-use crate::producer::durable::migrated::Comparison;
+use crate::producer::durable::load::Pressure;
 use crate::producer::durable::snapshot::Part;
 use crate::producer::spool::StoredRecord;
 use crate::status::cause::{Cause, StoreFault};
@@ -56,7 +54,6 @@ pub(crate) struct JournalState {
     pub(super) max_value: usize,
     pub(super) budget: Budget,
     pub(super) hints: Hints,
-
     /// The value that is being saved. It stays here if that fails, or if the future is dropped.
     pub(super) saving: Option<(Item, ValueKey)>,
     pub(super) has_unsynced_values: bool,
@@ -69,7 +66,6 @@ pub(crate) struct JournalState {
     compacted_at: u64,
     /// The number of consecutive rounds that have failed.
     failures: u8,
-
     pub(super) drop_hooks: Option<&'static DropHooks>,
     pub(super) dropping: Dropping,
     /// `true` if the store's compaction looks at entries, once one has run.
@@ -103,50 +99,6 @@ enum Room {
     Full,
     /// The store was full, and the next push shows whether it still is.
     Unknown,
-}
-
-/// Something that has a value in the store.
-#[derive(Clone, Copy)]
-pub(crate) enum Item {
-    Producer(Part),
-    Offset(AssignmentId),
-    Hint(Whereabouts),
-    /// An offset or a hint whose key becomes free.
-    Evicted,
-}
-
-/// An operation on the store.
-pub(crate) enum StoreOp {
-    /// Ask for room for values.
-    Reserve {
-        needed: usize,
-        wanted: usize,
-    },
-    /// Save a value. Without a key, it needs a free one.
-    Save(Item, Option<ValueKey>),
-    SaveMember,
-    /// Find an offset in a partition that the program no longer reads.
-    EvictOffset,
-    /// Push the record with this number.
-    Push(u64),
-    Sync,
-    /// Read the entries from this number on.
-    Read(Pass, u64),
-    /// Load the name of a backlog's topic.
-    LoadName(BacklogId, ValueKey),
-    LoadOffsets(TopicId),
-    LoadHint(TopicId, ValueKey),
-    /// Forget the entries before this number or, without one, those before the first that is needed.
-    Trim(Option<u64>),
-    Compact,
-}
-
-/// A pass through the entries.
-pub(crate) enum Pass {
-    Census(Census),
-    Load(Load),
-    Comparison(Comparison),
-    Eviction(Eviction),
 }
 
 impl JournalState {

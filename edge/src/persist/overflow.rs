@@ -1,6 +1,7 @@
 //! Decides what happens once cleaning up makes no more room in a store: records are dropped, or it is noted as full.
 
-use crate::persist::journal::{DropHooks, Dropping, Item, Journal, Pass, StoreOp};
+use crate::persist::journal::{DropHooks, Dropping, Journal};
+use crate::persist::operation::{Item, Pass, StoreOp};
 use crate::producer::durable::snapshot::Part;
 
 /// Only [`Options::drop_oldest`](crate::Options::drop_oldest) names this, so other programs contain none of that code.

@@ -21,7 +21,6 @@ pub(crate) struct Backlog {
     pub(super) is_discarded: bool,
     /// `true` if the slot is freed once the store knows that.
     pub(super) is_retired: bool,
-
     /// Each record before this one is complete, or belongs to a partition that has a slot.
     pub(super) cursor: u64,
     /// Each record before this one is complete or dropped, unless it is before the `reserved_end` of its partition.
@@ -33,7 +32,6 @@ pub(crate) struct Backlog {
     pub(super) candidate: Option<(i32, NodeId)>,
     /// `true` if the record at the cursor needs a partition slot.
     pub(super) awaits_slot: bool,
-
     /// `true` while a pass through the store has assigned each of the backlog's records that it has met.
     pub(super) is_loading: bool,
 }
@@ -85,7 +83,6 @@ impl Backlog {
             routing: Routing::UNKNOWN,
             candidate: None,
             awaits_slot: false,
-
             is_loading: false,
         }
     }

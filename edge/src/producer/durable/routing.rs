@@ -102,7 +102,6 @@ impl Producer<'_> {
             Partition::new(owner.topic, Target::Index(index), 0, self.settings.batch_size);
         partition.checkpoint = Checkpoint {
             saved: Saved::Behind,
-
             ..Checkpoint::new(backlog, Source::Index(index), first)
         };
         // Recovery takes the partition that has waited longest, so those of short backlogs come first.
