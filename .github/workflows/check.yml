@@ -17,7 +17,7 @@ jobs:
           - site fuzz
           - docs features small tests-32 big-endian
           - bare-metal size budgets
-          - api
+          - api wide
           - oldest
     runs-on: ubuntu-latest
     # The budgets in tools/benches are those of this compiler.
