@@ -189,8 +189,8 @@ impl MetadataRequest {
             EventKind::I32(MetadataResponsePartition::isr_nodes, id)
                 if self.prefers_local_replica =>
             {
-                if let Some(node) = route.node().filter(|node| node.get() == id) {
-                    client.consumer.set_read_replica(topic, index, node);
+                if let Some(node) = NodeId::new(id) {
+                    client.consumer.add_replica(topic, index, node, route.node() == Some(node));
                 }
             }
             _ => {}

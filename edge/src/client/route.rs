@@ -119,8 +119,9 @@ impl Route {
         cx.brokers.set_peer(self.id, Peer::Spare);
     }
 
-    pub(super) fn begin_turn(&mut self, cx: &Context<'_>) {
-        self.turn_ends_at = cx.now() + cx.timing.turn();
+    pub(super) fn begin_turn(&mut self, cx: &mut Context<'_>) {
+        let length = if cx.brokers.take_short_turn() { 0 } else { cx.timing.turn() };
+        self.turn_ends_at = cx.now() + length;
     }
 
     /// Returns `true` if the turn is over, and another broker waits for the connection.

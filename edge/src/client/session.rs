@@ -244,6 +244,9 @@ impl Session {
         client.cx.clock.advance(now);
         self.socket = Socket::Open;
         self.connection.resume(client.cx.now());
+        if let Some(node) = self.route.node().filter(|_| client.has_single_connection) {
+            client.consumer.prefer_replica(node);
+        }
         let profile = self.route.node().map(|node| client.cx.brokers.profile(node));
         if let Some(profile) = profile.filter(|profile| profile.is_known()) {
             self.connection.assume(profile, &client.credentials);
@@ -299,7 +302,7 @@ impl Session {
                 setup
             );
             client.cx.timing.observe_setup(setup, self.connection.round_trip());
-            self.route.begin_turn(&client.cx);
+            self.route.begin_turn(&mut client.cx);
         }
         if request.is_progress(error) {
             self.failures = 0;

@@ -22,6 +22,10 @@ pub(crate) struct Brokers<'d> {
     peers: [Peer; ConnectionId::COUNT],
     /// Brokers take turns in the order of their ids, beginning at this one.
     next_turn: i32,
+    /// A number that chooses the broker with the first turn, until brokers are known.
+    lot: Option<u32>,
+    /// The number of turns that end as soon as each partition has been served. A device may be awake for only one round.
+    short_turns: u8,
     /// The known broker that is tried for work that any can do. It moves on after a failure.
     next_known: u16,
     /// The entry of the bootstrap list that is tried next. It moves on after a failure.
@@ -53,6 +57,8 @@ impl<'d> Brokers<'d> {
             profiles: Profiles::default(),
             peers: [Peer::None; ConnectionId::COUNT],
             next_turn: 0,
+            lot: None,
+            short_turns: 0,
             next_known: 0,
             next_bootstrap: 0,
             misses: 0,
@@ -85,14 +91,38 @@ impl<'d> Brokers<'d> {
 
     /// Remembers an address from the store.
     pub(crate) fn recall(&mut self, node: NodeId, address: &Address) {
+        // The last broker of the first round holds up no other.
+        self.short_turns += u8::from(self.is_recalled && !self.contains(node));
         self.is_recalled = true;
         self.insert(node, address, &|_| true);
+    }
+
+    /// Lets the next [`draw_turn`](Self::draw_turn) choose a broker.
+    pub(crate) fn set_lot(&mut self, lot: u32) {
+        self.lot = Some(lot);
+    }
+
+    /// Gives the first turn to one of the known brokers. Otherwise, short wakes would all end at the same one.
+    pub(crate) fn draw_turn(&mut self) {
+        let count = self.known.entries().count();
+        if let Some(index) = self.lot.and_then(|lot| (lot as usize).checked_rem(count)) {
+            let node = self.known.entries().nth(index).map(|entry| entry.node.get());
+            (self.next_turn, self.lot) = (node.unwrap_or(0), None);
+        }
+    }
+
+    /// Returns `true` if the turn that begins is a short one.
+    pub(crate) fn take_short_turn(&mut self) -> bool {
+        let left = self.short_turns;
+        self.short_turns = left.saturating_sub(1);
+        left > 0
     }
 
     /// Forgets the brokers that the list has not named.
     pub(crate) fn end_list(&mut self) {
         self.known.remove_doubtful();
         self.is_recalled = false;
+        self.draw_turn();
         self.handle_reached();
     }
 

@@ -163,6 +163,7 @@ impl Consumer<'_> {
     pub(crate) fn set_leader(&mut self, topic: TopicId, index: i32, leader: Option<NodeId>) {
         if let Some(partition) = self.partitions.find_mut(topic, index) {
             (partition.leader, partition.read_replica) = (leader, leader);
+            partition.followers = [None; 2];
         }
     }
 
@@ -175,9 +176,31 @@ impl Consumer<'_> {
         }
     }
 
-    pub(crate) fn set_read_replica(&mut self, topic: TopicId, index: i32, replica: NodeId) {
-        if let Some(partition) = self.partitions.find_mut(topic, index) {
-            partition.read_replica = Some(replica);
+    /// Notes an in-sync replica of a partition, and reads from it if it `is_connected`.
+    pub(crate) fn add_replica(
+        &mut self,
+        topic: TopicId,
+        index: i32,
+        node: NodeId,
+        is_connected: bool,
+    ) {
+        let Some(partition) = self.partitions.find_mut(topic, index) else { return };
+        if is_connected {
+            partition.read_replica = Some(node);
+        }
+        if partition.leader != Some(node)
+            && let Some(free) = partition.followers.iter_mut().find(|slot| slot.is_none())
+        {
+            *free = Some(node);
+        }
+    }
+
+    /// Reads from the broker that the only connection has reached, wherever that is known to be in sync.
+    pub(crate) fn prefer_replica(&mut self, node: NodeId) {
+        for partition in self.partitions.values_mut().filter(|known| known.leader.is_some()) {
+            if partition.leader == Some(node) || partition.followers.contains(&Some(node)) {
+                partition.read_replica = Some(node);
+            }
         }
     }
 

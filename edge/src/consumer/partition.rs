@@ -38,6 +38,8 @@ pub(crate) struct AssignedPartition {
     pub(super) leader: Option<NodeId>,
     /// The broker to fetch from: the leader, or an in-sync follower.
     pub(super) read_replica: Option<NodeId>,
+    /// In-sync followers to which a single connection can take the partition along.
+    pub(super) followers: [Option<NodeId>; 2],
     /// The epoch of the leader, or -1 if the cluster has none.
     pub(super) leader_epoch: i32,
     /// The log to which the offsets belong.
@@ -393,6 +395,7 @@ impl<'d> AssignedPartitions<'d> {
             ownership: Ownership::Owned,
             leader: None,
             read_replica: None,
+            followers: [None; 2],
             leader_epoch: -1,
             lineage: Lineage::UNKNOWN,
             requested_by: None,

@@ -4,6 +4,7 @@
 //! only if the next one can tell that they have failed: by a new record that still waits, or else by a mark in the store.
 
 use crate::base::ids::{TopicId, ValueKey};
+use crate::base::random::Random;
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::cluster::address::Address;
@@ -24,7 +25,13 @@ const RECORDS_PER_NEGOTIATION: u64 = 256;
 impl Journal<'_, '_> {
     /// Returns `true` if a connection may open. Otherwise, the store reads the hints first.
     pub(crate) fn poll_recalled(&mut self) -> bool {
-        let hints = &mut self.state.hints;
+        let (hints, totals) = (&mut self.state.hints, self.producer.totals());
+        if !core::mem::replace(&mut hints.has_lot, true) && totals.delivered > 0 {
+            // The client's random numbers are the same at each start.
+            let mut random = Random::new(self.cx.clock.trusted_seconds());
+            random.mix(totals.stored ^ totals.delivered << 32);
+            self.cx.brokers.set_lot(random.below(u32::MAX));
+        }
         if hints.phase == Phase::Unread {
             // A group needs more versions than a hint has.
             let is_usable = !hints.is_distrusted
@@ -139,6 +146,7 @@ impl Journal<'_, '_> {
             }
             is_used |= is_recalled;
         }
+        self.cx.brokers.draw_turn();
         self.state.hints.phase = Phase::Read;
         if is_used && !self.producer.has_only_new_records() {
             self.state.hints.is_distrusted = true;

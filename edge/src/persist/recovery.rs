@@ -16,6 +16,7 @@ use crate::producer::partition::Partition;
 use crate::producer::record::PartitionId;
 use crate::status::cause::Cause;
 use core::cmp::Ordering;
+use core::ops::RangeInclusive;
 use kafka_codec::api::describe_producers::{
     DescribeProducersRequest, DescribeProducersResponse, PartitionResponse, ProducerState,
     TopicRequest,
@@ -33,10 +34,10 @@ use kafka_codec::{ApiKey, ErrorCode, EventKind, compose};
 /// The number of bytes that a scan fetches at once.
 const SCAN_BYTES: i32 = 64 * 1024;
 
-/// The time after which the store saves the progress of a scan again.
-const SAVE_INTERVAL: Time = 1_000;
-/// The number of producers from which their list may not arrive within a short wake. It then has 7 KB.
-const LONG_LISTING: u16 = 200;
+/// The time after which the store saves the progress of a scan again. It doubles, since a wake may end at any moment.
+const SAVE_INTERVAL: RangeInclusive<u16> = 50..=1_000;
+/// The number of producers from which their list may not arrive within a short wake. It then has 1 KB.
+const LONG_LISTING: u16 = 25;
 /// The time between two checks of the high watermark.
 const REPLICATION_POLL: Time = 50;
 
@@ -87,6 +88,7 @@ pub(crate) struct Recovery {
     scan_end: i64,
     scanner: Scanner,
     next_save_at: Time,
+    save_interval: u16,
 }
 
 /// The requests, in their usual order. A broker serves them in order, so the first four are pipelined.
@@ -313,16 +315,21 @@ impl Recovery {
             .get(id)
             .filter(|_| self.described.is_none() && self.scanner.count() == 0)?
             .search();
-        // The list gets another chance, in case that it has only broken off by accident.
-        let listing =
-            if search.listing == Listing::Lacking { Listing::Lacking } else { Listing::Wanted };
+        // Now and then the list gets another chance, in case that it has only broken off by accident.
+        let listing = match search.listing {
+            Listing::Lacking => Listing::Lacking,
+            _ if self.scanner.offset % 5 == 0 => Listing::Wanted,
+            _ => Listing::Interrupted,
+        };
         producer.set_search(
             id,
             self.scanner.offset,
             Search { end: self.scan_end, has_hole: self.scanner.has_hole, listing },
         );
         if cx.now() >= self.next_save_at {
-            self.next_save_at = cx.now() + SAVE_INTERVAL;
+            self.save_interval =
+                (2 * self.save_interval).max(*SAVE_INTERVAL.start()).min(*SAVE_INTERVAL.end());
+            self.next_save_at = cx.now() + Time::from(self.save_interval);
             producer.save_search(cx, id);
         }
         Some(())

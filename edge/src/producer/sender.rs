@@ -161,7 +161,14 @@ impl Producer<'_> {
                 && partition.leader.is_some()
                 && partition.leader != connected
             {
-                partition.linger_until.get_or_insert(now + self.settings.linger);
+                // Records of an earlier run have waited long enough.
+                let oldest = partition.queue.first().and_then(|first| self.buffer.number(first));
+                let is_old = oldest.is_some_and(|number| number < self.spool.first);
+                partition.linger_until.get_or_insert(if is_old {
+                    now
+                } else {
+                    now + self.settings.linger
+                });
             }
         }
     }

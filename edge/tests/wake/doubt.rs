@@ -157,3 +157,17 @@ fn a_written_record_is_not_refused_if_the_topic_would_no_longer_take_it() {
         assert_eq!((awake.kafka.status().delivered, awake.kafka.status().refused), (2, 0));
     });
 }
+
+#[test]
+fn wakes_of_a_second_complete_a_search() {
+    let cluster = one_broker();
+    let mut sensor = Sensor::new(&cluster, OPTIONS);
+    sensor.wake();
+    cluster.add_producers(TOPIC, 0, 500);
+    sensor.lose_acknowledgement();
+    cluster.set_link(Link::default().round_trip(SECOND / 5).bandwidth(20_000));
+    let wake =
+        |_| sensor.boot(|awake| awake.within(SECOND, |awake| awake.kafka.status().waiting() == 0));
+    assert!((0..40).any(wake));
+    assert_eq!(log(&cluster, 0), [0, 1]);
+}

@@ -1,5 +1,6 @@
 //! What a wake of a sleeping sensor costs, and what it may never do to save that. `tools/fleet` measures real brokers.
 
+mod brokers;
 #[allow(dead_code, reason = "these tests have flash that works")]
 #[path = "../flash/chip.rs"]
 mod chip;
