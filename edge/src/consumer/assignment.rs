@@ -39,10 +39,18 @@ impl Consumer<'_> {
     /// If all are chosen and there are too few slots from the start, the program gets no records of the topic. If partitions are
     /// added later, it continues without those.
     pub(crate) fn assign_topic(&mut self, cx: &mut Context<'_>, topic: TopicId, count: i32) {
+        if self.contradicts_hint(cx, topic) {
+            return;
+        }
         let may_assign = self.may_assign(topic);
         let Some(subscription) = self.subscriptions.get_mut(topic) else { return };
         if let Choice::Key { count: known, .. } = &mut subscription.choice {
-            *known = count.max(*known);
+            if !cx.topics.is_recalled(topic) || may_assign && *known == 0 {
+                *known = count.max(*known);
+            } else if count > *known {
+                // The hint can be of an earlier topic with more partitions, so only a broker moves the key.
+                cx.topics.invalidate(topic);
+            }
             return self.review_choice(cx, topic);
         }
         if !may_assign || count <= subscription.partition_count.unwrap_or(0) {

@@ -225,6 +225,12 @@ impl Consumer<'_> {
 
     /// Begins again in the topics whose id has changed.
     pub(crate) fn review_topic_ids(&mut self, cx: &mut Context<'_>) {
+        for topic in self.topics() {
+            if self.contradicts_hint(cx, topic) && !self.awaits_topic_id(cx, topic) {
+                cx.topics.invalidate(topic);
+                cx.wake(Interest::Network);
+            }
+        }
         while let Some((id, topic, tag)) = self.next_retagged(cx)
             && let Some(partition) = self.partitions.get_mut(id)
         {
@@ -238,15 +244,32 @@ impl Consumer<'_> {
         }
     }
 
+    /// Returns `true` if the id of a topic is only a hint from the store, and a position has another one.
+    ///
+    /// Either of them can be left over from before the topic was recreated, so only a broker can tell which is right.
+    pub(super) fn contradicts_hint(&self, cx: &Context<'_>, topic: TopicId) -> bool {
+        let tag = cx.topics.tag(topic);
+        let differs = |known: &AssignedPartition| {
+            known.lineage.topic() != TopicTag::NONE && known.lineage.topic() != tag
+        };
+        cx.topics.is_recalled(topic)
+            && tag != TopicTag::NONE
+            && self.partitions.of(topic).any(differs)
+    }
+
+    /// Returns `true` if the partitions of a topic wait for a Metadata response to tell which log they are in.
+    pub(super) fn awaits_topic_id(&self, cx: &Context<'_>, topic: TopicId) -> bool {
+        self.contradicts_hint(cx, topic) && cx.topics.stale().any(|(stale, _)| stale == topic)
+    }
+
     /// Returns a partition whose position does not have the tag of its topic, and that tag.
     fn next_retagged(&self, cx: &Context<'_>) -> Option<(AssignmentId, TopicId, TopicTag)> {
         self.partitions().find_map(|known| {
             let tag = cx.topics.tag(known.topic());
-            (tag != TopicTag::NONE && tag != known.lineage.topic()).then_some((
-                known.id(),
-                known.topic(),
-                tag,
-            ))
+            let is_retagged = tag != TopicTag::NONE
+                && tag != known.lineage.topic()
+                && !self.contradicts_hint(cx, known.topic());
+            is_retagged.then_some((known.id(), known.topic(), tag))
         })
     }
 

@@ -69,6 +69,7 @@ impl Consumer<'_> {
             && subscription.admits(partition.id())
             && self.buffer.capacity() > 0
             && !is_leaving
+            && !self.awaits_topic_id(cx, partition.topic())
     }
 
     fn is_due(&self, cx: &Context<'_>, partition: &AssignedPartition, node: NodeId) -> bool {

@@ -11,6 +11,7 @@ mod device;
 #[allow(dead_code, reason = "these tests damage no entries")]
 mod disk;
 mod keys;
+mod recreated;
 #[path = "../seeds/mod.rs"]
 mod seeds;
 
