@@ -47,6 +47,7 @@ impl Consumer<'_> {
 
     /// Has the offsets of all processed records committed. Returns `true` once they are.
     pub(crate) fn poll_processed(&mut self, cx: &mut Context<'_>) -> bool {
+        self.subscriptions.ids().for_each(|topic| self.pass_skipped(topic));
         let has_place = !matches!(self.offset_store, None | Some(OffsetStore::Nowhere));
         let mut is_committed = true;
         for partition in self.partitions.values_mut() {

@@ -6,14 +6,17 @@ use crate::base::wakers::Interest;
 use crate::consumer::Consumer;
 use crate::consumer::batch::{Batch, end_offset};
 use crate::consumer::buffer::Arrival;
-use crate::consumer::partition::{AssignmentId, Offset};
+use crate::consumer::partition::{AssignedPartition, AssignmentId, Offset};
 use crate::consumer::received::{Copied, Polled};
-use crate::consumer::subscription::LongRecord;
+use crate::consumer::subscription::{LongRecord, Subscription};
 use crate::context::Context;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
-use kafka_codec::record::{Record, RecordStart};
+use kafka_codec::record::{BATCH_HEADER_LEN, Record, RecordStart};
 use kafka_codec::{Error, ErrorKind};
+
+/// The largest size of the length that follows a record's key.
+const MAX_VALUE_LENGTH_LEN: usize = 5;
 
 impl Consumer<'_> {
     /// Marks the last record as processed, and copies the next one of a topic to `out`, if it has arrived.
@@ -64,7 +67,17 @@ impl Consumer<'_> {
                     Err(error) => {
                         let start = partition.position.max(batch.header.base_offset);
                         let offsets = start..end_offset(&batch.header);
-                        self.skip_unreadable(cx, batch.origin, offsets, error.kind);
+                        let reason = match error.kind {
+                            // The batch has these bytes, but the buffer cannot hold them at once.
+                            ErrorKind::Truncated { need, .. }
+                                if is_streaming && need as usize <= batch.left() =>
+                            {
+                                let around = (BATCH_HEADER_LEN + MAX_VALUE_LENGTH_LEN) as u32;
+                                ErrorKind::BufferTooSmall { need: need.saturating_add(around) }
+                            }
+                            kind => kind,
+                        };
+                        self.skip_unreadable(cx, batch.origin, offsets, reason);
                         self.skip_batch(cx, batch);
                         return self.take_missed(topic);
                     }
@@ -115,6 +128,21 @@ impl Consumer<'_> {
             partition.unprocessed = None;
         }
         self.end_long_record(cx, topic);
+        self.pass_skipped(topic);
+    }
+
+    /// Moves the positions in a topic past the batches that were skipped, once the program has taken all before them and knows
+    /// what it has missed.
+    pub(super) fn pass_skipped(&mut self, topic: TopicId) {
+        if !self.subscriptions.get(topic).is_some_and(Subscription::is_drained) {
+            return;
+        }
+        // The unread records of a revoked partition are dropped, and left to its next owner.
+        let is_owned =
+            |known: &&mut AssignedPartition| known.topic() == topic && !known.is_revoked();
+        for partition in self.partitions.values_mut().filter(is_owned) {
+            partition.position = partition.fetch_offset();
+        }
     }
 
     /// Notes that the program has processed all records that it has read to their end.
