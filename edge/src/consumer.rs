@@ -35,9 +35,13 @@ use crate::consumer::decompressor::Decompressor;
 use crate::consumer::partition::{AssignedPartition, AssignedPartitions};
 use crate::consumer::subscription::Subscription;
 use crate::context::Context;
+use kafka_codec::record::BATCH_HEADER_LEN;
 
 /// The version of Fetch from which in-sync followers serve consumers too (KIP-392).
 pub(crate) const FETCH_FROM_FOLLOWER: u8 = 11;
+
+/// The size of the smallest fetch buffer: a batch header, and the most that a record without a key takes before its value.
+const MIN_BUFFER_SIZE: usize = BATCH_HEADER_LEN + 31;
 
 /// The topics that the program subscribes to, its positions in their partitions, and the records that have arrived.
 pub(crate) struct Consumer<'d> {
@@ -141,7 +145,7 @@ impl<'d> Consumer<'d> {
     /// Returns the largest size for the fetch buffer, as long as the consumer needs one and has none.
     pub(crate) fn wanted_memory(&self) -> Option<usize> {
         let is_waiting = self.buffer.capacity() == 0 && self.topics().next().is_some();
-        is_waiting.then_some(self.settings.buffer_size as usize)
+        is_waiting.then_some(MIN_BUFFER_SIZE.max(self.settings.buffer_size as usize))
     }
 
     pub(crate) fn set_memory(&mut self, memory: ManagedSlice<'d, u8>) {

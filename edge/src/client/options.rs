@@ -129,6 +129,8 @@ impl<'o> Options<'o> {
 
     /// Sets `fetch.max.bytes`, the size of the buffer for fetched records. The first [`follow`](crate::Kafka::follow) takes it
     /// from the memory for records to send. Defaults to, and is limited by, half of that.
+    ///
+    /// A size below 92 bytes counts as 92, which holds a batch header and the beginning of a record with a short key.
     #[doc(alias("fetch.max.bytes", "max.partition.fetch.bytes", "inbox"))]
     pub const fn fetch_max_bytes(self, bytes: u32) -> Self {
         Self { fetch_max_bytes: bytes, ..self }

@@ -57,3 +57,17 @@ fn a_key_that_does_not_fit_names_a_buffer_size_that_is_enough() {
     };
     assert_eq!(read(need), []);
 }
+
+#[test]
+fn the_smallest_fetch_sizes_deliver_short_records() {
+    for size in [0, 1, 30, 61, 62, 70, 100] {
+        let cluster = cluster(1, 1);
+        for value in [b"a", b"b"] {
+            cluster.append(TOPIC, 0, Some(keys::KEY), value);
+        }
+        let mut rig = Rig::without_store::<1>(&cluster, OPTIONS.fetch_max_bytes(size));
+        let mut follower = rig.follow(Selection::new());
+        assert_eq!(rig.catch_up(&mut follower), ["a", "b"], "{size}");
+        assert_eq!(rig.causes(), [], "{size}");
+    }
+}
