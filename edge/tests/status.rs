@@ -107,6 +107,25 @@ fn a_refused_record_is_reported_for_five_minutes() {
 }
 
 #[test]
+fn a_refused_record_stays_reported_while_its_partition_takes_others() {
+    for error in [ErrorCode::InvalidTimestamp, ErrorCode::MessageTooLarge] {
+        let (cluster, mut device) = start(1, CONFIG);
+        cluster.configure_topic("readings", "max.message.bytes", "200");
+        let (value, timestamp) = match error {
+            ErrorCode::InvalidTimestamp => (&[0; 1][..], cluster.timestamp() * 1_000),
+            _ => (&[0; 300][..], cluster.timestamp()),
+        };
+        device.kafka.try_send_at("readings", Record::new(value), timestamp).unwrap();
+        assert_eq!(deliver(&cluster, &mut device), Some(Trouble::Refused(error)));
+        work(&cluster, &mut device, 290 * SECOND);
+        assert_eq!(deliver(&cluster, &mut device), Some(Trouble::Refused(error)));
+        assert_eq!(problems(&device).len(), 1);
+        work(&cluster, &mut device, 20 * SECOND);
+        assert_eq!(deliver(&cluster, &mut device), None);
+    }
+}
+
+#[test]
 fn a_store_is_reported_until_it_works_again() {
     let ((_, mut device), mut disk) = (start(1, CONFIG), Disk::default());
     for (calls, trouble) in [(0, Some(Trouble::Store)), (u32::MAX, None)] {

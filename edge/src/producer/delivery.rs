@@ -9,6 +9,7 @@ use crate::producer::compression::Compression;
 use crate::producer::partition::{Partition, Pipeline};
 use crate::producer::record::{PartitionId, Place, Ticket};
 use crate::status::cause::Cause;
+use crate::status::problems::Scope;
 use crate::status::report::{Fate, Outcome, Reason};
 use core::ops::Range;
 use kafka_codec::ErrorCode;
@@ -127,7 +128,12 @@ impl Producer<'_> {
     ) {
         let is_durable = self.is_durable();
         let Some(partition) = self.partitions.get_mut(id) else { return };
-        cx.raise(partition.scope(), Cause::Refused(error));
+        if permanent_reason.is_some() && end.saturating_sub(partition.completed) == 1 {
+            cx.resolve(partition.scope());
+            cx.raise(Scope::Deliver(partition.topic, partition.index()), Cause::Refused(error));
+        } else {
+            cx.raise(partition.scope(), Cause::Refused(error));
+        }
         if partition.batch_size == 0 {
             // The search for an invalid record is over. A size that the topic's limit has lowered stays.
             partition.batch_size = self.settings.batch_size;

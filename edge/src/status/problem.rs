@@ -64,7 +64,9 @@ impl Problem {
         match self.scope {
             Scope::Connection(..) | Scope::Settings => Activity::Connection,
             Scope::Metadata(_) | Scope::Cluster => Activity::Metadata,
-            Scope::Send | Scope::ProducerId | Scope::Produce(..) => Activity::Produce,
+            Scope::Send | Scope::ProducerId | Scope::Produce(..) | Scope::Deliver(..) => {
+                Activity::Produce
+            }
             Scope::Subscribe
             | Scope::Select(_)
             | Scope::Assign(_)

@@ -36,6 +36,8 @@ pub(crate) enum Scope {
     ProducerId,
     /// Producing to a partition.
     Produce(TopicId, i32),
+    /// Delivering all records of a partition, without a refusal. The delivery of other records does not end its problem.
+    Deliver(TopicId, i32),
     /// Subscribing to a topic that has no slot.
     Subscribe,
     /// Subscribing to the chosen partitions of a topic.
@@ -79,6 +81,7 @@ impl Scope {
     pub(super) fn partition(self) -> Option<(TopicId, i32)> {
         match self {
             Self::Produce(topic, index)
+            | Self::Deliver(topic, index)
             | Self::Fetch(topic, index)
             | Self::Decode(topic, index)
             | Self::Commit(topic, index) => Some((topic, index)),
