@@ -11,8 +11,10 @@ mod device;
 #[allow(dead_code, reason = "these tests damage no entries")]
 mod disk;
 mod keys;
+mod recreated;
 #[path = "../seeds/mod.rs"]
 mod seeds;
+mod skipped;
 
 use device::Device;
 use disk::Disk;
