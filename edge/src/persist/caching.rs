@@ -6,7 +6,7 @@ use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::{Endpoint, TopicId, ValueKey};
 use crate::persist::budget::Demand;
 use crate::persist::hint::Hint;
-use crate::persist::hints::{MAX_HINTS, StoredHint, Whereabouts};
+use crate::persist::hints::{MAX_HINTS, StoredHint, Whereabouts, shape};
 use crate::persist::journal::Journal;
 use crate::persist::operation::{Item, StoreOp};
 use crate::persist::value::{self, Value, ValueBuffer};
@@ -115,13 +115,25 @@ impl Journal<'_, '_> {
             && self.state.budget.has_spare(demand, bytes)
     }
 
-    /// Frees the key of a hint if other values need its room.
+    /// Returns `true` if a broker has described the topic of a hint, and it has changed since.
+    fn is_outdated(&self, hint: &StoredHint) -> bool {
+        let topics = &self.cx.topics;
+        topics.ids().any(|topic| {
+            let count = topics.partition_count(topic);
+            count > 0
+                && !topics.is_recalled(topic)
+                && hint.shape != shape(topics.uuid(topic), count)
+                && hint.scope == self.scope_of(topic).pack() as u32
+        })
+    }
+
+    /// Frees the key of a hint if it would mislead the next start, or other values need its room.
     pub(super) fn next_hint_removal(&mut self, demand: &Demand) -> Option<StoreOp> {
         let bytes = self.hint_bytes(None);
-        if bytes == 0 || self.has_room_for_hints(demand, bytes) {
-            return None;
-        }
-        let hint = self.state.hints.stored.iter_mut().find_map(Option::take)?;
+        let lacks_room = bytes > 0 && !self.has_room_for_hints(demand, bytes);
+        let has_to_go = |hint: StoredHint| lacks_room || self.is_outdated(&hint);
+        let slot = self.state.hints.stored.iter().position(|slot| slot.is_some_and(has_to_go))?;
+        let hint = self.state.hints.stored.get_mut(slot)?.take()?;
         Some(StoreOp::Save(Item::Evicted, Some(hint.key)))
     }
 

@@ -1,8 +1,10 @@
 //! The client's account of the hints in its store. [`caching`](crate::persist::caching) writes them, and
 //! [`recall`](crate::persist::recall) reads them.
 
+use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::{NodeId, TopicId, ValueKey};
 use crate::persist::hint::Hint;
+use kafka_codec::Uuid;
 
 pub(super) const MAX_HINTS: usize = 8;
 
@@ -39,6 +41,8 @@ pub(super) struct StoredHint {
     pub(super) scope: u32,
     index: i32,
     is_consumed: bool,
+    /// The [`shape`] of its topic.
+    pub(super) shape: u32,
     pub(super) digest: u32,
     pub(super) host_len: u8,
     pub(super) is_read: bool,
@@ -63,6 +67,7 @@ impl StoredHint {
             scope: hint.scope.pack() as u32,
             index: hint.index,
             is_consumed: hint.is_consumed,
+            shape: shape(hint.topic_id, hint.partition_count),
             digest: hint.digest(host),
             host_len: host.len() as u8,
             is_read: false,
@@ -87,4 +92,9 @@ impl Hints {
     pub(super) fn has_key(&self, key: ValueKey) -> bool {
         self.stored.iter().flatten().any(|known| known.key == key)
     }
+}
+
+/// Returns a hash that changes when a topic grows or is recreated.
+pub(super) fn shape(topic_id: Uuid, partition_count: i32) -> u32 {
+    Fingerprint::of(&topic_id.0).extend(&partition_count.to_be_bytes()).pack() as u32
 }

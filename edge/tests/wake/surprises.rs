@@ -216,3 +216,25 @@ fn a_new_firmware_can_join_a_group() {
         assert_eq!((awake.cost.flights[0][0], awake.cost.connections), (ApiKey::API_VERSIONS, 1));
     });
 }
+
+#[test]
+fn the_hint_of_a_partition_that_a_key_has_left_costs_nothing() {
+    for (before, after) in [(1, 7), (6, 100), (100, 10)] {
+        let cluster = one_broker();
+        let resize = |count| {
+            cluster.delete_topic(TOPIC);
+            cluster.create_topic(TOPIC, count);
+        };
+        resize(before);
+        let mut sensor = Sensor { key: Some(b"sensor-7"), ..Sensor::new(&cluster, OPTIONS) };
+        sensor.wake();
+        if after > before {
+            cluster.add_partitions(TOPIC, after)
+        } else {
+            resize(after)
+        }
+        (0..3).for_each(|_| _ = sensor.wake());
+        let (cost, _) = sensor.wake();
+        assert_eq!(cost.flights.len(), 1, "{before} to {after}: {cost:?}");
+    }
+}
