@@ -7,7 +7,7 @@ mod network;
 use embassy_executor::Spawner;
 use embassy_time::{Duration, WithTimeout};
 use flash::Flash;
-use kafka_edge::{FlashStore, Memory, Next, Options, Record, Selection, Start, Tcp};
+use kafka_edge::{FlashStore, Memory, Next, Options, Record, Selection, Tcp};
 use network::Network;
 use static_cell::ConstStaticCell;
 use std::time::UNIX_EPOCH;
@@ -24,8 +24,7 @@ async fn main(_spawner: Spawner) {
 
     let work = async {
         kafka.send_at("readings", Record::keyed(ID, b"20.5"), now).await.unwrap();
-        let mut commands =
-            kafka.follow_with("commands", Selection::new().key(ID).start(Start::Newest));
+        let mut commands = kafka.follow_with("commands", Selection::new().key(ID));
         let mut buffer = [0; 128];
         while let Some(next) = commands.next_until_caught_up(&mut buffer).await {
             match next {
