@@ -15,6 +15,9 @@ use std::cell::{Cell, RefCell};
 use std::pin::Pin;
 use std::time::Duration;
 
+/// The wait of a Fetch request with [`Feature::LongPoll`].
+pub const LONG_POLL: Duration = Duration::from_secs(120);
+
 /// The driver of a client, as a task that is polled only when it is woken.
 pub struct Device<'a> {
     driver: Pin<Box<dyn Future<Output = ()> + 'a>>,
@@ -120,7 +123,7 @@ fn options(world: &World) -> Options<'_> {
         false => options,
     };
     let options = if world.has(Feature::LongPoll) {
-        options.fetch_max_wait(2 * MINUTE).metadata_max_age(3 * MINUTE)
+        options.fetch_max_wait(LONG_POLL).metadata_max_age(3 * MINUTE)
     } else {
         options
     };

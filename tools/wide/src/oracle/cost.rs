@@ -108,7 +108,9 @@ impl<'w> Meter<'w> {
         } else {
             0.0
         };
-        let moves = if brokers > connections { records + polls / 2.0 } else { 0.0 };
+        // A connection can still wait for a silent address, long after an outage.
+        let has_too_few = brokers > connections || world.has(Feature::Blackhole) && brokers > 1.0;
+        let moves = if has_too_few { records + polls / 2.0 } else { 0.0 };
         let attempts = disturbances * (2.0 + 2.0 * brokers) + retries * connections + moves;
 
         // Only the connections that were opened earn a handshake.

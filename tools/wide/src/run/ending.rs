@@ -157,7 +157,9 @@ impl Life<'_, '_, '_, '_> {
     }
 
     pub(super) fn clear(&mut self) -> Verdict {
-        let end = clock::now() + EVENT_LIFETIME;
+        let poll =
+            if self.world.has(Feature::LongPoll) { device::LONG_POLL } else { Duration::ZERO };
+        let end = clock::now() + EVENT_LIFETIME + poll;
         while self.report.trouble.is_some() && self.step(end)? {}
         if self.report.trouble.is_some() {
             // Only a response ends the problem of a single event.
