@@ -12,6 +12,7 @@ use network::Network;
 use static_cell::ConstStaticCell;
 use std::time::UNIX_EPOCH;
 
+/// Each device needs its own id, such as the serial number of its chip.
 const ID: &[u8] = b"sensor-7";
 static MEMORY: ConstStaticCell<Memory<4096, 2, 1>> = ConstStaticCell::new(Memory::new());
 
@@ -31,6 +32,8 @@ async fn main(_spawner: Spawner) {
                 Next::Record(command) if command.key == Some(ID) => {
                     println!("obeys {}", command.value.escape_ascii())
                 }
+                Next::Missed { .. } => println!("may have missed a command"),
+                Next::Long { begin, .. } if begin.key == Some(ID) => println!("command too long"),
                 _ => {} // Other devices share the partition.
             }
         }

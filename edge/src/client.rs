@@ -253,7 +253,7 @@ impl Client<'_> {
     }
 
     /// Returns a number that changes whenever the program gives the connections new work.
-    fn news(&self) -> u32 {
+    fn work_counter(&self) -> u32 {
         let topics = self.consumer.topics().count() as u32;
         (self.producer.accepted() as u32)
             .wrapping_add(topics)

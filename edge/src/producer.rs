@@ -83,7 +83,7 @@ pub(crate) struct ProducerSettings {
     pub(crate) request_size: usize,
     pub(crate) client_id_len: usize,
     /// The seconds for which brokers surely recognize a batch after its timestamp, or 0 if the program has not stated that.
-    pub(crate) producer_memory: u32,
+    pub(crate) deduplication_window: u32,
     /// `true` if a full store drops its oldest records, so that new ones must not wait for the cluster.
     pub(crate) drops_oldest: bool,
 }

@@ -10,6 +10,7 @@ const BACKOFF: u32 = 100;
 const MAX_BACKOFF: u32 = 10_000;
 const METADATA_MAX_AGE: u32 = 5 * 60_000;
 const TURN: u32 = 1_000;
+/// The least number of full Fetch waits between two refreshes of a consumer's metadata, by default.
 const FETCHES_PER_REFRESH: Time = 6;
 /// Brokers close an idle connection after 10 minutes, and Azure after 4.
 const MAX_IDLE: u32 = 230_000;

@@ -13,7 +13,7 @@ use crate::consumer::received::Polled;
 use crate::consumer::request::{ConsumerRequest, MaxWait};
 use crate::consumer::selection::Selection;
 use crate::consumer::subscription::Start;
-use crate::producer::record::Target;
+use crate::producer::record::hash_key;
 use crate::producer::sender::Batches;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
@@ -58,13 +58,7 @@ impl Client<'_> {
     /// Subscribes to the chosen partitions of a topic. Returns `None` if that fails, and reports why.
     pub(crate) fn select(&mut self, name: &str, selection: &Selection<'_>) -> Option<TopicId> {
         let (topic, is_member) = (self.begin_subscribe(name)?, self.optional.group.is_some());
-        let result = self.consumer.select(&mut self.cx, topic, selection, is_member, |key| {
-            match Target::of(None, Some(key)) {
-                Target::Hash(hash) => hash,
-                // A hash of 0 is the first partition of any topic.
-                Target::Index(_) | Target::Any => 0,
-            }
-        });
+        let result = self.consumer.select(&mut self.cx, topic, selection, is_member, hash_key);
         self.end_subscribe(topic, result)
     }
 
@@ -177,7 +171,7 @@ fn poll_request(
         return None;
     }
     client.rhythm.observe(client.cx.now(), client.producer.accepted_in_run());
-    route.news = client.news();
+    route.work_counter = client.work_counter();
     let max_wait = max_wait(client, route, leave_at.min(schedule.priority_at()));
     let request = client.consumer.poll_request(&mut client.cx, route.id(), node, max_wait, out)?;
     out.allow_hold(max_wait.complete);

@@ -180,7 +180,10 @@ impl Request {
 
     /// Returns `true` if another request may follow before the response.
     pub(super) fn allows_pipelining(&self) -> bool {
-        matches!(self, Self::Produce(_)) || self.has_companions(Opening::None)
+        match self {
+            Self::Recovery(request) => request.allows_pipelining(),
+            _ => matches!(self, Self::Produce(_)),
+        }
     }
 
     /// Returns `true` if further requests may belong to the same round trip.

@@ -2,7 +2,7 @@
 
 use crate::client::Client;
 
-/// What a loss of power would mean now. [`Kafka::try_finish`](crate::Kafka::try_finish) returns it.
+/// The effect of a loss of power at this moment. [`Kafka::try_finish`](crate::Kafka::try_finish) returns it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum PowerOff {

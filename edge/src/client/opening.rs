@@ -78,7 +78,7 @@ impl Client<'_> {
         }
     }
 
-    /// Returns a bound on the size of any of the first requests for a broker, if it is to be the same as in a buffer of its own.
+    /// Returns the room in which none of the first requests for a broker has to be cut short.
     pub(super) fn longest_request(&self, node: Option<NodeId>) -> usize {
         let longest_name = self.cx.topics.ids().map(|topic| self.cx.topic_name(topic).len()).max();
         self.producer.longest_request(node) + self.client_id.capacity() + longest_name.unwrap_or(0)

@@ -46,7 +46,7 @@ pub struct Options<'o> {
     /// In milliseconds, or 0 for the platform's default.
     pub(super) fetch_max_wait: u32,
     /// In seconds, or 0 if it is not known.
-    pub(super) producer_memory: u32,
+    pub(super) deduplication_window: u32,
     pub(super) timing: TimingSettings,
     pub(super) seed: u32,
     pub(super) device_id: &'o [u8],
@@ -73,7 +73,7 @@ impl<'o> Options<'o> {
             group: Group::NONE,
             fetch_max_bytes: u32::MAX,
             fetch_max_wait: 0,
-            producer_memory: 0,
+            deduplication_window: 0,
             timing: TimingSettings::DEFAULT,
             seed: DEFAULT_SEED,
             device_id: &[],
@@ -151,14 +151,15 @@ impl<'o> Options<'o> {
     /// shortest time for which the topics keep a record, by `retention.ms` and `retention.bytes`. By default, the client assumes nothing.
     ///
     /// If the power or the link fails before a batch is acknowledged, a client with a store asks the leader about it. That needs READ,
-    /// and 37 bytes for each producer in the partition. Within half of the shorter time, it now just sends the batch again, provided
+    /// and 37 bytes for each producer in the partition. Within half of the shorter time, it sends the batch again instead, provided
     /// that the program has [set the time](crate::Kafka::set_time). If either time is overstated, or the clock is wrong by hours, records
     /// can be written twice unnoticed.
     #[doc(alias("producer.id.expiration.ms"))]
     pub const fn producer_id_expiration(self, expiration: Duration, retention: Duration) -> Self {
         let (expiration, retention) = (millis(expiration), millis(retention));
         Self {
-            producer_memory: if expiration < retention { expiration } else { retention } / 1_000,
+            deduplication_window: if expiration < retention { expiration } else { retention }
+                / 1_000,
             ..self
         }
     }

@@ -20,8 +20,8 @@ pub(super) struct Route {
     turn_ends_at: Time,
     /// The time of the consumer's last response in this turn.
     pub(super) fetched_at: Option<Time>,
-    /// The client's news when the consumer wrote its last request.
-    pub(super) news: u32,
+    /// The client's work counter when the consumer wrote its last request.
+    pub(super) work_counter: u32,
     /// The slot of the partition that may send the next batch.
     pub(super) next_slot: u16,
     /// `true` if the recovery has had the last round trip.
@@ -66,7 +66,7 @@ impl Route {
             node: None,
             turn_ends_at: NEVER,
             fetched_at: None,
-            news: 0,
+            work_counter: 0,
             next_slot: 0,
             owes_batch: false,
             cluster: None,

@@ -44,7 +44,7 @@ pub(crate) struct Session {
     failures: u8,
     /// The time since which a response has waited for the program to read records.
     stalled_since: Option<Time>,
-    /// A batch whose acknowledgement waits for the metadata behind it. Otherwise, a device could sleep before each refresh.
+    /// A batch whose acknowledgement is held until the Metadata response after it. Otherwise, a device could sleep before each refresh.
     acknowledged: Option<ProduceRequest>,
 }
 

@@ -94,7 +94,7 @@ impl<'d> Client<'d> {
             compression: options.compression,
             request_size: memory.request_size,
             client_id_len: client_id.capacity(),
-            producer_memory: options.producer_memory,
+            deduplication_window: options.deduplication_window,
             drops_oldest: options.drop_hooks.is_some(),
         };
         let consumer = ConsumerSettings {

@@ -23,7 +23,7 @@ pub(crate) struct Brokers<'d> {
     /// Brokers take turns in the order of their ids, beginning at this one.
     next_turn: i32,
     /// A number that chooses the broker with the first turn, until brokers are known.
-    lot: Option<u32>,
+    turn_seed: Option<u32>,
     /// The number of turns that end as soon as each partition has been served. A device may be awake for only one round.
     short_turns: u8,
     /// The known broker that is tried for work that any can do. It moves on after a failure.
@@ -57,7 +57,7 @@ impl<'d> Brokers<'d> {
             profiles: Profiles::default(),
             peers: [Peer::None; ConnectionId::COUNT],
             next_turn: 0,
-            lot: None,
+            turn_seed: None,
             short_turns: 0,
             next_known: 0,
             next_bootstrap: 0,
@@ -98,16 +98,16 @@ impl<'d> Brokers<'d> {
     }
 
     /// Lets the next [`draw_turn`](Self::draw_turn) choose a broker.
-    pub(crate) fn set_lot(&mut self, lot: u32) {
-        self.lot = Some(lot);
+    pub(crate) fn seed_turn(&mut self, seed: u32) {
+        self.turn_seed = Some(seed);
     }
 
     /// Gives the first turn to one of the known brokers. Otherwise, short wakes would all end at the same one.
     pub(crate) fn draw_turn(&mut self) {
         let count = self.known.entries().count();
-        if let Some(index) = self.lot.and_then(|lot| (lot as usize).checked_rem(count)) {
+        if let Some(index) = self.turn_seed.and_then(|seed| (seed as usize).checked_rem(count)) {
             let node = self.known.entries().nth(index).map(|entry| entry.node.get());
-            (self.next_turn, self.lot) = (node.unwrap_or(0), None);
+            (self.next_turn, self.turn_seed) = (node.unwrap_or(0), None);
         }
     }
 

@@ -14,7 +14,8 @@ use crate::status::cause::{Cause, Limit, SelectionFault};
 /// ```
 /// use kafka_edge::{Selection, Start};
 ///
-/// let own_commands = Selection::new().key(b"sensor-7").start(Start::Newest);
+/// let own_commands = Selection::new().key(b"sensor-7");
+/// let live = Selection::new().start(Start::Newest);
 /// let replay = Selection::new().partitions(&[0, 3]).start_time(1_790_000_000_000);
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -312,7 +312,7 @@ async fn exchange(
 /// Waits until the connection has to close, although a read is under way.
 async fn interruption(kafka: Kafka<'_>, session: &mut Session) {
     while kafka.with(|client| session.is_interruptible(client)) {
-        match kafka.with(|client| session.poll_patience(client, now())) {
+        match kafka.with(|client| session.poll_interruption(client, now())) {
             0 => return,
             time => pause(kafka, time).await,
         }

@@ -230,9 +230,9 @@ impl<'d> Steps<'d> {
         match self.kafka.with(|client| self.session.poll(client, now, self.buffer)) {
             Action::Read(0) => Err(Cause::TimedOut),
             Action::Read(timeout) => {
-                match self.kafka.with(|client| self.session.poll_patience(client, now)) {
+                match self.kafka.with(|client| self.session.poll_interruption(client, now)) {
                     0 => Ok(Action::Close),
-                    patience => Ok(Action::Read(timeout.min(patience))),
+                    time => Ok(Action::Read(timeout.min(time))),
                 }
             }
             action => Ok(action),

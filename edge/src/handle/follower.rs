@@ -47,10 +47,10 @@ impl<'d> Kafka<'d> {
     /// A sensor that sleeps most of the time runs this at each wake:
     ///
     /// ```
-    /// use kafka_edge::{Kafka, Next, Selection, Start};
+    /// use kafka_edge::{Kafka, Next, Selection};
     ///
     /// async fn check_commands(kafka: Kafka<'_>, id: &[u8]) {
-    ///     let mut commands = kafka.follow_with("commands", Selection::new().key(id).start(Start::Newest));
+    ///     let mut commands = kafka.follow_with("commands", Selection::new().key(id));
     ///     let mut buffer = [0; 256];
     ///     while let Some(next) = commands.next_until_caught_up(&mut buffer).await {
     ///         if let Next::Record(command) = next && command.key == Some(id) {

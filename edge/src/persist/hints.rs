@@ -16,8 +16,8 @@ pub(crate) struct Hints {
     pub(super) phase: Phase,
     /// `true` from the start of a run whose hints might lead nowhere unnoticed, until it has reached a broker.
     pub(super) is_distrusted: bool,
-    /// `true` once the lot for the first turn of this run is cast.
-    pub(super) has_lot: bool,
+    /// `true` once this run has the seed that chooses its first broker.
+    pub(super) has_seeded_turn: bool,
 }
 
 /// The progress of using the hints of the last run.

@@ -26,11 +26,11 @@ impl Journal<'_, '_> {
     /// Returns `true` if a connection may open. Otherwise, the store reads the hints first.
     pub(crate) fn poll_recalled(&mut self) -> bool {
         let (hints, totals) = (&mut self.state.hints, self.producer.totals());
-        if !core::mem::replace(&mut hints.has_lot, true) && totals.delivered > 0 {
+        if !core::mem::replace(&mut hints.has_seeded_turn, true) && totals.delivered > 0 {
             // The client's random numbers are the same at each start.
             let mut random = Random::new(self.cx.clock.trusted_seconds());
             random.mix(totals.stored ^ totals.delivered << 32);
-            self.cx.brokers.set_lot(random.below(u32::MAX));
+            self.cx.brokers.seed_turn(random.below(u32::MAX));
         }
         if hints.phase == Phase::Unread {
             // A group needs more versions than a hint has.
@@ -127,7 +127,7 @@ impl Journal<'_, '_> {
                 .map_or(0, |age| max_age.saturating_sub(Time::from(age) * 1_000))
         } else {
             let records = self.producer.totals().stored.saturating_sub(then.stored);
-            // Without new records, nothing counts the runs.
+            // Stored records stand in for the time, so a run without any has to refresh.
             if records < RECORDS_PER_REFRESH && !self.producer.is_idle() { max_age } else { 0 }
         };
         if left == 0 { 0 } else { self.cx.now() + left }

@@ -38,6 +38,8 @@ const SCAN_BYTES: i32 = 64 * 1024;
 const SAVE_INTERVAL: RangeInclusive<u16> = 50..=1_000;
 /// The number of producers from which their list may not arrive within a short wake. It then has 1 KB.
 const LONG_LISTING: u16 = 25;
+/// The average number of interrupted scans after which the list is asked for again. The offset stands in for a random number.
+const SCANS_PER_LISTING: i64 = 5;
 /// The time between two checks of the high watermark.
 const REPLICATION_POLL: Time = 50;
 
@@ -315,10 +317,10 @@ impl Recovery {
             .get(id)
             .filter(|_| self.described.is_none() && self.scanner.count() == 0)?
             .search();
-        // Now and then the list gets another chance, in case that it has only broken off by accident.
+        // Now and then the list gets another chance, since it may have broken off by accident.
         let listing = match search.listing {
             Listing::Lacking => Listing::Lacking,
-            _ if self.scanner.offset % 5 == 0 => Listing::Wanted,
+            _ if self.scanner.offset % SCANS_PER_LISTING == 0 => Listing::Wanted,
             _ => Listing::Interrupted,
         };
         producer.set_search(

@@ -103,6 +103,11 @@ pub(crate) fn split_timestamp(bytes: &[u8], has_timestamp: bool) -> (Option<i64>
     }
 }
 
+/// Returns the hash by which Java's producer chooses the partition of a key. It is not negative.
+pub(crate) fn hash_key(key: &[u8]) -> i32 {
+    murmur2(key, SEED) as i32 & i32::MAX
+}
+
 /// The partition that a record asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
@@ -118,8 +123,7 @@ impl Target {
     pub(crate) fn of(partition: Option<i32>, key: Option<&[u8]>) -> Self {
         match (partition, key) {
             (Some(index @ 0..), _) => Self::Index(index),
-            // Java clears the sign in the same way.
-            (_, Some(key)) => match murmur2(key, SEED) as i32 & i32::MAX {
+            (_, Some(key)) => match hash_key(key) {
                 0 => Self::Index(0),
                 hash => Self::Hash(hash),
             },

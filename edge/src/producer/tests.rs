@@ -22,7 +22,7 @@ fn start() -> (Producer<'static>, Context<'static>, TopicId) {
         compression: Compression::NONE,
         request_size: 500,
         client_id_len: 0,
-        producer_memory: 0,
+        deduplication_window: 0,
         drops_oldest: false,
     };
     let mut producer = Producer::new(

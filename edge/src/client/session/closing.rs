@@ -17,7 +17,7 @@ const MIN_NAT_TIMEOUT: Time = 10_000;
 const AUTHENTICATION_BACKOFF: u32 = 120_000;
 
 impl Session {
-    /// Returns `true` if [`poll_patience`](Self::poll_patience) can end the current read.
+    /// Returns `true` if [`poll_interruption`](Self::poll_interruption) can end the current read.
     pub(crate) fn is_interruptible(&self, client: &Client<'_>) -> bool {
         self.connection.held_until() > client.cx.now() + client.cx.timing.turn()
             && !client.consumer.uses_group()
@@ -26,9 +26,9 @@ impl Session {
     /// Returns the time until the connection has to close, since a Fetch request waits while the program has new work.
     ///
     /// During a read, a driver calls this again at that time, and whenever there is work for the network.
-    pub(crate) fn poll_patience(&mut self, client: &mut Client<'_>, now: u64) -> u32 {
+    pub(crate) fn poll_interruption(&mut self, client: &mut Client<'_>, now: u64) -> u32 {
         client.cx.clock.advance(now);
-        if self.route.news == client.news() || !self.is_interruptible(client) {
+        if self.route.work_counter == client.work_counter() || !self.is_interruptible(client) {
             return u32::MAX;
         }
         client.producer.review_metadata(&mut client.cx);

@@ -275,7 +275,8 @@ impl Shared {
                             Err(error)
                                 if is_interruptible && cause_of(&error) == Cause::TimedOut =>
                             {
-                                match session.poll_patience(&mut self.lock().client, self.now()) {
+                                match session.poll_interruption(&mut self.lock().client, self.now())
+                                {
                                     0 => return Ok(()),
                                     _ => continue,
                                 }

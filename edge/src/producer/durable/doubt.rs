@@ -61,7 +61,8 @@ impl Producer<'_> {
         }
         let age = now.checked_sub(checkpoint.reserved_at).filter(|_| checkpoint.reserved_at != 0);
         // The other half allows for clocks that differ.
-        checkpoint.is_recognizable = age.is_some_and(|age| age < self.settings.producer_memory / 2)
+        checkpoint.is_recognizable = age
+            .is_some_and(|age| age < self.settings.deduplication_window / 2)
             && (checkpoint.doubt, checkpoint.check) == (Doubt::Sent, Check::Pending)
             && checkpoint.missing == 0
             && gets_whole
@@ -71,7 +72,7 @@ impl Producer<'_> {
 
     /// Returns `true` if the acknowledgement of a new batch is that of an earlier one, which a copy of the store has sent.
     ///
-    /// With CreateTime, Kafka names a `timestamp` only for a duplicate. A topic that has changed to LogAppendTime names one from
+    /// Kafka names a `timestamp` in a topic with CreateTime only for a duplicate. A topic that has changed to LogAppendTime names one from
     /// after the batch was sent.
     pub(crate) fn is_taken_for_copy(
         &mut self,

@@ -27,7 +27,7 @@ impl Producer<'_> {
 
     /// Returns `true` if a record may go to the partition `index`, although its topic may have grown since the last run.
     ///
-    /// A new record that follows the last ones into their partition goes ahead, and the metadata is refreshed behind it. Other
+    /// A new record that follows the last ones into their partition goes ahead, and the metadata is refreshed after it. Other
     /// records with a key wait for that.
     pub(super) fn poll_routable(
         &mut self,

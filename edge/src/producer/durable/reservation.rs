@@ -152,7 +152,7 @@ impl Producer<'_> {
             (false, false);
         let end = self.buffer.number(partition.queue.last()?)? + 1;
         partition.checkpoint.reserve(partition.queue.len(), end);
-        if self.settings.producer_memory > 0 {
+        if self.settings.deduplication_window > 0 {
             // Brokers forget a producer by the timestamp of its last batch.
             let backdated = partition
                 .queue
