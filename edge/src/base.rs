@@ -3,6 +3,7 @@
 pub(crate) mod bytes;
 pub(crate) mod fingerprint;
 pub(crate) mod ids;
+pub(crate) mod index;
 #[cfg(feature = "libzstd")]
 pub(crate) mod libzstd;
 pub(crate) mod log;

@@ -41,7 +41,7 @@ use crate::persist::journal::JournalState;
 use crate::persist::recovery::RecoveryRequest;
 use crate::producer::Producer;
 use crate::producer::record::{Record, SendError, Ticket};
-use crate::producer::sender::WriteBatch;
+use crate::producer::request::WriteBatches;
 use crate::schedule::Schedule;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
@@ -89,7 +89,7 @@ struct StoreHooks {
     /// Takes a slot for a topic from those that the store has borrowed. Returns `true` if the topic has to wait for their names.
     reclaim_topic: fn(&mut Client<'_>, &str, can_wait: bool) -> bool,
     outcome: fn(&Client<'_>, Ticket) -> Option<Outcome>,
-    write_batch: WriteBatch,
+    write_batches: WriteBatches,
     review_doubts: fn(&mut Client<'_>),
     /// Returns `true` once the hints in the store are read.
     poll_recalled: fn(&mut Client<'_>) -> bool,

@@ -5,5 +5,6 @@ pub(crate) mod bootstrap;
 pub(crate) mod brokers;
 pub(crate) mod directory;
 pub(crate) mod identity;
+mod leaders;
 pub(crate) mod profile;
 pub(crate) mod topics;

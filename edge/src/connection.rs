@@ -20,7 +20,7 @@ use kafka_codec::session::ApiVersions;
 use kafka_codec::{ApiKey, ErrorCode, EventKind};
 
 /// The number of requests in flight up to a batch. Brokers recognize the last five batches of a producer.
-const MAX_IN_FLIGHT: usize = 5;
+pub(crate) const MAX_IN_FLIGHT: usize = 5;
 
 /// A connection to a broker. It knows none of the client's parts: with each request it keeps a tag `T`, which it hands back
 /// with the response.

@@ -4,14 +4,14 @@ use crate::base::ids::{Endpoint, TopicId};
 use crate::base::log::emit;
 use crate::base::managed::ManagedSlice;
 use crate::base::random::Random;
-use crate::base::slots::SlotMemory;
+
 use crate::base::strings::Strings;
 use crate::base::time::{Clock, Time};
 use crate::base::timing::{Timing, TimingSettings};
 use crate::base::wakers::{Interest, Wakers};
 use crate::cluster::brokers::Brokers;
 use crate::cluster::identity::ClusterIdentity;
-use crate::cluster::topics::{Topic, Topics};
+use crate::cluster::topics::{TopicMemory, Topics};
 use crate::status::cause::{Cause, Limit};
 use crate::status::problem::{Name, Problem};
 use crate::status::problems::{Problems, Scope};
@@ -32,7 +32,7 @@ pub(crate) struct Context<'d> {
 impl<'d> Context<'d> {
     pub(crate) fn new(
         strings: ManagedSlice<'d, u8>,
-        topics: SlotMemory<'d, Topic>,
+        topics: TopicMemory<'d>,
         addresses: ManagedSlice<'d, u8>,
         bootstrap: &str,
         timing: TimingSettings,
@@ -131,7 +131,7 @@ fn name(bytes: &[u8]) -> Option<Name> {
 impl Context<'static> {
     /// Returns a context with room for one topic.
     pub(crate) fn for_test() -> Self {
-        let topics = vec![crate::base::slots::Slot::Free].into();
+        let topics = TopicMemory::allocate(1);
         Self::new(
             vec![0; 100].into(),
             topics,

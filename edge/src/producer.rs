@@ -1,7 +1,7 @@
 //! The idempotent producer.
 //!
-//! This file has its state. A record passes through [`accumulator`], [`durable`] if there is a store, [`sender`] and
-//! [`delivery`].
+//! This file has its state. A record passes through [`accumulator`], [`durable`] if there is a store, [`sender`], [`request`],
+//! [`response`] and [`delivery`].
 
 mod accumulator;
 mod ageing;
@@ -12,15 +12,21 @@ pub(crate) mod compression;
 mod delivery;
 pub(crate) mod durable;
 mod entry;
+mod flights;
 pub(crate) mod identity;
+pub(crate) mod indexes;
 pub(crate) mod leaders;
 mod ledger;
+mod lookup;
 pub(crate) mod partition;
 mod partitioner;
+pub(crate) mod producer_id;
 mod queue;
 pub(crate) mod record;
 pub(crate) mod refusals;
 mod rejection;
+pub(crate) mod request;
+pub(crate) mod response;
 pub(crate) mod sender;
 pub(crate) mod spool;
 #[cfg(test)]
@@ -29,6 +35,7 @@ mod timestamp;
 pub(crate) mod topic;
 
 use crate::base::ids::{BacklogId, TopicId};
+use crate::base::index::IndexMemory;
 use crate::base::managed::ManagedSlice;
 use crate::base::slots::{SlotMemory, Slots};
 use crate::base::time::Time;
@@ -37,6 +44,7 @@ use crate::producer::backlog::Backlog;
 use crate::producer::buffer::RecordBuffer;
 use crate::producer::compression::Compression;
 use crate::producer::identity::Identity;
+use crate::producer::indexes::{INDEXES, Indexes};
 use crate::producer::ledger::Ledger;
 use crate::producer::partition::Partition;
 use crate::producer::record::PartitionId;
@@ -67,6 +75,7 @@ pub(crate) struct Producer<'d> {
     partitions: Slots<'d, PartitionId, Partition>,
     topics: Slots<'d, TopicId, ProducedTopic>,
     backlogs: Slots<'d, BacklogId, Backlog>,
+    indexes: Indexes<'d>,
     spool: Spool,
     ledger: Ledger,
     refusals: Refusals<'d>,
@@ -104,6 +113,8 @@ pub(crate) struct ProducerMemory<'d> {
     pub(crate) partitions: SlotMemory<'d, Partition>,
     pub(crate) topics: SlotMemory<'d, ProducedTopic>,
     pub(crate) backlogs: SlotMemory<'d, Backlog>,
+    /// Each has a link for each partition slot.
+    pub(crate) indexes: [IndexMemory<'d>; INDEXES],
     pub(crate) refusals: ManagedSlice<'d, Refusal>,
 }
 
@@ -120,6 +131,7 @@ impl<'d> Producer<'d> {
             partitions: Slots::new(memory.partitions),
             topics: Slots::new(memory.topics),
             backlogs: Slots::new(memory.backlogs),
+            indexes: Indexes::new(memory.indexes),
             refusals: Refusals::new(memory.refusals),
             spool: Spool::default(),
             ledger: Ledger::default(),

@@ -21,10 +21,11 @@ const LAYERS: [&[&str]; 12] = [
 ];
 
 /// Structs that carry values from one module to another, and have no state of their own.
-const CARRIERS: [&str; 16] = [
+const CARRIERS: [&str; 18] = [
     "BacklogSnapshot",
     "ConsumerSettings",
     "Context",
+    "Findings",
     "MaxWait",
     "PartitionSnapshot",
     "ProducerEpoch",
@@ -37,6 +38,7 @@ const CARRIERS: [&str; 16] = [
     "StoredRecord",
     "Survey",
     "TimingSettings",
+    "TopicMemory",
     "Totals",
 ];
 

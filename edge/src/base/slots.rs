@@ -12,6 +12,10 @@ pub(crate) struct Slots<'d, I, T> {
     slots: SlotMemory<'d, T>,
     /// The slot after the last one that has been used.
     end: u16,
+    /// The number of values.
+    len: u16,
+    /// No slot before this one is free.
+    first_free: u16,
     capacity: u16,
     id: PhantomData<I>,
 }
@@ -38,7 +42,12 @@ impl<'d, I: SlotId, T> Slots<'d, I, T> {
     /// Returns an empty table. All `slots` must be free.
     pub(crate) fn new(slots: SlotMemory<'d, T>) -> Self {
         let capacity = slots.len().min(MAX_CAPACITY) as u16;
-        Self { slots, end: 0, capacity, id: PhantomData }
+        Self { slots, end: 0, len: 0, first_free: 0, capacity, id: PhantomData }
+    }
+
+    /// Returns the number of values.
+    pub(crate) fn len(&self) -> usize {
+        self.len.into()
     }
 
     pub(crate) fn capacity(&self) -> usize {
@@ -52,19 +61,23 @@ impl<'d, I: SlotId, T> Slots<'d, I, T> {
 
     /// Returns the id of the first free slot, if there is one.
     pub(crate) fn vacancy(&self) -> Option<I> {
-        (0..self.capacity).map(I::from_slot).find(|id| self.get(*id).is_none())
+        (self.first_free..self.capacity).map(I::from_slot).find(|id| self.get(*id).is_none())
     }
 
     pub(crate) fn insert(&mut self, id: I, value: T) {
         if let Some(slot) = self.slots.get_mut(usize::from(id.slot())) {
+            self.len += u16::from(slot.value().is_none());
             *slot = Slot::Used(value);
+            self.first_free += u16::from(self.first_free == id.slot());
             self.end = self.end.max(id.slot() + 1);
         }
     }
 
     pub(crate) fn remove(&mut self, id: I) {
         if let Some(slot) = self.slots.get_mut(usize::from(id.slot())) {
+            self.len -= u16::from(slot.value().is_some());
             *slot = Slot::Free;
+            self.first_free = self.first_free.min(id.slot());
         }
     }
 

@@ -9,9 +9,11 @@ use crate::connection::response::Response;
 use crate::consumer::request::ConsumerRequest;
 use crate::group::coordinator::GroupRequest;
 use crate::persist::recovery::RecoveryRequest;
-use crate::producer::sender::{BY_NAME, Batches, ProduceRequest, ProducerIdRequest};
+use crate::producer::producer_id::ProducerIdRequest;
+use crate::producer::request::BY_NAME;
+use crate::producer::response::ProduceRequest;
+use crate::producer::sender::Batches;
 use crate::schedule::Schedule;
-use kafka_codec::ErrorCode;
 
 /// A request in flight, in the order of priority.
 pub(super) enum Request {
@@ -118,10 +120,10 @@ impl Request {
         out: &mut RequestWriter<'_>,
     ) -> Option<Self> {
         let (node, write) =
-            (route.node()?, client.optional.store.map_or(BY_NAME, |hooks| hooks.write_batch));
+            (route.node()?, client.optional.store.map_or(BY_NAME, |hooks| hooks.write_batches));
         client
             .producer
-            .poll_produce(&mut client.cx, node, batches, &mut route.next_slot, write, out)
+            .poll_produce(&mut client.cx, node, batches, &mut route.lane, write, out)
             .map(Self::Produce)
     }
 
@@ -198,9 +200,9 @@ impl Request {
     }
 
     /// Returns `true` if the response shows that the connection gets work done, so that its earlier failures no longer count.
-    pub(super) fn is_progress(&self, error: ErrorCode) -> bool {
+    pub(super) fn is_progress(&self) -> bool {
         match self {
-            Self::Produce(request) => request.result(error).is_ok(),
+            Self::Produce(request) => request.has_acknowledged(),
             Self::Group(request) => request.is_work(),
             Self::Consumer(_) => true,
             Self::Metadata(_) | Self::ProducerId(_) | Self::Recovery(_) => false,

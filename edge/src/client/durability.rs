@@ -6,7 +6,8 @@ use crate::client::{Client, Hooks, StoreHooks, opening};
 use crate::consumer::OffsetStore;
 use crate::persist::journal::Journal;
 use crate::persist::state::Survey;
-use crate::producer::sender::{BY_ID, Batches};
+use crate::producer::request::BY_ID;
+use crate::producer::sender::Batches;
 use crate::producer::spool::Inheritance;
 use crate::status::cause::Limit;
 use crate::status::problems::Scope;
@@ -21,7 +22,8 @@ static HOOKS: StoreHooks = StoreHooks {
             route.recovery.poll_request(cx, producer, node, is_overtime, out)
         },
         handle_response: |client, route, request, response| {
-            route.recovery.handle_response(&mut client.cx, &mut client.producer, request, response);
+            let Client { cx, producer, .. } = client;
+            route.recovery.handle_response(cx, producer, route.node(), request, response);
         },
         forget_cluster: |client| client.journal.forget_cluster(),
     },
@@ -33,7 +35,7 @@ static HOOKS: StoreHooks = StoreHooks {
         }
     },
     outcome: |client, ticket| client.producer.stored_outcome(ticket),
-    write_batch: BY_ID,
+    write_batches: BY_ID,
     review_doubts: |client| client.producer.review_doubts(&mut client.cx),
     poll_recalled: |client| client.journal().poll_recalled(),
     trust_hints: |client| client.journal().trust_hints(),

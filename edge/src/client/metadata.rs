@@ -1,4 +1,4 @@
-//! Refreshes the metadata of a topic, and passes it on to the parts.
+//! Refreshes the metadata of topics, and passes it on to the parts.
 
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::{Endpoint, NodeId, TopicId};
@@ -9,6 +9,7 @@ use crate::client::route::Route;
 use crate::connection::request::{Api, RequestWriter};
 use crate::connection::response::Response;
 use crate::consumer::FETCH_FROM_FOLLOWER;
+use crate::context::Context;
 use crate::producer::leaders::StickyChoice;
 use crate::schedule::Schedule;
 use crate::status::cause::Cause;
@@ -17,8 +18,8 @@ use kafka_codec::api::metadata::{
     self, MetadataRequestTopic, MetadataResponse, MetadataResponseBroker,
     MetadataResponsePartition, MetadataResponseTopic,
 };
-use kafka_codec::pinned::{Nullable, StrBytes};
-use kafka_codec::{ApiKey, ErrorCode, EventKind, compose};
+use kafka_codec::pinned::{self, Nullable, StrBytes};
+use kafka_codec::{ApiKey, ErrorCode, EventKind, Uuid, compose};
 
 static METADATA: Api<metadata::MetadataRequest<'_>, 4, 7> = api();
 
@@ -27,16 +28,17 @@ static METADATA_WITH_IDS: Api<metadata::MetadataRequest<'_>, 11, 13> = api();
 
 const fn api<const FIRST: u8, const LAST: u8>()
 -> Api<metadata::MetadataRequest<'static>, FIRST, LAST> {
-    Api::new()
-        .throttle(MetadataResponse::throttle_time_ms.id())
-        .error(MetadataResponseTopic::error_code.id())
+    Api::new().throttle(MetadataResponse::throttle_time_ms.id())
 }
+
+/// The size of a request without topics, and that of a topic without its name.
+const REQUEST_OVERHEAD: usize = 8;
+const TOPIC_OVERHEAD: usize = 19;
 
 /// A Metadata request in flight, and what its response has said so far.
 pub(super) struct MetadataRequest {
-    /// The topic, or [`TopicId::NONE`].
-    topic: TopicId,
-    serial: Option<u16>,
+    /// The topic that has waited longest, until the response has named any.
+    unanswered: Option<TopicId>,
     /// The broker whose address the request looks up.
     wanted: Option<NodeId>,
     is_found: bool,
@@ -46,6 +48,23 @@ pub(super) struct MetadataRequest {
     prefers_local_replica: bool,
     /// The broker that the response is at.
     broker: Option<NodeId>,
+    /// `true` if the response has refreshed a topic.
+    has_topics: bool,
+    /// `true` if it has named one that the consumer reads.
+    has_subscribed: bool,
+    current: ListedTopic,
+    /// The version of the table of topics in which that was looked up.
+    version: u16,
+}
+
+/// The topic that a response is at.
+#[derive(Default)]
+struct ListedTopic {
+    name: Fingerprint,
+    error: i16,
+    uuid: Uuid,
+    /// `None` until its partitions begin, or if the client no longer has it.
+    id: Option<TopicId>,
     partition_count: i32,
     /// `true` if a partition has no leader.
     has_leaderless: bool,
@@ -55,7 +74,7 @@ pub(super) struct MetadataRequest {
 }
 
 impl MetadataRequest {
-    /// Asks for a topic whose metadata is stale and needed, or for the address of the next broker.
+    /// Asks for the topics whose metadata is stale and needed, as far as they fit, or for the address of the next broker.
     /// A new connection asks in any case, for the cluster id.
     pub(super) fn poll(
         client: &mut Client<'_>,
@@ -64,42 +83,53 @@ impl MetadataRequest {
         out: &mut RequestWriter<'_>,
     ) -> Option<Self> {
         let now = client.cx.now();
-        let due = client.cx.topics.next_refresh(now, |topic| client.needs_topic(topic));
+        let first = client.cx.topics.next_refresh(now, |topic| client.needs_topic(topic));
         let is_verified = route.cluster.is_some();
-        let wanted = schedule.unlocated(&client.cx).filter(|_| due.is_none() && is_verified);
-        let topic = due.or((wanted.is_some() || !is_verified).then_some(TopicId::NONE))?;
-        client.cx.topics.begin_refresh(topic, now);
+        let wanted = schedule.unlocated(&client.cx).filter(|_| first.is_none() && is_verified);
+        if first.is_none() && wanted.is_none() && is_verified {
+            return None;
+        }
 
-        let (cx, name) = (&client.cx, client.cx.topic_name(topic));
-        let topics = Nullable(Some([compose!(MetadataRequestTopic {
-            name: Nullable(Some(StrBytes(name)))
-        })]));
-        let request =
-            compose!(metadata::MetadataRequest { topics, allow_auto_topic_creation: true });
-        if topic == TopicId::NONE {
-            // The list of topics defaults to empty.
-            out.write(cx, &METADATA, compose!(metadata::MetadataRequest {}));
-        } else if out.version(&METADATA_WITH_IDS).is_some() {
+        client.cx.topics.begin_request();
+        let mut room = out.capacity().saturating_sub(REQUEST_OVERHEAD);
+        for topic in first.into_iter().chain(client.cx.topics.ids()) {
+            let size = TOPIC_OVERHEAD + client.cx.topic_name(topic).len();
+            if client.cx.topics.is_due(topic, now)
+                && (Some(topic) == first || size <= room && client.needs_topic(topic))
+            {
+                client.cx.topics.begin_refresh(topic, now);
+                room = room.saturating_sub(size);
+            }
+        }
+        let cx = &client.cx;
+        let topics = cx.topics.asked().map(|topic| {
+            compose!(MetadataRequestTopic { name: Nullable(Some(StrBytes(cx.topic_name(topic)))) })
+        });
+        let request = compose!(metadata::MetadataRequest {
+            topics: Nullable(Some(pinned::from_iter(topics))),
+            allow_auto_topic_creation: true
+        });
+        if first.is_some() && out.version(&METADATA_WITH_IDS).is_some() {
             out.write(cx, &METADATA_WITH_IDS, request);
         } else {
             out.write(cx, &METADATA, request);
         }
+
         // A single connection would otherwise go from leader to leader.
         let prefers_local_replica =
             client.has_single_connection && out.supports(ApiKey::FETCH, FETCH_FROM_FOLLOWER);
         Some(Self {
-            topic,
-            serial: cx.topics.serial(topic),
+            unanswered: first,
             wanted,
             is_found: false,
             sent_at: now,
             cluster: Fingerprint::default(),
             prefers_local_replica,
             broker: None,
-            partition_count: 0,
-            has_leaderless: false,
-            index: 0,
-            sticky: StickyChoice::default(),
+            has_topics: false,
+            has_subscribed: false,
+            current: ListedTopic::default(),
+            version: cx.topics.version(),
         })
     }
 
@@ -109,18 +139,16 @@ impl MetadataRequest {
         route: &mut Route,
         response: Response<'_>,
     ) {
-        if client.cx.topics.serial(self.topic) != self.serial {
-            // Another topic has its slot now.
-            self.topic = TopicId::NONE;
-        }
         match response {
-            Response::Field(field) => self.handle_field(client, route, field),
-            Response::Complete(_) if self.topic == TopicId::NONE => self.end_lookup(client, route),
-            Response::Complete(error) => {
-                self.complete(client, error);
+            Response::Field(field) => return self.handle_field(client, route, field),
+            Response::Complete(_) => {
+                if let Some(topic) = self.unanswered {
+                    self.complete(client, topic);
+                }
+                self.end_lookup(client, route);
                 // Partitions may have moved to this broker. They must be fetched before the next response moves them on.
                 if self.prefers_local_replica
-                    && client.consumer.is_subscribed(self.topic)
+                    && self.has_subscribed
                     && route.is_overtime(&client.cx, &client.schedule(route.node()))
                 {
                     route.fetched_at = None;
@@ -128,10 +156,18 @@ impl MetadataRequest {
             }
             Response::Lost => {}
         }
+        if self.has_topics {
+            client.producer.assign_unpartitioned(&mut client.cx);
+        }
     }
 
     fn handle_field(&mut self, client: &mut Client<'_>, route: &mut Route, field: &EventKind<'_>) {
-        let Self { topic, index, .. } = *self;
+        let Context { topics, strings, .. } = &client.cx;
+        if self.current.id.is_some() && self.version != topics.version() {
+            // Another topic may have its slot now.
+            (self.current.id, self.version) =
+                (topics.named(strings, self.current.name), topics.version());
+        }
         match *field {
             // The route keeps this address until the end, since other connections can displace it from the directory.
             _ if self.is_found => {}
@@ -160,26 +196,59 @@ impl MetadataRequest {
                 client.cx.brokers.end_list();
                 client.learn_cluster(route, self.cluster)
             }
-            _ if topic == TopicId::NONE => {}
-            EventKind::Uuid(MetadataResponseTopic::topic_id, uuid) => {
-                client.cx.topics.set_uuid(topic, uuid)
+            EventKind::I16(MetadataResponseTopic::error_code, error) => {
+                self.current = ListedTopic { error, ..ListedTopic::default() }
             }
+            EventKind::Str(MetadataResponseTopic::name, chunk) => {
+                self.current.name = self.current.name.extend(chunk.bytes)
+            }
+            EventKind::Uuid(MetadataResponseTopic::topic_id, uuid) => self.current.uuid = uuid,
             EventKind::Array(field, count) if field == MetadataResponseTopic::partitions => {
-                self.partition_count = count as i32;
-                // New partitions get their slots now, so that this response already gives them their leaders.
-                if let Some(hooks) = client.optional.consumer {
-                    (hooks.assign_topic)(client, topic, self.partition_count);
+                self.begin_partitions(client, count)
+            }
+            _ => {
+                if let Some(topic) = self.current.id {
+                    self.handle_partition_field(client, route, topic, field)
                 }
             }
-            EventKind::I32(MetadataResponsePartition::partition_index, index) => self.index = index,
+        }
+    }
+
+    fn begin_partitions(&mut self, client: &mut Client<'_>, count: u32) {
+        let (current, cx) = (&mut self.current, &mut client.cx);
+        (current.id, current.partition_count) =
+            (cx.topics.named(&cx.strings, current.name), count as i32);
+        self.unanswered = None;
+        let Some(topic) = current.id else { return };
+        cx.topics.set_uuid(topic, current.uuid);
+        cx.topics.begin_leaders(topic, count);
+        // New partitions get their slots now, so that this response already gives them their leaders.
+        if let Some(hooks) = client.optional.consumer {
+            (hooks.assign_topic)(client, topic, current.partition_count);
+        }
+    }
+
+    fn handle_partition_field(
+        &mut self,
+        client: &mut Client<'_>,
+        route: &Route,
+        topic: TopicId,
+        field: &EventKind<'_>,
+    ) {
+        let index = self.current.index;
+        match *field {
+            EventKind::I32(MetadataResponsePartition::partition_index, index) => {
+                self.current.index = index
+            }
             EventKind::I32(MetadataResponsePartition::leader_id, id) => {
                 let leader = NodeId::new(id);
-                self.has_leaderless |= leader.is_none();
+                self.current.has_leaderless |= leader.is_none();
+                client.cx.topics.set_leader(topic, index, leader);
                 client.consumer.set_leader(topic, index, leader);
                 let is_candidate = client.producer.set_leader(topic, index, leader);
                 if is_candidate && let Some(node) = leader {
-                    let is_shared = client.producer.shares_broker(topic, node);
-                    self.sticky.offer(&mut client.cx, index, node, is_shared);
+                    let is_shared = client.producer.shares_broker(&client.cx, topic, node);
+                    self.current.sticky.offer(&mut client.cx, index, node, is_shared);
                 }
             }
             EventKind::I32(MetadataResponsePartition::leader_epoch, epoch) => {
@@ -192,6 +261,9 @@ impl MetadataRequest {
                 if let Some(node) = NodeId::new(id) {
                     client.consumer.add_replica(topic, index, node, route.node() == Some(node));
                 }
+            }
+            EventKind::ArrayEnd(field) if field == MetadataResponseTopic::partitions => {
+                self.complete(client, topic)
             }
             _ => {}
         }
@@ -212,16 +284,20 @@ impl MetadataRequest {
         client.forget_broker(self.wanted);
     }
 
-    fn complete(&self, client: &mut Client<'_>, error: ErrorCode) {
-        let Self { topic, partition_count: count, .. } = *self;
-        client.producer.handle_metadata(&mut client.cx, topic, count, &self.sticky);
+    /// Ends the refresh of the topic that the response is at.
+    fn complete(&mut self, client: &mut Client<'_>, topic: TopicId) {
+        let ListedTopic { error, partition_count: count, has_leaderless, sticky, .. } =
+            core::mem::take(&mut self.current);
+        let error = ErrorCode::from_code(error);
+        self.has_subscribed |= client.consumer.is_subscribed(topic);
+        client.producer.handle_metadata(&mut client.cx, topic, count, &sticky);
         if error == ErrorCode::None && count > 0 {
             if client.cx.topics.partition_count(topic) != count {
                 client.member.handle_topic_resized(topic);
             }
             let expires_at = client.cx.now() + client.cx.timing.metadata_max_age();
             client.cx.topics.set_partition_count(topic, count, expires_at);
-            client.producer.assign_unpartitioned(&mut client.cx);
+            self.has_topics = true;
             if let Some(hooks) = client.optional.consumer {
                 client.consumer.handle_metadata(&mut client.cx, topic, count);
                 (hooks.review_topics)(client);
@@ -230,11 +306,11 @@ impl MetadataRequest {
         let Client { cx, producer, consumer, .. } = client;
         let missing = producer.missing_partition(topic, count);
         // The metadata is refreshed again once there is a producer id.
-        let awaits_id = !cx.random.is_distinct() && count > 1 && !self.has_leaderless;
+        let awaits_id = !cx.random.is_distinct() && count > 1 && !has_leaderless;
         let lacks_leader =
             !awaits_id && producer.lacks_leader(topic) || consumer.lacks_leader(topic, count);
         let error = match error {
-            ErrorCode::None if count <= 0 || lacks_leader && self.has_leaderless => {
+            ErrorCode::None if count <= 0 || lacks_leader && has_leaderless => {
                 ErrorCode::LeaderNotAvailable
             }
             error => error,

@@ -18,7 +18,7 @@ const SHORT_LINGER: Time = 100;
 /// Returns `true` if there is no batch for a broker yet, and the store or the end of a short linger is about to provide one.
 pub(super) fn awaits_batch(client: &mut Client<'_>, node: NodeId) -> bool {
     let soon = client.cx.now() + SHORT_LINGER;
-    let is_ready = client.producer.poll_ready(&mut client.cx, node);
+    let is_ready = client.producer.poll_ready(&mut client.cx, node, Batches::All);
     let lingers = client
         .producer
         .next_request_at(Some(node), Batches::All)
@@ -36,7 +36,7 @@ pub(super) fn next_request(
     if let Some(hooks) = client.optional.consumer {
         (hooks.review_topics)(client);
     }
-    let has_batch = client.producer.poll_ready(&mut client.cx, node);
+    let has_batch = client.producer.poll_ready(&mut client.cx, node, Batches::All);
     let Client { cx, producer, consumer, .. } = &*client;
     let produces_by_id = out.supports(ApiKey::PRODUCE, PRODUCE_WITH_IDS)
         && producer

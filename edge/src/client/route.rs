@@ -8,6 +8,7 @@ use crate::cluster::address::Address;
 use crate::cluster::brokers::Peer;
 use crate::context::Context;
 use crate::persist::recovery::Recovery;
+use crate::producer::request::Lane;
 use crate::schedule::Schedule;
 
 /// The broker of a connection, and the state that the parts keep for each connection.
@@ -22,8 +23,7 @@ pub(super) struct Route {
     pub(super) fetched_at: Option<Time>,
     /// The client's work counter when the consumer wrote its last request.
     pub(super) work_counter: u32,
-    /// The slot of the partition that may send the next batch.
-    pub(super) next_slot: u16,
+    pub(super) lane: Lane,
     /// `true` if the recovery has had the last round trip.
     pub(super) owes_batch: bool,
     /// The cluster that the connection has reached. Until that is known, it only asks for metadata, or names topics by their ids.
@@ -67,7 +67,7 @@ impl Route {
             turn_ends_at: NEVER,
             fetched_at: None,
             work_counter: 0,
-            next_slot: 0,
+            lane: Lane::new(id),
             owes_batch: false,
             cluster: None,
             opening: Opening::None,

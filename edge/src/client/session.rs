@@ -14,7 +14,8 @@ use crate::cluster::address::Address;
 use crate::cluster::bootstrap::asks_for_tls;
 use crate::connection::response::{ProtocolError, Response};
 use crate::connection::{Completion, Connection};
-use crate::producer::sender::{Batches, ProduceRequest};
+use crate::producer::response::ProduceRequest;
+use crate::producer::sender::Batches;
 use crate::schedule::Schedule;
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
@@ -44,7 +45,7 @@ pub(crate) struct Session {
     failures: u8,
     /// The time since which a response has waited for the program to read records.
     stalled_since: Option<Time>,
-    /// A batch whose acknowledgement is held until the Metadata response after it. Otherwise, a device could sleep before each refresh.
+    /// A request whose last acknowledgement is held until the Metadata response after it. Otherwise, a device could sleep before each refresh.
     acknowledged: Option<ProduceRequest>,
 }
 
@@ -304,7 +305,7 @@ impl Session {
             client.cx.timing.observe_setup(setup, self.connection.round_trip());
             self.route.begin_turn(&mut client.cx);
         }
-        if request.is_progress(error) {
+        if request.is_progress() {
             self.failures = 0;
             client.cx.timing.observe_progress();
         }
@@ -315,7 +316,7 @@ impl Session {
     /// Passes the end of a response to its part.
     fn deliver(&mut self, client: &mut Client<'_>, mut request: Request, error: ErrorCode) {
         let is_acknowledged =
-            matches!(&request, Request::Produce(batch) if batch.result(error).is_ok());
+            matches!(&request, Request::Produce(batch) if batch.has_acknowledged());
         if is_acknowledged {
             client.confirm_cluster(&mut self.route);
         }

@@ -7,7 +7,7 @@ use crate::base::time::Time;
 use crate::client::options::{Options, millis};
 use crate::client::rhythm::Rhythm;
 use crate::client::{Client, OptionalParts};
-use crate::cluster::topics::Topic;
+use crate::cluster::topics::TopicMemory;
 use crate::consumer::partition::AssignedPartition;
 use crate::consumer::subscription::Subscription;
 use crate::consumer::{Consumer, ConsumerSettings};
@@ -19,7 +19,7 @@ use crate::producer::{Producer, ProducerMemory, ProducerSettings};
 
 /// The memory that a driver provides. The first three tables have a slot for each topic.
 pub(crate) struct Resources<'d> {
-    pub(crate) topics: SlotMemory<'d, Topic>,
+    pub(crate) topics: TopicMemory<'d>,
     pub(crate) subscriptions: SlotMemory<'d, Subscription>,
     pub(crate) subscribers: SlotMemory<'d, Subscribers>,
     pub(crate) consumed: SlotMemory<'d, AssignedPartition>,
@@ -50,7 +50,7 @@ impl Resources<'static> {
     pub(crate) fn allocate(records: usize, request_size: usize, slots: usize) -> Self {
         use crate::base::slots::Slot;
         Self {
-            topics: vec![Slot::Free; slots].into(),
+            topics: TopicMemory::allocate(slots),
             subscriptions: vec![Slot::Free; slots].into(),
             subscribers: vec![Slot::Free; slots].into(),
             consumed: vec![Slot::Free; slots].into(),
@@ -61,6 +61,7 @@ impl Resources<'static> {
                 partitions: vec![Slot::Free; slots].into(),
                 topics: vec![Slot::Free; slots].into(),
                 backlogs: vec![Slot::Free; slots].into(),
+                indexes: [(); _].map(|()| vec![crate::base::index::Link::NONE; slots].into()),
                 refusals: Vec::new().into(),
             },
             request_size,

@@ -1,10 +1,13 @@
 //! The topics that the client uses, and the age of their metadata.
 
 use crate::base::fingerprint::Fingerprint;
-use crate::base::ids::TopicId;
+use crate::base::ids::{NodeId, TopicId};
+use crate::base::index::{Index, IndexMemory};
+use crate::base::managed::ManagedSlice;
 use crate::base::slots::{SlotMemory, Slots};
 use crate::base::strings::{StringRef, Strings};
 use crate::base::time::Time;
+use crate::cluster::leaders::{Leaders, Row};
 use crate::status::cause::Limit;
 use kafka_codec::Uuid;
 
@@ -14,9 +17,14 @@ const MAX_NAME: usize = 249;
 /// The time for which other connections leave a refresh to the one that has begun it.
 const REFRESH_CLAIM: Time = 1_000;
 
+/// The number of leaders for which drivers provide room, for each partition slot.
+pub(crate) const LEADERS_PER_SLOT: usize = 4;
+
 /// The topics that the program, its store or its group have named.
 pub(crate) struct Topics<'d> {
     slots: Slots<'d, TopicId, Topic>,
+    by_name: Index<'d, TopicId>,
+    leaders: Leaders<'d>,
     /// The topic with the id [`TopicId::SPARE`].
     spare: Option<Topic>,
     /// Changes whenever a topic is added or removed.
@@ -25,19 +33,30 @@ pub(crate) struct Topics<'d> {
     retries_at: Time,
 }
 
+/// The memory of [`Topics`].
+pub(crate) struct TopicMemory<'d> {
+    pub(crate) slots: SlotMemory<'d, Topic>,
+    pub(crate) index: IndexMemory<'d>,
+    /// Room for the leaders of partitions, whether they are in use or not.
+    pub(crate) leaders: ManagedSlice<'d, Option<NodeId>>,
+}
+
 /// The metadata of a topic.
 #[derive(Clone, Copy)]
 pub(crate) struct Topic {
     name: StringRef,
-    /// The version of the table that added the topic. It tells the topics of a slot apart.
-    serial: u16,
+
     /// `true` if only the store has named it. No other topic is ever removed.
     is_lent: bool,
     /// The id, which differs from that of an earlier topic with this name.
     uuid: Uuid,
     /// The number of partitions, or 0 until it is known.
     partition_count: i32,
+    leaders: Row,
     is_stale: bool,
+    /// `true` if the last Metadata request has named it.
+    is_asked: bool,
+
     /// The earliest time for the next refresh.
     refresh_at: Time,
     /// The time at which the number of partitions may be out of date.
@@ -67,15 +86,30 @@ impl TopicTag {
     }
 }
 
+#[cfg(feature = "std")]
+impl TopicMemory<'static> {
+    /// Allocates the memory for this number of topics.
+    pub(crate) fn allocate(slots: usize) -> Self {
+        use crate::base::index::Link;
+        use crate::base::slots::Slot;
+        Self {
+            slots: vec![Slot::Free; slots].into(),
+            index: vec![Link::NONE; slots].into(),
+            leaders: vec![None; LEADERS_PER_SLOT * slots].into(),
+        }
+    }
+}
+
 impl Topic {
-    fn new(name: StringRef, serial: u16, is_lent: bool) -> Self {
+    fn new(name: StringRef, is_lent: bool) -> Self {
         Self {
             name,
-            serial,
             is_lent,
             uuid: Uuid::default(),
             partition_count: 0,
+            leaders: Row::default(),
             is_stale: true,
+            is_asked: false,
             refresh_at: 0,
             expires_at: 0,
             failures: 0,
@@ -86,8 +120,15 @@ impl Topic {
 }
 
 impl<'d> Topics<'d> {
-    pub(crate) fn new(memory: SlotMemory<'d, Topic>) -> Self {
-        Self { slots: Slots::new(memory), spare: None, version: 0, retries_at: 0 }
+    pub(crate) fn new(memory: TopicMemory<'d>) -> Self {
+        Self {
+            slots: Slots::new(memory.slots),
+            by_name: Index::new(memory.index),
+            leaders: Leaders::new(memory.leaders),
+            spare: None,
+            version: 0,
+            retries_at: 0,
+        }
     }
 
     pub(crate) fn ids(&self) -> impl Iterator<Item = TopicId> + use<> {
@@ -122,15 +163,20 @@ impl<'d> Topics<'d> {
         name: &[u8],
         spare: Option<TopicId>,
     ) -> Result<TopicId, Limit> {
-        if let Some(known) = self.slots.position(|topic| strings.get(topic.name) == name) {
+        let hash = Fingerprint::of(name).pack() as u32;
+        let has_name =
+            |id: &TopicId| self.slots.get(*id).is_some_and(|topic| strings.get(topic.name) == name);
+        if let Some(known) = self.by_name.candidates(hash).find(has_name) {
             return Ok(known);
         }
         let id = self.slots.vacancy().or(spare).ok_or(Limit::Topics)?;
-        let topic =
-            Topic::new(strings.add_removable(name).ok_or(Limit::TopicNames)?, self.version, true);
+        let topic = Topic::new(strings.add_removable(name).ok_or(Limit::TopicNames)?, true);
         match id {
             TopicId::SPARE => self.spare = Some(topic),
-            _ => self.slots.insert(id, topic),
+            _ => {
+                self.slots.insert(id, topic);
+                self.by_name.set(id, hash);
+            }
         }
         self.version = self.version.wrapping_add(1);
         Ok(id)
@@ -138,7 +184,28 @@ impl<'d> Topics<'d> {
 
     /// Returns the topic whose name has this hash, unless it is in the spare slot.
     pub(crate) fn find(&self, strings: &Strings<'_>, name: Fingerprint) -> Option<TopicId> {
-        self.slots.position(|topic| Fingerprint::of(strings.get(topic.name)) == name)
+        let mut candidates = self.by_name.candidates(name.pack() as u32);
+        candidates.find(|id| self.has_name(strings, *id, name))
+    }
+
+    /// Returns the topic that a response names. For a moment, a topic can be in the spare slot too, which then has its records.
+    pub(crate) fn named(&self, strings: &Strings<'_>, name: Fingerprint) -> Option<TopicId> {
+        Some(TopicId::SPARE)
+            .filter(|id| self.has_name(strings, *id, name))
+            .or_else(|| self.find(strings, name))
+    }
+
+    fn has_name(&self, strings: &Strings<'_>, id: TopicId, name: Fingerprint) -> bool {
+        self.get(id).is_some_and(|topic| Fingerprint::of(strings.get(topic.name)) == name)
+    }
+
+    /// Returns the topic with this id.
+    pub(crate) fn with_uuid(&self, uuid: Uuid) -> Option<TopicId> {
+        let has_uuid = |topic: &Topic| topic.uuid == uuid;
+        self.spare
+            .filter(has_uuid)
+            .map(|_| TopicId::SPARE)
+            .or_else(|| self.slots.position(has_uuid))
     }
 
     /// Returns the topics that only the store has named.
@@ -159,16 +226,13 @@ impl<'d> Topics<'d> {
     /// Forgets all metadata.
     pub(crate) fn reset(&mut self) {
         for topic in self.values_mut() {
-            *topic = Topic::new(topic.name, topic.serial, topic.is_lent);
+            *topic = Topic::new(topic.name, topic.is_lent);
         }
+        self.leaders.clear();
     }
 
     pub(crate) fn version(&self) -> u16 {
         self.version
-    }
-
-    pub(crate) fn serial(&self, id: TopicId) -> Option<u16> {
-        self.get(id).map(|topic| topic.serial)
     }
 
     #[inline(never)]
@@ -225,6 +289,31 @@ impl<'d> Topics<'d> {
         }
     }
 
+    /// Begins the list of a topic's `count` leaders, which [`set_leader`](Self::set_leader) takes if there is room.
+    pub(crate) fn begin_leaders(&mut self, id: TopicId, count: u32) {
+        let Some(old) = self.get(id).map(|topic| topic.leaders) else { return };
+        let row = self.leaders.replace(old, count);
+        if let Some(topic) = self.get_mut(id) {
+            topic.leaders = row;
+        }
+    }
+
+    pub(crate) fn set_leader(&mut self, id: TopicId, index: i32, leader: Option<NodeId>) {
+        let row = self.get(id).map(|topic| topic.leaders).unwrap_or_default();
+        self.leaders.set(row, index, leader);
+    }
+
+    /// Returns the leader that the last Metadata response has named for a partition, if there was room for it.
+    pub(crate) fn listed_leader(&self, id: TopicId, index: i32) -> Option<NodeId> {
+        self.leaders.get(self.get(id)?.leaders, index)
+    }
+
+    /// Returns that leader, unless the metadata is stale or too old.
+    pub(crate) fn leader(&self, id: TopicId, index: i32, now: Time) -> Option<NodeId> {
+        let topic = self.get(id).filter(|topic| !topic.is_stale && now < topic.expires_at)?;
+        self.leaders.get(topic.leaders, index)
+    }
+
     /// Takes the metadata that the store has.
     pub(crate) fn recall(&mut self, id: TopicId, uuid: Uuid, count: i32, expires_at: Time) {
         if let Some(topic) = self.get_mut(id) {
@@ -270,10 +359,13 @@ impl<'d> Topics<'d> {
 
     /// Returns the topics with stale metadata, and the times at which it may be refreshed.
     pub(crate) fn stale(&self) -> impl Iterator<Item = (TopicId, Time)> {
-        let time = |topic: &Topic| {
-            topic.refresh_at.max(if topic.failures > 0 { self.retries_at } else { 0 })
-        };
-        self.iter().filter(|(_, topic)| topic.is_stale).map(move |(id, topic)| (id, time(topic)))
+        self.iter()
+            .filter(|(_, topic)| topic.is_stale)
+            .map(|(id, topic)| (id, self.refresh_time(topic)))
+    }
+
+    fn refresh_time(&self, topic: &Topic) -> Time {
+        topic.refresh_at.max(if topic.failures > 0 { self.retries_at } else { 0 })
     }
 
     /// Returns `true` if the metadata of a topic is stale, and no refresh has failed yet.
@@ -281,10 +373,26 @@ impl<'d> Topics<'d> {
         self.get(id).is_some_and(|topic| topic.is_stale && topic.failures == 0)
     }
 
+    /// Begins a Metadata request without topics.
+    pub(crate) fn begin_request(&mut self) {
+        self.values_mut().for_each(|topic| topic.is_asked = false);
+    }
+
+    /// Adds a topic to that request.
     pub(crate) fn begin_refresh(&mut self, id: TopicId, now: Time) {
         if let Some(topic) = self.get_mut(id) {
-            topic.refresh_at = now + REFRESH_CLAIM;
+            (topic.refresh_at, topic.is_asked) = (now + REFRESH_CLAIM, true);
         }
+    }
+
+    /// Returns the topics of that request.
+    pub(crate) fn asked(&self) -> impl Iterator<Item = TopicId> {
+        self.iter().filter(|(_, topic)| topic.is_asked).map(|(id, _)| id)
+    }
+
+    /// Returns `true` if the refresh of a topic is due.
+    pub(crate) fn is_due(&self, id: TopicId, now: Time) -> bool {
+        self.get(id).is_some_and(|topic| topic.is_stale && self.refresh_time(topic) <= now)
     }
 
     /// Returns the needed topic whose refresh has been due for the longest time.

@@ -1,12 +1,14 @@
 //! The memory of a client.
 
+use crate::base::ids::NodeId;
+use crate::base::index::Link;
 use crate::base::slots::Slot;
 use crate::client::Client;
 use crate::client::config::Config;
 use crate::client::options::Options;
 use crate::client::setup::{Platform, Resources};
 use crate::cluster::directory::MAX_ENTRY;
-use crate::cluster::topics::Topic;
+use crate::cluster::topics::{LEADERS_PER_SLOT, Topic, TopicMemory};
 use crate::consumer::partition::AssignedPartition;
 use crate::consumer::subscription::Subscription;
 use crate::driver::runner::Runner;
@@ -14,6 +16,7 @@ use crate::group::assignor::Subscribers;
 use crate::handle::Kafka;
 use crate::producer::ProducerMemory;
 use crate::producer::backlog::Backlog;
+use crate::producer::indexes::INDEXES;
 use crate::producer::partition::Partition;
 use crate::producer::refusals::Refusal;
 use crate::producer::topic::ProducedTopic;
@@ -59,6 +62,9 @@ pub struct Memory<'d, const N: usize, const PARTITIONS: usize = 8, const FOLLOWE
     backlogs: [Slot<Backlog>; PARTITIONS],
     produced: [Slot<Partition>; PARTITIONS],
     consumed: [Slot<AssignedPartition>; FOLLOWED],
+    topic_index: [Link; PARTITIONS],
+    producer_indexes: [[Link; PARTITIONS]; INDEXES],
+    leaders: [[Option<NodeId>; LEADERS_PER_SLOT]; PARTITIONS],
     refusals: [Refusal; REFUSALS + 1],
     addresses: [u8; ADDRESSES],
     bytes: [u8; N],
@@ -78,6 +84,9 @@ impl<const N: usize, const PARTITIONS: usize, const FOLLOWED: usize>
             backlogs: [Slot::Free; PARTITIONS],
             produced: [Slot::Free; PARTITIONS],
             consumed: [Slot::Free; FOLLOWED],
+            topic_index: [Link::NONE; _],
+            producer_indexes: [[Link::NONE; _]; _],
+            leaders: [[None; _]; _],
             refusals: [Refusal::NONE; REFUSALS + 1],
             addresses: [0; ADDRESSES],
             bytes: [0; N],
@@ -110,7 +119,11 @@ pub fn with_options<'d, const N: usize, const PARTITIONS: usize, const FOLLOWED:
     let strings_len = (options.strings_len().min(N / 8 * 3) + N / 32).max(N / 16);
     let (strings, records) = bytes.split_at_mut(strings_len);
     let resources = Resources {
-        topics: memory.topics.as_mut_slice().into(),
+        topics: TopicMemory {
+            slots: memory.topics.as_mut_slice().into(),
+            index: memory.topic_index.as_mut_slice().into(),
+            leaders: memory.leaders.as_flattened_mut().into(),
+        },
         subscriptions: memory.subscriptions.as_mut_slice().into(),
         subscribers: memory.subscribers.as_mut_slice().into(),
         consumed: memory.consumed.as_mut_slice().into(),
@@ -121,6 +134,7 @@ pub fn with_options<'d, const N: usize, const PARTITIONS: usize, const FOLLOWED:
             partitions: memory.produced.as_mut_slice().into(),
             topics: memory.produced_topics.as_mut_slice().into(),
             backlogs: memory.backlogs.as_mut_slice().into(),
+            indexes: memory.producer_indexes.each_mut().map(|links| links.as_mut_slice().into()),
             refusals: memory.refusals.as_mut_slice().into(),
         },
         request_size: request.len(),

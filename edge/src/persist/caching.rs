@@ -49,7 +49,7 @@ impl Journal<'_, '_> {
                 leader_epoch,
             })
         });
-        let slots = self.producer.partitions().values().count();
+        let slots = self.producer.partitions().len();
         let produced_count = if slots <= MAX_PRODUCED { slots } else { 0 };
         // A topic needs no request only if all of its consumed partitions have hints.
         let has_room = self.consumer.partitions().nth(MAX_HINTS - produced_count).is_none();

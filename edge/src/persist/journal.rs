@@ -199,7 +199,7 @@ impl<'c, 'd> Journal<'c, 'd> {
     pub(super) fn demand(&self) -> Demand {
         let offset = self.consumer.next_unstored_offset().map(Item::Offset);
         Demand {
-            partitions: self.producer.partitions().values().count(),
+            partitions: self.producer.partitions().len(),
             member_id_len: Some(self.member.id(self.cx).len()).filter(|len| *len > 0),
             new_backlog: self
                 .producer

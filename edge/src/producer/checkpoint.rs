@@ -51,9 +51,10 @@ pub(super) struct Checkpoint {
     pub(super) has_create_time: bool,
     pub(super) search: Search,
     pub(super) doubt: Doubt,
+    /// The doubt before the batches in flight.
+    pub(super) earlier_doubt: Doubt,
     pub(super) check: Check,
-    /// Changes whenever a recovery that is under way becomes obsolete.
-    pub(super) check_id: u8,
+    pub(super) findings: Findings,
     /// `true` if the reserved records were counted as uncertain.
     pub(super) is_uncertain: bool,
 }
@@ -113,6 +114,39 @@ pub(super) enum Check {
     Passed,
 }
 
+/// What the leader has said about a partition on the current connection.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Findings {
+    /// The question whose answer is needed next.
+    pub(crate) question: Question,
+    /// `true` if the partition is in the requests that are under way.
+    pub(crate) is_asked: bool,
+    /// `true` if the log is read without asking for the list of producers.
+    pub(crate) skips_listing: bool,
+    /// The result of DescribeProducers, if it lists the producer.
+    pub(crate) described: Option<Verdict>,
+    /// The time of the producer's last batch, or -1.
+    pub(crate) last_timestamp: i64,
+    pub(crate) log_end: i64,
+}
+
+/// The questions of a recovery, in their order.
+#[derive(Clone, Copy, Default, PartialEq, PartialOrd)]
+pub(crate) enum Question {
+    /// The high watermark. Only the leader tells it.
+    #[default]
+    Leadership,
+    /// The producer's last sequence number.
+    Producers,
+    /// The end of the log, with the records that are not replicated yet.
+    LogEnd,
+    /// The high watermark, until it has reached that end. Without a batch in doubt, this is the only question.
+    HighWatermark,
+    /// The batches after the last one known to be acknowledged, if the leader has forgotten the producer, or what it says has to
+    /// be confirmed.
+    Log,
+}
+
 /// The progress of a recovery that outlasts its connection, and a restart. The log has been read up to the checkpoint's offset.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(crate) struct Search {
@@ -161,7 +195,7 @@ impl Checkpoint {
 
     /// Has the leader asked before the next batch, if one is in doubt.
     pub(super) fn recheck(&mut self) {
-        self.check_id = self.check_id.wrapping_add(1);
+        self.findings = Findings::default();
         if self.doubt != Doubt::None && self.check == Check::Passed {
             self.check = Check::Pending;
         }

@@ -26,7 +26,7 @@ impl Producer<'_> {
         let is_durable = self.is_durable();
         let reason = result.err().and_then(|error| self.permanent_reason(id, &records, error));
         let Some(partition) = self.partitions.get_mut(id) else { return };
-        partition.in_flight -= 1;
+        partition.flights.pop();
         cx.wake(Interest::Store);
         partition.may_be_written |= !is_durable && result.is_err_and(may_follow_append);
         if let Some(topic) = self.topics.get_mut(partition.topic) {
@@ -90,14 +90,13 @@ impl Producer<'_> {
             }
             Err(error) => self.handle_batch_error(cx, id, end, error, reason),
         }
-        self.resume_if_drained(cx, id);
     }
 
-    /// Lets a partition send what is left, once it has no request in flight.
-    fn resume_if_drained(&mut self, cx: &mut Context<'_>, id: PartitionId) {
-        let Some(partition) = self.partitions.get_mut(id).filter(|known| known.in_flight == 0)
+    /// Lets a partition send what is left, once it has no request in flight. Returns `true` if its slot may be free for another.
+    pub(super) fn resume_if_drained(&mut self, cx: &mut Context<'_>, id: PartitionId) -> bool {
+        let Some(partition) = self.partitions.get_mut(id).filter(|known| known.flights.is_empty())
         else {
-            return;
+            return false;
         };
         cx.wake(Interest::Status);
         let may_yield = partition.queue.is_empty() || partition.failures > 0;
@@ -111,10 +110,7 @@ impl Producer<'_> {
             }
             _ => partition.rewind(),
         }
-        if may_yield {
-            // Its slot may be free for another partition.
-            self.assign_unpartitioned(cx);
-        }
+        may_yield
     }
 
     /// Acts on an error that is about this batch. All earlier ones are acknowledged, so it begins with the oldest record.
@@ -216,7 +212,7 @@ impl Producer<'_> {
         let Some(partition) = self.partitions.get_mut(id) else { return };
         let was_renumbered =
             matches!(partition.pipeline, Pipeline::Renumbering | Pipeline::Restarting);
-        partition.in_flight -= 1;
+        partition.flights.pop();
         partition.may_be_written = !is_durable;
         partition.rewind();
         partition.schedule_retry(cx.now());

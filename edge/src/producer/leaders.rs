@@ -50,29 +50,37 @@ impl Producer<'_> {
     ) -> bool {
         let precedence =
             |known: &Partition| (known.has_attempt(), known.has_records(), known.is_closed);
-        let slots = self.partitions.iter().filter(|(_, known)| known.is(topic, index));
+        let slots = self.partitions_at(topic, Target::Index(index));
         let Some((first, _)) = slots.max_by_key(|(_, known)| precedence(known)) else {
             return true;
         };
-        for id in self.partitions.ids() {
-            let Some(partition) =
-                self.partitions.get_mut(id).filter(|known| known.is(topic, index))
-            else {
-                continue;
-            };
+        self.update_partitions(topic, index, &mut |Self { partitions, identity, .. }, id| {
+            let Some(partition) = partitions.get_mut(id) else { return };
             partition.set_leader(leader.filter(|_| id == first));
             partition.is_new = false;
             if id != first && !partition.has_attempt() {
-                partition.drop_producer(&mut self.identity);
+                partition.drop_producer(identity);
             }
-        }
+        });
         self.is_durable()
-            || self.partitions.values().all(|known| !known.is(topic, index) || known.is_closed)
+            || self.partitions_at(topic, Target::Index(index)).all(|(_, known)| known.is_closed)
+    }
+
+    /// Returns the leader for a slot that is about to be added, if the metadata has it and no other slot has the index.
+    pub(super) fn leader_of_new(
+        &self,
+        cx: &Context<'_>,
+        topic: TopicId,
+        index: i32,
+    ) -> Option<NodeId> {
+        let is_first = self.partitions_at(topic, Target::Index(index)).next().is_none();
+        cx.topics.leader(topic, index, cx.now()).filter(|_| is_first)
     }
 
     /// Returns `true` if the records of another topic than `topic` go to a broker.
-    pub(crate) fn shares_broker(&self, topic: TopicId, node: NodeId) -> bool {
-        self.partitions.values().any(|known| known.topic != topic && known.leader == Some(node))
+    pub(crate) fn shares_broker(&self, cx: &Context<'_>, topic: TopicId, node: NodeId) -> bool {
+        let mut others = cx.topics.ids().chain([TopicId::SPARE]).filter(|other| *other != topic);
+        others.any(|other| self.partitions_in(other).any(|(_, known)| known.leader == Some(node)))
             || self.backlogs.values().any(|known| {
                 let is_new = known.topic != topic && known.routing.sticky < 0;
                 is_new && known.candidate.is_some_and(|(_, leader)| leader == node)
@@ -88,9 +96,11 @@ impl Producer<'_> {
     }
 
     pub(crate) fn set_leader_epoch(&mut self, topic: TopicId, index: i32, epoch: i32) {
-        for partition in self.partitions.values_mut().filter(|known| known.is(topic, index)) {
-            partition.leader_epoch = epoch;
-        }
+        self.update_partitions(topic, index, &mut |producer, id| {
+            if let Some(partition) = producer.partitions.get_mut(id) {
+                partition.leader_epoch = epoch;
+            }
+        });
     }
 
     /// Ends a Metadata response for a topic with `count` partitions, which is 0 after an error.
@@ -109,12 +119,12 @@ impl Producer<'_> {
         if count > 0 {
             self.handle_refreshed(cx, topic);
         }
-        let takes_turns = self.partitions.values().any(|known| known.is_closed);
-        for id in self.partitions.ids() {
-            let Some(partition) = self.partitions.get_mut(id).filter(|known| known.topic == topic)
-            else {
-                continue;
-            };
+        let takes_turns = self.partitions_in(topic).any(|(_, known)| known.is_closed);
+        let mut previous = None;
+        while let Some(id) = self.next_in(topic, previous)
+            && let Some(partition) = self.partitions.get_mut(id)
+        {
+            previous = Some(id);
             partition.is_new &= partition.index() < count;
             if count > 0 && count != cx.topics.partition_count(topic) {
                 // After an outage, it would look stuck, and stored records would keep the old number of partitions.
@@ -130,11 +140,16 @@ impl Producer<'_> {
                     cx.resolve(partition.scope());
                     (partition.target, partition.is_closed, partition.is_sticky) =
                         (Target::Index(index % count), true, false);
+                    self.file_partition(id);
                     self.abandon_attempt(cx, id);
                     continue;
                 }
-                // The next refresh finds its leader.
-                (Target::Hash(_), _) => partition.target = partition.target.resolve(count),
+                (Target::Hash(_), _) => {
+                    partition.target = partition.target.resolve(count);
+                    // If there was no room for the leaders, the next refresh finds it.
+                    partition.leader =
+                        cx.topics.listed_leader(topic, partition.index()).filter(|_| !takes_turns);
+                }
                 (Target::Any, Some((index, leader))) => {
                     (partition.target, partition.leader) =
                         (Target::Index(index), Some(leader).filter(|_| !takes_turns));
@@ -143,6 +158,7 @@ impl Producer<'_> {
             }
             // The broker does not check this epoch.
             (partition.leader_epoch, partition.checkpoint.saved) = (-1, Saved::Behind);
+            self.file_partition(id);
         }
     }
 
@@ -182,11 +198,8 @@ impl Producer<'_> {
 
     /// Returns `true` if the last attempt of a partition has failed, and its records wait for the next one.
     pub(crate) fn is_failing(&self, topic: TopicId, index: i32) -> bool {
-        self.partitions.values().any(|known| {
-            known.is(topic, index)
-                && known.has_records()
-                && (known.failures > 0 || known.leader.is_none())
-        })
+        self.partitions_at(topic, Target::Index(index))
+            .any(|(_, known)| known.has_records() && (known.failures > 0 || known.leader.is_none()))
     }
 
     pub(crate) fn needs_broker(&self, node: NodeId) -> bool {
@@ -195,24 +208,22 @@ impl Producer<'_> {
 
     pub(crate) fn needs_topic(&self, topic: TopicId) -> bool {
         self.topic(topic).outstanding > 0
-            || self.backlogs.values().any(|known| known.topic == topic && known.unassigned > 0)
-            || self.partitions.values().any(|known| known.topic == topic && known.has_records())
+            || self.backlogs_in(topic).any(|(_, known)| known.unassigned > 0)
+            || self.partitions_in(topic).any(|(_, known)| known.has_records())
     }
 
     /// Returns a partition with records that a topic of `count` partitions does not have.
     pub(crate) fn missing_partition(&self, topic: TopicId, count: i32) -> Option<i32> {
-        let partitions =
-            self.partitions.values().filter(|known| known.topic == topic && known.has_records());
-        partitions.map(Partition::index).find(|index| *index >= count)
+        let partitions = self.partitions_in(topic).filter(|(_, known)| known.has_records());
+        partitions.map(|(_, known)| known.index()).find(|index| *index >= count)
     }
 
     /// Returns `true` if records of a topic have no leader.
     pub(crate) fn lacks_leader(&self, topic: TopicId) -> bool {
-        self.backlogs.values().any(|known| known.topic == topic && known.candidate.is_none())
+        self.backlogs_in(topic).any(|(_, known)| known.candidate.is_none())
             || self
-                .partitions
-                .values()
-                .any(|known| known.topic == topic && known.has_records() && known.leader.is_none())
+                .partitions_in(topic)
+                .any(|(_, known)| known.has_records() && known.leader.is_none())
     }
 }
 
@@ -223,6 +234,6 @@ impl Partition {
 
     /// Returns `true` if the records may go to another index.
     fn may_redirect(&self) -> bool {
-        self.in_flight == 0 && !(self.is_pinned && self.has_records())
+        self.flights.is_empty() && !(self.is_pinned && self.has_records())
     }
 }

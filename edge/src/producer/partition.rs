@@ -3,10 +3,12 @@
 use crate::base::ids::{NodeId, TopicId};
 use crate::base::time::Time;
 use crate::producer::checkpoint::{Checkpoint, Doubt};
+use crate::producer::flights::Flights;
 use crate::producer::identity::{Identity, ProducerEpoch};
 use crate::producer::queue::Queue;
 use crate::producer::record::Target;
 use crate::status::problems::Scope;
+use core::ops::Range;
 
 /// The time for which a broker surely remembers a producer, from the newest timestamp in its last batch.
 pub(super) const PRODUCER_MEMORY: Time = 60 * 60_000;
@@ -41,8 +43,9 @@ pub(crate) struct Partition {
     pub(super) queue: Queue,
 
     pub(super) pipeline: Pipeline,
-    /// The number of Produce requests in flight.
-    pub(super) in_flight: u8,
+    pub(super) flights: Flights,
+    /// The number of sent records, while a request with the next batch is being written.
+    pub(super) chosen_at: Option<u32>,
     /// `true` if a batch was sent on the current connection to the leader.
     pub(super) has_had_turn: bool,
     /// The number of consecutive batches, and connections to the leader, that have failed.
@@ -97,7 +100,8 @@ impl Partition {
             appended: first,
             queue: Queue::default(),
             pipeline: Pipeline::Open,
-            in_flight: 0,
+            flights: Flights::NONE,
+            chosen_at: None,
             has_had_turn: false,
             failures: 0,
             batch_size,
@@ -141,12 +145,12 @@ impl Partition {
     }
 
     pub(super) fn is_idle(&self) -> bool {
-        !self.has_records() && self.in_flight == 0
+        !self.has_records() && self.flights.is_empty()
     }
 
     /// Returns `true` if the log surely has none of the waiting records, without a store.
     pub(super) fn is_unwritten(&self) -> bool {
-        self.in_flight == 0 && !self.may_be_written
+        self.flights.is_empty() && !self.may_be_written
     }
 
     pub(super) fn is_draining(&self) -> bool {
@@ -180,7 +184,7 @@ impl Partition {
             self.checkpoint.recheck();
             // The new leader gets no batches before the old one has responded. Otherwise, it could refuse one that follows
             // them, and the client would not know where they end.
-            if self.in_flight > 0 && !self.is_draining() {
+            if !self.flights.is_empty() && !self.is_draining() {
                 self.pipeline = Pipeline::Draining;
             }
         }
@@ -211,6 +215,13 @@ impl Partition {
     /// Returns the number of the next record to send.
     pub(super) fn next_to_send(&self) -> u64 {
         self.completed + u64::from(self.queue.sent())
+    }
+
+    /// Returns the numbers of the records in the oldest batch in flight.
+    pub(super) fn oldest_batch(&self) -> Range<u64> {
+        let (oldest, all) = self.flights.records();
+        let start = self.next_to_send().saturating_sub(all.into());
+        start..start + u64::from(oldest)
     }
 
     /// Returns the number of the record that would continue the queue.

@@ -26,14 +26,13 @@ impl Producer<'_> {
     ) -> Choice {
         let (state, count) = (self.topic(topic), cx.topics.partition_count(topic));
         // The records of partitions that are gone go first, so that none of their keys overtakes them.
-        let is_displaced = |known: &Partition| {
-            known.topic == topic
-                && known.has_records()
+        let is_displaced = |(_, known): (_, &Partition)| {
+            known.has_records()
                 && (known.is_closed || count > 0 && known.index() >= count && !known.is_pinned)
         };
         if self.mode != Mode::Volatile
             || state.freshness != Freshness::Current
-            || state.has_shrunk && self.partitions.values().any(is_displaced)
+            || state.has_shrunk && self.partitions_in(topic).any(is_displaced)
         {
             return Choice::Unknown;
         }
@@ -41,35 +40,36 @@ impl Producer<'_> {
             return self.sticky_partition(cx, topic).map_or(Choice::NoSlot, Choice::Slot);
         }
         let target = target.resolve(count);
-        let found = self.partitions.position(|known| {
-            known.topic == topic
-                && !known.is_closed
-                && (known.target == target || known.target == Target::Any)
-        });
-        if let Some(id) = found
+        if let Some(id) = self.open_partition(topic, target) {
+            return Choice::Slot(id);
+        }
+        if let Some(id) = self.open_partition(topic, Target::Any)
             && let Some(known) = self.partitions.get_mut(id)
         {
-            if known.target == Target::Any {
-                known.target = target;
-                cx.topics.invalidate(topic);
-            }
+            known.target = target;
+            self.file_partition(id);
+            cx.topics.invalidate(topic);
             return Choice::Slot(id);
         }
         // Until the number of partitions is known, two slots could turn out to be the same partition.
-        let may_collide = |known: &Partition| {
-            known.topic == topic && !(known.target.is_resolved() && target.is_resolved())
-        };
-        if count == 0 && self.partitions.values().any(may_collide) {
+        let may_collide =
+            |(_, known): (_, &Partition)| !(known.target.is_resolved() && target.is_resolved());
+        if count == 0 && self.partitions_in(topic).any(may_collide) {
             return Choice::Unknown;
         }
         self.add_partition(cx, topic, target).map_or(Choice::NoSlot, Choice::Slot)
     }
 
+    /// Returns the slot that takes new records with this target.
+    fn open_partition(&self, topic: TopicId, target: Target) -> Option<PartitionId> {
+        self.partitions_at(topic, target).find(|(_, known)| !known.is_closed).map(|(id, _)| id)
+    }
+
     /// Returns the partition that gets the records of a topic without a key.
     fn sticky_partition(&mut self, cx: &mut Context<'_>, topic: TopicId) -> Option<PartitionId> {
-        let sticky = self.partitions.position(|known| known.topic == topic && known.is_sticky);
-        let Some(id) = sticky
-            .or_else(|| self.partitions.position(|known| known.topic == topic && !known.is_closed))
+        let sticky = self.partitions_in(topic).find(|(_, known)| known.is_sticky);
+        let Some((id, _)) =
+            sticky.or_else(|| self.partitions_in(topic).find(|(_, known)| !known.is_closed))
         else {
             return self.add_partition(cx, topic, Target::Any);
         };
@@ -91,22 +91,25 @@ impl Producer<'_> {
         };
         // Numbers continue in a slot, so that old tickets stay complete.
         let first = self.partitions.get(id).map_or(0, |old| old.appended);
-        self.partitions.insert(id, Partition::new(topic, target, first, self.settings.batch_size));
-        cx.topics.invalidate(topic);
+        let mut partition = Partition::new(topic, target, first, self.settings.batch_size);
+        partition.leader = self.leader_of_new(cx, topic, partition.index());
+        if partition.leader.is_none() {
+            cx.topics.invalidate(topic);
+        }
+        self.insert_partition(id, partition);
         Some(id)
     }
 
     /// Returns the slot of another partition for one of `topic`. Partitions that fail cannot take all slots from other topics.
     fn reclaim_slot(&mut self, topic: TopicId) -> Option<PartitionId> {
-        let slots_of = |topic| self.partitions.values().filter(move |known| known.topic == topic);
+        let slots_of = |topic| self.partitions_in(topic).map(|(_, known)| known);
         let has_none = slots_of(topic).next().is_none();
         let is_failing = slots_of(topic).any(|known| known.keeps_failing() && known.has_records());
         let is_only_slot = |known: &Partition| slots_of(known.topic).nth(1).is_none();
         let is_free = |known: &Partition| known.is_idle() && !(is_failing && is_only_slot(known));
-        let is_stuck = |known: &Partition| {
-            (known.failures > 0 || known.leader.is_none())
-                && known.is_unwritten()
-                && !known.is_closed
+        let is_unused = |known: &Partition| known.leader.is_none() || !known.producer.is_valid();
+        let may_wait = |known: &Partition| {
+            (known.failures > 0 || is_unused(known)) && known.is_unwritten() && !known.is_closed
         };
         let id = (self.partitions.position(|known| is_free(known) && !known.is_sticky))
             .or_else(|| {
@@ -117,7 +120,7 @@ impl Producer<'_> {
             })
             .or_else(|| {
                 self.partitions.position(|known| {
-                    has_none && is_stuck(known) && !known.is_sticky && !is_only_slot(known)
+                    has_none && may_wait(known) && !known.is_sticky && !is_only_slot(known)
                 })
             })?;
         self.unassign(id)?;

@@ -32,6 +32,7 @@ fn start() -> (Producer<'static>, Context<'static>, TopicId) {
             partitions: vec![Slot::Free; 2].into(),
             topics: vec![Slot::Free].into(),
             backlogs: vec![Slot::Free].into(),
+            indexes: [(); _].map(|()| vec![crate::base::index::Link::NONE; 2].into()),
             refusals: vec![].into(),
         },
     );
@@ -81,7 +82,12 @@ fn a_new_leader_waits_for_the_responses_of_the_old_one() {
         let (mut producer, mut cx, topic) = start();
         let id = producer.add_partition(&mut cx, topic, Target::Index(0)).unwrap();
         producer.set_leader(topic, 0, NodeId::new(1));
-        producer.partitions.get_mut(id).unwrap().in_flight = in_flight;
+        let request = super::flights::RequestId {
+            connection: crate::base::ids::ConnectionId::new(0),
+            serial: 0,
+        };
+        (0..in_flight)
+            .for_each(|_| producer.partitions.get_mut(id).unwrap().flights.push(request, 1));
         producer.set_leader(topic, 0, NodeId::new(2));
         let partition = producer.partitions.get(id).unwrap();
         assert_eq!((partition.leader, partition.is_draining()), (NodeId::new(2), in_flight > 0));

@@ -60,6 +60,8 @@ struct World {
     delivered: BTreeSet<String>,
     /// The values whose entries were removed from the store.
     removed: BTreeSet<String>,
+    /// The values that were sent in a run in which no broker refused a batch.
+    in_doubt: BTreeSet<String>,
     has_reported_loss: bool,
 }
 
@@ -88,6 +90,7 @@ impl World {
             stored,
             delivered,
             removed,
+            in_doubt: BTreeSet::new(),
             has_reported_loss: false,
         }
     }
@@ -147,6 +150,11 @@ impl World {
                 let waiting: Vec<_> = self.stored.difference(&self.delivered).cloned().collect();
                 let value = self.random.choice(waiting).filter(|value| store.disk.lose(value));
                 println!("removed {value:?}");
+                if let Some(value) = value.as_ref().filter(|value| !self.in_doubt.contains(*value))
+                {
+                    // A batch that the broker has refused leaves its sequence numbers unused.
+                    self.site().forget_attempts(value);
+                }
                 self.removed.extend(value);
             }
             Event::ReplaceDevice => self.device_id += 1,
@@ -167,9 +175,10 @@ impl World {
             self.random.choice([REQUEST_LOST, RESPONSE_LOST, RESPONSE_LOST, refused]).unwrap();
         site.cluster
             .plan([Fault { skip: self.random.u32(..3), ..Fault::at(ApiKey::PRODUCE, effect) }]);
+
         let topics = [0; 2].map(|_| self.random.choice(TOPICS).unwrap());
         let (mut tickets, duplicates) = (BTreeMap::new(), self.duplicates());
-        let (mut was_at_least_once, mut is_flushed) = (false, false);
+        let (mut was_at_least_once, mut is_flushed, mut sent) = (false, false, Vec::new());
         for step in 0..if is_last { 5_000 } else { self.random.u32(..80) } {
             if step < 50 && self.random.u8(..3) == 0 {
                 let topic = self.random.choice(topics).unwrap();
@@ -184,7 +193,7 @@ impl World {
             if is_flushed || rig.store.disk.power.get() == 0 {
                 break;
             }
-            self.poll(&mut rig);
+            sent.extend(self.poll(&mut rig));
             self.note_reports(&rig, &mut tickets);
             was_at_least_once |= rig.kafka.report().promise == Promise::AtLeastOnce;
             if step < 80
@@ -197,6 +206,9 @@ impl World {
                 self.site().cluster.advance(Duration::from_millis(200));
                 rig.go_online(&self.site());
             }
+        }
+        if !rig.causes.contains(&Cause::Refused(kafka_edge::ErrorCode::NotLeaderOrFollower)) {
+            self.in_doubt.extend(sent);
         }
         let status = rig.status();
         println!("end of run: {status:?}");
@@ -224,8 +236,8 @@ impl World {
         Some((value, ticket))
     }
 
-    /// Lets the client use the network, and asserts that it sends nothing that it has reported as delivered.
-    fn poll(&self, rig: &mut Rig<&mut Tracked>) {
+    /// Lets the client use the network, and asserts that it sends nothing that it has reported as delivered. Returns what it sends.
+    fn poll(&self, rig: &mut Rig<&mut Tracked>) -> Vec<String> {
         let site = self.site();
         let count = site.sent().len();
         rig.poll();
@@ -233,6 +245,7 @@ impl World {
             println!("{sent:?}");
             assert!(!self.delivered.contains(&sent.value), "{sent:?} was already delivered");
         }
+        site.sent()[count..].iter().map(|sent| sent.value.clone()).collect()
     }
 
     /// Notes what the client reports about records, and removes the tickets of those that have met their fate.

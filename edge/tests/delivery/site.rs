@@ -93,6 +93,11 @@ impl Site {
         self.sent.borrow()
     }
 
+    /// Forgets the attempts with a value, so that its sequence numbers may be used again.
+    pub(crate) fn forget_attempts(&self, value: &str) {
+        self.sent.borrow_mut().retain(|own| own.value != value);
+    }
+
     /// Returns the producer ids with which devices have last sent the values that begin with `prefix`. An earlier attempt can have
     /// named a topic of another cluster.
     pub(crate) fn producer_ids(&self, prefix: &str) -> BTreeSet<i64> {

@@ -44,7 +44,7 @@ impl Producer<'_> {
     pub(super) fn advance_discard(&mut self) -> Option<()> {
         let is_due = |id: &BacklogId| {
             self.backlogs.get(*id).is_some_and(|known| known.is_discarded)
-                && self.partitions_of(*id).all(|known| known.in_flight == 0)
+                && self.partitions_of(*id).all(|known| known.flights.is_empty())
         };
         let id = self.backlogs.ids().find(is_due)?;
         for partition in self.partitions.values_mut().filter(|known| known.checkpoint.backlog == id)

@@ -14,7 +14,7 @@ impl Partition {
         let checkpoint = &self.checkpoint;
         // A broker recognizes a batch only if it is whole.
         let may_repeat = checkpoint.is_recognizable && self.queue.len() >= checkpoint.reserved;
-        self.in_flight == 0
+        self.flights.is_empty()
             && checkpoint.saved == Saved::Current
             && (checkpoint.check == Check::Passed || may_repeat)
     }
@@ -32,7 +32,7 @@ impl Producer<'_> {
 
     /// Begins anew in a topic that was recreated.
     fn follow_topic_id(&mut self, cx: &mut Context<'_>, id: PartitionId) -> Option<()> {
-        let partition = self.partitions.get_mut(id).filter(|known| known.in_flight == 0)?;
+        let partition = self.partitions.get_mut(id).filter(|known| known.flights.is_empty())?;
         let (old, new) = (partition.checkpoint.topic_tag, cx.topics.tag(partition.topic));
         if new == old || new == TopicTag::NONE {
             return None;
@@ -85,11 +85,11 @@ impl Producer<'_> {
             && (0..sent_at).contains(&timestamp)
     }
 
-    /// Takes back an attempt that is surely not in the log. `earlier` is the partition's doubt before it.
-    pub(crate) fn retract_attempt(&mut self, id: PartitionId, earlier: Doubt) {
+    /// Takes back an attempt that is surely not in the log.
+    pub(crate) fn retract_attempt(&mut self, id: PartitionId) {
         let Some(partition) = self.partitions.get_mut(id) else { return };
-        partition.checkpoint.doubt = earlier;
-        if earlier == Doubt::None {
+        partition.checkpoint.doubt = partition.checkpoint.earlier_doubt;
+        if partition.checkpoint.doubt == Doubt::None {
             partition.queue.forget_attempts(&mut self.buffer);
             // After a restart, a reservation is a doubt. Cancelling it after each retry would wear the flash out.
             if partition.failures == 0 {

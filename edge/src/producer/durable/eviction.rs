@@ -59,7 +59,7 @@ impl Producer<'_> {
     }
 
     pub(crate) fn awaits_response(&self) -> bool {
-        self.partitions.values().any(|known| known.in_flight > 0)
+        self.partitions.values().any(|known| !known.flights.is_empty())
     }
 
     /// Takes an entry, which is `None` if it is damaged. Breaks if enough are dropped.
@@ -114,7 +114,7 @@ impl Producer<'_> {
         let checkpoint = &mut partition.checkpoint;
         let was_reserved = number < checkpoint.reserved_end;
         if number < checkpoint.done
-            || was_reserved && (pass.victim.is_some() || partition.in_flight > 0)
+            || was_reserved && (pass.victim.is_some() || !partition.flights.is_empty())
         {
             return None;
         }

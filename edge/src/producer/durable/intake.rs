@@ -61,7 +61,7 @@ impl Producer<'_> {
             self.refuse_unpushed(cx, Reason::TooLarge);
         } else if let Some(id) = self.backlogs.vacancy().filter(|_| admits_backlog) {
             let backlog = Backlog::new(cx.topic_name(topic), self.spool.pushed_end);
-            self.backlogs.insert(id, Backlog { topic, saved: Saved::Behind, ..backlog });
+            self.insert_backlog(id, Backlog { topic, saved: Saved::Behind, ..backlog });
         } else if let Some(id) = self.spare_backlog() {
             self.retire_backlog(id);
         } else {

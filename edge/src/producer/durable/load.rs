@@ -138,7 +138,7 @@ impl Producer<'_> {
             let probes = u32::from(partition.leader.is_some());
             if !partition.accepts_load()
                 && partition.queue.len() > probes
-                && partition.in_flight == 0
+                && partition.flights.is_empty()
             {
                 while partition.queue.pop(&mut self.buffer).is_some() {}
                 partition.rewind();
@@ -253,7 +253,7 @@ impl Producer<'_> {
         }
         let id = self
             .routed_partition(backlog, index)
-            .or_else(|| self.add_routed_partition(backlog, index, record.number, cx.now()));
+            .or_else(|| self.add_routed_partition(backlog, index, record.number, cx));
         let Some(id) = id else {
             let backlog = self.backlogs.get_mut(backlog)?;
             (backlog.cursor, backlog.is_loading, backlog.awaits_slot) =

@@ -65,10 +65,15 @@ impl Producer<'_> {
     fn set_topic(&mut self, cx: &mut Context<'_>, id: BacklogId, topic: TopicId) {
         let Some(backlog) = self.backlogs.get_mut(id) else { return };
         (backlog.topic, backlog.candidate) = (topic, None);
-        for partition in self.partitions.values_mut().filter(|known| known.checkpoint.backlog == id)
-        {
-            (partition.topic, partition.is_new) = (topic, false);
-            partition.set_leader(None);
+        self.file_backlog(id);
+        for slot in self.partitions.ids() {
+            if let Some(partition) =
+                self.partitions.get_mut(slot).filter(|known| known.checkpoint.backlog == id)
+            {
+                (partition.topic, partition.is_new) = (topic, false);
+                partition.set_leader(None);
+                self.file_partition(slot);
+            }
         }
         cx.topics.invalidate(topic);
         cx.wake(Interest::Network);

@@ -5,7 +5,7 @@ use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::checkpoint::{Check, Doubt, Saved, Search, Verdict};
+use crate::producer::checkpoint::{Check, Doubt, Findings, Saved, Search, Verdict};
 use crate::producer::identity::ProducerEpoch;
 use crate::producer::partition::Partition;
 use crate::producer::record::PartitionId;
@@ -19,12 +19,12 @@ impl Partition {
             self.has_records()
                 && self.checkpoint.check == Check::Pending
                 && !self.checkpoint.is_recognizable
-                && self.in_flight == 0
+                && self.flights.is_empty()
         })
     }
 
-    pub(crate) fn check_id(&self) -> u8 {
-        self.checkpoint.check_id
+    pub(crate) fn findings(&self) -> Findings {
+        self.checkpoint.findings
     }
 
     pub(crate) fn doubt(&self) -> Doubt {
@@ -98,7 +98,14 @@ impl Producer<'_> {
     ) {
         if let Some(partition) = self.partitions.get_mut(id) {
             partition.checkpoint.check = Check::Answered(verdict);
+            partition.checkpoint.findings = Findings::default();
             cx.wake(Interest::Store);
+        }
+    }
+
+    pub(crate) fn set_findings(&mut self, id: PartitionId, findings: Findings) {
+        if let Some(partition) = self.partitions.get_mut(id) {
+            partition.checkpoint.findings = findings;
         }
     }
 
@@ -123,7 +130,7 @@ impl Producer<'_> {
     }
 
     fn advance_reservation(&mut self, cx: &mut Context<'_>, id: PartitionId) -> Option<()> {
-        let partition = self.partitions.get_mut(id).filter(|known| known.in_flight == 0)?;
+        let partition = self.partitions.get_mut(id).filter(|known| known.flights.is_empty())?;
         match partition.checkpoint.check {
             Check::Passed if partition.checkpoint.wants_reservation => self.reserve(cx, id),
             Check::Answered(Verdict::Has { count, is_exact }) => {

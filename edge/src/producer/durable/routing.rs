@@ -37,18 +37,17 @@ impl Producer<'_> {
         }
         let (old, new) = (backlog.routing.count, cx.topics.partition_count(backlog.topic));
         // Even a record that names an index beyond both counts would get into a slot that was redirected from there.
-        if self.partitions.values().any(|known| known.is_closed && known.is_routed_by(id, i32::MAX))
-        {
+        if self.partitions_of(id).any(|known| known.is_closed && known.is_routed_by(id, i32::MAX)) {
             return false;
         }
         let mut routed =
-            self.partitions.values().filter(|known| known.is_routed_by(id, old.max(new)));
-        let is_stuck = routed.any(|known| {
+            self.partitions_of(id).filter(|known| known.is_routed_by(id, old.max(new)));
+        let is_stuck = |known: &Partition| {
             known.has_records()
                 && (known.failures >= STUCK || known.is_pinned && known.index() >= new)
-        });
+        };
         // A new routing waits until the records of the old one are delivered, unless they cannot be.
-        old == new || is_stuck
+        old == new || routed.any(is_stuck)
     }
 
     pub(crate) fn set_max_partitions(&mut self, count: usize) {
@@ -60,17 +59,21 @@ impl Producer<'_> {
         self.partitions
             .capacity()
             .min(self.spool.max_partitions)
-            .saturating_sub(self.partitions.values().count())
+            .saturating_sub(self.partitions.len())
     }
 
     /// Returns `true` if a backlog that has a slot may take another. Up to half of them are kept for backlogs that have none, since
     /// a partition that fails cannot give its slot back.
     fn has_spare_slot(&self) -> bool {
+        let free = self.free_slots();
+        if free > self.partitions.len().min(self.backlogs.len().max(1)) {
+            return true;
+        }
         let in_use = self
             .backlogs
             .iter()
             .filter(|(_, known)| known.topic != TopicId::NONE || known.unassigned > 0);
-        let (free, used) = (self.free_slots(), self.partitions.values().count());
+
         let without_slot =
             in_use.filter(|(id, _)| self.partitions_of(*id).next().is_none()).count();
         // Missing partitions can wait for ever, so they also leave one for a topic that has yet to come.
@@ -78,7 +81,7 @@ impl Producer<'_> {
             let backlog = self.backlogs.get(known.checkpoint.backlog);
             backlog.is_some_and(|backlog| (1..=known.index()).contains(&backlog.routing.count))
         });
-        free > used || free > without_slot.max(has_missing.into())
+        free > without_slot.max(has_missing.into())
     }
 
     /// Returns a free slot, if a backlog may have one.
@@ -94,7 +97,7 @@ impl Producer<'_> {
         backlog: BacklogId,
         index: i32,
         first: u64,
-        now: Time,
+        cx: &Context<'_>,
     ) -> Option<PartitionId> {
         let (id, owner) =
             (self.partition_vacancy(backlog, self.has_spare_slot())?, self.backlogs.get(backlog)?);
@@ -105,25 +108,22 @@ impl Producer<'_> {
             ..Checkpoint::new(backlog, Source::Index(index), first)
         };
         // Recovery takes the partition that has waited longest, so those of short backlogs come first.
-        partition.retry_at = now.saturating_sub(if owner.is_short() { HEAD_START } else { 0 });
-        match owner
-            .candidate
-            .filter(|_| !self.partitions.values().any(|known| known.is(owner.topic, index)))
-        {
-            // That saves a Metadata request. The broker does not check this epoch.
-            Some((candidate, leader)) if candidate == index => {
-                (partition.leader, partition.leader_epoch) = (Some(leader), -1)
-            }
-            _ => partition.is_new = true,
-        }
-        self.partitions.insert(id, partition);
+        partition.retry_at = cx.now().saturating_sub(if owner.is_short() { HEAD_START } else { 0 });
+        let is_first = self.partitions_at(owner.topic, partition.target).next().is_none();
+        let candidate = owner.candidate.filter(|(candidate, _)| is_first && *candidate == index);
+        // Either saves a Metadata request.
+        partition.leader = candidate
+            .map(|(_, leader)| leader)
+            .or_else(|| self.leader_of_new(cx, owner.topic, index));
+        partition.is_new = partition.leader.is_none();
+        self.insert_partition(id, partition);
         Some(id)
     }
 
     /// Frees slots, or changes a routing. Returns `false` if there is nothing to do.
     pub(super) fn advance_routing(&mut self, cx: &mut Context<'_>) -> bool {
         self.retire_idle(&mut |known| known.is_closed)
-            || self.partitions.values().count() > self.spool.max_partitions && self.retire_some()
+            || self.partitions.len() > self.spool.max_partitions && self.retire_some()
             || self.backlogs.values().any(|known| known.awaits_slot) && self.provide_slot(cx)
             || self.backlogs.ids().filter(|id| self.advance_backlog(cx, *id)).count() > 0
     }
@@ -176,7 +176,7 @@ impl Producer<'_> {
 
     /// Frees idle slots: up to an eighth of those in use, which then share one sync.
     fn retire_some(&mut self) -> bool {
-        let mut allowed = 0..self.partitions.values().count().div_ceil(8);
+        let mut allowed = 0..self.partitions.len().div_ceil(8);
         self.retire_idle(&mut |_| allowed.next().is_some())
     }
 

@@ -102,6 +102,7 @@ impl Producer<'_> {
         let backlog = self.backlogs.get_mut(id)?;
         (backlog.key, backlog.saved) = (Some(key), Saved::Unsynced);
         let Backlog { origin, cursor, floor, routing, topic, is_retired, .. } = *backlog;
+        self.file_backlog(id);
         if is_retired {
             self.spool.totals.discarded += self.pending(id);
             self.backlogs.remove(id);
@@ -212,7 +213,7 @@ impl Producer<'_> {
         let BacklogSnapshot { origin, cursor, floor, routing } = *snapshot;
         let backlog =
             Backlog { key: Some(key), origin, floor, routing, ..Backlog::new(name, cursor) };
-        self.backlogs.insert(self.backlogs.vacancy().ok_or(Limit::Topics)?, backlog);
+        self.insert_backlog(self.backlogs.vacancy().ok_or(Limit::Topics)?, backlog);
         Ok(())
     }
 
@@ -238,7 +239,7 @@ impl Producer<'_> {
             search,
             ..
         } = *snapshot;
-        let backlog = self.backlogs.position(|known| known.key == Some(snapshot.backlog));
+        let backlog = self.backlog_with(snapshot.backlog);
         let doubt = match reserved {
             0 => Doubt::None,
             _ if snapshot.is_migrated => Doubt::Migrated,
@@ -277,8 +278,10 @@ impl Producer<'_> {
             .is_some_and(|known| known.routing.sticky == new.index());
         let is_pinned = source == Source::Format1 && !is_sticky;
         let id = self.partitions.vacancy().ok_or(Limit::ProducerPartitions)?;
-        self.partitions
-            .insert(id, Partition { producer, sequence, checkpoint, is_closed, is_pinned, ..new });
+        self.insert_partition(
+            id,
+            Partition { producer, sequence, checkpoint, is_closed, is_pinned, ..new },
+        );
 
         if snapshot.cluster_changes != cx.cluster.changes() {
             self.abandon_attempt(cx, id);

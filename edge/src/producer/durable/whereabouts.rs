@@ -21,11 +21,7 @@ impl Producer<'_> {
     pub(super) fn owner(&self, record: &StoredRecord<'_>) -> Option<Owner> {
         let key = Some(record.owner);
         match record.target {
-            Some(target) => self.owner_in(
-                self.backlogs.position(|known| known.key == key)?,
-                target,
-                record.number,
-            ),
+            Some(target) => self.owner_in(self.backlog_with(record.owner)?, target, record.number),
             None => {
                 let owns = |Partition { checkpoint, .. }: &Partition| {
                     checkpoint.key == key
@@ -51,18 +47,29 @@ impl Producer<'_> {
 
     /// Returns the slot for the records that a backlog routes to `index`.
     pub(super) fn routed_partition(&self, id: BacklogId, index: i32) -> Option<PartitionId> {
-        self.partitions.position(|known| {
+        let is_routed = |known: &Partition| {
             known.checkpoint.backlog == id && known.checkpoint.source == Source::Index(index)
-        })
+        };
+        let topic = self.backlogs.get(id)?.topic;
+        // Only a slot that was redirected has another target.
+        let found =
+            self.partitions_at(topic, Target::Index(index)).find(|(_, known)| is_routed(known));
+        found
+            .or_else(|| self.partitions_in(topic).find(|(_, known)| is_routed(known)))
+            .map(|(id, _)| id)
     }
 
+    /// Returns the partitions of a backlog, which have its topic.
     pub(super) fn partitions_of(&self, id: BacklogId) -> impl Iterator<Item = &Partition> {
-        self.partitions.values().filter(move |known| known.checkpoint.backlog == id)
+        let topic = self.topic_of(id).unwrap_or(TopicId::NONE);
+        self.partitions_in(topic)
+            .map(|(_, known)| known)
+            .filter(move |known| known.checkpoint.backlog == id)
     }
 
     /// Returns the backlog that takes the new records of a topic.
     pub(super) fn own_backlog(&self, topic: TopicId) -> Option<BacklogId> {
-        self.backlogs.position(|known| known.topic == topic && known.origin == Origin::Own)
+        self.backlogs_in(topic).find(|(_, known)| known.origin == Origin::Own).map(|(id, _)| id)
     }
 
     /// Returns the number of incomplete records of a backlog.

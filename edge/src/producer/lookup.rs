@@ -1,0 +1,125 @@
+//! Finds partitions and backlogs by their keys, so that the work for a record does not grow with their number.
+
+use crate::base::ids::{BacklogId, TopicId, ValueKey};
+use crate::base::slots::SlotId;
+use crate::context::Context;
+use crate::producer::Producer;
+use crate::producer::backlog::Backlog;
+use crate::producer::partition::Partition;
+use crate::producer::record::{PartitionId, Target};
+
+impl Producer<'_> {
+    pub(super) fn insert_partition(&mut self, id: PartitionId, partition: Partition) {
+        self.partitions.insert(id, partition);
+        self.file_partition(id);
+    }
+
+    /// Notes that the topic or the target of a partition has changed.
+    #[inline(never)]
+    pub(super) fn file_partition(&mut self, id: PartitionId) {
+        let Some(&Partition { topic, target, .. }) = self.partitions.get(id) else { return };
+        self.indexes.partitions_by_topic.set(id, topic.slot().into());
+        self.indexes.partitions_by_target.set(id, hash(topic, target));
+    }
+
+    pub(super) fn insert_backlog(&mut self, id: BacklogId, backlog: Backlog) {
+        self.backlogs.insert(id, backlog);
+        self.file_backlog(id);
+    }
+
+    /// Notes that the topic or the key of a backlog has changed.
+    #[inline(never)]
+    pub(super) fn file_backlog(&mut self, id: BacklogId) {
+        let Some(&Backlog { topic, key, .. }) = self.backlogs.get(id) else { return };
+        self.indexes.backlogs_by_topic.set(id, topic.slot().into());
+        self.indexes.backlogs_by_key.set(id, key.map_or(0, ValueKey::get).into());
+    }
+
+    /// Returns the partitions of a topic.
+    pub(crate) fn partitions_in(
+        &self,
+        topic: TopicId,
+    ) -> impl Iterator<Item = (PartitionId, &Partition)> {
+        let candidates = self.indexes.partitions_by_topic.candidates(topic.slot().into());
+        candidates
+            .filter_map(|id| Some((id, self.partitions.get(id)?)))
+            .filter(move |(_, known)| known.topic == topic)
+    }
+
+    /// Returns the partition of a topic after `previous`, or its first one. Callers may change all but its topic in between.
+    #[inline(never)]
+    pub(super) fn next_in(
+        &self,
+        topic: TopicId,
+        mut previous: Option<PartitionId>,
+    ) -> Option<PartitionId> {
+        loop {
+            let id = self.indexes.partitions_by_topic.after(topic.slot().into(), previous)?;
+            if self.partitions.get(id).is_some_and(|known| known.topic == topic) {
+                return Some(id);
+            }
+            previous = Some(id);
+        }
+    }
+
+    /// Returns the slots with a target. There are several only while one has records that were redirected or migrated.
+    pub(crate) fn partitions_at(
+        &self,
+        topic: TopicId,
+        target: Target,
+    ) -> impl Iterator<Item = (PartitionId, &Partition)> {
+        let candidates = self.indexes.partitions_by_target.candidates(hash(topic, target));
+        candidates
+            .filter_map(|id| Some((id, self.partitions.get(id)?)))
+            .filter(move |(_, known)| known.topic == topic && known.target == target)
+    }
+
+    /// Calls `change` for each slot that has the partition `index` of a topic.
+    #[inline(never)]
+    pub(super) fn update_partitions(
+        &mut self,
+        topic: TopicId,
+        index: i32,
+        change: &mut dyn FnMut(&mut Self, PartitionId),
+    ) {
+        let (hash, mut previous) = (hash(topic, Target::Index(index)), None);
+        while let Some(id) = self.indexes.partitions_by_target.after(hash, previous) {
+            if self.partitions.get(id).is_some_and(|known| known.is(topic, index)) {
+                change(self, id);
+            }
+            previous = Some(id);
+        }
+    }
+
+    /// Returns the topics that have a partition that `matches`. Requests list their partitions by topic.
+    pub(crate) fn topics_with(
+        &self,
+        cx: &Context<'_>,
+        matches: impl Fn(PartitionId, &Partition) -> bool,
+    ) -> impl Iterator<Item = TopicId> {
+        let topics = cx.topics.ids().chain([TopicId::SPARE]);
+        topics.filter(move |topic| self.partitions_in(*topic).any(|(id, known)| matches(id, known)))
+    }
+
+    /// Returns the backlogs of a topic.
+    pub(super) fn backlogs_in(
+        &self,
+        topic: TopicId,
+    ) -> impl Iterator<Item = (BacklogId, &Backlog)> {
+        let candidates = self.indexes.backlogs_by_topic.candidates(topic.slot().into());
+        candidates
+            .filter_map(|id| Some((id, self.backlogs.get(id)?)))
+            .filter(move |(_, known)| known.topic == topic)
+    }
+
+    /// Returns the backlog whose value has this key in the store.
+    pub(super) fn backlog_with(&self, key: ValueKey) -> Option<BacklogId> {
+        let mut candidates = self.indexes.backlogs_by_key.candidates(key.get().into());
+        candidates.find(|id| self.backlogs.get(*id).is_some_and(|known| known.key == Some(key)))
+    }
+}
+
+/// Gives the partitions of a topic consecutive buckets, and scatters the topics by Fibonacci hashing.
+fn hash(topic: TopicId, target: Target) -> u32 {
+    (u32::from(topic.slot()).wrapping_mul(0x9e37_79b9) >> 16).wrapping_add_signed(target.pack())
+}
