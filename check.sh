@@ -11,6 +11,7 @@
 #   ./check.sh fleet-bench  prints the cost of a sensor's wake beside MQTT, and fails if a target is missed
 #   ./check.sh fleet-all    runs 10,000 sensors with power cuts on real brokers, of which `broker` runs 200
 #   ./check.sh fleet-memory measures the heap and disk space that a broker needs for a producer
+#   ./check.sh gateway-bench compares the client with librdkafka on a real broker, and fails if a target is missed
 #   ./check.sh publish      builds the packages, and compares their API with that of the last release
 #
 # Runs as root on Debian or Ubuntu with rustup, and installs whatever else it needs. All parts together
@@ -31,7 +32,7 @@ second=(style docs features small tests-32 big-endian bare-metal size budgets ap
 packages=(-p kafka-codec -p kafka-codec-cli -p kafka-edge -p kafka-sim)
 
 # The scripts that have to pass shellcheck. Add every new script.
-scripts=(tools/released/{api,stores,unpack} tools/broker/{cluster,slow,test} tools/fleet/run)
+scripts=(tools/released/{api,stores,unpack} tools/broker/{cluster,slow,test} tools/fleet/run tools/benches/clients/run)
 
 say() { printf '\n=== %s (%ds)\n' "$*" "$SECONDS"; }
 
@@ -102,6 +103,12 @@ prepare() { # PART
         need mvn maven
         need jcmd default-jdk-headless
         [ "$1" != fleet-bench ] || need mosquitto_passwd mosquitto
+        ;;
+    gateway-bench)
+        cargo clippy --version >/dev/null 2>&1 || rustup component add clippy
+        need mvn maven
+        need make make
+        need c++ build-essential
         ;;
     torture)
         need mvn maven
@@ -338,6 +345,12 @@ part_fleet-all() {
 
 part_fleet-memory() {
     tools/fleet/run memory
+}
+
+# Clippy runs here and not in `style`, since librdkafka takes minutes to build. With --release, it is built only once.
+part_gateway-bench() {
+    cargo clippy -q --release --manifest-path tools/benches/clients/Cargo.toml -- -D warnings
+    tools/benches/clients/run
 }
 
 # The client and real brokers are killed, frozen and cut off.

@@ -1,132 +1,148 @@
-//! A broker that acknowledges batches at once, and does not store them.
+//! Creates the topics of a case, and reads what clients have written to them.
 
-use kafka_codec::api::{api_versions::*, init_producer_id::*, metadata::*, produce::*};
-use kafka_codec::frame::{self, Frame, RequestHeader};
-use kafka_codec::record::RecordBatch;
-use kafka_codec::{ApiKey, Uuid};
-use std::error::Error;
-use std::io::{BufReader, Read, Write};
-use std::net::{TcpListener, TcpStream};
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::thread;
+use crate::Result;
+use crate::clients::librdkafka::{consumer_config, partitions};
+use crate::records;
+use rdkafka::admin::{AdminClient, AdminOptions, NewTopic, TopicReplication};
+use rdkafka::client::DefaultClientContext;
+use rdkafka::consumer::{BaseConsumer, Consumer};
+use rdkafka::{ClientConfig, Message, Offset, TopicPartitionList};
+use std::net::SocketAddr;
+use std::path::Path;
+use std::time::{Duration, Instant};
+use std::{process, thread};
 
-const PARTITIONS: i32 = 6;
+const TIMEOUT: Duration = Duration::from_secs(120);
 
-const APIS: [(ApiKey, i16, i16); 5] = [
-    (ApiKey::API_VERSIONS, 0, 4),
-    (ApiKey::METADATA, 1, 12),
-    (ApiKey::INIT_PRODUCER_ID, 0, 4),
-    (ApiKey::PRODUCE, 3, 12),
-    // Without it, librdkafka takes the broker for an old one, and sends no batches.
-    (ApiKey::FETCH, 4, 12),
-];
+/// Topics are named `bench.PID.CASE.NUMBER`, so that several benchmarks can share a broker.
+const PREFIX: &str = "bench.";
 
-/// Counts what clients send.
-#[derive(Default)]
-pub struct Received {
-    batches: AtomicU64,
-    records: AtomicU64,
-    bytes: AtomicU64,
+pub struct Broker {
+    pub address: SocketAddr,
+    admin: AdminClient<DefaultClientContext>,
 }
 
-impl Received {
-    /// Returns the numbers of batches, records and bytes since the last call.
-    pub fn take(&self) -> [u64; 3] {
-        [&self.batches, &self.records, &self.bytes].map(|count| count.swap(0, Relaxed))
+/// The topics of a case. They are deleted when dropped.
+pub struct Topics<'b> {
+    broker: &'b Broker,
+    pub names: Vec<String>,
+    partitions: i32,
+    consumer: BaseConsumer,
+}
+
+/// A record in the log.
+pub struct Appended {
+    pub partition: i32,
+    /// Its position among the records that were sent.
+    pub number: usize,
+    /// The time at which the broker appended it, in seconds since 1970.
+    pub time: f64,
+}
+
+impl Broker {
+    /// Connects, and deletes the topics that killed benchmarks have left.
+    pub fn connect(address: &str) -> Result<Self> {
+        let admin = ClientConfig::new().set("bootstrap.servers", address).create()?;
+        let address = address.parse().map_err(|error| format!("{address}: {error}"))?;
+        let broker = Self { address, admin };
+        let metadata = broker.admin.inner().fetch_metadata(None, Duration::from_secs(20));
+        let metadata = metadata.map_err(|error| format!("{address}: {error}"))?;
+        // Otherwise, clients would bypass the link.
+        let advertised =
+            metadata.brokers().iter().map(|node| format!("{}:{}", node.host(), node.port()));
+        if !advertised.eq([address.to_string()]) {
+            return Err(
+                format!("{address} is not the advertised address of a single broker").into()
+            );
+        }
+        let is_abandoned = |name: &&str| {
+            let owner = name.strip_prefix(PREFIX).and_then(|rest| rest.split_once('.'));
+            let owner = owner.and_then(|(pid, _)| pid.parse::<u32>().ok());
+            owner.is_some_and(|pid| !Path::new(&format!("/proc/{pid}")).exists())
+        };
+        broker.delete(metadata.topics().iter().map(|topic| topic.name()).filter(is_abandoned))?;
+        Ok(broker)
+    }
+
+    /// Creates topics, and waits until all of their partitions can be used.
+    pub fn create(&self, case: &str, count: usize, partitions: i32) -> Result<Topics<'_>> {
+        let names = (0..count).map(|number| format!("{PREFIX}{}.{case}.{number}", process::id()));
+        let consumer = consumer_config(&self.address.to_string()).create()?;
+        let topics = Topics { broker: self, names: names.collect(), partitions, consumer };
+        let new = topics.names.iter().map(|name| {
+            NewTopic::new(name, partitions, TopicReplication::Fixed(1))
+                .set("message.timestamp.type", "LogAppendTime")
+                .set("file.delete.delay.ms", "0")
+        });
+        let new: Vec<_> = new.collect();
+        for result in pollster::block_on(self.admin.create_topics(&new, &admin_options()))? {
+            result.map_err(|(name, error)| format!("cannot create {name}: {error}"))?;
+        }
+        let start = Instant::now();
+        while let Err(error) = topics.ends() {
+            if start.elapsed() > TIMEOUT {
+                return Err(error);
+            }
+            thread::sleep(Duration::from_millis(200));
+        }
+        Ok(topics)
+    }
+
+    fn delete<'n>(&self, names: impl Iterator<Item = &'n str>) -> Result<()> {
+        let names: Vec<_> = names.collect();
+        if !names.is_empty() {
+            // A topic that another benchmark has just deleted is no error.
+            pollster::block_on(self.admin.delete_topics(&names, &admin_options()))?;
+        }
+        Ok(())
     }
 }
 
-/// Starts a broker, and returns its address.
-pub fn start(received: &'static Received) -> std::io::Result<String> {
-    let listener = TcpListener::bind("127.0.0.1:0")?;
-    let port = listener.local_addr()?.port();
-    thread::spawn(move || {
-        for client in listener.incoming().flatten() {
-            thread::spawn(move || {
-                if let Err(error) = serve(&client, port.into(), received) {
-                    eprintln!("connection closed: {error}");
-                }
-            });
-        }
-    });
-    Ok(format!("127.0.0.1:{port}"))
+fn admin_options() -> AdminOptions {
+    AdminOptions::new().request_timeout(Some(TIMEOUT)).operation_timeout(Some(TIMEOUT))
 }
 
-/// Answers the requests of a client until it closes the connection.
-fn serve(client: &TcpStream, port: i32, received: &Received) -> Result<(), Box<dyn Error>> {
-    client.set_nodelay(true)?;
-    let mut input = BufReader::with_capacity(1 << 16, client);
-    let (mut request, mut buffer) = (Vec::new(), vec![0; 1 << 16]);
-    let mut size = [0; 4];
-    while input.read_exact(&mut size).is_ok() {
-        request.resize(u32::from_be_bytes(size) as usize, 0);
-        input.read_exact(&mut request)?;
-        let request = frame::decode_request(&request)?;
-        (&mut &*client).write_all(answer(&request, port, received, &mut buffer)?)?;
+impl Topics<'_> {
+    /// Returns the end offsets of all partitions.
+    pub fn ends(&self) -> Result<TopicPartitionList> {
+        let all = partitions(&self.names, self.partitions, Offset::End)?;
+        let ends = self.consumer.offsets_for_times(all, TIMEOUT)?;
+        for end in ends.elements() {
+            end.error()?;
+            if !matches!(end.offset(), Offset::Offset(_)) {
+                return Err(format!("{} has a partition without an end", end.topic()).into());
+            }
+        }
+        Ok(ends)
     }
-    Ok(())
+
+    /// Returns the number of records after earlier end offsets.
+    pub fn count_since(&self, ends: &TopicPartitionList) -> Result<usize> {
+        let sum = |ends: &TopicPartitionList| -> i64 {
+            ends.elements().iter().filter_map(|end| end.offset().to_raw()).sum()
+        };
+        Ok(usize::try_from(sum(&self.ends()?) - sum(ends))?)
+    }
+
+    /// Returns the records after earlier end offsets.
+    pub fn read_since(&self, ends: &TopicPartitionList) -> Result<Vec<Appended>> {
+        let count = self.count_since(ends)?;
+        let consumer: BaseConsumer = consumer_config(&self.broker.address.to_string()).create()?;
+        consumer.assign(ends)?;
+        let read = |_| {
+            let record = consumer.poll(TIMEOUT).ok_or("the log cannot be read")??;
+            let number = record.payload().and_then(records::number).ok_or("a record is corrupt")?;
+            let millis = record.timestamp().to_millis().ok_or("a record has no timestamp")?;
+            Ok(Appended { partition: record.partition(), number, time: millis as f64 / 1e3 })
+        };
+        (0..count).map(read).collect()
+    }
 }
 
-fn answer<'b>(
-    request: &Frame<'_, RequestHeader<'_>>,
-    port: i32,
-    received: &Received,
-    buffer: &'b mut [u8],
-) -> Result<&'b [u8], Box<dyn Error>> {
-    let response = match request.schema.api_key {
-        ApiKey::API_VERSIONS => request.respond_with(buffer, |response| {
-            response.each(ApiVersionsResponse::api_keys, APIS, |response, (key, min, max)| {
-                response.put(ApiVersion::api_key, key.0)?;
-                response.put(ApiVersion::min_version, min)?;
-                response.put(ApiVersion::max_version, max)
-            })
-        }),
-        ApiKey::METADATA => {
-            let topics = request.decode::<MetadataRequest>()?.topics.unwrap_or_default();
-            request.respond_with(buffer, |response| {
-                response.each(MetadataResponse::brokers, [port], |response, port| {
-                    response.put(MetadataResponseBroker::node_id, 1)?;
-                    response.put(MetadataResponseBroker::host, "127.0.0.1")?;
-                    response.put(MetadataResponseBroker::port, port)
-                })?;
-                response.put(MetadataResponse::cluster_id, "benches")?;
-                response.put(MetadataResponse::controller_id, 1)?;
-                response.each(MetadataResponse::topics, topics, |response, topic| {
-                    response.put(MetadataResponseTopic::name, topic.name.unwrap_or_default())?;
-                    response.put(MetadataResponseTopic::topic_id, Uuid([1; 16]))?;
-                    let partitions = MetadataResponseTopic::partitions;
-                    response.each(partitions, 0..PARTITIONS, |response, index| {
-                        response.put(MetadataResponsePartition::partition_index, index)?;
-                        response.put(MetadataResponsePartition::leader_id, 1)?;
-                        response.put_all(MetadataResponsePartition::replica_nodes, &[1])?;
-                        response.put_all(MetadataResponsePartition::isr_nodes, &[1])
-                    })
-                })
-            })
+impl Drop for Topics<'_> {
+    fn drop(&mut self) {
+        if let Err(error) = self.broker.delete(self.names.iter().map(String::as_str)) {
+            eprintln!("cannot delete topics: {error}");
         }
-        ApiKey::INIT_PRODUCER_ID => {
-            let response = InitProducerIdResponse { producer_id: 1, ..Default::default() };
-            request.respond(&response, buffer)
-        }
-        ApiKey::PRODUCE => {
-            let topics = request.decode::<ProduceRequest>()?.topic_data;
-            request.respond_with(buffer, |response| {
-                response.each(ProduceResponse::responses, topics, |response, topic| {
-                    response.put(TopicProduceResponse::name, topic.name)?;
-                    let partitions = TopicProduceResponse::partition_responses;
-                    response.each(partitions, topic.partition_data, |response, partition| {
-                        let batch = partition.records.unwrap_or_default().0;
-                        let count = RecordBatch::decode(batch)?.header().record_count;
-                        received.batches.fetch_add(1, Relaxed);
-                        received.records.fetch_add(count as u64, Relaxed);
-                        received.bytes.fetch_add(batch.len() as u64, Relaxed);
-                        response.put(PartitionProduceResponse::index, partition.index)?;
-                        response.put(PartitionProduceResponse::base_offset, 0)
-                    })
-                })
-            })
-        }
-        key => return Err(format!("a request with key {} is not expected", key.0).into()),
-    };
-    Ok(response?)
+    }
 }

@@ -1,135 +1,85 @@
-//! The clients, each in the quickest way that its documentation shows.
+//! The two clients behind one interface.
 
-use crate::{Load, Result};
-use bytes::Bytes;
-use kafka_edge::{Config, RecordHeader, host};
-use krafka::{Kafka, producer};
-use rdkafka::ClientConfig;
-use rdkafka::error::{KafkaError, RDKafkaErrorCode};
-use rdkafka::message::{Header, OwnedHeaders};
-use rdkafka::producer::{BaseProducer, BaseRecord, Producer};
+pub mod edge;
+pub mod librdkafka;
+
+use crate::Result;
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::str::FromStr;
 use std::time::Duration;
-use tokio::runtime::Runtime;
 
-const TOPIC: &str = "readings";
+/// The time for which a batch waits for more records. It is the default of both clients.
+const LINGER: Duration = Duration::from_millis(5);
 
-/// The time for which a batch waits for more records. For the highest throughput, librdkafka recommends at least this.
-const LINGER: Duration = Duration::from_millis(50);
-
-/// The header of records with a key.
-const HEADER: (&str, &[u8]) = ("trace", b"12345678");
-
-/// A producer that waits for all replicas, and sends each record exactly once.
-pub trait Client {
-    /// Sends `count` records, and waits until the broker has acknowledged them.
-    fn send(&mut self, count: usize) -> Result<()>;
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Client {
+    Edge,
+    Librdkafka,
 }
 
-pub fn open(name: &str, load: Load) -> Result<Box<dyn Client>> {
-    Ok(match name {
-        "kafka-edge" => Box::new(Edge::open(load)),
-        "librdkafka" => Box::new(Librdkafka::open(load)?),
-        "krafka" => Box::new(Krafka::open(load)?),
-        _ => return Err(format!("no client has the name {name}").into()),
-    })
+/// An idempotent producer that waits for all replicas.
+pub trait Producer {
+    /// Takes a record, and waits for room if necessary.
+    fn send(&mut self, topic: &str, key: &[u8], value: &[u8]) -> Result<()>;
+
+    /// Waits until the broker has acknowledged all records. Fails if it has refused any.
+    fn flush(&mut self) -> Result<()>;
 }
 
-struct Edge(host::Client, Load);
-
-impl Edge {
-    fn open(load: Load) -> Self {
-        let config =
-            Config { batch: load.batch as u32, linger: LINGER, ..Config::new(&load.brokers) };
-        Self(host::Client::with_config(config), load)
-    }
+/// A consumer of all partitions of a topic, from their start and without a group.
+pub trait Consumer {
+    /// Waits for the next record, and passes it to `visit`.
+    fn read(&mut self, visit: impl FnOnce(Consumed<'_>) -> Result<()>) -> Result<()>;
 }
 
-impl Client for Edge {
-    fn send(&mut self, count: usize) -> Result<()> {
-        let Self(client, load) = self;
-        let headers = [RecordHeader { key: HEADER.0.as_bytes(), value: Some(HEADER.1) }];
-        for number in 0..count {
-            let mut record = kafka_edge::Record::new(&load.value);
-            if let Some(key) = load.key(number) {
-                (record.key, record.headers) = (Some(key), &headers);
-            }
-            client.send(TOPIC, record)?;
+pub struct Consumed<'a> {
+    pub partition: i32,
+    pub offset: i64,
+    pub key: &'a [u8],
+    pub value: &'a [u8],
+}
+
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub enum Codec {
+    None,
+    Gzip,
+    Snappy,
+    Lz4,
+    Zstd,
+    /// Zstandard, for which `kafka-edge` uses the C library, as librdkafka always does.
+    Libzstd,
+}
+
+impl Client {
+    pub const ALL: [Self; 2] = [Self::Edge, Self::Librdkafka];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Edge => "kafka-edge",
+            Self::Librdkafka => "librdkafka",
         }
-        client.flush();
-        Ok(())
     }
 }
 
-struct Librdkafka(BaseProducer, Load);
+impl FromStr for Client {
+    type Err = &'static str;
 
-impl Librdkafka {
-    fn open(load: Load) -> Result<Self> {
-        let producer = ClientConfig::new()
-            .set("bootstrap.servers", &load.brokers)
-            .set("enable.idempotence", "true")
-            .set("max.in.flight", "5")
-            .set("linger.ms", LINGER.as_millis().to_string())
-            .set("batch.size", load.batch.to_string())
-            .set("batch.num.messages", "1000000")
-            .set("queue.buffering.max.messages", "1000000")
-            .set("delivery.report.only.error", "true")
-            .create()?;
-        Ok(Self(producer, load))
+    fn from_str(name: &str) -> std::result::Result<Self, Self::Err> {
+        let client = Self::ALL.into_iter().find(|client| client.name() == name);
+        client.ok_or("expected kafka-edge or librdkafka")
     }
 }
 
-impl Client for Librdkafka {
-    fn send(&mut self, count: usize) -> Result<()> {
-        let Self(client, load) = self;
-        for number in 0..count {
-            let mut record = BaseRecord::<[u8], [u8]>::to(TOPIC).payload(&load.value);
-            if let Some(key) = load.key(number) {
-                let header = Header { key: HEADER.0, value: Some(HEADER.1) };
-                let headers = OwnedHeaders::new_with_capacity(1).insert(header);
-                record = record.key(key).headers(headers);
-            }
-            while let Err((error, same)) = client.send(record) {
-                if error != KafkaError::MessageProduction(RDKafkaErrorCode::QueueFull) {
-                    return Err(error.into());
-                }
-                client.poll(Duration::from_millis(1));
-                record = same;
-            }
-        }
-        client.flush(Duration::from_secs(60))?;
-        Ok(())
-    }
-}
-
-struct Krafka(Runtime, producer::Producer, Load);
-
-impl Krafka {
-    // Producers are idempotent and wait for all replicas, unless they are told otherwise.
-    fn open(load: Load) -> Result<Self> {
-        let runtime = Runtime::new()?;
-        let producer = runtime.block_on(async {
-            let kafka = Kafka::builder(&load.brokers).max_in_flight_requests(5).connect().await?;
-            kafka.producer().batch_size(load.batch).linger(LINGER).build().await
-        })?;
-        Ok(Self(runtime, producer, load))
-    }
-}
-
-impl Client for Krafka {
-    fn send(&mut self, count: usize) -> Result<()> {
-        let Self(runtime, producer, load) = self;
-        runtime.block_on(async {
-            let value = Bytes::copy_from_slice(&load.value);
-            for number in 0..count {
-                let mut record = krafka::Record::new(TOPIC, value.clone());
-                if let Some(key) = load.key(number) {
-                    record = record.key(Bytes::copy_from_slice(key)).header(HEADER.0, HEADER.1);
-                }
-                // The handle is only for programs that ask about a single record.
-                drop(producer.enqueue(record).await?);
-            }
-            producer.flush().await?;
-            Ok(())
+impl fmt::Display for Codec {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::None => "none",
+            Self::Gzip => "gzip",
+            Self::Snappy => "snappy",
+            Self::Lz4 => "lz4",
+            Self::Zstd => "zstd",
+            Self::Libzstd => "libzstd",
         })
     }
 }

@@ -1,132 +1,110 @@
-//! Compares the producer of `kafka-edge` with librdkafka and krafka:
-//!
-//!     cargo run --release --manifest-path tools/benches/clients/Cargo.toml [TURNS]
-//!
-//! All clients send the same records to the same broker, with idempotence, `acks=all`, and at most 5 requests in flight. Each
-//! runs in its own process, which measures its CPU time. In each turn, they run one after another. The table has the best
-//! figures of all turns, so other programs on the machine matter little. The ratio is the CPU time of `kafka-edge`, divided by
-//! that of the client.
+//! Measures `kafka-edge` beside librdkafka on a real broker, and prints a table. `README.md` describes the cases.
 
 mod broker;
+mod cases;
+mod child;
 mod clients;
+mod job;
+mod link;
+mod records;
+mod table;
+mod trial;
 
-use broker::Received;
-use rustix::time::{ClockId, clock_gettime};
-use std::env;
-use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
+use crate::broker::Broker;
+use crate::cases::Case;
+use crate::clients::Client;
+use crate::trial::{Trial, Turns};
+use std::process::ExitCode;
+use std::time::Instant;
 
-type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
+type Error = Box<dyn std::error::Error + Send + Sync>;
+type Result<T> = std::result::Result<T, Error>;
 
-const CLIENTS: [&str; 3] = ["kafka-edge", "librdkafka", "krafka"];
+const USAGE: &str = "\
+gateway-bench --broker ADDRESS [OPTION]... [CASE]...
 
-/// Values of 100 bytes, values of 1,000 bytes, and values of 10 bytes with a key and a header.
-const SHAPES: [&str; 3] = ["plain", "large", "keyed"];
+A CASE is a name, the first words of names (such as `store` or `catch-up`), or `growth`. Defaults to all cases.
 
-const BATCHES: [&str; 2] = ["16384", "1000000"];
+  --broker ADDRESS  a single broker on this machine, as it advertises itself
+  --list            prints the names of the cases
+  --only CLIENT     runs only kafka-edge or librdkafka
+  --turns N         the runs of each client, of which the median counts; defaults to 3, and to 1 for long cases
+  --records N       replaces the number of records
+  --timeout SECONDS replaces the time after which a run counts as not finished
+  --wrap COMMAND    runs each client under this command, such as 'perf record -g'; it is split at spaces
+  -X KEY=VALUE      a setting of the measured librdkafka; can be repeated
 
-/// The number of records that a client sends to warm up, and then again to be measured.
-const RECORDS: usize = 500_000;
+Exits with 1 if a target is missed or a run fails, and with 2 if it cannot measure.";
 
-/// The records to send, and the settings of the client.
-pub struct Load {
-    pub brokers: String,
-    /// The size at which a batch is complete.
-    pub batch: usize,
-    pub value: Vec<u8>,
-    /// Different keys, for records that also have a header. Empty for plain records.
-    pub keys: Vec<String>,
+/// The options of the command line.
+struct Settings {
+    broker: String,
+    only: Option<Client>,
+    turns: Option<usize>,
+    records: Option<usize>,
+    timeout: Option<u64>,
+    wrap: String,
+    librdkafka: Vec<(String, String)>,
 }
 
-impl Load {
-    /// Returns the key of a record, if it has one.
-    fn key(&self, number: usize) -> Option<&[u8]> {
-        let place = number.checked_rem(self.keys.len())?;
-        Some(self.keys[place].as_bytes())
-    }
-}
-
-/// The results of one client.
-#[derive(Clone, Copy)]
-struct Figures {
-    /// The CPU time for a record, in nanoseconds.
-    cpu: f64,
-    /// The number of records in a second.
-    rate: f64,
-    /// The mean size of a batch.
-    batch: u64,
-}
-
-fn main() -> Result<()> {
-    let args: Vec<String> = env::args().skip(1).collect();
-    match &args.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-        [] => compare(5),
-        [turns] => compare(turns.parse()?),
-        [client, brokers, batch, shape] => measure(client, brokers, batch.parse()?, shape),
-        _ => Err("the only argument is the number of turns".into()),
-    }
-}
-
-fn compare(turns: usize) -> Result<()> {
-    let received = Box::leak(Box::default());
-    let brokers = broker::start(received)?;
-    println!(
-        "| Records | Batches | Client | CPU a record | Ratio | Records a second | Mean batch |"
-    );
-    println!("|---|---|---|---|---|---|---|");
-    for shape in SHAPES {
-        for batch in BATCHES {
-            let mut best = [Figures { cpu: f64::MAX, rate: 0.0, batch: 0 }; CLIENTS.len()];
-            for _ in 0..turns {
-                for (client, best) in CLIENTS.iter().zip(&mut best) {
-                    let run = run([client, &brokers, batch, shape], received)?;
-                    (best.cpu, best.rate) = (best.cpu.min(run.cpu), best.rate.max(run.rate));
-                    best.batch = run.batch;
-                }
-            }
-            for (client, Figures { cpu, rate, batch: mean }) in CLIENTS.iter().zip(best) {
-                let (ratio, millions) = (best[0].cpu / cpu, rate / 1e6);
-                println!(
-                    "| {shape} | {batch} | {client} | {cpu:.0} ns | {ratio:.2} | {millions:.2} million | {mean} |"
-                );
-            }
+fn main() -> ExitCode {
+    match run() {
+        Ok(true) => ExitCode::SUCCESS,
+        Ok(false) => ExitCode::FAILURE,
+        Err(error) => {
+            eprintln!("gateway-bench: {error}");
+            ExitCode::from(2)
         }
     }
-    Ok(())
 }
 
-/// Runs a client in its own process.
-fn run(args: [&str; 4], received: &Received) -> Result<Figures> {
-    let output = Command::new(env::current_exe()?).args(args).stderr(Stdio::inherit()).output()?;
-    let text = String::from_utf8(output.stdout)?;
-    let (cpu, rate) = text.trim().split_once(' ').ok_or("a client has failed")?;
-    let [batches, records, bytes] = received.take();
-    if records < 2 * RECORDS as u64 {
-        return Err("records are missing".into());
+/// Returns `true` if all targets are met.
+fn run() -> Result<bool> {
+    let mut arguments = pico_args::Arguments::from_env();
+    if let Some(job) = arguments.opt_value_from_str::<_, String>("--job")? {
+        child::run(serde_json::from_str(&job)?)?;
+        return Ok(true);
     }
-    Ok(Figures { cpu: cpu.parse()?, rate: rate.parse()?, batch: bytes / batches })
-}
-
-/// Sends records with one client, and prints the CPU time for each and the number in a second.
-fn measure(client: &str, brokers: &str, batch: usize, shape: &str) -> Result<()> {
-    let (value, keys) = match shape {
-        "keyed" => (10, (0..1_000).map(|number| format!("sensor-{number:09}")).collect()),
-        "large" => (1_000, Vec::new()),
-        _ => (100, Vec::new()),
+    if arguments.contains(["-h", "--help"]) {
+        println!("{USAGE}");
+        return Ok(true);
+    }
+    if arguments.contains("--list") {
+        cases::all().iter().for_each(|case| println!("{:26}{case}", case.name));
+        return Ok(true);
+    }
+    let settings = Settings {
+        broker: arguments.value_from_str("--broker")?,
+        only: arguments.opt_value_from_str("--only")?,
+        turns: arguments.opt_value_from_str("--turns")?,
+        records: arguments.opt_value_from_str("--records")?,
+        timeout: arguments.opt_value_from_str("--timeout")?,
+        wrap: arguments.opt_value_from_str("--wrap")?.unwrap_or_default(),
+        librdkafka: arguments.values_from_fn("-X", |setting| {
+            let pair = setting.split_once('=').map(|(key, value)| (key.into(), value.into()));
+            pair.ok_or("expected KEY=VALUE")
+        })?,
     };
-    let load = Load { brokers: brokers.into(), batch, value: vec![b'x'; value], keys };
-    let mut client = clients::open(client, load)?;
-    client.send(RECORDS)?;
-    let (start, cpu) = (Instant::now(), cpu());
-    client.send(RECORDS)?;
-    let (time, cpu) = (start.elapsed(), self::cpu() - cpu);
-    let count = RECORDS as f64;
-    println!("{} {}", cpu.as_nanos() as f64 / count, count / time.as_secs_f64());
-    Ok(())
+    if settings.turns == Some(0) || settings.records == Some(0) {
+        return Err("--turns and --records have to be at least 1".into());
+    }
+    let names: Vec<String> =
+        arguments.finish().iter().map(|name| name.to_string_lossy().into()).collect();
+    let cases = cases::select(&names)?;
+    Ok(table::print(&measure(cases, &settings)?))
 }
 
-/// Returns the CPU time of all threads of this process.
-fn cpu() -> Duration {
-    let time = clock_gettime(ClockId::ProcessCPUTime);
-    Duration::new(time.tv_sec as u64, time.tv_nsec as u32)
+fn measure(cases: Vec<Case>, settings: &Settings) -> Result<Vec<(Case, Turns)>> {
+    let broker = Broker::connect(&settings.broker)?;
+    let start = Instant::now();
+    let mut results = Vec::new();
+    for mut case in cases {
+        case.records = settings.records.unwrap_or(case.records);
+        case.turns = settings.turns.unwrap_or(case.turns);
+        case.timeout = settings.timeout.unwrap_or(case.timeout);
+        eprintln!("{} ({} s)", case.name, start.elapsed().as_secs());
+        let turns = Trial::prepare(&case, settings, &broker)?.run()?;
+        results.push((case, turns));
+    }
+    Ok(results)
 }

@@ -1,0 +1,237 @@
+//! The cases, and the targets that `kafka-edge` has in them.
+
+use crate::Result;
+use crate::clients::Codec;
+use crate::records::MEAN_SIZE;
+use std::fmt;
+use std::time::Duration;
+
+/// A workload that both clients run.
+#[derive(Clone)]
+pub struct Case {
+    pub name: String,
+    pub work: Work,
+    pub topics: usize,
+    /// The number of partitions of each topic.
+    pub partitions: i32,
+    pub records: usize,
+    pub codec: Codec,
+    /// `true` if `kafka-edge` has a `FileStore`.
+    pub has_store: bool,
+    /// With zero, clients connect to the broker directly.
+    pub round_trip: Duration,
+    /// `true` if the link is cut every 30 seconds.
+    pub has_cuts: bool,
+    pub turns: usize,
+    /// The time limit of a run, in seconds.
+    pub timeout: u64,
+    /// The case's rows in the table.
+    pub rows: Vec<(Metric, Target)>,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub enum Work {
+    /// Produces as fast as possible.
+    Burst,
+    /// Produces this number of records in each second.
+    Paced(u32),
+    /// Stores records while the link is down. A second process then delivers them.
+    Backlog,
+    /// Consumes records that are already in the log.
+    CatchUp,
+    /// Consumes records that arrive now and then.
+    Quiet,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Metric {
+    Time,
+    Cpu,
+    Rss,
+    OfflineTime,
+    OfflineCpu,
+    OfflineRss,
+    MedianDelay,
+    P99Delay,
+    Starved,
+    Delivered,
+    DiskBytes,
+}
+
+#[derive(Clone, Copy)]
+pub enum Target {
+    None,
+    /// The highest ratio to librdkafka.
+    Ratio(f64),
+    /// The highest value.
+    AtMost(f64),
+    /// Every record is in the log exactly once.
+    All,
+}
+
+/// Pairs of cases, of which the second has ten times the partitions or backlog of the first.
+pub const GROWTH: [(&str, &str); 5] = [
+    ("producer-120", "producer-1200"),
+    ("store-120", "store-1200"),
+    ("catch-up-120", "catch-up-1200"),
+    ("backlog-10mb", "backlog-100mb"),
+    ("backlog-100mb", "backlog-1gb"),
+];
+
+/// The round trip of the slow link.
+const FAR: Duration = Duration::from_millis(100);
+
+pub fn all() -> Vec<Case> {
+    [producers(), slow_producers(), consumers(), backlogs()].concat()
+}
+
+fn producers() -> Vec<Case> {
+    let mut cases = Vec::new();
+    for (name, has_store, ratio) in [("producer", false, 0.35), ("store", true, 1.0)] {
+        for partitions in [1, 12, 120, 1_200] {
+            let case = Case::new(format!("{name}-{partitions}"), Work::Burst, partitions);
+            cases.push(Case { has_store, ..case }.row(Metric::Cpu, Target::Ratio(ratio)));
+        }
+    }
+    let case = Case { topics: 100, ..Case::new("topics-cpu", Work::Burst, 3) };
+    cases.push(case.row(Metric::Cpu, Target::Ratio(0.35)));
+    for codec in [Codec::Gzip, Codec::Snappy, Codec::Lz4, Codec::Zstd, Codec::Libzstd] {
+        let case = Case { codec, ..Case::new(format!("compress-{codec}"), Work::Burst, 12) };
+        cases.push(case.row(Metric::Cpu, Target::None));
+    }
+    cases
+}
+
+fn slow_producers() -> Vec<Case> {
+    let far = |name: &str, work, partitions, records| Case {
+        records,
+        round_trip: FAR,
+        ..Case::new(name, work, partitions)
+    };
+    let case = Case { topics: 100, ..far("topics-burst", Work::Burst, 3, 100_000) };
+    let mut cases = vec![case.row(Metric::Time, Target::Ratio(1.0))];
+    for partitions in [12, 120] {
+        let records = 44_000_000 / MEAN_SIZE;
+        let case = far(&format!("far-store-{partitions}"), Work::Burst, partitions, records);
+        cases.push(Case { has_store: true, ..case }.row(Metric::Time, Target::Ratio(1.2)));
+    }
+    let case = far("cuts", Work::Paced(250), 120, 10_000);
+    let case = Case { has_store: true, has_cuts: true, turns: 1, timeout: 100, ..case };
+    cases.push(case.row(Metric::Delivered, Target::All));
+    for partitions in [12, 120] {
+        let case = far(&format!("steady-{partitions}"), Work::Paced(500), partitions, 3_500);
+        let case = case.row(Metric::P99Delay, Target::Ratio(1.0));
+        cases.push(case.row(Metric::Starved, Target::AtMost(0.0)));
+    }
+    let case = Case::new("wear", Work::Paced(50), 12);
+    let case = Case { records: 750, has_store: true, turns: 1, ..case };
+    cases.push(case.row(Metric::DiskBytes, Target::None));
+    cases
+}
+
+fn consumers() -> Vec<Case> {
+    let mut cases = Vec::new();
+    for (prefix, round_trip) in [("", Duration::ZERO), ("far-", FAR)] {
+        for partitions in [120, 1_200] {
+            let case =
+                Case::new(format!("{prefix}catch-up-{partitions}"), Work::CatchUp, partitions);
+            cases.push(Case { round_trip, ..case }.row(Metric::Time, Target::Ratio(1.0)));
+        }
+    }
+    let case = Case { records: 30, round_trip: FAR, ..Case::new("quiet", Work::Quiet, 120) };
+    cases.push(case.row(Metric::MedianDelay, Target::Ratio(1.0)));
+    for codec in [Codec::None, Codec::Snappy, Codec::Lz4, Codec::Zstd, Codec::Libzstd] {
+        let case = Case { codec, ..Case::new(format!("consumer-{codec}"), Work::CatchUp, 12) };
+        cases.push(case.row(Metric::Cpu, Target::Ratio(0.5)));
+    }
+    cases
+}
+
+fn backlogs() -> Vec<Case> {
+    let backlog = |(size, megabytes): (&str, usize)| {
+        let case = Case::new(format!("backlog-{size}"), Work::Backlog, 12);
+        let records = megabytes * 1_000_000 / MEAN_SIZE;
+        let (turns, timeout) = if megabytes < 1_000 { (3, 30) } else { (1, 120) };
+        Case { records, has_store: true, turns, timeout, ..case }
+            .row(Metric::OfflineRss, Target::AtMost(64.0))
+            .row(Metric::Rss, Target::AtMost(64.0))
+    };
+    [("10mb", 10), ("100mb", 100), ("1gb", 1_000)].map(backlog).into()
+}
+
+/// Returns the cases that the names stand for, or all if there are no names.
+pub fn select(names: &[String]) -> Result<Vec<Case>> {
+    let mut cases = all();
+    if let Some(name) = names.iter().find(|name| !cases.iter().any(|case| case.matches(name))) {
+        return Err(format!("{name} is neither a case nor an option: see --list and --help").into());
+    }
+    cases.retain(|case| names.is_empty() || names.iter().any(|name| case.matches(name)));
+    Ok(cases)
+}
+
+impl Case {
+    fn new(name: impl Into<String>, work: Work, partitions: i32) -> Self {
+        Self {
+            name: name.into(),
+            work,
+            topics: 1,
+            partitions,
+            records: 500_000,
+            codec: Codec::None,
+            has_store: false,
+            round_trip: Duration::ZERO,
+            has_cuts: false,
+            turns: 3,
+            timeout: 35,
+            rows: Vec::new(),
+        }
+    }
+
+    fn row(mut self, metric: Metric, target: Target) -> Self {
+        self.rows.push((metric, target));
+        self
+    }
+
+    fn matches(&self, name: &str) -> bool {
+        if name == "growth" {
+            return GROWTH.iter().any(|&(small, large)| self.name == small || self.name == large);
+        }
+        self.name.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
+    }
+
+    /// Returns `true` if the case measures only the store, which librdkafka does not have.
+    pub fn is_about_store(&self) -> bool {
+        self.rows.iter().any(|(metric, _)| matches!(metric, Metric::OfflineRss | Metric::DiskBytes))
+    }
+}
+
+impl fmt::Display for Case {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let megabytes = (self.records * MEAN_SIZE) as f64 / 1e6;
+        match self.work {
+            Work::Burst => write!(f, "produce {megabytes:.0} MB")?,
+            Work::Paced(rate) => write!(f, "produce {rate} records/s")?,
+            Work::Backlog => write!(f, "backlog of {megabytes:.0} MB")?,
+            Work::CatchUp => write!(f, "consume {megabytes:.0} MB")?,
+            Work::Quiet => f.write_str("consume a quiet topic")?,
+        }
+        match (self.topics, self.partitions) {
+            (1, 1) => f.write_str(", 1 partition")?,
+            (1, partitions) => write!(f, ", {partitions} partitions")?,
+            (topics, partitions) => write!(f, ", {topics} topics of {partitions} partitions")?,
+        }
+        if self.codec != Codec::None {
+            write!(f, ", {}", self.codec)?;
+        }
+        if self.has_store {
+            f.write_str(", FileStore")?;
+        }
+        if !self.round_trip.is_zero() {
+            write!(f, ", {} ms", self.round_trip.as_millis())?;
+        }
+        if self.has_cuts {
+            f.write_str(", cut every 30 s")?;
+        }
+        Ok(())
+    }
+}

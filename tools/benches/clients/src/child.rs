@@ -1,0 +1,172 @@
+//! Runs a job in a process of its own, so that CPU time and memory are those of one client.
+
+use crate::Result;
+use crate::clients::{self, Client, Consumer, Producer, edge, librdkafka};
+use crate::job::{Job, Measurement, Task, unix_time};
+use crate::records::Records;
+use rustix::time::{ClockId, clock_gettime};
+use std::convert::Infallible;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::time::{Duration, Instant};
+use std::{fs, process, thread};
+
+/// Prints the job's measurement as JSON, and exits.
+pub fn run(job: Job) -> Result<()> {
+    let records = match job.task {
+        Task::Produce { .. } | Task::Store => Records::load(&job.input)?,
+        Task::Drain | Task::Consume | Task::Listen { .. } => Records::generate(0),
+    };
+    let meter = Meter::start(records.memory());
+    thread::scope(|scope| {
+        // The clients' calls can block for ever, so another thread keeps the time limit.
+        scope.spawn(|| {
+            thread::sleep(job.timeout);
+            meter.exit(Measurement::default())
+        });
+        let Err(error) = work(&job, &records, &meter);
+        meter.exit(Measurement { error: Some(error.to_string()), ..Measurement::default() })
+    })
+}
+
+/// Returns only if the job fails. Closing a client is not measured.
+fn work(job: &Job, records: &Records, meter: &Meter) -> Result<Infallible> {
+    match (job.task, job.client) {
+        (Task::Produce { rate }, Client::Edge) => {
+            let mut producer = edge::Edge::open(job)?;
+            send(&mut producer, job, records, rate, meter)?;
+            producer.flush()?;
+            meter.finish()
+        }
+        (Task::Produce { rate }, Client::Librdkafka) => {
+            let mut producer = librdkafka::Writer::open(job)?;
+            send(&mut producer, job, records, rate, meter)?;
+            producer.flush()?;
+            meter.finish()
+        }
+        (Task::Store, _) => {
+            let mut producer = edge::Edge::open(job)?;
+            send(&mut producer, job, records, None, meter)?;
+            producer.wait_until_stored();
+            meter.finish()
+        }
+        (Task::Drain, _) => {
+            let mut producer = edge::Edge::open(job)?;
+            producer.wait_until_resumed();
+            producer.flush()?;
+            meter.finish()
+        }
+        (Task::Consume | Task::Listen { .. }, Client::Edge) => {
+            receive(&mut edge::Edge::open(job)?.follow(job), job, meter)
+        }
+        (Task::Consume | Task::Listen { .. }, Client::Librdkafka) => {
+            receive(&mut librdkafka::Reader::open(job)?, job, meter)
+        }
+    }
+}
+
+fn send(
+    producer: &mut impl Producer,
+    job: &Job,
+    records: &Records,
+    rate: Option<u32>,
+    meter: &Meter,
+) -> Result<()> {
+    let records = records.take(job.records).zip(job.topics.iter().cycle());
+    for (number, ((key, value), topic)) in records.enumerate() {
+        if let Some(rate) = rate {
+            let due = Duration::from_secs(number as u64) / rate;
+            thread::sleep(due.saturating_sub(meter.start.elapsed()));
+        }
+        producer.send(topic, key, value)?;
+        meter.records.store(number + 1, Relaxed);
+    }
+    Ok(())
+}
+
+fn receive(consumer: &mut impl Consumer, job: &Job, meter: &Meter) -> Result<Infallible> {
+    let mut offsets = vec![0; job.partitions as usize];
+    let (mut count, mut payload, mut delays) = (0, 0, Vec::new());
+    while count < job.records {
+        consumer.read(|clients::Consumed { partition, offset, key, value }| {
+            let expected = &mut offsets[partition as usize];
+            if offset != *expected {
+                return Err(format!(
+                    "offset {offset} instead of {expected} in partition {partition}"
+                )
+                .into());
+            }
+            *expected += 1;
+            if let Task::Listen { since } = job.task {
+                let sent: f64 = str::from_utf8(value)?.parse()?;
+                if sent < since {
+                    return Ok(());
+                }
+                delays.push(unix_time() - sent);
+            }
+            count += 1;
+            payload += key.len() + value.len();
+            Ok(())
+        })?;
+        meter.records.store(count, Relaxed);
+    }
+    meter.exit(Measurement { is_finished: true, payload, delays, ..Measurement::default() })
+}
+
+/// The counters of the process at the start of the job, and the job's progress.
+struct Meter {
+    start: Instant,
+    unix_time: f64,
+    cpu_seconds: f64,
+    input_memory: usize,
+    records: AtomicUsize,
+    /// Lets only one thread print a measurement.
+    exiting: Mutex<()>,
+}
+
+impl Meter {
+    fn start(input_memory: usize) -> Self {
+        Self {
+            start: Instant::now(),
+            unix_time: unix_time(),
+            cpu_seconds: cpu_seconds(),
+            input_memory,
+            records: AtomicUsize::new(0),
+            exiting: Mutex::new(()),
+        }
+    }
+
+    fn finish(&self) -> ! {
+        self.exit(Measurement { is_finished: true, ..Measurement::default() })
+    }
+
+    fn exit(&self, outcome: Measurement) -> ! {
+        let _exiting = self.exiting.lock();
+        let measurement = Measurement {
+            start: self.unix_time,
+            seconds: self.start.elapsed().as_secs_f64(),
+            cpu_seconds: cpu_seconds() - self.cpu_seconds,
+            rss: (counter("/proc/self/status", "VmHWM:") * 1024).saturating_sub(self.input_memory),
+            disk_bytes: counter("/proc/self/io", "write_bytes:"),
+            records: self.records.load(Relaxed),
+            ..outcome
+        };
+        println!("{}", serde_json::to_string(&measurement).expect("a measurement is valid JSON"));
+        process::exit(0)
+    }
+}
+
+fn cpu_seconds() -> f64 {
+    let time = clock_gettime(ClockId::ProcessCPUTime);
+    time.tv_sec as f64 + time.tv_nsec as f64 / 1e9
+}
+
+/// Returns the number after `label` in a file of `/proc`. Exits if there is none.
+fn counter(path: &str, label: &str) -> usize {
+    let text = fs::read_to_string(path).unwrap_or_default();
+    let line = text.lines().find_map(|line| line.strip_prefix(label));
+    line.and_then(|line| line.split_whitespace().next()?.parse().ok()).unwrap_or_else(|| {
+        eprintln!("{path} has no {label}");
+        process::exit(2)
+    })
+}

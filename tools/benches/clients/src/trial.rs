@@ -1,0 +1,296 @@
+//! Runs the clients in one case, and verifies their work.
+
+use crate::broker::{Broker, Topics};
+use crate::cases::{Case, Metric, Work};
+use crate::clients::librdkafka::{Writer, producer_config};
+use crate::clients::{Client, Producer};
+use crate::job::{Job, Measurement, Task, unix_time};
+use crate::link::Link;
+use crate::records::{DISTINCT, Records};
+use crate::{Result, Settings};
+use std::collections::{BTreeMap, BTreeSet};
+use std::process::{Command, Stdio};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::Duration;
+use std::{env, thread};
+use tempfile::TempDir;
+
+/// The seconds at the start of a run in which delays do not count, since the client is still connecting.
+const WARM_UP: f64 = 3.0;
+
+/// A partition starves if one of its records is delayed by more seconds than this.
+const STARVED: f64 = 2.0;
+
+const FIRST_CUT: Duration = Duration::from_secs(5);
+const CUT_INTERVAL: Duration = Duration::from_secs(30);
+
+/// The figures of a run, or the reason why it does not count.
+pub type Run = std::result::Result<BTreeMap<Metric, f64>, String>;
+
+/// The runs of each client. A client's turns end at the first run that fails.
+pub type Turns = BTreeMap<Client, Vec<Run>>;
+
+pub struct Trial<'a> {
+    case: &'a Case,
+    settings: &'a Settings,
+    broker: &'a Broker,
+    topics: Topics<'a>,
+    records: Records,
+    directory: TempDir,
+}
+
+impl<'a> Trial<'a> {
+    pub fn prepare(case: &'a Case, settings: &'a Settings, broker: &'a Broker) -> Result<Self> {
+        if matches!(case.work, Work::Paced(_)) && case.records > DISTINCT {
+            return Err(format!("{} can have at most {DISTINCT} records", case.name).into());
+        }
+        let topics = broker.create(&case.name, case.topics, case.partitions)?;
+        let (records, directory) = (Records::generate(case.records), TempDir::new()?);
+        records.save(&directory.path().join("input"))?;
+        let trial = Self { case, settings, broker, topics, records, directory };
+        if case.work == Work::CatchUp {
+            trial.fill()?;
+        }
+        Ok(trial)
+    }
+
+    /// Writes the records that both consumers read, in batches whose size does not depend on the machine's speed.
+    fn fill(&self) -> Result<()> {
+        let mut config = producer_config(&self.broker.address.to_string(), self.case.codec);
+        config.set("batch.size", "65536").set("linger.ms", "1000");
+        let mut writer = Writer::new(config.set("queue.buffering.max.kbytes", "1048576"))?;
+        for (key, value) in self.records.take(self.case.records) {
+            writer.send(&self.topics.names[0], key, value)?;
+        }
+        writer.flush()
+    }
+
+    pub fn run(&self) -> Result<Turns> {
+        let takes_part = |&client: &Client| {
+            self.settings.only.is_none_or(|only| only == client)
+                && (client == Client::Edge || !self.case.is_about_store())
+        };
+        let clients = Client::ALL.into_iter().filter(takes_part);
+        let mut turns: Turns = clients.map(|client| (client, Vec::new())).collect();
+        for _ in 0..self.case.turns {
+            for (&client, runs) in &mut turns {
+                if runs.iter().all(Run::is_ok) {
+                    let run = self.run_once(client)?;
+                    eprintln!("  {}: {}", client.name(), crate::table::summary(&run));
+                    runs.push(run);
+                }
+            }
+        }
+        Ok(turns)
+    }
+
+    fn run_once(&self, client: Client) -> Result<Run> {
+        let case = self.case;
+        let link = Link::open(self.broker.address, case.round_trip)?;
+        let address = if case.round_trip.is_zero() { self.broker.address } else { link.address() };
+        let store = TempDir::new_in(&self.directory)?;
+        let job = |task| Job {
+            client,
+            task,
+            address: address.to_string(),
+            topics: self.topics.names.clone(),
+            partitions: case.partitions,
+            records: case.records,
+            input: self.directory.path().join("input"),
+            codec: case.codec,
+            store: case.has_store.then(|| store.path().join("store")),
+            timeout: Duration::from_secs(case.timeout),
+            librdkafka: self.settings.librdkafka.clone(),
+        };
+        match case.work {
+            Work::Burst => self.deliver(&job(Task::Produce { rate: None })),
+            Work::Paced(rate) => self.pace(&job(Task::Produce { rate: Some(rate) }), rate, &link),
+            Work::Backlog => {
+                link.take_down();
+                let offline = Job { address: link.address().to_string(), ..job(Task::Store) };
+                self.store_and_drain(&offline, &job(Task::Drain))
+            }
+            Work::CatchUp => self.catch_up(&job(Task::Consume)),
+            Work::Quiet => {
+                let since = unix_time() + WARM_UP;
+                self.listen(&job(Task::Listen { since }), since)
+            }
+        }
+    }
+
+    /// Runs a job after which the log has all records.
+    fn deliver(&self, job: &Job) -> Result<Run> {
+        let ends = self.topics.ends()?;
+        let measured = self.produce(job)?;
+        Ok(self.verify(&measured, self.topics.count_since(&ends)?))
+    }
+
+    fn pace(&self, job: &Job, rate: u32, link: &Link) -> Result<Run> {
+        let ends = self.topics.ends()?;
+        let (measured, cuts) = if self.case.has_cuts {
+            with_cuts(link, || self.produce(job))
+        } else {
+            (self.produce(job), 0)
+        };
+        let measured = measured?;
+        let log = self.topics.read_since(&ends)?;
+        let distinct = log.iter().map(|record| record.number).collect::<BTreeSet<_>>().len();
+        if distinct < log.len() {
+            return Ok(Err(format!("{} duplicates", log.len() - distinct)));
+        }
+        if self.case.has_cuts {
+            eprintln!("  connections were cut {cuts} times");
+            if cuts == 0 {
+                return Ok(Err("no connection was cut".into()));
+            }
+        }
+
+        // A delay begins when the record is due, so it includes the time for which `send` blocks.
+        let (mut delays, mut starved) = (Vec::new(), BTreeSet::new());
+        for record in &log {
+            let due = record.number as f64 / f64::from(rate);
+            let delay = record.time - measured.start - due;
+            if due >= WARM_UP {
+                delays.push(delay);
+                starved.extend((delay > STARVED).then_some(record.partition));
+            }
+        }
+        let has_delay_row = self.case.rows.iter().any(|&(metric, _)| metric == Metric::P99Delay);
+        if has_delay_row && measured.is_finished && delays.is_empty() {
+            return Ok(Err("no record after the warm-up".into()));
+        }
+        let payload = self.records.payload(self.case.records);
+        Ok(self.verify(&measured, log.len()).map(|mut figures| {
+            figures.insert(Metric::Delivered, log.len() as f64);
+            figures.insert(Metric::Starved, starved.len() as f64);
+            figures.extend(quantile(delays, 0.99).map(|delay| (Metric::P99Delay, delay * 1e3)));
+            // A file system in memory counts no bytes.
+            if measured.disk_bytes > 0 {
+                figures.insert(Metric::DiskBytes, measured.disk_bytes as f64 / payload as f64);
+            }
+            figures
+        }))
+    }
+
+    fn store_and_drain(&self, store: &Job, drain: &Job) -> Result<Run> {
+        let measured = self.spawn(store)?;
+        let offline = match self.verify(&measured, measured.records) {
+            Ok(figures) => figures,
+            Err(reason) => return Ok(Err(format!("offline: {reason}"))),
+        };
+        Ok(self.deliver(drain)?.map(|mut figures| {
+            figures.insert(Metric::OfflineTime, offline[&Metric::Time]);
+            figures.insert(Metric::OfflineCpu, offline[&Metric::Cpu]);
+            figures.insert(Metric::OfflineRss, offline[&Metric::Rss]);
+            figures
+        }))
+    }
+
+    fn catch_up(&self, job: &Job) -> Result<Run> {
+        let measured = self.spawn(job)?;
+        let payload = self.records.payload(self.case.records);
+        if measured.is_finished && measured.payload != payload {
+            return Ok(Err(format!("{} bytes instead of {payload}", measured.payload)));
+        }
+        Ok(self.verify(&measured, measured.records))
+    }
+
+    fn listen(&self, job: &Job, since: f64) -> Result<Run> {
+        let measured = thread::scope(|scope| {
+            let feeder = scope.spawn(|| self.feed(since));
+            let measured = self.spawn(job);
+            feeder.join().expect("the feeder does not panic").and(measured)
+        })?;
+        Ok(self.verify(&measured, measured.records).map(|mut figures| {
+            let median = quantile(measured.delays, 0.5);
+            figures.extend(median.map(|delay| (Metric::MedianDelay, delay * 1e3)));
+            figures
+        }))
+    }
+
+    /// Sends records directly to the broker at random intervals, until the case's number of them was sent after `since`.
+    fn feed(&self, since: f64) -> Result<()> {
+        let mut config = producer_config(&self.broker.address.to_string(), self.case.codec);
+        let mut writer = Writer::new(config.set("linger.ms", "0"))?;
+        let mut send = |key: &[u8]| {
+            writer.send(&self.topics.names[0], key, unix_time().to_string().as_bytes())
+        };
+        // Lets the producer connect.
+        send(b"first")?;
+        thread::sleep(Duration::from_secs_f64((since - unix_time()).max(0.0)));
+        let mut random = fastrand::Rng::with_seed(1);
+        for (key, _) in self.records.take(self.case.records) {
+            thread::sleep(Duration::from_millis(random.u64(20..250)));
+            send(key)?;
+        }
+        writer.flush()
+    }
+
+    /// Runs a producer. If it does not finish, waits for its last requests, which would otherwise count for the next run.
+    fn produce(&self, job: &Job) -> Result<Measurement> {
+        let measured = self.spawn(job)?;
+        if !measured.is_finished {
+            thread::sleep(Duration::from_secs(2));
+        }
+        Ok(measured)
+    }
+
+    fn spawn(&self, job: &Job) -> Result<Measurement> {
+        let program = env::current_exe()?;
+        let mut words = self.settings.wrap.split_whitespace();
+        let mut command = match words.next() {
+            Some(wrapper) => Command::new(wrapper),
+            None => Command::new(&program),
+        };
+        if !self.settings.wrap.trim().is_empty() {
+            command.args(words).arg(&program);
+        }
+        command.arg("--job").arg(serde_json::to_string(job)?).stderr(Stdio::inherit());
+        let output =
+            command.output().map_err(|error| format!("{:?}: {error}", command.get_program()))?;
+        Ok(serde_json::from_slice(&output.stdout).unwrap_or_else(|_| Measurement {
+            error: Some(format!("no result, {}", output.status)),
+            ..Measurement::default()
+        }))
+    }
+
+    /// Returns the figures that all runs have, if the job has finished and `count` is the case's number of records.
+    fn verify(&self, measured: &Measurement, count: usize) -> Run {
+        let progress = format!("{count} of {}", self.case.records);
+        match &measured.error {
+            Some(error) => Err(format!("failed ({progress}): {error}")),
+            None if !measured.is_finished => Err(format!("not finished ({progress})")),
+            None if count != self.case.records => Err(format!("wrong count ({progress})")),
+            None => Ok(BTreeMap::from([
+                (Metric::Time, measured.seconds * 1e3),
+                (Metric::Cpu, measured.cpu_seconds * 1e3),
+                (Metric::Rss, measured.rss as f64 / 1e6),
+            ])),
+        }
+    }
+}
+
+/// Cuts the link at intervals while `run` runs. Also returns the number of cuts that have closed a connection.
+fn with_cuts<T>(link: &Link, run: impl FnOnce() -> T) -> (T, usize) {
+    let (running, end) = mpsc::channel::<()>();
+    thread::scope(|scope| {
+        let cutter = scope.spawn(move || {
+            let (mut cuts, mut interval) = (0, FIRST_CUT);
+            while end.recv_timeout(interval) == Err(RecvTimeoutError::Timeout) {
+                cuts += usize::from(link.cut());
+                interval = CUT_INTERVAL;
+            }
+            cuts
+        });
+        let result = run();
+        drop(running);
+        (result, cutter.join().expect("the cutter does not panic"))
+    })
+}
+
+/// Returns the lowest value that at least this share of the values does not exceed.
+pub fn quantile(mut values: Vec<f64>, share: f64) -> Option<f64> {
+    values.sort_by(f64::total_cmp);
+    let rank = (values.len() as f64 * share).ceil() as usize;
+    values.get(rank.checked_sub(1)?).copied()
+}
