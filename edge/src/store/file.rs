@@ -10,6 +10,7 @@ mod header;
 mod journal;
 mod medium;
 mod migration;
+mod occupancy;
 mod table;
 #[cfg(test)]
 mod tests;

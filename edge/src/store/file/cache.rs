@@ -26,10 +26,10 @@ impl Cache {
         }
         let [block, ..] = &mut self.blocks;
         if found.is_none() {
-            *block = Block { salt: segment.salt, address: segment.address, ..Block::default() };
+            block.reset(segment);
         }
         if block.end() < segment.addresses().end {
-            block.extend(&medium.read(block.end()..segment.addresses().end)?, segment);
+            block.extend(medium, segment)?;
         }
         Ok(block)
     }
@@ -40,7 +40,9 @@ impl Cache {
 pub(super) struct Block {
     salt: u64,
     address: u64,
+    /// The contents are the first `len` bytes. The rest is kept so that it need not be initialized again.
     bytes: Vec<u8>,
+    len: usize,
     items: Vec<Item>,
 }
 
@@ -71,16 +73,23 @@ impl Block {
     }
 
     fn end(&self) -> u64 {
-        self.address + self.bytes.len() as u64
+        self.address + self.len as u64
     }
 
-    fn extend(&mut self, bytes: &[u8], segment: Segment) {
-        let mut offset = self.bytes.len();
-        self.bytes.extend_from_slice(bytes);
-        let len = self.bytes.len();
+    fn reset(&mut self, segment: Segment) {
+        (self.salt, self.address, self.len) = (segment.salt, segment.address, 0);
+        self.items.clear();
+    }
+
+    /// Reads and decodes the rest of `segment`.
+    fn extend(&mut self, medium: &mut Medium, segment: Segment) -> io::Result<()> {
+        let (mut offset, len) = (self.len, (segment.addresses().end - self.address) as usize);
+        self.bytes.resize(len.max(self.bytes.len()), 0);
+        medium.read_into(self.end(), self.bytes.get_mut(offset..len).unwrap_or_default())?;
+        self.len = len;
         let decode = |start: usize| {
             let frame =
-                Frame::decode(self.bytes.get(start..)?, self.salt, self.address + start as u64)?;
+                Frame::decode(self.bytes.get(start..len)?, self.salt, self.address + start as u64)?;
             Some((start, segment.entry_of(frame), start + frame.size() as usize))
         };
         while let Some((start, Entry { rank, bytes }, end)) = (offset..len).find_map(decode) {
@@ -93,5 +102,6 @@ impl Block {
         if offset < len {
             self.items.push(Item { range: offset..len, rank: segment.max_rank, is_lost: true });
         }
+        Ok(())
     }
 }

@@ -63,6 +63,11 @@ impl Container {
         self.journal.table().bytes() - self.open_room().map_or(0, |room| room.len)
     }
 
+    #[cfg(test)]
+    pub(super) fn segment_count(&self) -> usize {
+        self.journal.table().segments().len()
+    }
+
     /// Grows the journal ahead of the values, as far as the disk allows.
     pub(super) fn reserve_values(&mut self, needed: u64, wanted: u64) -> io::Result<()> {
         self.value_reserve = wanted;
@@ -139,7 +144,7 @@ impl Container {
 
     /// Returns the unused part of the open segment.
     fn open_room(&self) -> Option<Segment> {
-        let newest = self.journal.table().segments().last()?;
+        let newest = self.journal.table().segments().back()?;
         Some(newest.clip(self.tail.position..u64::MAX)).filter(|room| room.len > 0)
     }
 
@@ -151,7 +156,7 @@ impl Container {
     }
 
     fn seal_newest(&mut self) {
-        if let Some(newest) = self.journal.table().segments().last() {
+        if let Some(newest) = self.journal.table().segments().back() {
             self.journal.splice(Splice { segment: self.used_part(newest), end: u64::MAX });
         }
     }

@@ -3,7 +3,11 @@
 use same_file::Handle;
 use std::ffi::OsString;
 use std::fs::{self, File, OpenOptions, TryLockError};
-use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
+use std::io::{self, ErrorKind};
+#[cfg(not(unix))]
+use std::io::{Read, Seek, SeekFrom, Write};
+#[cfg(unix)]
+use std::os::unix::fs::FileExt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::{Path, PathBuf};
 
@@ -65,6 +69,7 @@ impl LockedFile {
         }
     }
 
+    #[cfg(not(unix))]
     fn seek(&self, at: u64) -> io::Result<&File> {
         (&self.0).seek(SeekFrom::Start(at)).map(|_| &self.0)
     }
@@ -83,10 +88,16 @@ impl DiskFile for LockedFile {
     }
 
     fn read(&self, at: u64, bytes: &mut [u8]) -> io::Result<()> {
+        #[cfg(unix)]
+        return self.0.read_exact_at(bytes, at);
+        #[cfg(not(unix))]
         self.seek(at)?.read_exact(bytes)
     }
 
     fn write(&self, at: u64, bytes: &[u8]) -> io::Result<()> {
+        #[cfg(unix)]
+        return self.0.write_all_at(bytes, at);
+        #[cfg(not(unix))]
         self.seek(at)?.write_all(bytes)
     }
 

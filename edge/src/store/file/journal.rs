@@ -7,7 +7,6 @@ use crate::store::file::frame::{Frame, OVERHEAD, new_salt};
 use crate::store::file::header::{Header, Tail};
 use crate::store::file::medium::Medium;
 use crate::store::file::table::{Splice, Table};
-use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 
 /// The tag of a splice. Lower tags are the keys of values.
@@ -17,7 +16,8 @@ const SYNCS_WITH_HEADERS: u8 = 3;
 
 #[derive(Default)]
 pub(super) struct Journal {
-    values: BTreeMap<u16, Vec<u8>>,
+    /// The values by key. The client uses keys without gaps.
+    values: Vec<Vec<u8>>,
     /// The size of the frames of `values`.
     value_bytes: u64,
     table: Table,
@@ -80,7 +80,7 @@ impl Journal {
     }
 
     pub(super) fn value(&self, key: u16) -> &[u8] {
-        self.values.get(&key).map_or(&[], Vec::as_slice)
+        self.values.get(usize::from(key)).map_or(&[], Vec::as_slice)
     }
 
     pub(super) fn snapshot_size(&self) -> u64 {
@@ -104,11 +104,12 @@ impl Journal {
     }
 
     fn set(&mut self, key: u16, value: &[u8]) {
-        let stored = self.values.entry(key).or_default();
-        self.value_bytes = self.value_bytes + value_size(value) - value_size(stored);
-        value.clone_into(stored);
-        if value.is_empty() {
-            self.values.remove(&key);
+        let index = usize::from(key);
+        self.values.resize(self.values.len().max(index + 1), Vec::new());
+        if let Some(stored) = self.values.get_mut(index) {
+            self.value_bytes = self.value_bytes + value_size(value) - value_size(stored);
+            value.clone_into(stored);
+            stored.shrink_to(2 * value.len());
         }
     }
 
@@ -173,8 +174,8 @@ impl Journal {
             let payload = &Splice::insert(*segment).encode();
             Frame { tag: SPLICE, payload }.encode(salt, log.len() as u64, &mut log);
         }
-        for (key, payload) in &self.values {
-            Frame { tag: (*key).into(), payload }.encode(salt, log.len() as u64, &mut log);
+        for (tag, payload) in (0..).zip(&self.values).filter(|(_, value)| !value.is_empty()) {
+            Frame { tag, payload }.encode(salt, log.len() as u64, &mut log);
         }
         (self.len, self.pending) = (log.len() as u64, log);
         self.header = Header { capacity, pair, salt, journal_len: self.len, tail, ..self.header };

@@ -11,7 +11,8 @@ const SECTOR: u64 = 512;
 /// A longer unreadable range is taken for an outage of the device, not for damage.
 const MAX_BAD_RANGE: u64 = 64 << 10;
 const READ_ATTEMPTS: usize = 3;
-const GROWTH_STEP: u64 = 32 << 10;
+const MIN_STEP: u64 = 32 << 10;
+const MAX_STEP: u64 = 256 << 10;
 /// Fills new space. File systems and copying tools may turn zeros into holes, which reserve nothing.
 const FILLER: u8 = 0xff;
 
@@ -25,12 +26,14 @@ pub(super) struct Medium {
     bytes: Vec<u8>,
     /// The number of `writes` that the operating system has.
     flushed: usize,
+    filler: Vec<u8>,
 }
 
 impl Medium {
     pub(super) fn new(file: Box<dyn DiskFile>) -> io::Result<Self> {
         let len = file.len()?;
-        Ok(Self { file, len, writable: 0, writes: Vec::new(), bytes: Vec::new(), flushed: 0 })
+        let (writes, bytes, filler) = Default::default();
+        Ok(Self { file, len, writable: 0, writes, bytes, flushed: 0, filler })
     }
 
     pub(super) fn len(&self) -> u64 {
@@ -45,8 +48,12 @@ impl Medium {
     /// Allocates disk space until the file has at least `len` bytes. All new space comes from here.
     pub(super) fn grow(&mut self, len: u64) -> io::Result<()> {
         while self.len < len {
-            let step = GROWTH_STEP - self.len % GROWTH_STEP;
-            if let Err(error) = self.write_now(self.len, &vec![FILLER; step as usize]) {
+            // Long steps take less CPU, but filler that entries do not replace before the next sync wears the disk.
+            let unit = (self.bytes.len() as u64 / 8).next_power_of_two().clamp(MIN_STEP, MAX_STEP);
+            let step = unit - self.len % unit;
+            self.filler.resize(self.filler.len().max(step as usize), FILLER);
+            let filler = self.filler.get(..step as usize).unwrap_or_default();
+            if let Err(error) = self.write_now(self.len, filler) {
                 self.len = self.file.len()?;
                 return if self.len < len { Err(error) } else { Ok(()) };
             }
@@ -124,8 +131,14 @@ impl Medium {
 
     /// Reads a range. Bad sectors read as zeros. Bytes after the end of the file read as they will once it has grown.
     pub(super) fn read(&mut self, range: Range<u64>) -> io::Result<Vec<u8>> {
+        let mut bytes = vec![0; range.end.saturating_sub(range.start) as usize];
+        self.read_into(range.start, &mut bytes).map(|()| bytes)
+    }
+
+    /// Does the same as [`read`](Self::read) with the caller's buffer.
+    pub(super) fn read_into(&mut self, at: u64, bytes: &mut [u8]) -> io::Result<()> {
         self.flush()?;
-        self.read_now(range)
+        self.read_now(at, bytes)
     }
 
     fn write_now(&self, at: u64, bytes: &[u8]) -> io::Result<()> {
@@ -134,7 +147,8 @@ impl Medium {
                 // To write a part of a page, the system has to read it. Writing all of it makes the disk replace a bad sector.
                 let (start, end) = (at - at % PAGE, at + bytes.len() as u64);
                 let end = end.next_multiple_of(PAGE).min(self.len).max(end);
-                let mut pages = self.read_now(start..end)?;
+                let mut pages = vec![0; (end - start) as usize];
+                self.read_now(start, &mut pages)?;
                 copy(bytes, pages.get_mut((at - start) as usize..).unwrap_or_default());
                 self.file.write(start, &pages)
             }
@@ -142,11 +156,10 @@ impl Medium {
         }
     }
 
-    fn read_now(&self, range: Range<u64>) -> io::Result<Vec<u8>> {
-        let mut bytes = vec![FILLER; range.end.saturating_sub(range.start) as usize];
-        let present = range.end.min(self.len).saturating_sub(range.start);
-        let (mut at, mut rest) =
-            (range.start, bytes.get_mut(..present as usize).unwrap_or_default());
+    fn read_now(&self, mut at: u64, bytes: &mut [u8]) -> io::Result<()> {
+        let present = self.len.saturating_sub(at).min(bytes.len() as u64);
+        let (mut rest, absent) = bytes.split_at_mut(present as usize);
+        absent.fill(FILLER);
         if !rest.is_empty() && self.file.read(at, rest).is_err() {
             while !rest.is_empty() {
                 let (sector, after) =
@@ -155,7 +168,7 @@ impl Medium {
                 (at, rest) = (at + sector.len() as u64, after);
             }
         }
-        Ok(bytes)
+        Ok(())
     }
 
     /// Reads within one sector. The sector is bad if it fails repeatedly while a later one can be read.

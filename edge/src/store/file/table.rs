@@ -4,18 +4,25 @@
 
 use crate::store::file::frame::{Frame, LONGEST, OVERHEAD, decode_words, encode_words};
 use crate::store::file::header::MAX_OFFSET;
+use crate::store::file::occupancy::Occupancy;
+use std::collections::VecDeque;
 use std::ops::Range;
 
 /// The segments, ordered by position and thus by rank.
 #[derive(Default)]
 pub(super) struct Table {
-    segments: Vec<Segment>,
+    segments: VecDeque<Segment>,
+    occupancy: Occupancy,
     bytes: u64,
 }
 
 impl Table {
-    pub(super) fn segments(&self) -> &[Segment] {
+    pub(super) fn segments(&self) -> &VecDeque<Segment> {
         &self.segments
+    }
+
+    pub(super) fn occupancy(&self) -> &Occupancy {
+        &self.occupancy
     }
 
     /// Returns the total length of the segments.
@@ -25,8 +32,8 @@ impl Table {
 
     /// Returns the addresses of the bytes at `positions`.
     pub(super) fn addresses(&self, positions: Range<u64>) -> impl Iterator<Item = Range<u64>> {
-        let segments = self.segments.get(self.overlap(&positions)).unwrap_or_default();
-        segments.iter().map(move |segment| segment.clip(positions.clone()).addresses())
+        let segments = self.segments.range(self.overlap(&positions));
+        segments.map(move |segment| segment.clip(positions.clone()).addresses())
     }
 
     /// Returns the number of segments that `splice` would add.
@@ -37,15 +44,27 @@ impl Table {
 
     pub(super) fn apply(&mut self, splice: Splice) {
         let (old, new) = self.plan(splice);
-        self.bytes += new.iter().map(|segment| segment.len).sum::<u64>();
-        self.bytes -= self.segments.splice(old, new).map(|segment| segment.len).sum::<u64>();
+        for segment in self.segments.range(old.clone()) {
+            self.bytes -= segment.len;
+            self.occupancy.remove(segment.addresses());
+        }
+        self.segments.drain(old.end.min(old.start + new.len())..old.end);
+        for (index, segment) in (old.start..).zip(new) {
+            self.bytes += segment.len;
+            self.occupancy.add(segment.addresses());
+            // Replacing in place saves moving the other segments.
+            match self.segments.get_mut(index) {
+                Some(slot) if old.contains(&index) => *slot = segment,
+                _ => self.segments.insert(index, segment),
+            }
+        }
     }
 
     /// Returns the indices of the segments that `splice` touches, and their replacement.
     fn plan(&self, Splice { segment, end }: Splice) -> (Range<usize>, Vec<Segment>) {
         let indices = self.overlap(&(segment.position..end));
-        let old = self.segments.get(indices.clone()).unwrap_or_default();
-        let before = old.first().map(|first| Segment {
+        let old = self.segments.range(indices.clone());
+        let before = old.clone().next().map(|first| Segment {
             max_rank: first.max_rank.min(segment.base_rank),
             ..first.clip(0..segment.position)
         });

@@ -52,7 +52,7 @@ impl Container {
     /// Keeps the entries after the header's tail up to the first invalid frame, and seals their segment.
     fn recover_tail(&mut self) -> io::Result<()> {
         let synced = self.tail.position;
-        let segments = self.journal.table().segments().to_vec();
+        let segments = self.journal.table().segments().clone();
         for segment in segments.iter().filter(|segment| segment.end() > synced) {
             let unsynced = segment.clip(synced..u64::MAX);
             let (bytes, mut len) = (self.medium.read(unsynced.addresses())?, 0);
@@ -79,7 +79,7 @@ impl Container {
     /// Keeps ranks in order if a seal was lost, and the segments of a truncated file from claiming space far after its end.
     fn confine_segments(&mut self) {
         let mut max_rank = self.tail.rank;
-        for segment in self.journal.table().segments().to_vec().into_iter().rev() {
+        for segment in self.journal.table().segments().clone().into_iter().rev() {
             max_rank = max_rank.min(segment.max_rank);
             let address = segment.address.min(self.medium.len());
             self.journal.splice(Splice::insert(Segment { address, max_rank, ..segment }));
@@ -88,8 +88,8 @@ impl Container {
 
     /// Puts a segment that reads as damaged wherever the table may have lost one.
     fn mark_missing_segments(&mut self) {
-        let mut segments = self.journal.table().segments().to_vec();
-        segments.push(Segment {
+        let mut segments = self.journal.table().segments().clone();
+        segments.push_back(Segment {
             position: self.tail.position,
             base_rank: self.tail.rank,
             ..Segment::default()

@@ -4,7 +4,7 @@ use crate::store::file::container::{Container, MAX_SEGMENT, MIN_SEGMENT, TABLE_R
 use crate::store::file::disk::had_room;
 use crate::store::file::header::{MAX_CAPACITY, MIN_CAPACITY, data_start};
 use crate::store::file::medium::PAGE;
-use crate::store::file::table::{Segment, Splice};
+use crate::store::file::table::Splice;
 use std::io::{self, ErrorKind};
 use std::ops::Range;
 
@@ -12,8 +12,11 @@ use std::ops::Range;
 const SPARE: u64 = 32 << 10;
 /// The free space that a file keeps when it shrinks.
 const KEPT: u64 = 2 * MIN_SEGMENT;
-/// Shrinking takes several syncs, so it waits for this much free space unless space is scarce.
-const SLACK: u64 = 2 << 20;
+/// Shrinking takes several syncs, and the next burst would grow the file again. So it waits for this much free space unless
+/// space is scarce.
+const SLACK: u64 = 16 << 20;
+/// A gap that is this many times smaller than the backlog is used only if the file cannot grow.
+const GAP_RATIO: u64 = 64;
 /// Shrinking may copy the backlog, so it waits until the file is this many times as large.
 const SHRINK_RATIO: u64 = 16;
 /// The bytes of backlog for each byte that is reserved for future values.
@@ -53,7 +56,9 @@ impl Container {
     ) -> io::Result<Option<Range<u64>>> {
         // The space of a journal that has shrunk is free only after its commit.
         self.journal.settle(&mut self.medium)?;
-        if let Some(gap) = self.first_gap(needed.max(PAGE), wanted, &within)? {
+        // Short segments would make the table of a long backlog large.
+        let worthwhile = (self.backlog() / GAP_RATIO).clamp(PAGE, MAX_SEGMENT);
+        if let Some(gap) = self.first_gap(needed.max(worthwhile), wanted, &within)? {
             return Ok(Some(gap));
         }
         if !self.released.is_empty() {
@@ -69,7 +74,7 @@ impl Container {
         wanted: u64,
         within: &Range<u64>,
     ) -> io::Result<Option<Range<u64>>> {
-        let segments = self.journal.table().segments().iter().map(Segment::addresses);
+        let segments = self.journal.table().occupancy().ranges();
         let mut used: Vec<_> = segments.chain(self.released.iter().cloned()).collect();
         used.push(within.end..u64::MAX);
         used.sort_by_key(|range| range.start);
@@ -130,8 +135,7 @@ impl Container {
         }
         let len = data_start(capacity) + 2 * self.backlog() + KEPT;
         self.move_into(0..len)?;
-        let ends = self.journal.table().segments().iter().map(|segment| segment.addresses().end);
-        self.medium.truncate(ends.fold(len, u64::max))?;
+        self.medium.truncate(len.max(self.journal.table().occupancy().end()))?;
         self.is_space_scarce &= self.backlog() > PAGE;
         Ok(())
     }

@@ -29,6 +29,42 @@ fn a_batch_takes_one_sync_and_is_read_once() {
 }
 
 #[test]
+fn the_values_of_many_partitions_share_the_sync_of_a_batch() {
+    for keys in [400, 4000] {
+        let disk = Disk::new(0);
+        let mut store = disk.open().unwrap();
+        let mut round = |round: u64| {
+            for key in 1..=keys {
+                assert!(push(&mut store, round * 4000 + u64::from(key), 20).unwrap());
+                save_deferred(&mut store, key, &entry(round, 40)).unwrap();
+                assert_eq!(load(&mut store, key), entry(round, 40));
+            }
+            now(store.sync()).unwrap();
+            now(store.reserve_values(0, 0)).unwrap();
+            let state = disk.state();
+            (state.syncs, state.operations)
+        };
+        let (first, last) = (round(0), (1..=10).map(round).last().unwrap());
+        // Every few rounds, a snapshot takes two more syncs.
+        assert!(last.0 - first.0 <= 20 && last.1 - first.1 < 300, "{first:?} {last:?}");
+    }
+}
+
+#[test]
+fn a_long_backlog_that_moves_keeps_long_segments() {
+    let disk = Disk::new(0);
+    let (mut store, count) = (disk.open().unwrap(), 1000);
+    for number in 0..2 * count {
+        assert!(push(&mut store, number, 2500).unwrap());
+        now(store.forget_before(number.saturating_sub(count), |_| true)).unwrap();
+        now(store.sync()).unwrap();
+    }
+    let segments = store.container.segment_count();
+    assert!(segments <= 70, "{segments}");
+    assert!(disk.file().len() < 3_000_000, "{}", disk.file().len());
+}
+
+#[test]
 fn calls_that_change_nothing_take_no_operation() {
     let disk = Disk::new(0);
     let mut store = disk.open().unwrap();
