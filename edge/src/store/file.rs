@@ -30,14 +30,17 @@ use std::io::{self, ErrorKind};
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
+/// The lowest size limit. The smallest journal takes almost half of it.
+const MIN_SIZE: u64 = 128 << 10;
+
 /// A store in a file, for hosts.
 ///
 /// Entries from [`push`](Store::push) survive if the process is killed. After [`sync`](Store::sync), all entries survive a
 /// loss of power. Entries and values can have 2 MiB. Calls block the thread, and their futures are ready at once.
 ///
-/// While there is no network, the file grows until the disk is full. Then senders wait. The store needs no free disk space to
-/// drain, and the file shrinks when most of its entries are forgotten. A flipped bit or a bad sector loses only the entries
-/// that it touches.
+/// While there is no network, the file grows until it reaches its [size limit](Self::max_size) or the disk is full. Then
+/// senders wait. The store needs no free disk space to drain, and the file shrinks when most of its entries are forgotten. A
+/// flipped bit or a bad sector loses only the entries that it touches.
 ///
 /// ```
 /// use kafka_edge::FileStore;
@@ -45,7 +48,7 @@ use std::path::{Path, PathBuf};
 /// # fn main() -> std::io::Result<()> {
 /// # let directory = tempfile::tempdir()?;
 /// # let path = directory.path().join("lines.state");
-/// let store = FileStore::open(&path)?;
+/// let store = FileStore::open(&path)?.max_size(500 << 20)?;
 /// // Nobody else can open it now.
 /// assert!(FileStore::open(&path).is_err());
 /// # Ok(())
@@ -80,6 +83,29 @@ impl FileStore {
         let open =
             || Self::open_in(path, Box::new(LockedFile::open(path)?), Box::new(Paths::of(path)?));
         open().map_err(|error| describe(path, &error))
+    }
+
+    /// Limits the file to `bytes`. By default, only the disk limits it. The file does not remember the limit.
+    ///
+    /// At the limit, the store is full: senders wait, or [`Options::drop_oldest`](crate::Options::drop_oldest) applies. An entry
+    /// can have a quarter of the limit, and the client refuses longer records as too large.
+    ///
+    /// A file that is already longer keeps all of its entries. It takes new ones only within the limit, and shrinks as it drains.
+    ///
+    /// # Errors
+    /// - [`ErrorKind::InvalidInput`] if `bytes` is less than 128 KiB.
+    /// - The errors of the file system.
+    pub fn max_size(mut self, bytes: u64) -> io::Result<FileStore> {
+        self.run(|store| {
+            if bytes < MIN_SIZE {
+                let text =
+                    format!("a size limit of {bytes} bytes is below the minimum of {MIN_SIZE}");
+                return Err(io::Error::new(ErrorKind::InvalidInput, text));
+            }
+            store.container.set_max_len(bytes);
+            store.release_space()
+        })?;
+        Ok(self)
     }
 
     /// Empties the file, whatever it contains, so that it opens as a new store. Records that were not delivered are lost. Does
@@ -158,7 +184,8 @@ impl FileStore {
         if self.migration.is_some() {
             return Err(StoreError::Full);
         }
-        let len = fill(&mut self.buffer).min(LONGEST);
+        let longest = self.longest();
+        let len = fill(self.buffer.get_mut(..longest).unwrap_or_default()).min(longest);
         match self.run(|store| store.container.push(Entry { rank, bytes: store.buffer.get(..len) }))
         {
             // If the store is empty, waiting for deliveries would not help.
@@ -198,7 +225,7 @@ impl FileStore {
     }
 
     fn save_value(&mut self, key: u16, value: &[u8]) -> io::Result<()> {
-        if value.len() > LONGEST {
+        if value.len() > self.longest() {
             return Err(ErrorKind::InvalidInput.into());
         }
         self.run(|store| store.container.save(key, value))
@@ -219,7 +246,8 @@ impl Store for FileStore {
     type Error = io::Error;
 
     fn longest(&self) -> usize {
-        LONGEST
+        // A longer entry might not fit beside the journal even in an empty store, and would wait forever.
+        (self.container.max_len() / 4).min(LONGEST as u64) as usize
     }
 
     async fn push(

@@ -2,7 +2,7 @@
 
 use crate::base::bytes::copy;
 use crate::store::file::disk::{DiskFile, is_full};
-use std::io;
+use std::io::{self, ErrorKind};
 use std::ops::Range;
 
 /// The unit in which operating systems write, and the largest sector.
@@ -19,6 +19,8 @@ const FILLER: u8 = 0xff;
 pub(super) struct Medium {
     file: Box<dyn DiskFile>,
     len: u64,
+    /// The length beyond which no space is allocated, even if the file is already longer.
+    max_len: u64,
     /// The process's limit for file sizes is known to be at least this.
     writable: u64,
     /// The writes since the last successful sync: an address, and a range of `bytes`.
@@ -33,11 +35,19 @@ impl Medium {
     pub(super) fn new(file: Box<dyn DiskFile>) -> io::Result<Self> {
         let len = file.len()?;
         let (writes, bytes, filler) = Default::default();
-        Ok(Self { file, len, writable: 0, writes, bytes, flushed: 0, filler })
+        Ok(Self { file, len, max_len: u64::MAX, writable: 0, writes, bytes, flushed: 0, filler })
     }
 
     pub(super) fn len(&self) -> u64 {
         self.len
+    }
+
+    pub(super) fn max_len(&self) -> u64 {
+        self.max_len
+    }
+
+    pub(super) fn set_max_len(&mut self, len: u64) {
+        self.max_len = len - len % PAGE;
     }
 
     /// Returns `true` if so many bytes wait for a sync that the caller should make one.
@@ -47,10 +57,16 @@ impl Medium {
 
     /// Allocates disk space until the file has at least `len` bytes. All new space comes from here.
     pub(super) fn grow(&mut self, len: u64) -> io::Result<()> {
+        if len > self.max_len {
+            return Err(io::Error::new(
+                ErrorKind::FileTooLarge,
+                "the store has reached its size limit",
+            ));
+        }
         while self.len < len {
             // Long steps take less CPU, but filler that entries do not replace before the next sync wears the disk.
             let unit = (self.bytes.len() as u64 / 8).next_power_of_two().clamp(MIN_STEP, MAX_STEP);
-            let step = unit - self.len % unit;
+            let step = (unit - self.len % unit).min(self.max_len - self.len);
             self.filler.resize(self.filler.len().max(step as usize), FILLER);
             let filler = self.filler.get(..step as usize).unwrap_or_default();
             if let Err(error) = self.write_now(self.len, filler) {

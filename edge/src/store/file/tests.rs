@@ -5,6 +5,7 @@ mod cost;
 mod damage;
 mod faults;
 mod full;
+mod limit;
 mod migration;
 mod model;
 

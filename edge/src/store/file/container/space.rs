@@ -25,6 +25,14 @@ const RESERVE_RATIO: u64 = 32;
 const MAX_LOG: u64 = 2 << 20;
 
 impl Container {
+    pub(crate) fn max_len(&self) -> u64 {
+        self.medium.max_len()
+    }
+
+    pub(crate) fn set_max_len(&mut self, len: u64) {
+        self.medium.set_max_len(len);
+    }
+
     /// Grows the file until it has room for `bytes` more of entries, though not always in one gap.
     pub(super) fn grow_for(&mut self, bytes: u64) -> io::Result<()> {
         self.medium.grow(self.len_with(self.header().capacity) + bytes)
@@ -109,7 +117,7 @@ impl Container {
     fn grow_journal_to(&mut self, capacity: u64) -> io::Result<()> {
         if capacity <= self.header().capacity {
             return Ok(());
-        } else if capacity > MAX_CAPACITY {
+        } else if capacity > MAX_CAPACITY || data_start(capacity) > self.max_len() / 2 {
             return Err(ErrorKind::StorageFull.into());
         }
         let start = data_start(capacity);
@@ -122,14 +130,19 @@ impl Container {
         self.journal.restart(&mut self.medium, self.tail, capacity)
     }
 
-    /// Returns space to the file system if most of the file is free. Needs no new space.
+    /// Returns space to the file system if most of the file is free, or all that exceeds its limit. Needs no new space.
     pub(crate) fn shrink(&mut self) -> io::Result<()> {
         let capacity =
             self.wanted_capacity(2 * TABLE_RESERVE, self.backlog()).min(self.header().capacity);
         let slack = if self.is_space_scarce { KEPT + MIN_SEGMENT } else { SLACK };
-        if self.medium.len() <= data_start(capacity) + SHRINK_RATIO * self.backlog() + slack {
-            return Ok(());
+        if self.medium.len() > data_start(capacity) + SHRINK_RATIO * self.backlog() + slack {
+            self.pack(capacity)?;
         }
+        self.enforce_limit()
+    }
+
+    /// Moves the entries to the front, after a journal of `capacity`, and truncates the file.
+    fn pack(&mut self, capacity: u64) -> io::Result<()> {
         if capacity < self.header().capacity {
             self.journal.restart(&mut self.medium, self.tail, capacity)?;
         }
@@ -137,6 +150,22 @@ impl Container {
         self.move_into(0..len)?;
         self.medium.truncate(len.max(self.journal.table().occupancy().end()))?;
         self.is_space_scarce &= self.backlog() > PAGE;
+        Ok(())
+    }
+
+    /// Fits a file that was written with a higher limit into the current one, as soon as its contents allow.
+    fn enforce_limit(&mut self) -> io::Result<()> {
+        let (max_len, table) = (self.max_len(), self.journal.table());
+        let end = table.occupancy().end();
+        let least = capacity_for(self.journal.snapshot_size() + 2 * TABLE_RESERVE);
+        let capacity = self.header().capacity;
+        if data_start(capacity) > max_len / 2 && least < capacity {
+            self.journal.restart(&mut self.medium, self.tail, least)?;
+        }
+        if self.medium.len() > max_len && end.max(data_start(self.header().capacity)) <= max_len {
+            self.commit()?;
+            self.medium.truncate(max_len)?;
+        }
         Ok(())
     }
 }

@@ -88,9 +88,47 @@ fn a_record_for_a_missing_topic_does_not_pin_a_full_disk() {
 fn a_full_disk_drops_the_oldest_readings_and_keeps_an_alarm() {
     let disk = Disk::new(0);
     disk.state().free = 100 << 10;
+    check_drop_oldest(&disk, disk.open().unwrap());
+}
+
+#[test]
+fn a_store_at_its_limit_drops_the_oldest_readings_and_keeps_an_alarm() {
+    let disk = Disk::new(0);
+    check_drop_oldest(&disk, disk.open().unwrap().max_size(128 << 10).unwrap());
+    assert!(disk.state().longest_file <= 128 << 10);
+}
+
+#[test]
+fn senders_wait_at_the_limit_and_a_record_that_can_never_fit_is_refused() {
+    let disk = Disk::new(0);
     let cluster = Gateway::new(&disk, 0).cluster;
+    let mut store = disk.open().unwrap().max_size(128 << 10).unwrap();
+    let mut memory = Memory::<200_000>::new();
+    let (kafka, runner) = crate::new(&mut memory, Config::new(BROKER));
+    let (mut steps, mut link) = (runner.into_steps(), Link::default());
+    kafka.try_send(TOPIC, Record::new(&[1; 33_000])).unwrap();
+    let send = |number| {
+        kafka.try_send(TOPIC, Record { partition: Some(0), ..Record::new(&entry(number, 500)) })
+    };
+    let taken = (0..).take_while(|number| {
+        now(steps.keep(&mut store));
+        send(*number).is_ok()
+    });
+    let (taken, report) = (taken.count() as u64, kafka.report());
+    assert!(report.refused == 1 && (70..150).contains(&report.stored), "{report:?}");
+    while kafka.report().waiting() > 0 {
+        assert!(cluster.now() < Duration::from_secs(600), "{:?}", kafka.status());
+        link.step(&cluster, &mut steps, true);
+        now(steps.keep(&mut store));
+    }
+    assert!(cluster.values(TOPIC, 0).iter().map(|value| number_of(value)).eq(0..taken));
+    assert!(disk.state().longest_file <= 128 << 10);
+}
+
+fn check_drop_oldest(disk: &Disk, mut store: FileStore) {
+    let cluster = Gateway::new(disk, 0).cluster;
     cluster.create_topic("alarms", 1);
-    let (mut store, mut memory) = (disk.open().unwrap(), Memory::<16_384>::new());
+    let mut memory = Memory::<16_384>::new();
     let (kafka, runner) = crate::with_options(&mut memory, Options::new(BROKER).drop_oldest(true));
     let (mut steps, mut link) = (runner.into_steps(), Link::default());
     kafka.try_send("alarms", Record::new(b"fire")).unwrap();

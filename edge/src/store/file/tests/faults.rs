@@ -63,6 +63,7 @@ fn random_calls_survive_a_series_of_faults() {
                 88..93 if step % 400 > 200 => Call::Forget(random.u64(..60)),
                 93..95 => Call::Compact(random.u64(2..8)),
                 95..97 => Call::Read,
+                97 if step % 3 == 0 => Call::Limit(random.u64(128 << 10..400 << 10)),
                 97 => {
                     store = disk.power_cycle(store);
                     expected.check_restart(&mut store);
@@ -131,6 +132,8 @@ enum Call {
     Compact(u64),
     /// Other programs fill the disk.
     TakeSpace,
+    /// Sets a size limit until the next restart.
+    Limit(u64),
 }
 
 /// The contents that a store may have.
@@ -196,6 +199,10 @@ impl Expected {
                 now(store.compact_entries(|bytes| self.needed.contains(&number_of(bytes))))?;
             }
             Call::TakeSpace => disk.state().free = 0,
+            Call::Limit(bytes) => {
+                store.container.set_max_len(bytes);
+                store.run(FileStore::release_space)?;
+            }
         }
         Ok(())
     }

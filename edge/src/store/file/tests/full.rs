@@ -16,7 +16,7 @@ fn full_store(free: usize, len: usize) -> (Disk, FileStore, u64) {
 }
 
 /// Pushes until the store is full, and returns the next number.
-fn fill(store: &mut FileStore, first: u64, len: usize) -> u64 {
+pub(super) fn fill(store: &mut FileStore, first: u64, len: usize) -> u64 {
     let end = (first..).find(|number| !push(store, *number, len).unwrap()).unwrap();
     now(store.sync()).unwrap();
     end

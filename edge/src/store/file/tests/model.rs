@@ -55,6 +55,8 @@ pub(super) struct State {
     pub(super) max_len: usize,
     /// A page of `PATH` that cannot be read, or written in part.
     pub(super) bad_page: Option<usize>,
+    /// The greatest length that a write has given a file.
+    pub(super) longest_file: usize,
     pub(super) operations: usize,
     pub(super) syncs: usize,
     pub(super) bytes_read: usize,
@@ -316,6 +318,7 @@ impl DiskFile for Handle {
             put(&mut file.cached, at, &bytes[..len]);
             file.unsynced.push((at, bytes[..len].to_vec()));
             state.free -= file.cached.len() - file_len;
+            state.longest_file = state.longest_file.max(at + len);
         }
         result
     }
