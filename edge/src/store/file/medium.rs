@@ -69,7 +69,12 @@ impl Medium {
             let step = (unit - self.len % unit).min(self.max_len - self.len);
             self.filler.resize(self.filler.len().max(step as usize), FILLER);
             let filler = self.filler.get(..step as usize).unwrap_or_default();
-            if let Err(error) = self.write_now(self.len, filler) {
+            // Linux may cache a long write as one large folio. Each later write of a few bytes then counts as one of the whole
+            // folio, and some file systems carry it out as such.
+            let is_trickle = (self.bytes.len() as u64) < MIN_STEP / 2;
+            let piece = if is_trickle { PAGE as usize } else { filler.len() };
+            let mut pieces = (self.len..).step_by(piece).zip(filler.chunks(piece));
+            if let Err(error) = pieces.try_for_each(|(at, piece)| self.write_now(at, piece)) {
                 self.len = self.file.len()?;
                 return if self.len < len { Err(error) } else { Ok(()) };
             }

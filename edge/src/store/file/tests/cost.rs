@@ -23,7 +23,7 @@ fn a_batch_takes_one_sync_and_is_read_once() {
     }
     let state = disk.state();
     assert_eq!(state.syncs - syncs, 20);
-    assert!(state.operations < 300, "{}", state.operations);
+    assert!(state.operations < 400, "{}", state.operations);
     assert!(state.bytes_read < payload * 11 / 10, "{}", state.bytes_read);
     assert!(state.bytes_written < payload * 16 / 10, "{}", state.bytes_written);
 }
@@ -62,6 +62,38 @@ fn a_long_backlog_that_moves_keeps_long_segments() {
     let segments = store.container.segment_count();
     assert!(segments <= 70, "{segments}");
     assert!(disk.file().len() < 3_000_000, "{}", disk.file().len());
+}
+
+/// With `--nocapture`, this prints the table in `docs/file-format.md`.
+#[test]
+fn a_sync_writes_few_pages_besides_its_entries() {
+    const PER_SECOND: u64 = 50;
+    for (interval_ms, is_online) in
+        [20, 100, 1000].into_iter().flat_map(|ms| [(ms, false), (ms, true)])
+    {
+        let disk = Disk::new(0);
+        let mut store = disk.open().unwrap();
+        let (before, count) = (disk.state().bytes_written, 30 * PER_SECOND);
+        let batch = PER_SECOND * interval_ms / 1000;
+        for number in 0..count {
+            assert!(push(&mut store, number, 170).unwrap());
+            // Each sync has one value for each of 12 partitions that got a record.
+            if is_online && number % batch < 12 {
+                save_deferred(&mut store, 1 + number as u16 % 12, &entry(number, 48)).unwrap();
+            }
+            if (number + 1) % batch == 0 {
+                let delivered = if is_online { (number + 1 - batch) / 64 * 64 } else { 0 };
+                now(store.forget_before(delivered, |_| true)).unwrap();
+                now(store.sync()).unwrap();
+            }
+        }
+        let written = (disk.state().bytes_written - before) as u64;
+        let (per_sync, per_byte) = (written * batch / count, written as f64 / (count * 150) as f64);
+        println!("{interval_ms} ms, online: {is_online}: {per_sync} a sync, {per_byte:.1} a byte");
+        // A growing file has filler written first.
+        let (pages, copies) = if is_online { (5, 1) } else { (3, 2) };
+        assert!(per_sync < pages * 4096 + copies * batch * 182, "{per_sync}");
+    }
 }
 
 #[test]
