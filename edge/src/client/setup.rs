@@ -34,14 +34,17 @@ pub(crate) struct Resources<'d> {
 pub(crate) struct Platform {
     fetch_max_wait: Time,
     commit_interval: Time,
+    has_heap: bool,
 }
 
 impl Platform {
     /// Spares the battery and the flash.
-    pub(crate) const DEVICE: Self = Self { fetch_max_wait: 10_000, commit_interval: 60_000 };
+    pub(crate) const DEVICE: Self =
+        Self { fetch_max_wait: 10_000, commit_interval: 60_000, has_heap: false };
 
     #[cfg(feature = "std")]
-    pub(crate) const HOST: Self = Self { fetch_max_wait: 500, commit_interval: 1_000 };
+    pub(crate) const HOST: Self =
+        Self { fetch_max_wait: 500, commit_interval: 1_000, has_heap: true };
 }
 
 #[cfg(feature = "std")]
@@ -91,7 +94,7 @@ impl<'d> Client<'d> {
         let producer = ProducerSettings {
             linger: millis(options.linger).into(),
             batch_size: options.batch_size,
-            compression: options.compression,
+            compression: options.compression.with_heap(platform.has_heap),
             request_size: memory.request_size,
             client_id_len: client_id.capacity(),
             deduplication_window: options.deduplication_window,

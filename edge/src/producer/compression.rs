@@ -19,50 +19,68 @@ use kafka_codec::record;
 /// A batch and its compressed copy share the memory for messages. So batches contain about half as many records as
 /// without compression. If a batch does not become smaller, the client sends it uncompressed. It stops compressing if a
 /// broker does not support the codec.
+///
+/// On a device, a record that takes more than half of that memory is compressed only if its copy fits in the rest. The
+/// client for hosts compresses records of any size.
 #[derive(Clone, Copy)]
 pub struct Compression {
     name: &'static str,
     /// Writes a compressed copy of a batch. A pointer, so that programs contain only the codec that they use.
-    compress: Option<fn(&[u8], &mut [u8]) -> Result<usize>>,
+    compress: Option<Compress>,
+    #[cfg(feature = "std")]
+    has_heap: bool,
 }
+
+type Compress = fn(&[u8], &mut [u8]) -> Result<usize>;
 
 impl Compression {
     /// Does not compress.
-    pub const NONE: Self = Self { name: "NONE", compress: None };
+    pub const NONE: Self = Self {
+        name: "NONE",
+        compress: None,
+        #[cfg(feature = "std")]
+        has_heap: false,
+    };
 
     /// Compresses fast. Needs 4 KB of stack on microcontrollers, and 8 KB elsewhere.
     #[cfg(feature = "lz4")]
-    pub const LZ4: Self =
-        Self { name: "LZ4", compress: Some(|batch, out| copy(batch, record::Lz4::STANDARD, out)) };
+    pub const LZ4: Self = Self::new("LZ4", |batch, out| copy(batch, record::Lz4::STANDARD, out));
 
     /// Compresses fast. Needs 4 KB of stack on microcontrollers, and 8 KB elsewhere.
     #[cfg(feature = "snappy")]
-    pub const SNAPPY: Self = Self {
-        name: "SNAPPY",
-        compress: Some(|batch, out| copy(batch, record::Snappy::FRAMED, out)),
-    };
+    pub const SNAPPY: Self =
+        Self::new("SNAPPY", |batch, out| copy(batch, record::Snappy::FRAMED, out));
 
     /// Compresses well. Needs 7 KB of stack on microcontrollers, and 88 KB elsewhere.
     #[cfg(feature = "gzip")]
-    pub const GZIP: Self = Self {
-        name: "GZIP",
-        compress: Some(|batch, out| copy(batch, record::GzipEncoder::small(), out)),
-    };
+    pub const GZIP: Self =
+        Self::new("GZIP", |batch, out| copy(batch, record::GzipEncoder::small(), out));
 
     /// Compresses well. Needs 7 KB of stack on microcontrollers, and 88 KB elsewhere.
     #[cfg(feature = "zstd")]
-    pub const ZSTD: Self = Self {
-        name: "ZSTD",
-        compress: Some(|batch, out| copy(batch, record::ZstdEncoder::small(), out)),
-    };
+    pub const ZSTD: Self =
+        Self::new("ZSTD", |batch, out| copy(batch, record::ZstdEncoder::small(), out));
 
     /// Compresses to Zstandard with the C library at its default level. It is faster than [`ZSTD`](Self::ZSTD), and
     /// allocates its working memory once for each thread.
     #[cfg(feature = "libzstd")]
-    pub const LIBZSTD: Self = Self {
-        name: "LIBZSTD",
-        compress: Some(|batch, out| copy(batch, crate::base::libzstd::Libzstd, out)),
-    };
+    pub const LIBZSTD: Self =
+        Self::new("LIBZSTD", |batch, out| copy(batch, crate::base::libzstd::Libzstd, out));
+
+    #[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
+    const fn new(name: &'static str, compress: Compress) -> Self {
+        Self { name, compress: Some(compress), ..Self::NONE }
+    }
+
+    /// Lets the codec allocate the copy of a batch that leaves too little room for it, if `has_heap`.
+    #[cfg_attr(not(feature = "std"), allow(unused_variables))]
+    pub(crate) const fn with_heap(self, has_heap: bool) -> Self {
+        Self {
+            #[cfg(feature = "std")]
+            has_heap,
+            ..self
+        }
+    }
 
     /// Returns the size at which a batch is complete, if there are `room` bytes for it and its compressed copy.
     pub(super) fn limit(self, room: usize) -> usize {
@@ -78,8 +96,11 @@ impl Compression {
     /// it would not become smaller.
     pub(super) fn apply(self, buffer: &mut [u8], len: usize) -> usize {
         let mut smaller = || {
+            let compress = self.compress?;
             let (batch, room) = buffer.split_at_mut_checked(len)?;
-            let size = self.compress?(batch, room).ok()?;
+            #[cfg(feature = "std")]
+            let room = if self.has_heap && room.len() < len { &mut vec![0; len] } else { room };
+            let size = compress(batch, room).ok()?;
             batch.get_mut(..size)?.copy_from_slice(room.get(..size)?);
             Some(size)
         };
