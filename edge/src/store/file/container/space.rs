@@ -4,7 +4,7 @@ use crate::store::file::container::{Container, MAX_SEGMENT, MIN_SEGMENT, TABLE_R
 use crate::store::file::disk::had_room;
 use crate::store::file::header::{MAX_CAPACITY, MIN_CAPACITY, data_start};
 use crate::store::file::medium::PAGE;
-use crate::store::file::table::{Segment, Splice};
+use crate::store::file::table::Splice;
 use std::io::{self, ErrorKind};
 use std::ops::Range;
 
@@ -12,8 +12,11 @@ use std::ops::Range;
 const SPARE: u64 = 32 << 10;
 /// The free space that a file keeps when it shrinks.
 const KEPT: u64 = 2 * MIN_SEGMENT;
-/// Shrinking takes several syncs, so it waits for this much free space unless space is scarce.
-const SLACK: u64 = 2 << 20;
+/// Shrinking takes several syncs, and the next burst would grow the file again. So it waits for this much free space unless
+/// space is scarce.
+const SLACK: u64 = 16 << 20;
+/// A gap that is this many times smaller than the backlog is used only if the file cannot grow.
+const GAP_RATIO: u64 = 64;
 /// Shrinking may copy the backlog, so it waits until the file is this many times as large.
 const SHRINK_RATIO: u64 = 16;
 /// The bytes of backlog for each byte that is reserved for future values.
@@ -22,6 +25,14 @@ const RESERVE_RATIO: u64 = 32;
 const MAX_LOG: u64 = 2 << 20;
 
 impl Container {
+    pub(crate) fn max_len(&self) -> u64 {
+        self.medium.max_len()
+    }
+
+    pub(crate) fn set_max_len(&mut self, len: u64) {
+        self.medium.set_max_len(len);
+    }
+
     /// Grows the file until it has room for `bytes` more of entries, though not always in one gap.
     pub(super) fn grow_for(&mut self, bytes: u64) -> io::Result<()> {
         self.medium.grow(self.len_with(self.header().capacity) + bytes)
@@ -53,7 +64,9 @@ impl Container {
     ) -> io::Result<Option<Range<u64>>> {
         // The space of a journal that has shrunk is free only after its commit.
         self.journal.settle(&mut self.medium)?;
-        if let Some(gap) = self.first_gap(needed.max(PAGE), wanted, &within)? {
+        // Short segments would make the table of a long backlog large.
+        let worthwhile = (self.backlog() / GAP_RATIO).clamp(PAGE, MAX_SEGMENT);
+        if let Some(gap) = self.first_gap(needed.max(worthwhile), wanted, &within)? {
             return Ok(Some(gap));
         }
         if !self.released.is_empty() {
@@ -69,7 +82,7 @@ impl Container {
         wanted: u64,
         within: &Range<u64>,
     ) -> io::Result<Option<Range<u64>>> {
-        let segments = self.journal.table().segments().iter().map(Segment::addresses);
+        let segments = self.journal.table().occupancy().ranges();
         let mut used: Vec<_> = segments.chain(self.released.iter().cloned()).collect();
         used.push(within.end..u64::MAX);
         used.sort_by_key(|range| range.start);
@@ -104,7 +117,7 @@ impl Container {
     fn grow_journal_to(&mut self, capacity: u64) -> io::Result<()> {
         if capacity <= self.header().capacity {
             return Ok(());
-        } else if capacity > MAX_CAPACITY {
+        } else if capacity > MAX_CAPACITY || data_start(capacity) > self.max_len() / 2 {
             return Err(ErrorKind::StorageFull.into());
         }
         let start = data_start(capacity);
@@ -117,22 +130,42 @@ impl Container {
         self.journal.restart(&mut self.medium, self.tail, capacity)
     }
 
-    /// Returns space to the file system if most of the file is free. Needs no new space.
+    /// Returns space to the file system if most of the file is free, or all that exceeds its limit. Needs no new space.
     pub(crate) fn shrink(&mut self) -> io::Result<()> {
         let capacity =
             self.wanted_capacity(2 * TABLE_RESERVE, self.backlog()).min(self.header().capacity);
         let slack = if self.is_space_scarce { KEPT + MIN_SEGMENT } else { SLACK };
-        if self.medium.len() <= data_start(capacity) + SHRINK_RATIO * self.backlog() + slack {
-            return Ok(());
+        if self.medium.len() > data_start(capacity) + SHRINK_RATIO * self.backlog() + slack {
+            self.pack(capacity)?;
         }
+        self.enforce_limit()
+    }
+
+    /// Moves the entries to the front, after a journal of `capacity`, and truncates the file.
+    fn pack(&mut self, capacity: u64) -> io::Result<()> {
         if capacity < self.header().capacity {
             self.journal.restart(&mut self.medium, self.tail, capacity)?;
         }
         let len = data_start(capacity) + 2 * self.backlog() + KEPT;
         self.move_into(0..len)?;
-        let ends = self.journal.table().segments().iter().map(|segment| segment.addresses().end);
-        self.medium.truncate(ends.fold(len, u64::max))?;
+        self.medium.truncate(len.max(self.journal.table().occupancy().end()))?;
         self.is_space_scarce &= self.backlog() > PAGE;
+        Ok(())
+    }
+
+    /// Fits a file that was written with a higher limit into the current one, as soon as its contents allow.
+    fn enforce_limit(&mut self) -> io::Result<()> {
+        let (max_len, table) = (self.max_len(), self.journal.table());
+        let end = table.occupancy().end();
+        let least = capacity_for(self.journal.snapshot_size() + 2 * TABLE_RESERVE);
+        let capacity = self.header().capacity;
+        if data_start(capacity) > max_len / 2 && least < capacity {
+            self.journal.restart(&mut self.medium, self.tail, least)?;
+        }
+        if self.medium.len() > max_len && end.max(data_start(self.header().capacity)) <= max_len {
+            self.commit()?;
+            self.medium.truncate(max_len)?;
+        }
         Ok(())
     }
 }
