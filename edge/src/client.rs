@@ -230,6 +230,11 @@ impl Client<'_> {
         self.cx.wakers.register(interest, waker)
     }
 
+    #[cfg(feature = "std")]
+    pub(crate) fn take_events(&mut self) -> crate::base::wakers::Events {
+        self.cx.wakers.take_events()
+    }
+
     /// Returns the pending work for a connection that serves `node`.
     pub(crate) fn schedule(&self, node: Option<NodeId>) -> Schedule {
         let mut schedule = Schedule::new(&self.cx, node);

@@ -72,6 +72,9 @@ pub(crate) struct Producer<'d> {
     refusals: Refusals<'d>,
     /// `true` if the program waits for room or for all records, so that batches do not linger.
     is_flushing: bool,
+    /// On a host, the bytes for the record buffer and the fetch buffer together, and the most for the latter.
+    #[cfg(feature = "std")]
+    heap: Option<(usize, usize)>,
 }
 
 /// The settings of a producer.
@@ -124,6 +127,8 @@ impl<'d> Producer<'d> {
             spool: Spool::default(),
             ledger: Ledger::default(),
             is_flushing: false,
+            #[cfg(feature = "std")]
+            heap: None,
         }
     }
 
@@ -195,7 +200,17 @@ impl<'d> Producer<'d> {
         if self.is_durable() && self.buffer.is_above(1, 0) {
             return None;
         }
+        #[cfg(feature = "std")]
+        if let Some((total, fetch)) = self.heap {
+            let len = len.min(fetch);
+            return self.buffer.shrink(total.saturating_sub(len)).map(|()| vec![0; len].into());
+        }
         self.buffer.split(len)
+    }
+
+    #[cfg(feature = "std")]
+    pub(crate) fn share_heap(&mut self, total: usize, fetch: usize) {
+        self.heap = Some((total, fetch));
     }
 
     /// Sets the size of the buffer for a request, which limits new records.

@@ -14,6 +14,9 @@ pub(crate) struct Wakers {
     waiting: [heapless::Vec<Waker, 4>; 5],
     #[cfg(feature = "std")]
     overflow: [Vec<Waker>; 5],
+    /// The events since the last [`take_events`](Self::take_events).
+    #[cfg(feature = "std")]
+    events: Events,
     /// `true` from an event for the store until its task has caught up.
     has_store_work: bool,
 }
@@ -31,6 +34,26 @@ pub(crate) enum Interest {
     Network,
     /// The store may have work.
     Store,
+}
+
+/// A set of events.
+#[cfg(feature = "std")]
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Events(u8);
+
+#[cfg(feature = "std")]
+impl Events {
+    pub(crate) fn insert(&mut self, interest: Interest) {
+        self.0 |= 1 << interest as u8;
+    }
+
+    pub(crate) fn contains(self, interest: Interest) -> bool {
+        self.0 & 1 << interest as u8 != 0
+    }
+
+    pub(crate) fn is_empty(self) -> bool {
+        self.0 == 0
+    }
 }
 
 impl Wakers {
@@ -54,14 +77,24 @@ impl Wakers {
 
     #[inline(never)]
     pub(crate) fn wake(&mut self, interest: Interest) {
-        core::mem::take(&mut self.waiting[interest as usize]).into_iter().for_each(Waker::wake);
         #[cfg(feature = "std")]
-        self.overflow[interest as usize].drain(..).for_each(Waker::wake);
+        self.events.insert(interest);
+        if !self.waiting[interest as usize].is_empty() {
+            core::mem::take(&mut self.waiting[interest as usize]).into_iter().for_each(Waker::wake);
+            #[cfg(feature = "std")]
+            self.overflow[interest as usize].drain(..).for_each(Waker::wake);
+        }
         match interest {
             Interest::Progress => self.wake(Interest::Status),
             Interest::Store => self.has_store_work = true,
             _ => {}
         }
+    }
+
+    /// Returns the events since the last call. A driver with threads keeps its own wakers, and wakes them outside of its lock.
+    #[cfg(feature = "std")]
+    pub(crate) fn take_events(&mut self) -> Events {
+        core::mem::take(&mut self.events)
     }
 
     pub(crate) fn has_store_work(&self) -> bool {

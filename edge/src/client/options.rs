@@ -265,6 +265,12 @@ impl<'o> Options<'o> {
         self.bootstrap_servers.len() + self.client_id.len() + self.sasl.len() + group
     }
 
+    /// Sets the size of a batch, unless the program has.
+    #[cfg(feature = "std")]
+    pub(crate) fn default_batch_size(self, bytes: u32) -> Self {
+        if self.batch_size == u32::MAX { self.batch_size(bytes) } else { self }
+    }
+
     /// Mixes random numbers into the seed and into SCRAM's nonce.
     #[cfg(feature = "std")]
     pub(crate) fn add_random(self, random: [u64; 2]) -> Self {

@@ -2,6 +2,8 @@
 
 mod closing;
 mod flight;
+#[cfg(feature = "std")]
+mod threaded;
 
 use crate::base::ids::ConnectionId;
 use crate::base::log::emit;

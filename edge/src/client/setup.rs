@@ -46,25 +46,56 @@ impl Platform {
 
 #[cfg(feature = "std")]
 impl Resources<'static> {
-    /// Allocates the memory, with `slots` for topics and for each kind of partitions.
-    pub(crate) fn allocate(records: usize, request_size: usize, slots: usize) -> Self {
+    /// Allocates the memory, with slots for `topics`, and for `partitions` of each kind.
+    pub(crate) fn allocate(
+        records: usize,
+        request_size: usize,
+        topics: usize,
+        partitions: usize,
+    ) -> Self {
         use crate::base::slots::Slot;
         Self {
-            topics: vec![Slot::Free; slots].into(),
-            subscriptions: vec![Slot::Free; slots].into(),
-            subscribers: vec![Slot::Free; slots].into(),
-            consumed: vec![Slot::Free; slots].into(),
+            topics: vec![Slot::Free; topics].into(),
+            subscriptions: vec![Slot::Free; topics].into(),
+            subscribers: vec![Slot::Free; topics].into(),
+            consumed: vec![Slot::Free; partitions].into(),
             strings: vec![0; u16::MAX.into()].into(),
             addresses: vec![0; 64 << 10].into(),
             producer: ProducerMemory {
                 records: vec![0; records].into(),
-                partitions: vec![Slot::Free; slots].into(),
-                topics: vec![Slot::Free; slots].into(),
-                backlogs: vec![Slot::Free; slots].into(),
+                partitions: vec![Slot::Free; partitions].into(),
+                topics: vec![Slot::Free; topics].into(),
+                backlogs: vec![Slot::Free; topics].into(),
                 refusals: Vec::new().into(),
             },
             request_size,
         }
+    }
+
+    /// Returns the size of what [`allocate`](Self::allocate) allocates besides the records.
+    pub(crate) fn tables_size(topics: usize, partitions: usize) -> usize {
+        let size = |Self { topics, subscriptions, subscribers, consumed, producer, .. }: &Self| {
+            size_of_val(&**topics)
+                + size_of_val(&**subscriptions)
+                + size_of_val(&**subscribers)
+                + size_of_val(&**consumed)
+                + size_of_val(&*producer.partitions)
+                + size_of_val(&*producer.topics)
+                + size_of_val(&*producer.backlogs)
+        };
+        let (topic, partition) = (Self::allocate(0, 0, 1, 0), Self::allocate(0, 0, 0, 1));
+        topics * size(&topic)
+            + partitions * size(&partition)
+            + topic.strings.len()
+            + topic.addresses.len()
+    }
+}
+
+#[cfg(feature = "std")]
+impl Client<'_> {
+    /// Lets the consumer allocate a buffer of up to `fetch` bytes. The producer's then shrinks, so that both fit into `total`.
+    pub(crate) fn share_heap(&mut self, total: usize, fetch: usize) {
+        self.producer.share_heap(total, fetch);
     }
 }
 

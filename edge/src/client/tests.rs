@@ -19,7 +19,7 @@ use kafka_codec::{ApiKey, Message};
 const CONFIG: Config<'_> = Config::new("broker:9092");
 
 fn new_client(config: Config<'_>) -> Client<'static> {
-    Client::new(&config.into(), &Platform::DEVICE, Resources::allocate(2_000, 500, 8))
+    Client::new(&config.into(), &Platform::DEVICE, Resources::allocate(2_000, 500, 8, 8))
 }
 
 /// A client and one session, without a driver.

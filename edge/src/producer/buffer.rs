@@ -58,6 +58,21 @@ impl<'d> RecordBuffer<'d> {
         Some(given)
     }
 
+    /// Returns the memory beyond `len` bytes to the allocator. Returns `None` while entries are there.
+    #[cfg(feature = "std")]
+    pub(super) fn shrink(&mut self, len: usize) -> Option<()> {
+        if let ManagedSlice::Owned(bytes) = &mut self.bytes
+            && len < bytes.len()
+        {
+            if self.used > 0 && (self.wrap.is_some() || self.end as usize > len) {
+                return None;
+            }
+            bytes.truncate(len);
+            bytes.shrink_to_fit();
+        }
+        Some(())
+    }
+
     /// Returns `true` if a part of memory that is worth the effort would be free after [`compact`](Self::compact).
     /// This bounds how often entries are moved.
     pub(super) fn is_sparse(&self, len: usize) -> bool {

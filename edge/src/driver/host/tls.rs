@@ -3,10 +3,11 @@
 use crate::status::cause::TlsFault;
 use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, ServerName};
-use rustls::{ClientConfig, ClientConnection, RootCertStore, StreamOwned, crypto};
-use std::io;
+use rustls::{ClientConfig, ClientConnection, RootCertStore, crypto};
+use std::io::{self, ErrorKind, Read, Write};
 use std::net::TcpStream;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// TLS for the connections of a [`Client`](crate::host::Client), by `rustls`.
 ///
@@ -48,15 +49,24 @@ impl Tls {
         Self::trust(certificates.map_err(io::Error::other)?)
     }
 
-    /// Encrypts a connection to a host with this name.
-    pub(super) fn encrypt(
+    /// Completes the handshake with a host of this name, on a stream that blocks. Each read and write can take `timeout`.
+    pub(super) fn handshake(
         &self,
         host: &str,
-        socket: TcpStream,
-    ) -> io::Result<StreamOwned<ClientConnection, TcpStream>> {
+        mut stream: &TcpStream,
+        timeout: Duration,
+    ) -> io::Result<Encryption> {
         let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
-        let connection = ClientConnection::new(self.0.clone(), name).map_err(io::Error::other)?;
-        Ok(StreamOwned::new(connection, socket))
+        let mut connection =
+            ClientConnection::new(self.0.clone(), name).map_err(io::Error::other)?;
+        stream.set_read_timeout(Some(timeout))?;
+        stream.set_write_timeout(Some(timeout))?;
+        while connection.is_handshaking() {
+            if connection.complete_io(&mut stream)? == (0, 0) {
+                return Err(ErrorKind::UnexpectedEof.into());
+            }
+        }
+        Ok(Encryption(connection))
     }
 
     fn trust(certificates: Vec<CertificateDer<'_>>) -> io::Result<Self> {
@@ -64,7 +74,7 @@ impl Tls {
         // Systems also have certificates that are not valid any more.
         if roots.add_parsable_certificates(certificates).0 == 0 {
             return Err(io::Error::new(
-                io::ErrorKind::NotFound,
+                ErrorKind::NotFound,
                 "there are no certificates of authorities",
             ));
         }
@@ -79,6 +89,42 @@ impl Tls {
 impl From<ClientConfig> for Tls {
     fn from(config: ClientConfig) -> Self {
         Self(config.into())
+    }
+}
+
+/// The state of TLS on a stream that does not block.
+// Unlike the streams of rustls, it reads while it cannot write. Otherwise, both ends could wait for each other.
+pub(super) struct Encryption(ClientConnection);
+
+impl Encryption {
+    /// Reads plaintext. This would block only if neither rustls nor the stream has any left.
+    pub(super) fn read(&mut self, stream: &mut impl Read, buffer: &mut [u8]) -> io::Result<usize> {
+        loop {
+            match self.0.reader().read(buffer) {
+                Err(error) if error.kind() == ErrorKind::WouldBlock => {}
+                result => return result,
+            }
+            // After the end of the stream, the reader returns that.
+            self.0.read_tls(stream)?;
+            self.0
+                .process_new_packets()
+                .map_err(|error| io::Error::new(ErrorKind::InvalidData, error))?;
+        }
+    }
+
+    /// Encrypts the beginning of `bytes`, once the stream has taken all earlier ones.
+    pub(super) fn write(&mut self, stream: &mut impl Write, bytes: &[u8]) -> io::Result<usize> {
+        self.flush(stream)?;
+        self.0.writer().write(bytes)
+    }
+
+    pub(super) fn flush(&mut self, stream: &mut impl Write) -> io::Result<()> {
+        while self.0.wants_write() {
+            if self.0.write_tls(stream)? == 0 {
+                return Err(ErrorKind::WriteZero.into());
+            }
+        }
+        Ok(())
     }
 }
 

@@ -1,8 +1,14 @@
 //! The client for hosts.
 
-#[path = "../../examples/proxy.rs"]
+#[path = "../../../examples/proxy.rs"]
 #[allow(dead_code, unreachable_pub, reason = "the example is a program of its own")]
 mod proxy;
+
+mod broker;
+mod futures;
+mod limits;
+mod threads;
+mod timeouts;
 
 use kafka_codec::api::delete_topics::DeleteTopicsRequest;
 use kafka_codec::api::metadata::MetadataRequest;

@@ -1,0 +1,217 @@
+//! Starts a client on a host.
+
+use crate::client::Client as Core;
+use crate::client::config::Config;
+use crate::client::options::Options;
+use crate::client::setup::Platform;
+use crate::driver::host::client::{Client, random};
+use crate::driver::host::connection;
+use crate::driver::host::limits::{Capacities, Limits};
+use crate::driver::host::socket::Security;
+use crate::driver::host::storing;
+use crate::driver::host::threads::{LOG_TARGET, Shared};
+#[cfg(feature = "rustls")]
+use crate::driver::host::tls::Tls;
+use crate::store::Store;
+use crate::store::ram::Ram;
+use std::sync::Arc;
+use std::{fmt, io};
+
+/// The size of a batch, unless the program sets one. By default, brokers accept no larger ones.
+const BATCH_SIZE: u32 = 1 << 20;
+
+/// A client that has not started yet. [`Client::builder`] returns it.
+///
+/// ```no_run
+/// use kafka_edge::{FileStore, Options, host::Client};
+///
+/// let kafka = Client::builder(Options::new("localhost:9092"))
+///     .store(FileStore::open("gateway.state")?)
+///     .memory_limit(32 << 20)
+///     .max_partitions(12_000)
+///     .try_start()?;
+/// # Ok::<(), std::io::Error>(())
+/// ```
+#[must_use]
+pub struct Builder<'o, S = Ram> {
+    options: Options<'o>,
+    store: S,
+    limits: Limits,
+    security: Security,
+}
+
+impl<'o, S: Store + Send + 'static> Builder<'o, S> {
+    /// Keeps records in a store until the cluster has them, as [`Client::with_store`] does.
+    pub fn store<T: Store + Send + 'static>(self, store: T) -> Builder<'o, T> {
+        Builder { options: self.options, store, limits: self.limits, security: self.security }
+    }
+
+    /// Encrypts the connections, like `security.protocol=SSL` or `SASL_SSL`.
+    #[cfg(feature = "rustls")]
+    pub fn tls(self, tls: Tls) -> Self {
+        Self { security: Security::Tls(tls), ..self }
+    }
+
+    /// Limits the memory that the client keeps resident, with any backlog. Defaults to 64 MiB, plus what larger requests and more
+    /// topics or partitions than by default need.
+    ///
+    /// The limit covers waiting and fetched records, tables, threads, connections and a [`FileStore`](crate::FileStore). Without a
+    /// store, about 45 MiB of the default are for records to send. The first [`follow`](Client::follow) takes up to half of the
+    /// limit for fetched records, which is also the size of the largest record that is not [long](crate::Next::Long). Each
+    /// follower has its own copy of the record that it returns, which does not count.
+    ///
+    /// With the other defaults, the least limit is 22 MiB, or 28 MiB with a store. Smaller [requests](Self::max_request_size) lower
+    /// it. The client uses at most 2 GB each for waiting and for fetched records.
+    #[doc(alias("buffer.memory", "queue.buffering.max.kbytes", "queued.max.messages.kbytes"))]
+    pub fn memory_limit(mut self, bytes: usize) -> Self {
+        self.limits.memory = Some(bytes);
+        self
+    }
+
+    /// Sets `max.request.size`, from 4 KiB to 100 MiB. Defaults to 1 MiB.
+    ///
+    /// A record has to fit into a request, and has less than 16 MiB, or 2 MiB with a [`FileStore`](crate::FileStore). For records
+    /// above 1 MiB, also raise the topic's `max.message.bytes`. A batch of smaller records ends at 1 MiB, unless
+    /// [`Options::batch_size`] is set.
+    ///
+    /// Stored records that no longer fit wait for a start with larger requests, and the client reports
+    /// [`Limit::RequestBuffer`](crate::Limit::RequestBuffer).
+    #[doc(alias("max.request.size", "message.max.bytes"))]
+    pub fn max_request_size(mut self, bytes: usize) -> Self {
+        self.limits.request_size = bytes;
+        self
+    }
+
+    /// Sets the number of slots for topics, from 1 to 65,534. Defaults to 4,096.
+    ///
+    /// Their names share 64 KiB with the options. Past either limit, [`send`](Client::send) returns
+    /// [`SendError::Topics`](crate::SendError::Topics).
+    pub fn max_topics(mut self, count: usize) -> Self {
+        self.limits.topics = count;
+        self
+    }
+
+    /// Sets the number of slots for partitions with records to send, and as many for followed partitions, from 1 to 65,534.
+    /// Defaults to 4,096.
+    ///
+    /// Past it, records wait for a free slot, and a topic that does not fit is not followed.
+    pub fn max_partitions(mut self, count: usize) -> Self {
+        self.limits.partitions = count;
+        self
+    }
+
+    /// Starts the client's threads. It does not wait for a connection.
+    ///
+    /// A limit that is out of its range is logged, and replaced by the nearest valid one. [`try_start`](Self::try_start) returns
+    /// an error instead.
+    ///
+    /// # Panics
+    /// If the operating system cannot create a thread.
+    pub fn start(self) -> Client {
+        if let Err(error) = self.limits.check(S::LASTS) {
+            log::warn!(target: LOG_TARGET, "{error}; the client uses the nearest valid limit");
+        }
+        self.spawn().expect("the client needs threads")
+    }
+
+    /// Does the same as [`start`](Self::start), and checks the limits.
+    ///
+    /// # Errors
+    /// - [`InvalidInput`](io::ErrorKind::InvalidInput) if a limit is out of its range. The message names both.
+    /// - The error of the operating system if it cannot create a thread.
+    pub fn try_start(self) -> io::Result<Client> {
+        self.limits.check(S::LASTS)?;
+        self.spawn()
+    }
+
+    fn spawn(self) -> io::Result<Client> {
+        let capacities = Capacities::new(self.limits, S::LASTS);
+        let options = self.options.add_random(random()).default_batch_size(BATCH_SIZE);
+        let mut core = Core::new(&options, &Platform::HOST, capacities.allocate());
+        capacities.apply(&mut core);
+        if !S::LASTS {
+            core.start();
+        }
+        let shared = Arc::new(Shared::new(core, capacities));
+        let mut spawned = connection::spawn_first(&shared, self.security);
+        if S::LASTS {
+            spawned = spawned.and_then(|()| storing::spawn(&shared, self.store));
+        }
+        // After a failure, dropping the client ends the thread that has started.
+        let client = Client::from_shared(shared);
+        spawned.map(|()| client)
+    }
+}
+
+impl<S> fmt::Debug for Builder<'_, S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Builder")
+            .field("options", &self.options)
+            .field("limits", &self.limits)
+            .finish_non_exhaustive()
+    }
+}
+
+impl Client {
+    /// Returns a client for the cluster to which these brokers belong, such as `kafka-1:9092,kafka-2:9092`.
+    ///
+    /// It does not wait for a connection. If there is none, it tries again until there is.
+    pub fn new(brokers: &str) -> Self {
+        Self::with_config(Config::new(brokers))
+    }
+
+    /// Returns a client that keeps records in a store until the cluster has them, and sends each once, even if the process
+    /// is killed.
+    ///
+    /// ```no_run
+    /// use kafka_edge::{Config, FileStore, Record, host::Client};
+    ///
+    /// let store = FileStore::open("lines.state")?;
+    /// let kafka = Client::with_store(Config::new("localhost:9092"), store);
+    /// let taken = kafka.resumed().taken as usize;
+    /// for line in std::io::stdin().lines().skip(taken) {
+    ///     kafka.send("lines", Record::new(line?.as_bytes()))?;
+    /// }
+    /// println!("{} acknowledged", kafka.flush().delivered);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn with_store(config: Config<'_>, store: impl Store + Send + 'static) -> Self {
+        Self::builder(config.into()).store(store).start()
+    }
+
+    /// Does the same as [`new`](Self::new) with other settings.
+    pub fn with_config(config: Config<'_>) -> Self {
+        Self::builder(config.into()).start()
+    }
+
+    /// Returns a client that encrypts its connections.
+    ///
+    /// `store` keeps records until the cluster has them, as for [`with_store`](Self::with_store). Without one, pass
+    /// [`Ram`].
+    ///
+    /// ```no_run
+    /// use kafka_edge::{Config, Login, Ram, host::{Client, Tls}};
+    ///
+    /// let login = Login::plain("sensor-7", "secret");
+    /// let config = Config { login, ..Config::new("kafka.example.com:9093") };
+    /// let kafka = Client::with_tls(config, Tls::new()?, Ram);
+    /// # Ok::<(), std::io::Error>(())
+    /// ```
+    #[cfg(feature = "rustls")]
+    pub fn with_tls(config: Config<'_>, tls: Tls, store: impl Store + Send + 'static) -> Self {
+        Self::builder(config.into()).store(store).tls(tls).start()
+    }
+
+    /// Prepares a client with these options, to which a store, TLS and limits can be added.
+    ///
+    /// ```no_run
+    /// use kafka_edge::{FileStore, Options, host::Client};
+    ///
+    /// let options = Options::new("localhost:9092").client_id("gateway-3");
+    /// let kafka = Client::builder(options).store(FileStore::open("gateway.state")?).start();
+    /// # Ok::<(), std::io::Error>(())
+    /// ```
+    pub fn builder(options: Options<'_>) -> Builder<'_> {
+        Builder { options, store: Ram, limits: Limits::default(), security: Security::default() }
+    }
+}

@@ -1,0 +1,315 @@
+//! The handle of a client on a host, and its calls that block or return at once.
+
+use crate::base::wakers::Interest;
+use crate::client::Client as Core;
+use crate::connection::login::Login;
+use crate::consumer::selection::Selection;
+use crate::consumer::subscription::Start;
+use crate::driver::host::follower::Follower;
+use crate::driver::host::threads::Shared;
+use crate::producer::record::{Record, SendError, Ticket};
+use crate::producer::spool::Inheritance;
+use crate::status::Status;
+use crate::status::cause::Cause;
+use crate::status::problem::Problem;
+use crate::status::report::{Fate, Outcome, Report};
+use crate::store::worker::SharedClient;
+use std::fmt;
+use std::hash::{BuildHasher, RandomState};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The time for which a client that is dropped waits for the cluster, and then for its store.
+const DROP_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// A client that threads can share.
+///
+/// A call that can block has a variant that ends in `_timeout`, and one that ends in `_async` and returns a future. The
+/// [builder](Self::builder) sets limits for memory, requests, topics and partitions. The client takes the time from the system.
+///
+/// ```no_run
+/// use kafka_edge::{Record, host::Client};
+///
+/// let kafka = Client::new("localhost:9092");
+/// for line in std::io::stdin().lines() {
+///     kafka.send("lines", Record::new(line?.as_bytes()))?;
+/// }
+/// println!("{} acknowledged", kafka.flush().delivered);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+///
+/// If the client is dropped, it delivers its records, but waits for a second at most. Without a [store](Self::with_store),
+/// the others are lost. It then waits up to another second for the store to be released. To choose the time, call
+/// [`close`](Self::close).
+pub struct Client(Arc<Shared>);
+
+impl Client {
+    pub(super) fn from_shared(shared: Arc<Shared>) -> Self {
+        Self(shared)
+    }
+
+    pub(super) fn shared(&self) -> &Shared {
+        &self.0
+    }
+
+    /// Waits until it is known what is in the store. Only then does the report count the records that were taken before
+    /// the program started.
+    pub fn resumed(&self) -> Report {
+        self.0.wait(Interest::Progress, |client| client.is_started().then(|| client.report()))
+    }
+
+    /// Takes a record. If there is no room, waits until there is.
+    ///
+    /// # Errors
+    /// - [`SendError::TooLarge`] if the record does not fit into a [request](crate::host::Builder::max_request_size).
+    /// - [`SendError::Topics`] if the client cannot take records for this topic.
+    pub fn send(&self, topic: &str, record: Record<'_>) -> Result<Ticket, SendError> {
+        self.send_within(topic, &record, None, Duration::MAX)
+    }
+
+    /// Takes a record without waiting.
+    ///
+    /// # Errors
+    /// - [`SendError::Full`] if there is no room at the moment.
+    /// - The errors of [`send`](Self::send).
+    pub fn try_send(&self, topic: &str, record: Record<'_>) -> Result<Ticket, SendError> {
+        self.0.try_send(topic, &record, None)
+    }
+
+    /// Does the same as [`send`](Self::send), and gives the record a timestamp in milliseconds since 1970, as
+    /// [`Kafka::send_at`](crate::Kafka::send_at) does. A negative one counts as none.
+    ///
+    /// # Errors
+    /// The errors of [`send`](Self::send).
+    pub fn send_at(
+        &self,
+        topic: &str,
+        record: Record<'_>,
+        unix_ms: i64,
+    ) -> Result<Ticket, SendError> {
+        self.send_within(topic, &record, Some(unix_ms), Duration::MAX)
+    }
+
+    /// Does the same as [`send_at`](Self::send_at) without waiting.
+    ///
+    /// # Errors
+    /// The errors of [`try_send`](Self::try_send).
+    pub fn try_send_at(
+        &self,
+        topic: &str,
+        record: Record<'_>,
+        unix_ms: i64,
+    ) -> Result<Ticket, SendError> {
+        self.0.try_send(topic, &record, Some(unix_ms))
+    }
+
+    pub(super) fn send_within(
+        &self,
+        topic: &str,
+        record: &Record<'_>,
+        timestamp: Option<i64>,
+        timeout: Duration,
+    ) -> Result<Ticket, SendError> {
+        let send =
+            |client: &mut Core<'static>| unless_full(client.send_at(topic, record, timestamp));
+        unless_full(self.0.try_send(topic, record, timestamp))
+            .or_else(|| self.0.wait_timeout(Interest::Room, timeout, send))
+            .unwrap_or(Err(SendError::Full))
+    }
+
+    /// Reads a topic from `start` on, or, with a store, from where it stopped.
+    ///
+    /// ```no_run
+    /// use kafka_edge::{Next, Start, host::Client};
+    ///
+    /// let kafka = Client::new("localhost:9092");
+    /// let mut lines = kafka.follow("lines", Start::Oldest);
+    /// loop {
+    ///     if let Next::Record(line) = lines.read() {
+    ///         println!("{}", String::from_utf8_lossy(line.value));
+    ///     }
+    /// }
+    /// ```
+    pub fn follow(&self, topic: &str, start: Start) -> Follower<'_> {
+        Follower::new(
+            &self.0,
+            self.0.with(|client| client.subscribe(topic, start)),
+            self.0.capacities().fetch(),
+        )
+    }
+
+    /// Does the same as [`follow`](Self::follow) for chosen partitions, or from an offset or a time on, like
+    /// [`Kafka::follow_with`](crate::Kafka::follow_with).
+    ///
+    /// ```no_run
+    /// use kafka_edge::{Next, Selection, host::Client};
+    ///
+    /// let kafka = Client::new("localhost:9092");
+    /// let mut lines = kafka.follow_with("lines", Selection::new().partitions(&[2]).start_offset(100));
+    /// while let Some(next) = lines.read_until_caught_up() {
+    ///     if let Next::Record(line) = next {
+    ///         println!("{}", String::from_utf8_lossy(line.value));
+    ///     }
+    /// }
+    /// ```
+    pub fn follow_with(&self, topic: &str, selection: Selection<'_>) -> Follower<'_> {
+        Follower::new(
+            &self.0,
+            self.0.with(|client| client.select(topic, &selection)),
+            self.0.capacities().fetch(),
+        )
+    }
+
+    /// Waits until the cluster has stored a record, or refuses it for ever.
+    pub fn fate(&self, ticket: Ticket) -> Fate {
+        self.outcome(ticket).into()
+    }
+
+    /// Does the same as [`fate`](Self::fate) without waiting.
+    pub fn try_fate(&self, ticket: Ticket) -> Option<Fate> {
+        self.try_outcome(ticket).map(Fate::from)
+    }
+
+    /// Does the same as [`fate`](Self::fate), but tells if the client [no longer knows](Outcome::Unknown) what became of the record.
+    pub fn outcome(&self, ticket: Ticket) -> Outcome {
+        self.0.wait(Interest::Progress, |client| client.outcome(ticket))
+    }
+
+    /// Does the same as [`outcome`](Self::outcome) without waiting.
+    pub fn try_outcome(&self, ticket: Ticket) -> Option<Outcome> {
+        self.0.with(|client| client.outcome(ticket))
+    }
+
+    /// Waits until no crash can take a record away: until the store has it or, without a store, the cluster.
+    pub fn stored(&self, ticket: Ticket) {
+        self.0.wait(Interest::Progress, |client| client.is_stored(ticket).then_some(()))
+    }
+
+    /// Returns `true` if no crash can take a record away any more.
+    pub fn is_stored(&self, ticket: Ticket) -> bool {
+        self.0.with(|client| client.is_stored(ticket))
+    }
+
+    /// Waits until all records are delivered or refused, including those that the store has from before a restart.
+    /// It does not wait for [held](crate::Status::held) records.
+    pub fn flush(&self) -> Report {
+        self.0.wait(Interest::Progress, |client| client.poll_flush())
+    }
+
+    /// Leaves the [group](crate::Options::group_id), so that its other members get the partitions at once. Returns once the cluster
+    /// knows how far the program has read.
+    ///
+    /// A client that is dropped does the same, but waits for a second at most.
+    pub fn leave(&self) {
+        self.0.wait(Interest::Progress, Core::poll_leave);
+    }
+
+    /// Delivers the records and leaves the group, but waits for `timeout` at most. Then ends the client's threads.
+    ///
+    /// A store takes the records that it does not have yet, and is released. For that, this waits up to `timeout` again, and up to
+    /// a second in any case.
+    ///
+    /// Returns the last status. Of the records that it counts as [waiting](Status::waiting), the next start delivers those that
+    /// are [stored](Status::stored). The cluster may have some of the others.
+    pub fn close(self, timeout: Duration) -> Status {
+        self.finish(timeout);
+        self.status()
+    }
+
+    fn finish(&self, timeout: Duration) {
+        if self.0.is_closed() {
+            return;
+        }
+        self.0.wait_timeout(Interest::Progress, timeout, |client| {
+            let has_left = client.poll_leave();
+            client.poll_flush().and(has_left)
+        });
+        self.0.close(timeout.max(DROP_TIMEOUT));
+    }
+
+    /// Sends the records that the store has [inherited](crate::Options::device_id) from another device, if there are any. Use this
+    /// if the store has moved here, for example from a broken gateway.
+    ///
+    /// The other device may have sent them too, so the promise becomes [`AtLeastOnce`](crate::Promise::AtLeastOnce).
+    pub fn send_inherited(&self) {
+        self.0.with(|client| client.decide_inheritance(Inheritance::Send));
+    }
+
+    /// Discards the records that the store has inherited. Use this if devices start with copies of one image. They count as refused.
+    ///
+    /// This and [`send_inherited`](Self::send_inherited) can be called before the store is loaded.
+    pub fn discard_inherited(&self) {
+        self.0.with(|client| client.decide_inheritance(Inheritance::Discard));
+    }
+
+    /// Discards the records that earlier runs have stored for a topic, such as one with a mistyped name, and waits until they are
+    /// gone. They count as refused, although the cluster may have a batch that was in doubt. If the topic takes records, those that
+    /// the client has already read back into memory may still be delivered, and then count as that.
+    ///
+    /// Returns `false`, and discards nothing, if the program has sent to the topic or followed it since it started. Otherwise
+    /// returns `true`, also offline or without such records; [`Status::discarded`] counts them.
+    pub fn discard_topic(&self, topic: &str) -> bool {
+        let has_begun = self.0.wait(Interest::Progress, |client| client.begin_discard(topic));
+        if has_begun {
+            self.0.wait(Interest::Progress, |client| client.poll_discarded());
+        }
+        has_begun
+    }
+
+    /// Logs in with other values from now on, for example after a password was rotated. If a broker has refused the login before,
+    /// this connects again at once.
+    pub fn set_login(&self, login: Login<'_>) {
+        let login = login.add_random(random().map(u64::to_ne_bytes).as_flattened());
+        self.0.with(|client| client.set_login(login));
+    }
+
+    /// Replaces the [bootstrap list](crate::Options::new), and reconnects unless it is the same. Waiting records go to these brokers.
+    /// If they are another cluster, the client reports [`Cause::ClusterReplaced`]. A store does not keep the list.
+    ///
+    /// # Errors
+    /// The old list stays in use.
+    /// - [`Cause::InvalidAddress`] if no entry is an address.
+    /// - [`Limit::Settings`](crate::Limit::Settings) if the list is longer than earlier ones, and the room for names is too small.
+    #[doc(alias = "bootstrap.servers")]
+    pub fn set_brokers(&self, bootstrap_servers: &str) -> Result<(), Cause> {
+        self.0.with(|client| client.set_brokers(bootstrap_servers))
+    }
+
+    /// Returns the counts of records, the delivery guarantee, and the newest problem.
+    pub fn status(&self) -> Status {
+        self.0.with(|client| client.status())
+    }
+
+    /// Returns the current problems, newest first. The client keeps up to eight.
+    pub fn problems(&self) -> impl Iterator<Item = Problem> {
+        let problems = self.0.with(|client| client.problems());
+        problems.map(|problem| self.0.with(|client| client.describe(problem)))
+    }
+
+    /// Returns a summary of the [`status`](Self::status).
+    pub fn report(&self) -> Report {
+        self.0.with(|client| client.report())
+    }
+}
+
+impl fmt::Debug for Client {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Client").field(&self.report()).finish()
+    }
+}
+
+impl Drop for Client {
+    fn drop(&mut self) {
+        self.finish(DROP_TIMEOUT);
+    }
+}
+
+/// Returns the result of an attempt to send, unless the sender has to wait for room.
+pub(super) fn unless_full(result: Result<Ticket, SendError>) -> Option<Result<Ticket, SendError>> {
+    Some(result).filter(|result| *result != Err(SendError::Full))
+}
+
+/// Returns random numbers. The operating system provides the keys of this hasher.
+pub(super) fn random() -> [u64; 2] {
+    [0, 1].map(|number| RandomState::new().hash_one(number))
+}

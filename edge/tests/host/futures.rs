@@ -1,0 +1,107 @@
+//! The futures of the client, on an executor with several threads.
+
+use crate::broker::{Broker, PATIENCE, wait_until};
+use kafka_edge::host::Client;
+use kafka_edge::{Fate, FileStore, Next, Options, Record, Selection, Start, Ticket};
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::SeqCst;
+use std::task::{Context, Wake, Waker};
+use std::time::Duration;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+#[expect(dead_code, reason = "it only has to compile")]
+fn futures_are_send(kafka: &Client, record: Record<'_>, ticket: Ticket) {
+    fn is_send(_: impl Send) {}
+    is_send((kafka.send_async("", record), kafka.send_at_async("", record, 0)));
+    is_send((kafka.fate_async(ticket), kafka.outcome_async(ticket), kafka.stored_async(ticket)));
+    is_send((kafka.flush_async(), kafka.resumed_async(), kafka.leave_async()));
+    is_send(kafka.discard_topic_async(""));
+    let mut follower = kafka.follow_with_async("", Selection::new());
+    is_send(follower.read());
+    is_send(follower.read_until_caught_up());
+    is_send(follower.done());
+    is_send(follower);
+}
+
+/// More tasks wait than the wakers of the core hold, first for room and then for their acknowledgements.
+#[tokio::test(flavor = "multi_thread", worker_threads = 3)]
+async fn thousands_of_tasks_send_and_wait() {
+    let broker = Broker::start();
+    broker.set_offline(true);
+    let builder = Client::builder(Options::new(&broker.address));
+    let kafka = Arc::new(builder.max_request_size(8 << 10).memory_limit(0).start());
+    let (mut tasks, started) = (JoinSet::new(), Arc::new(AtomicUsize::new(0)));
+    for _ in 0..2_500 {
+        let (kafka, started) = (kafka.clone(), started.clone());
+        tasks.spawn(async move {
+            started.fetch_add(1, SeqCst);
+            let ticket = kafka.send_async("readings", Record::new(&[7; 20])).await.unwrap();
+            kafka.fate_async(ticket).await
+        });
+    }
+    wait_until(|| started.load(SeqCst) == 2_500);
+    broker.set_offline(false);
+    assert_eq!(timeout(PATIENCE, tasks.join_all()).await.unwrap(), [Fate::Delivered; 2_500]);
+    assert_eq!(broker.cluster(|it| it.end_offset("readings", 0)), 2_500);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_follower_whose_reads_are_cancelled_misses_nothing() {
+    let (broker, directory) = (Broker::start(), tempfile::tempdir().unwrap());
+    let options =
+        Options::new(&broker.address).group_id("heaters").fetch_max_wait(Duration::from_millis(10));
+    let store = FileStore::open(directory.path().join("store")).unwrap();
+    let kafka = Arc::new(Client::builder(options).store(store).start());
+    assert_eq!(kafka.resumed_async().await.taken, 0);
+    let own = kafka.clone();
+    let reader = tokio::spawn(async move {
+        let (mut commands, mut values) = (own.follow_async("commands", Start::Oldest), Vec::new());
+        while values.len() < 20 {
+            if let Ok(Next::Record(record)) =
+                timeout(Duration::from_millis(1), commands.read()).await
+            {
+                values.extend_from_slice(record.value);
+            }
+        }
+        commands.done().await;
+        own.leave_async().await;
+        values
+    });
+    for number in 0..20 {
+        kafka
+            .stored_async(kafka.send_async("commands", Record::new(&[number])).await.unwrap())
+            .await;
+    }
+    assert_eq!(kafka.flush_async().await.delivered, 20);
+    assert!(timeout(PATIENCE, reader).await.unwrap().unwrap().into_iter().eq(0..20));
+    assert_eq!(broker.cluster(|it| it.committed_offset("heaters", "commands", 0)), Some(20));
+}
+
+#[test]
+fn a_cancelled_send_leaves_neither_its_record_nor_its_waker() {
+    struct Task;
+
+    impl Wake for Task {
+        fn wake(self: Arc<Self>) {}
+    }
+
+    let (broker, record) = (Broker::start(), Record::new(&[7; 1_000]));
+    broker.set_offline(true);
+    let builder = Client::builder(Options::new(&broker.address));
+    let kafka = builder.max_request_size(8 << 10).memory_limit(0).start();
+    while kafka.try_send("readings", record).is_ok() {}
+    let (task, taken) = (Arc::new(Task), kafka.report().taken);
+    {
+        let (mut send, waker) =
+            (pin!(kafka.send_async("readings", record)), Waker::from(task.clone()));
+        for _ in 0..3 {
+            assert!(send.as_mut().poll(&mut Context::from_waker(&waker)).is_pending());
+        }
+    }
+    assert_eq!(Arc::strong_count(&task), 1);
+    broker.set_offline(false);
+    assert_eq!(kafka.flush().delivered, taken);
+}
