@@ -2,7 +2,7 @@
 //!
 //! It begins at the end of the topic, or with its oldest record. With a state file, it continues where it stopped. Members of
 //! a group share the partitions, and continue where others have stopped. If a program was killed, some values can be printed
-//! again.
+//! again. Problems go to the standard error. With a count, it fails at the end if records were missing or left out.
 //!
 //! `consume --bootstrap HOST:PORT[,..] --topic T [--group G] [--from-beginning] [--count N] [--state FILE]`
 
@@ -10,8 +10,10 @@ use kafka_edge::host::Client;
 use kafka_edge::{Config, FileStore, Group, Next, Start};
 use std::error::Error;
 use std::io::Write;
+use std::process::ExitCode;
+use std::time::Duration;
 
-fn main() -> Result<(), Box<dyn Error>> {
+fn main() -> Result<ExitCode, Box<dyn Error>> {
     let mut arguments = pico_args::Arguments::from_env();
     let brokers: String = arguments.value_from_str("--bootstrap")?;
     let topic: String = arguments.value_from_str("--topic")?;
@@ -27,9 +29,16 @@ fn main() -> Result<(), Box<dyn Error>> {
         None => Client::with_config(config),
     };
     let mut records = kafka.follow(&topic, start);
-    let mut line = Vec::new();
+    let (mut line, mut problem, mut code) = (Vec::new(), None, ExitCode::SUCCESS);
     while count > 0 {
-        match records.read() {
+        let Some(next) = records.read_timeout(Duration::from_secs(1)) else {
+            let newest = kafka.problems().next();
+            if newest != problem {
+                problem = newest.inspect(|problem| eprintln!("{problem}"));
+            }
+            continue;
+        };
+        match next {
             Next::Record(record) => {
                 // In one piece, so that a kill does not cut it.
                 line.clear();
@@ -40,10 +49,14 @@ fn main() -> Result<(), Box<dyn Error>> {
             }
             Next::Long { begin, length } => {
                 eprintln!("offset {} is left out, since it has {length} bytes", begin.offset);
+                code = ExitCode::FAILURE;
             }
-            Next::Missed { records } => eprintln!("{records} records are missing"),
+            Next::Missed { records } => {
+                eprintln!("{records} records are missing");
+                code = ExitCode::FAILURE;
+            }
         }
     }
     records.done();
-    Ok(())
+    Ok(code)
 }

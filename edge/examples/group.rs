@@ -22,10 +22,14 @@ async fn work(kafka: Kafka<'static>) {
     let mut jobs = kafka.follow("jobs", Start::Oldest);
     let mut buffer = [0; 256];
     loop {
-        if let Next::Record(job) = jobs.next(&mut buffer).await {
-            println!("partition {}: {}", job.partition, job.value.escape_ascii());
-            // The group learns that this job is done. Without this, it learns it after some seconds.
-            jobs.done().await;
+        match jobs.next(&mut buffer).await {
+            Next::Record(job) => {
+                println!("partition {}: {}", job.partition, job.value.escape_ascii())
+            }
+            Next::Long { length, .. } => eprintln!("a job of {length} bytes is left out"),
+            Next::Missed { records } => eprintln!("{records} jobs are missing"),
         }
+        // The group learns that this job is done. Without this, it learns it after some seconds.
+        jobs.done().await;
     }
 }

@@ -7,6 +7,10 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     for line in std::io::stdin().lines() {
         kafka.send("lines", Record::new(line?.as_bytes()))?;
     }
-    println!("{}", kafka.flush());
+    let report = kafka.flush();
+    println!("{report}");
+    if report.refused > 0 {
+        return Err(kafka.status().to_string().into());
+    }
     Ok(())
 }

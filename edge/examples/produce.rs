@@ -1,7 +1,7 @@
 //! Sends each line of a file as a record.
 //!
 //! With a state file, the program can be killed at any time. Started again, it continues, and each line is in the topic
-//! once.
+//! once. It fails if the cluster has refused lines.
 //!
 //! `produce --bootstrap HOST:PORT[,..] --topic T [--partition N] --input FILE [--state FILE]`
 
@@ -10,8 +10,9 @@ use kafka_edge::{Config, FileStore, Record};
 use std::error::Error;
 use std::fs::File;
 use std::io::{BufRead, BufReader};
+use std::process::ExitCode;
 
-fn main() -> Result<(), Box<dyn Error>> {
+fn main() -> Result<ExitCode, Box<dyn Error>> {
     let mut arguments = pico_args::Arguments::from_env();
     let brokers: String = arguments.value_from_str("--bootstrap")?;
     let topic: String = arguments.value_from_str("--topic")?;
@@ -24,9 +25,26 @@ fn main() -> Result<(), Box<dyn Error>> {
         None => Client::new(&brokers),
     };
     let taken = kafka.resumed().taken as usize;
-    for line in BufReader::new(File::open(input)?).split(b'\n').skip(taken) {
-        kafka.send(&topic, Record { partition, ..Record::new(&line?) })?;
+    for (number, line) in (1..).zip(BufReader::new(File::open(input)?).split(b'\n')).skip(taken) {
+        let sent = kafka.send(&topic, Record { partition, ..Record::new(&line?) });
+        if let Err(error) = sent {
+            eprintln!("line {number}: {error}");
+            return Ok(finish(&kafka, ExitCode::FAILURE));
+        }
     }
-    println!("{} acknowledged", kafka.flush().delivered);
-    Ok(())
+    Ok(finish(&kafka, ExitCode::SUCCESS))
+}
+
+/// Waits for the lines that were taken. Returns `code`, unless some were refused.
+fn finish(kafka: &Client, mut code: ExitCode) -> ExitCode {
+    let report = kafka.flush();
+    println!("{} acknowledged", report.delivered);
+    if report.refused > 0 {
+        eprintln!("{} refused", report.refused);
+        code = ExitCode::FAILURE;
+    }
+    if code == ExitCode::FAILURE {
+        kafka.problems().for_each(|problem| eprintln!("{problem}"));
+    }
+    code
 }

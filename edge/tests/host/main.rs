@@ -5,6 +5,7 @@
 mod proxy;
 
 mod broker;
+mod examples;
 mod futures;
 mod limits;
 mod threads;
