@@ -1,7 +1,7 @@
 //! A simulated broker on loopback that a test can inspect, cut off and silence.
 
 use kafka_sim::{Cluster, Settings, Stream};
-use std::io::{self, ErrorKind, Write};
+use std::io::{self, ErrorKind, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::thread;
@@ -22,6 +22,14 @@ impl Broker {
     }
 
     pub(crate) fn with(settings: Settings) -> Self {
+        Self::over(settings, |socket| Box::new(socket))
+    }
+
+    /// Starts a broker that passes each socket, which does not block, through `wrap`.
+    pub(crate) fn over(
+        settings: Settings,
+        wrap: impl Fn(TcpStream) -> Box<dyn Transport> + Send + 'static,
+    ) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         listener.set_nonblocking(true).unwrap();
         let port = listener.local_addr().unwrap().port();
@@ -46,7 +54,7 @@ impl Broker {
             };
             loop {
                 server.cluster.advance(start.elapsed().saturating_sub(server.cluster.now()));
-                links.extend(server.accept(&listener));
+                links.extend(server.accept(&listener, &wrap));
                 links.retain_mut(|link| server.exchange(link));
                 match received.recv_timeout(Duration::from_micros(500)) {
                     Ok(call) => call(&mut server),
@@ -93,14 +101,18 @@ struct Server {
 }
 
 impl Server {
-    fn accept(&mut self, listener: &TcpListener) -> Option<Link> {
+    fn accept(
+        &mut self,
+        listener: &TcpListener,
+        wrap: impl Fn(TcpStream) -> Box<dyn Transport>,
+    ) -> Option<Link> {
         let (socket, _) = listener.accept().ok()?;
         self.connections += 1;
         socket.set_nonblocking(true).unwrap();
         socket.set_nodelay(true).unwrap();
         let mut stream = self.cluster.connect(&self.address).ok()?;
         stream.set_read_timeout(Duration::ZERO);
-        Some(Link { socket, stream, responses: Vec::new() })
+        Some(Link { socket: wrap(socket), stream, responses: Vec::new() })
     }
 
     /// Returns `false` at the end of the connection.
@@ -113,16 +125,21 @@ impl Server {
         let has_more = io::copy(stream, responses).is_err_and(is_open);
         while !responses.is_empty() && !self.holds_responses {
             match socket.write(responses) {
+                Ok(0) => break,
                 Ok(len) => _ = responses.drain(..len),
                 Err(error) => return is_open(error),
             }
         }
-        has_more
+        socket.flush().err().is_none_or(is_open) && has_more
     }
 }
 
+pub(crate) trait Transport: Read + Write {}
+
+impl<T: Read + Write> Transport for T {}
+
 struct Link {
-    socket: TcpStream,
+    socket: Box<dyn Transport>,
     stream: Stream,
     responses: Vec<u8>,
 }

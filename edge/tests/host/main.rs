@@ -10,6 +10,8 @@ mod futures;
 mod limits;
 mod threads;
 mod timeouts;
+#[cfg(all(feature = "rustls", target_os = "linux"))]
+mod tls;
 
 use kafka_codec::api::delete_topics::DeleteTopicsRequest;
 use kafka_codec::api::metadata::MetadataRequest;
