@@ -8,6 +8,8 @@ mod dispatch;
 mod durability;
 pub(crate) mod finish;
 mod health;
+#[cfg(feature = "std")]
+mod hosted;
 pub(crate) mod membership;
 mod metadata;
 mod opening;
@@ -228,11 +230,6 @@ impl Client<'_> {
     /// Registers a task until the next such event. Returns `false` if there is no room.
     pub(crate) fn register(&mut self, interest: Interest, waker: &Waker) -> bool {
         self.cx.wakers.register(interest, waker)
-    }
-
-    #[cfg(feature = "std")]
-    pub(crate) fn take_events(&mut self) -> crate::base::wakers::Events {
-        self.cx.wakers.take_events()
     }
 
     /// Returns the pending work for a connection that serves `node`.

@@ -131,7 +131,7 @@ fn name(bytes: &[u8]) -> Option<Name> {
 impl Context<'static> {
     /// Returns a context with room for one topic.
     pub(crate) fn for_test() -> Self {
-        let topics = TopicMemory::allocate(1);
+        let topics = TopicMemory::allocate(1, 1);
         Self::new(
             vec![0; 100].into(),
             topics,

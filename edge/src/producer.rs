@@ -13,6 +13,8 @@ mod delivery;
 pub(crate) mod durable;
 mod entry;
 mod flights;
+#[cfg(feature = "std")]
+mod hosted;
 pub(crate) mod identity;
 pub(crate) mod indexes;
 pub(crate) mod leaders;
@@ -22,6 +24,8 @@ pub(crate) mod partition;
 mod partitioner;
 pub(crate) mod producer_id;
 mod queue;
+#[cfg(feature = "std")]
+pub(crate) mod receipts;
 pub(crate) mod record;
 pub(crate) mod refusals;
 mod rejection;
@@ -47,6 +51,8 @@ use crate::producer::identity::Identity;
 use crate::producer::indexes::{INDEXES, Indexes};
 use crate::producer::ledger::Ledger;
 use crate::producer::partition::Partition;
+#[cfg(feature = "std")]
+use crate::producer::receipts::Receipts;
 use crate::producer::record::PartitionId;
 use crate::producer::refusals::{Refusal, Refusals};
 use crate::producer::spool::Spool;
@@ -84,6 +90,8 @@ pub(crate) struct Producer<'d> {
     /// On a host, the bytes for the record buffer and the fetch buffer together, and the most for the latter.
     #[cfg(feature = "std")]
     heap: Option<(usize, usize)>,
+    #[cfg(feature = "std")]
+    receipts: Receipts,
 }
 
 /// The settings of a producer.
@@ -98,6 +106,8 @@ pub(crate) struct ProducerSettings {
     pub(crate) deduplication_window: u32,
     /// `true` if a full store drops its oldest records, so that new ones must not wait for the cluster.
     pub(crate) drops_oldest: bool,
+    /// `true` if records without a key go to all partitions in turn.
+    pub(crate) spreads_keyless: bool,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -116,7 +126,7 @@ pub(crate) struct ProducerMemory<'d> {
     pub(crate) partitions: SlotMemory<'d, Partition>,
     pub(crate) topics: SlotMemory<'d, ProducedTopic>,
     pub(crate) backlogs: SlotMemory<'d, Backlog>,
-    /// Each has a link for each partition slot.
+    /// The first two have a link for each partition slot, and the others one for each backlog slot.
     pub(crate) indexes: [IndexMemory<'d>; INDEXES],
     pub(crate) refusals: ManagedSlice<'d, Refusal>,
 }
@@ -141,6 +151,8 @@ impl<'d> Producer<'d> {
             is_flushing: false,
             #[cfg(feature = "std")]
             heap: None,
+            #[cfg(feature = "std")]
+            receipts: Receipts::default(),
         }
     }
 
@@ -179,6 +191,10 @@ impl<'d> Producer<'d> {
     /// Returns `true` if a loss of power would take away a record, or an acknowledgement.
     pub(crate) fn has_unstored(&self) -> bool {
         self.ledger.stored < self.ledger.accepted || self.next_unsaved().is_some()
+    }
+
+    pub(crate) fn buffer_size(&self) -> usize {
+        self.buffer.capacity()
     }
 
     pub(crate) fn linger(&self) -> Time {
@@ -220,11 +236,6 @@ impl<'d> Producer<'d> {
         self.buffer.split(len)
     }
 
-    #[cfg(feature = "std")]
-    pub(crate) fn share_heap(&mut self, total: usize, fetch: usize) {
-        self.heap = Some((total, fetch));
-    }
-
     /// Sets the size of the buffer for a request, which limits new records.
     pub(crate) fn set_request_size(&mut self, size: usize) {
         self.settings.request_size = size;
@@ -255,6 +266,23 @@ impl<'d> Producer<'d> {
     fn can_store_name(&self, topic: &[u8]) -> bool {
         let overhead = NAME_OVERHEAD + if self.settings.drops_oldest { DROP_OVERHEAD } else { 0 };
         !matches!(self.mode, Mode::Durable { max_record } if topic.len() + overhead > max_record)
+    }
+
+    /// Returns `true` if records need their numbers in memory even without a store, for their receipts.
+    fn keeps_receipts(&self) -> bool {
+        #[cfg(feature = "std")]
+        return self.receipts.is_enabled();
+        #[cfg(not(feature = "std"))]
+        false
+    }
+
+    /// Notes where the cluster has the record with this number. A negative `offset` is unknown.
+    #[cfg_attr(not(feature = "std"), expect(unused_variables))]
+    fn add_receipt(&mut self, number: Option<u64>, partition: i32, offset: i64) {
+        #[cfg(feature = "std")]
+        if let Some(index) = number.and_then(|number| number.checked_sub(self.spool.first)) {
+            self.receipts.add(index, partition, offset);
+        }
     }
 
     fn topic(&self, id: TopicId) -> ProducedTopic {

@@ -107,6 +107,11 @@ impl<'d, I: SlotId, T> Slots<'d, I, T> {
         (first..self.end).chain(0..first).map(I::from_slot)
     }
 
+    /// Returns those of the same ids that come after `last`.
+    pub(crate) fn ids_after(&self, last: I) -> impl Iterator<Item = I> + use<I, T> {
+        (last.slot() + 1..self.end).map(I::from_slot)
+    }
+
     pub(crate) fn iter(&self) -> impl Iterator<Item = (I, &T)> {
         self.ids().filter_map(|id| Some((id, self.get(id)?)))
     }

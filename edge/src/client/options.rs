@@ -51,6 +51,7 @@ pub struct Options<'o> {
     pub(super) seed: u32,
     pub(super) device_id: &'o [u8],
     pub(super) drop_hooks: Option<&'static DropHooks>,
+    pub(super) spreads_keyless: bool,
 }
 
 impl<'o> Options<'o> {
@@ -78,6 +79,7 @@ impl<'o> Options<'o> {
             seed: DEFAULT_SEED,
             device_id: &[],
             drop_hooks: None,
+            spreads_keyless: false,
         }
     }
 
@@ -105,6 +107,16 @@ impl<'o> Options<'o> {
     #[doc(alias = "batch.size")]
     pub const fn batch_size(self, bytes: u32) -> Self {
         Self { batch_size: bytes, ..self }
+    }
+
+    /// Spreads records without a key over all partitions of their topic, one after another. Defaults to `false`: they all go to one
+    /// partition, so they keep their order, and a fleet spreads the load.
+    ///
+    /// Spread records have no order, and need a slot in the client's memory for each partition. Like records with a key, they wait
+    /// while their partition is unavailable.
+    #[doc(alias("partitioner", "RoundRobinPartitioner", "sticky.partitioning.linger.ms"))]
+    pub const fn spread_keyless(self, spreads: bool) -> Self {
+        Self { spreads_keyless: spreads, ..self }
     }
 
     /// Sets `compression.type`, the codec for batches. Defaults to none.

@@ -56,9 +56,10 @@ impl Resources<'static> {
         topics: usize,
         partitions: usize,
     ) -> Self {
+        use crate::base::index::Link;
         use crate::base::slots::Slot;
         Self {
-            topics: TopicMemory::allocate(topics),
+            topics: TopicMemory::allocate(topics, partitions),
             subscriptions: vec![Slot::Free; topics].into(),
             subscribers: vec![Slot::Free; topics].into(),
             consumed: vec![Slot::Free; partitions].into(),
@@ -70,7 +71,7 @@ impl Resources<'static> {
                 topics: vec![Slot::Free; topics].into(),
                 backlogs: vec![Slot::Free; topics].into(),
                 indexes: [partitions, partitions, topics, topics]
-                    .map(|slots| vec![crate::base::index::Link::NONE; slots].into()),
+                    .map(|slots| vec![Link::NONE; slots].into()),
                 refusals: Vec::new().into(),
             },
             request_size,
@@ -81,26 +82,21 @@ impl Resources<'static> {
     pub(crate) fn tables_size(topics: usize, partitions: usize) -> usize {
         let size = |Self { topics, subscriptions, subscribers, consumed, producer, .. }: &Self| {
             size_of_val(&*topics.slots)
+                + size_of_val(&*topics.index)
+                + size_of_val(&*topics.leaders)
                 + size_of_val(&**subscriptions)
                 + size_of_val(&**subscribers)
                 + size_of_val(&**consumed)
                 + size_of_val(&*producer.partitions)
                 + size_of_val(&*producer.topics)
                 + size_of_val(&*producer.backlogs)
+                + producer.indexes.iter().map(|links| size_of_val(&**links)).sum::<usize>()
         };
         let (topic, partition) = (Self::allocate(0, 0, 1, 0), Self::allocate(0, 0, 0, 1));
         topics * size(&topic)
             + partitions * size(&partition)
             + topic.strings.len()
             + topic.addresses.len()
-    }
-}
-
-#[cfg(feature = "std")]
-impl Client<'_> {
-    /// Lets the consumer allocate a buffer of up to `fetch` bytes. The producer's then shrinks, so that both fit into `total`.
-    pub(crate) fn share_heap(&mut self, total: usize, fetch: usize) {
-        self.producer.share_heap(total, fetch);
     }
 }
 
@@ -132,6 +128,7 @@ impl<'d> Client<'d> {
             client_id_len: client_id.capacity(),
             deduplication_window: options.deduplication_window,
             drops_oldest: options.drop_hooks.is_some(),
+            spreads_keyless: options.spreads_keyless,
         };
         let consumer = ConsumerSettings {
             buffer_size: options.fetch_max_bytes,

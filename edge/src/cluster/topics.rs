@@ -88,14 +88,14 @@ impl TopicTag {
 
 #[cfg(feature = "std")]
 impl TopicMemory<'static> {
-    /// Allocates the memory for this number of topics.
-    pub(crate) fn allocate(slots: usize) -> Self {
+    /// Allocates the memory for a client with these numbers of slots.
+    pub(crate) fn allocate(topics: usize, partitions: usize) -> Self {
         use crate::base::index::Link;
         use crate::base::slots::Slot;
         Self {
-            slots: vec![Slot::Free; slots].into(),
-            index: vec![Link::NONE; slots].into(),
-            leaders: vec![None; LEADERS_PER_SLOT * slots].into(),
+            slots: vec![Slot::Free; topics].into(),
+            index: vec![Link::NONE; topics].into(),
+            leaders: vec![None; LEADERS_PER_SLOT * partitions].into(),
         }
     }
 }

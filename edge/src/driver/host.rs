@@ -13,6 +13,7 @@ mod timeouts;
 #[cfg(feature = "rustls")]
 mod tls;
 mod waiters;
+mod worker;
 
 pub use crate::driver::host::builder::Builder;
 pub use crate::driver::host::client::Client;
@@ -20,3 +21,4 @@ pub use crate::driver::host::follower::Follower;
 pub use crate::driver::host::futures::AsyncFollower;
 #[cfg(feature = "rustls")]
 pub use crate::driver::host::tls::Tls;
+pub use crate::producer::receipts::Receipt;

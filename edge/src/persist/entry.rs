@@ -18,8 +18,15 @@ const HAS_TIMESTAMP: u8 = 2;
 pub(crate) fn encode(record: &StoredRecord<'_>, out: &mut [u8]) -> usize {
     let (mut flags, mut len) =
         (FORMAT_2, varint::put(&[record.owner.get().into(), record.number], out, 1));
-    if let Some(Target::Index(index)) = record.target {
-        (flags, len) = (flags | HAS_PARTITION, varint::put(&[index as u64], out, len));
+    let has_key = || key_of(split_timestamp(record.bytes, record.has_timestamp).1).is_some();
+    // A record that is spread has a hash, and no key from which that follows.
+    if let Some(target) = record.target.filter(|target| match target {
+        Target::Index(_) => true,
+        Target::Hash(_) => !has_key(),
+        Target::Any => false,
+    }) {
+        (flags, len) =
+            (flags | HAS_PARTITION, varint::put(&[(target.pack() as u32).into()], out, len));
     }
     copy(&[if record.has_timestamp { flags | HAS_TIMESTAMP } else { flags }], out);
     len + copy(record.bytes, out.get_mut(len..).unwrap_or_default())
@@ -41,7 +48,11 @@ pub(crate) fn decode(entry: &[u8]) -> Option<StoredRecord<'_>> {
         if has_timestamp && timestamp? < 0 {
             return None;
         }
-        (owner as u16, number, Some(Target::of(partition, key_of(packed))))
+        (
+            owner as u16,
+            number,
+            Some(partition.map_or_else(|| Target::of(None, key_of(packed)), Target::unpack)),
+        )
     };
     (number < MAX_COUNT).then_some(StoredRecord {
         owner: ValueKey::new(owner)?,

@@ -15,14 +15,15 @@ use crate::producer::Producer;
 use crate::producer::durable::eviction::Eviction;
 use crate::producer::durable::load::Pressure;
 use crate::producer::durable::snapshot::Part;
+use crate::producer::record::PartitionId;
 use crate::producer::spool::StoredRecord;
 use crate::status::cause::{Cause, StoreFault};
 use crate::status::problems::Scope;
 use crate::status::report::Reason;
 use core::ops::ControlFlow;
 
-/// The number of records that are pushed before they are synced.
-const MAX_UNSYNCED: u16 = 1_000;
+/// The number of bytes that are pushed before they are synced, unless a quarter of the record buffer is more.
+const MAX_UNSYNCED: usize = 32 << 10;
 
 /// The number of completed records after which the store is trimmed.
 const TRIM_AFTER: u64 = 64;
@@ -57,7 +58,10 @@ pub(crate) struct JournalState {
     /// The value that is being saved. It stays here if that fails, or if the future is dropped.
     pub(super) saving: Option<(Item, ValueKey)>,
     pub(super) has_unsynced_values: bool,
-    unsynced_entries: u16,
+    /// The memory that the pushed records have taken, until they are synced.
+    unsynced_size: usize,
+    /// The last partition in a run of saves, which goes through them in order.
+    last_saved: Option<PartitionId>,
     /// `true` if new records come before further values, so that acknowledgements do not starve them.
     is_push_turn: bool,
     room: Room,
@@ -112,7 +116,7 @@ impl JournalState {
 
     /// Returns `true` if the store has taken entries or values that a loss of power can take away.
     pub(crate) fn has_unsynced(&self) -> bool {
-        self.has_unsynced_values || self.unsynced_entries > 0
+        self.has_unsynced_values || self.unsynced_size > 0
     }
 
     /// Notes that the keys of stored offsets are free, since the cluster was replaced.
@@ -136,7 +140,7 @@ impl<'c, 'd> Journal<'c, 'd> {
     pub(crate) fn begin_round(&mut self) -> u64 {
         // Others may have made room on the disk.
         self.recheck_room();
-        self.state.dropping = Dropping::Longest;
+        (self.state.dropping, self.state.last_saved) = (Dropping::Longest, None);
         self.producer.age_census();
         self.producer.accepted()
     }
@@ -151,9 +155,13 @@ impl<'c, 'd> Journal<'c, 'd> {
 
     /// Returns the next operation of the round that ends before the record `end`, if there is one.
     pub(crate) fn poll_op(&mut self, end: u64) -> Option<StoreOp> {
-        let op = self.next_op();
+        let op = self.next_in_run().or_else(|| self.next_op());
+        self.state.last_saved = match op {
+            Some(StoreOp::Save(Item::Producer(Part::Partition(id)), _)) => Some(id),
+            _ => None,
+        };
         match op {
-            Some(StoreOp::Push(number)) if number >= end && self.state.unsynced_entries == 0 => {
+            Some(StoreOp::Push(number)) if number >= end && self.state.unsynced_size == 0 => {
                 self.state.is_push_turn = true;
                 self.cx.wake(Interest::Store);
                 return None;
@@ -165,10 +173,23 @@ impl<'c, 'd> Journal<'c, 'd> {
         op
     }
 
+    /// Continues a run of saves. To look at all other work for each partition would take quadratic time.
+    fn next_in_run(&self) -> Option<StoreOp> {
+        let last = self.state.last_saved?;
+        match self.state.saving {
+            Some((item, key)) => Some(StoreOp::Save(item, Some(key))),
+            None => self
+                .producer
+                .next_unsaved_after(last)
+                .map(|(part, key)| StoreOp::Save(Item::Producer(part), key)),
+        }
+    }
+
     fn next_op(&mut self) -> Option<StoreOp> {
         loop {
-            if self.state.unsynced_entries > 0 {
-                let push = self.next_push().filter(|_| self.state.unsynced_entries < MAX_UNSYNCED);
+            if self.state.unsynced_size > 0 {
+                let limit = MAX_UNSYNCED.max(self.producer.buffer_size() / 4);
+                let push = self.next_push().filter(|_| self.state.unsynced_size < limit);
                 return push.or(Some(StoreOp::Sync));
             }
             let (demand, budget) = (self.demand(), &self.state.budget);
@@ -321,8 +342,8 @@ impl<'c, 'd> Journal<'c, 'd> {
 
     fn next_push(&self) -> Option<StoreOp> {
         let (number, fits) = self.unpushed()?;
-        (fits && self.state.room != Room::Full && !self.producer.is_held_back(self.cx))
-            .then_some(StoreOp::Push(number))
+        let may_push = self.state.room != Room::Full && !self.producer.is_intake_deferred();
+        (fits && may_push && !self.producer.is_held_back(self.cx)).then_some(StoreOp::Push(number))
     }
 
     fn refuse_oversized(&mut self) -> bool {
@@ -338,10 +359,23 @@ impl<'c, 'd> Journal<'c, 'd> {
         len.filter(|len| *len <= out.len()).unwrap_or(0)
     }
 
+    /// Appends that entry and those that may follow it to `entries`, until they have `limit` bytes. `ends` gets the end of each.
+    #[cfg(feature = "std")]
+    pub(crate) fn copy_entries(&self, entries: &mut Vec<u8>, ends: &mut Vec<usize>, limit: usize) {
+        for record in self.producer.unpushed_run() {
+            let (start, len) = (entries.len(), entry::encode(&record, &mut []));
+            if start >= limit || len > self.state.max_entry {
+                break;
+            }
+            entries.resize(start + len, 0);
+            entry::encode(&record, entries.get_mut(start..).unwrap_or_default());
+            ends.push(start + len);
+        }
+    }
+
     pub(crate) fn handle_pushed(&mut self) {
-        (self.state.unsynced_entries, self.state.room) =
-            (self.state.unsynced_entries + 1, Room::Enough);
-        self.producer.handle_pushed(self.cx);
+        self.state.room = Room::Enough;
+        self.state.unsynced_size += self.producer.handle_pushed(self.cx);
     }
 
     pub(crate) fn set_nearly_full(&mut self, is_nearly_full: bool) {
@@ -357,7 +391,7 @@ impl<'c, 'd> Journal<'c, 'd> {
 
     pub(crate) fn handle_synced(&mut self) {
         self.state.is_push_turn = core::mem::take(&mut self.state.has_unsynced_values);
-        self.state.unsynced_entries = 0;
+        self.state.unsynced_size = 0;
         self.state.budget.invalidate();
         self.consumer.end_store_commits();
         self.producer.handle_synced(self.cx);

@@ -46,12 +46,15 @@ impl Producer<'_> {
         let len = prefix + record.packed_len();
         self.admit(cx, topic, len, prefix)?;
         let topic = self.add_topic(cx, topic)?;
+        let is_spread = self.settings.spreads_keyless && target == Target::Any;
+        let target = if is_spread { Target::Hash(self.topic(topic).next_hash) } else { target };
         self.check_share(cx, topic, target)?;
         if self.mode != Mode::Volatile && !self.has_intake_room(topic, Entry::SIZE + len) {
             return Err(SendError::Full);
         }
         let entry = Entry {
             has_timestamp: timestamp.is_some(),
+            is_numbered: self.mode == Mode::Volatile && self.keeps_receipts(),
             ..Entry::new(State::Unpartitioned { topic, target }, len)
         };
         let position = self
@@ -68,7 +71,15 @@ impl Producer<'_> {
         if matches!(target, Target::Hash(_)) {
             self.question_metadata(cx, topic);
         }
-        let index = self.ledger.accepted - self.spool.first;
+        if is_spread && let Some(topic) = self.topics.get_mut(topic) {
+            topic.next_hash = topic.next_hash % i32::MAX + 1;
+        }
+        let index = self.accepted_in_run();
+        if entry.is_numbered
+            && let Some(number) = self.buffer.room(position).last_chunk_mut()
+        {
+            *number = index.to_ne_bytes();
+        }
         self.ledger.accepted += 1;
         cx.wake(Interest::Status);
 
@@ -91,7 +102,10 @@ impl Producer<'_> {
             SendError::Topics
         })?;
         if self.topics.get(id).is_none() {
-            self.topics.insert(id, ProducedTopic::default());
+            // Short runs must not all begin at the same partition.
+            let next_hash =
+                1 + if self.settings.spreads_keyless { cx.random.below(1 << 30) as i32 } else { 0 };
+            self.topics.insert(id, ProducedTopic { next_hash, ..ProducedTopic::default() });
         }
         Ok(id)
     }
@@ -116,6 +130,10 @@ impl Producer<'_> {
                 cx.wake(Interest::Store);
             }
             self.spool.unpushed.get_or_insert(position);
+            self.spool.unpushed_size += entry.size();
+            if self.spool.unpushed_size as usize > self.buffer.capacity() / 8 {
+                self.release_intake(cx);
+            }
         }
     }
 
@@ -202,19 +220,34 @@ impl Producer<'_> {
 
     /// Stops batches from lingering, until the next records complete.
     pub(crate) fn flush(&mut self, cx: &mut Context<'_>) {
+        self.release_intake(cx);
         if !self.is_idle() && !core::mem::replace(&mut self.is_flushing, true) {
             cx.wake(Interest::Network);
         }
     }
 
+    /// Lets the store take all records so far, if it has to wait for that.
+    pub(crate) fn release_intake(&mut self, cx: &mut Context<'_>) {
+        let accepted = self.accepted_in_run();
+        if let Some(released) =
+            self.spool.released.as_mut().filter(|released| **released < accepted)
+        {
+            *released = accepted;
+            cx.wake(Interest::Store);
+        }
+    }
+
     /// Gives partitions to the records that have none, as far as that is possible now.
     pub(crate) fn assign_unpartitioned(&mut self, cx: &mut Context<'_>) {
+        // The number of topics that may have a record to assign.
         let mut left = 0;
         for id in self.topics.ids() {
             let Some(topic) = self.topics.get_mut(id) else { continue };
-            let can_assign = topic.freshness == Freshness::Current && !cx.topics.is_refused(id);
+            let can_assign = topic.unpartitioned > 0
+                && topic.freshness == Freshness::Current
+                && !cx.topics.is_refused(id);
             topic.lookahead = if can_assign { u8::MAX } else { 0 };
-            left += if can_assign { topic.unpartitioned } else { 0 };
+            left += u32::from(can_assign);
         }
         let mut next = self.buffer.oldest().filter(|_| self.is_started());
         while let Some(position) = next.filter(|_| left > 0)
@@ -231,7 +264,6 @@ impl Producer<'_> {
                 choice => choice,
             };
             let Some(topic) = self.topics.get_mut(id) else { continue };
-            left -= 1;
             match choice {
                 Choice::Slot(partition) => {
                     topic.remove_unpartitioned(entry.len);
@@ -241,6 +273,8 @@ impl Producer<'_> {
                 Choice::NoSlot => topic.lookahead = topic.lookahead.saturating_sub(1),
                 Choice::Unknown => topic.lookahead = 0,
             }
+            let topic = self.topic(id);
+            left -= u32::from(topic.lookahead == 0 || topic.unpartitioned == 0);
         }
     }
 

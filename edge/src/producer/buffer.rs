@@ -148,7 +148,7 @@ impl<'d> RecordBuffer<'d> {
         self.bytes.get_mut(start..start + len)
     }
 
-    /// Returns the number that a record has in the store, if it was loaded from there.
+    /// Returns the number of a record, if it [has one](Entry::is_numbered).
     pub(super) fn number(&self, position: Position) -> Option<u64> {
         let end = position.offset() + self.get(position).filter(|entry| entry.is_numbered)?.size();
         self.bytes.get(..end as usize)?.last_chunk().copied().map(u64::from_ne_bytes)

@@ -67,7 +67,7 @@ impl Producer<'_> {
                 if may_be_copy {
                     self.risk_duplicates(cx, tried.into());
                 }
-                self.complete(cx, id, end, Fate::Delivered);
+                self.complete_batch(cx, id, records, base_offset, Fate::Delivered);
             }
             // The batches after one that failed fail too.
             Err(_) if partition.is_draining() => {}
@@ -278,19 +278,35 @@ impl Producer<'_> {
 
     /// Removes the queued records of a partition before the number `end`. A store saves their fate before it is reported.
     pub(super) fn complete(&mut self, cx: &mut Context<'_>, id: PartitionId, end: u64, fate: Fate) {
-        let Some(partition) = self.partitions.get_mut(id) else { return };
-        let is_delivered = fate == Fate::Delivered;
-        while partition.completed < end
+        self.complete_batch(cx, id, end..end, -1, fate);
+    }
+
+    /// Does the same up to the end of a `batch`, which begins at `base_offset` in the log unless that is negative.
+    fn complete_batch(
+        &mut self,
+        cx: &mut Context<'_>,
+        id: PartitionId,
+        batch: Range<u64>,
+        base_offset: i64,
+        fate: Fate,
+    ) {
+        let (is_delivered, is_durable) = (fate == Fate::Delivered, self.is_durable());
+        while let Some(partition) =
+            self.partitions.get_mut(id).filter(|known| known.completed < batch.end)
             && let Some(position) = partition.queue.first()
         {
-            let stored = self.buffer.number(position);
+            let number = self.buffer.number(position);
             if let Fate::Refused(reason) = fate
-                && let Some(number) = stored.or_else(|| self.buffer.index_of(position))
+                && let Some(number) = number.or_else(|| self.buffer.index_of(position))
             {
                 self.refusals.add(number, reason);
             }
+            let (index, delta) = (
+                partition.index(),
+                partition.completed.checked_sub(batch.start).filter(|_| base_offset >= 0),
+            );
             partition.advance(is_delivered);
-            match stored {
+            match number.filter(|_| is_durable) {
                 Some(number) => partition.checkpoint.complete(number, is_delivered),
                 None if is_delivered => self.ledger.delivered += 1,
                 None => self.ledger.refused += 1,
@@ -300,7 +316,15 @@ impl Producer<'_> {
             {
                 topic.outstanding -= 1;
             }
+            if is_delivered {
+                self.add_receipt(
+                    number,
+                    index,
+                    delta.map_or(-1, |delta| base_offset.saturating_add_unsigned(delta)),
+                );
+            }
         }
+        let Some(partition) = self.partitions.get_mut(id) else { return };
         partition.may_be_written &= partition.queue.is_retry();
         self.spool.lacks_room = false;
         // Tasks that still wait for room, or for all records, flush again.
@@ -311,6 +335,11 @@ impl Producer<'_> {
 
     /// Returns what became of a record without a store, or `None` while it waits.
     pub(crate) fn outcome(&self, ticket: Ticket) -> Option<Outcome> {
+        // That saves a search through the buffer.
+        #[cfg(feature = "std")]
+        if self.receipts.get(ticket.index).is_some() {
+            return Some(Outcome::Delivered);
+        }
         let is_queued = match ticket.place {
             Place::Queued { partition, number } => {
                 number >= self.partitions.get(partition)?.completed

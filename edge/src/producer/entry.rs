@@ -15,7 +15,7 @@ pub(super) struct Entry {
     pub(super) ends_batch: bool,
     /// `true` if the record's ticket does not name its partition.
     pub(super) has_topic_ticket: bool,
-    /// `true` if the record is followed by its number in the store.
+    /// `true` if the record is followed by its number in the store or, without one, by the index of its ticket.
     pub(super) is_numbered: bool,
     /// `true` if the record begins with its own timestamp.
     pub(super) has_timestamp: bool,

@@ -14,6 +14,10 @@ pub(super) struct Spool {
     /// The oldest record in memory that the store does not have, and its number.
     pub(super) unpushed: Option<Position>,
     pub(super) pushed_end: u64,
+    /// The memory that the records from there on take.
+    pub(super) unpushed_size: u32,
+    /// The number of this run's records that the store may take, unless it takes each at once.
+    pub(super) released: Option<u64>,
     /// The counts as of the values that were saved so far.
     pub(super) totals: Totals,
     /// Before this record, compaction has left gaps that are no damage.

@@ -24,6 +24,7 @@ fn start() -> (Producer<'static>, Context<'static>, TopicId) {
         client_id_len: 0,
         deduplication_window: 0,
         drops_oldest: false,
+        spreads_keyless: false,
     };
     let mut producer = Producer::new(
         settings,

@@ -21,6 +21,8 @@ pub(crate) struct ProducedTopic {
     /// `true` if the topic has had fewer partitions than a slot needed.
     pub(super) has_shrunk: bool,
     pub(super) freshness: Freshness,
+    /// The number that stands in for the hash of the next record without a key, if those are spread.
+    pub(super) next_hash: i32,
 }
 
 impl ProducedTopic {

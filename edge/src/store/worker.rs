@@ -6,7 +6,7 @@ use crate::client::Client;
 use crate::handle::Kafka;
 use crate::persist::format1::FIRST_OFFSET_KEY;
 use crate::persist::journal::Journal;
-use crate::persist::operation::{Item, StoreOp};
+use crate::persist::operation::{Item, Pass, StoreOp};
 use crate::persist::value::{self, MEMBER_KEY, ValueBuffer};
 use crate::producer::durable::snapshot::Part;
 use crate::status::cause::{Cause, StoreFault};
@@ -50,6 +50,26 @@ pub(crate) trait SharedClient {
 
     fn journal<T>(&self, f: impl FnOnce(&mut Journal<'_, '_>) -> T) -> T {
         self.with(|client| f(&mut client.journal()))
+    }
+
+    /// Pushes the record with this number, and possibly later ones.
+    async fn push(&self, store: &mut impl StoreCalls, number: u64) -> Result<(), Cause> {
+        let fill = |out: &mut [u8]| self.journal(|journal| journal.write_entry(out));
+        let is_pushed = store.append(number, fill).await?;
+        self.journal(
+            |journal| if is_pushed { journal.handle_pushed() } else { journal.handle_full() },
+        );
+        Ok(())
+    }
+
+    /// Shows the entries from the number `start` on to a pass, until it needs no more.
+    async fn read(
+        &self,
+        store: &mut impl StoreCalls,
+        pass: &mut Pass,
+        start: u64,
+    ) -> Result<(), Cause> {
+        store.scan(start, &mut |entry| self.journal(|journal| journal.visit(pass, entry))).await
     }
 }
 
@@ -142,21 +162,13 @@ impl<C: SharedClient, S: StoreCalls> Worker<'_, C, S> {
                 self.save(MEMBER_KEY).await?;
                 shared.journal(|journal| journal.end_save_member(self.value()));
             }
-            StoreOp::Push(number) => {
-                let fill = |out: &mut [u8]| shared.journal(|journal| journal.write_entry(out));
-                let is_pushed = self.store.append(number, fill).await?;
-                shared.journal(|journal| {
-                    if is_pushed { journal.handle_pushed() } else { journal.handle_full() }
-                });
-            }
+            StoreOp::Push(number) => shared.push(self.store, number).await?,
             StoreOp::Sync => {
                 self.store.commit().await?;
                 shared.journal(|journal| journal.handle_synced());
             }
             StoreOp::Read(ref mut pass, start) => {
-                self.store
-                    .scan(start, &mut |entry| shared.journal(|journal| journal.visit(pass, entry)))
-                    .await?;
+                shared.read(self.store, pass, start).await?;
                 shared.journal(|journal| journal.end_pass(pass));
             }
             StoreOp::LoadName(id, key) => {

@@ -15,10 +15,13 @@ use crate::driver::host::tls::Tls;
 use crate::store::Store;
 use crate::store::ram::Ram;
 use std::sync::Arc;
+use std::time::Duration;
 use std::{fmt, io};
 
 /// The size of a batch, unless the program sets one. By default, brokers accept no larger ones.
 const BATCH_SIZE: u32 = 1 << 20;
+
+const SYNC_INTERVAL: Duration = Duration::from_millis(500);
 
 /// A client that has not started yet. [`Client::builder`] returns it.
 ///
@@ -37,13 +40,15 @@ pub struct Builder<'o, S = Ram> {
     options: Options<'o>,
     store: S,
     limits: Limits,
+    sync_interval: Duration,
     security: Security,
 }
 
 impl<'o, S: Store + Send + 'static> Builder<'o, S> {
     /// Keeps records in a store until the cluster has them, as [`Client::with_store`] does.
     pub fn store<T: Store + Send + 'static>(self, store: T) -> Builder<'o, T> {
-        Builder { options: self.options, store, limits: self.limits, security: self.security }
+        let Self { options, limits, sync_interval, security, .. } = self;
+        Builder { options, store, limits, sync_interval, security }
     }
 
     /// Encrypts the connections, like `security.protocol=SSL` or `SASL_SSL`.
@@ -100,6 +105,26 @@ impl<'o, S: Store + Send + 'static> Builder<'o, S> {
         self
     }
 
+    /// Sets the number of the newest records whose [receipts](Client::receipt) the client keeps, from 0 to 67,108,864. Each takes
+    /// 16 bytes. Defaults to 131,072.
+    pub fn max_receipts(mut self, count: usize) -> Self {
+        self.limits.receipts = count;
+        self
+    }
+
+    /// Sets the time for which new records are collected before the store takes and syncs them. Defaults to 500 ms.
+    ///
+    /// A record is sent only after that sync, and a crash before it takes the record away. Each sync writes several pages, so a longer
+    /// interval spares an SD card. With zero, the store takes each record as soon as it can.
+    ///
+    /// The first record after a pause of this length does not wait. Neither do records while the program waits in
+    /// [`stored`](Client::stored), [`fate`](Client::fate) or [`flush`](Client::flush), or once several megabytes have collected.
+    #[doc(alias("fsync", "flush.ms"))]
+    pub fn sync_interval(mut self, interval: Duration) -> Self {
+        self.sync_interval = interval;
+        self
+    }
+
     /// Starts the client's threads. It does not wait for a connection.
     ///
     /// A limit that is out of its range is logged, and replaced by the nearest valid one. [`try_start`](Self::try_start) returns
@@ -135,7 +160,8 @@ impl<'o, S: Store + Send + 'static> Builder<'o, S> {
         let shared = Arc::new(Shared::new(core, capacities));
         let mut spawned = connection::spawn_first(&shared, self.security);
         if S::LASTS {
-            spawned = spawned.and_then(|()| storing::spawn(&shared, self.store));
+            spawned =
+                spawned.and_then(|()| storing::spawn(&shared, self.store, self.sync_interval));
         }
         // After a failure, dropping the client ends the thread that has started.
         let client = Client::from_shared(shared);
@@ -212,6 +238,12 @@ impl Client {
     /// # Ok::<(), std::io::Error>(())
     /// ```
     pub fn builder(options: Options<'_>) -> Builder<'_> {
-        Builder { options, store: Ram, limits: Limits::default(), security: Security::default() }
+        Builder {
+            options,
+            store: Ram,
+            limits: Limits::default(),
+            sync_interval: SYNC_INTERVAL,
+            security: Security::default(),
+        }
     }
 }

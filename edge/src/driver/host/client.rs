@@ -7,6 +7,7 @@ use crate::consumer::selection::Selection;
 use crate::consumer::subscription::Start;
 use crate::driver::host::follower::Follower;
 use crate::driver::host::threads::Shared;
+use crate::producer::receipts::Receipt;
 use crate::producer::record::{Record, SendError, Ticket};
 use crate::producer::spool::Inheritance;
 use crate::status::Status;
@@ -172,7 +173,7 @@ impl Client {
 
     /// Does the same as [`fate`](Self::fate), but tells if the client [no longer knows](Outcome::Unknown) what became of the record.
     pub fn outcome(&self, ticket: Ticket) -> Outcome {
-        self.0.wait(Interest::Progress, |client| client.outcome(ticket))
+        self.0.wait(Interest::Progress, |client| client.poll_outcome(ticket))
     }
 
     /// Does the same as [`outcome`](Self::outcome) without waiting.
@@ -180,9 +181,29 @@ impl Client {
         self.0.with(|client| client.outcome(ticket))
     }
 
+    /// Returns the partition and the offset of a delivered record. It does not wait.
+    ///
+    /// ```no_run
+    /// use kafka_edge::{Fate, Record, host::Client};
+    ///
+    /// let kafka = Client::new("localhost:9092");
+    /// let ticket = kafka.send("orders", Record::keyed(b"4711", b"paid"))?;
+    /// if kafka.fate(ticket) == Fate::Delivered && let Some(receipt) = kafka.receipt(ticket) {
+    ///     println!("partition {}, offset {:?}", receipt.partition, receipt.offset);
+    /// }
+    /// # Ok::<(), kafka_edge::SendError>(())
+    /// ```
+    ///
+    /// Returns `None` unless the record is [delivered](Outcome::Delivered). The client keeps the receipts of the newest
+    /// [131,072](crate::host::Builder::max_receipts) records, and may return `None` for older ones.
+    #[doc(alias("offset", "partition"))]
+    pub fn receipt(&self, ticket: Ticket) -> Option<Receipt> {
+        self.0.with(|client| client.receipt(ticket))
+    }
+
     /// Waits until no crash can take a record away: until the store has it or, without a store, the cluster.
     pub fn stored(&self, ticket: Ticket) {
-        self.0.wait(Interest::Progress, |client| client.is_stored(ticket).then_some(()))
+        self.0.wait(Interest::Progress, |client| client.poll_stored(ticket))
     }
 
     /// Returns `true` if no crash can take a record away any more.

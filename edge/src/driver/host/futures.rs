@@ -72,14 +72,12 @@ impl Client {
     /// Each acknowledgement wakes all tasks that wait here. For many thousands of records, one task that awaits their tickets in
     /// order costs less than a task for each.
     pub async fn outcome_async(&self, ticket: Ticket) -> Outcome {
-        self.shared().until(Interest::Progress, |client| client.outcome(ticket)).await
+        self.shared().until(Interest::Progress, |client| client.poll_outcome(ticket)).await
     }
 
     /// Does the same as [`stored`](Self::stored) without blocking the thread.
     pub async fn stored_async(&self, ticket: Ticket) {
-        self.shared()
-            .until(Interest::Progress, |client| client.is_stored(ticket).then_some(()))
-            .await
+        self.shared().until(Interest::Progress, |client| client.poll_stored(ticket)).await
     }
 
     /// Does the same as [`flush`](Self::flush) without blocking the thread.

@@ -3,6 +3,7 @@
 use crate::base::ids::ConnectionId;
 use crate::client::Client;
 use crate::client::setup::Resources;
+use crate::producer::receipts::RECEIPT_SIZE;
 use std::io;
 use std::ops::RangeInclusive;
 
@@ -15,6 +16,8 @@ const REQUEST_SIZES: RangeInclusive<usize> = 4 << 10..=100 * MIB;
 
 /// Ids have 16 bits, and the highest two have other uses.
 const SLOTS: RangeInclusive<usize> = 1..=u16::MAX as usize - 1;
+
+const RECEIPTS: RangeInclusive<usize> = 0..=1 << 26;
 
 /// The size up to which requests are collected for one write.
 pub(super) const COALESCE: usize = 64 << 10;
@@ -47,11 +50,18 @@ pub(super) struct Limits {
     pub(super) request_size: usize,
     pub(super) topics: usize,
     pub(super) partitions: usize,
+    pub(super) receipts: usize,
 }
 
 impl Default for Limits {
     fn default() -> Self {
-        Self { memory: None, request_size: MIB, topics: 4_096, partitions: 4_096 }
+        Self {
+            memory: None,
+            request_size: MIB,
+            topics: 4_096,
+            partitions: 4_096,
+            receipts: 1 << 17,
+        }
     }
 }
 
@@ -62,6 +72,7 @@ impl Limits {
             ("max_request_size", self.request_size, REQUEST_SIZES),
             ("max_topics", self.topics, SLOTS),
             ("max_partitions", self.partitions, SLOTS),
+            ("max_receipts", self.receipts, RECEIPTS),
         ] {
             if !range.contains(&value) {
                 let (least, most) = range.into_inner();
@@ -72,7 +83,7 @@ impl Limits {
         match self.memory {
             Some(memory) if memory < least => invalid(format!(
                 "memory_limit is {memory}, and must be at least {least} with this \
-                 max_request_size, max_topics and max_partitions"
+                 max_request_size, max_topics, max_partitions and max_receipts"
             )),
             _ => Ok(()),
         }
@@ -86,6 +97,7 @@ impl Limits {
             request_size: clamp(self.request_size, REQUEST_SIZES),
             topics: clamp(self.topics, SLOTS),
             partitions: clamp(self.partitions, SLOTS),
+            receipts: clamp(self.receipts, RECEIPTS),
         }
     }
 
@@ -94,6 +106,7 @@ impl Limits {
         let connection = self.request_size + COALESCE + READ_SIZE + THREAD_SIZE;
         CODE_SIZE
             + Resources::tables_size(self.topics, self.partitions)
+            + self.receipts * RECEIPT_SIZE
             + ConnectionId::COUNT * connection
             + if has_store { STORE_SIZE } else { 0 }
     }
@@ -149,6 +162,7 @@ impl Capacities {
     pub(super) fn apply(&self, client: &mut Client<'_>) {
         client.set_connections(ConnectionId::COUNT, self.request_size());
         client.share_heap(self.total, self.fetch);
+        client.keep_receipts(self.limits.receipts);
     }
 }
 
@@ -176,7 +190,13 @@ mod tests {
         for memory in values.map(Some).into_iter().chain([None]) {
             for (request_size, slots) in values.iter().flat_map(|a| values.map(|b| (*a, b))) {
                 for has_store in [false, true] {
-                    let limits = Limits { memory, request_size, topics: slots, partitions: slots };
+                    let limits = Limits {
+                        memory,
+                        request_size,
+                        topics: slots,
+                        partitions: slots,
+                        receipts: slots,
+                    };
                     let sizes = Capacities::new(limits, has_store);
                     let kept = sizes.records.min(sizes.total - sizes.fetch);
                     assert!(kept >= sizes.limits.least_records(), "{limits:?}");

@@ -60,13 +60,13 @@ impl Client {
     /// Does the same as [`outcome`](Self::outcome), but returns `None` if the record still waits after `timeout`.
     #[must_use]
     pub fn outcome_timeout(&self, ticket: Ticket, timeout: Duration) -> Option<Outcome> {
-        self.within(timeout, |client| client.outcome(ticket))
+        self.within(timeout, |client| client.poll_outcome(ticket))
     }
 
     /// Does the same as [`stored`](Self::stored), but returns `false` if a crash can still take the record away after `timeout`.
     #[must_use]
     pub fn stored_timeout(&self, ticket: Ticket, timeout: Duration) -> bool {
-        self.within(timeout, |client| client.is_stored(ticket).then_some(())).is_some()
+        self.within(timeout, |client| client.poll_stored(ticket)).is_some()
     }
 
     /// Does the same as [`flush`](Self::flush), but returns `None` if records still wait after `timeout`. The

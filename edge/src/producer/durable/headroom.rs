@@ -103,7 +103,7 @@ impl Producer<'_> {
         if needed <= half - half / 8 || !self.is_durable() {
             return needed <= half;
         }
-        let unpushed = needed - self.partitions.values().map(Partition::loaded_size).sum::<usize>();
+        let unpushed = self.spool.unpushed_size as usize + size;
         needed <= half && unpushed <= half - half / 8
             || unpushed <= half && (self.settings.drops_oldest || self.has_few_records(topic))
     }

@@ -6,7 +6,7 @@ use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::backlog::Backlog;
 use crate::producer::checkpoint::Saved;
-use crate::producer::entry::State;
+use crate::producer::entry::{Position, State};
 use crate::producer::record::Target;
 use crate::producer::spool::StoredRecord;
 use crate::status::cause::{Cause, Limit, StoreFault};
@@ -22,18 +22,43 @@ impl Producer<'_> {
 
     /// Returns the oldest record that the store does not have, once the store knows its topic.
     pub(crate) fn next_unpushed(&self) -> Option<StoredRecord<'_>> {
-        let (topic, target, bytes) = self.unpushed()?;
+        self.as_stored(self.spool.unpushed?, self.spool.pushed_end)
+    }
+
+    /// Returns the records that the store may take one after another without a look at its room for other topics.
+    #[cfg(feature = "std")]
+    pub(crate) fn unpushed_run(&self) -> impl Iterator<Item = StoredRecord<'_>> {
+        let entries = self
+            .buffer
+            .entries(self.spool.unpushed)
+            .filter(|(_, entry)| matches!(entry.state, State::Unpartitioned { .. }));
+        let records = entries
+            .zip(self.spool.pushed_end..)
+            .map_while(|((position, _), number)| self.as_stored(position, number));
+        records.take(if self.spool.is_nearly_full { 1 } else { usize::MAX })
+    }
+
+    fn as_stored(&self, position: Position, number: u64) -> Option<StoredRecord<'_>> {
+        let (entry, bytes) = self.buffer.record(position)?;
+        let State::Unpartitioned { topic, target } = entry.state else { return None };
         let backlog = self
             .backlogs
             .get(self.own_backlog(topic)?)
             .filter(|known| known.saved == Saved::Current)?;
         Some(StoredRecord {
             owner: backlog.key?,
-            number: self.spool.pushed_end,
+            number,
             target: Some(target),
-            has_timestamp: self.buffer.timestamp(self.spool.unpushed?).is_some(),
+            has_timestamp: entry.has_timestamp,
             bytes,
         })
+    }
+
+    /// Returns `true` if the next record to push waits for the sync interval.
+    pub(crate) fn is_intake_deferred(&self) -> bool {
+        self.spool
+            .released
+            .is_some_and(|released| self.spool.pushed_end >= self.spool.first + released)
     }
 
     /// Returns the topic of the next record to push, if that needs a new backlog.
@@ -84,10 +109,10 @@ impl Producer<'_> {
         empty.min_by_key(|(_, known)| known.topic != TopicId::NONE).map(|(id, _)| id)
     }
 
-    /// Notes that the record of [`next_unpushed`](Self::next_unpushed) was pushed.
-    pub(crate) fn handle_pushed(&mut self, cx: &mut Context<'_>) {
+    /// Notes that the record of [`next_unpushed`](Self::next_unpushed) was pushed. Returns the memory that it has taken.
+    pub(crate) fn handle_pushed(&mut self, cx: &mut Context<'_>) -> usize {
         let id = self.unpushed().and_then(|(topic, ..)| self.own_backlog(topic));
-        let Some(backlog) = id.and_then(|id| self.backlogs.get_mut(id)) else { return };
+        let Some(backlog) = id.and_then(|id| self.backlogs.get_mut(id)) else { return 0 };
         if backlog.unassigned == 0 {
             backlog.cursor = self.spool.pushed_end;
         }
@@ -95,7 +120,9 @@ impl Producer<'_> {
         if backlog.candidate.is_none() {
             cx.topics.invalidate(backlog.topic);
         }
+        let before = self.spool.unpushed_size;
         self.remove_unpushed();
+        (before - self.spool.unpushed_size) as usize
     }
 
     /// Refuses the next record to push. Earlier records must be synced.
@@ -121,6 +148,6 @@ impl Producer<'_> {
         self.spool.unpushed = next.map(|(position, _)| position);
         self.spool.pushed_end += 1;
         self.spool.lacks_room = false;
-        self.buffer.remove(position);
+        self.spool.unpushed_size -= self.buffer.remove(position).map_or(0, |entry| entry.size());
     }
 }

@@ -128,7 +128,11 @@ impl Producer<'_> {
     }
 
     fn has_room(&self, pressure: Pressure) -> bool {
-        !self.spool.lacks_room && !self.buffer.is_above(pressure as usize, 0)
+        // New records do not count, since a program that always has some would otherwise stop all deliveries.
+        let loaded = self.buffer.used() - self.spool.unpushed_size as usize;
+        !self.spool.lacks_room
+            && loaded <= self.buffer.capacity() / 8 * pressure as usize
+            && !self.buffer.is_above(Pressure::StoreFull as usize, 0)
     }
 
     /// Removes the records from memory that cannot be sent at the moment.
@@ -314,6 +318,8 @@ impl Producer<'_> {
             partition.checkpoint.next = record.number + 1;
             partition.checkpoint.complete(record.number, true);
             partition.advance(true);
+            let index = partition.index();
+            self.add_receipt(Some(record.number), index, -1);
         } else if self.passes_floor(id, record.number) {
             self.enqueue_stored(cx, pass, record, id)?;
         }

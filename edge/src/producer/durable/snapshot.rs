@@ -70,6 +70,18 @@ impl Producer<'_> {
             .or_else(|| self.unsaved_partition(true))
     }
 
+    /// Returns the next partition to save after `last`, as long as nothing else can have become more urgent.
+    pub(crate) fn next_unsaved_after(&self, last: PartitionId) -> Option<(Part, Option<ValueKey>)> {
+        let mut later = self
+            .partitions
+            .ids_after(last)
+            .filter_map(|id| Some((id, &self.partitions.get(id)?.checkpoint)));
+        let (id, checkpoint) =
+            later.find(|(_, known)| known.saved == Saved::Behind && !known.is_retired)?;
+        // Only a partition with missing records can need a census between two passes.
+        (checkpoint.missing == 0).then_some((Part::Partition(id), checkpoint.key))
+    }
+
     fn unsaved_partition(&self, is_retired: bool) -> Option<(Part, Option<ValueKey>)> {
         let id = self.partitions.position(|known| {
             known.checkpoint.saved == Saved::Behind && known.checkpoint.is_retired == is_retired
@@ -328,11 +340,16 @@ impl Producer<'_> {
         self.partitions.limit(max_slots);
         self.backlogs.limit(max_slots);
         for topic in self.topics.values_mut() {
-            *topic = ProducedTopic { unpushed: topic.unpartitioned, ..Default::default() };
+            *topic = ProducedTopic {
+                unpushed: topic.unpartitioned,
+                next_hash: topic.next_hash,
+                ..Default::default()
+            };
         }
         let stored = self.spool.totals.stored;
         (self.spool.first, self.spool.pushed_end, self.spool.unpushed) =
             (stored, stored, self.buffer.oldest());
+        self.spool.unpushed_size = self.buffer.used() as u32;
         self.ledger.accepted += stored;
         self.handle_synced(cx);
         let oldest = if self.has_format_1() { 0 } else { self.spool.totals.oldest };

@@ -1,0 +1,71 @@
+//! Remembers where the cluster has put recent records. Only hosts have the memory for that.
+
+/// The place of a delivered record in its topic. [`Client::receipt`](crate::host::Client::receipt) returns it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+#[doc(alias("RecordMetadata", "delivery report"))]
+pub struct Receipt {
+    /// The partition.
+    pub partition: i32,
+    /// The offset, or `None` if the broker has not named it. That happens if a response was lost, and the client has learned
+    /// otherwise that the broker has the record.
+    pub offset: Option<i64>,
+}
+
+/// A ring with the receipts of the newest records, by the indexes of their tickets.
+#[derive(Default)]
+pub(super) struct Receipts(Vec<Packed>);
+
+/// The lap of the ring counted from 1, the partition, and the offset or -1. Memory for zeros is not resident until it is used.
+type Packed = (u32, i32, i64);
+
+/// The memory that a receipt takes.
+pub(crate) const RECEIPT_SIZE: usize = size_of::<Packed>();
+
+impl Receipts {
+    pub(super) fn new(count: usize) -> Self {
+        Self(vec![(0, 0, 0); count])
+    }
+
+    pub(super) fn is_enabled(&self) -> bool {
+        !self.0.is_empty()
+    }
+
+    /// Adds a receipt, unless that of a newer record has its place. A negative `offset` is unknown.
+    pub(super) fn add(&mut self, index: u64, partition: i32, offset: i64) {
+        if let Some((position, lap)) = self.locate(index)
+            && let Some(packed) = self.0.get_mut(position)
+            && lap.wrapping_sub(packed.0) <= u32::MAX / 2
+        {
+            *packed = (lap, partition, offset);
+        }
+    }
+
+    pub(super) fn get(&self, index: u64) -> Option<Receipt> {
+        let (position, wanted) = self.locate(index)?;
+        let &(lap, partition, offset) = self.0.get(position)?;
+        (lap == wanted).then_some(Receipt { partition, offset: (offset >= 0).then_some(offset) })
+    }
+
+    fn locate(&self, index: u64) -> Option<(usize, u32)> {
+        let len = self.0.len() as u64;
+        Some((index.checked_rem(len)? as usize, (index / len + 1) as u32))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_receipt_stays_until_a_newer_record_needs_its_place() {
+        let mut receipts = Receipts::new(4);
+        for index in [1, 6, 5, 2, 3] {
+            receipts.add(index, index as i32, if index == 3 { -1 } else { 100 + index as i64 });
+        }
+        let found = (0..8).filter_map(|index| receipts.get(index));
+        let found: Vec<_> = found.map(|receipt| (receipt.partition, receipt.offset)).collect();
+        assert_eq!(found, [(3, None), (5, Some(105)), (6, Some(106))]);
+        assert_eq!(Receipts::new(0).get(0), None);
+    }
+}
