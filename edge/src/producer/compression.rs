@@ -69,7 +69,12 @@ impl Compression {
 
     #[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
     const fn new(name: &'static str, compress: Compress) -> Self {
-        Self { name, compress: Some(compress), ..Self::NONE }
+        Self {
+            name,
+            compress: Some(compress),
+            #[cfg(feature = "std")]
+            has_heap: false,
+        }
     }
 
     /// Lets the codec allocate the copy of a batch that leaves too little room for it, if `has_heap`.
