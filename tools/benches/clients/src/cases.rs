@@ -55,7 +55,10 @@ pub enum Metric {
     P99Delay,
     Starved,
     Delivered,
+    /// The bytes that the kernel accounts to the process, for each byte of payload.
     DiskBytes,
+    /// The same for all writes to the block device.
+    DeviceBytes,
 }
 
 #[derive(Clone, Copy)]
@@ -125,7 +128,7 @@ fn slow_producers() -> Vec<Case> {
     }
     let case = Case::new("wear", Work::Paced(50), 12);
     let case = Case { records: 750, has_store: true, turns: 1, ..case };
-    cases.push(case.row(Metric::DiskBytes, Target::None));
+    cases.push(case.row(Metric::DiskBytes, Target::None).row(Metric::DeviceBytes, Target::None));
     cases
 }
 

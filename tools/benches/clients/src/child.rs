@@ -33,16 +33,10 @@ pub fn run(job: Job) -> Result<()> {
 fn work(job: &Job, records: &Records, meter: &Meter) -> Result<Infallible> {
     match (job.task, job.client) {
         (Task::Produce { rate }, Client::Edge) => {
-            let mut producer = edge::Edge::open(job)?;
-            send(&mut producer, job, records, rate, meter)?;
-            producer.flush()?;
-            meter.finish()
+            produce(edge::Edge::open(job)?, job, records, rate, meter)
         }
         (Task::Produce { rate }, Client::Librdkafka) => {
-            let mut producer = librdkafka::Writer::open(job)?;
-            send(&mut producer, job, records, rate, meter)?;
-            producer.flush()?;
-            meter.finish()
+            produce(librdkafka::Writer::open(job)?, job, records, rate, meter)
         }
         (Task::Store, _) => {
             let mut producer = edge::Edge::open(job)?;
@@ -65,6 +59,22 @@ fn work(job: &Job, records: &Records, meter: &Meter) -> Result<Infallible> {
     }
 }
 
+fn produce(
+    mut producer: impl Producer,
+    job: &Job,
+    records: &Records,
+    rate: Option<u32>,
+    meter: &Meter,
+) -> Result<Infallible> {
+    // A new librdkafka waits for up to a second before it asks for a producer id, which would hide its throughput.
+    producer.send(&job.warm_up_topic, b"", b"")?;
+    producer.flush()?;
+    meter.restart();
+    send(&mut producer, job, records, rate, meter)?;
+    producer.flush()?;
+    meter.finish()
+}
+
 fn send(
     producer: &mut impl Producer,
     job: &Job,
@@ -72,11 +82,12 @@ fn send(
     rate: Option<u32>,
     meter: &Meter,
 ) -> Result<()> {
+    let start = Instant::now();
     let records = records.take(job.records).zip(job.topics.iter().cycle());
     for (number, ((key, value), topic)) in records.enumerate() {
         if let Some(rate) = rate {
             let due = Duration::from_secs(number as u64) / rate;
-            thread::sleep(due.saturating_sub(meter.start.elapsed()));
+            thread::sleep(due.saturating_sub(start.elapsed()));
         }
         producer.send(topic, key, value)?;
         meter.records.store(number + 1, Relaxed);
@@ -113,27 +124,40 @@ fn receive(consumer: &mut impl Consumer, job: &Job, meter: &Meter) -> Result<Inf
     meter.exit(Measurement { is_finished: true, payload, delays, ..Measurement::default() })
 }
 
-/// The counters of the process at the start of the job, and the job's progress.
+/// Measures the process.
 struct Meter {
-    start: Instant,
-    unix_time: f64,
-    cpu_seconds: f64,
+    /// Its lock also lets only one thread print a measurement.
+    start: Mutex<Counters>,
     input_memory: usize,
     records: AtomicUsize,
-    /// Lets only one thread print a measurement.
-    exiting: Mutex<()>,
+}
+
+struct Counters {
+    instant: Instant,
+    unix_time: f64,
+    cpu_seconds: f64,
+    disk_bytes: usize,
+}
+
+impl Counters {
+    fn now() -> Self {
+        let cpu = clock_gettime(ClockId::ProcessCPUTime);
+        Self {
+            instant: Instant::now(),
+            unix_time: unix_time(),
+            cpu_seconds: cpu.tv_sec as f64 + cpu.tv_nsec as f64 / 1e9,
+            disk_bytes: counter("/proc/self/io", "write_bytes:"),
+        }
+    }
 }
 
 impl Meter {
     fn start(input_memory: usize) -> Self {
-        Self {
-            start: Instant::now(),
-            unix_time: unix_time(),
-            cpu_seconds: cpu_seconds(),
-            input_memory,
-            records: AtomicUsize::new(0),
-            exiting: Mutex::new(()),
-        }
+        Self { start: Mutex::new(Counters::now()), input_memory, records: AtomicUsize::new(0) }
+    }
+
+    fn restart(&self) {
+        *self.start.lock().expect("no thread panics with the lock") = Counters::now();
     }
 
     fn finish(&self) -> ! {
@@ -141,24 +165,20 @@ impl Meter {
     }
 
     fn exit(&self, outcome: Measurement) -> ! {
-        let _exiting = self.exiting.lock();
+        let start = self.start.lock().expect("no thread panics with the lock");
+        let end = Counters::now();
         let measurement = Measurement {
-            start: self.unix_time,
-            seconds: self.start.elapsed().as_secs_f64(),
-            cpu_seconds: cpu_seconds() - self.cpu_seconds,
+            start: start.unix_time,
+            seconds: (end.instant - start.instant).as_secs_f64(),
+            cpu_seconds: end.cpu_seconds - start.cpu_seconds,
             rss: (counter("/proc/self/status", "VmHWM:") * 1024).saturating_sub(self.input_memory),
-            disk_bytes: counter("/proc/self/io", "write_bytes:"),
+            disk_bytes: end.disk_bytes - start.disk_bytes,
             records: self.records.load(Relaxed),
             ..outcome
         };
         println!("{}", serde_json::to_string(&measurement).expect("a measurement is valid JSON"));
         process::exit(0)
     }
-}
-
-fn cpu_seconds() -> f64 {
-    let time = clock_gettime(ClockId::ProcessCPUTime);
-    time.tv_sec as f64 + time.tv_nsec as f64 / 1e9
 }
 
 /// Returns the number after `label` in a file of `/proc`. Exits if there is none.

@@ -12,6 +12,8 @@ pub struct Job {
     pub task: Task,
     pub address: String,
     pub topics: Vec<String>,
+    /// The topic for the record with which a producer connects.
+    pub warm_up_topic: String,
     pub partitions: i32,
     pub records: usize,
     /// The file with the records to produce.
@@ -25,7 +27,7 @@ pub struct Job {
 
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub enum Task {
-    /// Sends the records, at most `rate` in a second, and waits for their acknowledgements.
+    /// Connects, sends the records, at most `rate` in a second, and waits for their acknowledgements.
     Produce { rate: Option<u32> },
     /// Sends the records, and waits until the store has them.
     Store,
@@ -43,7 +45,7 @@ pub struct Measurement {
     pub is_finished: bool,
     /// The error that has ended the job.
     pub error: Option<String>,
-    /// The [time](unix_time) at which the job began.
+    /// The [time](unix_time) at which the measurement began.
     pub start: f64,
     pub seconds: f64,
     /// User and system time of all threads.

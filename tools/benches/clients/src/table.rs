@@ -7,7 +7,7 @@ use crate::trial::{Run, Turns, quantile};
 /// The cell for something that was not measured, or does not apply.
 const BLANK: &str = "-";
 
-/// The median of a client's runs, or the reason why there is none. `None` if the client has not run.
+/// The median of a client's runs, or the reason why there is none. `None` if it was not measured.
 type Figure = Option<Result<f64, String>>;
 
 /// Prints the tables. Returns `true` if no target is missed and no run has failed.
@@ -100,11 +100,9 @@ pub fn summary(run: &Run) -> String {
 }
 
 fn median(turns: &Turns, client: Client, metric: Metric) -> Figure {
-    let values = turns.get(&client)?.iter().map(|run| {
-        let figures = run.as_ref().map_err(String::clone)?;
-        figures.get(&metric).copied().ok_or_else(|| "not measurable here".into())
-    });
-    values.collect::<Result<_, _>>().map(|values| quantile(values, 0.5)).transpose()
+    let runs: Result<Vec<_>, _> = turns.get(&client)?.iter().cloned().collect();
+    let values = runs.map(|runs| runs.iter().filter_map(|run| run.get(&metric).copied()).collect());
+    values.map(|values| quantile(values, 0.5)).transpose()
 }
 
 fn value(figure: &Figure) -> Option<f64> {
@@ -152,7 +150,8 @@ impl Metric {
             (Self::P99Delay, _) => "p99 delay",
             (Self::Starved, _) => "starved partitions",
             (Self::Delivered, _) => "records delivered",
-            (Self::DiskBytes, _) => "disk bytes per payload byte",
+            (Self::DiskBytes, _) => "`write_bytes` per payload byte",
+            (Self::DeviceBytes, _) => "device bytes per payload byte",
         }
     }
 
@@ -164,7 +163,7 @@ impl Metric {
             Self::MedianDelay | Self::P99Delay => format!("{value:.1} ms"),
             Self::Rss | Self::OfflineRss => format!("{value:.1} MB"),
             Self::Starved | Self::Delivered => format!("{value:.0}"),
-            Self::DiskBytes => format!("{value:.1}"),
+            Self::DiskBytes | Self::DeviceBytes => format!("{value:.1}"),
         }
     }
 }

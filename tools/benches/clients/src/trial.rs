@@ -9,10 +9,11 @@ use crate::link::Link;
 use crate::records::{DISTINCT, Records};
 use crate::{Result, Settings};
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
-use std::{env, thread};
+use std::{env, fs, thread};
 use tempfile::TempDir;
 
 /// The seconds at the start of a run in which delays do not count, since the client is still connecting.
@@ -35,6 +36,7 @@ pub struct Trial<'a> {
     settings: &'a Settings,
     broker: &'a Broker,
     topics: Topics<'a>,
+    warm_up: Topics<'a>,
     records: Records,
     directory: TempDir,
 }
@@ -45,9 +47,10 @@ impl<'a> Trial<'a> {
             return Err(format!("{} can have at most {DISTINCT} records", case.name).into());
         }
         let topics = broker.create(&case.name, case.topics, case.partitions)?;
+        let warm_up = broker.create(&format!("{}-warm-up", case.name), 1, 1)?;
         let (records, directory) = (Records::generate(case.records), TempDir::new()?);
         records.save(&directory.path().join("input"))?;
-        let trial = Self { case, settings, broker, topics, records, directory };
+        let trial = Self { case, settings, broker, topics, warm_up, records, directory };
         if case.work == Work::CatchUp {
             trial.fill()?;
         }
@@ -94,6 +97,7 @@ impl<'a> Trial<'a> {
             task,
             address: address.to_string(),
             topics: self.topics.names.clone(),
+            warm_up_topic: self.warm_up.names[0].clone(),
             partitions: case.partitions,
             records: case.records,
             input: self.directory.path().join("input"),
@@ -127,12 +131,15 @@ impl<'a> Trial<'a> {
 
     fn pace(&self, job: &Job, rate: u32, link: &Link) -> Result<Run> {
         let ends = self.topics.ends()?;
+        let device_start = device_bytes(self.directory.path());
         let (measured, cuts) = if self.case.has_cuts {
             with_cuts(link, || self.produce(job))
         } else {
             (self.produce(job), 0)
         };
         let measured = measured?;
+        let device =
+            device_bytes(self.directory.path()).zip(device_start).map(|(end, start)| end - start);
         let log = self.topics.read_since(&ends)?;
         let distinct = log.iter().map(|record| record.number).collect::<BTreeSet<_>>().len();
         if distinct < log.len() {
@@ -168,6 +175,8 @@ impl<'a> Trial<'a> {
             if measured.disk_bytes > 0 {
                 figures.insert(Metric::DiskBytes, measured.disk_bytes as f64 / payload as f64);
             }
+            figures
+                .extend(device.map(|bytes| (Metric::DeviceBytes, bytes as f64 / payload as f64)));
             figures
         }))
     }
@@ -286,6 +295,15 @@ fn with_cuts<T>(link: &Link, run: impl FnOnce() -> T) -> (T, usize) {
         drop(running);
         (result, cutter.join().expect("the cutter does not panic"))
     })
+}
+
+/// Returns the bytes that all processes have written to the block device that holds `path`, if there is one.
+fn device_bytes(path: &Path) -> Option<u64> {
+    const SECTORS_WRITTEN: usize = 6;
+    let device = rustix::fs::stat(path).ok()?.st_dev;
+    let (major, minor) = (rustix::fs::major(device), rustix::fs::minor(device));
+    let counters = fs::read_to_string(format!("/sys/dev/block/{major}:{minor}/stat")).ok()?;
+    Some(counters.split_whitespace().nth(SECTORS_WRITTEN)?.parse::<u64>().ok()? * 512)
 }
 
 /// Returns the lowest value that at least this share of the values does not exceed.

@@ -131,7 +131,8 @@ impl Reader {
         let mut config = consumer_config(&job.address);
         config.extend(job.librdkafka.iter().cloned());
         let consumer: BaseConsumer = config.create()?;
-        consumer.assign(&partitions(&job.topics, job.partitions, Offset::Beginning)?)?;
+        // With `Offset::Beginning`, the first lookup of offsets waits for 500 ms.
+        consumer.assign(&partitions(&job.topics, job.partitions, Offset::Offset(0))?)?;
         Ok(Self(consumer))
     }
 }
