@@ -143,14 +143,16 @@ impl Client<'_> {
         record: &Record<'_>,
         timestamp: Option<i64>,
     ) -> Result<Ticket, SendError> {
-        if !is_valid_name(topic.as_bytes()) {
-            self.cx.raise(Scope::Send, Cause::InvalidTopicName);
-            return Err(SendError::Topics);
-        }
-        if let Some(hooks) = self.optional.store
-            && (hooks.reclaim_topic)(self, topic, true)
-        {
-            return Err(SendError::Full);
+        if !self.cx.topics.is_recent(&self.cx.strings, topic.as_bytes()) {
+            if !is_valid_name(topic.as_bytes()) {
+                self.cx.raise(Scope::Send, Cause::InvalidTopicName);
+                return Err(SendError::Topics);
+            }
+            if let Some(hooks) = self.optional.store
+                && (hooks.reclaim_topic)(self, topic, true)
+            {
+                return Err(SendError::Full);
+            }
         }
         self.producer.append(&mut self.cx, topic, record, timestamp)
     }

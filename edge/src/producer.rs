@@ -268,21 +268,12 @@ impl<'d> Producer<'d> {
         !matches!(self.mode, Mode::Durable { max_record } if topic.len() + overhead > max_record)
     }
 
-    /// Returns `true` if records need their numbers in memory even without a store, for their receipts.
-    fn keeps_receipts(&self) -> bool {
+    /// Returns `true` if all records in memory have numbers, even without a store.
+    fn is_hosted(&self) -> bool {
         #[cfg(feature = "std")]
-        return self.receipts.is_enabled();
+        return self.heap.is_some();
         #[cfg(not(feature = "std"))]
         false
-    }
-
-    /// Notes where the cluster has the record with this number. A negative `offset` is unknown.
-    #[cfg_attr(not(feature = "std"), expect(unused_variables))]
-    fn add_receipt(&mut self, number: Option<u64>, partition: i32, offset: i64) {
-        #[cfg(feature = "std")]
-        if let Some(index) = number.and_then(|number| number.checked_sub(self.spool.first)) {
-            self.receipts.add(index, partition, offset);
-        }
     }
 
     fn topic(&self, id: TopicId) -> ProducedTopic {

@@ -27,6 +27,8 @@ pub(crate) struct Topics<'d> {
     leaders: Leaders<'d>,
     /// The topic with the id [`TopicId::SPARE`].
     spare: Option<Topic>,
+    /// The topic that the program has named last.
+    recent: TopicId,
     /// Changes whenever a topic is added or removed.
     version: u16,
     /// The earliest time at which any refresh that has failed is repeated.
@@ -126,6 +128,7 @@ impl<'d> Topics<'d> {
             by_name: Index::new(memory.index),
             leaders: Leaders::new(memory.leaders),
             spare: None,
+            recent: TopicId::NONE,
             version: 0,
             retries_at: 0,
         }
@@ -141,11 +144,20 @@ impl<'d> Topics<'d> {
         strings: &mut Strings<'_>,
         name: &[u8],
     ) -> Result<TopicId, Limit> {
+        if self.is_recent(strings, name) {
+            return Ok(self.recent);
+        }
         let id = self.find_or_add(strings, name, None)?;
+        self.recent = id;
         if let Some(topic) = self.get_mut(id) {
             topic.is_lent = false;
         }
         Ok(id)
+    }
+
+    /// Returns `true` if the program has named this topic last. Most records go to the same topic as the one before.
+    pub(crate) fn is_recent(&self, strings: &Strings<'_>, name: &[u8]) -> bool {
+        self.slots.get(self.recent).is_some_and(|topic| strings.get(topic.name) == name)
     }
 
     /// Returns the topic with this name for the store. A new one can be removed again, and may take the spare slot.

@@ -54,11 +54,15 @@ impl Producer<'_> {
         }
         let entry = Entry {
             has_timestamp: timestamp.is_some(),
-            is_numbered: self.mode == Mode::Volatile && self.keeps_receipts(),
+            is_numbered: self.mode == Mode::Volatile && self.is_hosted(),
             ..Entry::new(State::Unpartitioned { topic, target }, len)
         };
-        let position = self
-            .allocate(entry)
+        #[cfg(feature = "std")]
+        let (position, partition) = self.insert_new(cx, topic, target, entry).unzip();
+        #[cfg(not(feature = "std"))]
+        let (position, partition) = (None, None);
+        let position = position
+            .or_else(|| self.allocate(entry))
             .or_else(|| self.evict_rejected(cx, topic, len).and_then(|()| self.allocate(entry)));
         let position = position.ok_or(SendError::Full)?;
         // The room has exactly the size that the record needs.
@@ -68,7 +72,7 @@ impl Producer<'_> {
             copy(&timestamp.min(i64::MAX - 1).to_le_bytes(), room);
         }
         let _ = record.pack(room.get_mut(prefix..).unwrap_or_default());
-        if matches!(target, Target::Hash(_)) {
+        if partition.is_none() && matches!(target, Target::Hash(_)) {
             self.question_metadata(cx, topic);
         }
         if is_spread && let Some(topic) = self.topics.get_mut(topic) {
@@ -84,7 +88,10 @@ impl Producer<'_> {
         cx.wake(Interest::Status);
 
         let is_next = self.topic(topic).unpartitioned == 0;
-        let place = match is_next.then(|| self.choose_partition(cx, topic, target)) {
+        let place = match partition
+            .map(Choice::Slot)
+            .or_else(|| is_next.then(|| self.choose_partition(cx, topic, target)))
+        {
             Some(Choice::Slot(partition)) => {
                 Place::Queued { partition, number: self.assign(cx, position, entry, partition) }
             }
@@ -196,8 +203,11 @@ impl Producer<'_> {
         let room = self.settings.request_size;
         let (begins_batch, was_full) =
             (!partition.queue.has_unsent(), partition.has_full_batch(room));
-        self.buffer
-            .set(position, Entry { state: State::Queued { partition: id, next: None }, ..entry });
+        let is_inserted = self.buffer.get(position).is_some_and(|entry| entry.is_inserted);
+        self.buffer.set(
+            position,
+            Entry { state: State::Queued { partition: id, next: None }, is_inserted, ..entry },
+        );
         partition.queue.push(&mut self.buffer, position, entry.len);
         // In a draining partition, the record joins a retry.
         if begins_batch && !partition.is_draining() {
@@ -300,8 +310,8 @@ impl Producer<'_> {
     #[inline(never)]
     fn compact(&mut self) {
         self.partitions.values_mut().for_each(|partition| partition.queue.begin_compaction());
-        // With a store, records have numbers of their own.
-        self.buffer.compact(!self.is_durable(), |buffer, from, to| {
+        // With a store or on a host, records have numbers of their own.
+        self.buffer.compact(!self.is_durable() && !self.is_hosted(), |buffer, from, to| {
             from.forward(&mut self.spool.unpushed, to);
             if let Some(Entry { state: State::Queued { partition, .. }, .. }) = buffer.get(to)
                 && let Some(partition) = self.partitions.get_mut(partition)

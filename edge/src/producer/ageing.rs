@@ -12,16 +12,18 @@ use crate::schedule::Schedule;
 impl Producer<'_> {
     /// Has the age of a topic's metadata checked before the next record gets a partition, unless it is surely current.
     pub(super) fn question_metadata(&mut self, cx: &Context<'_>, id: TopicId) {
-        // The clock stands still while the driver has nothing to do.
-        let may_be_old =
-            self.is_idle() || !cx.brokers.is_connected() || cx.topics.is_expired(id, cx.now());
-        if may_be_old
+        if self.may_be_old(cx, id)
             && cx.topics.partition_count(id) > 0
             && let Some(topic) =
                 self.topics.get_mut(id).filter(|known| known.freshness == Freshness::Current)
         {
             (topic.freshness, topic.deferred_size) = (Freshness::Unchecked, 0);
         }
+    }
+
+    pub(super) fn may_be_old(&self, cx: &Context<'_>, id: TopicId) -> bool {
+        // The clock stands still while the driver has nothing to do.
+        self.is_idle() || !cx.brokers.is_connected() || cx.topics.is_expired(id, cx.now())
     }
 
     /// Checks those ages, now that the driver has told the time.

@@ -1,5 +1,8 @@
 //! The records that wait to be acknowledged, in the order in which they were appended.
 
+#[cfg(feature = "std")]
+mod runs;
+
 use crate::base::bytes::shift;
 use crate::base::managed::ManagedSlice;
 use crate::producer::entry::{Entry, Position, State};
@@ -112,10 +115,12 @@ impl<'d> RecordBuffer<'d> {
         Some(position)
     }
 
-    /// Returns the room for the record of the newest entry.
-    pub(super) fn room(&mut self, newest: Position) -> &mut [u8] {
-        let start = newest.offset() as usize + Entry::SIZE;
-        self.bytes.get_mut(start..self.end as usize).unwrap_or_default()
+    /// Returns the room for the record of an entry, and for its number.
+    pub(super) fn room(&mut self, position: Position) -> &mut [u8] {
+        let end = position.offset() + self.get(position).map_or(0, |entry| entry.size());
+        self.bytes
+            .get_mut(position.offset() as usize + Entry::SIZE..end as usize)
+            .unwrap_or_default()
     }
 
     pub(super) fn get(&self, position: Position) -> Option<Entry> {

@@ -282,6 +282,10 @@ impl Producer<'_> {
     }
 
     /// Does the same up to the end of a `batch`, which begins at `base_offset` in the log unless that is negative.
+    #[cfg_attr(
+        not(feature = "std"),
+        expect(unused_variables, reason = "only receipts need the offset")
+    )]
     fn complete_batch(
         &mut self,
         cx: &mut Context<'_>,
@@ -301,10 +305,19 @@ impl Producer<'_> {
             {
                 self.refusals.add(number, reason);
             }
-            let (index, delta) = (
-                partition.index(),
-                partition.completed.checked_sub(batch.start).filter(|_| base_offset >= 0),
-            );
+            #[cfg(feature = "std")]
+            if let Some(index) = number
+                .and_then(|number| number.checked_sub(self.spool.first))
+                .filter(|_| is_delivered)
+            {
+                let delta =
+                    partition.completed.checked_sub(batch.start).filter(|_| base_offset >= 0);
+                self.receipts.add(
+                    index,
+                    partition.index(),
+                    delta.map_or(-1, |delta| base_offset.saturating_add_unsigned(delta)),
+                );
+            }
             partition.advance(is_delivered);
             match number.filter(|_| is_durable) {
                 Some(number) => partition.checkpoint.complete(number, is_delivered),
@@ -315,13 +328,6 @@ impl Producer<'_> {
                 && let Some(topic) = self.topics.get_mut(partition.topic)
             {
                 topic.outstanding -= 1;
-            }
-            if is_delivered {
-                self.add_receipt(
-                    number,
-                    index,
-                    delta.map_or(-1, |delta| base_offset.saturating_add_unsigned(delta)),
-                );
             }
         }
         let Some(partition) = self.partitions.get_mut(id) else { return };
@@ -335,19 +341,21 @@ impl Producer<'_> {
 
     /// Returns what became of a record without a store, or `None` while it waits.
     pub(crate) fn outcome(&self, ticket: Ticket) -> Option<Outcome> {
-        // That saves a search through the buffer.
-        #[cfg(feature = "std")]
-        if self.receipts.get(ticket.index).is_some() {
-            return Some(Outcome::Delivered);
-        }
         let is_queued = match ticket.place {
             Place::Queued { partition, number } => {
                 number >= self.partitions.get(partition)?.completed
             }
             Place::Unpartitioned(_) => false,
         };
-        let is_waiting = is_queued
-            || self.topics.get(ticket.topic)?.outstanding > 0 && self.buffer.contains(ticket.index);
+        let is_buffered = || {
+            #[cfg(feature = "std")]
+            if self.is_hosted() {
+                return self.is_buffered(ticket.index);
+            }
+            self.buffer.contains(ticket.index)
+        };
+        let is_waiting =
+            is_queued || self.topics.get(ticket.topic)?.outstanding > 0 && is_buffered();
         (!is_waiting).then(|| self.refusals.outcome(ticket.index))
     }
 

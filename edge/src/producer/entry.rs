@@ -19,6 +19,8 @@ pub(super) struct Entry {
     pub(super) is_numbered: bool,
     /// `true` if the record begins with its own timestamp.
     pub(super) has_timestamp: bool,
+    /// `true` if the entry has filled a gap, so that older ones can follow it.
+    pub(super) is_inserted: bool,
 }
 
 /// The stages of a record, in their order. It can skip the first.
@@ -49,6 +51,7 @@ const ENDS_BATCH: u8 = 0b100;
 const TOPIC_TICKET: u8 = 0b1000;
 const NUMBERED: u8 = 0b1_0000;
 const TIMESTAMP: u8 = 0b10_0000;
+const INSERTED: u8 = 0b100_0000;
 
 impl Entry {
     /// The size of a packed entry. Unpacked, it takes 20 bytes, as much as a typical reading.
@@ -65,6 +68,7 @@ impl Entry {
             has_topic_ticket: false,
             is_numbered: false,
             has_timestamp: false,
+            is_inserted: false,
         }
     }
 
@@ -106,7 +110,8 @@ impl Entry {
             | flag(self.ends_batch, ENDS_BATCH)
             | flag(self.has_topic_ticket, TOPIC_TICKET)
             | flag(self.is_numbered, NUMBERED)
-            | flag(self.has_timestamp, TIMESTAMP);
+            | flag(self.has_timestamp, TIMESTAMP)
+            | flag(self.is_inserted, INSERTED);
         let ([a, b, c, d], [e, f, g, _]) = (value.to_le_bytes(), self.len.to_le_bytes());
         let [h, i] = slot.to_le_bytes();
         [a, b, c, d, e, f, g, flags, h, i]
@@ -129,6 +134,7 @@ impl Entry {
             has_topic_ticket: flags & TOPIC_TICKET != 0,
             is_numbered: flags & NUMBERED != 0,
             has_timestamp: flags & TIMESTAMP != 0,
+            is_inserted: flags & INSERTED != 0,
         }
     }
 }
@@ -174,6 +180,7 @@ mod tests {
                     has_topic_ticket: !ends_batch,
                     is_numbered: ends_batch,
                     has_timestamp: !ends_batch,
+                    is_inserted: ends_batch,
                 };
                 assert_eq!(Entry::unpack(&entry.pack()), entry);
             }

@@ -1,9 +1,12 @@
-//! The producer's calls for a host: it shares a heap with the consumer, keeps receipts, and syncs its store at intervals.
+//! The producer on a host: it shares a heap with the consumer, keeps receipts, and syncs its store at intervals.
 
+use crate::base::ids::TopicId;
 use crate::context::Context;
 use crate::producer::Producer;
+use crate::producer::entry::{Entry, Position};
 use crate::producer::receipts::{Receipt, Receipts};
-use crate::producer::record::Ticket;
+use crate::producer::record::{PartitionId, Target, Ticket};
+use crate::producer::topic::Freshness;
 
 impl Producer<'_> {
     /// Lets the consumer allocate a buffer of up to `fetch` bytes. The record buffer then shrinks, so that both fit into `total`.
@@ -14,6 +17,37 @@ impl Producer<'_> {
     /// Keeps the receipts of this number of records.
     pub(crate) fn keep_receipts(&mut self, count: usize) {
         self.receipts = Receipts::new(count);
+    }
+
+    /// Returns `true` if the record with this index is in the buffer.
+    pub(super) fn is_buffered(&self, index: u64) -> bool {
+        // A receipt saves the search.
+        self.receipts.get(index).is_none() && self.buffer.contains_number(index)
+    }
+
+    /// Adds the entry of a new record beside the others of its partition, if it is sure to get that partition at once.
+    pub(super) fn insert_new(
+        &mut self,
+        cx: &Context<'_>,
+        topic: TopicId,
+        target: Target,
+        entry: Entry,
+    ) -> Option<(Position, PartitionId)> {
+        let state = self.topics.get(topic)?;
+        let is_settled =
+            state.unpartitioned == 0 && state.freshness == Freshness::Current && !state.has_shrunk;
+        if !entry.is_numbered || !is_settled || target == Target::Any || self.may_be_old(cx, topic)
+        {
+            return None;
+        }
+        let id = self.open_partition(topic, target.resolve(cx.topics.partition_count(topic)))?;
+        Some((self.insert_queued(id, entry)?, id))
+    }
+
+    /// Adds an entry beside the others of a partition, if that pays off.
+    pub(super) fn insert_queued(&mut self, id: PartitionId, entry: Entry) -> Option<Position> {
+        let queue = &self.partitions.get(id).filter(|_| self.is_hosted())?.queue;
+        self.buffer.insert_after(queue.last()?, queue.size(), entry)
     }
 
     /// Returns the receipt of a record, if it is still kept. The program may not know of the delivery yet.

@@ -61,7 +61,7 @@ impl Producer<'_> {
     }
 
     /// Returns the slot that takes new records with this target.
-    fn open_partition(&self, topic: TopicId, target: Target) -> Option<PartitionId> {
+    pub(super) fn open_partition(&self, topic: TopicId, target: Target) -> Option<PartitionId> {
         self.partitions_at(topic, target).find(|(_, known)| !known.is_closed).map(|(id, _)| id)
     }
 

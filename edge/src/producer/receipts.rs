@@ -14,7 +14,11 @@ pub struct Receipt {
 
 /// A ring with the receipts of the newest records, by the indexes of their tickets.
 #[derive(Default)]
-pub(super) struct Receipts(Vec<Packed>);
+pub(super) struct Receipts {
+    ring: Vec<Packed>,
+    /// The highest index so far.
+    newest: u64,
+}
 
 /// The lap of the ring counted from 1, the partition, and the offset or -1. Memory for zeros is not resident until it is used.
 type Packed = (u32, i32, i64);
@@ -24,18 +28,15 @@ pub(crate) const RECEIPT_SIZE: usize = size_of::<Packed>();
 
 impl Receipts {
     pub(super) fn new(count: usize) -> Self {
-        Self(vec![(0, 0, 0); count])
+        Self { ring: vec![(0, 0, 0); count], newest: 0 }
     }
 
-    pub(super) fn is_enabled(&self) -> bool {
-        !self.0.is_empty()
-    }
-
-    /// Adds a receipt, unless that of a newer record has its place. A negative `offset` is unknown.
+    /// Adds a receipt, unless its place belongs to a newer record. A negative `offset` is unknown.
     pub(super) fn add(&mut self, index: u64, partition: i32, offset: i64) {
-        if let Some((position, lap)) = self.locate(index)
-            && let Some(packed) = self.0.get_mut(position)
-            && lap.wrapping_sub(packed.0) <= u32::MAX / 2
+        self.newest = self.newest.max(index);
+        if self.newest - index < self.ring.len() as u64
+            && let Some((position, lap)) = self.locate(index)
+            && let Some(packed) = self.ring.get_mut(position)
         {
             *packed = (lap, partition, offset);
         }
@@ -43,12 +44,12 @@ impl Receipts {
 
     pub(super) fn get(&self, index: u64) -> Option<Receipt> {
         let (position, wanted) = self.locate(index)?;
-        let &(lap, partition, offset) = self.0.get(position)?;
+        let &(lap, partition, offset) = self.ring.get(position)?;
         (lap == wanted).then_some(Receipt { partition, offset: (offset >= 0).then_some(offset) })
     }
 
     fn locate(&self, index: u64) -> Option<(usize, u32)> {
-        let len = self.0.len() as u64;
+        let len = self.ring.len() as u64;
         Some((index.checked_rem(len)? as usize, (index / len + 1) as u32))
     }
 }

@@ -126,7 +126,9 @@ impl Producer<'_> {
                 let topic = self.topics.get_mut(topic)?;
                 topic.remove_unpartitioned(len);
                 topic.outstanding -= 1;
-                self.refusals.add(self.buffer.index_of(position)?, Reason::Invalid);
+                let index =
+                    self.buffer.number(position).or_else(|| self.buffer.index_of(position))?;
+                self.refusals.add(index, Reason::Invalid);
                 self.buffer.remove(position);
                 self.ledger.refused += 1;
                 cx.wake(Interest::Progress);

@@ -318,8 +318,10 @@ impl Producer<'_> {
             partition.checkpoint.next = record.number + 1;
             partition.checkpoint.complete(record.number, true);
             partition.advance(true);
-            let index = partition.index();
-            self.add_receipt(Some(record.number), index, -1);
+            #[cfg(feature = "std")]
+            if let Some(index) = record.number.checked_sub(self.spool.first) {
+                self.receipts.add(index, partition.index(), -1);
+            }
         } else if self.passes_floor(id, record.number) {
             self.enqueue_stored(cx, pass, record, id)?;
         }
@@ -346,6 +348,9 @@ impl Producer<'_> {
             ..Entry::new(State::Queued { partition: id, next: None }, record.bytes.len())
         };
         pass.allowance = pass.allowance.map(|left| left.saturating_sub(entry.size() as usize));
+        #[cfg(feature = "std")]
+        let position = self.insert_queued(id, entry).or_else(|| self.allocate(entry));
+        #[cfg(not(feature = "std"))]
         let position = self.allocate(entry);
         self.spool.lacks_room = position.is_none();
         let (bytes, number) = self.buffer.room(position?).split_last_chunk_mut()?;
