@@ -25,6 +25,7 @@ pub(crate) mod requests;
 pub(crate) mod selection;
 mod sharing;
 pub(crate) mod subscription;
+mod table;
 
 use crate::base::ids::{ConnectionId, TopicId};
 use crate::base::managed::ManagedSlice;
@@ -32,9 +33,11 @@ use crate::base::slots::{SlotMemory, Slots};
 use crate::base::time::Time;
 use crate::consumer::buffer::FetchBuffer;
 use crate::consumer::decompressor::Decompressor;
-use crate::consumer::partition::{AssignedPartition, AssignedPartitions};
+use crate::consumer::partition::AssignedPartition;
 use crate::consumer::subscription::Subscription;
+use crate::consumer::table::AssignedPartitions;
 use crate::context::Context;
+use kafka_codec::Uuid;
 use kafka_codec::record::BATCH_HEADER_LEN;
 
 /// The version of Fetch from which in-sync followers serve consumers too (KIP-392).
@@ -55,6 +58,8 @@ pub(crate) struct Consumer<'d> {
     buffer_user: Option<ConnectionId>,
     /// The time at which the newest Fetch request was sent that has had a response.
     ends_asked_at: Time,
+    /// The rank of the partition whose offset the store has saved last, until it has synced.
+    saved_rank: u16,
     /// `true` if the store may have offsets of partitions that their subscription has not chosen.
     has_unchosen_offsets: bool,
     /// Follows the partition of a key. A pointer, so that it is linked only if the program selects partitions.
@@ -95,6 +100,7 @@ impl<'d> Consumer<'d> {
             buffer: FetchBuffer::default(),
             buffer_user: None,
             ends_asked_at: 0,
+            saved_rank: 0,
             has_unchosen_offsets: false,
             key_reviewer: None,
         }
@@ -138,8 +144,24 @@ impl<'d> Consumer<'d> {
         self.subscriptions.iter().map(|(topic, _)| topic)
     }
 
+    /// Returns the subscribed topic with this id. The search begins at the `last` one, since responses keep the order of requests.
+    pub(crate) fn topic_with_id(
+        &self,
+        cx: &Context<'_>,
+        id: Uuid,
+        last: TopicId,
+    ) -> Option<TopicId> {
+        let mut topics = self.subscriptions.ids_from(last);
+        topics.find(|topic| cx.topics.uuid(*topic) == id && self.is_subscribed(*topic))
+    }
+
+    /// Returns all partitions, sorted by their topics and indexes.
     pub(crate) fn partitions(&self) -> impl Iterator<Item = &AssignedPartition> {
         self.partitions.values()
+    }
+
+    pub(crate) fn partitions_of(&self, topic: TopicId) -> impl Iterator<Item = &AssignedPartition> {
+        self.partitions.of(topic)
     }
 
     /// Returns the largest size for the fetch buffer, as long as the consumer needs one and has none.

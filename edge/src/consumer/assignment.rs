@@ -65,8 +65,7 @@ impl Consumer<'_> {
                 partition.wants_commit = true;
             }
         } else {
-            let listed = self.partitions.values_mut().filter(|known| known.topic() == topic);
-            listed.for_each(|partition| partition.wants_commit |= partition.key.is_none());
+            self.partitions.update(topic, |known| known.wants_commit |= known.key.is_none());
         }
         if let Some(subscription) = self.subscriptions.get_mut(topic) {
             subscription.partition_count = Some(count);
@@ -114,7 +113,7 @@ impl Consumer<'_> {
     pub(crate) fn end_assignment(&mut self, now: Time) {
         for partition in self.partitions.values_mut() {
             if partition.ownership == Ownership::Unconfirmed {
-                partition.ownership = Ownership::Revoked { deadline: now + GRACE };
+                (partition.ownership, partition.grace_ends_at) = (Ownership::Revoked, now + GRACE);
                 (partition.commit_failures, partition.next_commit_at) = (0, 0);
             }
         }
@@ -148,8 +147,8 @@ impl Consumer<'_> {
             matches!(choice_of(known.topic()), None | Some((Choice::All, _)))
         });
         // The slots are the only record of which partitions are chosen.
-        for slot in self.partitions.slots() {
-            if let Some(old) = self.partitions.in_slot(slot)
+        for rank in self.partitions.ranks() {
+            if let Some(old) = self.partitions.at(rank)
                 && let Some((choice, start)) = choice_of(old.topic())
             {
                 let index = if choice == Choice::Listed { old.index() } else { UNKNOWN_INDEX };
@@ -238,10 +237,8 @@ impl Consumer<'_> {
         if let Choice::Key { count: known, .. } = &mut subscription.choice {
             *known = count;
         }
-        for partition in self.partitions.values_mut() {
-            if partition.topic() != topic || partition.index() < count {
-                continue;
-            }
+        for rank in self.partitions.first_rank(topic, count)..self.partitions.ranks_of(topic).end {
+            let Some(partition) = self.partitions.at_mut(rank) else { continue };
             // It keeps its slot and its position, in case that the metadata is stale.
             (partition.leader, partition.read_replica, partition.end) = (None, None, None);
             if subscription.choice != Choice::Listed {

@@ -37,8 +37,10 @@ impl Consumer<'_> {
         request: &ConsumerRequest,
     ) -> impl Iterator<Item = (TopicId, impl Iterator<Item = &AssignedPartition>)> {
         let partitions = move |topic| {
-            let all = self.partitions.values_from(request.first);
-            all.filter(move |known| known.topic() == topic && request.includes(known))
+            let ranks = self.partitions.ranks_from(topic, request.first);
+            ranks
+                .filter_map(|rank| self.partitions.at(rank))
+                .filter(|known| request.includes(known))
         };
         (self.subscriptions.ids_from(request.topic))
             .filter(move |topic| partitions(*topic).next().is_some())
@@ -129,11 +131,10 @@ impl Consumer<'_> {
         match *field {
             EventKind::Str(FetchableTopicResponse::topic, chunk) => request.handle_name(cx, chunk),
             EventKind::Uuid(FetchableTopicResponse::topic_id, uuid) => {
-                let topic = self.topics().find(|topic| cx.topics.uuid(*topic) == uuid);
-                request.topic = topic.unwrap_or(TopicId::NONE);
+                request.topic = self.topic_with_id(cx, uuid, request.topic).unwrap_or(TopicId::NONE)
             }
             EventKind::I32(PartitionData::partition_index, index) => {
-                request.handle_index(&mut self.partitions, index);
+                request.handle_index(&self.partitions, index);
                 self.buffer.forget_aborted();
             }
             EventKind::I16(PartitionData::error_code, code) => {

@@ -33,11 +33,11 @@ impl Consumer<'_> {
             return true;
         }
         let mut is_committed = true;
-        for partition in self.partitions.values_mut().filter(|known| known.topic() == topic) {
+        self.partitions.update(topic, |partition| {
             if partition.position >= 0 && partition.committed != partition.position {
                 (partition.wants_commit, is_committed) = (true, false);
             }
-        }
+        });
         if !is_committed {
             cx.wake(Interest::Store);
             cx.wake(Interest::Network);
@@ -80,12 +80,13 @@ impl Consumer<'_> {
         }
     }
 
-    /// Returns the partitions whose offsets the store has to save.
+    /// Returns the partitions whose offsets the store has to save, beginning after the last one that it has saved.
     fn store_commits(&self) -> impl Iterator<Item = &AssignedPartition> {
         let uses_store = self.offset_store == Some(OffsetStore::Store);
-        self.partitions().filter(move |known| {
-            uses_store
-                && known.wants_commit
+        let len = if uses_store { self.partitions.ranks().end } else { 0 };
+        let first = self.saved_rank.min(len);
+        (first..len).chain(0..first).filter_map(|rank| self.partitions.at(rank)).filter(|known| {
+            known.wants_commit
                 && known.committing.is_none()
                 // Chosen partitions have their slots before their offsets are restored.
                 && self.may_assign(known.topic())
@@ -109,7 +110,7 @@ impl Consumer<'_> {
     }
 
     pub(crate) fn topic_of(&self, id: AssignmentId) -> Option<TopicId> {
-        self.partitions().find(|known| known.id() == id).map(AssignedPartition::topic)
+        self.partitions.get(id).map(AssignedPartition::topic)
     }
 
     /// Returns a partition with the offset for the store in [`AssignedPartition::committing`].
@@ -118,6 +119,8 @@ impl Consumer<'_> {
         id: AssignmentId,
         key: ValueKey,
     ) -> Option<&AssignedPartition> {
+        let partition = self.partitions.get(id)?;
+        self.saved_rank = self.partitions.first_rank(partition.topic(), partition.index());
         let partition = self.partitions.get_mut(id)?;
         (partition.committing, partition.wants_commit, partition.key) =
             (Offset::new(partition.processed()), false, Some(key));
@@ -126,6 +129,7 @@ impl Consumer<'_> {
 
     /// Notes that the store has synced the offsets that it has saved.
     pub(crate) fn end_store_commits(&mut self) {
+        self.saved_rank = 0;
         for partition in self.partitions.values_mut().filter(|known| known.key.is_some()) {
             if let Some(offset) = partition.committing.take().map(Offset::get) {
                 partition.committed = offset;
@@ -245,23 +249,15 @@ impl Consumer<'_> {
         }
     }
 
-    /// Chooses up to `limit(topic)` partitions of one topic for an OffsetCommit request, and returns the topic. Only these have an
-    /// offset in [`AssignedPartition::committing`].
-    pub(crate) fn begin_group_commit(
-        &mut self,
-        now: Time,
-        limit: impl FnOnce(TopicId) -> usize,
-    ) -> Option<TopicId> {
-        let is_due =
-            |known: &AssignedPartition| known.group_commit_at().is_some_and(|time| time <= now);
-        let topic = self.partitions().find(|known| is_due(known))?.topic();
-        let (mut count, limit) = (0, limit(topic));
-        for partition in self.partitions.values_mut() {
-            let is_chosen = is_due(partition) && partition.topic() == topic && count < limit;
-            count += usize::from(is_chosen);
+    /// Chooses the partitions for an OffsetCommit request: those that are due, as long as `fits` accepts another one of their topic.
+    /// Only these have an offset in [`AssignedPartition::committing`].
+    pub(crate) fn begin_group_commit(&mut self, now: Time, mut fits: impl FnMut(TopicId) -> bool) {
+        for rank in self.partitions.ranks() {
+            let Some(partition) = self.partitions.at_mut(rank) else { continue };
+            let is_chosen = partition.group_commit_at().is_some_and(|time| time <= now)
+                && fits(partition.topic());
             partition.committing = Offset::new(partition.processed()).filter(|_| is_chosen);
         }
-        Some(topic)
     }
 
     /// Acts on the result of a commit. One that was refused is repeated after a backoff, which heartbeats do not wait for.

@@ -1,9 +1,8 @@
-//! The partitions that the consumer reads.
+//! A partition that the consumer reads.
 
 use crate::base::ids::{ConnectionId, NodeId, TopicId, ValueKey};
-use crate::base::slots::{SlotId, SlotMemory, Slots};
+use crate::base::slots::SlotId;
 use crate::base::time::Time;
-use crate::base::wakers::Interest;
 use crate::cluster::topics::TopicTag;
 use crate::consumer::handover::Handover;
 use crate::consumer::lineage::Lineage;
@@ -34,7 +33,11 @@ pub(crate) struct AssignedPartition {
     id: AssignmentId,
     topic: TopicId,
     index: i32,
+    /// The entry of the table's sorted list that this slot holds. It is not about this partition.
+    pub(super) list_entry: AssignmentSlot,
     pub(super) ownership: Ownership,
+    /// The time at which a revoked partition is given up, even if the program has not processed its last record.
+    pub(super) grace_ends_at: Time,
     pub(super) leader: Option<NodeId>,
     /// The broker to fetch from: the leader, or an in-sync follower.
     pub(super) read_replica: Option<NodeId>,
@@ -87,10 +90,8 @@ pub(super) enum Ownership {
     Owned,
     /// An assignment is arriving, and has not named the partition yet.
     Unconfirmed,
-    /// Another member gets the partition once the program has processed its last record, or at the deadline.
-    Revoked {
-        deadline: Time,
-    },
+    /// Another member gets the partition once the program has processed its last record, or its time for that is over.
+    Revoked,
 }
 
 /// The requests that a partition's broker gets.
@@ -117,6 +118,39 @@ pub(super) enum FetchState {
 }
 
 impl AssignedPartition {
+    pub(super) fn new(id: AssignmentId, topic: TopicId, index: i32, position: i64) -> Self {
+        Self {
+            id,
+            topic,
+            index,
+            list_entry: id.slot,
+            ownership: Ownership::Owned,
+            grace_ends_at: 0,
+            leader: None,
+            read_replica: None,
+            followers: [None; 2],
+            leader_epoch: -1,
+            lineage: Lineage::UNKNOWN,
+            requested_by: None,
+            has_had_turn: false,
+            state: FetchState::Ready,
+            position,
+            fetched: position,
+            end: None,
+            retry_at: 0,
+            failures: 0,
+            corruptions: 0,
+            unprocessed: None,
+            committed: -1,
+            committing: None,
+            wants_commit: false,
+            key: None,
+            commit_failures: 0,
+            next_commit_at: 0,
+            handover: None,
+        }
+    }
+
     pub(crate) fn id(&self) -> AssignmentId {
         self.id
     }
@@ -130,7 +164,7 @@ impl AssignedPartition {
     }
 
     pub(crate) fn is_revoked(&self) -> bool {
-        matches!(self.ownership, Ownership::Revoked { .. })
+        self.ownership == Ownership::Revoked
     }
 
     pub(crate) fn awaits_committed(&self) -> bool {
@@ -185,9 +219,8 @@ impl AssignedPartition {
 
     /// Returns the time at which a revoked partition is given up, once there is nothing to commit.
     pub(crate) fn release_at(&self) -> Option<Time> {
-        let Ownership::Revoked { deadline } = self.ownership else { return None };
-        let time = if self.processed() == self.position { 0 } else { deadline };
-        self.group_commit_at().is_none().then_some(time)
+        let time = if self.processed() == self.position { 0 } else { self.grace_ends_at };
+        (self.is_revoked() && self.group_commit_at().is_none()).then_some(time)
     }
 
     /// Returns the broker for the next request.
@@ -316,8 +349,8 @@ impl Offset {
 /// Identifies a partition for as long as it stays assigned. A later one in the same slot has another id.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) struct AssignmentId {
-    slot: AssignmentSlot,
-    generation: u16,
+    pub(super) slot: AssignmentSlot,
+    pub(super) generation: u16,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -340,159 +373,5 @@ impl AssignmentId {
 
     pub(super) fn unpack(packed: i32) -> Self {
         Self { slot: AssignmentSlot(packed as u16), generation: (packed >> 16) as u16 }
-    }
-}
-
-/// The table of assigned partitions.
-pub(super) struct AssignedPartitions<'d> {
-    slots: Slots<'d, AssignmentSlot, AssignedPartition>,
-    generation: u16,
-}
-
-impl<'d> AssignedPartitions<'d> {
-    pub(super) fn new(memory: SlotMemory<'d, AssignedPartition>) -> Self {
-        Self { slots: Slots::new(memory), generation: 0 }
-    }
-
-    /// Adds a partition that is read from `position` on. Returns `None` if there is no slot.
-    pub(super) fn add(
-        &mut self,
-        topic: TopicId,
-        index: i32,
-        position: i64,
-    ) -> Option<&mut AssignedPartition> {
-        self.insert(self.slots.vacancy()?, topic, index, position)
-    }
-
-    /// Gives the slot of a partition to another one of its topic, which is read from `position` on.
-    pub(super) fn replace(
-        &mut self,
-        cx: &mut Context<'_>,
-        id: AssignmentId,
-        index: i32,
-        position: i64,
-    ) -> Option<&mut AssignedPartition> {
-        let old = self.get(id)?;
-        let topic = old.topic;
-        cx.resolve(old.scope());
-        cx.topics.invalidate(topic);
-        cx.wake(Interest::Network);
-        self.insert(id.slot, topic, index, position)
-    }
-
-    fn insert(
-        &mut self,
-        slot: AssignmentSlot,
-        topic: TopicId,
-        index: i32,
-        position: i64,
-    ) -> Option<&mut AssignedPartition> {
-        self.generation = self.generation.wrapping_add(1);
-        let partition = AssignedPartition {
-            id: AssignmentId { slot, generation: self.generation },
-            topic,
-            index,
-            ownership: Ownership::Owned,
-            leader: None,
-            read_replica: None,
-            followers: [None; 2],
-            leader_epoch: -1,
-            lineage: Lineage::UNKNOWN,
-            requested_by: None,
-            has_had_turn: false,
-            state: FetchState::Ready,
-            position,
-            fetched: position,
-            end: None,
-            retry_at: 0,
-            failures: 0,
-            corruptions: 0,
-            unprocessed: None,
-            committed: -1,
-            committing: None,
-            wants_commit: false,
-            key: None,
-            commit_failures: 0,
-            next_commit_at: 0,
-            handover: None,
-        };
-        self.slots.insert(slot, partition);
-        self.slots.get_mut(slot)
-    }
-
-    pub(super) fn remove_if(
-        &mut self,
-        cx: &mut Context<'_>,
-        matches: impl Fn(&AssignedPartition) -> bool,
-    ) {
-        for slot in self.slots.ids() {
-            if let Some(partition) = self.slots.get(slot).filter(|known| matches(known)) {
-                cx.resolve(partition.scope());
-                // Tasks may wait for its commit, or behind its records.
-                cx.wake(Interest::Progress);
-                self.slots.remove(slot);
-            }
-        }
-    }
-
-    pub(super) fn limit(&mut self, capacity: u16) {
-        self.slots.limit(capacity);
-    }
-
-    pub(super) fn capacity(&self) -> usize {
-        self.slots.capacity()
-    }
-
-    pub(super) fn get(&self, id: AssignmentId) -> Option<&AssignedPartition> {
-        self.slots.get(id.slot).filter(|known| known.id == id)
-    }
-
-    pub(super) fn get_mut(&mut self, id: AssignmentId) -> Option<&mut AssignedPartition> {
-        self.slots.get_mut(id.slot).filter(|known| known.id == id)
-    }
-
-    pub(super) fn find_mut(
-        &mut self,
-        topic: TopicId,
-        index: i32,
-    ) -> Option<&mut AssignedPartition> {
-        self.values_mut().find(|known| known.topic == topic && known.index == index)
-    }
-
-    pub(super) fn of(&self, topic: TopicId) -> impl Iterator<Item = &AssignedPartition> {
-        self.values().filter(move |known| known.topic == topic)
-    }
-
-    pub(super) fn values(&self) -> impl Iterator<Item = &AssignedPartition> {
-        self.slots.values()
-    }
-
-    pub(super) fn values_mut(&mut self) -> impl Iterator<Item = &mut AssignedPartition> {
-        self.slots.values_mut()
-    }
-
-    /// Returns all partitions, beginning at `first` and wrapping around.
-    pub(super) fn values_from(
-        &self,
-        first: AssignmentId,
-    ) -> impl Iterator<Item = &AssignedPartition> {
-        self.slots_from(first).filter_map(|slot| self.in_slot(slot))
-    }
-
-    /// Returns all slots, without borrowing the table.
-    pub(super) fn slots(&self) -> impl Iterator<Item = AssignmentSlot> + use<> {
-        self.slots.ids()
-    }
-
-    /// Returns all slots in the order of [`values_from`](Self::values_from), without borrowing the table.
-    pub(super) fn slots_from(
-        &self,
-        first: AssignmentId,
-    ) -> impl Iterator<Item = AssignmentSlot> + use<> {
-        self.slots.ids_from(first.slot)
-    }
-
-    pub(super) fn in_slot(&self, slot: AssignmentSlot) -> Option<&AssignedPartition> {
-        self.slots.get(slot)
     }
 }

@@ -6,7 +6,7 @@ use crate::base::wakers::Interest;
 use crate::consumer::Consumer;
 use crate::consumer::batch::{Batch, end_offset};
 use crate::consumer::buffer::Arrival;
-use crate::consumer::partition::{AssignedPartition, AssignmentId, Offset};
+use crate::consumer::partition::{AssignmentId, Offset};
 use crate::consumer::received::{Copied, Polled};
 use crate::consumer::subscription::{LongRecord, Subscription};
 use crate::context::Context;
@@ -138,11 +138,11 @@ impl Consumer<'_> {
             return;
         }
         // The unread records of a revoked partition are dropped, and left to its next owner.
-        let is_owned =
-            |known: &&mut AssignedPartition| known.topic() == topic && !known.is_revoked();
-        for partition in self.partitions.values_mut().filter(is_owned) {
-            partition.position = partition.fetch_offset();
-        }
+        self.partitions.update(topic, |partition| {
+            if !partition.is_revoked() {
+                partition.position = partition.fetch_offset();
+            }
+        });
     }
 
     /// Notes that the program has processed all records that it has read to their end.

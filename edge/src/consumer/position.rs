@@ -114,7 +114,7 @@ impl Consumer<'_> {
             }
             EventKind::I32(ListOffsetsPartitionResponse::partition_index, index)
             | EventKind::I32(EpochEndOffset::partition, index) => {
-                request.handle_index(&mut self.partitions, index)
+                request.handle_index(&self.partitions, index)
             }
             EventKind::I16(ListOffsetsPartitionResponse::error_code, code)
             | EventKind::I16(EpochEndOffset::error_code, code) => request.error = code,
@@ -231,9 +231,23 @@ impl Consumer<'_> {
                 cx.wake(Interest::Network);
             }
         }
-        while let Some((id, topic, tag)) = self.next_retagged(cx)
-            && let Some(partition) = self.partitions.get_mut(id)
-        {
+        for topic in cx.topics.ids() {
+            let tag = cx.topics.tag(topic);
+            if tag != TopicTag::NONE && !self.contradicts_hint(cx, topic) {
+                self.retag(cx, topic, tag);
+            }
+        }
+    }
+
+    /// Gives the positions in a topic its tag, and begins again where they had another one.
+    fn retag(&mut self, cx: &mut Context<'_>, topic: TopicId, tag: TopicTag) {
+        for rank in self.partitions.ranks_of(topic) {
+            let Some(partition) =
+                self.partitions.at_mut(rank).filter(|known| known.lineage.topic() != tag)
+            else {
+                continue;
+            };
+            let id = partition.id();
             let is_recreated = partition.lineage.topic() != TopicTag::NONE
                 && partition.state != FetchState::AwaitingCommitted;
             partition.lineage = Lineage::new(tag, partition.lineage.leader_epoch());
@@ -259,18 +273,9 @@ impl Consumer<'_> {
 
     /// Returns `true` if the partitions of a topic wait for a Metadata response to tell which log they are in.
     pub(super) fn awaits_topic_id(&self, cx: &Context<'_>, topic: TopicId) -> bool {
-        self.contradicts_hint(cx, topic) && cx.topics.stale().any(|(stale, _)| stale == topic)
-    }
-
-    /// Returns a partition whose position does not have the tag of its topic, and that tag.
-    fn next_retagged(&self, cx: &Context<'_>) -> Option<(AssignmentId, TopicId, TopicTag)> {
-        self.partitions().find_map(|known| {
-            let tag = cx.topics.tag(known.topic());
-            let is_retagged = tag != TopicTag::NONE
-                && tag != known.lineage.topic()
-                && !self.contradicts_hint(cx, known.topic());
-            is_retagged.then_some((known.id(), known.topic(), tag))
-        })
+        cx.topics.is_recalled(topic)
+            && cx.topics.stale().any(|(stale, _)| stale == topic)
+            && self.contradicts_hint(cx, topic)
     }
 
     /// Goes back to an offset, since the records from there on were replaced, and tells the program.

@@ -2,9 +2,11 @@
 
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::{ConnectionId, TopicId};
+use crate::base::slots::SlotId;
 use crate::base::time::Time;
 use crate::consumer::batch::Origin;
-use crate::consumer::partition::{AssignedPartition, AssignedPartitions, AssignmentId, Kind};
+use crate::consumer::partition::{AssignedPartition, AssignmentId, Kind};
+use crate::consumer::table::AssignedPartitions;
 use crate::context::Context;
 use kafka_codec::{Chunk, ErrorCode};
 
@@ -23,8 +25,7 @@ pub(crate) struct ConsumerRequest {
     /// `true` if the response has named an end that was not known.
     pub(super) has_first_end: bool,
 
-    /// The name of the topic, as far as it has arrived.
-    name: Fingerprint,
+    name: TopicName,
     pub(super) topic: TopicId,
     pub(super) partition: Option<AssignmentId>,
     pub(super) error: i16,
@@ -45,6 +46,24 @@ pub(crate) struct MaxWait {
     pub(crate) partial: Time,
 }
 
+/// The name with which a response begins a topic, as far as it has arrived.
+#[derive(Default)]
+pub(crate) struct TopicName(Fingerprint);
+
+impl TopicName {
+    /// Takes a chunk of the name. Returns its topic once it is complete, and until then the `last` topic of the response.
+    pub(crate) fn read(&mut self, cx: &Context<'_>, chunk: Chunk<'_>, last: TopicId) -> TopicId {
+        self.0 = if chunk.is_first { Fingerprint::default() } else { self.0 }.extend(chunk.bytes);
+        if !chunk.is_last() {
+            return last;
+        }
+        // Responses usually keep the order of their requests.
+        let mut topics = cx.topics.ids().skip(last.slot().into()).chain(cx.topics.ids());
+        let found = topics.find(|topic| Fingerprint::of(cx.topic_name(*topic)) == self.0);
+        found.unwrap_or(TopicId::NONE)
+    }
+}
+
 impl ConsumerRequest {
     pub(super) fn new(connection: ConnectionId, first: &AssignedPartition, now: Time) -> Self {
         Self {
@@ -55,7 +74,7 @@ impl ConsumerRequest {
             sent_at: now,
             seeks_end: false,
             has_first_end: false,
-            name: Fingerprint::default(),
+            name: TopicName::default(),
             topic: first.topic(),
             partition: None,
             error: 0,
@@ -76,16 +95,12 @@ impl ConsumerRequest {
 
     /// Takes a chunk of the name with which the response begins a topic.
     pub(super) fn handle_name(&mut self, cx: &Context<'_>, chunk: Chunk<'_>) {
-        self.name =
-            if chunk.is_first { Fingerprint::default() } else { self.name }.extend(chunk.bytes);
-        if chunk.is_last() {
-            self.topic = cx.topics.find(&cx.strings, self.name).unwrap_or(TopicId::NONE);
-        }
+        self.topic = self.name.read(cx, chunk, self.topic);
     }
 
     /// Notes that the response is at a partition of the current topic.
-    pub(super) fn handle_index(&mut self, partitions: &mut AssignedPartitions<'_>, index: i32) {
-        self.partition = partitions.find_mut(self.topic, index).map(|known| known.id());
+    pub(super) fn handle_index(&mut self, partitions: &AssignedPartitions<'_>, index: i32) {
+        self.partition = partitions.find(self.topic, index).map(|known| known.id());
     }
 
     /// Returns the partition that the response is at, if it still waits for this response.

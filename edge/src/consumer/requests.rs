@@ -121,28 +121,28 @@ impl Consumer<'_> {
         node: NodeId,
         out: &RequestWriter<'_>,
     ) {
-        let (mut len, mut last_topic) = (BODY_LEN, None);
-        for slot in self.partitions.slots_from(request.first) {
-            let Some(partition) = self.partitions.in_slot(slot).filter(|known| {
-                known.next_request() == request.kind
-                    && self.is_due(cx, known, node)
-                    // A request names all of its topics by id, or none.
-                    && cx.topics.has_uuid(known.topic()) == cx.topics.has_uuid(request.topic)
-            }) else {
+        let mut len = BODY_LEN;
+        for topic in self.subscriptions.ids_from(request.topic) {
+            // A request names all of its topics by id, or none.
+            if cx.topics.has_uuid(topic) != cx.topics.has_uuid(request.topic) {
                 continue;
-            };
-            let (id, topic) = (partition.id(), partition.topic());
-            if last_topic.replace(topic) != Some(topic) {
-                len += TOPIC_LEN + cx.topic_name(topic).len();
             }
-            len += PARTITION_LEN;
-            if len > out.capacity() && id != request.first {
-                return;
-            }
-            let Some(partition) = self.partitions.get_mut(id) else { return };
-            partition.requested_by = Some(request.connection);
-            if request.kind != Kind::OffsetForLeaderEpoch {
-                partition.confirm_epoch();
+            let mut topic_len = TOPIC_LEN + cx.topic_name(topic).len();
+            for rank in self.partitions.ranks_from(topic, request.first) {
+                let is_ready = self.partitions.at(rank).is_some_and(|known| {
+                    known.next_request() == request.kind && self.is_due(cx, known, node)
+                });
+                let Some(partition) = self.partitions.at_mut(rank).filter(|_| is_ready) else {
+                    continue;
+                };
+                len += core::mem::take(&mut topic_len) + PARTITION_LEN;
+                if len > out.capacity() && partition.id() != request.first {
+                    return;
+                }
+                partition.requested_by = Some(request.connection);
+                if request.kind != Kind::OffsetForLeaderEpoch {
+                    partition.confirm_epoch();
+                }
             }
         }
     }

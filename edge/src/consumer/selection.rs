@@ -147,8 +147,7 @@ impl Consumer<'_> {
 
     /// Returns `true` if these partitions of a topic have slots, and no others.
     fn has_exactly(&self, topic: TopicId, indexes: &[i32]) -> bool {
-        let assigned = || self.partitions.of(topic).map(|known| known.index());
-        assigned().all(|index| indexes.contains(&index))
-            && indexes.iter().all(|index| assigned().any(|known| known == *index))
+        indexes.iter().all(|index| self.partitions.find(topic, *index).is_some())
+            && self.partitions.of(topic).all(|known| indexes.contains(&known.index()))
     }
 }

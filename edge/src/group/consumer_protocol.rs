@@ -64,7 +64,7 @@ impl Member<'_> {
         let is_full =
             epoch == JOIN_EPOCH || epoch > 0 && !self.is_reconciled && !consumer.has_revoked();
         let names = consumer.topics().map(|topic| StrBytes(cx.topic_name(topic)));
-        let owned = |topic| consumer.partitions().filter(move |known| known.topic() == topic);
+        let owned = |topic| consumer.partitions_of(topic);
         let topics = cx.topics.ids().filter(|topic| owned(*topic).next().is_some()).map(|topic| {
             let partitions = pinned::from_iter(owned(topic).map(|known| known.index()));
             compose!(OwnedPartitions { topic_id: cx.topics.uuid(topic), partitions })
@@ -159,8 +159,8 @@ impl HeartbeatRequest {
                 self.has_assignment = true;
             }
             EventKind::Uuid(TopicPartitions::topic_id, uuid) => {
-                self.topic = consumer.topics().find(|topic| cx.topics.uuid(*topic) == uuid);
-                if self.topic.is_none() {
+                self.topic = consumer.topic_with_id(cx, uuid, self.topic.unwrap_or(TopicId::NONE));
+                if self.topic.is_none() && !self.has_unknown_topic {
                     // The topic was recreated, or its metadata has not arrived yet.
                     consumer.topics().for_each(|topic| cx.topics.invalidate(topic));
                     (self.has_new_partitions, self.has_unknown_topic) = (true, true);

@@ -6,21 +6,24 @@ use crate::connection::request::{Api, RequestWriter};
 use crate::connection::response::Response;
 use crate::consumer::Consumer;
 use crate::consumer::lineage::Lineage;
+use crate::consumer::request::TopicName;
 use crate::context::Context;
 use crate::group::Member;
 use crate::group::stamp::Stamp;
 use kafka_codec::api::offset_commit::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
-    OffsetCommitResponse, OffsetCommitResponsePartition,
+    OffsetCommitResponse, OffsetCommitResponsePartition, OffsetCommitResponseTopic,
 };
 use kafka_codec::api::offset_fetch::{
     OffsetFetchRequest, OffsetFetchRequestTopic, OffsetFetchResponse, OffsetFetchResponsePartition,
+    OffsetFetchResponseTopic,
 };
 use kafka_codec::pinned::{self, Nullable, StrBytes};
 use kafka_codec::{ErrorCode, EventKind, Remedy, compose};
 
 // The largest sizes in either request, besides the names.
-const BODY_LEN: usize = 28;
+const BODY_LEN: usize = 22;
+const TOPIC_LEN: usize = 6;
 const PARTITION_LEN: usize = 19 + Stamp::LEN;
 
 /// Members of the consumer protocol need version 9.
@@ -31,10 +34,11 @@ static OFFSET_FETCH: Api<OffsetFetchRequest<'_>, 3, 5> = Api::new()
     .throttle(OffsetFetchResponse::throttle_time_ms.id())
     .error(OffsetFetchResponse::error_code.id());
 
-/// An OffsetCommit or OffsetFetch request in flight. It is about one topic.
+/// An OffsetCommit or OffsetFetch request in flight.
 pub(crate) struct OffsetsRequest {
+    name: TopicName,
+    /// The topic and the partition that the response is at.
     topic: TopicId,
-    /// The partition that the response is at.
     index: i32,
     /// The committed offset that the response has named for it, and its leader epoch.
     offset: i64,
@@ -42,6 +46,26 @@ pub(crate) struct OffsetsRequest {
     stamp: Stamp,
     /// The error of a partition that the member as a whole has to act on.
     error: Option<ErrorCode>,
+}
+
+/// The bytes that a request has left for partitions.
+struct Room {
+    left: usize,
+    /// The topics of its first and its last partition.
+    first: Option<TopicId>,
+    last: TopicId,
+}
+
+impl Room {
+    /// Takes the room for a partition of `topic`. Returns `false` if there is none, except for the first partition.
+    fn take(&mut self, cx: &Context<'_>, topic: TopicId) -> bool {
+        let topic_len = if topic == self.last { 0 } else { TOPIC_LEN + cx.topic_name(topic).len() };
+        let len = topic_len + PARTITION_LEN;
+        let fits = len <= self.left || self.first.is_none();
+        (self.left, self.first, self.last) =
+            (self.left.saturating_sub(len), self.first.or(Some(topic)), topic);
+        fits
+    }
 }
 
 impl Member<'_> {
@@ -52,32 +76,36 @@ impl Member<'_> {
         consumer: &mut Consumer<'_>,
         out: &mut RequestWriter<'_>,
     ) -> Option<OffsetsRequest> {
-        let topic =
-            consumer.begin_group_commit(cx.now(), |topic| self.max_partitions(cx, topic, out))?;
-        let name = StrBytes(cx.topic_name(topic));
-        let partitions = pinned::from_fn(|partitions| {
-            for (known, committed_offset) in
-                consumer.partitions().filter_map(|known| Some((known, known.committing()?)))
-            {
-                let stamp = Stamp::new(cx, known.lineage().topic()).map(Stamp::text);
-                partitions.push(compose!(OffsetCommitRequestPartition {
-                    partition_index: known.index(),
-                    committed_offset,
-                    committed_leader_epoch: known.lineage().leader_epoch(),
-                    committed_metadata: Nullable(Some(StrBytes(
-                        stamp.as_ref().map_or(&[][..], |text| text)
-                    ))),
-                }));
-            }
+        let mut room = self.room(cx, out);
+        consumer.begin_group_commit(cx.now(), |topic| room.take(cx, topic));
+        let chosen = |topic| {
+            consumer.partitions_of(topic).filter_map(|known| Some((known, known.committing()?)))
+        };
+        let request = OffsetsRequest::new(room.first?);
+        let topics = cx.topics.ids().filter(|topic| chosen(*topic).next().is_some()).map(|topic| {
+            let partitions = pinned::from_fn(move |partitions| {
+                for (known, committed_offset) in chosen(topic) {
+                    let stamp = Stamp::new(cx, known.lineage().topic()).map(Stamp::text);
+                    partitions.push(compose!(OffsetCommitRequestPartition {
+                        partition_index: known.index(),
+                        committed_offset,
+                        committed_leader_epoch: known.lineage().leader_epoch(),
+                        committed_metadata: Nullable(Some(StrBytes(
+                            stamp.as_ref().map_or(&[][..], |text| text)
+                        ))),
+                    }));
+                }
+            });
+            compose!(OffsetCommitRequestTopic { name: StrBytes(cx.topic_name(topic)), partitions })
         });
-        let request = compose!(OffsetCommitRequest {
+        let body = compose!(OffsetCommitRequest {
             group_id: StrBytes(cx.strings.get(self.group_id)),
             generation_id_or_member_epoch: self.epoch,
             member_id: StrBytes(self.id.get(cx)),
-            topics: [compose!(OffsetCommitRequestTopic { name, partitions })],
+            topics: pinned::from_iter(topics),
         });
-        out.write(cx, &OFFSET_COMMIT, request);
-        Some(OffsetsRequest::new(topic))
+        out.write(cx, &OFFSET_COMMIT, body);
+        Some(request)
     }
 
     /// Asks for the committed offsets of newly assigned partitions.
@@ -87,27 +115,33 @@ impl Member<'_> {
         consumer: &Consumer<'_>,
         out: &mut RequestWriter<'_>,
     ) -> Option<OffsetsRequest> {
-        let waiting = || consumer.partitions().filter(|known| known.awaits_committed());
-        let topic = waiting().next()?.topic();
-        let partitions = waiting()
-            .filter(|known| known.topic() == topic)
-            .take(self.max_partitions(cx, topic, out));
-        let topics = [compose!(OffsetFetchRequestTopic {
-            name: StrBytes(cx.topic_name(topic)),
-            partition_indexes: pinned::from_iter(partitions.map(|known| known.index())),
-        })];
-        let request = compose!(OffsetFetchRequest {
+        let first = consumer.partitions().find(|known| known.awaits_committed())?.topic();
+        let mut room = self.room(cx, out);
+        let topics = pinned::from_fn(|topics| {
+            for topic in cx.topics.ids() {
+                let waiting =
+                    || consumer.partitions_of(topic).filter(|known| known.awaits_committed());
+                let count = waiting().take_while(|_| room.take(cx, topic)).count();
+                let indexes = waiting().take(count).map(|known| known.index());
+                if count > 0 {
+                    topics.push(compose!(OffsetFetchRequestTopic {
+                        name: StrBytes(cx.topic_name(topic)),
+                        partition_indexes: pinned::from_iter(indexes),
+                    }));
+                }
+            }
+        });
+        let body = compose!(OffsetFetchRequest {
             group_id: StrBytes(cx.strings.get(self.group_id)),
             topics: Nullable(Some(topics)),
         });
-        out.write(cx, &OFFSET_FETCH, request);
-        Some(OffsetsRequest::new(topic))
+        out.write(cx, &OFFSET_FETCH, body);
+        Some(OffsetsRequest::new(first))
     }
 
-    /// Returns the number of partitions of a topic that fit into a request, and at least 1.
-    fn max_partitions(&self, cx: &Context<'_>, topic: TopicId, out: &RequestWriter<'_>) -> usize {
-        let names = self.group_id.capacity() + self.id.get(cx).len() + cx.topic_name(topic).len();
-        (out.capacity().saturating_sub(BODY_LEN + names) / PARTITION_LEN).max(1)
+    fn room(&self, cx: &Context<'_>, out: &RequestWriter<'_>) -> Room {
+        let used = BODY_LEN + self.group_id.capacity() + self.id.get(cx).len();
+        Room { left: out.capacity().saturating_sub(used), first: None, last: TopicId::NONE }
     }
 
     pub(super) fn handle_offsets(
@@ -131,6 +165,7 @@ impl Member<'_> {
 impl OffsetsRequest {
     fn new(topic: TopicId) -> Self {
         Self {
+            name: TopicName::default(),
             topic,
             index: -1,
             offset: -1,
@@ -147,6 +182,10 @@ impl OffsetsRequest {
         field: &EventKind<'_>,
     ) {
         match *field {
+            EventKind::Str(OffsetCommitResponseTopic::name, chunk)
+            | EventKind::Str(OffsetFetchResponseTopic::name, chunk) => {
+                self.topic = self.name.read(cx, chunk, self.topic)
+            }
             EventKind::I32(OffsetCommitResponsePartition::partition_index, index) => {
                 self.index = index
             }
