@@ -2,7 +2,7 @@
 //!
 //! This file has its state. [`assignment`] decides which partitions it reads, [`requests`] what it asks a broker for, and
 //! [`position`] where it continues. Records pass through [`fetch`], [`batches`] and [`poll`], in a buffer for which [`sharing`]
-//! has the rules, and [`offsets`] tracks how far the program has processed them. [`selection`] and [`key`] narrow a
+//! and [`pace`] have the rules, and [`offsets`] tracks how far the program has processed them. [`selection`] and [`key`] narrow a
 //! subscription to some partitions, and [`ends`] tells when it is caught up.
 
 mod assignment;
@@ -16,6 +16,7 @@ pub(crate) mod handover;
 mod key;
 pub(crate) mod lineage;
 pub(crate) mod offsets;
+mod pace;
 pub(crate) mod partition;
 mod poll;
 mod position;
@@ -56,6 +57,10 @@ pub(crate) struct Consumer<'d> {
     buffer: FetchBuffer<'d>,
     /// The connection that is writing to the buffer.
     buffer_user: Option<ConnectionId>,
+    /// The time until which its response may wait for the program, although the buffer has room.
+    paced_until: Time,
+    /// `true` if that response has given the program a batch.
+    has_new_batches: bool,
     /// The time at which the newest Fetch request was sent that has had a response.
     ends_asked_at: Time,
     /// The rank of the partition whose offset the store has saved last, until it has synced.
@@ -99,6 +104,8 @@ impl<'d> Consumer<'d> {
             partitions: AssignedPartitions::new(partitions),
             buffer: FetchBuffer::default(),
             buffer_user: None,
+            paced_until: 0,
+            has_new_batches: false,
             ends_asked_at: 0,
             saved_rank: 0,
             has_unchosen_offsets: false,

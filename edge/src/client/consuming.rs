@@ -41,8 +41,13 @@ static HOOKS: ConsumerHooks = ConsumerHooks {
             client.consumer.handle_response(&mut client.cx, request, response)
         },
     },
-    poll_room: |client, request| client.consumer.poll_room(&mut client.cx, request),
-    yield_at: |client, request, since| client.consumer.yield_at(request, since),
+    poll_room,
+    yield_at: |client, request, since| match client.consumer.paced_broker(client.cx.now(), request)
+    {
+        // After a turn, the connection finds that the response no longer waits.
+        Some(_) => since,
+        None => client.consumer.yield_at(request, since),
+    },
     assign_topic: |client, topic, count| client.consumer.assign_topic(&mut client.cx, topic, count),
     review_topics,
 };
@@ -151,6 +156,17 @@ fn review_topics(client: &mut Client<'_>) {
         }
     }
     consumer.review_topic_ids(cx);
+}
+
+fn poll_room(client: &mut Client<'_>, request: &ConsumerRequest) -> usize {
+    let (room, now) = (client.consumer.poll_room(&mut client.cx, request), client.cx.now());
+    if let node @ Some(_) = client.consumer.paced_broker(now, request) {
+        if client.producer.is_idle() && now < client.schedule(node).priority_at() {
+            return 0;
+        }
+        client.consumer.stop_pacing();
+    }
+    room
 }
 
 fn poll_request(

@@ -180,6 +180,7 @@ impl Consumer<'_> {
             }
             let start = self.buffer.publish(origin)?;
             self.subscriptions.get_mut(origin.topic)?.add_batch(start, cx.now());
+            self.has_new_batches = true;
             cx.wake(Interest::Progress);
         }
         self.receiver(request)?.handle_fetched(end_offset(header));

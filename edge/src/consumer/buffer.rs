@@ -53,6 +53,15 @@ pub(super) enum Arrival {
     Discarded,
 }
 
+/// The number of bytes of a large buffer that are used while the program keeps up.
+pub(super) const WINDOW: usize = 1 << 20;
+
+/// The most bytes that a request asks for.
+pub(super) const MAX_FETCH: usize = 16 << 20;
+
+/// The position after which no batch begins, so that the rest of the memory is only touched by a batch that needs it.
+const MAX_START: usize = MAX_FETCH + 2 * WINDOW;
+
 /// The size of an aborted transaction: the id of its producer, and its first offset.
 const TRANSACTION: usize = 16;
 
@@ -86,6 +95,25 @@ impl<'d> FetchBuffer<'d> {
     /// Returns the size of the largest record that can be read whole from a batch that is streamed.
     pub(super) fn longest(&self) -> usize {
         self.capacity().saturating_sub(BATCH_HEADER_LEN)
+    }
+
+    /// Returns the number of bytes in which batches can begin.
+    pub(super) fn usable(&self) -> usize {
+        self.capacity().min(MAX_START)
+    }
+
+    pub(super) fn is_large(&self) -> bool {
+        self.bytes.len() > 2 * WINDOW
+    }
+
+    /// Returns the size of the batches that the program can read or has read.
+    pub(super) fn used(&self) -> usize {
+        self.ready
+    }
+
+    /// Returns `true` if the batches from the position `start` on take at most [`WINDOW`] bytes.
+    pub(super) fn is_near_end(&self, start: usize) -> bool {
+        self.ready <= start + WINDOW
     }
 
     /// Returns `true` if the arriving batch is the only one.
@@ -157,7 +185,11 @@ impl FetchBuffer<'_> {
 
     /// Takes the arriving batch, whose header is complete. `missing` bytes follow. Returns `None` if other batches are in its way.
     pub(super) fn accept(&mut self, origin: Origin, missing: usize) -> Option<()> {
-        let is_kept = BATCH_HEADER_LEN + missing <= self.capacity().saturating_sub(self.ready);
+        if self.unread == 0 {
+            (self.ready, self.end) = (0, 0);
+        }
+        let is_kept = BATCH_HEADER_LEN + missing <= self.capacity().saturating_sub(self.ready)
+            && self.ready < MAX_START;
         let header = self.header.first_chunk().filter(|_| is_kept || self.ready == 0)?;
         *self.bytes.get_mut(self.ready..)?.first_chunk_mut()? = *header;
         (self.arrival, self.end, self.missing) =
@@ -188,13 +220,20 @@ impl FetchBuffer<'_> {
     /// # Errors
     /// The errors of the codec. The buffer is too small if there is not enough room for both forms of the batch.
     pub(super) fn decompress(&mut self, decompressor: Decompressor) -> Result<()> {
-        let capacity = self.capacity();
+        let (capacity, is_large) = (self.capacity(), self.is_large());
         let bytes = self.bytes.get_mut(self.ready..capacity).unwrap_or_default();
         let size = self.end - self.ready;
         let (batch, free) = bytes.split_at_mut_checked(size).unwrap_or_default();
         self.arrival = Arrival::Compressed;
         let len = decompressor.copy(&RecordBatch::decode(batch)?, free)?;
-        shift(bytes, size, 0, len);
+        match batch.first_chunk_mut() {
+            // The original stays as a batch that has been read, which saves moving the copy.
+            Some(header) if is_large => {
+                BatchHeader { record_count: 0, ..BatchHeader::read(header) }.write(header);
+                self.ready += size;
+            }
+            _ => shift(bytes, size, 0, len),
+        }
         (self.arrival, self.end) = (Arrival::Kept, self.ready + len);
         Ok(())
     }

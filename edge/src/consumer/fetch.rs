@@ -115,8 +115,10 @@ impl Consumer<'_> {
         if request.kind != Kind::Fetch {
             return usize::MAX;
         }
-        if *self.buffer_user.get_or_insert(request.connection) != request.connection {
-            return 0;
+        match self.buffer_user {
+            None => self.begin_response(cx, request),
+            Some(user) if user != request.connection => return 0,
+            Some(_) => {}
         }
         self.resume_batch(cx, request);
         self.buffer.room()

@@ -51,6 +51,8 @@ pub(crate) struct AssignedPartition {
     pub(super) requested_by: Option<ConnectionId>,
     /// `true` if the partition has had its chance in the current round through those of its broker.
     pub(super) has_had_turn: bool,
+    /// `true` if its broker has more records than the last response had room for, so that the next request need not wait for the program.
+    pub(super) reads_ahead: bool,
 
     pub(super) state: FetchState,
     /// The offset of the next record for the program, or [`LATEST`], [`EARLIEST`] or [`REQUESTED`].
@@ -133,6 +135,7 @@ impl AssignedPartition {
             lineage: Lineage::UNKNOWN,
             requested_by: None,
             has_had_turn: false,
+            reads_ahead: false,
             state: FetchState::Ready,
             position,
             fetched: position,

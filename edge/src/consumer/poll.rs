@@ -276,7 +276,12 @@ impl Consumer<'_> {
         {
             subscription.cursor =
                 self.buffer.batches(topic, batch.start).next().map(|next| next.start as u32);
-            if subscription.cursor.is_none() {
+            let may_read_ahead = |next| {
+                self.buffer_user.is_none()
+                    && !self.buffer.is_near_end(batch.start)
+                    && self.buffer.is_near_end(next as usize)
+            };
+            if subscription.cursor.is_none_or(may_read_ahead) {
                 cx.wake(Interest::Network);
             }
         }

@@ -23,30 +23,58 @@ const BODY_LEN: usize = 36;
 const TOPIC_LEN: usize = 22;
 const PARTITION_LEN: usize = 33;
 
+/// The conditions for requests that hold for all partitions.
+#[derive(Clone, Copy)]
+struct Gate {
+    /// The time until which requests wait for the program to read.
+    busy_until: Time,
+    may_fetch: bool,
+    may_read_ahead: bool,
+}
+
 impl Consumer<'_> {
     pub(crate) fn schedule(&self, cx: &Context<'_>, schedule: &mut Schedule) {
-        let (busy_until, may_fetch) = (self.busy_until(), self.may_fetch(cx));
-        let is_wanted = |known: &&AssignedPartition| {
-            self.wants_request(cx, known) && (may_fetch || known.next_request() != Kind::Fetch)
-        };
-        for partition in self.partitions().filter(is_wanted) {
-            let broker = partition.broker();
-            schedule.add(cx, broker, broker.map_or(NEVER, |_| partition.retry_at.max(busy_until)));
+        let gate = self.gate(cx);
+        for partition in self.partitions() {
+            if let Some(time) = self.request_at(cx, partition, gate) {
+                let broker = partition.broker();
+                schedule.add(cx, broker, broker.map_or(NEVER, |_| time));
+            }
         }
     }
 
-    /// Returns `false` while the end of a partition has to be looked up, since the records until then are skipped.
-    fn may_fetch(&self, cx: &Context<'_>) -> bool {
-        !self.partitions().any(|known| {
+    fn gate(&self, cx: &Context<'_>) -> Gate {
+        // While the end of a partition has to be looked up, the records until then are skipped.
+        let may_fetch = !self.partitions().any(|known| {
             known.position == LATEST
                 && known.failures == 0
                 && known.leader.is_some()
-                && self.wants_request(cx, known)
-        })
+                && self.wants_request(cx, known, false)
+        });
+        Gate { busy_until: self.busy_until(), may_fetch, may_read_ahead: self.is_almost_read() }
     }
 
-    /// Returns `true` if a partition is ready for a request. Its topic then has no unread records.
-    fn wants_request(&self, cx: &Context<'_>, partition: &AssignedPartition) -> bool {
+    /// Returns the time of a partition's next request, if it wants one.
+    fn request_at(
+        &self,
+        cx: &Context<'_>,
+        partition: &AssignedPartition,
+        gate: Gate,
+    ) -> Option<Time> {
+        let is_fetch = partition.next_request() == Kind::Fetch;
+        let reads_ahead = is_fetch && partition.reads_ahead && gate.may_read_ahead;
+        let is_wanted =
+            (gate.may_fetch || !is_fetch) && self.wants_request(cx, partition, reads_ahead);
+        is_wanted.then_some(partition.retry_at.max(if reads_ahead { 0 } else { gate.busy_until }))
+    }
+
+    /// Returns `true` if a partition is ready for a request. Unless it `reads_ahead`, its topic then has no unread records.
+    fn wants_request(
+        &self,
+        cx: &Context<'_>,
+        partition: &AssignedPartition,
+        reads_ahead: bool,
+    ) -> bool {
         let Some(subscription) = self.subscriptions.get(partition.topic()) else { return false };
         let is_assigned = match self.offset_store {
             Some(OffsetStore::Group) => !partition.is_revoked() && !partition.awaits_committed(),
@@ -65,17 +93,22 @@ impl Consumer<'_> {
         is_assigned
             && (is_anchored || partition.next_request() != Kind::Fetch)
             && partition.requested_by.is_none()
-            && subscription.wants_records()
+            && (subscription.wants_records() || reads_ahead)
             && subscription.admits(partition.id())
             && self.buffer.capacity() > 0
             && !is_leaving
             && !self.awaits_topic_id(cx, partition.topic())
     }
 
-    fn is_due(&self, cx: &Context<'_>, partition: &AssignedPartition, node: NodeId) -> bool {
+    fn is_due(
+        &self,
+        cx: &Context<'_>,
+        partition: &AssignedPartition,
+        node: NodeId,
+        gate: Gate,
+    ) -> bool {
         partition.broker() == Some(node)
-            && partition.retry_at <= cx.now()
-            && self.wants_request(cx, partition)
+            && self.request_at(cx, partition, gate).is_some_and(|time| time <= cx.now())
     }
 
     /// Asks a broker for records, or first for the offsets at which they begin.
@@ -87,15 +120,10 @@ impl Consumer<'_> {
         max_wait: MaxWait,
         out: &mut RequestWriter<'_>,
     ) -> Option<ConsumerRequest> {
-        if cx.now() < self.busy_until() {
-            return None;
-        }
         self.expire_ends(cx);
         self.skip_unsupported_validation(node, out);
-        let may_fetch = self.may_fetch(cx);
-        let due = self.partitions().filter(|known| {
-            self.is_due(cx, known, node) && (may_fetch || known.next_request() != Kind::Fetch)
-        });
+        let gate = self.gate(cx);
+        let due = self.partitions().filter(|known| self.is_due(cx, known, node, gate));
         let first =
             *due.min_by_key(|known| (known.has_had_turn, known.next_request() == Kind::Fetch))?;
         if first.has_had_turn {
@@ -103,7 +131,7 @@ impl Consumer<'_> {
             at_broker.for_each(|partition| partition.has_had_turn = false);
         }
         let mut request = ConsumerRequest::new(connection, &first, cx.now());
-        self.add_partitions(cx, &request, node, out);
+        self.add_partitions(cx, &request, node, gate, out);
         request.seeks_end = request.kind == Kind::Fetch && self.seeks_end(&request);
         match request.kind {
             Kind::Fetch => self.write_fetch(cx, &request, node, max_wait, out),
@@ -119,6 +147,7 @@ impl Consumer<'_> {
         cx: &Context<'_>,
         request: &ConsumerRequest,
         node: NodeId,
+        gate: Gate,
         out: &RequestWriter<'_>,
     ) {
         let mut len = BODY_LEN;
@@ -130,7 +159,7 @@ impl Consumer<'_> {
             let mut topic_len = TOPIC_LEN + cx.topic_name(topic).len();
             for rank in self.partitions.ranks_from(topic, request.first) {
                 let is_ready = self.partitions.at(rank).is_some_and(|known| {
-                    known.next_request() == request.kind && self.is_due(cx, known, node)
+                    known.next_request() == request.kind && self.is_due(cx, known, node, gate)
                 });
                 let Some(partition) = self.partitions.at_mut(rank).filter(|_| is_ready) else {
                     continue;
@@ -139,7 +168,7 @@ impl Consumer<'_> {
                 if len > out.capacity() && partition.id() != request.first {
                     return;
                 }
-                partition.requested_by = Some(request.connection);
+                (partition.requested_by, partition.reads_ahead) = (Some(request.connection), false);
                 if request.kind != Kind::OffsetForLeaderEpoch {
                     partition.confirm_epoch();
                 }
@@ -163,10 +192,15 @@ impl Consumer<'_> {
             (Response::Complete(_), _) => ErrorCode::OffsetNotAvailable,
             (Response::Lost, _) => ErrorCode::None,
         };
+        let reads_ahead =
+            matches!(response, Response::Complete(ErrorCode::None)) && self.is_behind(request);
         for partition in self.partitions.values_mut().filter(|known| request.includes(known)) {
-            partition.requested_by = None;
+            (partition.requested_by, partition.reads_ahead) = (None, reads_ahead);
             partition.has_had_turn |= partition.id() == request.first;
-            if request.has_first_end && partition.is_at_end() {
+            if request.has_first_end
+                && partition.is_at_end()
+                && !(reads_ahead && self.buffer.is_large())
+            {
                 partition.retry_at = cx.now() + PAUSE_AT_END;
             }
             if error != ErrorCode::None {

@@ -6,12 +6,13 @@
 use crate::base::ids::TopicId;
 use crate::base::time::{NEVER, Time};
 use crate::consumer::Consumer;
+use crate::consumer::buffer::MAX_FETCH;
 use crate::consumer::request::ConsumerRequest;
 use crate::consumer::subscription::Subscription;
 use crate::context::Context;
 
 /// The time in which the program is expected to read the records that have arrived.
-const HOLD: Time = 1_000;
+pub(super) const HOLD: Time = 1_000;
 
 impl Subscription {
     /// Returns the time for which unread records are safe. It doubles with each eviction, so that a rare reader gets them too.
@@ -39,7 +40,7 @@ impl Consumer<'_> {
 
     /// Returns the number of bytes to ask for. Unread records may keep half of the buffer.
     pub(super) fn fetch_size(&self) -> usize {
-        self.buffer.capacity() / if self.buffer.has_unread() { 2 } else { 1 }
+        MAX_FETCH.min(self.buffer.capacity() / if self.buffer.has_unread() { 2 } else { 1 })
     }
 
     /// Returns the time at which to abandon a response that holds up other topics. The program has not read it `since` then.
@@ -62,11 +63,11 @@ impl Consumer<'_> {
         {
             return false;
         }
-        self.evict(cx, topic, self.buffer.capacity() / 2) || !has_own && self.evict(cx, topic, 0)
+        self.evict(cx, topic, self.buffer.usable() / 2) || !has_own && self.evict(cx, topic, 0)
     }
 
     /// Compacts the buffer, and drops the batches of other topics that would not begin before `end`. Returns `false` if that frees nothing.
-    fn evict(&mut self, cx: &Context<'_>, topic: TopicId, end: usize) -> bool {
+    pub(super) fn evict(&mut self, cx: &Context<'_>, topic: TopicId, end: usize) -> bool {
         self.subscriptions.values_mut().for_each(|subscription| subscription.cursor = None);
         self.buffer.compact(|batch, start| {
             let Some(subscription) = self.subscriptions.get_mut(batch.origin.topic) else {
@@ -81,6 +82,8 @@ impl Consumer<'_> {
             }
             if let Some(partition) = self.partitions.get_mut(batch.origin.partition) {
                 partition.fetched = partition.fetched.min(batch.header.base_offset);
+                // A request in flight may have asked for the records after these.
+                partition.requested_by = None;
             }
             if subscription.wants_records() {
                 subscription.pause();

@@ -50,7 +50,9 @@ impl<'d> RecordBuffer<'d> {
             }
             #[cfg(feature = "std")]
             ManagedSlice::Owned(mut bytes) => {
-                let given = bytes.split_off(rest);
+                // Unlike a copy, new zeros take no memory until they are used.
+                let given = vec![0; bytes.len() - rest];
+                bytes.truncate(rest);
                 (bytes.into(), given.into())
             }
         };

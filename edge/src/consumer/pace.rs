@@ -1,0 +1,56 @@
+//! Paces a consumer whose fetch buffer has megabytes. A smaller buffer never reaches these limits.
+//!
+//! A large response saves round trips, but it need not be in memory at once. While the program keeps up, the response waits in the
+//! socket, and passes through the first [`WINDOW`] bytes of the buffer, which stay in the processor's cache. For a slower program,
+//! or if the connection has other work, the buffer takes the rest of it.
+//!
+//! While a broker has more records, the next request leaves before the program has read the last ones.
+
+use crate::base::ids::NodeId;
+use crate::base::time::Time;
+use crate::consumer::Consumer;
+use crate::consumer::buffer::{Arrival, WINDOW};
+use crate::consumer::request::ConsumerRequest;
+use crate::consumer::sharing::HOLD;
+use crate::context::Context;
+
+impl Consumer<'_> {
+    /// Gives the buffer to the response to a Fetch request.
+    pub(super) fn begin_response(&mut self, cx: &Context<'_>, request: &ConsumerRequest) {
+        (self.buffer_user, self.paced_until) = (Some(request.connection), request.sent_at + HOLD);
+        self.has_new_batches = false;
+        if self.buffer.used() > WINDOW && self.is_almost_read() {
+            self.evict(cx, request.topic, usize::MAX);
+        }
+    }
+
+    /// Returns the broker of a response that should wait until the program has read the buffered records.
+    pub(crate) fn paced_broker(&self, now: Time, request: &ConsumerRequest) -> Option<NodeId> {
+        let is_paced = self.buffer.used() > WINDOW
+            && now < self.paced_until
+            && self.buffer.arrival() == Arrival::Header
+            && self.buffer_user == Some(request.connection)
+            // Otherwise, the program may be waiting for a topic that comes later in the response.
+            && (self.subscriptions.values())
+                .all(|known| known.cursor.is_some() && now < known.arrived_at + HOLD);
+        is_paced.then(|| self.partitions.get(request.first)?.broker())?
+    }
+
+    /// Lets the buffer take the rest of the current response.
+    pub(crate) fn stop_pacing(&mut self) {
+        self.paced_until = 0;
+    }
+
+    /// Returns `true` if the buffer is large, and has so few unread records that another response may follow them.
+    pub(super) fn is_almost_read(&self) -> bool {
+        let mut cursors = self.subscriptions.values().filter_map(|known| known.cursor);
+        self.buffer.is_large() && cursors.all(|start| self.buffer.is_near_end(start as usize))
+    }
+
+    /// Returns `true` if a response that is complete has brought records, and left others behind.
+    pub(super) fn is_behind(&self, request: &ConsumerRequest) -> bool {
+        self.buffer_user == Some(request.connection)
+            && self.has_new_batches
+            && self.seeks_end(request)
+    }
+}
