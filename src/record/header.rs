@@ -180,11 +180,13 @@ macro_rules! header { ($($(#[doc = $doc:literal])* $name:ident, $set:ident: $num
 
     impl BatchHeader {
         /// Reads the header. Does not check the magic byte.
+        #[inline]
         pub fn read(bytes: &[u8; BATCH_HEADER_LEN]) -> Self {
             Self { $($name: field::get(bytes, field::$at),)* }
         }
 
         /// Writes the header.
+        #[inline]
         pub fn write(&self, bytes: &mut [u8; BATCH_HEADER_LEN]) {
             $(field::set(bytes, field::$at, self.$name);)*
         }

@@ -66,6 +66,7 @@ impl BatchHeader {
     /// # Errors
     /// - [`ErrorKind::Truncated`] if `bytes` end before the value. `need` is more than the size of `bytes`.
     /// - The errors of [`RecordIter`] if this part of the record is malformed.
+    #[inline]
     pub fn begin_record<'a>(&self, bytes: &'a [u8]) -> Result<RecordStart<'a>> {
         let (len, after) = size(bytes)?;
         let end = len.min(bytes.len());

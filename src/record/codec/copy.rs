@@ -3,6 +3,10 @@
 //! Most are short. Copying a fixed number of bytes instead, including some that are overwritten later, takes
 //! less time than a call of `memcpy`.
 
+/// That fixed number. It covers most literals and matches, so that processors predict the choice well.
+const CHUNK: usize = 32;
+const TWO_CHUNKS: usize = 2 * CHUNK;
+
 /// Splits `length` bytes off `input`, and writes them to `output` at `at`. Returns the rest of the input, or
 /// `None` if there are fewer bytes or they do not fit.
 #[inline]
@@ -13,8 +17,8 @@ pub(super) fn literals<'a>(
     length: usize,
 ) -> Option<&'a [u8]> {
     let output = output.get_mut(at..)?;
-    if length <= 16
-        && let Some(()) = shortcut!(copy_chunk::<16>(input, output))
+    if length <= CHUNK
+        && let Some(()) = shortcut!(copy_chunk(input, output))
     {
         return input.get(length..);
     }
@@ -29,9 +33,9 @@ pub(super) fn literals<'a>(
 pub(super) fn repeat(output: &mut [u8], at: usize, length: usize, distance: usize) -> Option<()> {
     let from = at.checked_sub(distance)?;
     let done = match length {
-        0..=16 if distance >= 16 => shortcut!(repeat_chunk::<16>(output, from, at)),
-        0..=64 if distance >= 32 => shortcut!(repeat_chunk::<32>(output, from, at))
-            .and_then(|()| shortcut!(repeat_chunk::<32>(output, from + 32, at + 32))),
+        0..=CHUNK if distance >= length.max(1) => shortcut!(repeat_chunk(output, from, at)),
+        0..=TWO_CHUNKS if distance >= CHUNK => shortcut!(repeat_chunk(output, from, at))
+            .and_then(|()| shortcut!(repeat_chunk(output, from + CHUNK, at + CHUNK))),
         _ => None,
     };
     if done.is_some() {
@@ -40,17 +44,17 @@ pub(super) fn repeat(output: &mut [u8], at: usize, length: usize, distance: usiz
     repeat_any(output, at, length, from)
 }
 
-/// Copies the first `N` bytes of `input`. Returns `None` if either slice is shorter.
+/// Copies the first [`CHUNK`] bytes of `input`. Returns `None` if either slice is shorter.
 #[inline(always)]
-fn copy_chunk<const N: usize>(input: &[u8], output: &mut [u8]) -> Option<()> {
-    *output.first_chunk_mut::<N>()? = *input.first_chunk()?;
+fn copy_chunk(input: &[u8], output: &mut [u8]) -> Option<()> {
+    *output.first_chunk_mut::<CHUNK>()? = *input.first_chunk()?;
     Some(())
 }
 
-/// Copies `N` bytes from `from` to `at`. Returns `None` if they do not fit.
+/// Copies [`CHUNK`] bytes from `from` to `at`. Returns `None` if they do not fit.
 #[inline(always)]
-fn repeat_chunk<const N: usize>(output: &mut [u8], from: usize, at: usize) -> Option<()> {
-    let chunk: [u8; N] = *output.get(from..)?.first_chunk()?;
+fn repeat_chunk(output: &mut [u8], from: usize, at: usize) -> Option<()> {
+    let chunk: [u8; CHUNK] = *output.get(from..)?.first_chunk()?;
     *output.get_mut(at..)?.first_chunk_mut()? = chunk;
     Some(())
 }
