@@ -80,6 +80,9 @@ pub(crate) struct ConsumerSettings {
     /// The time between two automatic commits to a store.
     pub(crate) commit_interval: Time,
     pub(crate) decompressor: Decompressor,
+    /// The size of the largest batch that is decompressed.
+    #[cfg(feature = "std")]
+    pub(crate) max_decompressed: u32,
 }
 
 /// The place to which offsets are committed.

@@ -41,6 +41,8 @@ pub struct Options<'o> {
     pub(super) batch_size: u32,
     pub(super) compression: Compression,
     pub(super) decompressor: Decompressor,
+    #[cfg(feature = "std")]
+    pub(super) max_decompressed_size: u32,
     pub(super) group: Group<'o>,
     pub(super) fetch_max_bytes: u32,
     /// In milliseconds, or 0 for the platform's default.
@@ -71,6 +73,8 @@ impl<'o> Options<'o> {
             batch_size: u32::MAX,
             compression: Compression::NONE,
             decompressor: Decompressor::BuiltIn,
+            #[cfg(feature = "std")]
+            max_decompressed_size: 64 << 20,
             group: Group::NONE,
             fetch_max_bytes: u32::MAX,
             fetch_max_wait: 0,
@@ -130,6 +134,18 @@ impl<'o> Options<'o> {
     #[cfg(feature = "libzstd")]
     pub const fn decompress_with_libzstd(self) -> Self {
         Self { decompressor: Decompressor::Libzstd, ..self }
+    }
+
+    /// Sets the largest size to which a fetched batch may decompress. Defaults to 64 MiB, and is limited to 1,000 MB.
+    ///
+    /// If a batch does not fit into the [fetch buffer](Self::fetch_max_bytes), `host::Client` takes more memory until the program has
+    /// read it. A batch above this size is skipped: the follower gets [`Next::Missed`](crate::Next::Missed), and the client reports
+    /// [`Cause::Unreadable`](crate::Cause::Unreadable) with the size that it needs.
+    #[cfg(feature = "std")]
+    pub const fn max_decompressed_size(self, bytes: u32) -> Self {
+        // Both forms of a batch share a buffer, whose positions have 31 bits.
+        const MOST: u32 = 1_000_000_000;
+        Self { max_decompressed_size: if bytes < MOST { bytes } else { MOST }, ..self }
     }
 
     /// Sets `group.id`, the consumer group with which the client shares the partitions of its topics. By default, it is in no

@@ -139,6 +139,8 @@ impl<'d> Client<'d> {
             },
             commit_interval: platform.commit_interval,
             decompressor: options.decompressor,
+            #[cfg(feature = "std")]
+            max_decompressed: options.max_decompressed_size,
         };
         Self {
             cx,

@@ -87,21 +87,28 @@ impl Consumer<'_> {
         let is_control = header.attributes.is_control();
         let is_aborted = if is_control { Some(false) } else { self.buffer.is_aborted(header) };
         let is_large = size > self.buffer.capacity();
+        let is_compressed = header.attributes.compression() != Compression::None;
+        let may_enlarge = is_compressed && self.buffer.can_enlarge() && size <= self.max_batch();
         if end_offset(header) <= fetch_offset {
             self.buffer.discard(missing);
         } else if header.record_count <= 0 || is_control && is_large || is_aborted == Some(true) {
             self.receiver(request)?.handle_fetched(end_offset(header));
             self.buffer.discard(missing);
         } else if is_aborted.is_none()
-            || is_large && header.attributes.compression() != Compression::None
+            || is_large && is_compressed && !may_enlarge
             || self.buffer.longest() == 0
         {
             let reason = ErrorKind::BufferTooSmall { need: size as u32 };
             self.skip_arriving(cx, origin, end_offset(header), reason)?;
             self.buffer.discard(missing);
         } else {
-            while self.buffer.accept(origin, missing).is_none() && self.make_room(cx, origin.topic)
-            {
+            loop {
+                self.buffer.enlarge(if may_enlarge { size } else { 0 });
+                if self.buffer.accept(origin, missing).is_some()
+                    || !self.make_room(cx, origin.topic)
+                {
+                    break;
+                }
             }
             if self.buffer.arrival() == Arrival::Streaming {
                 self.subscriptions.get_mut(origin.topic)?.add_batch(0, cx.now());
@@ -166,10 +173,16 @@ impl Consumer<'_> {
             }
         } else {
             while header.attributes.compression() != Compression::None
-                && let Err(error) = self.buffer.decompress(self.settings.decompressor)
+                && let Err(error) =
+                    self.buffer.decompress(self.settings.decompressor, self.max_batch())
             {
                 if error.needed().is_none() || self.buffer.is_clear() {
                     let size = size_of_batch(header).unwrap_or(0);
+                    // A codec can overstate its need, so a batch that seems too large gets one attempt.
+                    let room = error.needed().map_or(0, |need| size + need.min(self.max_batch()));
+                    if self.buffer.enlarge(room) {
+                        continue;
+                    }
                     let need = error.needed().map(|need| need.saturating_add(size) as u32);
                     let reason = need.map_or(error.kind, |need| ErrorKind::BufferTooSmall { need });
                     self.skip_arriving(cx, origin, end_offset(header), reason)?;
@@ -185,6 +198,14 @@ impl Consumer<'_> {
         }
         self.receiver(request)?.handle_fetched(end_offset(header));
         self.buffer.finish().ok()
+    }
+
+    /// Returns the size of the largest batch that is decompressed, if there is room.
+    fn max_batch(&self) -> usize {
+        #[cfg(feature = "std")]
+        return self.settings.max_decompressed as usize;
+        #[cfg(not(feature = "std"))]
+        usize::MAX
     }
 
     /// Forgets the arriving batch at the end of a response. The program can still read the complete records of a streamed one.

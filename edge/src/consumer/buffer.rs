@@ -1,5 +1,9 @@
 //! Batches that have arrived, until the program has read their records.
 
+mod aborted;
+#[cfg(feature = "std")]
+mod enlargement;
+
 use crate::base::bytes::{copy, shift};
 use crate::base::ids::TopicId;
 use crate::base::managed::ManagedSlice;
@@ -36,6 +40,9 @@ pub(super) struct FetchBuffer<'d> {
     aborted: usize,
     /// `true` if there was no room for some aborted transactions.
     lacks_aborted: bool,
+    /// The size of the memory before it was enlarged for one batch.
+    #[cfg(feature = "std")]
+    usual_len: Option<usize>,
 }
 
 /// The treatment of the batch that is arriving.
@@ -84,6 +91,8 @@ impl<'d> FetchBuffer<'d> {
             crc: None,
             aborted: 0,
             lacks_aborted: false,
+            #[cfg(feature = "std")]
+            usual_len: None,
         }
     }
 
@@ -127,6 +136,8 @@ impl<'d> FetchBuffer<'d> {
 
     /// Forgets everything, so that the memory can be used for something else while no batches arrive.
     pub(super) fn reset(&mut self) {
+        (self.unread, self.arrival) = (0, Arrival::Header);
+        self.shrink();
         *self = Self::new(core::mem::take(self).bytes);
     }
 
@@ -189,7 +200,7 @@ impl FetchBuffer<'_> {
             (self.ready, self.end) = (0, 0);
         }
         let is_kept = BATCH_HEADER_LEN + missing <= self.capacity().saturating_sub(self.ready)
-            && self.ready < MAX_START;
+            && self.ready < if self.is_enlarged() { 1 } else { MAX_START };
         let header = self.header.first_chunk().filter(|_| is_kept || self.ready == 0)?;
         *self.bytes.get_mut(self.ready..)?.first_chunk_mut()? = *header;
         (self.arrival, self.end, self.missing) =
@@ -218,12 +229,14 @@ impl FetchBuffer<'_> {
     /// Replaces the arriving batch, all of which is here, by a copy that is not compressed.
     ///
     /// # Errors
-    /// The errors of the codec. The buffer is too small if there is not enough room for both forms of the batch.
-    pub(super) fn decompress(&mut self, decompressor: Decompressor) -> Result<()> {
+    /// The errors of the codec. The buffer is too small if there is not enough room for both forms of the batch, or if the copy
+    /// would be larger than `most` bytes.
+    pub(super) fn decompress(&mut self, decompressor: Decompressor, most: usize) -> Result<()> {
         let (capacity, is_large) = (self.capacity(), self.is_large());
         let bytes = self.bytes.get_mut(self.ready..capacity).unwrap_or_default();
         let size = self.end - self.ready;
         let (batch, free) = bytes.split_at_mut_checked(size).unwrap_or_default();
+        let free = free.get_mut(..most.min(capacity.saturating_sub(self.end))).unwrap_or_default();
         self.arrival = Arrival::Compressed;
         let len = decompressor.copy(&RecordBatch::decode(batch)?, free)?;
         match batch.first_chunk_mut() {
@@ -254,6 +267,7 @@ impl FetchBuffer<'_> {
     pub(super) fn finish(&mut self) -> Result<()> {
         self.header.clear();
         (self.arrival, self.end, self.missing) = (Arrival::Header, self.ready, 0);
+        self.shrink();
         self.crc.take().map_or(Ok(()), |crc| crc.verdict().check())
     }
 
@@ -320,6 +334,7 @@ impl FetchBuffer<'_> {
         batch.read += if batch.has_records() { len.min(batch.left()) } else { batch.left() };
         self.unread -= u32::from(!batch.has_records());
         self.update(&batch);
+        self.shrink();
         !batch.has_records()
     }
 
@@ -343,67 +358,22 @@ impl FetchBuffer<'_> {
     }
 }
 
-/// The aborted transactions.
+/// Without a heap, the size is fixed.
+#[cfg(not(feature = "std"))]
 impl FetchBuffer<'_> {
-    pub(super) fn has_room_for_aborted(&self) -> bool {
-        self.end + BATCH_HEADER_LEN + TRANSACTION <= self.capacity()
+    pub(super) fn can_enlarge(&self) -> bool {
+        false
     }
 
-    /// Remembers an aborted transaction, if there is room.
-    pub(super) fn add_aborted(&mut self, producer_id: i64, first_offset: i64) {
-        if !self.has_room_for_aborted() {
-            self.lacks_aborted = true;
-            return;
-        }
-        self.aborted += 1;
-        self.set_aborted(self.capacity(), producer_id, first_offset);
+    pub(super) fn enlarge(&mut self, _capacity: usize) -> bool {
+        false
     }
 
-    fn set_aborted(&mut self, position: usize, producer_id: i64, first_offset: i64) {
-        let bytes = self.bytes.get_mut(position..).and_then(<[u8]>::first_chunk_mut::<TRANSACTION>);
-        if let Some(bytes) = bytes {
-            let (high, low) = (producer_id as u64, first_offset as u64);
-            *bytes = (u128::from(high) << 64 | u128::from(low)).to_le_bytes();
-        }
+    fn is_enlarged(&self) -> bool {
+        false
     }
 
-    /// Returns the position of an aborted transaction that contains a batch, or that ends with it.
-    fn transaction_of(&self, header: &BatchHeader) -> Option<usize> {
-        let mut positions = (self.capacity()..self.bytes.len()).step_by(TRANSACTION);
-        positions.find(|position| {
-            self.aborted_at(*position).is_some_and(|(producer_id, first_offset)| {
-                producer_id == header.producer_id && first_offset <= header.last_offset()
-            })
-        })
-    }
-
-    fn aborted_at(&self, position: usize) -> Option<(i64, i64)> {
-        let both = u128::from_le_bytes(*self.bytes.get(position..)?.first_chunk()?);
-        Some(((both >> 64) as i64, both as i64))
-    }
-
-    /// Returns `true` if a batch belongs to an aborted transaction, or `None` if there was no room to remember that.
-    pub(super) fn is_aborted(&self, header: &BatchHeader) -> Option<bool> {
-        let is_aborted =
-            header.attributes.is_transactional() && self.transaction_of(header).is_some();
-        let is_sure = is_aborted || !self.lacks_aborted || !header.attributes.is_transactional();
-        is_sure.then_some(is_aborted)
-    }
-
-    /// Forgets the aborted transactions that end with this batch.
-    pub(super) fn end_aborted(&mut self, header: &BatchHeader) {
-        while let Some(position) = self.transaction_of(header) {
-            if let Some((producer_id, first_offset)) = self.aborted_at(self.capacity()) {
-                self.set_aborted(position, producer_id, first_offset);
-            }
-            self.aborted -= 1;
-        }
-    }
-
-    /// Forgets all aborted transactions.
-    pub(super) fn forget_aborted(&mut self) {
-        (self.aborted, self.lacks_aborted) = (0, false);
-    }
+    fn shrink(&mut self) {}
 }
 
 #[cfg(test)]
@@ -411,19 +381,8 @@ mod tests {
     use super::*;
     use crate::base::slots::SlotId;
     use crate::consumer::partition::AssignmentId;
-    use kafka_codec::record::{BatchBuilder, BatchOptions, Record, RecordBatch};
+    use kafka_codec::record::{BatchBuilder, BatchOptions, Record};
     use std::vec::Vec;
-
-    /// Returns the header of a batch with one record.
-    fn header(producer_id: i64, base_offset: i64, transactional: bool) -> BatchHeader {
-        let options =
-            BatchOptions { producer_id, base_offset, transactional, ..BatchOptions::default() };
-        let mut buffer = [0; 100];
-        let mut batch = BatchBuilder::new(&mut buffer, options).unwrap();
-        batch.append(&Record::default()).unwrap();
-        let len = batch.finish();
-        RecordBatch::decode(&buffer[..len]).unwrap().header()
-    }
 
     /// Returns a batch whose records have these values, and which says that it has `count` of them.
     fn batch(values: &[&[u8]], count: i32) -> Vec<u8> {
@@ -486,46 +445,5 @@ mod tests {
             [Some(b"c".into()), None, None]
         );
         assert!(!buffer.has_unread());
-    }
-
-    #[test]
-    fn an_aborted_transaction_lasts_from_its_first_offset_to_its_marker() {
-        let mut bytes = [0; 200];
-        let mut buffer = FetchBuffer::new(ManagedSlice::Borrowed(&mut bytes));
-        for (producer_id, first_offset) in [(7, 10), (8, 5), (7, 30)] {
-            buffer.add_aborted(producer_id, first_offset);
-        }
-        assert_eq!(buffer.capacity(), 200 - 3 * TRANSACTION);
-        let check = |buffer: &FetchBuffer<'_>, expected: [(i64, i64, bool); 4]| {
-            for (producer_id, offset, is_aborted) in expected {
-                let of = |is_transactional| header(producer_id, offset, is_transactional);
-                assert_eq!(
-                    buffer.is_aborted(&of(true)),
-                    Some(is_aborted),
-                    "{producer_id} {offset}"
-                );
-                assert_eq!(buffer.is_aborted(&of(false)), Some(false));
-            }
-        };
-        check(&buffer, [(7, 8, false), (7, 10, true), (8, 5, true), (9, 50, false)]);
-        buffer.end_aborted(&header(7, 20, true));
-        assert_eq!(buffer.capacity(), 200 - 2 * TRANSACTION);
-        check(&buffer, [(7, 25, false), (7, 30, true), (8, 25, true), (9, 50, false)]);
-    }
-
-    #[test]
-    fn without_room_for_all_transactions_some_batches_are_in_doubt() {
-        // There is always room for the header of a batch.
-        for size in [TRANSACTION, 2 * TRANSACTION - 1] {
-            let mut buffer = FetchBuffer::new(vec![0; BATCH_HEADER_LEN + size].into());
-            buffer.add_aborted(7, 0);
-            assert_eq!(buffer.is_aborted(&header(8, 0, true)), Some(false));
-            buffer.add_aborted(8, 0);
-            assert_eq!(buffer.is_aborted(&header(7, 0, true)), Some(true));
-            assert_eq!(buffer.is_aborted(&header(8, 0, true)), None);
-            assert_eq!(buffer.is_aborted(&header(8, 0, false)), Some(false));
-            buffer.forget_aborted();
-            assert_eq!(buffer.is_aborted(&header(8, 0, true)), Some(false));
-        }
     }
 }

@@ -129,6 +129,7 @@ mod tests {
                 max_wait: 0,
                 commit_interval: 0,
                 decompressor: Default::default(),
+                max_decompressed: 0,
             };
             let mut consumer =
                 Consumer::new(settings, vec![Slot::Free].into(), vec![Slot::Free].into());

@@ -197,6 +197,7 @@ mod tests {
             max_wait: 0,
             commit_interval: 0,
             decompressor: Default::default(),
+            max_decompressed: 0,
         };
         let mut consumer = Consumer::new(settings, vec![].into(), vec![Slot::Free].into());
         consumer.set_memory(vec![0; 200].into());
