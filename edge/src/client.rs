@@ -256,9 +256,8 @@ impl Client<'_> {
 
     /// Returns a number that changes whenever the program gives the connections new work.
     fn work_counter(&self) -> u32 {
-        let topics = self.consumer.topics().count() as u32;
         (self.producer.accepted() as u32)
-            .wrapping_add(topics)
+            .wrapping_add(self.consumer.work_counter())
             .wrapping_add(self.cx.brokers.generation().into())
     }
 

@@ -3,7 +3,7 @@
 //! This file has its state. [`assignment`] decides which partitions it reads, [`requests`] what it asks a broker for, and
 //! [`position`] where it continues. Records pass through [`fetch`], [`batches`] and [`poll`], in a buffer for which [`sharing`]
 //! and [`pace`] have the rules, and [`offsets`] tracks how far the program has processed them. [`selection`] and [`key`] narrow a
-//! subscription to some partitions, and [`ends`] tells when it is caught up.
+//! subscription to some partitions, [`seeking`] moves and changes them, and [`ends`] tells when it is caught up.
 
 mod assignment;
 mod batch;
@@ -23,6 +23,7 @@ mod position;
 pub(crate) mod received;
 pub(crate) mod request;
 pub(crate) mod requests;
+mod seeking;
 pub(crate) mod selection;
 mod sharing;
 pub(crate) mod subscription;
@@ -63,6 +64,8 @@ pub(crate) struct Consumer<'d> {
     has_new_batches: bool,
     /// The time at which the newest Fetch request was sent that has had a response.
     ends_asked_at: Time,
+    /// Counts how often the program has moved a position or changed its partitions.
+    changes: u8,
     /// The rank of the partition whose offset the store has saved last, until it has synced.
     saved_rank: u16,
     /// `true` if the store may have offsets of partitions that their subscription has not chosen.
@@ -110,6 +113,7 @@ impl<'d> Consumer<'d> {
             paced_until: 0,
             has_new_batches: false,
             ends_asked_at: 0,
+            changes: 0,
             saved_rank: 0,
             has_unchosen_offsets: false,
             key_reviewer: None,

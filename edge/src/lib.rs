@@ -55,7 +55,7 @@ pub use client::options::Options;
 pub use connection::login::Login;
 pub use consumer::received::{Next, Received};
 pub use consumer::selection::Selection;
-pub use consumer::subscription::Start;
+pub use consumer::subscription::{Start, StartAt};
 #[cfg(feature = "std")]
 pub use driver::host;
 pub use driver::memory::{Memory, new, with_options};

@@ -12,10 +12,10 @@ use crate::connection::response::Response;
 use crate::consumer::received::Polled;
 use crate::consumer::request::{ConsumerRequest, MaxWait};
 use crate::consumer::selection::Selection;
-use crate::consumer::subscription::Start;
+use crate::consumer::subscription::{Start, StartAt};
 use crate::producer::record::hash_key;
 use crate::producer::sender::Batches;
-use crate::status::cause::Cause;
+use crate::status::cause::{Cause, SelectionFault};
 use crate::status::problems::Scope;
 use kafka_codec::EventKind;
 use kafka_codec::api::fetch::PartitionData;
@@ -25,6 +25,8 @@ const RELOAD_WAIT: Time = 10;
 
 /// The time after the start of the device in which the program is likely to send its first record.
 const STARTUP: Time = 60_000;
+
+const NOT_ASSIGNED: Cause = Cause::Selection(SelectionFault::NotAssigned);
 
 static HOOKS: ConsumerHooks = ConsumerHooks {
     requests: Hooks {
@@ -128,6 +130,48 @@ impl Client<'_> {
         let Some(topic) = topic else { return Some(()) };
         self.consumer.mark_processed(&mut self.cx, topic);
         self.consumer.poll_committed(&mut self.cx, topic).then_some(())
+    }
+
+    /// Continues at another record of a partition. Returns `None` until it is known whether the client reads that.
+    pub(crate) fn poll_seek(
+        &mut self,
+        topic: Option<TopicId>,
+        index: i32,
+        target: StartAt,
+    ) -> Option<Result<(), Cause>> {
+        let Some(topic) = topic else { return Some(Err(NOT_ASSIGNED)) };
+        self.provide_fetch_buffer();
+        self.consumer.poll_seek(&mut self.cx, topic, index, target)
+    }
+
+    /// Reads these partitions of a topic from now on. Returns `None` until a store is loaded.
+    pub(crate) fn poll_assign(
+        &mut self,
+        topic: Option<TopicId>,
+        indexes: &[i32],
+    ) -> Option<Result<(), Cause>> {
+        let Some(topic) = topic else { return Some(Err(NOT_ASSIGNED)) };
+        match Selection::new().partitions(indexes).check(self.optional.group.is_some()) {
+            Ok(()) => self.consumer.poll_assign(&mut self.cx, topic, indexes),
+            Err(fault) => Some(Err(Cause::Selection(fault))),
+        }
+    }
+
+    /// Returns the partition of a topic that the client reads after `last`, or the first one.
+    pub(crate) fn next_partition(&self, topic: Option<TopicId>, last: Option<i32>) -> Option<i32> {
+        self.consumer.next_partition(topic?, last.unwrap_or(-1).checked_add(1)?)
+    }
+
+    pub(crate) fn position(&self, topic: Option<TopicId>, index: i32) -> Option<i64> {
+        self.consumer.position(topic?, index)
+    }
+
+    pub(crate) fn partition_lag(&self, topic: Option<TopicId>, index: i32) -> Option<u64> {
+        self.consumer.partition_lag(topic?, index)
+    }
+
+    pub(crate) fn lag(&self, topic: Option<TopicId>) -> Option<u64> {
+        self.consumer.lag(&self.cx, topic?)
     }
 
     /// Moves memory from the producer to the consumer, once no records are in it.

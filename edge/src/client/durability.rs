@@ -65,6 +65,7 @@ impl<'d> Client<'d> {
         }
         self.cx.topics.invalidate(topic);
         self.cx.wake(Interest::Network);
+        self.cx.wake(Interest::Progress);
     }
 
     /// Returns `true` if a connection may open. The store may know a better address than the bootstrap list.

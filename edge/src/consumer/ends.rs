@@ -17,7 +17,25 @@ impl Consumer<'_> {
     pub(crate) fn is_caught_up(&self, cx: &Context<'_>, topic: TopicId) -> bool {
         let Some(subscription) = self.subscriptions.get(topic) else { return false };
         let count = cx.topics.partition_count(topic);
-        let is_assigned = match (self.offset_store, subscription.choice) {
+        let is_read = |known: &AssignedPartition| {
+            subscription.is_gone(known.index(), count)
+                || known.is_at_end()
+                    && known.ownership == Ownership::Owned
+                    && !subscription.awaits_swap(known, cx.now())
+        };
+        self.is_assigned(cx, topic)
+            && subscription.is_drained()
+            && cx.now() < self.ends_expire_at(cx)
+            // The refresh can show further partitions.
+            && !cx.topics.expects_refresh(topic)
+            && self.partitions.of(topic).all(is_read)
+    }
+
+    /// Returns `true` if the partitions of a topic that the consumer has to read have their slots.
+    pub(super) fn is_assigned(&self, cx: &Context<'_>, topic: TopicId) -> bool {
+        let Some(subscription) = self.subscriptions.get(topic) else { return false };
+        let count = cx.topics.partition_count(topic);
+        match (self.offset_store, subscription.choice) {
             // A member cannot tell an empty assignment from one that waits for other members.
             (Some(OffsetStore::Group), _) => {
                 self.partitions.of(topic).next().is_some()
@@ -25,23 +43,7 @@ impl Consumer<'_> {
             }
             (_, Choice::All) => subscription.partition_count.is_some_and(|known| known >= count),
             _ => subscription.partition_count.is_some(),
-        };
-        let is_read = |known: &AssignedPartition| {
-            // A topic that was recreated can have fewer partitions than before.
-            let is_gone = subscription.choice == Choice::All
-                && subscription.partition_count.is_some()
-                && (1..=known.index()).contains(&count);
-            is_gone
-                || known.is_at_end()
-                    && known.ownership == Ownership::Owned
-                    && !subscription.awaits_swap(known, cx.now())
-        };
-        is_assigned
-            && subscription.is_drained()
-            && cx.now() < self.ends_expire_at(cx)
-            // The refresh can show further partitions.
-            && !cx.topics.expects_refresh(topic)
-            && self.partitions.of(topic).all(is_read)
+        }
     }
 
     /// Returns `true` if all subscriptions are caught up, and the program has processed their records.
@@ -50,15 +52,12 @@ impl Consumer<'_> {
             && self.partitions().all(|known| known.unprocessed.is_none())
     }
 
-    /// Forgets the ends of the partitions, since the client has stopped fetching.
+    /// Stops relying on the ends of the partitions, since the client has stopped fetching.
     pub(crate) fn forget_ends(&mut self) {
-        // The search for a time still needs the end that it has looked up.
-        for partition in self.partitions.values_mut().filter(|known| known.position >= 0) {
-            partition.end = None;
-        }
+        self.partitions.values_mut().for_each(|partition| partition.has_current_end = false);
     }
 
-    /// Forgets the ends of the partitions if no Fetch request has had a response for long.
+    /// Stops relying on them if no Fetch request has had a response for long.
     pub(super) fn expire_ends(&mut self, cx: &Context<'_>) {
         if cx.now() >= self.ends_expire_at(cx) {
             self.forget_ends();
@@ -78,8 +77,8 @@ impl Consumer<'_> {
             self.ends_asked_at = self.ends_asked_at.max(request.sent_at);
         }
         if let Some(partition) = request.current(&mut self.partitions) {
-            request.has_first_end |=
-                core::mem::replace(&mut partition.end, Offset::new(end)).is_none();
+            request.has_first_end |= partition.end.is_none() || !partition.has_current_end;
+            (partition.end, partition.has_current_end) = (Offset::new(end), true);
         }
     }
 

@@ -34,6 +34,7 @@ impl Consumer<'_> {
         }
         let mut is_committed = true;
         self.partitions.update(topic, |partition| {
+            is_committed &= partition.sought.is_none();
             if partition.position >= 0 && partition.committed != partition.position {
                 (partition.wants_commit, is_committed) = (true, false);
             }

@@ -18,7 +18,7 @@ pub(super) const LATEST: i64 = -1;
 /// The offset of a partition that begins with its oldest record, until ListOffsets has resolved it.
 pub(super) const EARLIEST: i64 = -2;
 
-/// The offset of a partition that begins at its subscription's offset or time, until ListOffsets has resolved it.
+/// The offset of a partition that begins at an offset or a time that the program has named, until ListOffsets has resolved it.
 pub(super) const REQUESTED: i64 = -3;
 
 /// The index of a key's partition, until the number of partitions is known.
@@ -59,8 +59,14 @@ pub(crate) struct AssignedPartition {
     pub(super) position: i64,
     /// The offset after the batches that have arrived.
     pub(super) fetched: i64,
-    /// The offset up to which a broker has lately said that there are committed records.
+    /// The offset up to which a broker has last said that there are committed records.
     pub(super) end: Option<Offset>,
+    /// `true` if the client has kept fetching since then.
+    pub(super) has_current_end: bool,
+    /// The offset or the time that the program seeks, or 0 for an end of the log, until ListOffsets has resolved it.
+    pub(super) sought: Option<Offset>,
+    /// `true` if that is a time.
+    pub(super) seeks_time: bool,
     /// The end of the backoff.
     pub(super) retry_at: Time,
     /// The number of consecutive failures.
@@ -115,7 +121,7 @@ pub(super) enum FetchState {
     CheckingLogEnd,
     /// It was not. ListOffsets shows whether it is before the start of the log.
     CheckingLogStart,
-    /// The end of the log is known. ListOffsets shows whether a record has the subscription's time, or a later one.
+    /// The end of the log is known. ListOffsets shows whether a record has the requested time, or a later one.
     SearchingTime,
 }
 
@@ -140,6 +146,9 @@ impl AssignedPartition {
             position,
             fetched: position,
             end: None,
+            has_current_end: false,
+            sought: None,
+            seeks_time: false,
             retry_at: 0,
             failures: 0,
             corruptions: 0,
@@ -199,12 +208,17 @@ impl AssignedPartition {
     /// Returns `true` if all batches up to the end of the log have arrived.
     pub(super) fn is_at_end(&self) -> bool {
         self.position >= 0
+            && self.has_current_end
             && self.end.is_some_and(|end| self.fetch_offset() >= end.get())
             && self.next_request() == Kind::Fetch
     }
 
     /// Returns the offset to commit. After a restart, the program gets a record again that it has not processed.
     pub(super) fn processed(&self) -> i64 {
+        if self.sought.is_some() {
+            // The target is not stored. Until it is an offset, a restart goes back to the last commit, and skips nothing.
+            return if self.committed >= 0 { self.committed } else { EARLIEST };
+        }
         // After a corrupt batch, the position goes back.
         self.unprocessed.map_or(self.position, |offset| offset.get().min(self.position))
     }
@@ -222,7 +236,8 @@ impl AssignedPartition {
 
     /// Returns the time at which a revoked partition is given up, once there is nothing to commit.
     pub(crate) fn release_at(&self) -> Option<Time> {
-        let time = if self.processed() == self.position { 0 } else { self.grace_ends_at };
+        let is_processed = self.processed() == self.position || self.sought.is_some();
+        let time = if is_processed { 0 } else { self.grace_ends_at };
         (self.is_revoked() && self.group_commit_at().is_none()).then_some(time)
     }
 
@@ -282,6 +297,7 @@ impl AssignedPartition {
 
     pub(super) fn seek(&mut self, offset: i64) {
         (self.position, self.fetched, self.end) = (offset, offset, None);
+        self.sought = self.sought.filter(|_| offset == REQUESTED);
     }
 
     /// Notes that the batches before the offset `end` have arrived.

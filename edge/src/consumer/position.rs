@@ -64,11 +64,19 @@ impl Consumer<'_> {
     }
 
     fn timestamp_to_list(&self, partition: &AssignedPartition) -> i64 {
-        let start = self.subscriptions.get(partition.topic()).map(|known| known.start);
-        match (partition.offset_query(), start) {
+        match (partition.offset_query(), self.requested_start(partition)) {
             (Some(REQUESTED), Some(StartAt::Time(time))) => time,
             (query, _) => query.unwrap_or(LATEST),
         }
+    }
+
+    /// Returns the offset or the time that [`REQUESTED`] stands for in a partition.
+    fn requested_start(&self, partition: &AssignedPartition) -> Option<StartAt> {
+        Some(match partition.sought {
+            Some(time) if partition.seeks_time => StartAt::Time(time.get()),
+            Some(offset) => StartAt::Offset(offset.get()),
+            None => self.subscriptions.get(partition.topic())?.start,
+        })
     }
 
     /// Asks where the epochs end in which the positions were valid.
@@ -160,6 +168,7 @@ impl Consumer<'_> {
         id: AssignmentId,
         offset: i64,
     ) -> Option<()> {
+        let start = self.requested_start(self.partitions.get(id)?)?;
         let partition = self.partitions.get_mut(id)?;
         let (topic, current) = (partition.topic(), partition.fetch_offset());
         let (position, missed) = match partition.state {
@@ -176,8 +185,7 @@ impl Consumer<'_> {
             }
             // The broker was mistaken.
             FetchState::CheckingLogStart => (current, None),
-            FetchState::Ready if current == REQUESTED => match self.subscriptions.get(topic)?.start
-            {
+            FetchState::Ready if current == REQUESTED => match start {
                 StartAt::Offset(start) => {
                     if start > offset {
                         let cause = Cause::Refused(ErrorCode::OffsetOutOfRange);
@@ -200,6 +208,9 @@ impl Consumer<'_> {
             }
         };
         (partition.state, partition.wants_commit) = (FetchState::Ready, true);
+        if partition.sought.is_some() {
+            cx.wake(Interest::Progress);
+        }
         partition.seek(position);
         cx.wake(Interest::Store);
         self.add_missed(cx, topic, missed?);

@@ -44,9 +44,10 @@ impl Consumer<'_> {
     }
 
     fn gate(&self, cx: &Context<'_>) -> Gate {
-        // While the end of a partition has to be looked up, the records until then are skipped.
+        // While the end of a partition has to be looked up, the records until then are skipped. After a seek, the records
+        // of other partitions could hold the lookup up.
         let may_fetch = !self.partitions().any(|known| {
-            known.position == LATEST
+            (known.position == LATEST || known.sought.is_some())
                 && known.failures == 0
                 && known.leader.is_some()
                 && self.wants_request(cx, known, false)
@@ -65,10 +66,11 @@ impl Consumer<'_> {
         let reads_ahead = is_fetch && partition.reads_ahead && gate.may_read_ahead;
         let is_wanted =
             (gate.may_fetch || !is_fetch) && self.wants_request(cx, partition, reads_ahead);
-        is_wanted.then_some(partition.retry_at.max(if reads_ahead { 0 } else { gate.busy_until }))
+        let waits = !reads_ahead && partition.sought.is_none();
+        is_wanted.then_some(partition.retry_at.max(if waits { gate.busy_until } else { 0 }))
     }
 
-    /// Returns `true` if a partition is ready for a request. Unless it `reads_ahead`, its topic then has no unread records.
+    /// Returns `true` if a partition is ready for a request. Its topic then has no unread records, unless it `reads_ahead` or seeks.
     fn wants_request(
         &self,
         cx: &Context<'_>,
@@ -90,11 +92,12 @@ impl Consumer<'_> {
         let is_leaving = subscription.awaits_swap(partition, cx.now())
             && partition.is_at_end()
             && cx.now() < self.ends_expire_at(cx);
+        let has_room =
+            (subscription.wants_records() || reads_ahead) && subscription.admits(partition.id());
         is_assigned
             && (is_anchored || partition.next_request() != Kind::Fetch)
             && partition.requested_by.is_none()
-            && (subscription.wants_records() || reads_ahead)
-            && subscription.admits(partition.id())
+            && (has_room || partition.sought.is_some())
             && self.buffer.capacity() > 0
             && !is_leaving
             && !self.awaits_topic_id(cx, partition.topic())

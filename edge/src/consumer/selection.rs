@@ -78,10 +78,8 @@ impl<'s> Selection<'s> {
         if let Partitions::Listed(list) = self.partitions { list } else { &[] }
     }
 
-    fn check(&self, is_member: bool) -> Result<(), SelectionFault> {
-        if matches!(self.start, StartAt::Offset(..0) | StartAt::Time(..0))
-            || self.list().iter().any(|index| *index < 0)
-        {
+    pub(crate) fn check(&self, is_member: bool) -> Result<(), SelectionFault> {
+        if self.start.is_negative() || self.list().iter().any(|index| *index < 0) {
             return Err(SelectionFault::Negative);
         }
         match self.partitions {

@@ -45,13 +45,19 @@ pub(super) enum Choice {
     },
 }
 
-/// The record from which a partition is read if there is no committed offset.
+/// The record from which a partition is read. [`Follower::seek`](crate::Follower::seek) takes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum StartAt {
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+#[non_exhaustive]
+pub enum StartAt {
+    /// The oldest record that the partition has.
     Oldest,
+    /// The next record that is written, once the client has asked the leader.
     Newest,
+    /// The record with this offset. If the topic has deleted it, the follower gets [`Next::Missed`](crate::Next::Missed) first. If the
+    /// log ends before it, the client continues at the end, and reports `OffsetOutOfRange`.
     Offset(i64),
-    /// The first record with this Unix time in milliseconds, or a later one.
+    /// The first record whose timestamp is at least this, in milliseconds since 1970. If there is none, the end of the log.
     Time(i64),
 }
 
@@ -61,6 +67,10 @@ impl StartAt {
             Start::Oldest => Self::Oldest,
             Start::Newest => Self::Newest,
         }
+    }
+
+    pub(super) fn is_negative(self) -> bool {
+        matches!(self, Self::Offset(..0) | Self::Time(..0))
     }
 
     pub(super) fn position(self) -> i64 {
@@ -144,6 +154,11 @@ impl Subscription {
         (self.cursor, self.is_paused) = (None, true);
         self.evictions = self.evictions.saturating_add(1);
         self.long_record.iter_mut().for_each(|long| long.needs_refetch = true);
+    }
+
+    /// Returns `true` if the topic was recreated with only `count` partitions, so that this one is no longer read.
+    pub(super) fn is_gone(&self, index: i32, count: i32) -> bool {
+        self.choice == Choice::All && self.partition_count.is_some() && (1..=index).contains(&count)
     }
 
     /// Returns the position of a partition without a committed offset.

@@ -156,6 +156,8 @@ impl Member<'_> {
             Response::Complete(error) => {
                 self.handle_error_code(cx, consumer, request.error.unwrap_or(error));
                 cx.wake(Interest::Network);
+                // A task may wait to seek in a partition whose committed offset has arrived.
+                cx.wake(Interest::Progress);
             }
             Response::Lost => {}
         }

@@ -3,8 +3,9 @@
 use crate::base::ids::TopicId;
 use crate::consumer::received::Next;
 use crate::consumer::selection::Selection;
-use crate::consumer::subscription::Start;
+use crate::consumer::subscription::{Start, StartAt};
 use crate::handle::Kafka;
+use crate::status::cause::Cause;
 
 /// Reads the records of a topic. [`Kafka::follow`] returns it.
 pub struct Follower<'d> {
@@ -151,5 +152,101 @@ impl Follower<'_> {
     /// Does the same as [`rest`](Self::rest) without waiting. Returns `None` if the next chunk has not arrived yet.
     pub fn try_rest(&mut self, buffer: &mut [u8]) -> Option<usize> {
         self.kafka.with(|client| client.poll_chunk(self.topic, buffer))
+    }
+}
+
+/// Partitions and positions. Followers of one topic share them.
+impl<'d> Follower<'d> {
+    /// Continues at another record of a partition. To seek is to be done with the last record.
+    ///
+    /// ```
+    /// use kafka_edge::{Cause, Follower, StartAt};
+    ///
+    /// async fn replay_from(readings: &mut Follower<'_>, unix_ms: i64) -> Result<(), Cause> {
+    ///     for partition in readings.partitions() {
+    ///         readings.seek(partition, StartAt::Time(unix_ms)).await?;
+    ///     }
+    ///     readings.done().await;
+    ///     Ok(())
+    /// }
+    /// ```
+    ///
+    /// This waits only until the client knows its partitions of the topic, and their committed offsets. From then on, the
+    /// follower gets no record of the old position. The topic's buffered records are dropped, and those of its other partitions are
+    /// fetched again.
+    ///
+    /// A store or the group learns the new position once the leader has resolved it, and [`done`](Self::done) waits for that.
+    /// If the program restarts or the partition goes to another member before, reading continues at the last commit.
+    ///
+    /// # Errors
+    /// Nothing changes.
+    /// - [`SelectionFault::NotAssigned`](crate::SelectionFault::NotAssigned) if the follower does not read the partition.
+    /// - [`SelectionFault::Negative`](crate::SelectionFault::Negative) for a negative partition, offset or time.
+    /// - [`Limit::ConsumerPartitions`](crate::Limit::ConsumerPartitions) if the partition has no slot.
+    ///
+    /// # Cancellation
+    /// The future can be dropped at any time. Nothing changes then.
+    pub async fn seek(&mut self, partition: i32, to: StartAt) -> Result<(), Cause> {
+        self.kafka.wait(|client| client.poll_seek(self.topic, partition, to)).await
+    }
+
+    /// Does the same as [`seek`](Self::seek) without waiting. Returns `None`, and changes nothing, if it is too early.
+    pub fn try_seek(&mut self, partition: i32, to: StartAt) -> Option<Result<(), Cause>> {
+        self.kafka.with(|client| client.poll_seek(self.topic, partition, to))
+    }
+
+    /// Reads these partitions from now on, and no others, as if they had been [selected](Selection::partitions). To assign is to be
+    /// done with the last record.
+    ///
+    /// A partition that stays keeps its position and its buffered records. One that is added begins where the follower was told to
+    /// start, or where it [seeks](Self::seek) next. The follower gets no more records of one that is removed, and a store forgets
+    /// its offset. This waits only until a store is loaded.
+    ///
+    /// # Errors
+    /// Nothing changes.
+    /// - [`Cause::Selection`] if the list is empty or has a negative partition, in a group, and for the follower of a
+    ///   [key](Selection::key).
+    /// - [`Limit::ConsumerPartitions`](crate::Limit::ConsumerPartitions) if the list is longer than the slots that other topics leave.
+    ///
+    /// # Cancellation
+    /// The future can be dropped at any time. Nothing changes then.
+    pub async fn assign(&mut self, partitions: &[i32]) -> Result<(), Cause> {
+        self.kafka.wait(|client| client.poll_assign(self.topic, partitions)).await
+    }
+
+    /// Does the same as [`assign`](Self::assign) without waiting. Returns `None`, and changes nothing, if it is too early.
+    pub fn try_assign(&mut self, partitions: &[i32]) -> Option<Result<(), Cause>> {
+        self.kafka.with(|client| client.poll_assign(self.topic, partitions))
+    }
+
+    /// Returns the partitions that the follower reads, in ascending order. Unless the program has listed them, there are none until
+    /// the cluster, a store or the group has named them.
+    #[doc(alias = "assignment")]
+    pub fn partitions(&self) -> impl Iterator<Item = i32> + use<'d> {
+        let Self { kafka, topic } = *self;
+        let after = move |last| kafka.with(|client| client.next_partition(topic, last));
+        core::iter::successors(after(None), move |last| after(Some(*last)))
+    }
+
+    /// Returns the offset from which the follower gets the next record of a partition. Buffered records do not count as read.
+    ///
+    /// Returns `None` if it does not read the partition, and until the leader has resolved its start or a [`seek`](Self::seek).
+    pub fn position(&self, partition: i32) -> Option<i64> {
+        self.kafka.with(|client| client.position(self.topic, partition))
+    }
+
+    /// Returns the number of records from the [`position`](Self::position) in a partition to the end that its last Fetch response has
+    /// named. That is the last stable offset. Transaction markers and records that compaction has removed count too.
+    ///
+    /// This sends no request, so records that were written since then are missing. Returns `None` until the partition has had a
+    /// response, and again after an error or a seek.
+    pub fn partition_lag(&self, partition: i32) -> Option<u64> {
+        self.kafka.with(|client| client.partition_lag(self.topic, partition))
+    }
+
+    /// Returns the sum of [`partition_lag`](Self::partition_lag) for the partitions that the follower reads. Returns `None` while one of
+    /// them is not known, and while a member of a group has no partition of the topic.
+    pub fn lag(&self) -> Option<u64> {
+        self.kafka.with(|client| client.lag(self.topic))
     }
 }

@@ -73,6 +73,8 @@ pub enum SelectionFault {
     InGroup,
     /// The client already follows the topic with other partitions or another key. That subscription continues.
     Conflict,
+    /// The follower does not read the partition in which it is to [seek](crate::Follower::seek), or its subscription has failed.
+    NotAssigned,
 }
 
 /// The reason why a store cannot be used.
@@ -242,6 +244,7 @@ impl fmt::Display for SelectionFault {
             Self::Negative => "the selection has a negative partition, offset or time",
             Self::InGroup => "a member of a group cannot choose its partitions",
             Self::Conflict => "the topic is already followed with other partitions",
+            Self::NotAssigned => "the follower does not read this partition",
         })
     }
 }

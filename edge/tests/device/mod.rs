@@ -23,6 +23,8 @@ pub(crate) struct Device<'d> {
     pub(crate) traffic: Traffic,
     /// The time for which it had run when its client started.
     pub(crate) uptime: Duration,
+    /// The most bytes that a step reads or writes.
+    pub(crate) chunk: usize,
     cluster: Cluster,
     /// `false` if attempts to connect fail.
     is_online: bool,
@@ -59,6 +61,7 @@ impl<'d> Device<'d> {
             opened: 0,
             traffic,
             uptime: UPTIME,
+            chunk: 300,
             cluster,
             is_online: true,
             start,
@@ -86,7 +89,7 @@ impl<'d> Device<'d> {
 
     /// Does one step, and lets time pass until the next one, but not more than `pause`.
     pub(crate) fn step(&mut self, pause: Duration) {
-        let mut buffer = [0; 300];
+        let mut buffer = vec![0; self.chunk];
         let now = self.now();
         let step = self.steps.poll(now, &self.unread, &mut buffer);
         self.unread.drain(..step.read);

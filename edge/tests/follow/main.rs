@@ -5,6 +5,8 @@ mod device;
 #[path = "../cluster/disk.rs"]
 mod disk;
 mod group;
+mod host;
+mod scale;
 #[path = "../seeds/mod.rs"]
 mod seeds;
 #[path = "../woken/mod.rs"]

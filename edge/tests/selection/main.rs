@@ -14,6 +14,7 @@ mod keys;
 mod recreated;
 #[path = "../seeds/mod.rs"]
 mod seeds;
+mod seeking;
 mod skipped;
 
 use device::Device;

@@ -4,12 +4,12 @@ use crate::consumer::buffer::{FetchBuffer, TRANSACTION};
 use kafka_codec::record::{BATCH_HEADER_LEN, BatchHeader};
 
 impl FetchBuffer<'_> {
-    pub(in crate::consumer) fn has_room_for_aborted(&self) -> bool {
+    pub(crate) fn has_room_for_aborted(&self) -> bool {
         self.end + BATCH_HEADER_LEN + TRANSACTION <= self.capacity()
     }
 
     /// Remembers an aborted transaction, if there is room.
-    pub(in crate::consumer) fn add_aborted(&mut self, producer_id: i64, first_offset: i64) {
+    pub(crate) fn add_aborted(&mut self, producer_id: i64, first_offset: i64) {
         if !self.has_room_for_aborted() {
             self.lacks_aborted = true;
             return;
@@ -42,7 +42,7 @@ impl FetchBuffer<'_> {
     }
 
     /// Returns `true` if a batch belongs to an aborted transaction, or `None` if there was no room to remember that.
-    pub(in crate::consumer) fn is_aborted(&self, header: &BatchHeader) -> Option<bool> {
+    pub(crate) fn is_aborted(&self, header: &BatchHeader) -> Option<bool> {
         let is_aborted =
             header.attributes.is_transactional() && self.transaction_of(header).is_some();
         let is_sure = is_aborted || !self.lacks_aborted || !header.attributes.is_transactional();
@@ -50,7 +50,7 @@ impl FetchBuffer<'_> {
     }
 
     /// Forgets the aborted transactions that end with this batch.
-    pub(in crate::consumer) fn end_aborted(&mut self, header: &BatchHeader) {
+    pub(crate) fn end_aborted(&mut self, header: &BatchHeader) {
         while let Some(position) = self.transaction_of(header) {
             if let Some((producer_id, first_offset)) = self.aborted_at(self.capacity()) {
                 self.set_aborted(position, producer_id, first_offset);
@@ -60,7 +60,7 @@ impl FetchBuffer<'_> {
     }
 
     /// Forgets all aborted transactions.
-    pub(in crate::consumer) fn forget_aborted(&mut self) {
+    pub(crate) fn forget_aborted(&mut self) {
         (self.aborted, self.lacks_aborted) = (0, false);
     }
 }

@@ -6,12 +6,12 @@ use crate::consumer::buffer::{Arrival, FetchBuffer};
 use kafka_codec::record::BATCH_HEADER_LEN;
 
 impl FetchBuffer<'_> {
-    pub(in crate::consumer) fn can_enlarge(&self) -> bool {
+    pub(crate) fn can_enlarge(&self) -> bool {
         matches!(self.bytes, ManagedSlice::Owned(_))
     }
 
     /// Raises the capacity for the arriving batch. Returns `false` if it is that high already, or other batches have unread records.
-    pub(in crate::consumer) fn enlarge(&mut self, capacity: usize) -> bool {
+    pub(crate) fn enlarge(&mut self, capacity: usize) -> bool {
         let is_needed = self.can_enlarge() && self.unread == 0 && capacity > self.capacity();
         if is_needed {
             self.usual_len.get_or_insert(self.bytes.len());

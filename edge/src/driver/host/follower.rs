@@ -4,7 +4,9 @@ use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
 use crate::client::Client as Core;
 use crate::consumer::received::Next;
+use crate::consumer::subscription::StartAt;
 use crate::driver::host::threads::Shared;
+use crate::status::cause::Cause;
 use crate::store::worker::SharedClient;
 use std::fmt;
 use std::time::Duration;
@@ -25,7 +27,7 @@ impl<'c> Follower<'c> {
 
     /// Waits for the next record. To ask for it is to be done with the last one.
     ///
-    /// Records up to 32 MB are never [long](Next::Long).
+    /// Records up to 32 MB are never [long](Next::Long) by default. [`rest`](Self::rest) returns the rest of one that is.
     pub fn read(&mut self) -> Next<'_> {
         let Self { client, topic, buffer } = self;
         let ready = |client: &mut Core<'static>| client.poll_record(*topic, buffer);
@@ -37,6 +39,13 @@ impl<'c> Follower<'c> {
         let Self { client, topic, buffer } = self;
         let ready = |client: &mut Core<'static>| client.poll_record(*topic, buffer);
         let polled = client.wait_timeout(Interest::Progress, timeout, ready)?;
+        Some(polled.view(buffer))
+    }
+
+    /// Returns the next record, or `None` if it has not arrived yet.
+    pub fn try_read(&mut self) -> Option<Next<'_>> {
+        let Self { client, topic, buffer } = self;
+        let polled = client.with(|client| client.poll_record(*topic, buffer))?;
         Some(polled.view(buffer))
     }
 
@@ -67,6 +76,121 @@ impl<'c> Follower<'c> {
     /// that the store does not know about.
     pub fn done(&mut self) {
         self.client.wait(Interest::Progress, |client| client.poll_commit(self.topic));
+    }
+
+    /// Does the same, but waits for this time at most. Returns `true` if the store or the group knows it. The commit goes on otherwise.
+    pub fn done_timeout(&mut self, timeout: Duration) -> bool {
+        let ready = |client: &mut Core<'static>| client.poll_commit(self.topic);
+        self.client.wait_timeout(Interest::Progress, timeout, ready).is_some()
+    }
+
+    /// Does the same as [`done`](Self::done) without waiting. Returns `true` once the store or the group knows it.
+    pub fn try_done(&mut self) -> bool {
+        self.client.with(|client| client.poll_commit(self.topic)).is_some()
+    }
+
+    /// Copies the next chunk of a [long](Next::Long) record to `buffer`, and returns its size, like
+    /// [`Follower::rest`](crate::Follower::rest) on a device. Returns 0 after the last chunk.
+    pub fn rest(&mut self, buffer: &mut [u8]) -> usize {
+        self.client.wait(Interest::Progress, |client| client.poll_chunk(self.topic, buffer))
+    }
+
+    /// Does the same, but returns `None` if there is no chunk within this time.
+    pub fn rest_timeout(&mut self, buffer: &mut [u8], timeout: Duration) -> Option<usize> {
+        let ready = |client: &mut Core<'static>| client.poll_chunk(self.topic, buffer);
+        self.client.wait_timeout(Interest::Progress, timeout, ready)
+    }
+
+    /// Does the same as [`rest`](Self::rest) without waiting. Returns `None` if the next chunk has not arrived yet.
+    pub fn try_rest(&mut self, buffer: &mut [u8]) -> Option<usize> {
+        self.client.with(|client| client.poll_chunk(self.topic, buffer))
+    }
+}
+
+/// Partitions and positions. Followers of one topic share them.
+impl<'c> Follower<'c> {
+    /// Continues at another record of a partition, like [`Follower::seek`](crate::Follower::seek) on a device. It waits only until the
+    /// client knows its partitions of the topic.
+    ///
+    /// ```no_run
+    /// use kafka_edge::{Start, StartAt, host::Client};
+    ///
+    /// let kafka = Client::new("localhost:9092");
+    /// let mut lines = kafka.follow("lines", Start::Newest);
+    /// lines.seek(0, StartAt::Offset(100))?;
+    /// println!("{:?}", lines.read());
+    /// println!("{:?} records behind", lines.lag());
+    /// # Ok::<(), kafka_edge::Cause>(())
+    /// ```
+    ///
+    /// # Errors
+    /// The errors on a device, such as for a partition that the follower does not read.
+    pub fn seek(&mut self, partition: i32, to: StartAt) -> Result<(), Cause> {
+        self.client.wait(Interest::Progress, |client| client.poll_seek(self.topic, partition, to))
+    }
+
+    /// Does the same, but returns `None` after this time, and changes nothing then.
+    pub fn seek_timeout(
+        &mut self,
+        partition: i32,
+        to: StartAt,
+        timeout: Duration,
+    ) -> Option<Result<(), Cause>> {
+        let ready = |client: &mut Core<'static>| client.poll_seek(self.topic, partition, to);
+        self.client.wait_timeout(Interest::Progress, timeout, ready)
+    }
+
+    /// Does the same as [`seek`](Self::seek) without waiting. Returns `None`, and changes nothing, if it is too early.
+    pub fn try_seek(&mut self, partition: i32, to: StartAt) -> Option<Result<(), Cause>> {
+        self.client.with(|client| client.poll_seek(self.topic, partition, to))
+    }
+
+    /// Reads these partitions from now on, and no others, like [`Follower::assign`](crate::Follower::assign) on a device. It waits only
+    /// until a store is loaded.
+    ///
+    /// # Errors
+    /// The errors on a device, such as in a group.
+    pub fn assign(&mut self, partitions: &[i32]) -> Result<(), Cause> {
+        self.client.wait(Interest::Progress, |client| client.poll_assign(self.topic, partitions))
+    }
+
+    /// Does the same, but returns `None` after this time, and changes nothing then.
+    pub fn assign_timeout(
+        &mut self,
+        partitions: &[i32],
+        timeout: Duration,
+    ) -> Option<Result<(), Cause>> {
+        let ready = |client: &mut Core<'static>| client.poll_assign(self.topic, partitions);
+        self.client.wait_timeout(Interest::Progress, timeout, ready)
+    }
+
+    /// Does the same as [`assign`](Self::assign) without waiting. Returns `None`, and changes nothing, if it is too early.
+    pub fn try_assign(&mut self, partitions: &[i32]) -> Option<Result<(), Cause>> {
+        self.client.with(|client| client.poll_assign(self.topic, partitions))
+    }
+
+    /// Returns the partitions that the follower reads, like [`Follower::partitions`](crate::Follower::partitions) on a device.
+    #[doc(alias = "assignment")]
+    pub fn partitions(&self) -> impl Iterator<Item = i32> + use<'c> {
+        let (client, topic) = (self.client, self.topic);
+        let after = move |last| client.with(|client| client.next_partition(topic, last));
+        std::iter::successors(after(None), move |last| after(Some(*last)))
+    }
+
+    /// Returns the offset of the next record in a partition, like [`Follower::position`](crate::Follower::position) on a device.
+    pub fn position(&self, partition: i32) -> Option<i64> {
+        self.client.with(|client| client.position(self.topic, partition))
+    }
+
+    /// Returns the number of records up to the end of a partition, like
+    /// [`Follower::partition_lag`](crate::Follower::partition_lag) on a device.
+    pub fn partition_lag(&self, partition: i32) -> Option<u64> {
+        self.client.with(|client| client.partition_lag(self.topic, partition))
+    }
+
+    /// Returns that number for all partitions together, like [`Follower::lag`](crate::Follower::lag) on a device.
+    pub fn lag(&self) -> Option<u64> {
+        self.client.with(|client| client.lag(self.topic))
     }
 }
 

@@ -1,0 +1,204 @@
+//! Followers of many partitions and topics, and with a fetch buffer of megabytes.
+
+use crate::device::Device;
+use kafka_codec::ApiKey;
+use kafka_edge::{Follower, Memory, Next, Options, Start, StartAt};
+use kafka_sim::{Cluster, Effect, Fault, Release, Settings};
+use std::collections::BTreeMap;
+use std::thread;
+use std::time::Duration;
+
+const OPTIONS: Options<'_> = Options::new("localhost:9092");
+const MILLISECOND: Duration = Duration::from_millis(1);
+const SECOND: Duration = Duration::from_secs(1);
+
+/// The size of a record for a large buffer, which takes about 60 of them.
+const RECORD: usize = 50_000;
+
+fn device<const N: usize>(cluster: &Cluster, options: Options<'_>) -> Device<'static> {
+    let mut device =
+        Device::new(cluster, Box::leak(Box::new(Memory::<N, 20, 300>::new())), options);
+    device.chunk = 64 << 10;
+    device
+}
+
+/// Runs a test with a device whose fetch buffer has 3 MB.
+fn with_large_buffer(
+    cluster: impl Fn() -> Cluster + Send + 'static,
+    test: impl FnOnce(&Cluster, Device<'static>) + Send + 'static,
+) {
+    let run = move || {
+        let cluster = cluster();
+        test(&cluster, device::<9_000_000>(&cluster, OPTIONS.fetch_max_bytes(3_000_000)));
+    };
+    // The memory of the device passes through the stack.
+    thread::Builder::new().stack_size(64 << 20).spawn(run).unwrap().join().unwrap();
+}
+
+/// Returns a cluster whose topics have `count` records of `size` bytes in each partition.
+fn cluster(topics: &[&str], partitions: i32, count: usize, size: usize) -> Cluster {
+    let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
+    fill(&cluster, topics, partitions, count, size);
+    cluster
+}
+
+fn fill(cluster: &Cluster, topics: &[&str], partitions: i32, count: usize, size: usize) {
+    for topic in topics {
+        cluster.create_topic(topic, partitions);
+        for partition in 0..partitions {
+            (0..count).for_each(|_| cluster.append(topic, partition, None, &vec![7; size]));
+        }
+    }
+}
+
+fn work(cluster: &Cluster, device: &mut Device<'_>, time: Duration) {
+    let end = cluster.now() + time;
+    while cluster.now() < end {
+        device.step(end - cluster.now());
+    }
+}
+
+/// Returns the partitions and offsets of up to `most` records that have arrived.
+fn take(follower: &mut Follower<'_>, most: usize) -> Vec<(i32, i64)> {
+    let mut buffer = vec![0; RECORD + 100];
+    let next = || match follower.try_next(&mut buffer)? {
+        Next::Record(record) => Some((record.partition, record.offset)),
+        other => panic!("{other:?}"),
+    };
+    std::iter::from_fn(next).take(most).collect()
+}
+
+#[test]
+fn a_member_fetches_and_commits_the_offsets_of_all_topics_together() {
+    let names: Vec<_> = (0..20).map(|number| format!("topic-{number}")).collect();
+    let names: Vec<_> = names.iter().map(String::as_str).collect();
+    for release in [Release::V4_4, Release::V3_9] {
+        let cluster = Cluster::new(Settings { brokers: 1, release, ..Settings::default() });
+        fill(&cluster, &names, 15, 1, 10);
+        let mut device = device::<100_000>(&cluster, OPTIONS.group_id("heaters"));
+        let mut followers: Vec<_> =
+            names.iter().map(|name| device.kafka.follow(name, Start::Oldest)).collect();
+        let mut count = 0;
+        while count < 300 {
+            assert!(cluster.now() < 60 * SECOND, "{}", device.kafka.status());
+            device.step(10 * MILLISECOND);
+            count += followers.iter_mut().map(|follower| take(follower, 15).len()).sum::<usize>();
+        }
+        assert_eq!(cluster.requests(ApiKey::OFFSET_FETCH), 1, "{release:?}");
+        let commits = cluster.requests(ApiKey::OFFSET_COMMIT);
+        while !device.kafka.try_leave() {
+            device.step(10 * MILLISECOND);
+        }
+        assert_eq!(cluster.requests(ApiKey::OFFSET_COMMIT), commits + 1);
+        assert!(names.iter().all(|name| cluster.committed_offset("heaters", name, 14) == Some(1)));
+    }
+}
+
+#[test]
+fn a_member_with_small_requests_reads_and_commits_all_partitions_beside_a_busy_one() {
+    let names = ["alarms", "commands", "updates"];
+    let cluster = cluster(&names, 30, 1, 10);
+    let mut device = device::<4_096>(&cluster, OPTIONS.group_id("heaters"));
+    let mut followers = names.map(|name| device.kafka.follow(name, Start::Oldest));
+    let is_committed =
+        |name| (0..30).all(|index| cluster.committed_offset("heaters", name, index) > Some(0));
+    while !names.into_iter().all(is_committed) {
+        assert!(cluster.now() < 60 * SECOND, "{}", device.kafka.status());
+        cluster.append("alarms", 0, None, &[7; 200]);
+        work(&cluster, &mut device, 50 * MILLISECOND);
+        followers.iter_mut().for_each(|follower| drop(take(follower, usize::MAX)));
+    }
+    assert_eq!(cluster.complaints(), []);
+}
+
+#[test]
+fn a_large_response_waits_for_a_quick_program_but_not_for_a_slow_one() {
+    with_large_buffer(
+        || cluster(&["readings"], 1, 55, RECORD),
+        |cluster, mut device| {
+            let mut follower = device.kafka.follow("readings", Start::Oldest);
+            work(cluster, &mut device, SECOND / 2);
+            assert_eq!(take(&mut follower, usize::MAX).len(), (1 << 20) / RECORD + 1);
+            work(cluster, &mut device, 2 * SECOND);
+            assert_eq!(take(&mut follower, usize::MAX).len(), 34);
+            assert_eq!((device.opened, cluster.requests(ApiKey::FETCH)), (1, 1));
+        },
+    );
+}
+
+#[test]
+fn a_record_to_send_does_not_wait_behind_a_paced_response() {
+    with_large_buffer(
+        || cluster(&["readings", "alarms"], 1, 55, RECORD),
+        |cluster, mut device| {
+            let _follower = device.kafka.follow("readings", Start::Oldest);
+            work(cluster, &mut device, SECOND / 4);
+            device.kafka.try_send("alarms", kafka_edge::Record::new(b"hot")).unwrap();
+            work(cluster, &mut device, SECOND / 2);
+            assert_eq!((device.kafka.report().delivered, device.opened), (1, 1));
+        },
+    );
+}
+
+#[test]
+fn the_next_request_leaves_before_the_program_has_read_the_last_records() {
+    with_large_buffer(
+        || cluster(&["readings"], 1, 80, RECORD),
+        |cluster, mut device| {
+            let mut follower = device.kafka.follow("readings", Start::Oldest);
+            for (count, requests) in [(0, 1), (30, 1), (20, 2), (29, 2)] {
+                assert_eq!(take(&mut follower, count).len(), count);
+                work(cluster, &mut device, 2 * SECOND);
+                // At the end of the log, a request would wait, and hold up commits and records to send.
+                assert_eq!(cluster.requests(ApiKey::FETCH), requests, "after {count}");
+            }
+        },
+    );
+}
+
+#[test]
+fn no_record_is_lost_or_repeated_whatever_the_pace_of_each_topic() {
+    const COUNT: i64 = 40;
+    for seed in 0..std::env::var("PACE").map_or(6, |n| n.parse().unwrap()) {
+        let names = ["alarms", "readings"];
+        let start = move || {
+            let cluster = Cluster::new(Settings {
+                brokers: 1 + seed as u16 % 2,
+                replicas: 1,
+                min_in_sync: 1,
+                ..Settings::default()
+            });
+            fill(&cluster, &names, 2, COUNT as usize, RECORD);
+            cluster.plan([Fault {
+                count: seed as u32 % 3,
+                ..Fault::at(ApiKey::FETCH, Effect::Corrupt)
+            }]);
+            cluster
+        };
+        with_large_buffer(start, move |cluster, mut device| {
+            let mut random = fastrand::Rng::with_seed(seed);
+            let mut followers = names.map(|name| device.kafka.follow(name, Start::Oldest));
+            let mut next = BTreeMap::from([(0, 0), (0, 1), (1, 0), (1, 1)].map(|key| (key, 0)));
+            let mut seeks = 2;
+            while next.values().any(|offset| *offset < COUNT) {
+                assert!(cluster.now() < 3_600 * SECOND, "{seed}: {next:?}");
+                match random.u8(..8) {
+                    0 => work(cluster, &mut device, random.u32(..3_000) * MILLISECOND),
+                    _ => (0..random.u8(..40)).for_each(|_| device.step(5 * MILLISECOND)),
+                }
+                let topic = random.usize(..2);
+                for (partition, offset) in take(&mut followers[topic], random.usize(..25)) {
+                    assert_eq!(next.insert((topic, partition), offset + 1), Some(offset), "{seed}");
+                }
+                let offset = random.i64(0..COUNT);
+                if seeks > 0
+                    && random.u8(..20) == 0
+                    && followers[topic].try_seek(0, StartAt::Offset(offset)).is_some()
+                {
+                    next.insert((topic, 0), offset);
+                    seeks -= 1;
+                }
+            }
+        });
+    }
+}
