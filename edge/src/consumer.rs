@@ -12,6 +12,8 @@ mod buffer;
 pub(crate) mod decompressor;
 mod ends;
 mod fetch;
+#[cfg(feature = "std")]
+mod fetch_session;
 pub(crate) mod handover;
 mod key;
 pub(crate) mod lineage;
@@ -35,6 +37,8 @@ use crate::base::slots::{SlotMemory, Slots};
 use crate::base::time::Time;
 use crate::consumer::buffer::FetchBuffer;
 use crate::consumer::decompressor::Decompressor;
+#[cfg(feature = "std")]
+use crate::consumer::fetch_session::FetchSessions;
 use crate::consumer::partition::AssignedPartition;
 use crate::consumer::subscription::Subscription;
 use crate::consumer::table::AssignedPartitions;
@@ -56,6 +60,8 @@ pub(crate) struct Consumer<'d> {
     subscriptions: Slots<'d, TopicId, Subscription>,
     partitions: AssignedPartitions<'d>,
     buffer: FetchBuffer<'d>,
+    #[cfg(feature = "std")]
+    sessions: FetchSessions,
     /// The connection that is writing to the buffer.
     buffer_user: Option<ConnectionId>,
     /// The time until which its response may wait for the program, although the buffer has room.
@@ -109,6 +115,8 @@ impl<'d> Consumer<'d> {
             subscriptions: Slots::new(subscriptions),
             partitions: AssignedPartitions::new(partitions),
             buffer: FetchBuffer::default(),
+            #[cfg(feature = "std")]
+            sessions: FetchSessions::default(),
             buffer_user: None,
             paced_until: 0,
             has_new_batches: false,

@@ -70,12 +70,17 @@ impl Consumer<'_> {
         self.ends_asked_at + 2 * request + cx.timing.connect_timeout()
     }
 
-    /// Notes the end of the partition that a Fetch response is at.
-    pub(super) fn handle_end(&mut self, cx: &Context<'_>, request: &mut ConsumerRequest, end: i64) {
+    /// Notes that a Fetch request has a response.
+    pub(super) fn renew_ends(&mut self, cx: &Context<'_>, request: &ConsumerRequest) {
         if self.ends_asked_at != request.sent_at {
             self.expire_ends(cx);
             self.ends_asked_at = self.ends_asked_at.max(request.sent_at);
         }
+    }
+
+    /// Notes the end of the partition that a Fetch response is at.
+    pub(super) fn handle_end(&mut self, cx: &Context<'_>, request: &mut ConsumerRequest, end: i64) {
+        self.renew_ends(cx, request);
         if let Some(partition) = request.current(&mut self.partitions) {
             request.has_first_end |= partition.end.is_none() || !partition.has_current_end;
             (partition.end, partition.has_current_end) = (Offset::new(end), true);

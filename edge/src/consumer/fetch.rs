@@ -18,6 +18,9 @@ use kafka_codec::{ErrorCode, EventKind, compose};
 /// The longest wait of a request that leaves out a topic, which the program may poll at any time.
 const MAX_PARTIAL_WAIT: Time = 10_000;
 
+/// The session id and the epoch of a request that is in no fetch session.
+const NO_SESSION: (i32, i32) = (0, -1);
+
 pub(super) const READ_COMMITTED: i8 = 1;
 
 /// Brokers check the leader epoch from version 9 on, and send batches of Zstandard from version 10 on.
@@ -40,7 +43,7 @@ impl Consumer<'_> {
             let ranks = self.partitions.ranks_from(topic, request.first);
             ranks
                 .filter_map(|rank| self.partitions.at(rank))
-                .filter(|known| request.includes(known))
+                .filter(|known| request.includes(known) && known.is_listed)
         };
         (self.subscriptions.ids_from(request.topic))
             .filter(move |topic| partitions(*topic).next().is_some())
@@ -48,7 +51,7 @@ impl Consumer<'_> {
     }
 
     pub(super) fn write_fetch(
-        &self,
+        &mut self,
         cx: &Context<'_>,
         request: &ConsumerRequest,
         node: NodeId,
@@ -57,6 +60,8 @@ impl Consumer<'_> {
     ) {
         let max_wait_ms = self.wait(cx, request, node, max_wait) as i32;
         let max_bytes = self.fetch_size() as i32;
+        let (session_id, session_epoch) =
+            self.begin_session(request, node, out).unwrap_or(NO_SESSION);
         let topics = pinned::from_iter(self.requested(request).map(|(topic, partitions)| {
             let partitions = pinned::from_iter(partitions.map(|partition| {
                 compose!(FetchPartition {
@@ -77,6 +82,8 @@ impl Consumer<'_> {
             min_bytes: 1,
             max_bytes,
             isolation_level: READ_COMMITTED,
+            session_id,
+            session_epoch,
             topics,
         });
         if cx.topics.has_uuid(request.topic) && out.version(&FETCH_BY_ID).is_some() {
@@ -131,6 +138,10 @@ impl Consumer<'_> {
         field: &EventKind<'_>,
     ) {
         match *field {
+            #[cfg(feature = "std")]
+            EventKind::I32(FetchResponse::session_id, id) => {
+                self.sessions.set_id(request.connection, id)
+            }
             EventKind::Str(FetchableTopicResponse::topic, chunk) => request.handle_name(cx, chunk),
             EventKind::Uuid(FetchableTopicResponse::topic_id, uuid) => {
                 request.topic = self.topic_with_id(cx, uuid, request.topic).unwrap_or(TopicId::NONE)
@@ -173,6 +184,58 @@ impl Consumer<'_> {
             }
             _ => {}
         }
+    }
+}
+
+#[cfg(feature = "std")]
+impl Consumer<'_> {
+    /// Returns the session id and the epoch of a request.
+    fn begin_session(
+        &mut self,
+        request: &ConsumerRequest,
+        node: NodeId,
+        out: &RequestWriter<'_>,
+    ) -> Option<(i32, i32)> {
+        const FETCH_WITH_SESSIONS: u8 = 7;
+        // A fleet of small devices would use up the sessions of a broker.
+        out.version(&FETCH)
+            .filter(|version| *version >= FETCH_WITH_SESSIONS && self.buffer.is_large())?;
+        self.sessions.begin(request, node, self.fetch_size(), &mut self.partitions)
+    }
+
+    /// Takes the error of a Fetch response, and returns that of its partitions.
+    pub(super) fn end_session(
+        &mut self,
+        cx: &Context<'_>,
+        request: &ConsumerRequest,
+        mut error: ErrorCode,
+    ) -> ErrorCode {
+        if self.sessions.end(request.connection, &mut error) {
+            self.renew_ends(cx, request);
+        }
+        error
+    }
+}
+
+/// A session needs a heap for its copy of the partitions.
+#[cfg(not(feature = "std"))]
+impl Consumer<'_> {
+    fn begin_session(
+        &mut self,
+        _: &ConsumerRequest,
+        _: NodeId,
+        _: &RequestWriter<'_>,
+    ) -> Option<(i32, i32)> {
+        None
+    }
+
+    pub(super) fn end_session(
+        &mut self,
+        _: &Context<'_>,
+        _: &ConsumerRequest,
+        error: ErrorCode,
+    ) -> ErrorCode {
+        error
     }
 }
 

@@ -49,6 +49,8 @@ pub(crate) struct AssignedPartition {
     pub(super) lineage: Lineage,
     /// The connection whose request in flight has the partition. Only its response counts.
     pub(super) requested_by: Option<ConnectionId>,
+    /// `false` if that request leaves the partition out, since its fetch session has it.
+    pub(super) is_listed: bool,
     /// `true` if the partition has had its chance in the current round through those of its broker.
     pub(super) has_had_turn: bool,
     /// `true` if its broker has more records than the last response had room for, so that the next request need not wait for the program.
@@ -140,6 +142,7 @@ impl AssignedPartition {
             leader_epoch: -1,
             lineage: Lineage::UNKNOWN,
             requested_by: None,
+            is_listed: false,
             has_had_turn: false,
             reads_ahead: false,
             state: FetchState::Ready,

@@ -38,7 +38,13 @@ impl Consumer<'_> {
         for partition in self.partitions() {
             if let Some(time) = self.request_at(cx, partition, gate) {
                 let broker = partition.broker();
-                schedule.add(cx, broker, broker.map_or(NEVER, |_| time));
+                let time = broker.map_or(NEVER, |_| time);
+                if partition.sought.is_some() && partition.failures == 0 {
+                    // This ends a Fetch request that waits for records at the old position.
+                    schedule.add_priority(cx, broker, time);
+                } else {
+                    schedule.add(cx, broker, time);
+                }
             }
         }
     }
@@ -172,6 +178,7 @@ impl Consumer<'_> {
                     return;
                 }
                 (partition.requested_by, partition.reads_ahead) = (Some(request.connection), false);
+                partition.is_listed = true;
                 if request.kind != Kind::OffsetForLeaderEpoch {
                     partition.confirm_epoch();
                 }
@@ -190,7 +197,7 @@ impl Consumer<'_> {
                 return self.handle_fetch_field(cx, request, field);
             }
             (Response::Field(field), _) => return self.handle_lookup_field(cx, request, field),
-            (Response::Complete(error), Kind::Fetch) => error,
+            (Response::Complete(error), Kind::Fetch) => self.end_session(cx, request, error),
             // The partitions that are left have got neither an offset nor an error.
             (Response::Complete(_), _) => ErrorCode::OffsetNotAvailable,
             (Response::Lost, _) => ErrorCode::None,

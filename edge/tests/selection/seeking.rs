@@ -55,7 +55,7 @@ fn a_seek_leads_to_an_offset_a_time_or_an_end() {
         assert_eq!(rig.catch_up(&mut follower).concat(), expected, "{to:?}");
         assert!(cluster.now() - start < 5 * SECOND, "a seek ends a long poll");
         assert_eq!((follower.position(0), follower.lag()), (Some(4), Some(0)));
-        rig.read_for(&mut follower, 2 * MINUTE);
+        rig.read_for(&mut follower, 2 * MINUTE + 2 * SECOND);
     }
     assert_eq!(rig.causes(), []);
 }
