@@ -50,9 +50,7 @@ impl<'d> RecordBuffer<'d> {
             }
             #[cfg(feature = "std")]
             ManagedSlice::Owned(mut bytes) => {
-                // Unlike a copy, new zeros take no memory until they are used.
-                let given = vec![0; bytes.len() - rest];
-                bytes.truncate(rest);
+                let given = bytes.split_off(rest);
                 (bytes.into(), given.into())
             }
         };
