@@ -2,7 +2,7 @@
 
 use crate::broker::{Broker, PATIENCE, wait_until};
 use kafka_edge::host::Client;
-use kafka_edge::{Fate, FileStore, Next, Options, Record, Selection, Start, Ticket};
+use kafka_edge::{Fate, FileStore, Next, Options, Record, Selection, Start, StartAt, Ticket};
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
@@ -23,6 +23,9 @@ fn futures_are_send(kafka: &Client, record: Record<'_>, ticket: Ticket) {
     is_send(follower.read());
     is_send(follower.read_until_caught_up());
     is_send(follower.done());
+    is_send(follower.rest(&mut []));
+    is_send(follower.seek(0, StartAt::Offset(0)));
+    is_send(follower.assign(&[]));
     is_send(follower);
 }
 
@@ -78,6 +81,26 @@ async fn a_follower_whose_reads_are_cancelled_misses_nothing() {
     assert_eq!(kafka.flush_async().await.delivered, 20);
     assert!(timeout(PATIENCE, reader).await.unwrap().unwrap().into_iter().eq(0..20));
     assert_eq!(broker.cluster(|it| it.committed_offset("heaters", "commands", 0)), Some(20));
+}
+
+#[tokio::test]
+async fn a_follower_in_a_task_assigns_seeks_and_tells_its_lag() {
+    let broker = Broker::start();
+    broker.cluster(|it| {
+        it.create_topic("commands", 2);
+        (0..5).for_each(|number| it.append("commands", 1, None, &[number]));
+    });
+    let kafka = Client::new(&broker.address);
+    let mut commands = kafka.follow_async("commands", Start::Newest);
+    commands.assign(&[1]).await.unwrap();
+    commands.seek(1, StartAt::Offset(2)).await.unwrap();
+    let next = timeout(PATIENCE, commands.read()).await.unwrap();
+    assert!(matches!(next, Next::Record(record) if record.value == [2]), "{next:?}");
+    assert!(commands.partitions().eq([1]));
+    assert_eq!(
+        (commands.position(1), commands.partition_lag(1), commands.lag()),
+        (Some(3), Some(2), Some(2))
+    );
 }
 
 #[test]

@@ -5,10 +5,11 @@ use crate::base::wakers::Interest;
 use crate::client::Client as Core;
 use crate::consumer::received::Next;
 use crate::consumer::selection::Selection;
-use crate::consumer::subscription::Start;
+use crate::consumer::subscription::{Start, StartAt};
 use crate::driver::host::client::{Client, unless_full};
 use crate::driver::host::threads::Shared;
 use crate::producer::record::{Record, SendError, Ticket};
+use crate::status::cause::Cause;
 use crate::status::report::{Fate, Outcome, Report};
 use crate::store::worker::SharedClient;
 use std::fmt;
@@ -194,6 +195,53 @@ impl<'c> AsyncFollower<'c> {
     /// Tells that the program is done with the last record. Returns once the store or the group knows it.
     pub async fn done(&mut self) {
         self.client.until(Interest::Progress, |client| client.poll_commit(self.topic)).await
+    }
+
+    /// Copies the next chunk of a [long](Next::Long) record to `buffer`, and returns its size. Returns 0 after the last chunk.
+    pub async fn rest(&mut self, buffer: &mut [u8]) -> usize {
+        self.client.until(Interest::Progress, |client| client.poll_chunk(self.topic, buffer)).await
+    }
+
+    /// Continues at another record of a partition, like [`Follower::seek`](crate::Follower::seek) on a device.
+    ///
+    /// # Errors
+    /// The errors on a device, such as for a partition that the follower does not read.
+    pub async fn seek(&mut self, partition: i32, to: StartAt) -> Result<(), Cause> {
+        let ready = |client: &mut Core<'static>| client.poll_seek(self.topic, partition, to);
+        self.client.until(Interest::Progress, ready).await
+    }
+
+    /// Reads these partitions from now on, and no others, like [`Follower::assign`](crate::Follower::assign) on a device.
+    ///
+    /// # Errors
+    /// The errors on a device, such as in a group.
+    pub async fn assign(&mut self, partitions: &[i32]) -> Result<(), Cause> {
+        let ready = |client: &mut Core<'static>| client.poll_assign(self.topic, partitions);
+        self.client.until(Interest::Progress, ready).await
+    }
+
+    /// Returns the partitions that the follower reads, like [`Follower::partitions`](crate::Follower::partitions) on a device.
+    #[doc(alias = "assignment")]
+    pub fn partitions(&self) -> impl Iterator<Item = i32> + use<'c> {
+        let (client, topic) = (self.client, self.topic);
+        let after = move |last| client.with(|client| client.next_partition(topic, last));
+        std::iter::successors(after(None), move |last| after(Some(*last)))
+    }
+
+    /// Returns the offset of the next record in a partition, like [`Follower::position`](crate::Follower::position) on a device.
+    pub fn position(&self, partition: i32) -> Option<i64> {
+        self.client.with(|client| client.position(self.topic, partition))
+    }
+
+    /// Returns the number of records up to the end of a partition, like
+    /// [`Follower::partition_lag`](crate::Follower::partition_lag) on a device.
+    pub fn partition_lag(&self, partition: i32) -> Option<u64> {
+        self.client.with(|client| client.partition_lag(self.topic, partition))
+    }
+
+    /// Returns that number for all partitions together, like [`Follower::lag`](crate::Follower::lag) on a device.
+    pub fn lag(&self) -> Option<u64> {
+        self.client.with(|client| client.lag(self.topic))
     }
 }
 
