@@ -3,9 +3,9 @@
 //! `journalctl -f | forward --bootstrap HOST:PORT[,..] --topic T --state FILE [--key K]`
 //!
 //! A line that is in the state file reaches the topic once, whatever happens to the link or the process. A pipe cannot be read
-//! twice, so SIGKILL or a loss of power takes away the lines that were read and not stored yet: those since the last sync, or, while
-//! the disk is full or too slow, up to the client's memory. If the pipe outlives the process, the next run can begin in the middle
-//! of a line. For a file, use `produce`, which continues where it stopped.
+//! twice, so SIGKILL or a loss of power takes away the lines that were read and not stored yet: those since the last sync, up to
+//! half a second ago, or, while the disk is full or too slow, up to the client's memory. If the pipe outlives the process, the next
+//! run can begin in the middle of a line. For a file, use `produce`, which continues where it stopped.
 //!
 //! - At the end of the input, it waits until all lines are delivered, including those of earlier runs.
 //! - At SIGINT or SIGTERM, it goes on for up to two seconds, since the writer may be stopping too. It stores the lines that it has

@@ -1,8 +1,8 @@
 //! The examples for hosts, as processes.
 
 use crate::broker::{Broker, wait_until};
-use kafka_edge::host::Client;
-use kafka_edge::{FileStore, Options};
+#[cfg(unix)]
+use kafka_edge::{FileStore, Options, host::Client};
 use std::fs::{self, File};
 use std::io::Write;
 use std::path::Path;
@@ -45,6 +45,7 @@ impl<'d> Forward<'d> {
     }
 
     /// Returns the number of lines that a kill would leave in the store, as a copy of it tells.
+    #[cfg(unix)]
     fn stored(&self) -> Option<u64> {
         let copy = self.directory.join("copy");
         FileStore::erase(&copy).ok()?;

@@ -77,3 +77,17 @@ fn a_follower_takes_its_memory_from_a_backlog_once_that_is_delivered() {
     broker.set_offline(true);
     assert!((0..1_000).map_while(|_| kafka.try_send("alarms", record).ok()).count() < taken);
 }
+
+#[test]
+fn a_record_of_32_mb_is_whole_by_default() {
+    let broker = Broker::start();
+    broker.cluster(|it| {
+        it.create_topic("images", 1);
+        it.configure_topic("images", "max.message.bytes", "40000000");
+        it.append("images", 0, None, &vec![7; 32_000_000]);
+    });
+    let kafka = Client::new(&broker.address);
+    let mut images = kafka.follow("images", Start::Oldest);
+    let next = images.read_timeout(PATIENCE);
+    assert!(matches!(next, Some(Next::Record(record)) if record.value.len() == 32_000_000));
+}

@@ -30,7 +30,7 @@ const SYNC_INTERVAL: Duration = Duration::from_millis(500);
 ///
 /// let kafka = Client::builder(Options::new("localhost:9092"))
 ///     .store(FileStore::open("gateway.state")?)
-///     .memory_limit(32 << 20)
+///     .memory_limit(48 << 20)
 ///     .max_partitions(12_000)
 ///     .try_start()?;
 /// # Ok::<(), std::io::Error>(())
@@ -61,11 +61,11 @@ impl<'o, S: Store + Send + 'static> Builder<'o, S> {
     /// topics or partitions than by default need.
     ///
     /// The limit covers waiting and fetched records, tables, threads, connections and a [`FileStore`](crate::FileStore). Without a
-    /// store, about 45 MiB of the default are for records to send. The first [`follow`](Client::follow) takes up to half of the
+    /// store, about 42 MiB of the default are for records to send. The first [`follow`](Client::follow) takes up to half of the
     /// limit for fetched records, which is also the size of the largest record that is not [long](crate::Next::Long). Each
     /// follower has its own copy of the record that it returns, which does not count.
     ///
-    /// With the other defaults, the least limit is 22 MiB, or 28 MiB with a store. Smaller [requests](Self::max_request_size) lower
+    /// With the other defaults, the least limit is about 27 MiB, or 33 MiB with a store. Smaller [requests](Self::max_request_size) lower
     /// it. The client uses at most 2 GB each for waiting and for fetched records.
     #[doc(alias("buffer.memory", "queue.buffering.max.kbytes", "queued.max.messages.kbytes"))]
     pub fn memory_limit(mut self, bytes: usize) -> Self {

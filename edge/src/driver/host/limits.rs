@@ -173,7 +173,7 @@ mod tests {
     #[test]
     fn the_defaults_are_as_documented() {
         let limits = Limits::default();
-        for (has_store, least) in [(false, 22), (true, 28)] {
+        for (has_store, least) in [(false, 27), (true, 33)] {
             assert_eq!(Capacities::new(limits, has_store).fetch, 32 * MIB);
             assert!(
                 limits.least_memory(has_store) <= least * MIB,
@@ -181,7 +181,9 @@ mod tests {
                 limits.least_memory(has_store)
             );
         }
-        assert!(Capacities::new(limits, false).records >= 45 * MIB);
+        assert!(Capacities::new(limits, false).records >= 42 * MIB);
+        let example = Limits { memory: Some(48 * MIB), partitions: 12_000, ..limits };
+        example.check(true).unwrap();
     }
 
     #[test]
