@@ -2,8 +2,8 @@
 //!
 //! This file has its state. [`assignment`] decides which partitions it reads, [`requests`] what it asks a broker for, and
 //! [`position`] where it continues. Records pass through [`fetch`], [`batches`] and [`poll`], in a buffer for which [`sharing`]
-//! has the rules, and [`offsets`] tracks how far the program has processed them. [`selection`] and [`key`] narrow a
-//! subscription to some partitions, and [`ends`] tells when it is caught up.
+//! and [`pace`] have the rules, and [`offsets`] tracks how far the program has processed them. [`selection`] and [`key`] narrow a
+//! subscription to some partitions, [`seeking`] moves and changes them, and [`ends`] tells when it is caught up.
 
 mod assignment;
 mod batch;
@@ -12,19 +12,24 @@ mod buffer;
 pub(crate) mod decompressor;
 mod ends;
 mod fetch;
+#[cfg(feature = "std")]
+mod fetch_session;
 pub(crate) mod handover;
 mod key;
 pub(crate) mod lineage;
 pub(crate) mod offsets;
+mod pace;
 pub(crate) mod partition;
 mod poll;
 mod position;
 pub(crate) mod received;
 pub(crate) mod request;
 pub(crate) mod requests;
+mod seeking;
 pub(crate) mod selection;
 mod sharing;
 pub(crate) mod subscription;
+mod table;
 
 use crate::base::ids::{ConnectionId, TopicId};
 use crate::base::managed::ManagedSlice;
@@ -32,9 +37,13 @@ use crate::base::slots::{SlotMemory, Slots};
 use crate::base::time::Time;
 use crate::consumer::buffer::FetchBuffer;
 use crate::consumer::decompressor::Decompressor;
-use crate::consumer::partition::{AssignedPartition, AssignedPartitions};
+#[cfg(feature = "std")]
+use crate::consumer::fetch_session::FetchSessions;
+use crate::consumer::partition::AssignedPartition;
 use crate::consumer::subscription::Subscription;
+use crate::consumer::table::AssignedPartitions;
 use crate::context::Context;
+use kafka_codec::Uuid;
 use kafka_codec::record::BATCH_HEADER_LEN;
 
 /// The version of Fetch from which in-sync followers serve consumers too (KIP-392).
@@ -51,10 +60,20 @@ pub(crate) struct Consumer<'d> {
     subscriptions: Slots<'d, TopicId, Subscription>,
     partitions: AssignedPartitions<'d>,
     buffer: FetchBuffer<'d>,
+    #[cfg(feature = "std")]
+    sessions: FetchSessions,
     /// The connection that is writing to the buffer.
     buffer_user: Option<ConnectionId>,
+    /// The time until which its response may wait for the program, although the buffer has room.
+    paced_until: Time,
+    /// `true` if that response has given the program a batch.
+    has_new_batches: bool,
     /// The time at which the newest Fetch request was sent that has had a response.
     ends_asked_at: Time,
+    /// Counts how often the program has moved a position or changed its partitions.
+    changes: u8,
+    /// The rank of the partition whose offset the store has saved last, until it has synced.
+    saved_rank: u16,
     /// `true` if the store may have offsets of partitions that their subscription has not chosen.
     has_unchosen_offsets: bool,
     /// Follows the partition of a key. A pointer, so that it is linked only if the program selects partitions.
@@ -70,6 +89,9 @@ pub(crate) struct ConsumerSettings {
     /// The time between two automatic commits to a store.
     pub(crate) commit_interval: Time,
     pub(crate) decompressor: Decompressor,
+    /// The size of the largest batch that is decompressed.
+    #[cfg(feature = "std")]
+    pub(crate) max_decompressed: u32,
 }
 
 /// The place to which offsets are committed.
@@ -93,8 +115,14 @@ impl<'d> Consumer<'d> {
             subscriptions: Slots::new(subscriptions),
             partitions: AssignedPartitions::new(partitions),
             buffer: FetchBuffer::default(),
+            #[cfg(feature = "std")]
+            sessions: FetchSessions::default(),
             buffer_user: None,
+            paced_until: 0,
+            has_new_batches: false,
             ends_asked_at: 0,
+            changes: 0,
+            saved_rank: 0,
             has_unchosen_offsets: false,
             key_reviewer: None,
         }
@@ -138,8 +166,24 @@ impl<'d> Consumer<'d> {
         self.subscriptions.iter().map(|(topic, _)| topic)
     }
 
+    /// Returns the subscribed topic with this id. The search begins at the `last` one, since responses keep the order of requests.
+    pub(crate) fn topic_with_id(
+        &self,
+        cx: &Context<'_>,
+        id: Uuid,
+        last: TopicId,
+    ) -> Option<TopicId> {
+        let mut topics = self.subscriptions.ids_from(last);
+        topics.find(|topic| cx.topics.uuid(*topic) == id && self.is_subscribed(*topic))
+    }
+
+    /// Returns all partitions, sorted by their topics and indexes.
     pub(crate) fn partitions(&self) -> impl Iterator<Item = &AssignedPartition> {
         self.partitions.values()
+    }
+
+    pub(crate) fn partitions_of(&self, topic: TopicId) -> impl Iterator<Item = &AssignedPartition> {
+        self.partitions.of(topic)
     }
 
     /// Returns the largest size for the fetch buffer, as long as the consumer needs one and has none.

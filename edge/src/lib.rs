@@ -32,6 +32,11 @@
 #![cfg_attr(not(feature = "std"), no_std)]
 #![allow(async_fn_in_trait, reason = "drivers of devices run on one thread")]
 
+/// Compiles the examples of the guide.
+#[cfg(all(doctest, feature = "std"))]
+#[doc = include_str!("../../docs/gateway.md")]
+mod gateway {}
+
 mod base;
 mod client;
 mod cluster;
@@ -55,7 +60,7 @@ pub use client::options::Options;
 pub use connection::login::Login;
 pub use consumer::received::{Next, Received};
 pub use consumer::selection::Selection;
-pub use consumer::subscription::Start;
+pub use consumer::subscription::{Start, StartAt};
 #[cfg(feature = "std")]
 pub use driver::host;
 pub use driver::memory::{Memory, new, with_options};

@@ -12,10 +12,10 @@ use crate::connection::response::Response;
 use crate::consumer::received::Polled;
 use crate::consumer::request::{ConsumerRequest, MaxWait};
 use crate::consumer::selection::Selection;
-use crate::consumer::subscription::Start;
+use crate::consumer::subscription::{Start, StartAt};
 use crate::producer::record::hash_key;
 use crate::producer::sender::Batches;
-use crate::status::cause::Cause;
+use crate::status::cause::{Cause, SelectionFault};
 use crate::status::problems::Scope;
 use kafka_codec::EventKind;
 use kafka_codec::api::fetch::PartitionData;
@@ -25,6 +25,8 @@ const RELOAD_WAIT: Time = 10;
 
 /// The time after the start of the device in which the program is likely to send its first record.
 const STARTUP: Time = 60_000;
+
+const NOT_ASSIGNED: Cause = Cause::Selection(SelectionFault::NotAssigned);
 
 static HOOKS: ConsumerHooks = ConsumerHooks {
     requests: Hooks {
@@ -41,8 +43,13 @@ static HOOKS: ConsumerHooks = ConsumerHooks {
             client.consumer.handle_response(&mut client.cx, request, response)
         },
     },
-    poll_room: |client, request| client.consumer.poll_room(&mut client.cx, request),
-    yield_at: |client, request, since| client.consumer.yield_at(request, since),
+    poll_room,
+    yield_at: |client, request, since| match client.consumer.paced_broker(client.cx.now(), request)
+    {
+        // After a turn, the connection finds that the response no longer waits.
+        Some(_) => since,
+        None => client.consumer.yield_at(request, since),
+    },
     assign_topic: |client, topic, count| client.consumer.assign_topic(&mut client.cx, topic, count),
     review_topics,
 };
@@ -125,6 +132,48 @@ impl Client<'_> {
         self.consumer.poll_committed(&mut self.cx, topic).then_some(())
     }
 
+    /// Continues at another record of a partition. Returns `None` until it is known whether the client reads that.
+    pub(crate) fn poll_seek(
+        &mut self,
+        topic: Option<TopicId>,
+        index: i32,
+        target: StartAt,
+    ) -> Option<Result<(), Cause>> {
+        let Some(topic) = topic else { return Some(Err(NOT_ASSIGNED)) };
+        self.provide_fetch_buffer();
+        self.consumer.poll_seek(&mut self.cx, topic, index, target)
+    }
+
+    /// Reads these partitions of a topic from now on. Returns `None` until a store is loaded.
+    pub(crate) fn poll_assign(
+        &mut self,
+        topic: Option<TopicId>,
+        indexes: &[i32],
+    ) -> Option<Result<(), Cause>> {
+        let Some(topic) = topic else { return Some(Err(NOT_ASSIGNED)) };
+        match Selection::new().partitions(indexes).check(self.optional.group.is_some()) {
+            Ok(()) => self.consumer.poll_assign(&mut self.cx, topic, indexes),
+            Err(fault) => Some(Err(Cause::Selection(fault))),
+        }
+    }
+
+    /// Returns the partition of a topic that the client reads after `last`, or the first one.
+    pub(crate) fn next_partition(&self, topic: Option<TopicId>, last: Option<i32>) -> Option<i32> {
+        self.consumer.next_partition(topic?, last.unwrap_or(-1).checked_add(1)?)
+    }
+
+    pub(crate) fn position(&self, topic: Option<TopicId>, index: i32) -> Option<i64> {
+        self.consumer.position(topic?, index)
+    }
+
+    pub(crate) fn partition_lag(&self, topic: Option<TopicId>, index: i32) -> Option<u64> {
+        self.consumer.partition_lag(topic?, index)
+    }
+
+    pub(crate) fn lag(&self, topic: Option<TopicId>) -> Option<u64> {
+        self.consumer.lag(&self.cx, topic?)
+    }
+
     /// Moves memory from the producer to the consumer, once no records are in it.
     fn provide_fetch_buffer(&mut self) {
         if let Some(memory) =
@@ -151,6 +200,17 @@ fn review_topics(client: &mut Client<'_>) {
         }
     }
     consumer.review_topic_ids(cx);
+}
+
+fn poll_room(client: &mut Client<'_>, request: &ConsumerRequest) -> usize {
+    let (room, now) = (client.consumer.poll_room(&mut client.cx, request), client.cx.now());
+    if let node @ Some(_) = client.consumer.paced_broker(now, request) {
+        if client.producer.is_idle() && now < client.schedule(node).priority_at() {
+            return 0;
+        }
+        client.consumer.stop_pacing();
+    }
+    room
 }
 
 fn poll_request(

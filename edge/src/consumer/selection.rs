@@ -78,10 +78,8 @@ impl<'s> Selection<'s> {
         if let Partitions::Listed(list) = self.partitions { list } else { &[] }
     }
 
-    fn check(&self, is_member: bool) -> Result<(), SelectionFault> {
-        if matches!(self.start, StartAt::Offset(..0) | StartAt::Time(..0))
-            || self.list().iter().any(|index| *index < 0)
-        {
+    pub(crate) fn check(&self, is_member: bool) -> Result<(), SelectionFault> {
+        if self.start.is_negative() || self.list().iter().any(|index| *index < 0) {
             return Err(SelectionFault::Negative);
         }
         match self.partitions {
@@ -147,8 +145,7 @@ impl Consumer<'_> {
 
     /// Returns `true` if these partitions of a topic have slots, and no others.
     fn has_exactly(&self, topic: TopicId, indexes: &[i32]) -> bool {
-        let assigned = || self.partitions.of(topic).map(|known| known.index());
-        assigned().all(|index| indexes.contains(&index))
-            && indexes.iter().all(|index| assigned().any(|known| known == *index))
+        indexes.iter().all(|index| self.partitions.find(topic, *index).is_some())
+            && self.partitions.of(topic).all(|known| indexes.contains(&known.index()))
     }
 }
