@@ -31,6 +31,8 @@ pub(crate) mod refusals;
 mod rejection;
 pub(crate) mod request;
 pub(crate) mod response;
+#[cfg(feature = "std")]
+mod runs;
 pub(crate) mod sender;
 pub(crate) mod spool;
 #[cfg(test)]

@@ -1,10 +1,9 @@
 //! The records that wait to be acknowledged, in the order in which they were appended.
 
-#[cfg(feature = "std")]
-mod runs;
-
 use crate::base::bytes::shift;
 use crate::base::managed::ManagedSlice;
+#[cfg(feature = "std")]
+use crate::producer::entry::GAP;
 use crate::producer::entry::{Entry, Position, State};
 use crate::producer::record::split_timestamp;
 use core::ops::Range;
@@ -112,6 +111,23 @@ impl<'d> RecordBuffer<'d> {
         self.used += size;
         self.indexes.end += 1;
         self.set(position, entry);
+        Some(position)
+    }
+
+    /// Appends a gap for `len` bytes of entries, to a buffer that is not empty.
+    #[cfg(feature = "std")]
+    pub(super) fn append_gap(&mut self, len: usize) -> Option<Position> {
+        let gap = Entry::new(GAP, len);
+        self.append(gap).inspect(|_| self.used -= gap.size())
+    }
+
+    /// Puts an entry at the start of a gap, and leaves the rest as a gap. Returns `None` if it does not fit.
+    #[cfg(feature = "std")]
+    pub(super) fn fill_gap(&mut self, position: Position, entry: Entry) -> Option<Position> {
+        let rest = self.get(position)?.len.checked_sub(entry.size())?;
+        self.set(position, entry);
+        self.set(Position::new(position.offset() + entry.size()), Entry::new(GAP, rest as usize));
+        self.used += entry.size();
         Some(position)
     }
 

@@ -36,6 +36,10 @@ pub(super) enum State {
     Scratch { partition: PartitionId },
 }
 
+/// The state of room that is kept for later entries.
+#[cfg(feature = "std")]
+pub(super) const GAP: State = State::Removed(0);
+
 /// The position of an entry in the buffer.
 // Holds the offset plus 1, so that an `Option` packs into 4 bytes.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -150,11 +150,8 @@ impl World {
                 let waiting: Vec<_> = self.stored.difference(&self.delivered).cloned().collect();
                 let value = self.random.choice(waiting).filter(|value| store.disk.lose(value));
                 println!("removed {value:?}");
-                if let Some(value) = value.as_ref().filter(|value| !self.in_doubt.contains(*value))
-                {
-                    // A batch that the broker has refused leaves its sequence numbers unused.
-                    self.site().forget_attempts(value);
-                }
+                // A batch that the broker has refused leaves its sequence numbers unused, and the loss shifts them.
+                self.site().retain_attempts(&self.in_doubt);
                 self.removed.extend(value);
             }
             Event::ReplaceDevice => self.device_id += 1,

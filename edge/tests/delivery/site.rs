@@ -93,9 +93,9 @@ impl Site {
         self.sent.borrow()
     }
 
-    /// Forgets the attempts with a value, so that its sequence numbers may be used again.
-    pub(crate) fn forget_attempts(&self, value: &str) {
-        self.sent.borrow_mut().retain(|own| own.value != value);
+    /// Forgets the attempts with all but these values, so that their sequence numbers may be used again.
+    pub(crate) fn retain_attempts(&self, values: &BTreeSet<String>) {
+        self.sent.borrow_mut().retain(|own| values.contains(&own.value));
     }
 
     /// Returns the producer ids with which devices have last sent the values that begin with `prefix`. An earlier attempt can have

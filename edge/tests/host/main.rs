@@ -8,6 +8,8 @@ mod broker;
 mod examples;
 mod futures;
 mod limits;
+mod receipts;
+mod syncs;
 mod threads;
 mod timeouts;
 #[cfg(all(feature = "rustls", target_os = "linux"))]

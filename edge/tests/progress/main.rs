@@ -12,6 +12,7 @@ mod device;
 mod disk;
 mod links;
 mod producing;
+mod requests;
 mod settings;
 
 use chip::Flash;

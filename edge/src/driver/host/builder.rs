@@ -21,7 +21,7 @@ use std::{fmt, io};
 /// The size of a batch, unless the program sets one. By default, brokers accept no larger ones.
 const BATCH_SIZE: u32 = 1 << 20;
 
-const SYNC_INTERVAL: Duration = Duration::from_millis(500);
+const SYNC_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A client that has not started yet. [`Client::builder`] returns it.
 ///
@@ -112,7 +112,7 @@ impl<'o, S: Store + Send + 'static> Builder<'o, S> {
         self
     }
 
-    /// Sets the time for which new records are collected before the store takes and syncs them. Defaults to 500 ms.
+    /// Sets the time for which new records are collected before the store takes and syncs them. Defaults to a second.
     ///
     /// A record is sent only after that sync, and a crash before it takes the record away. Each sync writes several pages, so a longer
     /// interval spares an SD card. With zero, the store takes each record as soon as it can.

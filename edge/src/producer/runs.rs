@@ -5,7 +5,7 @@
 //! order no longer tells their indexes.
 
 use crate::producer::buffer::RecordBuffer;
-use crate::producer::entry::{Entry, Position, State};
+use crate::producer::entry::{Entry, GAP, Position};
 
 /// The size of the largest gap. The gaps of all partitions should fit into a cache.
 const MAX_GAP: u32 = 4 << 10;
@@ -13,43 +13,30 @@ const MAX_GAP: u32 = 4 << 10;
 /// A gap has at most one of this number of parts of its queue's size, which bounds the memory that is left unused.
 const PARTS: u32 = 4;
 
-const GAP: State = State::Removed(0);
-
 impl RecordBuffer<'_> {
     /// Adds an entry for a queue of `queue_size` bytes that ends at `last`. Returns `None` if that has no advantage over
     /// [`append`](Self::append), or if there is no room.
-    pub(in crate::producer) fn insert_after(
+    pub(super) fn insert_after(
         &mut self,
         last: Position,
         queue_size: u32,
         entry: Entry,
     ) -> Option<Position> {
-        let fits = |gap: &Entry| gap.state == GAP && gap.len >= entry.size();
-        if let Some(position) = self.following(last)
-            && let Some(gap) = self.get(position).filter(fits)
+        let fits = |gap: Entry| gap.state == GAP && gap.len >= entry.size();
+        if let Some(position) =
+            self.following(last).filter(|position| self.get(*position).is_some_and(fits))
         {
-            self.used += entry.size();
-            return Some(self.fill(position, gap.size(), Entry { is_inserted: true, ..entry }));
+            return self.fill_gap(position, Entry { is_inserted: true, ..entry });
         }
-        let len = (queue_size / PARTS).min(MAX_GAP);
-        let run = Some(Entry::new(GAP, len as usize)).filter(|_| len >= 3 * entry.size())?;
-        let position = self.append(run)?;
+        let len = Some((queue_size / PARTS).min(MAX_GAP)).filter(|len| *len >= 3 * entry.size())?;
+        let position = self.append_gap(len as usize)?;
         // This gets the memory into the cache in one go.
         self.room(position).fill(0);
-        self.used -= run.size() - entry.size();
-        Some(self.fill(position, run.size(), entry))
-    }
-
-    /// Puts an entry at the start of a gap of `size` bytes, and leaves the rest as a gap.
-    fn fill(&mut self, position: Position, size: u32, entry: Entry) -> Position {
-        let rest = (size - entry.size()) as usize - Entry::SIZE;
-        self.set(position, entry);
-        self.set(Position::new(position.offset() + entry.size()), Entry::new(GAP, rest));
-        position
+        self.fill_gap(position, entry)
     }
 
     /// Returns `true` if the entry with this number has not been removed.
-    pub(in crate::producer) fn contains_number(&self, wanted: u64) -> bool {
+    pub(super) fn contains_number(&self, wanted: u64) -> bool {
         let mut numbers = self
             .entries(self.oldest())
             .map(|(position, entry)| (self.number(position), entry.is_inserted));
@@ -65,6 +52,7 @@ impl RecordBuffer<'_> {
 mod tests {
     use super::*;
     use crate::base::slots::SlotId;
+    use crate::producer::entry::State;
     use std::collections::VecDeque;
 
     /// Adds to some queues and removes from them at random, and compares the buffer with lists.
