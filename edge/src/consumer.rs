@@ -68,6 +68,8 @@ pub(crate) struct Consumer<'d> {
     paced_until: Time,
     /// `true` if that response has given the program a batch.
     has_new_batches: bool,
+    /// `true` if the program has read most of the last response while it arrived, and that was full.
+    is_quick: bool,
     /// The time at which the newest Fetch request was sent that has had a response.
     ends_asked_at: Time,
     /// Counts how often the program has moved a position or changed its partitions.
@@ -120,6 +122,7 @@ impl<'d> Consumer<'d> {
             buffer_user: None,
             paced_until: 0,
             has_new_batches: false,
+            is_quick: false,
             ends_asked_at: 0,
             changes: 0,
             saved_rank: 0,

@@ -63,8 +63,9 @@ pub(super) enum Arrival {
 /// The number of bytes of a large buffer that are used while the program keeps up.
 pub(super) const WINDOW: usize = 1 << 20;
 
-/// The most bytes that a request asks for.
+/// The most bytes that a request asks for, and the factor by which it asks for more if the program reads as fast as they arrive.
 pub(super) const MAX_FETCH: usize = 16 << 20;
+pub(super) const SPEEDUP: usize = 4;
 
 /// The position after which no batch begins, so that the rest of the memory is only touched by a batch that needs it.
 const MAX_START: usize = MAX_FETCH + 2 * WINDOW;

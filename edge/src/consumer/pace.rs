@@ -4,12 +4,13 @@
 //! socket, and passes through the first [`WINDOW`] bytes of the buffer, which stay in the processor's cache. For a slower program,
 //! or if the connection has other work, the buffer takes the rest of it.
 //!
-//! While a broker has more records, the next request leaves before the program has read the last ones.
+//! While a broker has more records, the next request leaves before the program has read the last ones. If the program
+//! has been quick, it asks for more than the buffer takes at once.
 
 use crate::base::ids::NodeId;
 use crate::base::time::Time;
 use crate::consumer::Consumer;
-use crate::consumer::buffer::{Arrival, WINDOW};
+use crate::consumer::buffer::{Arrival, MAX_FETCH, SPEEDUP, WINDOW};
 use crate::consumer::request::ConsumerRequest;
 use crate::consumer::sharing::HOLD;
 use crate::context::Context;
@@ -17,7 +18,7 @@ use crate::context::Context;
 impl Consumer<'_> {
     /// Gives the buffer to the response to a Fetch request.
     pub(super) fn begin_response(&mut self, cx: &Context<'_>, request: &ConsumerRequest) {
-        (self.buffer_user, self.paced_until) = (Some(request.connection), request.sent_at + HOLD);
+        (self.buffer_user, self.paced_until) = (Some(request.connection), cx.now() + HOLD);
         self.has_new_batches = false;
         if self.buffer.used() > WINDOW && self.is_almost_read() {
             self.evict(cx, request.topic, usize::MAX);
@@ -47,10 +48,17 @@ impl Consumer<'_> {
         self.buffer.is_large() && cursors.all(|start| self.buffer.is_near_end(start as usize))
     }
 
-    /// Returns `true` if a response that is complete has brought records, and left others behind.
-    pub(super) fn is_behind(&self, request: &ConsumerRequest) -> bool {
-        self.buffer_user == Some(request.connection)
+    /// Acts on a Fetch response that is complete. Returns `true` if it has brought records, and left others behind.
+    pub(super) fn end_response(&mut self, cx: &Context<'_>, request: &ConsumerRequest) -> bool {
+        let is_behind = self.buffer_user == Some(request.connection)
             && self.has_new_batches
-            && self.seeks_end(request)
+            && self.seeks_end(request);
+        // At this pace, the larger response has to end in time too.
+        let reserve = if self.is_quick { 0 } else { HOLD - HOLD / SPEEDUP as Time };
+        self.is_quick = is_behind
+            && cx.now() + reserve < self.paced_until
+            && self.buffer.usable() > MAX_FETCH
+            && self.buffer.used() < MAX_FETCH / 2;
+        is_behind
     }
 }

@@ -202,8 +202,8 @@ impl Consumer<'_> {
             (Response::Complete(_), _) => ErrorCode::OffsetNotAvailable,
             (Response::Lost, _) => ErrorCode::None,
         };
-        let reads_ahead =
-            matches!(response, Response::Complete(ErrorCode::None)) && self.is_behind(request);
+        let reads_ahead = matches!(response, Response::Complete(ErrorCode::None))
+            && self.end_response(cx, request);
         for partition in self.partitions.values_mut().filter(|known| request.includes(known)) {
             (partition.requested_by, partition.reads_ahead) = (None, reads_ahead);
             partition.has_had_turn |= partition.id() == request.first;

@@ -6,7 +6,7 @@
 use crate::base::ids::TopicId;
 use crate::base::time::{NEVER, Time};
 use crate::consumer::Consumer;
-use crate::consumer::buffer::MAX_FETCH;
+use crate::consumer::buffer::{MAX_FETCH, SPEEDUP};
 use crate::consumer::request::ConsumerRequest;
 use crate::consumer::subscription::Subscription;
 use crate::context::Context;
@@ -40,6 +40,9 @@ impl Consumer<'_> {
 
     /// Returns the number of bytes to ask for. Unread records may keep half of the buffer.
     pub(super) fn fetch_size(&self) -> usize {
+        if self.is_quick {
+            return SPEEDUP * MAX_FETCH;
+        }
         MAX_FETCH.min(self.buffer.capacity() / if self.buffer.has_unread() { 2 } else { 1 })
     }
 

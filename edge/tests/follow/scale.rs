@@ -157,6 +157,28 @@ fn the_next_request_leaves_before_the_program_has_read_the_last_records() {
 }
 
 #[test]
+fn only_a_quick_program_gets_larger_responses() {
+    let run = || {
+        let cluster = cluster(&["readings"], 1, 340, RECORD);
+        for (pause, expected) in [(MILLISECOND, 64 << 20), (50 * MILLISECOND, 16 << 20)] {
+            let mut device = device::<50_000_000>(&cluster, OPTIONS);
+            let mut follower = device.kafka.follow("readings", Start::Oldest);
+            device.traffic.is_wanted = true;
+            while !follower.is_caught_up() {
+                work(&cluster, &mut device, pause);
+                take(&mut follower, usize::MAX);
+            }
+            let mut fetches = device.traffic.lines.iter().filter(|line| line.contains("ms Fetch"));
+            let second = fetches.nth(1).unwrap();
+            let (_, rest) = second.split_once(r#""maxBytes":"#).unwrap();
+            let size: u32 = rest.split(',').next().unwrap().parse().unwrap();
+            assert!(size <= expected && size > expected / 2, "{second}");
+        }
+    };
+    thread::Builder::new().stack_size(512 << 20).spawn(run).unwrap().join().unwrap();
+}
+
+#[test]
 fn no_record_is_lost_or_repeated_whatever_the_pace_of_each_topic() {
     const COUNT: i64 = 40;
     for seed in 0..std::env::var("PACE").map_or(6, |n| n.parse().unwrap()) {
