@@ -17,9 +17,8 @@ pub(super) fn literals<'a>(
     length: usize,
 ) -> Option<&'a [u8]> {
     let output = output.get_mut(at..)?;
-    if length <= CHUNK
-        && let Some(()) = shortcut!(copy_chunk(input, output))
-    {
+    // If this depended on the length, the compiler would merge it with the call of `memcpy` below.
+    if shortcut!(copy_chunk(input, output)).is_some() && length <= CHUNK {
         return input.get(length..);
     }
     let (literals, rest) = input.split_at_checked(length)?;
