@@ -29,6 +29,7 @@ pub(super) struct Origin {
 }
 
 impl Batch {
+    #[inline]
     pub(super) fn unpack(bytes: &[u8; BATCH_HEADER_LEN], start: usize) -> Self {
         let header = BatchHeader::read(bytes);
         let origin = Origin {
@@ -38,6 +39,7 @@ impl Batch {
         Self { header, origin, start, read: header.crc as usize }
     }
 
+    #[inline]
     pub(super) fn pack(&self, bytes: &mut [u8; BATCH_HEADER_LEN]) {
         let header = BatchHeader {
             producer_epoch: self.origin.topic.slot() as i16,

@@ -309,6 +309,7 @@ impl FetchBuffer<'_> {
 /// The batches that have arrived.
 impl FetchBuffer<'_> {
     /// Returns a batch and its unread bytes. The last record can be incomplete if the batch is streamed.
+    #[inline]
     pub(super) fn batch_at(&self, start: usize) -> Option<(Batch, &[u8])> {
         let (header, rest) = self.bytes.get(start..self.ready)?.split_first_chunk()?;
         let batch = Batch::unpack(header, start);
@@ -330,6 +331,7 @@ impl FetchBuffer<'_> {
     }
 
     /// Removes the next `len` bytes of a batch, in which this number of `records` end. Returns `true` if no records are left.
+    #[inline]
     pub(super) fn read(&mut self, mut batch: Batch, len: usize, records: i32) -> bool {
         batch.header.record_count -= records;
         batch.read += if batch.has_records() { len.min(batch.left()) } else { batch.left() };

@@ -34,8 +34,10 @@ struct Gate {
 
 impl Consumer<'_> {
     pub(crate) fn schedule(&self, cx: &Context<'_>, schedule: &mut Schedule) {
-        let gate = self.gate(cx);
-        for partition in self.partitions() {
+        // Drivers ask for each read from a socket, and then all partitions are usually in flight.
+        let mut gate = None;
+        for partition in self.partitions.idle() {
+            let gate = *gate.get_or_insert_with(|| self.gate(cx));
             if let Some(time) = self.request_at(cx, partition, gate) {
                 let broker = partition.broker();
                 let time = broker.map_or(NEVER, |_| time);
@@ -52,7 +54,7 @@ impl Consumer<'_> {
     fn gate(&self, cx: &Context<'_>) -> Gate {
         // While the end of a partition has to be looked up, the records until then are skipped. After a seek, the records
         // of other partitions could hold the lookup up.
-        let may_fetch = !self.partitions().any(|known| {
+        let may_fetch = !self.partitions.idle().any(|known| {
             (known.position == LATEST || known.sought.is_some())
                 && known.failures == 0
                 && known.leader.is_some()

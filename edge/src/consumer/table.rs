@@ -141,6 +141,12 @@ impl<'d> AssignedPartitions<'d> {
         self.ranks().filter_map(|rank| self.at(rank))
     }
 
+    /// Returns the partitions that no request in flight has, in any order.
+    pub(super) fn idle(&self) -> impl Iterator<Item = &AssignedPartition> {
+        (self.slots.values())
+            .filter(|known| known.requested_by.is_none() && known.topic() != TopicId::NONE)
+    }
+
     /// Returns all partitions, in any order.
     pub(super) fn values_mut(&mut self) -> impl Iterator<Item = &mut AssignedPartition> {
         self.slots.values_mut().filter(|known| known.topic() != TopicId::NONE)
