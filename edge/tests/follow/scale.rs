@@ -181,7 +181,7 @@ fn only_a_quick_program_gets_larger_responses() {
 #[test]
 fn no_record_is_lost_or_repeated_whatever_the_pace_of_each_topic() {
     const COUNT: i64 = 40;
-    for seed in 0..std::env::var("PACE").map_or(6, |n| n.parse().unwrap()) {
+    for seed in 0..6 {
         let names = ["alarms", "readings"];
         let start = move || {
             let cluster = Cluster::new(Settings {
