@@ -63,8 +63,9 @@ pub(super) enum Arrival {
 /// The number of bytes of a large buffer that are used while the program keeps up.
 pub(super) const WINDOW: usize = 1 << 20;
 
-/// The most bytes that a request asks for.
+/// The most bytes that a request asks for, and the factor by which it asks for more if the program reads as fast as they arrive.
 pub(super) const MAX_FETCH: usize = 16 << 20;
+pub(super) const SPEEDUP: usize = 4;
 
 /// The position after which no batch begins, so that the rest of the memory is only touched by a batch that needs it.
 const MAX_START: usize = MAX_FETCH + 2 * WINDOW;
@@ -308,6 +309,7 @@ impl FetchBuffer<'_> {
 /// The batches that have arrived.
 impl FetchBuffer<'_> {
     /// Returns a batch and its unread bytes. The last record can be incomplete if the batch is streamed.
+    #[inline]
     pub(super) fn batch_at(&self, start: usize) -> Option<(Batch, &[u8])> {
         let (header, rest) = self.bytes.get(start..self.ready)?.split_first_chunk()?;
         let batch = Batch::unpack(header, start);
@@ -329,6 +331,7 @@ impl FetchBuffer<'_> {
     }
 
     /// Removes the next `len` bytes of a batch, in which this number of `records` end. Returns `true` if no records are left.
+    #[inline]
     pub(super) fn read(&mut self, mut batch: Batch, len: usize, records: i32) -> bool {
         batch.header.record_count -= records;
         batch.read += if batch.has_records() { len.min(batch.left()) } else { batch.left() };
