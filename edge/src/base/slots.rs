@@ -103,8 +103,9 @@ impl<'d, I: SlotId, T> Slots<'d, I, T> {
 
     /// Returns the same ids, beginning at `first` and wrapping around.
     pub(crate) fn ids_from(&self, first: I) -> impl Iterator<Item = I> + use<I, T> {
-        let first = first.slot().min(self.end);
-        (first..self.end).chain(0..first).map(I::from_slot)
+        let (first, end) = (u32::from(first.slot().min(self.end)), u32::from(self.end));
+        (first..first + end)
+            .map(move |slot| I::from_slot(slot.checked_sub(end).unwrap_or(slot) as u16))
     }
 
     /// Returns those of the same ids that come after `last`.

@@ -92,14 +92,17 @@ impl MetadataRequest {
 
         client.cx.topics.begin_request();
         let mut room = out.capacity().saturating_sub(REQUEST_OVERHEAD);
-        for topic in first.into_iter().chain(client.cx.topics.ids()) {
-            let size = TOPIC_OVERHEAD + client.cx.topic_name(topic).len();
-            if client.cx.topics.is_due(topic, now)
-                && (Some(topic) == first || size <= room && client.needs_topic(topic))
-            {
-                client.cx.topics.begin_refresh(topic, now);
-                room = room.saturating_sub(size);
-            }
+        // The first one is added whatever its size is.
+        let (mut next, mut others) = (first, client.cx.topics.ids());
+        while let Some(topic) = next {
+            client.cx.topics.begin_refresh(topic, now);
+            let size = |topic| TOPIC_OVERHEAD + client.cx.topic_name(topic).len();
+            room = room.saturating_sub(size(topic));
+            next = others.find(|other| {
+                client.cx.topics.is_due(*other, now)
+                    && size(*other) <= room
+                    && client.needs_topic(*other)
+            });
         }
         let cx = &client.cx;
         let topics = cx.topics.asked().map(|topic| {

@@ -4,7 +4,7 @@ use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::{NodeId, TopicId};
 use crate::base::index::{Index, IndexMemory};
 use crate::base::managed::ManagedSlice;
-use crate::base::slots::{SlotMemory, Slots};
+use crate::base::slots::{SlotId, SlotMemory, Slots};
 use crate::base::strings::{StringRef, Strings};
 use crate::base::time::Time;
 use crate::cluster::leaders::{Leaders, Row};
@@ -138,6 +138,14 @@ impl<'d> Topics<'d> {
         self.slots.ids()
     }
 
+    /// Returns the same ids, and then [`TopicId::SPARE`].
+    pub(crate) fn all_ids(&self) -> impl Iterator<Item = TopicId> + use<> {
+        // `chain` would take much more flash.
+        let end = self.slots.ids().len() as u16;
+        (0..end + 1)
+            .map(move |slot| if slot < end { TopicId::from_slot(slot) } else { TopicId::SPARE })
+    }
+
     /// Returns the topic with this name, and adds it if it is new.
     pub(crate) fn intern(
         &mut self,
@@ -258,7 +266,7 @@ impl<'d> Topics<'d> {
     }
 
     fn iter(&self) -> impl Iterator<Item = (TopicId, &Topic)> {
-        self.ids().chain([TopicId::SPARE]).filter_map(|id| Some((id, self.get(id)?)))
+        self.all_ids().filter_map(|id| Some((id, self.get(id)?)))
     }
 
     fn values_mut(&mut self) -> impl Iterator<Item = &mut Topic> {

@@ -56,8 +56,11 @@ impl Flights {
 
     /// Removes the oldest batch.
     pub(super) fn pop(&mut self) {
-        let ([_, a, b, c, d], [_, e, f, g, h]) = (self.serials, self.counts);
-        (self.serials, self.counts) = ([a, b, c, d, 0], [e, f, g, h, 0]);
+        // `rotate_left` would link `memmove`.
+        let mut moved = (0, 0);
+        for (serial, count) in self.serials.iter_mut().zip(&mut self.counts).rev() {
+            moved = (core::mem::replace(serial, moved.0), core::mem::replace(count, moved.1));
+        }
         self.len = self.len.saturating_sub(1);
     }
 }

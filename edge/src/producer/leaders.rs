@@ -54,14 +54,17 @@ impl Producer<'_> {
         let Some((first, _)) = slots.max_by_key(|(_, known)| precedence(known)) else {
             return true;
         };
-        self.update_partitions(topic, index, &mut |Self { partitions, identity, .. }, id| {
-            let Some(partition) = partitions.get_mut(id) else { return };
+        let mut previous = None;
+        while let Some(id) = self.next_at(topic, index, previous)
+            && let Some(partition) = self.partitions.get_mut(id)
+        {
+            previous = Some(id);
             partition.set_leader(leader.filter(|_| id == first));
             partition.is_new = false;
             if id != first && !partition.has_attempt() {
-                partition.drop_producer(identity);
+                partition.drop_producer(&mut self.identity);
             }
-        });
+        }
         self.is_durable()
             || self.partitions_at(topic, Target::Index(index)).all(|(_, known)| known.is_closed)
     }
@@ -79,7 +82,7 @@ impl Producer<'_> {
 
     /// Returns `true` if the records of another topic than `topic` go to a broker.
     pub(crate) fn shares_broker(&self, cx: &Context<'_>, topic: TopicId, node: NodeId) -> bool {
-        let mut others = cx.topics.ids().chain([TopicId::SPARE]).filter(|other| *other != topic);
+        let mut others = cx.topics.all_ids().filter(|other| *other != topic);
         others.any(|other| self.partitions_in(other).any(|(_, known)| known.leader == Some(node)))
             || self.backlogs.values().any(|known| {
                 let is_new = known.topic != topic && known.routing.sticky < 0;
@@ -89,18 +92,19 @@ impl Producer<'_> {
 
     /// Has the partitions for records without a key drawn, now that the producer id sets this device apart from others.
     pub(super) fn redraw_sticky(&self, cx: &mut Context<'_>) {
-        let topics = cx.topics.ids().chain([TopicId::SPARE]);
+        let topics = cx.topics.all_ids();
         topics
             .filter(|topic| self.lacks_leader(*topic))
             .for_each(|topic| cx.topics.invalidate(topic));
     }
 
     pub(crate) fn set_leader_epoch(&mut self, topic: TopicId, index: i32, epoch: i32) {
-        self.update_partitions(topic, index, &mut |producer, id| {
-            if let Some(partition) = producer.partitions.get_mut(id) {
-                partition.leader_epoch = epoch;
-            }
-        });
+        let mut previous = None;
+        while let Some(id) = self.next_at(topic, index, previous)
+            && let Some(partition) = self.partitions.get_mut(id)
+        {
+            (partition.leader_epoch, previous) = (epoch, Some(id));
+        }
     }
 
     /// Ends a Metadata response for a topic with `count` partitions, which is 0 after an error.
@@ -228,10 +232,6 @@ impl Producer<'_> {
 }
 
 impl Partition {
-    pub(super) fn is(&self, topic: TopicId, index: i32) -> bool {
-        self.topic == topic && self.target == Target::Index(index)
-    }
-
     /// Returns `true` if the records may go to another index.
     fn may_redirect(&self) -> bool {
         self.flights.is_empty() && !(self.is_pinned && self.has_records())

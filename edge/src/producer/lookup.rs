@@ -36,59 +36,32 @@ impl Producer<'_> {
     }
 
     /// Returns the partitions of a topic.
-    pub(crate) fn partitions_in(
-        &self,
-        topic: TopicId,
-    ) -> impl Iterator<Item = (PartitionId, &Partition)> {
-        let candidates = self.indexes.partitions_by_topic.candidates(topic.slot().into());
-        candidates
-            .filter_map(|id| Some((id, self.partitions.get(id)?)))
-            .filter(move |(_, known)| known.topic == topic)
-    }
-
-    /// Returns the partition of a topic after `previous`, or its first one. Callers may change all but its topic in between.
-    #[inline(never)]
-    pub(super) fn next_in(
-        &self,
-        topic: TopicId,
-        mut previous: Option<PartitionId>,
-    ) -> Option<PartitionId> {
-        loop {
-            let id = self.indexes.partitions_by_topic.after(topic.slot().into(), previous)?;
-            if self.partitions.get(id).is_some_and(|known| known.topic == topic) {
-                return Some(id);
-            }
-            previous = Some(id);
-        }
+    pub(crate) fn partitions_in(&self, topic: TopicId) -> Partitions<'_> {
+        Partitions { producer: self, topic, target: None, previous: None }
     }
 
     /// Returns the slots with a target. There are several only while one has records that were redirected or migrated.
-    pub(crate) fn partitions_at(
-        &self,
-        topic: TopicId,
-        target: Target,
-    ) -> impl Iterator<Item = (PartitionId, &Partition)> {
-        let candidates = self.indexes.partitions_by_target.candidates(hash(topic, target));
-        candidates
-            .filter_map(|id| Some((id, self.partitions.get(id)?)))
-            .filter(move |(_, known)| known.topic == topic && known.target == target)
+    pub(crate) fn partitions_at(&self, topic: TopicId, target: Target) -> Partitions<'_> {
+        Partitions { target: Some(target), ..self.partitions_in(topic) }
     }
 
-    /// Calls `change` for each slot that has the partition `index` of a topic.
-    #[inline(never)]
-    pub(super) fn update_partitions(
-        &mut self,
+    /// Returns the partition of a topic after `previous`, or its first one. Callers may change all but its topic in between.
+    pub(super) fn next_in(
+        &self,
+        topic: TopicId,
+        previous: Option<PartitionId>,
+    ) -> Option<PartitionId> {
+        Some(Partitions { previous, ..self.partitions_in(topic) }.next()?.0)
+    }
+
+    /// Does the same for the slots that have the partition `index`, which callers must not change either.
+    pub(super) fn next_at(
+        &self,
         topic: TopicId,
         index: i32,
-        change: &mut dyn FnMut(&mut Self, PartitionId),
-    ) {
-        let (hash, mut previous) = (hash(topic, Target::Index(index)), None);
-        while let Some(id) = self.indexes.partitions_by_target.after(hash, previous) {
-            if self.partitions.get(id).is_some_and(|known| known.is(topic, index)) {
-                change(self, id);
-            }
-            previous = Some(id);
-        }
+        previous: Option<PartitionId>,
+    ) -> Option<PartitionId> {
+        Some(Partitions { previous, ..self.partitions_at(topic, Target::Index(index)) }.next()?.0)
     }
 
     /// Returns the topics that have a partition that `matches`. Requests list their partitions by topic.
@@ -97,7 +70,7 @@ impl Producer<'_> {
         cx: &Context<'_>,
         matches: impl Fn(PartitionId, &Partition) -> bool,
     ) -> impl Iterator<Item = TopicId> {
-        let topics = cx.topics.ids().chain([TopicId::SPARE]);
+        let topics = cx.topics.all_ids();
         topics.filter(move |topic| self.partitions_in(*topic).any(|(id, known)| matches(id, known)))
     }
 
@@ -116,6 +89,37 @@ impl Producer<'_> {
     pub(super) fn backlog_with(&self, key: ValueKey) -> Option<BacklogId> {
         let mut candidates = self.indexes.backlogs_by_key.candidates(key.get().into());
         candidates.find(|id| self.backlogs.get(*id).is_some_and(|known| known.key == Some(key)))
+    }
+}
+
+/// The partitions of a topic, or those with one target.
+pub(crate) struct Partitions<'p> {
+    producer: &'p Producer<'p>,
+    topic: TopicId,
+    target: Option<Target>,
+    previous: Option<PartitionId>,
+}
+
+impl<'p> Iterator for Partitions<'p> {
+    type Item = (PartitionId, &'p Partition);
+
+    #[inline(never)]
+    fn next(&mut self) -> Option<Self::Item> {
+        let Producer { indexes, partitions, .. } = self.producer;
+        let (index, hash) = match self.target {
+            Some(target) => (&indexes.partitions_by_target, hash(self.topic, target)),
+            None => (&indexes.partitions_by_topic, self.topic.slot().into()),
+        };
+        loop {
+            let id = index.after(hash, self.previous)?;
+            self.previous = Some(id);
+            let matches = |known: &&Partition| {
+                known.topic == self.topic && self.target.is_none_or(|target| target == known.target)
+            };
+            if let Some(partition) = partitions.get(id).filter(matches) {
+                return Some((id, partition));
+            }
+        }
     }
 }
 

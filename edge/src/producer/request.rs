@@ -161,7 +161,7 @@ impl Producer<'_> {
     ) {
         let trailer = if FIRST < PRODUCE_WITH_IDS { 0 } else { FLEXIBLE_TRAILER };
         let topic_data = pinned::from_fn(|topics| {
-            for topic in cx.topics.ids().chain([TopicId::SPARE]) {
+            for topic in cx.topics.all_ids() {
                 let mut next = self.next_chosen(topic, None);
                 if next.is_none() {
                     continue;

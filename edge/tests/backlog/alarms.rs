@@ -77,6 +77,7 @@ impl<S: Store> Rig<S> {
 #[track_caller]
 fn assert_round_trips(limits: [u128; 4], measure: impl Fn(&Cluster) -> u128) {
     let found = LAYOUTS.map(|layout| measure(&slow_cluster(layout)));
+
     assert!(found.iter().zip(limits).all(|(found, limit)| *found <= limit), "{found:?}");
 }
 
@@ -89,7 +90,7 @@ fn with_backlog(cluster: &Cluster, flash: &Flash<4, 4096>, count: u64) -> Rig<im
 
 #[test]
 fn an_alarm_passes_a_backlog_that_drains() {
-    assert_round_trips([4, 9, 9, 27], |cluster| {
+    assert_round_trips([4, 7, 4, 14], |cluster| {
         let mut rig = with_backlog(cluster, &Flash::blank(40), 2_000);
         rig.go_online();
         rig.drain_some();
@@ -101,7 +102,7 @@ fn an_alarm_passes_a_backlog_that_drains() {
 
 #[test]
 fn an_alarm_passes_a_backlog_after_a_restart() {
-    assert_round_trips([9, 13, 11, 20], |cluster| {
+    assert_round_trips([9, 13, 8, 13], |cluster| {
         let flash = Flash::blank(40);
         with_backlog(cluster, &flash, 2_000);
         Rig::start(cluster, flash.boot(), OPTIONS).time_alarm(None, false)
@@ -110,7 +111,7 @@ fn an_alarm_passes_a_backlog_after_a_restart() {
 
 #[test]
 fn an_alarm_passes_a_store_that_stays_full() {
-    assert_round_trips([2, 7, 7, 19], |cluster| {
+    assert_round_trips([2, 7, 4, 13], |cluster| {
         let mut rig = Rig::start(cluster, Flash::<4, 4096>::blank(24).boot(), OPTIONS);
         rig.time_alarm(None, false);
         let mut rig = rig.offline();
@@ -126,7 +127,7 @@ fn an_alarm_passes_a_store_that_stays_full() {
 
 #[test]
 fn a_first_alarm_waits_only_for_a_page_of_a_store_without_a_reserve() {
-    assert_round_trips([15, 20, 33, 164], |cluster| {
+    assert_round_trips([15, 18, 21, 67], |cluster| {
         let mut rig = with_backlog(cluster, &Flash::blank(24), u64::MAX);
         assert!(rig.kafka.status().is_store_full);
         let ticket = rig.kafka.try_send("alarms", ALARM).ok();
@@ -137,7 +138,7 @@ fn a_first_alarm_waits_only_for_a_page_of_a_store_without_a_reserve() {
 
 #[test]
 fn an_alarm_passes_the_readings_in_memory() {
-    assert_round_trips([4, 7, 5, 10], |cluster| {
+    assert_round_trips([4, 7, 4, 7], |cluster| {
         let mut rig = Rig::start(cluster, Ram, OPTIONS.batch_size(1));
         rig.fill(70);
         rig.until(|rig| rig.kafka.report().delivered > 1);
@@ -149,7 +150,7 @@ fn an_alarm_passes_the_readings_in_memory() {
 
 #[test]
 fn an_alarm_passes_readings_that_keep_the_memory_full() {
-    assert_round_trips([3, 6, 4, 7], |cluster| {
+    assert_round_trips([3, 6, 3, 7], |cluster| {
         let mut rig = Rig::start(cluster, Ram, OPTIONS);
         rig.fill(70);
         rig.until(|rig| rig.kafka.report().delivered > 1);
