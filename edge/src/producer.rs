@@ -43,7 +43,7 @@ pub(crate) mod topic;
 use crate::base::ids::{BacklogId, TopicId};
 use crate::base::index::IndexMemory;
 use crate::base::managed::ManagedSlice;
-use crate::base::slots::{SlotMemory, Slots};
+use crate::base::slots::{SlotId, SlotMemory, Slots};
 use crate::base::time::Time;
 use crate::context::Context;
 use crate::producer::backlog::Backlog;
@@ -81,6 +81,8 @@ pub(crate) struct Producer<'d> {
     identity: Identity,
     buffer: RecordBuffer<'d>,
     partitions: Slots<'d, PartitionId, Partition>,
+    /// The last slot that went to another partition, without a store.
+    last_reclaimed: PartitionId,
     topics: Slots<'d, TopicId, ProducedTopic>,
     backlogs: Slots<'d, BacklogId, Backlog>,
     indexes: Indexes<'d>,
@@ -144,6 +146,7 @@ impl<'d> Producer<'d> {
             identity: Identity::default(),
             buffer: RecordBuffer::new(memory.records),
             partitions: Slots::new(memory.partitions),
+            last_reclaimed: PartitionId::from_slot(0),
             topics: Slots::new(memory.topics),
             backlogs: Slots::new(memory.backlogs),
             indexes: Indexes::new(memory.indexes),

@@ -19,7 +19,7 @@ use kafka_codec::api::metadata::{
     MetadataResponsePartition, MetadataResponseTopic,
 };
 use kafka_codec::pinned::{self, Nullable, StrBytes};
-use kafka_codec::{ApiKey, ErrorCode, EventKind, Uuid, compose};
+use kafka_codec::{ApiKey, ErrorCode, EventKind, compose};
 
 static METADATA: Api<metadata::MetadataRequest<'_>, 4, 7> = api();
 
@@ -62,7 +62,7 @@ pub(super) struct MetadataRequest {
 struct ListedTopic {
     name: Fingerprint,
     error: i16,
-    uuid: Uuid,
+
     /// `None` until its partitions begin, or if the client no longer has it.
     id: Option<TopicId>,
     partition_count: i32,
@@ -161,6 +161,9 @@ impl MetadataRequest {
         }
         if self.has_topics {
             client.producer.assign_unpartitioned(&mut client.cx);
+            if let Some(hooks) = client.optional.consumer {
+                (hooks.review_topics)(client);
+            }
         }
     }
 
@@ -205,7 +208,13 @@ impl MetadataRequest {
             EventKind::Str(MetadataResponseTopic::name, chunk) => {
                 self.current.name = self.current.name.extend(chunk.bytes)
             }
-            EventKind::Uuid(MetadataResponseTopic::topic_id, uuid) => self.current.uuid = uuid,
+            EventKind::Uuid(MetadataResponseTopic::topic_id, uuid) => {
+                let Context { topics, strings, .. } = &mut client.cx;
+                topics.set_uuid(
+                    topics.named(strings, self.current.name).unwrap_or(TopicId::NONE),
+                    uuid,
+                );
+            }
             EventKind::Array(field, count) if field == MetadataResponseTopic::partitions => {
                 self.begin_partitions(client, count)
             }
@@ -223,7 +232,7 @@ impl MetadataRequest {
             (cx.topics.named(&cx.strings, current.name), count as i32);
         self.unanswered = None;
         let Some(topic) = current.id else { return };
-        cx.topics.set_uuid(topic, current.uuid);
+
         cx.topics.begin_leaders(topic, count);
         // New partitions get their slots now, so that this response already gives them their leaders.
         if let Some(hooks) = client.optional.consumer {
@@ -303,7 +312,7 @@ impl MetadataRequest {
             self.has_topics = true;
             if let Some(hooks) = client.optional.consumer {
                 client.consumer.handle_metadata(&mut client.cx, topic, count);
-                (hooks.review_topics)(client);
+                (hooks.assign_topic)(client, topic, count);
             }
         }
         let Client { cx, producer, consumer, .. } = client;

@@ -60,8 +60,9 @@ pub(crate) struct JournalState {
     pub(super) has_unsynced_values: bool,
     /// The memory that the pushed records have taken, until they are synced.
     unsynced_size: usize,
-    /// The last partition in a run of saves, which goes through them in order.
-    last_saved: Option<PartitionId>,
+    run: Option<Run>,
+    /// `true` if the values of partitions have room for the fields that only save round trips.
+    pub(super) has_spare_room: bool,
     /// `true` if new records come before further values, so that acknowledgements do not starve them.
     is_push_turn: bool,
     room: Room,
@@ -74,6 +75,13 @@ pub(crate) struct JournalState {
     pub(super) dropping: Dropping,
     /// `true` if the store's compaction looks at entries, once one has run.
     pub(super) compacts: Option<bool>,
+}
+
+/// Saves of one kind that follow each other.
+#[derive(Clone, Copy)]
+enum Run {
+    Partitions { last: PartitionId, is_retired: bool },
+    Offsets,
 }
 
 /// The entry points of the code that drops records from a full store.
@@ -140,7 +148,7 @@ impl<'c, 'd> Journal<'c, 'd> {
     pub(crate) fn begin_round(&mut self) -> u64 {
         // Others may have made room on the disk.
         self.recheck_room();
-        (self.state.dropping, self.state.last_saved) = (Dropping::Longest, None);
+        (self.state.dropping, self.state.run) = (Dropping::Longest, None);
         self.producer.age_census();
         self.producer.accepted()
     }
@@ -156,8 +164,11 @@ impl<'c, 'd> Journal<'c, 'd> {
     /// Returns the next operation of the round that ends before the record `end`, if there is one.
     pub(crate) fn poll_op(&mut self, end: u64) -> Option<StoreOp> {
         let op = self.next_in_run().or_else(|| self.next_op());
-        self.state.last_saved = match op {
-            Some(StoreOp::Save(Item::Producer(Part::Partition(id)), _)) => Some(id),
+        self.state.run = match op {
+            Some(StoreOp::Save(Item::Producer(Part::Partition(last)), _)) => {
+                Some(Run::Partitions { last, is_retired: self.producer.is_retired(last) })
+            }
+            Some(StoreOp::Save(Item::Offset(_), Some(_))) => Some(Run::Offsets),
             _ => None,
         };
         match op {
@@ -175,14 +186,18 @@ impl<'c, 'd> Journal<'c, 'd> {
 
     /// Continues a run of saves. To look at all other work for each partition would take quadratic time.
     fn next_in_run(&self) -> Option<StoreOp> {
-        let last = self.state.last_saved?;
-        match self.state.saving {
-            Some((item, key)) => Some(StoreOp::Save(item, Some(key))),
-            None => self
+        let (item, key) = match (self.state.run?, self.state.saving) {
+            (_, Some((item, key))) => (item, Some(key)),
+            (Run::Partitions { last, is_retired }, None) => self
                 .producer
-                .next_unsaved_after(last)
-                .map(|(part, key)| StoreOp::Save(Item::Producer(part), key)),
-        }
+                .next_unsaved_after(last, is_retired)
+                .map(|(part, key)| (Item::Producer(part), key))?,
+            (Run::Offsets, None) => self
+                .consumer
+                .next_changed_offset()
+                .map(|(id, key)| (Item::Offset(id), Some(key)))?,
+        };
+        Some(StoreOp::Save(item, key))
     }
 
     fn next_op(&mut self) -> Option<StoreOp> {
@@ -199,6 +214,7 @@ impl<'c, 'd> Journal<'c, 'd> {
                 return Some(StoreOp::Reserve { needed, wanted });
             }
             let admits_backlog = budget.admits_backlog(&demand);
+            self.state.has_spare_room = budget.has_spare(&demand, 0);
             self.producer.set_max_partitions(budget.max_partitions(&demand));
             if let Some(op) = self.next_write(&demand).or_else(|| self.next_read()) {
                 return Some(op);
@@ -217,7 +233,7 @@ impl<'c, 'd> Journal<'c, 'd> {
         }
     }
 
-    pub(super) fn demand(&self) -> Demand {
+    fn demand(&self) -> Demand {
         let offset = self.consumer.next_unstored_offset().map(Item::Offset);
         Demand {
             partitions: self.producer.partitions().len(),

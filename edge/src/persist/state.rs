@@ -255,7 +255,7 @@ impl Journal<'_, '_> {
         };
         let is_too_long = value.len(self.producer.totals(), name_len) > self.state.max_value;
         if let Value::Partition(partition) = &mut value
-            && (is_too_long || !self.state.budget.has_spare(&self.demand(), 0))
+            && (is_too_long || !self.state.has_spare_room)
         {
             partition.shorten();
         }

@@ -90,7 +90,7 @@ impl Producer<'_> {
         let is_next = self.topic(topic).unpartitioned == 0;
         let place = match partition
             .map(Choice::Slot)
-            .or_else(|| is_next.then(|| self.choose_partition(cx, topic, target)))
+            .or_else(|| is_next.then(|| self.choose_partition(cx, topic, target, true)))
         {
             Some(Choice::Slot(partition)) => {
                 Place::Queued { partition, number: self.assign(cx, position, entry, partition) }
@@ -268,7 +268,8 @@ impl Producer<'_> {
             if self.topic(id).lookahead == 0 {
                 continue;
             }
-            let choice = match self.choose_partition(cx, id, target) {
+            let may_add = self.topic(id).lookahead == u8::MAX;
+            let choice = match self.choose_partition(cx, id, target, may_add) {
                 // Compaction needs each queue in the order of the buffer, so the newer records have to complete first.
                 Choice::Slot(slot) if self.has_newer_record(slot, position) => Choice::Unknown,
                 choice => choice,

@@ -32,6 +32,8 @@ pub(crate) struct Backlog {
     pub(super) candidate: Option<(i32, NodeId)>,
     /// `true` if the record at the cursor needs a partition slot.
     pub(super) awaits_slot: bool,
+    /// `true` if a partition may have another index than the one that its records are routed to.
+    pub(super) has_redirected: bool,
     /// `true` while a pass through the store has assigned each of the backlog's records that it has met.
     pub(super) is_loading: bool,
 }
@@ -83,6 +85,7 @@ impl Backlog {
             routing: Routing::UNKNOWN,
             candidate: None,
             awaits_slot: false,
+            has_redirected: false,
             is_loading: false,
         }
     }

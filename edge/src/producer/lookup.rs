@@ -17,7 +17,14 @@ impl Producer<'_> {
     /// Notes that the topic or the target of a partition has changed.
     #[inline(never)]
     pub(super) fn file_partition(&mut self, id: PartitionId) {
-        let Some(&Partition { topic, target, .. }) = self.partitions.get(id) else { return };
+        let Some(&Partition { topic, target, is_closed, ref checkpoint, .. }) =
+            self.partitions.get(id)
+        else {
+            return;
+        };
+        if let Some(backlog) = self.backlogs.get_mut(checkpoint.backlog) {
+            backlog.has_redirected |= is_closed;
+        }
         self.indexes.partitions_by_topic.set(id, topic.slot().into());
         self.indexes.partitions_by_target.set(id, hash(topic, target));
     }

@@ -18,11 +18,13 @@ pub(super) enum Choice {
 }
 
 impl Producer<'_> {
+    /// Returns the partition of a record. `may_add` is `false` if the topic is known to get no further slot.
     pub(super) fn choose_partition(
         &mut self,
         cx: &mut Context<'_>,
         topic: TopicId,
         target: Target,
+        may_add: bool,
     ) -> Choice {
         let (state, count) = (self.topic(topic), cx.topics.partition_count(topic));
         // The records of partitions that are gone go first, so that none of their keys overtakes them.
@@ -57,7 +59,8 @@ impl Producer<'_> {
         if count == 0 && self.partitions_in(topic).any(may_collide) {
             return Choice::Unknown;
         }
-        self.add_partition(cx, topic, target).map_or(Choice::NoSlot, Choice::Slot)
+        let added = may_add.then(|| self.add_partition(cx, topic, target));
+        added.flatten().map_or(Choice::NoSlot, Choice::Slot)
     }
 
     /// Returns the slot that takes new records with this target.
@@ -104,14 +107,20 @@ impl Producer<'_> {
     fn reclaim_slot(&mut self, topic: TopicId) -> Option<PartitionId> {
         let slots_of = |topic| self.partitions_in(topic).map(|(_, known)| known);
         let has_none = slots_of(topic).next().is_none();
-        let is_failing = slots_of(topic).any(|known| known.keeps_failing() && known.has_records());
+        let is_failing =
+            || slots_of(topic).any(|known| known.keeps_failing() && known.has_records());
         let is_only_slot = |known: &Partition| slots_of(known.topic).nth(1).is_none();
-        let is_free = |known: &Partition| known.is_idle() && !(is_failing && is_only_slot(known));
+        let is_free = |known: &Partition| known.is_idle() && !(is_only_slot(known) && is_failing());
         let is_unused = |known: &Partition| known.leader.is_none() || !known.producer.is_valid();
         let may_wait = |known: &Partition| {
             (known.failures > 0 || is_unused(known)) && known.is_unwritten() && !known.is_closed
         };
-        let id = (self.partitions.position(|known| is_free(known) && !known.is_sticky))
+        // The search goes on where the last one has ended, since the slots before that have just been taken.
+        let mut in_turn = self.partitions.ids_from(self.last_reclaimed);
+        let id = in_turn
+            .find(|id| {
+                self.partitions.get(*id).is_some_and(|known| is_free(known) && !known.is_sticky)
+            })
             .or_else(|| {
                 self.partitions.position(|known| {
                     is_free(known)
@@ -123,6 +132,7 @@ impl Producer<'_> {
                     has_none && may_wait(known) && !known.is_sticky && !is_only_slot(known)
                 })
             })?;
+        self.last_reclaimed = id;
         self.unassign(id)?;
         // If the new partition had a slot before, its sequence numbers are forgotten. In a new epoch, they begin at 0.
         self.identity.bump();

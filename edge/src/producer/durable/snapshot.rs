@@ -70,16 +70,24 @@ impl Producer<'_> {
             .or_else(|| self.unsaved_partition(true))
     }
 
-    /// Returns the next partition to save after `last`, as long as nothing else can have become more urgent.
-    pub(crate) fn next_unsaved_after(&self, last: PartitionId) -> Option<(Part, Option<ValueKey>)> {
+    /// Returns the next partition to save after `last`, which `is_retired` or not, as long as nothing else can be more urgent.
+    pub(crate) fn next_unsaved_after(
+        &self,
+        last: PartitionId,
+        is_retired: bool,
+    ) -> Option<(Part, Option<ValueKey>)> {
         let mut later = self
             .partitions
             .ids_after(last)
             .filter_map(|id| Some((id, &self.partitions.get(id)?.checkpoint)));
-        let (id, checkpoint) =
-            later.find(|(_, known)| known.saved == Saved::Behind && !known.is_retired)?;
+        let (id, checkpoint) = later
+            .find(|(_, known)| known.saved == Saved::Behind && known.is_retired == is_retired)?;
         // Only a partition with missing records can need a census between two passes.
         (checkpoint.missing == 0).then_some((Part::Partition(id), checkpoint.key))
+    }
+
+    pub(crate) fn is_retired(&self, id: PartitionId) -> bool {
+        self.partitions.get(id).is_some_and(|known| known.checkpoint.is_retired)
     }
 
     fn unsaved_partition(&self, is_retired: bool) -> Option<(Part, Option<ValueKey>)> {

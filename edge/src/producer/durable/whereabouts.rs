@@ -50,13 +50,12 @@ impl Producer<'_> {
         let is_routed = |known: &Partition| {
             known.checkpoint.backlog == id && known.checkpoint.source == Source::Index(index)
         };
-        let topic = self.backlogs.get(id)?.topic;
-        // Only a slot that was redirected has another target.
-        let found =
-            self.partitions_at(topic, Target::Index(index)).find(|(_, known)| is_routed(known));
-        found
-            .or_else(|| self.partitions_in(topic).find(|(_, known)| is_routed(known)))
-            .map(|(id, _)| id)
+        let backlog = self.backlogs.get(id)?;
+        let found = self
+            .partitions_at(backlog.topic, Target::Index(index))
+            .find(|(_, known)| is_routed(known));
+        let redirected = || self.partitions_in(backlog.topic).find(|(_, known)| is_routed(known));
+        found.or_else(|| backlog.has_redirected.then(redirected)?).map(|(id, _)| id)
     }
 
     /// Returns the partitions of a backlog, which have its topic.
