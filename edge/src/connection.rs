@@ -19,11 +19,8 @@ use crate::status::cause::Cause;
 use kafka_codec::session::ApiVersions;
 use kafka_codec::{ApiKey, ErrorCode, EventKind};
 
-/// The number of requests in flight up to a batch, whatever their size. Brokers recognize the last five batches of a partition.
+/// The number of requests in flight up to a batch. Brokers recognize the last five batches of a producer.
 pub(crate) const MAX_IN_FLIGHT: usize = 5;
-
-/// The room for requests in flight. Only a connection with a [window](Connection::set_window) needs more than one beyond that.
-const CAPACITY: usize = if cfg!(feature = "std") { 32 } else { MAX_IN_FLIGHT + 1 };
 
 /// A connection to a broker. It knows none of the client's parts: with each request it keeps a tag `T`, which it hands back
 /// with the response.
@@ -34,9 +31,7 @@ pub(crate) struct Connection<T> {
     /// `true` if the versions are those of an earlier connection.
     is_assumed: bool,
     sasl: Exchange,
-    in_flight: heapless::Deque<InFlight<T>, CAPACITY>,
-    /// The number of bytes up to which further requests may be in flight.
-    window: u32,
+    in_flight: heapless::Deque<InFlight<T>, { MAX_IN_FLIGHT + 1 }>,
     next_correlation_id: i32,
     /// Decodes the response to the oldest request, once it has begun to arrive.
     response: Option<ResponseDecoder>,
@@ -69,7 +64,6 @@ struct InFlight<T> {
     api: &'static ApiInfo,
     version: u8,
     correlation_id: i32,
-    size: u32,
     sender: Sender<T>,
 }
 
@@ -96,7 +90,6 @@ impl<T> Connection<T> {
             is_assumed: false,
             sasl: Exchange::default(),
             in_flight: heapless::Deque::new(),
-            window: 0,
             next_correlation_id: 0,
             response: None,
             active_at: 0,
@@ -156,17 +149,7 @@ impl<T> Connection<T> {
 
     /// Returns `true` if there is room for another request, and the SASL session allows it.
     pub(crate) fn can_send(&self, now: Time, may_be_batch: bool) -> bool {
-        let count = self.in_flight.len() + usize::from(may_be_batch);
-        let has_window =
-            || self.in_flight.iter().map(|request| request.size).sum::<u32>() < self.window;
-        (count <= MAX_IN_FLIGHT || count < CAPACITY && has_window()) && now < self.expires_at
-    }
-
-    /// Allows more requests in flight as long as they are smaller than five of `request_size` bytes. On a link with a long round trip,
-    /// small requests then do not wait for each other.
-    #[cfg(feature = "std")]
-    pub(crate) fn set_window(&mut self, request_size: usize) {
-        self.window = (MAX_IN_FLIGHT * request_size) as u32;
+        self.in_flight.len() < MAX_IN_FLIGHT + usize::from(!may_be_batch) && now < self.expires_at
     }
 
     /// Returns the tag of the request whose response comes next.
@@ -295,15 +278,7 @@ impl<T> Connection<T> {
         let Written { api, version, len, hold } = written;
         self.hold = hold;
         let correlation_id = self.next_correlation_id;
-        self.in_flight
-            .push_back(InFlight {
-                api,
-                version,
-                correlation_id,
-                size: len.unwrap_or(0) as u32,
-                sender,
-            })
-            .ok()?;
+        self.in_flight.push_back(InFlight { api, version, correlation_id, sender }).ok()?;
         self.next_correlation_id = correlation_id.wrapping_add(1);
         self.failure = len.err();
         len.ok()

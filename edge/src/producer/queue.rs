@@ -73,6 +73,12 @@ impl Queue {
         core::iter::successors(self.first, |position| buffer.get(*position)?.next())
     }
 
+    /// Returns the sizes of the records, oldest first.
+    pub(super) fn sizes(&self, buffer: &RecordBuffer<'_>) -> impl Iterator<Item = u32> {
+        let first = self.first.and_then(|position| buffer.get(position));
+        core::iter::successors(first, |entry| buffer.get(entry.next()?)).map(|entry| entry.len)
+    }
+
     /// Returns the number of records whose number in the store is below `end`.
     pub(super) fn count_before(&self, buffer: &RecordBuffer<'_>, end: u64) -> u32 {
         self.positions(buffer)

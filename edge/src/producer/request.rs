@@ -4,6 +4,7 @@ use crate::base::ids::{ConnectionId, NodeId, TopicId};
 use crate::base::slots::SlotId;
 use crate::base::wakers::Interest;
 use crate::cluster::profile::PRODUCE_WITH_IDS;
+use crate::connection::MAX_IN_FLIGHT;
 use crate::connection::request::{Api, RequestWriter};
 use crate::context::Context;
 use crate::producer::checkpoint::{Doubt, Findings};
@@ -138,12 +139,42 @@ impl Producer<'_> {
     /// Returns a bound on the size of a partition's next batch before compression, if there is enough room.
     fn longest_batch(&self, partition: &Partition) -> usize {
         let queue = &partition.queue;
-        let count = (queue.len() - queue.sent()) as usize;
-        let all = queue.unsent_size() as usize + count * MAX_RECORD_OVERHEAD;
+        let (count, size) = match partition.checkpoint.reserved {
+            // Records that were loaded after the reservation are not in the batch.
+            reserved @ 1.. if reserved < queue.len() => {
+                (reserved, queue.sizes(&self.buffer).take(reserved as usize).sum())
+            }
+            _ => (queue.len() - queue.sent(), queue.unsent_size()),
+        };
+        let all = size as usize + count as usize * MAX_RECORD_OVERHEAD;
         // The first record goes, however large it is.
         let first = queue.unsent().and_then(|position| self.buffer.get(position));
         let full = first.map_or(0, |entry| entry.len).max(partition.batch_size) as usize;
         BATCH_HEADER_LEN + all.min(full + MAX_RECORD_OVERHEAD)
+    }
+
+    /// Returns the number of a partition's records to reserve for its next batch.
+    ///
+    /// If the others have enough for all requests in flight, it gets half of one. Larger batches could leave half of each request empty.
+    pub(super) fn records_to_reserve(&self, cx: &Context<'_>, partition: &Partition) -> u32 {
+        let (settings, queue) = (&self.settings, &partition.queue);
+        if self.loaded_size()
+            < partition.loaded_size() + (MAX_IN_FLIGHT - 1) * settings.request_size
+        {
+            return queue.len();
+        }
+        let overhead = REQUEST_OVERHEAD
+            + TOPIC_OVERHEAD
+            + settings.client_id_len
+            + cx.topic_name(partition.topic).len();
+        // One batch at a time needs room for its compressed copy.
+        let mut room =
+            (settings.request_size / (1 + settings.compression.room_for(1))).checked_sub(overhead);
+        let fitting = queue.sizes(&self.buffer).take_while(|size| {
+            room = room.and_then(|room| room.checked_sub(*size as usize + MAX_RECORD_OVERHEAD));
+            room.is_some()
+        });
+        (fitting.count() as u32).max(1)
     }
 
     /// Returns a bound on the room that the next request for a broker needs for its first batch, besides its names.

@@ -6,11 +6,6 @@ use crate::client::session::{Session, Socket, until};
 use crate::cluster::brokers::Peer;
 
 impl Session {
-    /// Lets more than five small requests be in flight, given the size of the largest.
-    pub(crate) fn set_window(&mut self, request_size: usize) {
-        self.connection.set_window(request_size);
-    }
-
     /// Returns the time until a request becomes due that may follow those in flight, such as a batch at the end of its linger.
     ///
     /// During a read, the driver polls again at that time, and whenever there is work for the network.

@@ -31,7 +31,6 @@ fn spawn(shared: &Arc<Shared>, inner: &mut Inner, security: Security) -> io::Res
     let id = ConnectionId::new(inner.connections);
     let mut session = Session::new(&inner.client, id);
     session.set_encrypted(!matches!(security, Security::Plaintext));
-    session.set_window(shared.capacities().request_size());
     let connection = Connection {
         shared: shared.clone(),
         security,

@@ -54,7 +54,7 @@ impl Partition {
     }
 
     /// Returns the memory that the loaded records take.
-    pub(super) fn loaded_size(&self) -> usize {
+    pub(crate) fn loaded_size(&self) -> usize {
         self.queue.size() as usize + self.queue.len() as usize * (Entry::SIZE + size_of::<u64>())
     }
 
@@ -127,11 +127,16 @@ impl Producer<'_> {
         partition.loads_reserved() && self.has_room(Pressure::StoreFull)
     }
 
+    /// Returns the memory that the loaded records of all partitions take.
+    pub(crate) fn loaded_size(&self) -> usize {
+        self.buffer.used() - self.spool.unpushed_size as usize
+    }
+
     fn has_room(&self, pressure: Pressure) -> bool {
         // New records do not count, since a program that always has some would otherwise stop all deliveries.
-        let loaded = self.buffer.used() - self.spool.unpushed_size as usize;
+
         !self.spool.lacks_room
-            && loaded <= self.buffer.capacity() / 8 * pressure as usize
+            && self.loaded_size() <= self.buffer.capacity() / 8 * pressure as usize
             && !self.buffer.is_above(Pressure::StoreFull as usize, 0)
     }
 

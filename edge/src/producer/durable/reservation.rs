@@ -147,8 +147,9 @@ impl Producer<'_> {
         }
     }
 
-    /// Reserves the records in memory. Their batches end at the same records after a restart.
+    /// Reserves records in memory. Their batches end at the same records after a restart.
     fn reserve(&mut self, cx: &Context<'_>, id: PartitionId) -> Option<()> {
+        let count = self.records_to_reserve(cx, self.partitions.get(id)?);
         let (partition, current) = (self.partitions.get_mut(id)?, self.identity.current);
         let is_discarded =
             self.backlogs.get(partition.checkpoint.backlog).is_some_and(|known| known.is_discarded);
@@ -157,8 +158,11 @@ impl Producer<'_> {
         }
         (partition.checkpoint.wants_reservation, partition.checkpoint.is_uncertain) =
             (false, false);
-        let end = self.buffer.number(partition.queue.last()?)? + 1;
-        partition.checkpoint.reserve(partition.queue.len(), end);
+        let last = match count < partition.queue.len() {
+            true => partition.queue.positions(&self.buffer).nth(count as usize - 1),
+            false => partition.queue.last(),
+        };
+        partition.checkpoint.reserve(count, self.buffer.number(last?)? + 1);
         if self.settings.deduplication_window > 0 {
             // Brokers forget a producer by the timestamp of its last batch.
             let backdated = partition
