@@ -20,6 +20,7 @@ pub(crate) mod indexes;
 pub(crate) mod leaders;
 mod ledger;
 mod lookup;
+mod pace;
 pub(crate) mod partition;
 mod partitioner;
 pub(crate) mod producer_id;
@@ -52,6 +53,7 @@ use crate::producer::compression::Compression;
 use crate::producer::identity::Identity;
 use crate::producer::indexes::{INDEXES, Indexes};
 use crate::producer::ledger::Ledger;
+use crate::producer::pace::Pace;
 use crate::producer::partition::Partition;
 #[cfg(feature = "std")]
 use crate::producer::receipts::Receipts;
@@ -87,6 +89,7 @@ pub(crate) struct Producer<'d> {
     backlogs: Slots<'d, BacklogId, Backlog>,
     indexes: Indexes<'d>,
     spool: Spool,
+    pace: Pace,
     ledger: Ledger,
     refusals: Refusals<'d>,
     /// `true` if the program waits for room or for all records, so that batches do not linger.
@@ -96,6 +99,9 @@ pub(crate) struct Producer<'d> {
     heap: Option<(usize, usize)>,
     #[cfg(feature = "std")]
     receipts: Receipts,
+    /// `true` once the log says that partitions take turns in their slots.
+    #[cfg(feature = "std")]
+    has_warned_of_slots: bool,
 }
 
 /// The settings of a producer.
@@ -152,12 +158,15 @@ impl<'d> Producer<'d> {
             indexes: Indexes::new(memory.indexes),
             refusals: Refusals::new(memory.refusals),
             spool: Spool::default(),
+            pace: Pace::FIRST,
             ledger: Ledger::default(),
             is_flushing: false,
             #[cfg(feature = "std")]
             heap: None,
             #[cfg(feature = "std")]
             receipts: Receipts::default(),
+            #[cfg(feature = "std")]
+            has_warned_of_slots: false,
         }
     }
 

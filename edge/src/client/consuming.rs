@@ -87,7 +87,7 @@ impl Client<'_> {
     fn end_subscribe(&mut self, topic: TopicId, result: Result<bool, Cause>) -> Option<TopicId> {
         let is_new = result.map_err(|cause| self.cx.raise(Scope::Select(topic), cause)).ok()?;
         self.member.handle_subscribe(is_new);
-        review_topics(self);
+        review_topic(self, topic);
         self.provide_fetch_buffer();
         self.cx.wake(Interest::Network);
         self.cx.wake(Interest::Store);
@@ -185,21 +185,24 @@ impl Client<'_> {
 }
 
 fn review_topics(client: &mut Client<'_>) {
+    client.cx.topics.ids().for_each(|topic| review_topic(client, topic));
+    client.consumer.review_topic_ids(&mut client.cx);
+}
+
+/// Lets old metadata of a topic expire, and assigns its partitions.
+fn review_topic(client: &mut Client<'_>, topic: TopicId) {
     let Client { cx, consumer, member, .. } = client;
-    for topic in cx.topics.ids() {
-        if consumer.is_subscribed(topic) || member.needs_topic(topic) {
-            let slack = if cx.topics.is_recalled(topic) {
-                0
-            } else {
-                cx.timing.metadata_slack(consumer.max_wait())
-            };
-            if cx.clock.now() >= cx.topics.expires_at(topic).saturating_add(slack) {
-                cx.topics.invalidate(topic);
-            }
-            consumer.assign_topic(cx, topic, cx.topics.partition_count(topic));
+    if consumer.is_subscribed(topic) || member.needs_topic(topic) {
+        let slack = if cx.topics.is_recalled(topic) {
+            0
+        } else {
+            cx.timing.metadata_slack(consumer.max_wait())
+        };
+        if cx.clock.now() >= cx.topics.expires_at(topic).saturating_add(slack) {
+            cx.topics.invalidate(topic);
         }
+        consumer.assign_topic(cx, topic, cx.topics.partition_count(topic));
     }
-    consumer.review_topic_ids(cx);
 }
 
 fn poll_room(client: &mut Client<'_>, request: &ConsumerRequest) -> usize {
@@ -241,7 +244,7 @@ fn poll_request(
 /// Returns the time for which a Fetch request may block a connection that has to be free at `needed_at`.
 fn max_wait(client: &Client<'_>, route: &Route, needed_at: Time) -> MaxWait {
     let Client { cx, producer, consumer, .. } = client;
-    let produce_at = if client.has_store_work() && !producer.is_idle() {
+    let produce_at = if client.has_store_work() && !producer.is_idle() || producer.is_reloading() {
         cx.now() + RELOAD_WAIT
     } else {
         producer

@@ -52,6 +52,8 @@ pub(super) struct MetadataRequest {
     has_topics: bool,
     /// `true` if it has named one that the consumer reads.
     has_subscribed: bool,
+    /// The number of failures of the last topic, and the time of its next refresh.
+    backoff: Option<(u8, Time)>,
     current: ListedTopic,
     /// The version of the table of topics in which that was looked up.
     version: u16,
@@ -131,6 +133,7 @@ impl MetadataRequest {
             broker: None,
             has_topics: false,
             has_subscribed: false,
+            backoff: None,
             current: ListedTopic::default(),
             version: cx.topics.version(),
         })
@@ -349,7 +352,11 @@ impl MetadataRequest {
                 | ErrorCode::TopicAuthorizationFailed
                 | ErrorCode::InvalidTopicException
         );
-        let next_at = cx.retry_at(failures);
+        // Topics that fail alike share their jitter, and so their next request.
+        let next_at = match self.backoff {
+            Some((known, time)) if known == failures => time,
+            _ => self.backoff.insert((failures, cx.retry_at(failures))).1,
+        };
         cx.topics.end_refresh(topic, failures, is_refused, next_at);
         // A task that waits for room may get an error now.
         cx.wake(Interest::Room);

@@ -12,7 +12,7 @@ use crate::status::cause::Limit;
 use kafka_codec::Uuid;
 
 /// The length of the longest name that Kafka allows.
-const MAX_NAME: usize = 249;
+pub(crate) const MAX_NAME: usize = 249;
 
 /// The time for which other connections leave a refresh to the one that has begun it.
 const REFRESH_CLAIM: Time = 1_000;
@@ -31,6 +31,8 @@ pub(crate) struct Topics<'d> {
     recent: TopicId,
     /// Changes whenever a topic is added or removed.
     version: u16,
+    /// Changes whenever a broker describes a topic.
+    refreshes: u32,
     /// The earliest time at which any refresh that has failed is repeated.
     retries_at: Time,
 }
@@ -130,6 +132,7 @@ impl<'d> Topics<'d> {
             spare: None,
             recent: TopicId::NONE,
             version: 0,
+            refreshes: 0,
             retries_at: 0,
         }
     }
@@ -251,6 +254,10 @@ impl<'d> Topics<'d> {
         self.leaders.clear();
     }
 
+    pub(crate) fn refreshes(&self) -> u32 {
+        self.refreshes
+    }
+
     pub(crate) fn version(&self) -> u16 {
         self.version
     }
@@ -307,6 +314,7 @@ impl<'d> Topics<'d> {
             (topic.partition_count, topic.expires_at) = (count, expires_at);
             (topic.is_refused, topic.is_recalled) = (false, false);
         }
+        self.refreshes = self.refreshes.wrapping_add(1);
     }
 
     /// Begins the list of a topic's `count` leaders, which [`set_leader`](Self::set_leader) takes if there is room.

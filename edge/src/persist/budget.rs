@@ -3,6 +3,8 @@
 //! A store drains only if it can save the identity, the backlogs and one partition. So a new backlog or offset waits unless it
 //! leaves room for those, and partitions take turns in the rest.
 
+use crate::cluster::topics::MAX_NAME;
+
 // The sizes that values reach after millions of records.
 /// The identity or a partition.
 const UNNAMED_LEN: usize = 48;
@@ -96,8 +98,14 @@ impl Budget {
         self.needed(demand) > self.room
     }
 
-    pub(super) fn admits_backlog(&self, demand: &Demand) -> bool {
-        self.backlog_bytes == 0 || self.admits(demand, demand.new_backlog)
+    /// Returns the number of new backlogs that may be added: the next one if it fits, and others if there is plenty of room.
+    pub(super) fn new_backlogs(&self, demand: &Demand) -> usize {
+        if self.backlog_bytes > 0 && !self.admits(demand, demand.new_backlog) {
+            return 0;
+        }
+        let plenty = (self.room / 2)
+            .saturating_sub(self.needed(demand) + demand.partitions * self.unnamed_size());
+        1 + plenty / (self.named_size(MAX_NAME) + self.unnamed_size())
     }
 
     pub(super) fn admits_offset(&self, demand: &Demand) -> bool {

@@ -131,8 +131,16 @@ impl Journal<'_, '_> {
     pub(super) fn next_hint_removal(&mut self, demand: &Demand) -> Option<StoreOp> {
         let bytes = self.hint_bytes(None);
         let lacks_room = bytes > 0 && !self.has_room_for_hints(demand, bytes);
-        let has_to_go = |hint: StoredHint| lacks_room || self.is_outdated(&hint);
-        let slot = self.state.hints.stored.iter().position(|slot| slot.is_some_and(has_to_go))?;
+        let refreshes = self.cx.topics.refreshes();
+        let has_to_go = |hint: StoredHint| {
+            lacks_room || self.state.hints.checked_at != refreshes && self.is_outdated(&hint)
+        };
+        let Some(slot) =
+            self.state.hints.stored.iter().position(|slot| slot.is_some_and(has_to_go))
+        else {
+            self.state.hints.checked_at = refreshes;
+            return None;
+        };
         let hint = self.state.hints.stored.get_mut(slot)?.take()?;
         Some(StoreOp::Save(Item::Evicted, Some(hint.key)))
     }

@@ -13,6 +13,8 @@ pub(super) const MAX_HINTS: usize = 8;
 pub(crate) struct Hints {
     pub(super) stored: [Option<StoredHint>; MAX_HINTS],
     pub(super) saves: u8,
+    /// The count of refreshed topics at which no hint was outdated.
+    pub(super) checked_at: u32,
     pub(super) phase: Phase,
     /// `true` from the start of a run whose hints might lead nowhere unnoticed, until it has reached a broker.
     pub(super) is_distrusted: bool,

@@ -213,13 +213,13 @@ impl<'c, 'd> Journal<'c, 'd> {
             {
                 return Some(StoreOp::Reserve { needed, wanted });
             }
-            let admits_backlog = budget.admits_backlog(&demand);
+            let new_backlogs = budget.new_backlogs(&demand);
             self.state.has_spare_room = budget.has_spare(&demand, 0);
             self.producer.set_max_partitions(budget.max_partitions(&demand));
             if let Some(op) = self.next_write(&demand).or_else(|| self.next_read()) {
                 return Some(op);
             }
-            if !self.producer.advance_durable(self.cx, admits_backlog) && !self.refuse_oversized() {
+            if !self.producer.advance_durable(self.cx, new_backlogs) && !self.refuse_oversized() {
                 if demand.new_offset.is_none() {
                     self.cx.resolve(Scope::StoredOffsets);
                 } else {

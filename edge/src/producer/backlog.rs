@@ -28,6 +28,8 @@ pub(crate) struct Backlog {
     /// The number of records from the cursor on.
     pub(super) unassigned: u64,
     pub(super) routing: Routing,
+    /// The number of partition slots that it has.
+    pub(super) slots: u16,
     /// A partition that could take the records without a key, and its leader, as long as the topic's metadata is current.
     pub(super) candidate: Option<(i32, NodeId)>,
     /// `true` if the record at the cursor needs a partition slot.
@@ -83,6 +85,7 @@ impl Backlog {
             floor: 0,
             unassigned: 0,
             routing: Routing::UNKNOWN,
+            slots: 0,
             candidate: None,
             awaits_slot: false,
             has_redirected: false,

@@ -30,13 +30,13 @@ use crate::producer::Producer;
 impl Producer<'_> {
     /// Makes the next change that needs all values to be synced. Returns `false` if there is none.
     ///
-    /// `admits_backlog` is `true` if the store has room for the value of a new backlog.
-    pub(crate) fn advance_durable(&mut self, cx: &mut Context<'_>, admits_backlog: bool) -> bool {
+    /// The store has room for the values of `new_backlogs` further backlogs.
+    pub(crate) fn advance_durable(&mut self, cx: &mut Context<'_>, new_backlogs: usize) -> bool {
         self.advance_discard().is_some()
             || self.advance_reservations(cx)
             || self.settle_inheritance(cx)
             || self.advance_routing(cx)
             || self.return_unneeded_topic(cx)
-            || self.prepare_intake(cx, admits_backlog).is_some()
+            || self.prepare_intake(cx, new_backlogs).is_some()
     }
 }

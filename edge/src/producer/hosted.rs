@@ -1,6 +1,7 @@
 //! The producer on a host: it shares a heap with the consumer, keeps receipts, and syncs its store at intervals.
 
 use crate::base::ids::TopicId;
+use crate::base::log::emit;
 use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::entry::{Entry, Position};
@@ -12,6 +13,17 @@ impl Producer<'_> {
     /// Lets the consumer allocate a buffer of up to `fetch` bytes. The record buffer then shrinks, so that both fit into `total`.
     pub(crate) fn share_heap(&mut self, total: usize, fetch: usize) {
         self.heap = Some((total, fetch));
+    }
+
+    /// Logs once that a record waits for a slot. On a host, that is rather an oversight than a choice.
+    pub(super) fn warn_of_slots(&mut self) {
+        if self.is_hosted() && !core::mem::replace(&mut self.has_warned_of_slots, true) {
+            emit!(
+                warn,
+                "partitions take turns in {} slots, which is slow: raise max_partitions",
+                self.capacity()
+            );
+        }
     }
 
     /// Keeps the receipts of this number of records.

@@ -10,6 +10,9 @@ use crate::producer::record::{PartitionId, Target};
 
 impl Producer<'_> {
     pub(super) fn insert_partition(&mut self, id: PartitionId, partition: Partition) {
+        if let Some(backlog) = self.backlogs.get_mut(partition.checkpoint.backlog) {
+            backlog.slots += 1;
+        }
         self.partitions.insert(id, partition);
         self.file_partition(id);
     }

@@ -44,8 +44,8 @@ pub(crate) struct Partition {
 
     pub(super) pipeline: Pipeline,
     pub(super) flights: Flights,
-    /// The number of sent records, while a request with the next batch is being written.
-    pub(super) chosen_at: Option<u32>,
+    /// The number of sent records and the size of the others, while a request with the next batch is being written.
+    pub(super) chosen_at: Option<(u32, u32)>,
     /// `true` if a batch was sent on the current connection to the leader.
     pub(super) has_had_turn: bool,
     /// The number of consecutive batches, and connections to the leader, that have failed.
@@ -215,6 +215,16 @@ impl Partition {
     /// Returns the number of the next record to send.
     pub(super) fn next_to_send(&self) -> u64 {
         self.completed + u64::from(self.queue.sent())
+    }
+
+    /// Returns the most records that the next batch can have. No later ones join reserved records, or a retry.
+    pub(super) fn batch_len(&self) -> u32 {
+        let end = match (self.checkpoint.reserved, self.queue.is_retry()) {
+            (reserved @ 1.., _) => reserved.min(self.queue.len()),
+            (0, true) => self.queue.tried(),
+            (0, false) => self.queue.len(),
+        };
+        end.saturating_sub(self.queue.sent())
     }
 
     /// Returns the numbers of the records in the oldest batch in flight.

@@ -89,7 +89,7 @@ impl Producer<'_> {
         target: Target,
     ) -> Option<PartitionId> {
         let Some(id) = self.partitions.vacancy().or_else(|| self.reclaim_slot(topic)) else {
-            self.flush(cx);
+            self.handle_lack_of_slots(cx);
             return None;
         };
         // Numbers continue in a slot, so that old tickets stay complete.
@@ -101,6 +101,13 @@ impl Producer<'_> {
         }
         self.insert_partition(id, partition);
         Some(id)
+    }
+
+    /// Lets no batch linger, since a record waits for its slot.
+    pub(super) fn handle_lack_of_slots(&mut self, cx: &mut Context<'_>) {
+        #[cfg(feature = "std")]
+        self.warn_of_slots();
+        self.flush(cx);
     }
 
     /// Returns the slot of another partition for one of `topic`. Partitions that fail cannot take all slots from other topics.

@@ -73,9 +73,9 @@ impl Queue {
         core::iter::successors(self.first, |position| buffer.get(*position)?.next())
     }
 
-    /// Returns the sizes of the records, oldest first.
-    pub(super) fn sizes(&self, buffer: &RecordBuffer<'_>) -> impl Iterator<Item = u32> {
-        let first = self.first.and_then(|position| buffer.get(position));
+    /// Returns the sizes of the unsent records, oldest first.
+    pub(super) fn unsent_sizes(&self, buffer: &RecordBuffer<'_>) -> impl Iterator<Item = u32> {
+        let first = self.unsent.and_then(|position| buffer.get(position));
         core::iter::successors(first, |entry| buffer.get(entry.next()?)).map(|entry| entry.len)
     }
 

@@ -91,10 +91,10 @@ impl Producer<'_> {
         self.choose_batches(cx, node, batches, lane, out.capacity())?;
         let is_by_id = write(self, cx, out);
         lane.request.serial = lane.request.serial.wrapping_add(1);
-        let count =
-            self.partitions.ids().filter_map(|id| self.launch(cx, id, lane.request)).count();
+        let sizes = self.partitions.ids().filter_map(|id| self.launch(cx, id, lane.request));
+        let (count, size) = sizes.fold((0, 0), |(count, sum), size| (count + 1, sum + size));
         cx.wake(Interest::Status);
-        (count > 0).then(|| ProduceRequest::new(cx, lane.request, count as u16, is_by_id))
+        (count > 0).then(|| ProduceRequest::new(cx, lane.request, count, size, is_by_id))
     }
 
     /// Chooses the partitions for a request with `room` for its body. Returns `None` if there are none.
@@ -126,12 +126,13 @@ impl Producer<'_> {
                 size += TOPIC_OVERHEAD + cx.topic_name(topic).len();
             }
             scratch = scratch.max(self.settings.compression.room_for(len) - len);
-            if size + scratch > room && last_topic.is_some() {
+            if (size + scratch > room || size > self.pace.limit() as usize) && last_topic.is_some()
+            {
                 break;
             }
             (last_topic, lane.next_slot) = (Some(topic), id.slot() + 1);
-            let partition = self.partitions.get_mut(id)?;
-            partition.chosen_at = Some(partition.queue.sent());
+            let Partition { chosen_at, queue, .. } = self.partitions.get_mut(id)?;
+            *chosen_at = Some((queue.sent(), queue.unsent_size()));
         }
         last_topic.map(drop)
     }
@@ -139,28 +140,34 @@ impl Producer<'_> {
     /// Returns a bound on the size of a partition's next batch before compression, if there is enough room.
     fn longest_batch(&self, partition: &Partition) -> usize {
         let queue = &partition.queue;
-        let (count, size) = match partition.checkpoint.reserved {
-            // Records that were loaded after the reservation are not in the batch.
-            reserved @ 1.. if reserved < queue.len() => {
-                (reserved, queue.sizes(&self.buffer).take(reserved as usize).sum())
-            }
-            _ => (queue.len() - queue.sent(), queue.unsent_size()),
+        let count = partition.batch_len();
+        let size = match queue.sent() + count < queue.len() {
+            true => queue.unsent_sizes(&self.buffer).take(count as usize).sum(),
+            false => queue.unsent_size(),
         };
         let all = size as usize + count as usize * MAX_RECORD_OVERHEAD;
         // The first record goes, however large it is.
         let first = queue.unsent().and_then(|position| self.buffer.get(position));
-        let full = first.map_or(0, |entry| entry.len).max(partition.batch_size) as usize;
+        let full = first.map_or(0, |entry| entry.len).max(self.batch_size(partition)) as usize;
         BATCH_HEADER_LEN + all.min(full + MAX_RECORD_OVERHEAD)
+    }
+
+    /// Returns the size at which the next batch of a partition is full. One whose records are fixed already cannot follow the pace.
+    fn batch_size(&self, partition: &Partition) -> u32 {
+        let is_fixed = partition.checkpoint.reserved > 0 || partition.queue.is_retry();
+        partition.batch_size.min(if is_fixed { u32::MAX } else { self.pace.limit() })
     }
 
     /// Returns the number of a partition's records to reserve for its next batch.
     ///
-    /// If the others have enough for all requests in flight, it gets half of one. Larger batches could leave half of each request empty.
+    /// They follow the pace. If other partitions have enough for all requests in flight, they take half of one, since larger batches
+    /// could leave half of each request empty.
     pub(super) fn records_to_reserve(&self, cx: &Context<'_>, partition: &Partition) -> u32 {
-        let (settings, queue) = (&self.settings, &partition.queue);
-        if self.loaded_size()
-            < partition.loaded_size() + (MAX_IN_FLIGHT - 1) * settings.request_size
-        {
+        let (settings, queue, pace) =
+            (&self.settings, &partition.queue, self.pace.limit() as usize);
+        let is_crowded = self.loaded_size()
+            >= partition.loaded_size() + (MAX_IN_FLIGHT - 1) * settings.request_size;
+        if !is_crowded && queue.size() as usize <= pace {
             return queue.len();
         }
         let overhead = REQUEST_OVERHEAD
@@ -168,9 +175,9 @@ impl Producer<'_> {
             + settings.client_id_len
             + cx.topic_name(partition.topic).len();
         // One batch at a time needs room for its compressed copy.
-        let mut room =
-            (settings.request_size / (1 + settings.compression.room_for(1))).checked_sub(overhead);
-        let fitting = queue.sizes(&self.buffer).take_while(|size| {
+        let half = settings.request_size / (1 + settings.compression.room_for(1));
+        let mut room = pace.min(if is_crowded { half } else { usize::MAX }).checked_sub(overhead);
+        let fitting = queue.unsent_sizes(&self.buffer).take_while(|size| {
             room = room.and_then(|room| room.checked_sub(*size as usize + MAX_RECORD_OVERHEAD));
             room.is_some()
         });
@@ -246,14 +253,14 @@ impl Producer<'_> {
     /// Builds the next batch of a partition at the start of `room`, and returns its size.
     #[inline(never)]
     fn build_batch(&mut self, cx: &Context<'_>, id: PartitionId, room: &mut [u8]) -> Option<usize> {
-        let is_durable = self.is_durable();
+        let batch_size = self.batch_size(self.partitions.get(id)?);
         let partition = self.partitions.get_mut(id)?;
         if !partition.producer.is_valid() {
             (partition.producer, partition.sequence) = (self.identity.current, 0);
         }
-        let mut allowed = 0..if is_durable { partition.checkpoint.reserved } else { u32::MAX };
+        let mut allowed = 0..partition.batch_len();
         let compression = self.settings.compression;
-        let limit = compression.limit(room.len()).min(partition.batch_size as usize);
+        let limit = compression.limit(room.len()).min(batch_size as usize);
         let mut stamper = Stamper::new(cx.clock.unix_time(), limit);
         let options = BatchOptions {
             base_sequence: partition.next_sequence(),
@@ -268,10 +275,11 @@ impl Producer<'_> {
         Some(compression.apply(room, len))
     }
 
-    /// Counts the batch of a partition as in flight. Returns `None` if the request has none.
-    fn launch(&mut self, cx: &mut Context<'_>, id: PartitionId, request: RequestId) -> Option<()> {
+    /// Counts the batch of a partition as in flight, and returns the size of its records. Returns `None` if the request has none.
+    fn launch(&mut self, cx: &mut Context<'_>, id: PartitionId, request: RequestId) -> Option<u32> {
         let partition = self.partitions.get_mut(id)?;
-        let count = partition.queue.sent() - partition.chosen_at.take()?;
+        let (sent, unsent_size) = partition.chosen_at.take()?;
+        let count = partition.queue.sent() - sent;
         if count == 0 {
             // The record was accepted or stored when the buffer was larger. It waits, and other partitions go on.
             cx.raise(partition.scope(), Cause::Limit(Limit::RequestBuffer));
@@ -285,6 +293,6 @@ impl Producer<'_> {
         partition.flights.push(request, count);
         partition.checkpoint.findings = Findings::default();
         (partition.has_had_turn, partition.linger_until) = (true, None);
-        Some(())
+        Some(unsent_size - partition.queue.unsent_size())
     }
 }

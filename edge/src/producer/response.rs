@@ -2,6 +2,7 @@
 
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::TopicId;
+use crate::base::time::Time;
 use crate::connection::response::Response;
 use crate::context::Context;
 use crate::producer::Producer;
@@ -17,6 +18,9 @@ pub(crate) struct ProduceRequest {
     id: RequestId,
     /// The number of batches that have no result yet.
     unsettled: u16,
+    /// The size of its records.
+    size: u32,
+    written_at: Time,
     is_by_id: bool,
     /// `true` if the broker has closed the connection without reading the request.
     is_unread: bool,
@@ -42,10 +46,18 @@ struct Answer {
 }
 
 impl ProduceRequest {
-    pub(super) fn new(cx: &Context<'_>, id: RequestId, batches: u16, is_by_id: bool) -> Self {
+    pub(super) fn new(
+        cx: &Context<'_>,
+        id: RequestId,
+        batches: u16,
+        size: u32,
+        is_by_id: bool,
+    ) -> Self {
         Self {
             id,
             unsettled: batches,
+            size,
+            written_at: cx.now(),
             is_by_id,
             is_unread: false,
             may_yield_slot: false,
@@ -97,8 +109,15 @@ impl Producer<'_> {
     ) {
         match response {
             Response::Field(field) => return self.handle_produce_field(cx, request, field),
-            Response::Complete(_) => self.settle(cx, request),
-            Response::Lost => {}
+            Response::Complete(_) => {
+                self.pace.handle_response(
+                    request.size,
+                    cx.now() - request.written_at,
+                    2 * cx.timing.turn(),
+                );
+                self.settle(cx, request);
+            }
+            Response::Lost => self.pace.handle_loss(request.size),
         }
         let mut ids = self.partitions.ids();
         while request.unsettled > 0

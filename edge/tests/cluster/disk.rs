@@ -16,6 +16,8 @@ pub(crate) struct Disk {
     pub(crate) entries: Vec<Vec<u8>>,
     /// The number of entries that survive a loss of power.
     pub(crate) synced: usize,
+    /// The number of syncs so far.
+    pub(crate) syncs: usize,
     /// The number of entries that are removed when there is no room. After a loss of power, they are back.
     forgotten: usize,
     /// The number of entries for which there is room.
@@ -38,6 +40,7 @@ impl Default for Disk {
             power: Rc::new(Cell::new(u32::MAX)),
             entries: Vec::new(),
             synced: 0,
+            syncs: 0,
             forgotten: 0,
             room: 100,
             longest: LONGEST,
@@ -99,7 +102,7 @@ impl Store for Disk {
 
     async fn sync(&mut self) -> Result<(), PowerLost> {
         self.begin().await?;
-        self.synced = self.entries.len();
+        (self.synced, self.syncs) = (self.entries.len(), self.syncs + 1);
         Ok(())
     }
 

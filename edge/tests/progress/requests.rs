@@ -141,3 +141,52 @@ fn records_without_a_key_can_be_spread_evenly() {
         assert_everywhere(&rig, "x x x");
     }
 }
+
+#[test]
+fn new_topics_share_their_syncs_and_requests() {
+    let costs = |topics: usize| {
+        let cluster = Cluster::new(Settings::default());
+        let mut rig = restart::<65_536>(&cluster, OPTIONS, Some(Disk::default()));
+        (0..topics).for_each(|topic| _ = rig.send(&format!("t{topic}"), "20.5"));
+        assert!(rig.within(SECOND, |rig| rig.device.kafka.report().stored == topics as u64));
+        let syncs = rig.disk.as_ref().unwrap().syncs;
+        rig.flush(MINUTE);
+        (syncs, cluster.requests(ApiKey::METADATA), cluster.requests(ApiKey::PRODUCE))
+    };
+    assert_eq!(costs(100), costs(2));
+}
+
+/// A request of 256 KiB would take longer than the link lasts.
+#[test]
+fn requests_shrink_to_what_a_slow_link_carries_between_its_cuts() {
+    // The memory is built on the stack.
+    std::thread::Builder::new()
+        .stack_size(32 << 20)
+        .spawn(drain_through_cuts)
+        .unwrap()
+        .join()
+        .unwrap();
+}
+
+fn drain_through_cuts() {
+    for (partitions, has_store) in [(1, false), (1, true), (25, false), (25, true)] {
+        let mut rig = gateway::<{ 1 << 20 }>(partitions, OPTIONS, has_store.then(Disk::default));
+        rig.disk.iter_mut().for_each(|disk| disk.room = usize::MAX);
+        rig.cluster.set_link(Link::default().round_trip(SECOND / 2).bandwidth(6_000));
+        let value = "x".repeat(100);
+        for number in 0..2_500 {
+            rig.send_to("a", number % partitions, &value);
+            rig.within(SECOND, |_| true);
+        }
+        let is_done = (0..10).any(|_| {
+            let is_done = rig.within(30 * SECOND, |rig| rig.device.kafka.status().waiting() == 0);
+            rig.cluster.strike(rig.cluster.brokers()[0].0, Effect::Crash, SECOND);
+            is_done
+        });
+        assert!(is_done, "{partitions} {has_store}: {}", rig.device.kafka.status());
+        assert_eq!(
+            (0..partitions).map(|index| rig.cluster.end_offset("a", index)).sum::<i64>(),
+            2_500
+        );
+    }
+}

@@ -58,8 +58,8 @@ impl Producer<'_> {
         !backlog.is_short() && self.backlogs.iter().any(is_waiting) && self.has_slots_for_short()
     }
 
-    fn lacks_slot(&self, id: BacklogId) -> bool {
-        self.partitions_of(id).next().is_none()
+    pub(super) fn lacks_slot(&self, id: BacklogId) -> bool {
+        self.backlogs.get(id).is_none_or(|known| known.slots == 0)
     }
 
     /// Returns `true` if long backlogs keep a slot even if each short one gets its first. Otherwise, the oldest record gets the next

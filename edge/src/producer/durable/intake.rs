@@ -74,8 +74,9 @@ impl Producer<'_> {
     pub(super) fn prepare_intake(
         &mut self,
         cx: &mut Context<'_>,
-        admits_backlog: bool,
+        new_backlogs: usize,
     ) -> Option<()> {
+        let admits_backlog = new_backlogs > 0;
         let (topic, ..) = self.unpushed()?;
         let lacked_backlog = core::mem::take(&mut self.spool.lacks_backlog);
         if self.own_backlog(topic).is_some() {
@@ -84,9 +85,10 @@ impl Producer<'_> {
         }
         if !self.can_store_name(cx.topic_name(topic)) {
             self.refuse_unpushed(cx, Reason::TooLarge);
-        } else if let Some(id) = self.backlogs.vacancy().filter(|_| admits_backlog) {
-            let backlog = Backlog::new(cx.topic_name(topic), self.spool.pushed_end);
-            self.insert_backlog(id, Backlog { topic, saved: Saved::Behind, ..backlog });
+        } else if admits_backlog && self.add_backlog(cx, topic).is_some() {
+            // The topics of later records share its sync.
+            let others = self.topics.ids().filter_map(|other| self.add_backlog(cx, other));
+            others.take(new_backlogs - 1).for_each(drop);
         } else if let Some(id) = self.spare_backlog() {
             self.retire_backlog(id);
         } else {
@@ -100,6 +102,20 @@ impl Producer<'_> {
             // Stored records may use more memory now.
             return (!lacked_backlog).then_some(());
         }
+        Some(())
+    }
+
+    /// Adds a backlog for a topic whose records wait for one. Returns `None` if there are none, or if there is no slot.
+    fn add_backlog(&mut self, cx: &Context<'_>, topic: TopicId) -> Option<()> {
+        let name = cx.topic_name(topic);
+        let is_needed = self.topic(topic).unpushed > 0
+            && self.own_backlog(topic).is_none()
+            && self.can_store_name(name);
+        let id = self.backlogs.vacancy().filter(|_| is_needed)?;
+        self.insert_backlog(
+            id,
+            Backlog { topic, saved: Saved::Behind, ..Backlog::new(name, self.spool.pushed_end) },
+        );
         Some(())
     }
 

@@ -164,6 +164,14 @@ impl Producer<'_> {
             .any(|known| !known.queue.is_empty() && known.accepts_load() && known.failures == 0)
     }
 
+    /// Returns `true` if stored records follow as soon as those in flight have made room, whichever broker they are for.
+    pub(crate) fn is_reloading(&self) -> bool {
+        self.is_durable()
+            && !self.has_room(Pressure::Normal)
+            && self.backlogs.values().any(|known| known.unassigned > 0)
+            && self.is_draining_store()
+    }
+
     /// Begins a pass. Also returns the number from which the store has to be read.
     pub(crate) fn begin_load(&mut self, cx: &Context<'_>, pressure: Pressure) -> (Load, u64) {
         let (mut start, mut takers, mut has_format_1) = (self.spool.totals.stored, 0, false);

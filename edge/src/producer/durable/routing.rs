@@ -71,23 +71,23 @@ impl Producer<'_> {
         }
         let in_use = self
             .backlogs
-            .iter()
-            .filter(|(_, known)| known.topic != TopicId::NONE || known.unassigned > 0);
+            .values()
+            .filter(|known| known.topic != TopicId::NONE || known.unassigned > 0);
 
-        let without_slot =
-            in_use.filter(|(id, _)| self.partitions_of(*id).next().is_none()).count();
+        let without_slot = in_use.filter(|known| known.slots == 0).count();
         // Missing partitions can wait for ever, so they also leave one for a topic that has yet to come.
-        let has_missing = self.partitions.values().any(|known| {
-            let backlog = self.backlogs.get(known.checkpoint.backlog);
-            backlog.is_some_and(|backlog| (1..=known.index()).contains(&backlog.routing.count))
-        });
-        free > without_slot.max(has_missing.into())
+        let has_missing = || {
+            self.partitions.values().any(|known| {
+                let backlog = self.backlogs.get(known.checkpoint.backlog);
+                backlog.is_some_and(|backlog| (1..=known.index()).contains(&backlog.routing.count))
+            })
+        };
+        free > without_slot && (free > 1 || !has_missing())
     }
 
     /// Returns a free slot, if a backlog may have one.
     fn partition_vacancy(&self, backlog: BacklogId, has_spare: bool) -> Option<PartitionId> {
-        let is_allowed =
-            has_spare || self.partitions_of(backlog).next().is_none() && self.free_slots() > 0;
+        let is_allowed = has_spare || self.lacks_slot(backlog) && self.free_slots() > 0;
         self.partitions.vacancy().filter(|_| is_allowed)
     }
 
@@ -140,7 +140,7 @@ impl Producer<'_> {
             }
         }
         if !has_provided {
-            self.flush(cx);
+            self.handle_lack_of_slots(cx);
         }
         has_provided || self.retire_some()
     }

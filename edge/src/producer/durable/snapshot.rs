@@ -141,6 +141,9 @@ impl Producer<'_> {
         let Partition { checkpoint, target, producer, sequence, .. } =
             self.partitions.get_mut(id)?;
         if checkpoint.is_retired {
+            if let Some(backlog) = self.backlogs.get_mut(checkpoint.backlog) {
+                backlog.slots -= 1;
+            }
             self.partitions.remove(id);
             return None;
         }

@@ -1,0 +1,58 @@
+//! Keeps Produce requests as small as the link needs.
+//!
+//! A request counts only once all of it has arrived. One that takes longer than a timeout, or than the link lasts, would be sent again
+//! and again.
+
+use crate::base::time::Time;
+
+const MIN_SIZE: u32 = 16 << 10;
+const FIRST_SIZE: u32 = 128 << 10;
+
+/// The size of the records in a request, before compression, from which no others are added.
+pub(super) struct Pace(u32);
+
+impl Pace {
+    pub(super) const FIRST: Self = Self(FIRST_SIZE);
+
+    pub(super) fn limit(&self) -> u32 {
+        self.0
+    }
+
+    /// Notes that a request with `size` bytes of records has taken the time `elapsed`. Requests should take up to `target`.
+    pub(super) fn handle_response(&mut self, size: u32, elapsed: Time, target: Time) {
+        let projected = (u64::from(size) * target / elapsed.max(1)).try_into().unwrap_or(u32::MAX);
+        // A small request can be slow for other reasons than its size.
+        if projected > self.0 || elapsed > target && size >= MIN_SIZE / 2 {
+            self.0 = projected.max(MIN_SIZE);
+        }
+    }
+
+    /// Notes that a request with `size` bytes of records has got no response.
+    pub(super) fn handle_loss(&mut self, size: u32) {
+        if size > MIN_SIZE {
+            self.0 = self.0.min(size / 4).max(MIN_SIZE);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_limit_follows_large_requests_and_ignores_small_ones() {
+        let mut pace = Pace::FIRST;
+        pace.handle_response(100, 9_000, 2_000);
+        pace.handle_response(FIRST_SIZE / 4, 1_000, 2_000);
+        pace.handle_loss(100);
+        assert_eq!(pace.limit(), FIRST_SIZE);
+        pace.handle_response(100_000, 100, 2_000);
+        assert_eq!(pace.limit(), 2_000_000);
+        pace.handle_loss(1_000_000);
+        assert_eq!(pace.limit(), 250_000);
+        pace.handle_response(250_000, 10_000, 2_000);
+        assert_eq!(pace.limit(), 50_000);
+        pace.handle_loss(50_000);
+        assert_eq!(pace.limit(), MIN_SIZE);
+    }
+}
