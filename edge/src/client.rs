@@ -173,6 +173,7 @@ impl Client<'_> {
         if self.is_started() && self.producer.is_idle() {
             return Some(self.report());
         }
+        self.producer.release_intake(&mut self.cx);
         self.producer.flush(&mut self.cx);
         None
     }

@@ -50,6 +50,21 @@ impl<'d, I: SlotId, T> Slots<'d, I, T> {
         self.len.into()
     }
 
+    /// Lets a table on the heap grow to `capacity` slots as they are needed.
+    #[cfg(feature = "std")]
+    pub(crate) fn allow_growth(&mut self, capacity: u16) {
+        if let ManagedSlice::Owned(slots) = &mut self.slots {
+            // Pages that are never used take no memory, and growth copies nothing.
+            slots.reserve_exact(usize::from(capacity).saturating_sub(slots.len()));
+            self.capacity = self.capacity.max(capacity);
+        }
+    }
+
+    /// Returns the number of slots that take memory.
+    pub(crate) fn allocated(&self) -> usize {
+        self.slots.len().min(self.capacity())
+    }
+
     pub(crate) fn capacity(&self) -> usize {
         self.capacity.into()
     }
@@ -65,6 +80,12 @@ impl<'d, I: SlotId, T> Slots<'d, I, T> {
     }
 
     pub(crate) fn insert(&mut self, id: I, value: T) {
+        #[cfg(feature = "std")]
+        if let ManagedSlice::Owned(slots) = &mut self.slots
+            && (slots.len()..self.capacity.into()).contains(&id.slot().into())
+        {
+            slots.resize_with(usize::from(id.slot()) + 1, || Slot::Free);
+        }
         if let Some(slot) = self.slots.get_mut(usize::from(id.slot())) {
             self.len += u16::from(slot.value().is_none());
             *slot = Slot::Used(value);
@@ -147,5 +168,27 @@ impl<T> Slot<T> {
             Self::Free => None,
             Self::Used(value) => Some(value),
         }
+    }
+}
+
+#[cfg(all(test, feature = "std"))]
+mod tests {
+    use super::*;
+    use crate::base::ids::TopicId;
+
+    #[test]
+    fn a_table_on_the_heap_grows_up_to_its_capacity_and_reuses_free_slots() {
+        let mut slots: Slots<'_, TopicId, u8> = Slots::new(vec![Slot::Free; 2].into());
+        slots.allow_growth(5);
+        assert_eq!((slots.allocated(), slots.capacity()), (2, 5));
+        for value in 0..5 {
+            slots.insert(slots.vacancy().unwrap(), value);
+        }
+        assert_eq!((slots.vacancy(), slots.len(), slots.allocated()), (None, 5, 5));
+        [3, 1].map(TopicId::from_slot).into_iter().for_each(|id| slots.remove(id));
+        for value in [6, 7] {
+            slots.insert(slots.vacancy().unwrap(), value);
+        }
+        assert_eq!(Vec::from_iter(slots.values().copied()), [0, 6, 2, 7, 4]);
     }
 }

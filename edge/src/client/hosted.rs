@@ -16,6 +16,11 @@ impl Client<'_> {
         self.producer.share_heap(total, fetch);
     }
 
+    /// Lets the table of partitions to send to grow to `capacity` slots.
+    pub(crate) fn allow_growth(&mut self, capacity: u16) {
+        self.producer.allow_growth(capacity);
+    }
+
     pub(crate) fn keep_receipts(&mut self, count: usize) {
         self.producer.keep_receipts(count);
     }

@@ -208,9 +208,11 @@ impl<'c, 'd> Journal<'c, 'd> {
                 return push.or(Some(StoreOp::Sync));
             }
             let (demand, budget) = (self.demand(), &self.state.budget);
-            if let Some((needed, wanted)) =
-                budget.next_request(&demand, self.producer.capacity(), self.consumer.capacity())
-            {
+            if let Some((needed, wanted)) = budget.next_request(
+                &demand,
+                self.producer.partitions().allocated(),
+                self.consumer.capacity(),
+            ) {
                 return Some(StoreOp::Reserve { needed, wanted });
             }
             let new_backlogs = budget.new_backlogs(&demand);

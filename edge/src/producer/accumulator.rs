@@ -26,6 +26,7 @@ impl Producer<'_> {
     ) -> Result<Ticket, SendError> {
         let result = self.try_append(cx, topic, record, timestamp);
         if matches!(result, Err(SendError::Full)) {
+            self.release_intake(cx);
             self.flush(cx);
         }
         result
@@ -230,7 +231,6 @@ impl Producer<'_> {
 
     /// Stops batches from lingering, until the next records complete.
     pub(crate) fn flush(&mut self, cx: &mut Context<'_>) {
-        self.release_intake(cx);
         if !self.is_idle() && !core::mem::replace(&mut self.is_flushing, true) {
             cx.wake(Interest::Network);
         }

@@ -1,6 +1,7 @@
 //! The producer on a host: it shares a heap with the consumer, keeps receipts, and syncs its store at intervals.
 
 use crate::base::ids::TopicId;
+use crate::base::index::{Index, Link};
 use crate::base::log::emit;
 use crate::context::Context;
 use crate::producer::Producer;
@@ -13,6 +14,13 @@ impl Producer<'_> {
     /// Lets the consumer allocate a buffer of up to `fetch` bytes. The record buffer then shrinks, so that both fit into `total`.
     pub(crate) fn share_heap(&mut self, total: usize, fetch: usize) {
         self.heap = Some((total, fetch));
+    }
+
+    /// Lets the table of partitions grow to `capacity` slots, before it has any.
+    pub(crate) fn allow_growth(&mut self, capacity: u16) {
+        self.partitions.allow_growth(capacity);
+        let index = || Index::new(vec![Link::NONE; self.partitions.capacity()].into());
+        (self.indexes.partitions_by_topic, self.indexes.partitions_by_target) = (index(), index());
     }
 
     /// Logs once that a record waits for a slot. On a host, that is rather an oversight than a choice.

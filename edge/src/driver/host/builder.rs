@@ -69,7 +69,7 @@ impl<'o, S: Store + Send + 'static> Builder<'o, S> {
     /// it. The client uses at most 2 GB each for waiting and for fetched records.
     #[doc(alias("buffer.memory", "queue.buffering.max.kbytes", "queued.max.messages.kbytes"))]
     pub fn memory_limit(mut self, bytes: usize) -> Self {
-        self.limits.memory = Some(bytes);
+        (self.limits.memory, self.limits.may_grow) = (Some(bytes), false);
         self
     }
 
@@ -97,11 +97,12 @@ impl<'o, S: Store + Send + 'static> Builder<'o, S> {
     }
 
     /// Sets the number of slots for partitions with records to send, and as many for followed partitions, from 1 to 65,534.
-    /// Defaults to 4,096.
+    /// Defaults to 4,096. Without this and [`memory_limit`](Self::memory_limit), those for sending grow to 32,768 as they are needed.
     ///
-    /// Past it, records wait for a free slot, and a topic that does not fit is not followed.
+    /// Past it, partitions take turns in the slots, and a topic that does not fit is not followed. Turns are slow, and the partitions
+    /// of a broker that is down can take all slots until they have a leader again. So allow for all partitions that the program sends to.
     pub fn max_partitions(mut self, count: usize) -> Self {
-        self.limits.partitions = count;
+        (self.limits.partitions, self.limits.may_grow) = (count, false);
         self
     }
 

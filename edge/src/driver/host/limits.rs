@@ -17,6 +17,9 @@ const REQUEST_SIZES: RangeInclusive<usize> = 4 << 10..=100 * MIB;
 /// Ids have 16 bits, and the highest two have other uses.
 const SLOTS: RangeInclusive<usize> = 1..=u16::MAX as usize - 1;
 
+/// The number of partitions to send to, if the table may grow. With too few slots, those of a broker that is down would take all.
+const GROWN_PARTITIONS: u16 = 32_768;
+
 const RECEIPTS: RangeInclusive<usize> = 0..=1 << 26;
 
 /// The size up to which requests are collected for one write.
@@ -51,6 +54,8 @@ pub(super) struct Limits {
     pub(super) topics: usize,
     pub(super) partitions: usize,
     pub(super) receipts: usize,
+    /// `true` while the program has limited neither the memory nor the partitions.
+    pub(super) may_grow: bool,
 }
 
 impl Default for Limits {
@@ -61,6 +66,7 @@ impl Default for Limits {
             topics: 4_096,
             partitions: 4_096,
             receipts: 1 << 17,
+            may_grow: true,
         }
     }
 }
@@ -93,11 +99,11 @@ impl Limits {
         let clamp =
             |value: usize, range: RangeInclusive<_>| value.clamp(*range.start(), *range.end());
         Self {
-            memory: self.memory,
             request_size: clamp(self.request_size, REQUEST_SIZES),
             topics: clamp(self.topics, SLOTS),
             partitions: clamp(self.partitions, SLOTS),
             receipts: clamp(self.receipts, RECEIPTS),
+            ..self
         }
     }
 
@@ -163,6 +169,9 @@ impl Capacities {
         client.set_connections(ConnectionId::COUNT, self.request_size());
         client.share_heap(self.total, self.fetch);
         client.keep_receipts(self.limits.receipts);
+        if self.limits.may_grow {
+            client.allow_growth(GROWN_PARTITIONS);
+        }
     }
 }
 
@@ -198,6 +207,7 @@ mod tests {
                         topics: slots,
                         partitions: slots,
                         receipts: slots,
+                        may_grow: false,
                     };
                     let sizes = Capacities::new(limits, has_store);
                     let kept = sizes.records.min(sizes.total - sizes.fetch);
