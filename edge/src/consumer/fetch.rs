@@ -23,6 +23,9 @@ const NO_SESSION: (i32, i32) = (0, -1);
 
 pub(super) const READ_COMMITTED: i8 = 1;
 
+/// The size of a response until the ends of all partitions are known. A slow program would otherwise learn its lag only after minutes.
+const FIRST_FETCH: i32 = 256 << 10;
+
 /// Brokers check the leader epoch from version 9 on, and send batches of Zstandard from version 10 on.
 static FETCH: Api<FetchRequest<'_>, 4, FETCH_FROM_FOLLOWER> = api();
 
@@ -80,7 +83,7 @@ impl Consumer<'_> {
         let body = compose!(FetchRequest {
             max_wait_ms,
             min_bytes: 1,
-            max_bytes,
+            max_bytes: if request.is_small { max_bytes.min(FIRST_FETCH) } else { max_bytes },
             isolation_level: READ_COMMITTED,
             session_id,
             session_epoch,
@@ -91,6 +94,15 @@ impl Consumer<'_> {
         } else {
             out.write(cx, &FETCH, body);
         }
+    }
+
+    /// Returns `true` if a partition of a topic is about to get its first response, and records of others could come before that.
+    pub(super) fn lacks_ends(&self, topic: TopicId) -> bool {
+        self.partitions.ranks_of(topic).len() > 1
+            && self
+                .partitions
+                .of(topic)
+                .any(|known| known.end.is_none() && known.leader.is_some() && known.failures == 0)
     }
 
     /// Returns the time for which a broker may wait. That holds up its partitions that the request does not have.

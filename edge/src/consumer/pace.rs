@@ -48,6 +48,14 @@ impl Consumer<'_> {
         self.buffer.is_large() && cursors.all(|start| self.buffer.is_near_end(start as usize))
     }
 
+    /// Lets all partitions be fetched before the buffer is empty. While one broker is read ahead, it never is.
+    pub(super) fn let_others_read_ahead(&mut self) {
+        for partition in self.partitions.values_mut().filter(|known| known.requested_by.is_none()) {
+            partition.reads_ahead =
+                self.subscriptions.get(partition.topic()).is_some_and(|known| !known.is_paused);
+        }
+    }
+
     /// Acts on a Fetch response that is complete. Returns `true` if it has brought records, and left others behind.
     pub(super) fn end_response(&mut self, cx: &Context<'_>, request: &ConsumerRequest) -> bool {
         let is_behind = self.buffer_user == Some(request.connection)
@@ -56,6 +64,7 @@ impl Consumer<'_> {
         // At this pace, the larger response has to end in time too.
         let reserve = if self.is_quick { 0 } else { HOLD - HOLD / SPEEDUP as Time };
         self.is_quick = is_behind
+            && !request.is_small
             && cx.now() + reserve < self.paced_until
             && self.buffer.usable() > MAX_FETCH
             && self.buffer.used() < MAX_FETCH / 2;

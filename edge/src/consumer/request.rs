@@ -22,6 +22,8 @@ pub(crate) struct ConsumerRequest {
     pub(super) sent_at: Time,
     /// `true` if the response can make a topic caught up, so that the broker must not hold it back.
     pub(super) seeks_end: bool,
+    /// `true` if it asks for few records, so that the ends of all partitions are soon known.
+    pub(super) is_small: bool,
     /// `true` if the response has named an end that was not known.
     pub(super) has_first_end: bool,
 
@@ -73,6 +75,7 @@ impl ConsumerRequest {
             is_retry: first.failures > 0,
             sent_at: now,
             seeks_end: false,
+            is_small: false,
             has_first_end: false,
             name: TopicName::default(),
             topic: first.topic(),

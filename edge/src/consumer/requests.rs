@@ -143,6 +143,7 @@ impl Consumer<'_> {
         }
         let mut request = ConsumerRequest::new(connection, &first, cx.now());
         self.add_partitions(cx, &request, node, gate, out);
+        request.is_small = self.lacks_ends(request.topic);
         request.seeks_end = request.kind == Kind::Fetch && self.seeks_end(&request);
         match request.kind {
             Kind::Fetch => self.write_fetch(cx, &request, node, max_wait, out),
@@ -218,6 +219,9 @@ impl Consumer<'_> {
             if error != ErrorCode::None {
                 partition.fail(cx, error);
             }
+        }
+        if reads_ahead {
+            self.let_others_read_ahead();
         }
         if self.buffer_user.take_if(|user| *user == request.connection).is_some() {
             self.abandon_batch(cx);

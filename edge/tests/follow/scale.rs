@@ -294,3 +294,31 @@ fn a_fetch_session_that_ends_is_replaced() {
         },
     );
 }
+
+#[test]
+fn a_broker_with_a_backlog_does_not_starve_the_others() {
+    let start = || {
+        let cluster = Cluster::new(Settings {
+            brokers: 2,
+            replicas: 1,
+            min_in_sync: 1,
+            ..Settings::default()
+        });
+        fill(&cluster, &["readings"], 2, 0, RECORD);
+        (0..300).for_each(|_| cluster.append("readings", 0, None, &[7; RECORD]));
+        cluster
+    };
+    with_large_buffer(start, |cluster, mut device| {
+        let mut follower = device.kafka.follow("readings", Start::Oldest);
+        let mut records = Vec::new();
+        while records.len() < 250 && !records.contains(&(1, 0)) {
+            work(cluster, &mut device, 200 * MILLISECOND);
+            records.extend(take(&mut follower, 5));
+            if records.len() == 100 {
+                assert!(follower.lag().is_some());
+                cluster.append("readings", 1, None, b"hot");
+            }
+        }
+        assert!(records.contains(&(1, 0)));
+    });
+}
