@@ -49,7 +49,7 @@ impl Consumer<'_> {
     }
 
     /// Lets all partitions be fetched before the buffer is empty. While one broker is read ahead, it never is.
-    pub(super) fn let_others_read_ahead(&mut self) {
+    pub(super) fn allow_read_ahead(&mut self) {
         for partition in self.partitions.values_mut().filter(|known| known.requested_by.is_none()) {
             partition.reads_ahead =
                 self.subscriptions.get(partition.topic()).is_some_and(|known| !known.is_paused);

@@ -53,7 +53,7 @@ pub(crate) struct AssignedPartition {
     pub(super) is_listed: bool,
     /// `true` if the partition has had its chance in the current round through those of its broker.
     pub(super) has_had_turn: bool,
-    /// `true` if its broker has more records than the last response had room for, so that the next request need not wait for the program.
+    /// `true` if a broker has more records than its last response had room for, so that the next request need not wait for the program.
     pub(super) reads_ahead: bool,
 
     pub(super) state: FetchState,

@@ -71,7 +71,7 @@ impl Consumer<'_> {
         gate: Gate,
     ) -> Option<Time> {
         let is_fetch = partition.next_request() == Kind::Fetch;
-        let reads_ahead = is_fetch && partition.reads_ahead && gate.may_read_ahead;
+        let reads_ahead = partition.reads_ahead && gate.may_read_ahead;
         let is_wanted =
             (gate.may_fetch || !is_fetch) && self.wants_request(cx, partition, reads_ahead);
         let waits = !reads_ahead && partition.sought.is_none();
@@ -180,7 +180,7 @@ impl Consumer<'_> {
                 if len > out.capacity() && partition.id() != request.first {
                     return;
                 }
-                (partition.requested_by, partition.reads_ahead) = (Some(request.connection), false);
+                partition.requested_by = Some(request.connection);
                 partition.is_listed = true;
                 if request.kind != Kind::OffsetForLeaderEpoch {
                     partition.confirm_epoch();
@@ -208,7 +208,8 @@ impl Consumer<'_> {
         let reads_ahead = matches!(response, Response::Complete(ErrorCode::None))
             && self.end_response(cx, request);
         for partition in self.partitions.values_mut().filter(|known| request.includes(known)) {
-            (partition.requested_by, partition.reads_ahead) = (None, reads_ahead);
+            partition.requested_by = None;
+            partition.reads_ahead &= request.kind != Kind::Fetch;
             partition.has_had_turn |= partition.id() == request.first;
             if request.has_first_end
                 && partition.is_at_end()
@@ -221,7 +222,7 @@ impl Consumer<'_> {
             }
         }
         if reads_ahead {
-            self.let_others_read_ahead();
+            self.allow_read_ahead();
         }
         if self.buffer_user.take_if(|user| *user == request.connection).is_some() {
             self.abandon_batch(cx);

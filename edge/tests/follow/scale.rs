@@ -314,7 +314,7 @@ fn a_broker_with_a_backlog_does_not_starve_the_others() {
         while records.len() < 250 && !records.contains(&(1, 0)) {
             work(cluster, &mut device, 200 * MILLISECOND);
             records.extend(take(&mut follower, 5));
-            if records.len() == 100 {
+            if records.len() >= 50 && cluster.end_offset("readings", 1) == 0 {
                 assert!(follower.lag().is_some());
                 cluster.append("readings", 1, None, b"hot");
             }

@@ -169,7 +169,10 @@ impl Producer<'_> {
         self.is_durable()
             && !self.has_room(Pressure::Normal)
             && self.backlogs.values().any(|known| known.unassigned > 0)
-            && self.is_draining_store()
+            && self
+                .partitions
+                .values()
+                .any(|known| !known.flights.is_empty() && known.failures == 0)
     }
 
     /// Begins a pass. Also returns the number from which the store has to be read.
