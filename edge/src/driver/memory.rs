@@ -39,7 +39,7 @@ const REFUSALS: usize = 8;
 /// There are as many slots for topics as `PARTITIONS`: for those that get records, and for those that the program follows. A store
 /// has records of that many topics, so a new topic may have to wait until those of an earlier firmware are delivered.
 ///
-/// A partition that gets records takes 592 bytes with its topic, and one that the program follows 176 bytes. Only partitions that
+/// A partition that gets records takes 744 bytes with its topic, and one that the program follows 176 bytes. Only partitions that
 /// have records to send at the same time need a slot each. If the program follows no topic, `FOLLOWED` can be 0.
 ///
 /// An empty memory is all zeros. So in a `static`, it takes no flash:
