@@ -9,6 +9,7 @@ pub(crate) mod format1;
 pub(crate) mod hint;
 pub(crate) mod hints;
 mod inquiry;
+mod intake;
 pub(crate) mod journal;
 mod offsets;
 pub(crate) mod operation;

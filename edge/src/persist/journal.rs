@@ -19,7 +19,6 @@ use crate::producer::record::PartitionId;
 use crate::producer::spool::StoredRecord;
 use crate::status::cause::{Cause, StoreFault};
 use crate::status::problems::Scope;
-use crate::status::report::Reason;
 use core::ops::ControlFlow;
 
 /// The number of bytes that are pushed before they are synced, unless a quarter of the record buffer is more.
@@ -352,43 +351,10 @@ impl<'c, 'd> Journal<'c, 'd> {
             .then_some(StoreOp::Compact)
     }
 
-    /// Returns the number of the next record to push, and `true` if an entry has room for it.
-    fn unpushed(&self) -> Option<(u64, bool)> {
-        let record = self.producer.next_unpushed()?;
-        Some((record.number, entry::encode(&record, &mut []) <= self.state.max_entry))
-    }
-
     fn next_push(&self) -> Option<StoreOp> {
         let (number, fits) = self.unpushed()?;
         let may_push = self.state.room != Room::Full && !self.producer.is_intake_deferred();
         (fits && may_push && !self.producer.is_held_back(self.cx)).then_some(StoreOp::Push(number))
-    }
-
-    fn refuse_oversized(&mut self) -> bool {
-        self.unpushed()
-            .filter(|(_, fits)| !fits)
-            .map(|_| self.producer.refuse_unpushed(self.cx, Reason::TooLarge))
-            .is_some()
-    }
-
-    /// Writes the entry for [`StoreOp::Push`], and returns its size.
-    pub(crate) fn write_entry(&self, out: &mut [u8]) -> usize {
-        let len = self.producer.next_unpushed().map(|record| entry::encode(&record, out));
-        len.filter(|len| *len <= out.len()).unwrap_or(0)
-    }
-
-    /// Appends that entry and those that may follow it to `entries`, until they have `limit` bytes. `ends` gets the end of each.
-    #[cfg(feature = "std")]
-    pub(crate) fn copy_entries(&self, entries: &mut Vec<u8>, ends: &mut Vec<usize>, limit: usize) {
-        for record in self.producer.unpushed_run() {
-            let (start, len) = (entries.len(), entry::encode(&record, &mut []));
-            if start >= limit || len > self.state.max_entry {
-                break;
-            }
-            entries.resize(start + len, 0);
-            entry::encode(&record, entries.get_mut(start..).unwrap_or_default());
-            ends.push(start + len);
-        }
     }
 
     pub(crate) fn handle_pushed(&mut self) {

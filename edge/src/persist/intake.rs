@@ -1,0 +1,40 @@
+//! Turns new records into the entries that the store takes.
+
+use crate::persist::entry;
+use crate::persist::journal::Journal;
+use crate::status::report::Reason;
+
+impl Journal<'_, '_> {
+    /// Returns the number of the next record to push, and `true` if an entry has room for it.
+    pub(super) fn unpushed(&self) -> Option<(u64, bool)> {
+        let record = self.producer.next_unpushed()?;
+        Some((record.number, entry::encode(&record, &mut []) <= self.state.max_entry))
+    }
+
+    pub(super) fn refuse_oversized(&mut self) -> bool {
+        self.unpushed()
+            .filter(|(_, fits)| !fits)
+            .map(|_| self.producer.refuse_unpushed(self.cx, Reason::TooLarge))
+            .is_some()
+    }
+
+    /// Writes the entry for a push, and returns its size.
+    pub(crate) fn write_entry(&self, out: &mut [u8]) -> usize {
+        let len = self.producer.next_unpushed().map(|record| entry::encode(&record, out));
+        len.filter(|len| *len <= out.len()).unwrap_or(0)
+    }
+
+    /// Appends that entry and those that may follow it to `entries`, until they have `limit` bytes. `ends` gets the end of each.
+    #[cfg(feature = "std")]
+    pub(crate) fn copy_entries(&self, entries: &mut Vec<u8>, ends: &mut Vec<usize>, limit: usize) {
+        for record in self.producer.unpushed_run() {
+            let (start, len) = (entries.len(), entry::encode(&record, &mut []));
+            if start >= limit || len > self.state.max_entry {
+                break;
+            }
+            entries.resize(start + len, 0);
+            entry::encode(&record, entries.get_mut(start..).unwrap_or_default());
+            ends.push(start + len);
+        }
+    }
+}
