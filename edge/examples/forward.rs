@@ -4,7 +4,7 @@
 //!
 //! A line that is in the state file reaches the topic once, whatever happens to the link or the process. A pipe cannot be read
 //! twice, so SIGKILL or a loss of power takes away the lines that were read and not stored yet: those since the last sync, up to
-//! half a second ago, or, while the disk is full or too slow, up to the client's memory. If the pipe outlives the process, the next
+//! a second ago, or, while the disk is full or too slow, up to the client's memory. If the pipe outlives the process, the next
 //! run can begin in the middle of a line. For a file, use `produce`, which continues where it stopped.
 //!
 //! - At the end of the input, it waits until all lines are delivered, including those of earlier runs.

@@ -78,7 +78,7 @@ impl Resources<'static> {
         }
     }
 
-    /// Returns the size of what [`allocate`](Self::allocate) allocates besides the records.
+    /// Returns the size of the tables and strings that [`allocate`](Self::allocate) creates.
     pub(crate) fn tables_size(topics: usize, partitions: usize) -> usize {
         let size = |Self { topics, subscriptions, subscribers, consumed, producer, .. }: &Self| {
             size_of_val(&*topics.slots)

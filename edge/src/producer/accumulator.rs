@@ -311,7 +311,7 @@ impl Producer<'_> {
     #[inline(never)]
     fn compact(&mut self) {
         self.partitions.values_mut().for_each(|partition| partition.queue.begin_compaction());
-        // With a store or on a host, records have numbers of their own.
+        // Indexes are not needed with a store or on a host, where each entry carries its number.
         self.buffer.compact(!self.is_durable() && !self.is_hosted(), |buffer, from, to| {
             from.forward(&mut self.spool.unpushed, to);
             if let Some(Entry { state: State::Queued { partition, .. }, .. }) = buffer.get(to)

@@ -114,7 +114,7 @@ pub(super) enum Check {
     Passed,
 }
 
-/// What the leader has said about a partition on the current connection.
+/// The leader's answers about a partition on the current connection.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Findings {
     /// The question whose answer is needed next.

@@ -23,7 +23,7 @@ impl Producer<'_> {
         (self.indexes.partitions_by_topic, self.indexes.partitions_by_target) = (index(), index());
     }
 
-    /// Logs once that a record waits for a slot. On a host, that is rather an oversight than a choice.
+    /// Logs once that a record waits for a slot. Devices do not, since they often have few slots on purpose.
     pub(super) fn warn_of_slots(&mut self) {
         if self.is_hosted() && !core::mem::replace(&mut self.has_warned_of_slots, true) {
             emit!(

@@ -99,7 +99,7 @@ impl Producer<'_> {
 
     /// Chooses the partitions for a request with `room` for its body. Returns `None` if there are none.
     ///
-    /// A retry has to end where the first attempt did. So only a batch that is alone in its request is ever cut short.
+    /// A retry has to end where the first attempt did. So a batch is cut short only if its request has no other.
     fn choose_batches(
         &mut self,
         cx: &Context<'_>,

@@ -58,7 +58,7 @@ impl<'o, S: Store + Send + 'static> Builder<'o, S> {
     }
 
     /// Limits the memory that the client keeps resident, with any backlog. Defaults to 64 MiB, plus what larger requests and more
-    /// topics or partitions than by default need.
+    /// topics or partitions than by default need. With a limit, the [slots for partitions](Self::max_partitions) do not grow.
     ///
     /// The limit covers waiting and fetched records, tables, threads, connections and a [`FileStore`](crate::FileStore). Without a
     /// store, about 42 MiB of the default are for records to send. The first [`follow`](Client::follow) takes up to half of the
@@ -188,7 +188,7 @@ impl Client {
     }
 
     /// Returns a client that keeps records in a store until the cluster has them, and sends each once, even if the process
-    /// is killed.
+    /// is killed. A new record is [stored](Self::stored) within the [sync interval](Builder::sync_interval), by default a second.
     ///
     /// ```no_run
     /// use kafka_edge::{Config, FileStore, Record, host::Client};

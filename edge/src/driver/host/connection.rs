@@ -256,7 +256,7 @@ impl Connection {
     }
 }
 
-/// Notices when events wake a thread in vain, one after another, as when a burst of records begins the batches of many partitions.
+/// Detects repeated wakes that find no work, as when a burst of records begins the batches of many partitions.
 #[derive(Default)]
 struct Pace {
     /// The count of events for the network at the last sleep.

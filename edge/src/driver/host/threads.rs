@@ -22,7 +22,7 @@ pub(super) struct Shared {
     capacities: Capacities,
 }
 
-/// The state behind the lock.
+/// The state that the lock protects.
 pub(super) struct Inner {
     pub(super) client: Client<'static>,
     pub(super) waiters: Waiters,

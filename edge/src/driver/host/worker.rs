@@ -10,7 +10,7 @@ use crate::store::worker::{SharedClient, StoreCalls};
 use std::cell::RefCell;
 use std::ops::{ControlFlow, RangeInclusive};
 
-/// The size of a chunk. It doubles during a pass, so that little is read in vain after the last entry that the pass needs.
+/// The size of a chunk. It doubles during a pass, which bounds the bytes read after the last entry that the pass needs.
 const CHUNK_SIZE: RangeInclusive<usize> = 4 << 10..=128 << 10;
 
 /// A client as the thread of its store sees it.

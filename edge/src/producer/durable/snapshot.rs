@@ -334,7 +334,7 @@ impl Producer<'_> {
         }
     }
 
-    /// Returns the number of partition slots. There are as many backlog slots.
+    /// Returns the number of partition slots.
     pub(crate) fn capacity(&self) -> usize {
         self.partitions.capacity()
     }

@@ -50,7 +50,7 @@ impl Medium {
         self.max_len = len - len % PAGE;
     }
 
-    /// Returns `true` if so many bytes wait for a sync that the caller should make one.
+    /// Returns `true` if the unsynced bytes have reached their limit, and the caller should sync.
     pub(super) fn is_congested(&self) -> bool {
         self.bytes.len() > 4 << 20
     }

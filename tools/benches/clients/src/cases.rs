@@ -57,7 +57,7 @@ pub enum Metric {
     Delivered,
     /// The bytes that the kernel accounts to the process, for each byte of payload.
     DiskBytes,
-    /// The same for all writes to the block device.
+    /// The bytes written to the block device for each byte of payload.
     DeviceBytes,
 }
 
