@@ -212,6 +212,22 @@ impl Client<'_> {
         Ok(())
     }
 
+    /// Checks that the bootstrap list has an address.
+    pub(crate) fn check_bootstrap(&self) -> Result<(), Cause> {
+        self.cx.brokers.check_bootstrap(&self.cx.strings)
+    }
+
+    /// Advances the clock to a reading of the driver's millisecond counter. Returns the client's time, which never overflows.
+    pub(crate) fn advance(&mut self, counter: u64) -> Time {
+        self.cx.clock.advance(counter);
+        self.cx.now()
+    }
+
+    /// Returns `true` if a program that waits for room or progress would have been woken since the last call.
+    pub(crate) fn take_news(&mut self) -> bool {
+        self.cx.wakers.take_news()
+    }
+
     /// Sets the Unix time at a reading of the driver's millisecond counter.
     pub(crate) fn set_unix_time(&mut self, now: u64, unix_ms: i64) {
         self.cx.clock.advance(now);

@@ -170,6 +170,11 @@ impl<'d> Kafka<'d> {
         self.wait(|client| client.poll_flush()).await
     }
 
+    /// Does the same as [`flush`](Self::flush) without waiting. Returns `None` while records wait.
+    pub fn try_flush(&self) -> Option<Report> {
+        self.with(Client::poll_flush)
+    }
+
     /// Waits until the power can go with [no work left](PowerOff::Done): the records are delivered, the program has read the topics
     /// that it follows, and the store knows all that.
     ///
@@ -307,7 +312,7 @@ impl<'d> Kafka<'d> {
     }
 
     /// Returns the client. Within another call, this never returns, as with a mutex. Only a waker could do that.
-    fn lock(&self) -> RefMut<'_, Client<'d>> {
+    pub(crate) fn lock(&self) -> RefMut<'_, Client<'d>> {
         loop {
             if let Ok(client) = self.shared.try_borrow_mut() {
                 return client;

@@ -99,3 +99,11 @@ pub use transport::connect::{Connect, Tcp};
 pub use transport::embassy::{EmbassyConnection, EmbassyTcp};
 #[cfg(feature = "tls")]
 pub use transport::tls::{self, Tls};
+
+/// The parts that only `kafka-edge-c` needs. Any release can change them.
+#[doc(hidden)]
+pub mod binding {
+    pub use crate::consumer::received::headers_in;
+    pub use crate::driver::arena::{Arena, with_arena};
+    pub use crate::driver::poller::{BlockingStore, Poller, Transport};
+}

@@ -19,6 +19,8 @@ pub(crate) struct Wakers {
     events: Events,
     /// `true` from an event for the store until its task has caught up.
     has_store_work: bool,
+    /// `true` from an event for the program until [`take_news`](Self::take_news).
+    has_news: bool,
 }
 
 /// The event that a task waits for.
@@ -86,8 +88,9 @@ impl Wakers {
         }
         match interest {
             Interest::Progress => self.wake(Interest::Status),
+            Interest::Room | Interest::Status => self.has_news = true,
             Interest::Store => self.has_store_work = true,
-            _ => {}
+            Interest::Network => {}
         }
     }
 
@@ -95,6 +98,10 @@ impl Wakers {
     #[cfg(feature = "std")]
     pub(crate) fn take_events(&mut self) -> Events {
         core::mem::take(&mut self.events)
+    }
+
+    pub(crate) fn take_news(&mut self) -> bool {
+        core::mem::take(&mut self.has_news)
     }
 
     pub(crate) fn has_store_work(&self) -> bool {

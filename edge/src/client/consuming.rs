@@ -1,5 +1,6 @@
 //! Connects the consumer to the other parts. A program contains it only if it subscribes to a topic.
 
+use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::TopicId;
 use crate::base::time::{NEVER, Time};
 use crate::base::wakers::Interest;
@@ -55,43 +56,57 @@ static HOOKS: ConsumerHooks = ConsumerHooks {
 };
 
 impl Client<'_> {
-    /// Subscribes to all partitions of a topic. Returns `None` if that fails, and reports why.
-    pub(crate) fn subscribe(&mut self, name: &str, start: Start) -> Option<TopicId> {
+    /// Subscribes to all partitions of a topic. A failure also becomes a problem.
+    pub(crate) fn subscribe(&mut self, name: &str, start: Start) -> Result<TopicId, Cause> {
         let topic = self.begin_subscribe(name)?;
         let result = self.consumer.subscribe(&mut self.cx, topic, start);
         self.end_subscribe(topic, result)
     }
 
-    /// Subscribes to the chosen partitions of a topic. Returns `None` if that fails, and reports why.
-    pub(crate) fn select(&mut self, name: &str, selection: &Selection<'_>) -> Option<TopicId> {
+    /// Subscribes to the chosen partitions of a topic. A failure also becomes a problem.
+    pub(crate) fn select(
+        &mut self,
+        name: &str,
+        selection: &Selection<'_>,
+    ) -> Result<TopicId, Cause> {
         let (topic, is_member) = (self.begin_subscribe(name)?, self.optional.group.is_some());
         let result = self.consumer.select(&mut self.cx, topic, selection, is_member, hash_key);
         self.end_subscribe(topic, result)
     }
 
     /// Returns the topic with this name, unless the name is invalid or there is no room for it.
-    fn begin_subscribe(&mut self, name: &str) -> Option<TopicId> {
+    fn begin_subscribe(&mut self, name: &str) -> Result<TopicId, Cause> {
         if !is_valid_name(name.as_bytes()) {
             self.cx.raise(Scope::Subscribe, Cause::InvalidTopicName);
-            return None;
+            return Err(Cause::InvalidTopicName);
         }
         self.optional.consumer = Some(&HOOKS);
         if let Some(hooks) = self.optional.store {
             (hooks.reclaim_topic)(self, name, false);
         }
-        let topic = self.cx.intern_topic(name.as_bytes());
-        topic.map_err(|limit| self.cx.raise(Scope::Subscribe, Cause::Limit(limit))).ok()
+        let topic = self.cx.intern_topic(name.as_bytes()).map_err(Cause::Limit);
+        topic.inspect_err(|cause| self.cx.raise(Scope::Subscribe, *cause))
     }
 
     /// Acts on the consumer's `result`, which is `true` if the subscription is new.
-    fn end_subscribe(&mut self, topic: TopicId, result: Result<bool, Cause>) -> Option<TopicId> {
-        let is_new = result.map_err(|cause| self.cx.raise(Scope::Select(topic), cause)).ok()?;
+    fn end_subscribe(
+        &mut self,
+        topic: TopicId,
+        result: Result<bool, Cause>,
+    ) -> Result<TopicId, Cause> {
+        let is_new = result.inspect_err(|cause| self.cx.raise(Scope::Select(topic), *cause))?;
         self.member.handle_subscribe(is_new);
         review_topic(self, topic);
         self.provide_fetch_buffer();
         self.cx.wake(Interest::Network);
         self.cx.wake(Interest::Store);
-        Some(topic)
+        Ok(topic)
+    }
+
+    /// Returns the topic with this name, if the program has subscribed to it.
+    pub(crate) fn subscribed_topic(&self, name: &str) -> Option<TopicId> {
+        let topic = self.cx.topics.find(&self.cx.strings, Fingerprint::of(name.as_bytes()));
+        topic.filter(|topic| self.consumer.is_subscribed(*topic))
     }
 
     /// Copies the next record of a topic to `out`, if it has arrived.

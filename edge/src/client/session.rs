@@ -165,7 +165,7 @@ impl Session {
     }
 
     /// Checks that the client may connect at all.
-    fn check_settings(&self, client: &Client<'_>) -> Result<(), Cause> {
+    pub(crate) fn check_settings(&self, client: &Client<'_>) -> Result<(), Cause> {
         if !client.has_all_settings {
             Err(Cause::Limit(Limit::Settings))
         } else if !self.is_encrypted

@@ -3,7 +3,7 @@
 use crate::base::strings::Strings;
 #[cfg(feature = "scram")]
 use crate::connection::sasl::Exchange;
-use crate::connection::sasl::{Credentials, Mechanism, Method, Secrets};
+use crate::connection::sasl::{Credentials, Mechanism, Method, Secrets, TokenSource};
 use core::fmt;
 use kafka_codec::session::sasl::{self, OauthBearer, Plain};
 #[cfg(feature = "scram")]
@@ -38,7 +38,7 @@ impl<'c> Login<'c> {
         password: &'c str,
         mechanism: Option<&'static Mechanism>,
     ) -> Self {
-        let method = Method { mechanism, random: [0; 15], token: |_| {} };
+        let method = Method { mechanism, random: [0; 15], token: TokenSource::Function(|_| {}) };
         Self(Secrets { username, password, method })
     }
 
@@ -102,11 +102,24 @@ impl<'c> Login<'c> {
     /// });
     /// ```
     pub const fn oauth_bearer(token: fn(&mut dyn FnMut(OauthBearer<'_>))) -> Self {
+        Self::with_token(TokenSource::Function(token))
+    }
+
+    /// Does the same as [`oauth_bearer`](Self::oauth_bearer), and passes `context` to `token`.
+    #[doc(hidden)]
+    pub const fn oauth_bearer_with(
+        context: usize,
+        token: fn(usize, &mut dyn FnMut(OauthBearer<'_>)),
+    ) -> Self {
+        Self::with_token(TokenSource::WithContext(token, context))
+    }
+
+    const fn with_token(token: TokenSource) -> Self {
         const OAUTH_BEARER: &Mechanism =
             &Mechanism::new("OAUTHBEARER", |exchange, secrets, out| {
                 // If there is no token at the moment.
                 let mut step = Err(Error::new(ErrorKind::Session(SessionFault::Authentication), 0));
-                (secrets.method.token)(&mut |mut token| {
+                secrets.method.token.lend(&mut |mut token| {
                     step = sasl::Mechanism::respond(&mut token, exchange.challenge.as_deref(), out);
                 });
                 step

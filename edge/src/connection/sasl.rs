@@ -82,8 +82,14 @@ pub(super) struct Method {
     pub(super) mechanism: Option<&'static Mechanism>,
     /// Random bytes for SCRAM's nonce.
     pub(super) random: [u8; 15],
-    /// Lends the token for OAUTHBEARER.
-    pub(super) token: fn(&mut dyn FnMut(OauthBearer<'_>)),
+    pub(super) token: TokenSource,
+}
+
+/// The program's function that lends the token for OAUTHBEARER.
+#[derive(Clone, Copy)]
+pub(super) enum TokenSource {
+    Function(fn(&mut dyn FnMut(OauthBearer<'_>))),
+    WithContext(fn(usize, &mut dyn FnMut(OauthBearer<'_>)), usize),
 }
 
 /// The client's copy of its [`Secrets`], which all connections use.
@@ -192,6 +198,15 @@ impl Mechanism {
 impl Method {
     pub(super) fn add_random(&mut self, random: &[u8]) {
         self.random.iter_mut().zip(random).for_each(|(byte, mask)| *byte ^= mask);
+    }
+}
+
+impl TokenSource {
+    pub(super) fn lend(self, log_in: &mut dyn FnMut(OauthBearer<'_>)) {
+        match self {
+            Self::Function(lend) => lend(log_in),
+            Self::WithContext(lend, context) => lend(context, log_in),
+        }
     }
 }
 

@@ -64,8 +64,7 @@ pub(crate) struct Copied {
 impl Polled {
     /// Returns what was found, given the buffer.
     pub(crate) fn view(self, buffer: &[u8]) -> Next<'_> {
-        // In the buffer, times and offsets are relative to a batch that is not there.
-        let header = BatchHeader::read(&[0; BATCH_HEADER_LEN]);
+        let header = absent_batch();
         match self {
             Self::Missed(records) => Next::Missed { records },
             // These records have been read before, so this cannot fail.
@@ -97,4 +96,14 @@ impl Copied {
             headers: record.headers,
         }
     }
+}
+
+/// Returns the headers of the [`Next::Record`] that was last copied to `buffer`.
+pub fn headers_in(buffer: &[u8]) -> Option<Headers<'_>> {
+    absent_batch().split_record(buffer).ok().map(|(record, _)| record.headers)
+}
+
+/// Returns the batch to which times and offsets in the program's buffer are relative.
+fn absent_batch() -> BatchHeader {
+    BatchHeader::read(&[0; BATCH_HEADER_LEN])
 }

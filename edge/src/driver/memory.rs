@@ -24,10 +24,10 @@ use core::cell::RefCell;
 use core::mem::ManuallyDrop;
 
 /// The room for the addresses of brokers. Even with the longest names, there is a second one to turn to.
-const ADDRESSES: usize = 2 * MAX_ENTRY;
+pub(super) const ADDRESSES: usize = 2 * MAX_ENTRY;
 
 /// The number of ranges of refused records that a device tells apart.
-const REFUSALS: usize = 8;
+pub(super) const REFUSALS: usize = 8;
 
 /// The memory of a client: `N` bytes for records and messages, slots for the partitions to which it sends records, and
 /// slots for those that it follows.
@@ -115,9 +115,7 @@ pub fn with_options<'d, const N: usize, const PARTITIONS: usize, const FOLLOWED:
     memory: &'d mut Memory<'d, N, PARTITIONS, FOLLOWED>,
     options: Options<'_>,
 ) -> (Kafka<'d>, Runner<'d>) {
-    let (request, bytes) = memory.bytes.split_at_mut(N / 4);
-    let strings_len = (options.strings_len().min(N / 8 * 3) + N / 32).max(N / 16);
-    let (strings, records) = bytes.split_at_mut(strings_len);
+    let [request, strings, records] = divide(&mut memory.bytes, &options);
     let resources = Resources {
         topics: TopicMemory {
             slots: memory.topics.as_mut_slice().into(),
@@ -144,4 +142,13 @@ pub fn with_options<'d, const N: usize, const PARTITIONS: usize, const FOLLOWED:
     let Slot::Used(client) = &memory.client else { unreachable!("it was just set") };
     let kafka = Kafka::new(client);
     (kafka, Runner::new(kafka, request))
+}
+
+/// Divides bytes into the buffers for a request, for strings and for records.
+pub(super) fn divide<'d>(bytes: &'d mut [u8], options: &Options<'_>) -> [&'d mut [u8]; 3] {
+    let len = bytes.len();
+    let strings_len = (options.strings_len().min(len / 8 * 3) + len / 32).max(len / 16);
+    let (request, bytes) = bytes.split_at_mut(len / 4);
+    let (strings, records) = bytes.split_at_mut(strings_len.min(bytes.len()));
+    [request, strings, records]
 }

@@ -6,6 +6,7 @@ use crate::base::timing::Timing;
 use crate::base::wakers::{Interest, with_cloned_waker};
 use crate::client::Client;
 use crate::client::session::{Action, Session};
+use crate::driver::poller::{BlockingStore, Poller};
 use crate::driver::steps::Steps;
 use crate::handle::Kafka;
 use crate::status::cause::Cause;
@@ -40,6 +41,13 @@ impl<'d> Runner<'d> {
     pub fn into_steps(mut self) -> Steps<'d> {
         self.use_one_connection();
         Steps::new(self.kafka, self.buffer)
+    }
+
+    /// Returns the client for a transport that does not block.
+    #[doc(hidden)]
+    pub fn into_poller(mut self, store: Option<&'d mut dyn BlockingStore>) -> Poller<'d> {
+        self.use_one_connection();
+        Poller::new(self.kafka, self.buffer, store)
     }
 
     /// Connects to the cluster when there is work, and sends the records. Never ends: after a failure, it tries again.

@@ -39,7 +39,7 @@ impl<'d> Kafka<'d> {
     /// independent: one that is slow, or not polled at all, delays the others by about a second at a time. Its records stay in
     /// the buffer until the others need the room, and are then fetched again when it asks for them.
     pub fn follow(&self, topic: &str, start: Start) -> Follower<'d> {
-        let topic = self.with(|client| client.subscribe(topic, start));
+        let topic = self.with(|client| client.subscribe(topic, start)).ok();
         Follower { kafka: *self, topic }
     }
 
@@ -68,8 +68,21 @@ impl<'d> Kafka<'d> {
     /// The follower gets no records if there are too few slots, or if the selection is [refused](crate::SelectionFault), as in a
     /// group. The client reports that. If it follows the same partitions already, both followers share the records.
     pub fn follow_with(&self, topic: &str, selection: Selection<'_>) -> Follower<'d> {
-        let topic = self.with(|client| client.select(topic, &selection));
+        let topic = self.with(|client| client.select(topic, &selection)).ok();
         Follower { kafka: *self, topic }
+    }
+
+    /// Does the same as [`follow_with`](Self::follow_with), and returns the reason if the follower would get no records.
+    #[doc(hidden)]
+    pub fn subscribe(&self, topic: &str, selection: Selection<'_>) -> Result<(), Cause> {
+        self.with(|client| client.select(topic, &selection)).map(drop)
+    }
+
+    /// Returns a follower of a topic that the client follows already.
+    #[doc(hidden)]
+    pub fn follower(&self, topic: &str) -> Option<Follower<'d>> {
+        let topic = self.with(|client| client.subscribed_topic(topic))?;
+        Some(Follower { kafka: *self, topic: Some(topic) })
     }
 }
 

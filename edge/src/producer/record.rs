@@ -51,6 +51,28 @@ pub struct Ticket {
     pub(super) place: Place,
 }
 
+impl Ticket {
+    /// Returns the ticket as plain numbers.
+    #[doc(hidden)]
+    pub fn to_words(self) -> [u64; 3] {
+        let (partition, place) = match self.place {
+            Place::Queued { partition, number } => (u64::from(partition.0) + 1, number),
+            Place::Unpartitioned(target) => (0, target.pack() as u64),
+        };
+        [self.index, partition << 16 | u64::from(self.topic.slot()), place]
+    }
+
+    /// Reverses [`to_words`](Self::to_words).
+    #[doc(hidden)]
+    pub fn from_words([index, slots, place]: [u64; 3]) -> Self {
+        let place = match (slots >> 16).checked_sub(1) {
+            Some(slot) => Place::Queued { partition: PartitionId(slot as u16), number: place },
+            None => Place::Unpartitioned(Target::unpack(place as i32)),
+        };
+        Self { index, topic: TopicId::from_slot(slots as u16), place }
+    }
+}
+
 /// The place of a record when it was taken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]

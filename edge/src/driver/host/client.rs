@@ -134,7 +134,7 @@ impl Client {
     pub fn follow(&self, topic: &str, start: Start) -> Follower<'_> {
         Follower::new(
             &self.0,
-            self.0.with(|client| client.subscribe(topic, start)),
+            self.0.with(|client| client.subscribe(topic, start)).ok(),
             self.0.capacities().fetch(),
         )
     }
@@ -156,7 +156,7 @@ impl Client {
     pub fn follow_with(&self, topic: &str, selection: Selection<'_>) -> Follower<'_> {
         Follower::new(
             &self.0,
-            self.0.with(|client| client.select(topic, &selection)),
+            self.0.with(|client| client.select(topic, &selection)).ok(),
             self.0.capacities().fetch(),
         )
     }

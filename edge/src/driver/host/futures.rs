@@ -127,7 +127,7 @@ impl Client {
     pub fn follow_async(&self, topic: &str, start: Start) -> AsyncFollower<'_> {
         AsyncFollower::new(
             self.shared(),
-            self.shared().with(|client| client.subscribe(topic, start)),
+            self.shared().with(|client| client.subscribe(topic, start)).ok(),
         )
     }
 
@@ -135,7 +135,7 @@ impl Client {
     pub fn follow_with_async(&self, topic: &str, selection: Selection<'_>) -> AsyncFollower<'_> {
         AsyncFollower::new(
             self.shared(),
-            self.shared().with(|client| client.select(topic, &selection)),
+            self.shared().with(|client| client.select(topic, &selection)).ok(),
         )
     }
 

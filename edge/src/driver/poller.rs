@@ -1,0 +1,251 @@
+//! Moves the bytes between the client and a transport that does not block.
+
+use crate::base::ids::ConnectionId;
+use crate::base::time::{NEVER, Time};
+use crate::client::Client;
+use crate::client::session::{Action, Session};
+use crate::handle::Kafka;
+use crate::status::cause::Cause;
+use crate::store::Store;
+use crate::store::worker::catch_up;
+use core::ops::Range;
+use embassy_futures::block_on;
+use embedded_io_async::ErrorKind;
+
+/// The number of steps after which [`Poller::poll`] returns, although there is more to do.
+const MAX_STEPS: usize = 16;
+
+/// A transport has reported more bytes than it was given.
+const MISCOUNTED: Cause = Cause::Unreachable(ErrorKind::InvalidData);
+
+/// Does the work of a client over a [`Transport`].
+///
+/// Unlike with [`Steps`](crate::Steps), the program needs no buffers of its own, and a write that makes no progress times out.
+pub struct Poller<'d> {
+    kafka: Kafka<'d>,
+    /// Holds a request until it is written, and then chunks of its response.
+    buffer: &'d mut [u8],
+    session: Session,
+    socket: Socket,
+    store: Option<&'d mut dyn BlockingStore>,
+    /// The time of the store's next round, unless it gets work before.
+    store_due_at: Time,
+}
+
+/// A clock and one connection at a time.
+pub trait Transport {
+    /// Returns the milliseconds since any start.
+    fn now(&mut self) -> u64;
+
+    /// Begins or continues to connect. Returns `true` once the connection is open.
+    fn open(&mut self, host: &str, port: u16) -> Result<bool, Cause>;
+
+    /// Returns the number of bytes taken. After 0, the next call passes the same bytes.
+    fn send(&mut self, bytes: &[u8]) -> Result<usize, Cause>;
+
+    /// Returns the number of bytes that have arrived, which can be 0.
+    fn receive(&mut self, buffer: &mut [u8]) -> Result<usize, Cause>;
+
+    /// Ends a connection or an attempt, also one that has failed.
+    fn close(&mut self);
+}
+
+/// A [`Store`] behind a pointer, so that a program without one does not link its code.
+pub trait BlockingStore {
+    /// Runs a round of the store's operations to its end.
+    fn run_round(&mut self, kafka: Kafka<'_>);
+}
+
+impl<S: Store> BlockingStore for S {
+    fn run_round(&mut self, kafka: Kafka<'_>) {
+        block_on(catch_up(&kafka, self));
+    }
+}
+
+/// The ranges are parts of [`Poller::buffer`].
+enum Socket {
+    Closed,
+    Opening { deadline: Time },
+    Writing { unsent: Range<usize>, deadline: Time },
+    Open { unread: Range<usize> },
+}
+
+/// The result of a step.
+enum Flow {
+    Continue,
+    /// Nothing can be done for this many milliseconds, unless the transport becomes ready.
+    Wait(Time),
+    Close,
+}
+
+impl<'d> Poller<'d> {
+    pub(super) fn new(
+        kafka: Kafka<'d>,
+        buffer: &'d mut [u8],
+        store: Option<&'d mut dyn BlockingStore>,
+    ) -> Self {
+        if store.is_none() {
+            kafka.with(Client::start);
+        }
+        Self {
+            kafka,
+            buffer,
+            session: kafka.with(|client| Session::new(client, ConnectionId::new(0))),
+            socket: Socket::Closed,
+            store_due_at: if store.is_some() { 0 } else { NEVER },
+            store,
+        }
+    }
+
+    /// Returns the handle of the client.
+    pub fn kafka(&self) -> Kafka<'d> {
+        self.kafka
+    }
+
+    /// Checks the settings, and loads the store. If that fails, [`poll`](Self::poll) tries again.
+    ///
+    /// # Errors
+    /// The reason why the client could never connect with its settings.
+    pub fn start(&mut self, counter: u64, is_encrypted: bool) -> Result<(), Cause> {
+        self.session.set_encrypted(is_encrypted);
+        self.kafka.with(|client| {
+            self.session.check_settings(client)?;
+            client.check_bootstrap()
+        })?;
+        self.run_store(counter);
+        Ok(())
+    }
+
+    /// Returns `true` once it is known what is in the store.
+    pub fn is_loaded(&self) -> bool {
+        self.kafka.with(|client| client.is_started())
+    }
+
+    /// Tells the client the time in milliseconds since 1970, at a reading of [`Transport::now`].
+    pub fn set_time(&mut self, counter: u64, unix_ms: i64) {
+        self.kafka.with(|client| client.set_unix_time(counter, unix_ms));
+    }
+
+    /// Does the work that is due. Returns the milliseconds until there is more, unless the transport becomes ready or the program
+    /// uses the client before. Returns 0 if the program may find something new, such as a record or room for one.
+    pub fn poll(&mut self, transport: &mut impl Transport) -> u64 {
+        self.kafka.with(Client::take_news);
+        for _ in 0..MAX_STEPS {
+            let store_wait = self.run_store(transport.now());
+            match self.step(transport) {
+                Ok(Flow::Continue) => {}
+                Ok(Flow::Wait(_)) if self.kafka.with(|client| client.has_store_work()) => {}
+                Ok(Flow::Wait(_)) if self.kafka.with(Client::take_news) => break,
+                Ok(Flow::Wait(time)) => return time.min(store_wait),
+                Ok(Flow::Close) => self.close(transport, None),
+                Err(cause) => self.close(transport, Some(cause)),
+            }
+        }
+        0
+    }
+
+    /// Closes the connection, and lets the store take the records that were accepted. [`poll`](Self::poll) can continue later.
+    pub fn stop(&mut self, transport: &mut impl Transport) {
+        if !matches!(self.socket, Socket::Closed) {
+            self.close(transport, None);
+        }
+        self.kafka.with(Client::handle_stop);
+        self.store_due_at = 0;
+        self.run_store(transport.now());
+    }
+
+    /// Runs a round of the store if one is due. Returns the time until it retries, if it has failed.
+    fn run_store(&mut self, counter: u64) -> Time {
+        let Some(store) = &mut self.store else { return NEVER };
+        let now = self.kafka.with(|client| client.advance(counter));
+        if now >= self.store_due_at || self.kafka.with(|client| client.has_store_work()) {
+            store.run_round(self.kafka);
+            let backoff = self.kafka.with(|client| client.journal().backoff());
+            self.store_due_at = backoff.map_or(NEVER, |backoff| now + Time::from(backoff));
+        }
+        self.store_due_at.saturating_sub(now)
+    }
+
+    fn step(&mut self, transport: &mut impl Transport) -> Result<Flow, Cause> {
+        let counter = transport.now();
+        let now = self.kafka.with(|client| client.advance(counter));
+        let wait_until = |deadline: Time| match deadline.saturating_sub(now) {
+            0 => Err(Cause::TimedOut),
+            time => Ok(Flow::Wait(time)),
+        };
+        match &mut self.socket {
+            Socket::Closed | Socket::Open { .. } => return self.follow_session(transport, counter),
+            Socket::Opening { deadline } => {
+                let address = self.session.address();
+                if !transport.open(address.host(), address.port())? {
+                    return wait_until(*deadline);
+                }
+                self.socket = Socket::Open { unread: 0..0 };
+                // The transport may have blocked.
+                let counter = transport.now();
+                self.kafka.with(|client| self.session.handle_open(client, counter));
+            }
+            Socket::Writing { unsent, deadline } => {
+                let bytes = self.buffer.get(unsent.clone()).unwrap_or_default();
+                match transport.send(bytes)? {
+                    0 => return wait_until(*deadline),
+                    len if len < bytes.len() => unsent.start += len,
+                    len if len == bytes.len() => self.socket = Socket::Open { unread: 0..0 },
+                    _ => return Err(MISCOUNTED),
+                }
+            }
+        }
+        Ok(Flow::Continue)
+    }
+
+    /// Does what the session says while nothing is being opened or written.
+    fn follow_session(
+        &mut self,
+        transport: &mut impl Transport,
+        counter: u64,
+    ) -> Result<Flow, Cause> {
+        let mut client = self.kafka.lock();
+        let action = self.session.poll(&mut client, counter, self.buffer);
+        let (now, timing) = (client.advance(counter), client.timing());
+        match (action, &mut self.socket) {
+            (Action::Open, _) => {
+                self.socket = Socket::Opening { deadline: now + timing.connect_timeout() };
+            }
+            (Action::Write(len), Socket::Open { unread }) if Range::is_empty(unread) => {
+                let deadline = now + timing.write_timeout();
+                self.socket = Socket::Writing { unsent: 0..len, deadline };
+            }
+            // A response is held back until the program has read its records.
+            (Action::Wait(time), Socket::Open { unread }) if !Range::is_empty(unread) => {
+                return Ok(Flow::Wait(time.into()));
+            }
+            // An idle connection is read too. Otherwise its end would keep waking a program that waits for the socket.
+            (Action::Read(time) | Action::Wait(time), Socket::Open { unread }) => {
+                if Range::is_empty(unread) {
+                    *unread = 0..transport.receive(self.buffer)?;
+                }
+                let chunk = self.buffer.get(unread.clone()).ok_or(MISCOUNTED)?;
+                if chunk.is_empty() {
+                    return match (action, self.session.poll_interruption(&mut client, counter)) {
+                        (Action::Wait(_), _) => Ok(Flow::Wait(time.into())),
+                        _ if time == 0 => Err(Cause::TimedOut),
+                        (_, 0) => Ok(Flow::Close),
+                        (_, interruption) => Ok(Flow::Wait(time.min(interruption).into())),
+                    };
+                }
+                let consumed = self.session.handle_input(&mut client, transport.now(), chunk);
+                unread.start += consumed.map_err(|_| Cause::Disconnected)?;
+            }
+            (Action::Wait(time), _) => return Ok(Flow::Wait(time.into())),
+            (Action::Write(_) | Action::Read(_) | Action::Close, _) => return Ok(Flow::Close),
+        }
+        Ok(Flow::Continue)
+    }
+
+    fn close(&mut self, transport: &mut impl Transport, failure: Option<Cause>) {
+        self.socket = Socket::Closed;
+        transport.close();
+        let counter = transport.now();
+        self.kafka.with(|client| self.session.handle_close(client, counter, failure));
+    }
+}
