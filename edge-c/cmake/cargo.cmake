@@ -1,0 +1,124 @@
+# Builds the Rust part. The CMake project, the ESP-IDF component and the Zephyr module share this file.
+
+set(KAFKA_EDGE_RUST_TARGET "" CACHE STRING "The Rust target, if it cannot be told from the C compiler and CMAKE_C_FLAGS")
+set(KAFKA_EDGE_RUST_TOOLCHAIN "" CACHE STRING "A toolchain of rustup other than the default, such as esp")
+option(KAFKA_EDGE_BUILD_CORE "Compile Rust's core library, for a target without a prebuilt one" OFF)
+set(KAFKA_EDGE_CARGO_DIR "${CMAKE_CURRENT_BINARY_DIR}/cargo" CACHE PATH "The build directory of cargo")
+set(KAFKA_EDGE_CODECS "gzip;snappy;lz4;zstd" CACHE STRING "The compression codecs. A consumer links all of them")
+set(KAFKA_EDGE_FLASH_PAGE_SIZE 4096 CACHE STRING "The page size of the store: a multiple of what the chip erases")
+set(KAFKA_EDGE_FLASH_WORD_SIZE 8 CACHE STRING "The word size of the store: a multiple of what the chip writes")
+set(KAFKA_EDGE_FLASH_BUFFER_SIZE 1024 CACHE STRING "The buffer of the store, which limits the size of a record")
+
+# Sets `target` to the Rust target for the microcontroller that the C compiler builds for with these flags, or to "".
+function(kafka_edge_detect_target target)
+    set(empty "${CMAKE_CURRENT_BINARY_DIR}/kafka_edge_empty.c")
+    file(WRITE "${empty}" "")
+    set(flags ${ARGN})
+    if(CMAKE_C_COMPILER_TARGET)
+        list(APPEND flags "--target=${CMAKE_C_COMPILER_TARGET}")
+    endif()
+    execute_process(COMMAND "${CMAKE_C_COMPILER}" ${flags} -dM -E "${empty}" OUTPUT_VARIABLE macros ERROR_QUIET)
+    set(abi eabi)
+    if(macros MATCHES "__ARM_PCS_VFP ")
+        set(abi eabihf)
+    endif()
+    set(name "")
+    if(macros MATCHES "__linux__ ")
+        # Its C library decides the target, and no macro names that.
+    elseif(macros MATCHES "__ARM_ARCH_6M__ ")
+        set(name thumbv6m-none-eabi)
+    elseif(macros MATCHES "__ARM_ARCH_7M__ ")
+        set(name thumbv7m-none-eabi)
+    elseif(macros MATCHES "__ARM_ARCH_7EM__ ")
+        set(name thumbv7em-none-${abi})
+    elseif(macros MATCHES "__ARM_ARCH_8M_BASE__ ")
+        set(name thumbv8m.base-none-eabi)
+    elseif(macros MATCHES "__ARM_ARCH_8(_1)?M_MAIN__ ")
+        set(name thumbv8m.main-none-${abi})
+    elseif(macros MATCHES "__riscv_xlen 32" AND macros MATCHES "__riscv_compressed " AND macros MATCHES "__riscv_mul ")
+        if(macros MATCHES "__riscv_float_abi_single " AND macros MATCHES "__riscv_atomic ")
+            set(name riscv32imafc-unknown-none-elf)
+        elseif(macros MATCHES "__riscv_float_abi_soft " AND NOT macros MATCHES "__riscv_abi_rve ")
+            set(name riscv32imc-unknown-none-elf)
+        endif()
+    endif()
+    set(${target} "${name}" PARENT_SCOPE)
+endfunction()
+
+# Stops with a message that names the variable, which the Rust compiler's would not.
+function(kafka_edge_check_size variable least most power_of_two)
+    set(value "${${variable}}")
+    if(NOT value MATCHES "^[1-9][0-9]*$" OR value LESS least OR value GREATER most)
+        message(FATAL_ERROR "${variable} is \"${value}\", and must be a decimal number from ${least} to ${most}.")
+    endif()
+    math(EXPR other_bits "${value} & (${value} - 1)")
+    if(power_of_two AND other_bits)
+        message(FATAL_ERROR "${variable} is ${value}, and must be a power of two.")
+    endif()
+endfunction()
+
+# Adds an interface library with the header and the archive. Sets KAFKA_EDGE_ARCHIVE to the path of the archive.
+function(kafka_edge_add_library name)
+    get_filename_component(source "${CMAKE_CURRENT_FUNCTION_LIST_DIR}" DIRECTORY)
+    find_program(KAFKA_EDGE_CARGO cargo HINTS "$ENV{CARGO_HOME}/bin" "$ENV{HOME}/.cargo/bin" NO_CMAKE_FIND_ROOT_PATH)
+    if(NOT KAFKA_EDGE_CARGO)
+        message(FATAL_ERROR "kafka_edge needs cargo. Install Rust from https://rustup.rs.")
+    endif()
+    kafka_edge_check_size(KAFKA_EDGE_FLASH_PAGE_SIZE 128 262144 ON)
+    kafka_edge_check_size(KAFKA_EDGE_FLASH_WORD_SIZE 1 32 ON)
+    kafka_edge_check_size(KAFKA_EDGE_FLASH_BUFFER_SIZE 64 65535 OFF)
+
+    set(target "${KAFKA_EDGE_RUST_TARGET}")
+    if(NOT target AND CMAKE_CROSSCOMPILING)
+        separate_arguments(flags NATIVE_COMMAND "${CMAKE_C_FLAGS}")
+        kafka_edge_detect_target(target ${flags})
+        if(NOT target)
+            message(FATAL_ERROR "Set KAFKA_EDGE_RUST_TARGET to a line of `rustc --print target-list`.")
+        endif()
+    endif()
+
+    list(JOIN KAFKA_EDGE_CODECS "," features)
+    set(arguments build --locked --package kafka-edge-c --profile c --no-default-features "--features=${features}"
+        --target-dir "${KAFKA_EDGE_CARGO_DIR}")
+    if(KAFKA_EDGE_RUST_TOOLCHAIN)
+        list(PREPEND arguments "+${KAFKA_EDGE_RUST_TOOLCHAIN}")
+    endif()
+    if(KAFKA_EDGE_BUILD_CORE)
+        list(APPEND arguments -Zbuild-std=core)
+    endif()
+    if(target)
+        message(STATUS "kafka_edge: the Rust target is ${target}")
+        list(APPEND arguments --target "${target}")
+    endif()
+    if(target MATCHES "-none")
+        # Unrolled, SHA-2 takes several times the flash.
+        list(APPEND arguments --config "build.rustflags=['--cfg=sha2_backend_soft=\"compact\"']")
+    endif()
+
+    # Cargo knows what is out of date, so it runs in each build.
+    get_filename_component(archive "${KAFKA_EDGE_CARGO_DIR}/${target}/c/libkafka_edge_c.a" ABSOLUTE)
+    add_custom_target(${name}_cargo ALL
+        COMMAND "${CMAKE_COMMAND}" -E env
+            "KAFKA_EDGE_FLASH_PAGE_SIZE=${KAFKA_EDGE_FLASH_PAGE_SIZE}"
+            "KAFKA_EDGE_FLASH_WORD_SIZE=${KAFKA_EDGE_FLASH_WORD_SIZE}"
+            "KAFKA_EDGE_FLASH_BUFFER_SIZE=${KAFKA_EDGE_FLASH_BUFFER_SIZE}"
+            "${KAFKA_EDGE_CARGO}" ${arguments}
+        WORKING_DIRECTORY "${source}"
+        BYPRODUCTS "${archive}"
+        USES_TERMINAL VERBATIM)
+
+    add_library(${name} INTERFACE)
+    add_dependencies(${name} ${name}_cargo)
+    target_include_directories(${name} INTERFACE
+        "$<BUILD_INTERFACE:${source}/include>" "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>")
+    target_link_libraries(${name} INTERFACE
+        "$<BUILD_INTERFACE:${archive}>"
+        "$<INSTALL_INTERFACE:$<INSTALL_PREFIX>/${CMAKE_INSTALL_LIBDIR}/libkafka_edge_c.a>")
+    # The archive has one object, with a section for each function. Without this, a program would link all of them.
+    if(APPLE)
+        target_link_options(${name} INTERFACE "LINKER:-dead_strip")
+    else()
+        target_link_options(${name} INTERFACE "LINKER:--gc-sections")
+    endif()
+    set(KAFKA_EDGE_ARCHIVE "${archive}" PARENT_SCOPE)
+endfunction()

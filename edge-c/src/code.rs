@@ -1,0 +1,247 @@
+//! The codes that functions return, and their texts. A released code keeps its number.
+
+use core::ffi::{CStr, c_char, c_int};
+
+/// A value, or the negative code that the call returns.
+pub(crate) type Result<T = ()> = core::result::Result<T, c_int>;
+
+/// Runs the body of a function, and returns its code.
+pub(crate) fn respond(body: impl FnOnce() -> Result<c_int>) -> c_int {
+    body().unwrap_or_else(|error| error)
+}
+
+/// Returns the code for something that a program waits for.
+pub(crate) fn ok_if(has_happened: bool) -> c_int {
+    if has_happened { KAFKA_EDGE_OK } else { KAFKA_EDGE_PENDING }
+}
+
+// Results that are no errors.
+
+/// The call has succeeded.
+pub const KAFKA_EDGE_OK: c_int = 0;
+/// Not yet. Call kafka_edge_process(), and ask again.
+pub const KAFKA_EDGE_PENDING: c_int = 1;
+/// Work is left, but a loss of power loses nothing. See kafka_edge_finish().
+pub const KAFKA_EDGE_SAFE: c_int = 2;
+/// The message has only the beginning of a record. See kafka_edge_consume().
+pub const KAFKA_EDGE_PARTIAL: c_int = 3;
+/// Records cannot be read. See kafka_edge_consume().
+pub const KAFKA_EDGE_MISSED: c_int = 4;
+
+// Mistakes of the caller.
+
+/// A required pointer or callback is NULL.
+pub const KAFKA_EDGE_ERROR_NULL: c_int = -1;
+/// A pointer is not aligned for its type, or the client's memory is not aligned to 8 bytes.
+pub const KAFKA_EDGE_ERROR_MISALIGNED: c_int = -2;
+/// The client was closed, moved or never initialized.
+pub const KAFKA_EDGE_ERROR_NOT_A_CLIENT: c_int = -3;
+/// Options go before kafka_edge_start(), and all other calls after it.
+pub const KAFKA_EDGE_ERROR_CALL_ORDER: c_int = -4;
+/// A callback has called its own client.
+pub const KAFKA_EDGE_ERROR_IN_CALLBACK: c_int = -5;
+/// A string is not UTF-8.
+pub const KAFKA_EDGE_ERROR_UTF8: c_int = -6;
+/// An argument is out of its range.
+pub const KAFKA_EDGE_ERROR_ARGUMENT: c_int = -7;
+/// The memory is too small for the slots, the options and 2,048 bytes of buffers.
+pub const KAFKA_EDGE_ERROR_MEMORY: c_int = -8;
+/// The text does not fit into the buffer.
+pub const KAFKA_EDGE_ERROR_TRUNCATED: c_int = -9;
+/// The flash does not suit the library's page and word sizes, or is too small. See kafka_edge_flash.
+pub const KAFKA_EDGE_ERROR_FLASH_GEOMETRY: c_int = -10;
+/// The ticket is not from this client.
+pub const KAFKA_EDGE_ERROR_TICKET: c_int = -11;
+/// The client has not subscribed to the topic.
+pub const KAFKA_EDGE_ERROR_NOT_SUBSCRIBED: c_int = -12;
+/// A record has more than KAFKA_EDGE_MAX_HEADERS headers.
+pub const KAFKA_EDGE_ERROR_TOO_MANY_HEADERS: c_int = -13;
+/// The program has used the topic since the start.
+pub const KAFKA_EDGE_ERROR_TOPIC_IN_USE: c_int = -14;
+
+// Records.
+
+/// There is no room for the record now. Call kafka_edge_process(), and try again.
+pub const KAFKA_EDGE_ERROR_FULL: c_int = -20;
+/// The record is too large for the client's memory, the store or the topic.
+pub const KAFKA_EDGE_ERROR_TOO_LARGE: c_int = -21;
+/// The topic is invalid, missing or forbidden, or has no slot. See the status.
+pub const KAFKA_EDGE_ERROR_TOPIC: c_int = -22;
+/// The topic has refused the record, or the store has lost or dropped it.
+pub const KAFKA_EDGE_ERROR_RECORD_REFUSED: c_int = -23;
+/// The client no longer knows whether the record was delivered or refused.
+pub const KAFKA_EDGE_ERROR_OUTCOME_UNKNOWN: c_int = -24;
+
+// Connections. A transport can return these.
+
+/// The transport cannot connect, or has failed.
+pub const KAFKA_EDGE_ERROR_UNREACHABLE: c_int = -30;
+/// The host name has no address.
+pub const KAFKA_EDGE_ERROR_HOST_NOT_FOUND: c_int = -31;
+/// The connection was refused.
+pub const KAFKA_EDGE_ERROR_CONNECTION_REFUSED: c_int = -32;
+/// The broker has not accepted the connection, or not responded, in time.
+pub const KAFKA_EDGE_ERROR_TIMED_OUT: c_int = -33;
+/// The connection was closed. If it always is, the broker may expect TLS, SASL or another client certificate.
+pub const KAFKA_EDGE_ERROR_DISCONNECTED: c_int = -34;
+/// TLS has failed for a reason without a code of its own.
+pub const KAFKA_EDGE_ERROR_TLS: c_int = -40;
+/// The broker's certificate is not from a trusted CA.
+pub const KAFKA_EDGE_ERROR_TLS_UNKNOWN_CA: c_int = -41;
+/// The broker's certificate is for another host name.
+pub const KAFKA_EDGE_ERROR_TLS_WRONG_NAME: c_int = -42;
+/// The broker's certificate has expired, or is not valid yet.
+pub const KAFKA_EDGE_ERROR_TLS_EXPIRED: c_int = -43;
+/// The broker's certificate is not accepted.
+pub const KAFKA_EDGE_ERROR_TLS_BAD_CERTIFICATE: c_int = -44;
+/// The broker supports none of the client's TLS versions.
+pub const KAFKA_EDGE_ERROR_TLS_VERSION: c_int = -45;
+/// The broker needs an algorithm or a TLS version that the client lacks.
+pub const KAFKA_EDGE_ERROR_TLS_ALGORITHM: c_int = -46;
+/// The broker does not answer with TLS. The port may be plaintext.
+pub const KAFKA_EDGE_ERROR_TLS_NO_HANDSHAKE: c_int = -47;
+/// The broker requires a client certificate.
+pub const KAFKA_EDGE_ERROR_TLS_CERTIFICATE_REQUIRED: c_int = -48;
+/// The broker refuses the client certificate.
+pub const KAFKA_EDGE_ERROR_TLS_CERTIFICATE_REFUSED: c_int = -49;
+
+// Settings and the cluster.
+
+/// An address is not a host and a port, such as kafka-1:9092.
+pub const KAFKA_EDGE_ERROR_ADDRESS: c_int = -60;
+/// The bootstrap list or the port asks for TLS, and the transport does not encrypt.
+pub const KAFKA_EDGE_ERROR_TLS_REQUIRED: c_int = -61;
+/// SASL has failed. kafka_edge_get_problem() has the broker's error code.
+pub const KAFKA_EDGE_ERROR_AUTHENTICATION: c_int = -62;
+/// A broker has refused a request. kafka_edge_get_problem() has its error code.
+pub const KAFKA_EDGE_ERROR_BROKER: c_int = -63;
+/// The broker supports none of the client's versions of an API.
+pub const KAFKA_EDGE_ERROR_UNSUPPORTED_API: c_int = -64;
+/// The cluster was replaced, so the producer id and the offsets begin anew.
+pub const KAFKA_EDGE_ERROR_CLUSTER_REPLACED: c_int = -65;
+/// A topic name is not 1 to 249 letters, digits, '.', '_' and '-'.
+pub const KAFKA_EDGE_ERROR_TOPIC_NAME: c_int = -66;
+/// Too few slots for topics and partitions. Raise KAFKA_EDGE_OPTION_PRODUCER_SLOTS.
+pub const KAFKA_EDGE_ERROR_PRODUCER_SLOTS: c_int = -67;
+/// Too few slots for partitions to consume. Raise KAFKA_EDGE_OPTION_CONSUMER_SLOTS.
+pub const KAFKA_EDGE_ERROR_CONSUMER_SLOTS: c_int = -68;
+/// A name, a setting, a request or a response does not fit. Give the client more memory.
+pub const KAFKA_EDGE_ERROR_BUFFERS: c_int = -69;
+
+// Consumers.
+
+/// Records were skipped, since they are damaged, too large, or need a missing codec.
+pub const KAFKA_EDGE_ERROR_UNREADABLE: c_int = -80;
+/// The topic was recreated, and is read from its start.
+pub const KAFKA_EDGE_ERROR_TOPIC_RECREATED: c_int = -81;
+/// The log was truncated, and is read again from there.
+pub const KAFKA_EDGE_ERROR_LOG_TRUNCATED: c_int = -82;
+/// A member of a group cannot choose its partitions.
+pub const KAFKA_EDGE_ERROR_IN_GROUP: c_int = -83;
+/// The client has already subscribed to other partitions of the topic.
+pub const KAFKA_EDGE_ERROR_OTHER_PARTITIONS: c_int = -84;
+/// The client does not read this partition.
+pub const KAFKA_EDGE_ERROR_NOT_ASSIGNED: c_int = -85;
+
+// The store.
+
+/// The flash fails. Records wait in memory meanwhile.
+pub const KAFKA_EDGE_ERROR_FLASH: c_int = -90;
+/// The store has lost records.
+pub const KAFKA_EDGE_ERROR_RECORDS_LOST: c_int = -91;
+/// The store has lost a part of the client's state.
+pub const KAFKA_EDGE_ERROR_STATE_LOST: c_int = -92;
+/// The store has a newer format. Update the program, or erase the store.
+pub const KAFKA_EDGE_ERROR_STORE_FORMAT: c_int = -93;
+/// The store's region was shifted or shrunk, or has other page or word sizes. Restore it, or erase the store.
+pub const KAFKA_EDGE_ERROR_STORE_REGION: c_int = -94;
+/// The store's buffer is too small. Raise KAFKA_EDGE_FLASH_BUFFER_SIZE.
+pub const KAFKA_EDGE_ERROR_STORE_BUFFER: c_int = -95;
+/// The store has no room for the client's state.
+pub const KAFKA_EDGE_ERROR_STORE_TOO_SMALL: c_int = -96;
+/// The flash is worn out.
+pub const KAFKA_EDGE_ERROR_FLASH_WORN_OUT: c_int = -97;
+/// The store has records of another device. Send or discard them.
+pub const KAFKA_EDGE_ERROR_INHERITED: c_int = -98;
+/// Another failure. See the status.
+pub const KAFKA_EDGE_ERROR_OTHER: c_int = -99;
+
+/// Returns a line of English for any code. It is never NULL.
+///
+/// Ownership: The string is constant, and lasts as long as the program.
+/// Threads: Any, at any time.
+#[unsafe(no_mangle)]
+pub extern "C" fn kafka_edge_code_text(code: c_int) -> *const c_char {
+    text_of(code).as_ptr()
+}
+
+pub(crate) fn text_of(code: c_int) -> &'static CStr {
+    match code {
+        KAFKA_EDGE_OK => c"success",
+        KAFKA_EDGE_PENDING => c"not yet",
+        KAFKA_EDGE_SAFE => c"work is left, but the power can go",
+        KAFKA_EDGE_PARTIAL => c"the record is larger than the buffer",
+        KAFKA_EDGE_MISSED => c"records were missed",
+        KAFKA_EDGE_ERROR_NULL => c"a required pointer or callback is NULL",
+        KAFKA_EDGE_ERROR_MISALIGNED => c"a pointer is misaligned; the client's memory needs 8 bytes",
+        KAFKA_EDGE_ERROR_NOT_A_CLIENT => c"the client was closed, moved or never initialized",
+        KAFKA_EDGE_ERROR_CALL_ORDER => c"options go before kafka_edge_start(), and all other calls after it",
+        KAFKA_EDGE_ERROR_IN_CALLBACK => c"a callback has called its own client",
+        KAFKA_EDGE_ERROR_UTF8 => c"a string is not UTF-8",
+        KAFKA_EDGE_ERROR_ARGUMENT => c"an argument is out of its range",
+        KAFKA_EDGE_ERROR_MEMORY => c"the memory is too small for the slots, the options and 2,048 bytes of buffers",
+        KAFKA_EDGE_ERROR_TRUNCATED => c"the text does not fit into the buffer",
+        KAFKA_EDGE_ERROR_FLASH_GEOMETRY => c"the flash does not suit KAFKA_EDGE_FLASH_PAGE_SIZE and KAFKA_EDGE_FLASH_WORD_SIZE, or has less than four such pages",
+        KAFKA_EDGE_ERROR_TICKET => c"the ticket is not from this client",
+        KAFKA_EDGE_ERROR_NOT_SUBSCRIBED => c"the client has not subscribed to the topic",
+        KAFKA_EDGE_ERROR_TOO_MANY_HEADERS => c"a record has more than KAFKA_EDGE_MAX_HEADERS headers",
+        KAFKA_EDGE_ERROR_TOPIC_IN_USE => c"the program has used the topic since the start",
+        KAFKA_EDGE_ERROR_FULL => c"there is no room for the record now",
+        KAFKA_EDGE_ERROR_TOO_LARGE => c"the record is too large for the client's memory, the store or the topic",
+        KAFKA_EDGE_ERROR_TOPIC => c"the topic is invalid, missing or forbidden, or has no slot; see the status",
+        KAFKA_EDGE_ERROR_RECORD_REFUSED => c"the topic has refused the record, or the store has lost or dropped it",
+        KAFKA_EDGE_ERROR_OUTCOME_UNKNOWN => c"the client no longer knows whether the record was delivered or refused",
+        KAFKA_EDGE_ERROR_UNREACHABLE => c"no connection",
+        KAFKA_EDGE_ERROR_HOST_NOT_FOUND => c"the host name has no address",
+        KAFKA_EDGE_ERROR_CONNECTION_REFUSED => c"the connection was refused",
+        KAFKA_EDGE_ERROR_TIMED_OUT => c"timed out",
+        KAFKA_EDGE_ERROR_DISCONNECTED => c"the connection was closed",
+        KAFKA_EDGE_ERROR_TLS => c"TLS failed",
+        KAFKA_EDGE_ERROR_TLS_UNKNOWN_CA => c"the broker's certificate is not from a trusted CA",
+        KAFKA_EDGE_ERROR_TLS_WRONG_NAME => c"the broker's certificate is for another host name",
+        KAFKA_EDGE_ERROR_TLS_EXPIRED => c"the broker's certificate has expired, or is not valid yet",
+        KAFKA_EDGE_ERROR_TLS_BAD_CERTIFICATE => c"the broker's certificate is not accepted",
+        KAFKA_EDGE_ERROR_TLS_VERSION => c"the broker supports none of the client's TLS versions",
+        KAFKA_EDGE_ERROR_TLS_ALGORITHM => c"the broker needs an algorithm or a TLS version that the client lacks",
+        KAFKA_EDGE_ERROR_TLS_NO_HANDSHAKE => c"the broker does not answer with TLS; the port may be plaintext",
+        KAFKA_EDGE_ERROR_TLS_CERTIFICATE_REQUIRED => c"the broker requires a client certificate",
+        KAFKA_EDGE_ERROR_TLS_CERTIFICATE_REFUSED => c"the broker refuses the client certificate",
+        KAFKA_EDGE_ERROR_ADDRESS => c"an address is not a host and a port, such as kafka-1:9092",
+        KAFKA_EDGE_ERROR_TLS_REQUIRED => c"the bootstrap list or the port asks for TLS, and the transport does not encrypt",
+        KAFKA_EDGE_ERROR_AUTHENTICATION => c"authentication failed",
+        KAFKA_EDGE_ERROR_BROKER => c"a broker has refused a request",
+        KAFKA_EDGE_ERROR_UNSUPPORTED_API => c"the broker supports none of the client's versions of an API",
+        KAFKA_EDGE_ERROR_CLUSTER_REPLACED => c"the cluster was replaced, so the producer id and the offsets begin anew",
+        KAFKA_EDGE_ERROR_TOPIC_NAME => c"a topic name is not 1 to 249 letters, digits, '.', '_' and '-'",
+        KAFKA_EDGE_ERROR_PRODUCER_SLOTS => c"too few slots for topics and partitions; raise KAFKA_EDGE_OPTION_PRODUCER_SLOTS",
+        KAFKA_EDGE_ERROR_CONSUMER_SLOTS => c"too few slots for partitions to consume; raise KAFKA_EDGE_OPTION_CONSUMER_SLOTS",
+        KAFKA_EDGE_ERROR_BUFFERS => c"a name, a setting, a request or a response does not fit; give the client more memory",
+        KAFKA_EDGE_ERROR_UNREADABLE => c"records were skipped, since they are damaged, too large, or need a missing codec",
+        KAFKA_EDGE_ERROR_TOPIC_RECREATED => c"the topic was recreated, and is read from its start",
+        KAFKA_EDGE_ERROR_LOG_TRUNCATED => c"the log was truncated, and is read again from there",
+        KAFKA_EDGE_ERROR_IN_GROUP => c"a member of a group cannot choose its partitions",
+        KAFKA_EDGE_ERROR_OTHER_PARTITIONS => c"the client has already subscribed to other partitions of the topic",
+        KAFKA_EDGE_ERROR_NOT_ASSIGNED => c"the client does not read this partition",
+        KAFKA_EDGE_ERROR_FLASH => c"the flash fails",
+        KAFKA_EDGE_ERROR_RECORDS_LOST => c"the store has lost records",
+        KAFKA_EDGE_ERROR_STATE_LOST => c"the store has lost a part of the client's state",
+        KAFKA_EDGE_ERROR_STORE_FORMAT => c"the store has a newer format; update the program, or erase the store",
+        KAFKA_EDGE_ERROR_STORE_REGION => c"the store's region was shifted or shrunk, or has other page or word sizes; restore it, or erase the store",
+        KAFKA_EDGE_ERROR_STORE_BUFFER => c"the store's buffer is too small; raise KAFKA_EDGE_FLASH_BUFFER_SIZE",
+        KAFKA_EDGE_ERROR_STORE_TOO_SMALL => c"the store has no room for the client's state",
+        KAFKA_EDGE_ERROR_FLASH_WORN_OUT => c"the flash is worn out",
+        KAFKA_EDGE_ERROR_INHERITED => c"the store has records of another device; send or discard them",
+        KAFKA_EDGE_ERROR_OTHER => c"another failure; see the status",
+        _ => c"unknown code",
+    }
+}

@@ -1,0 +1,32 @@
+//! The C interface of `kafka-edge`. README.md is its guide, and the comments of public items become those of the header.
+//!
+//! Each function checks its arguments, and passes them to the client. All pointers of the caller pass through `pointers`.
+#![cfg_attr(panic = "abort", no_std)]
+
+// The header lists the items in this order.
+mod code;
+
+mod lifecycle;
+
+mod transport;
+
+mod options;
+
+mod sasl;
+
+mod store;
+
+mod produce;
+
+mod consume;
+
+mod status;
+
+mod arena;
+mod cause;
+mod client;
+#[cfg(panic = "abort")]
+mod panic;
+mod pointers;
+#[cfg(test)]
+mod tests;

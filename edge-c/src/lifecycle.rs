@@ -1,0 +1,221 @@
+//! The life of a client, from its memory to its end.
+
+use crate::arena::Block;
+use crate::cause::code_of;
+use crate::client::{Client, Phase, Running, Setup, State, enter, started};
+use crate::code::*;
+use crate::pointers::{check, input, output, text};
+use crate::transport::{Callbacks, Clock, Transport};
+use core::ffi::{c_char, c_int, c_void};
+use core::{mem, ptr, slice};
+use kafka_edge::binding::{Arena, BlockingStore, Transport as _, with_arena};
+use kafka_edge::{Options, PowerOff};
+
+/// The largest memory of a client. The size of each of its buffers fits into an `int`.
+const MAX_MEMORY: usize = 1 << 30;
+
+/// The alignment that all targets require of the memory, so that a program which works on one works on all.
+const ALIGNMENT: usize = 8;
+
+const DEFAULT_SLOTS: u16 = 8;
+
+/// The longest time that kafka_edge_process() lets a program wait: an hour, whose microseconds fit into a `uint32_t`.
+pub const KAFKA_EDGE_MAX_WAIT_MS: u32 = 3_600_000;
+
+/// Creates a client in `memory`, and sets `*kafka` to it, or to NULL after an error.
+///
+/// `memory` has up to 1 GiB and is aligned to 8 bytes, as an array of `uint64_t` is. 32 KB suit most sensors; README.md tells
+/// how to choose. What it held before is lost, so close a client in it first. `brokers` is `bootstrap.servers`, such as
+/// "kafka-1:9092,kafka-2:9092".
+///
+/// Ownership: The client owns `memory` and uses the transport's context until kafka_edge_close(). Neither may move. `brokers`
+/// and `transport` are copied.
+/// Threads: Any. No call may be running in `memory`, which this function cannot check.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_edge_init(
+    kafka: *mut *mut Client,
+    memory: *mut c_void,
+    size: usize,
+    brokers: *const c_char,
+    transport: *const Transport,
+    clock: Clock,
+) -> c_int {
+    respond(|| {
+        // SAFETY: The caller lends the pointer for the call.
+        let kafka = unsafe { output(kafka)? }.write(ptr::null_mut());
+        // SAFETY: Likewise.
+        let (brokers, transport) = unsafe { (text(brokers)?, input(transport)?) };
+        let callbacks = Callbacks::new(transport, clock)?;
+        check(memory.cast::<u8>(), size)?;
+        if !memory.addr().is_multiple_of(ALIGNMENT) {
+            return Err(KAFKA_EDGE_ERROR_MISALIGNED);
+        } else if size > MAX_MEMORY {
+            return Err(KAFKA_EDGE_ERROR_ARGUMENT);
+        }
+        // SAFETY: The caller gives the memory up until the client is closed. Only that client has references into it.
+        let mut block = Block(unsafe { slice::from_raw_parts_mut(memory.cast(), size) });
+        let room = block.reserve().ok_or(KAFKA_EDGE_ERROR_MEMORY)?;
+        let setup = Setup {
+            options: Options::new(block.copy_text(brokers)?),
+            block,
+            producer_slots: DEFAULT_SLOTS,
+            consumer_slots: DEFAULT_SLOTS,
+            store: None,
+        };
+        let client = Client::place(room, State { callbacks, phase: Phase::Setup(setup) });
+        *kafka = ptr::from_ref(client).cast_mut();
+        Ok(KAFKA_EDGE_OK)
+    })
+}
+
+/// Ends the setup, and loads the store if there is one. It needs no network, and a store that fails is only a problem.
+///
+/// Returns KAFKA_EDGE_ERROR_MEMORY, _BUFFERS, _ADDRESS or _TLS_REQUIRED if the client could never work. If an option has failed,
+/// returns that error, so the results of options need no checks. After an error, begin again with kafka_edge_init().
+///
+/// Ownership: Nothing changes hands.
+/// Threads: One at a time. Calls the clock and the flash.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_edge_start(kafka: *mut Client) -> c_int {
+    respond(|| {
+        // SAFETY: The caller passes a client.
+        let mut state = unsafe { enter(kafka)? };
+        state.setup()?;
+        start(&mut state, kafka.addr()).inspect_err(|error| state.phase = Phase::Failed(*error))?;
+        Ok(KAFKA_EDGE_OK)
+    })
+}
+
+fn start(state: &mut State, address: usize) -> Result {
+    let Setup { block, options, producer_slots, consumer_slots, store } = state.setup()?;
+    let (_, runner) = with_arena(block, *producer_slots, *consumer_slots, options)
+        .ok_or(KAFKA_EDGE_ERROR_MEMORY)?;
+    let poller = runner.into_poller(mem::take(store).map(|store| store as &mut dyn BlockingStore));
+    let now = state.callbacks.now();
+    state.phase = Phase::Running(Running { poller, ticket_salt: now << 32 ^ address as u64 });
+    let (running, callbacks) = state.running()?;
+    running.poller.start(now, callbacks.is_encrypted).map_err(code_of)
+}
+
+/// Does the work that is due: it connects, sends, receives, and keeps the store up to date.
+///
+/// Sets `*wait_ms`, unless that is NULL, to the time until the next call. It is 0 if the program may find something new, such as
+/// a record or a delivery. Call it earlier once a callback that has returned 0 or KAFKA_EDGE_PENDING can continue. If the
+/// transport cannot tell that, call it every 10 to 100 ms meanwhile. Other calls can make work, so make this the last before
+/// the program sleeps.
+///
+/// A failure of the network or the flash is no error of this function. The client retries, and kafka_edge_format_status() says
+/// what is wrong.
+///
+/// Ownership: `wait_ms` is borrowed.
+/// Threads: One at a time. Calls all callbacks.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_edge_process(kafka: *mut Client, wait_ms: *mut u32) -> c_int {
+    respond(|| {
+        // SAFETY: The caller lends the pointer for the call.
+        let wait_ms = (!wait_ms.is_null()).then(|| unsafe { output(wait_ms) }).transpose()?;
+        let wait_ms = wait_ms.map(|wait_ms| wait_ms.write(0));
+        // SAFETY: The caller passes a client.
+        let mut state = unsafe { enter(kafka)? };
+        let (running, callbacks) = state.running()?;
+        let wait = running.poller.poll(callbacks).min(KAFKA_EDGE_MAX_WAIT_MS.into());
+        if let Some(wait_ms) = wait_ms {
+            *wait_ms = wait as u32;
+        }
+        Ok(KAFKA_EDGE_OK)
+    })
+}
+
+/// Tells whether the power can go. It also ends the linger of batches, and commits the records that were consumed.
+///
+/// - KAFKA_EDGE_OK: No work is left. All records are delivered or refused, all topics are consumed to their end, and the store or
+///   the group knows that.
+/// - KAFKA_EDGE_SAFE: Nothing is lost, and the next start continues the work. Sleep at this once the device has been awake for
+///   long enough.
+/// - KAFKA_EDGE_PENDING: Records, acknowledgements or offsets are only in memory. With a store, this ends in the next
+///   kafka_edge_process(), unless the store is full or fails.
+///
+/// Ownership: Nothing changes hands.
+/// Threads: One at a time.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_edge_finish(kafka: *mut Client) -> c_int {
+    respond(|| {
+        // SAFETY: The caller passes a client.
+        Ok(match unsafe { started(kafka)? }.try_finish() {
+            PowerOff::Done => KAFKA_EDGE_OK,
+            PowerOff::Safe => KAFKA_EDGE_SAFE,
+            PowerOff::Unsafe => KAFKA_EDGE_PENDING,
+        })
+    })
+}
+
+/// Closes the connection, as before the radio is switched off, and writes the accepted records to the store. Nothing is lost:
+/// the next kafka_edge_process() connects again if there is work.
+///
+/// Ownership: Nothing changes hands.
+/// Threads: One at a time. Calls the clock, the flash and `close`.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_edge_disconnect(kafka: *mut Client) -> c_int {
+    respond(|| {
+        // SAFETY: The caller passes a client.
+        let mut state = unsafe { enter(kafka)? };
+        let (running, callbacks) = state.running()?;
+        running.poller.stop(callbacks);
+        Ok(KAFKA_EDGE_OK)
+    })
+}
+
+/// Disconnects, and ends the client, whether it has started or not. It does not wait for the cluster: records that are only in
+/// memory are lost, so ask kafka_edge_finish() first. A device that loses its power need not call this.
+///
+/// Ownership: The memory and all contexts return to the caller. The memory still holds the credentials.
+/// Threads: One at a time. Calls the clock, the flash and `close`.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_edge_close(kafka: *mut Client) -> c_int {
+    respond(|| {
+        // SAFETY: The caller passes a client, as `enter` checks.
+        let (mut state, client) = unsafe { (enter(kafka)?, input(kafka)?) };
+        if let Ok((running, callbacks)) = state.running() {
+            running.poller.stop(callbacks);
+        }
+        client.unseal();
+        Ok(KAFKA_EDGE_OK)
+    })
+}
+
+/// Tells the client the time, in milliseconds since 1970. Until then, records have no timestamp, unless they have their own or
+/// their topic has `message.timestamp.type=LogAppendTime`.
+///
+/// Ownership: Nothing changes hands.
+/// Threads: One at a time. Calls the clock.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_edge_update_time(kafka: *mut Client, unix_ms: i64) -> c_int {
+    respond(|| {
+        // SAFETY: The caller passes a client.
+        let mut state = unsafe { enter(kafka)? };
+        let (running, callbacks) = state.running()?;
+        if unix_ms < 0 {
+            return Err(KAFKA_EDGE_ERROR_ARGUMENT);
+        }
+        running.poller.set_time(callbacks.now(), unix_ms);
+        Ok(KAFKA_EDGE_OK)
+    })
+}
+
+/// Replaces the bootstrap list, and reconnects unless it is the same. After KAFKA_EDGE_ERROR_ADDRESS or _BUFFERS, the old list
+/// stays in use.
+///
+/// Ownership: `brokers` is copied.
+/// Threads: One at a time.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_edge_update_brokers(
+    kafka: *mut Client,
+    brokers: *const c_char,
+) -> c_int {
+    respond(|| {
+        // SAFETY: The caller passes a client, and lends the string for the call.
+        let (kafka, brokers) = unsafe { (started(kafka)?, text(brokers)?) };
+        kafka.set_brokers(brokers).map_err(code_of)?;
+        Ok(KAFKA_EDGE_OK)
+    })
+}
