@@ -1,0 +1,145 @@
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+
+/**
+ * Boots a device and cuts its power, until it has produced and consumed all records. Then checks the topic.
+ *
+ * <p>Arguments: host|qemu PROGRAM DEVICE_BROKER PLAINTEXT_BROKER LOG_DIR RECORDS SEED. The flash is in the current directory.
+ */
+final class Trial {
+    /** Each boot may take this many more records, so a faster machine does not get fewer cuts. */
+    private static final int RECORDS_PER_BOOT = 20;
+
+    private static final int FLASH_SIZE = 32768;
+
+    /** When the power is cut. The boots take turns. */
+    private enum Cut {
+        // At a random time after the first line of the log.
+        AFTER_START("", "none", 1, 300),
+        // A slow machine would never get further than the login. So this one is timed from progress.
+        AFTER_COMMIT("committed", "none", 1, 150),
+        // The device stalls at one of the first few such moments.
+        IN_FLIGHT("stalled", "flight", 4, 30),
+        IN_WRITE("stalled", "write", 60, 1),
+        IN_ERASE("stalled", "erase", 1, 1);
+
+        final String trigger, moment;
+        final int maxCount, maxDelayMs;
+
+        Cut(String trigger, String moment, int maxCount, int maxDelayMs) {
+            this.trigger = trigger;
+            this.moment = moment;
+            this.maxCount = maxCount;
+            this.maxDelayMs = maxDelayMs;
+        }
+    }
+
+    private final String name, program, broker;
+    private final Random random;
+    private final Ledger ledger = new Ledger();
+    private final Map<Cut, Integer> cuts = new EnumMap<>(Cut.class);
+    /** The cuts after which the topic had records whose acknowledgement the device had not seen. */
+    private int unacknowledged;
+    private List<String> lastLog = List.of();
+
+    private Trial(String name, String program, String broker, long seed) {
+        this.name = name;
+        this.program = program;
+        this.broker = broker;
+        random = new Random(seed);
+    }
+
+    public static void main(String[] arguments) throws Exception {
+        var trial = new Trial(arguments[0], arguments[1], arguments[2], Long.parseLong(arguments[6]));
+        // A stalled device never ends by itself.
+        Runtime.getRuntime().addShutdownHook(
+                new Thread(() -> ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly)));
+        try (var topic = new Topic(arguments[3], trial.name)) {
+            trial.run(topic, Path.of(arguments[4]), Integer.parseInt(arguments[5]));
+        } catch (AssertionError e) {
+            var log = String.join("\n", trial.lastLog);
+            System.err.printf("%s: the log of the last boot:%n%s%n%1$s: FAILED: %s%n", trial.name, log, e.getMessage());
+            System.exit(1);
+        }
+    }
+
+    static void require(boolean condition, String format, Object... values) {
+        if (!condition) {
+            throw new AssertionError(format.formatted(values));
+        }
+    }
+
+    private void run(Topic topic, Path logDirectory, int records) throws Exception {
+        var erased = new byte[FLASH_SIZE];
+        Arrays.fill(erased, (byte) 0xff);
+        Files.write(Path.of("flash"), erased);
+
+        for (int boots = 0; ; boots++) {
+            require(boots < records, "the device has not finished after %d boots", boots);
+            int limit = Math.min(records, (boots + 1) * RECORDS_PER_BOOT);
+            var cut = Cut.values()[boots % Cut.values().length];
+            long sizeBefore = topic.size();
+            if (boot(limit, cut) == Boot.KILLED) {
+                cuts.merge(cut, 1, Integer::sum);
+                unacknowledged += topic.size() > Math.max(sizeBefore, ledger.delivered) ? 1 : 0;
+            } else if (limit == records) {
+                break;
+            }
+        }
+
+        ledger.checkConsumed(topic.check(records));
+        var batches = topic.countBatches(logDirectory);
+        System.out.printf("%s: %d records are in the topic once, and were consumed; %d again before their commit%n",
+                name, records, ledger.repeats);
+        System.out.printf("%s: %d power cuts %s; %d left records in the topic unacknowledged%n",
+                name, cuts.values().stream().mapToInt(Integer::intValue).sum(), cuts, unacknowledged);
+        System.out.printf("%s: batches %s%n", name, batches);
+        if (name.equals("qemu")) {
+            require(ledger.stack > 0, "the image has not reported its stack");
+            System.out.printf("%s: %d bytes of stack at most%n", name, ledger.stack);
+        }
+
+        // A boot can finish before its cut, so only a part of the planned cuts is required.
+        int minimum = records / RECORDS_PER_BOOT / Cut.values().length / 3;
+        for (var cut : Cut.values()) {
+            require(cuts.getOrDefault(cut, 0) >= minimum, "fewer than %d cuts were %s", minimum, cut);
+        }
+        require(unacknowledged >= minimum, "fewer than %d cuts left records unacknowledged", minimum);
+        require(!List.of("none").containsAll(batches.keySet()), "no batch is compressed");
+    }
+
+    /** Runs the device until it has finished {@code limit} records or its power is cut. Returns its exit status. */
+    private int boot(int limit, Cut cut) throws Exception {
+        var arguments = List.of(broker, name, "" + limit, "" + random.nextInt(Integer.MAX_VALUE), cut.moment,
+                "" + (1 + random.nextInt(cut.maxCount)));
+        int brokerPort = Integer.parseInt(broker.substring(broker.lastIndexOf(':') + 1));
+        try (var modem = name.equals("qemu") ? new Modem(brokerPort) : null) {
+            var boot = new Boot(modem == null ? onHost(arguments) : inQemu(arguments, modem), cut.trigger);
+            lastLog = boot.lines;
+            int status = boot.cutAfter(random.nextInt(cut.maxDelayMs));
+            boot.lines.forEach(ledger::read);
+            require(status == 0 || status == Boot.KILLED, "the device has ended with status %d", status);
+            return status;
+        }
+    }
+
+    private List<String> onHost(List<String> arguments) {
+        var command = new ArrayList<>(arguments);
+        command.add(0, program);
+        return command;
+    }
+
+    private List<String> inQemu(List<String> arguments, Modem modem) {
+        return List.of("qemu-system-arm", "-machine", "mps2-an386", "-display", "none", "-monitor", "none",
+                "-nic", "user,restrict=on",
+                "-serial", "tcp:127.0.0.1:" + modem.port() + ",nodelay=on",
+                "-semihosting-config", "enable=on,target=native,arg=device,arg=" + String.join(",arg=", arguments),
+                "-kernel", program);
+    }
+}
