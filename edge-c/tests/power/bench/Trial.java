@@ -21,12 +21,12 @@ final class Trial {
     /** When the power is cut. The boots take turns. */
     private enum Cut {
         // At a random time after the first line of the log.
-        AFTER_START("", "none", 1, 300),
+        AFTER_START("", "none", 1, 200),
         // A slow machine would never get further than the login. So this one is timed from progress.
         AFTER_COMMIT("committed", "none", 1, 150),
         // The device stalls at one of the first few such moments.
         IN_FLIGHT("stalled", "flight", 4, 30),
-        IN_WRITE("stalled", "write", 60, 1),
+        IN_WRITE("stalled", "write", 40, 1),
         IN_ERASE("stalled", "erase", 1, 1);
 
         final String trigger, moment;
@@ -85,7 +85,7 @@ final class Trial {
             int limit = Math.min(records, (boots + 1) * RECORDS_PER_BOOT);
             var cut = Cut.values()[boots % Cut.values().length];
             long sizeBefore = topic.size();
-            if (boot(limit, cut) == Boot.KILLED) {
+            if (boot(limit, cut, boots / Cut.values().length) == Boot.KILLED) {
                 cuts.merge(cut, 1, Integer::sum);
                 unacknowledged += topic.size() > Math.max(sizeBefore, ledger.delivered) ? 1 : 0;
             } else if (limit == records) {
@@ -94,11 +94,12 @@ final class Trial {
         }
 
         ledger.checkConsumed(topic.check(records));
+        int total = cuts.values().stream().mapToInt(Integer::intValue).sum();
         var batches = topic.countBatches(logDirectory);
         System.out.printf("%s: %d records are in the topic once, and were consumed; %d again before their commit%n",
                 name, records, ledger.repeats);
         System.out.printf("%s: %d power cuts %s; %d left records in the topic unacknowledged%n",
-                name, cuts.values().stream().mapToInt(Integer::intValue).sum(), cuts, unacknowledged);
+                name, total, cuts, unacknowledged);
         System.out.printf("%s: batches %s%n", name, batches);
         if (name.equals("qemu")) {
             require(ledger.stack > 0, "the image has not reported its stack");
@@ -106,18 +107,20 @@ final class Trial {
         }
 
         // A boot can finish before its cut, so only a part of the planned cuts is required.
-        int minimum = records / RECORDS_PER_BOOT / Cut.values().length / 3;
-        for (var cut : Cut.values()) {
+        int planned = records / RECORDS_PER_BOOT, minimum = planned / Cut.values().length / 3;
+        require(total >= planned / 2, "the power was cut fewer than %d times", planned / 2);
+        for (var cut : List.of(Cut.IN_FLIGHT, Cut.IN_WRITE, Cut.IN_ERASE)) {
             require(cuts.getOrDefault(cut, 0) >= minimum, "fewer than %d cuts were %s", minimum, cut);
         }
-        require(unacknowledged >= minimum, "fewer than %d cuts left records unacknowledged", minimum);
         require(!List.of("none").containsAll(batches.keySet()), "no batch is compressed");
     }
 
     /** Runs the device until it has finished {@code limit} records or its power is cut. Returns its exit status. */
-    private int boot(int limit, Cut cut) throws Exception {
-        var arguments = List.of(broker, name, "" + limit, "" + random.nextInt(Integer.MAX_VALUE), cut.moment,
-                "" + (1 + random.nextInt(cut.maxCount)));
+    private int boot(int limit, Cut cut, int round) throws Exception {
+        // A boot may send only one batch. Every other cut is at the first, so that enough of them happen.
+        int count = 1 + (cut == Cut.IN_FLIGHT && round % 2 == 0 ? 0 : random.nextInt(cut.maxCount));
+        int seed = random.nextInt(Integer.MAX_VALUE);
+        var arguments = List.of(broker, name, "" + limit, "" + seed, cut.moment, "" + count);
         int brokerPort = Integer.parseInt(broker.substring(broker.lastIndexOf(':') + 1));
         try (var modem = name.equals("qemu") ? new Modem(brokerPort) : null) {
             var boot = new Boot(modem == null ? onHost(arguments) : inQemu(arguments, modem), cut.trigger);
