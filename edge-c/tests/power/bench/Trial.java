@@ -46,6 +46,7 @@ final class Trial {
     private final Map<Cut, Integer> cuts = new EnumMap<>(Cut.class);
     /** The cuts after which the topic had records whose acknowledgement the device had not seen. */
     private int unacknowledged;
+    /** The log of the current boot, for the report of a failure. */
     private List<String> lastLog = List.of();
 
     private Trial(String name, String program, String broker, long seed) {
@@ -63,8 +64,8 @@ final class Trial {
         try (var topic = new Topic(arguments[3], trial.name)) {
             trial.run(topic, Path.of(arguments[4]), Integer.parseInt(arguments[5]));
         } catch (AssertionError e) {
-            var log = String.join("\n", trial.lastLog);
-            System.err.printf("%s: the log of the last boot:%n%s%n%1$s: FAILED: %s%n", trial.name, log, e.getMessage());
+            trial.lastLog.forEach(line -> System.err.println(trial.name + "> " + line));
+            System.err.println(trial.name + ": FAILED: " + e.getMessage());
             System.exit(1);
         }
     }
@@ -88,10 +89,12 @@ final class Trial {
             if (boot(limit, cut, boots / Cut.values().length) == Boot.KILLED) {
                 cuts.merge(cut, 1, Integer::sum);
                 unacknowledged += topic.size() > Math.max(sizeBefore, ledger.delivered) ? 1 : 0;
-            } else if (limit == records) {
+            } else if (limit == records && topic.size() == sizeBefore) {
+                // kafka_edge_finish() goes by the last Fetch response, which can precede the last delivery of its boot.
                 break;
             }
         }
+        lastLog = List.of();
 
         ledger.checkConsumed(topic.check(records));
         int total = cuts.values().stream().mapToInt(Integer::intValue).sum();
