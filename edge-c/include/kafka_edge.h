@@ -816,10 +816,10 @@ int kafka_edge_process(struct kafka_edge *kafka,
                        uint32_t *wait_ms);
 
 /**
- * Tells whether the power can go. It also ends the linger of batches, and commits the records that were consumed.
+ * Tells whether the power can go. It also ends the linger of batches, and commits the records that the program is done with.
  *
- * - KAFKA_EDGE_OK: No work is left. All records are delivered or refused, all topics are consumed to their end, and the store or
- *   the group knows that.
+ * - KAFKA_EDGE_OK: No work is left. All records are delivered or refused, kafka_edge_consume() has returned
+ *   KAFKA_EDGE_PENDING at the end of each topic, and the store or the group knows that.
  * - KAFKA_EDGE_SAFE: Nothing is lost, and the next start continues the work. Sleep at this once the device has been awake for
  *   long enough.
  * - KAFKA_EDGE_PENDING: Records, acknowledgements or offsets are only in memory. With a store, this ends in the next

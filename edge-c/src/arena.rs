@@ -2,7 +2,7 @@
 
 use crate::code::{KAFKA_EDGE_ERROR_MEMORY, Result};
 use core::mem::{self, MaybeUninit};
-use core::slice;
+use core::{ptr, slice};
 use kafka_edge::binding::Arena;
 
 /// The smallest size of the buffers for requests, strings and records together.
@@ -17,8 +17,15 @@ impl Block {
         Ok(self.reserve().ok_or(KAFKA_EDGE_ERROR_MEMORY)?.write(value))
     }
 
+    /// Returns `len` copies of `value`.
+    pub(crate) fn repeat<T: Copy>(&mut self, len: usize, value: T) -> Result<&'static mut [T]> {
+        Some(self.fill(len, value))
+            .filter(|values| values.len() == len)
+            .ok_or(KAFKA_EDGE_ERROR_MEMORY)
+    }
+
     pub(crate) fn copy(&mut self, bytes: &[u8]) -> Result<&'static [u8]> {
-        let copy = self.fill(bytes.len(), 0).ok_or(KAFKA_EDGE_ERROR_MEMORY)?;
+        let copy = self.repeat(bytes.len(), 0)?;
         copy.iter_mut().zip(bytes).for_each(|(to, from)| *to = *from);
         Ok(copy)
     }
@@ -29,35 +36,46 @@ impl Block {
         Ok(unsafe { str::from_utf8_unchecked(copy) })
     }
 
-    fn take<T>(&mut self, len: usize) -> Option<&'static mut [MaybeUninit<T>]> {
-        let bytes = self.take_bytes(size_of::<T>().checked_mul(len)?, align_of::<T>())?;
-        // SAFETY: The bytes have the size and alignment of `len` values, and the block has given them up.
-        Some(unsafe { slice::from_raw_parts_mut(bytes.as_mut_ptr().cast(), len) })
+    /// Returns room for `len` values. If they do not fit, returns room for none, and empties the block.
+    fn take<T>(&mut self, len: usize) -> &'static mut [MaybeUninit<T>] {
+        let (start, len) = self.take_array(len, size_of::<T>(), align_of::<T>());
+        // SAFETY: There are the size and alignment of `len` values, and the block has given them up.
+        unsafe { slice::from_raw_parts_mut(start.cast(), len) }
     }
 
     // All types share this code.
     #[inline(never)]
-    fn take_bytes(&mut self, len: usize, align: usize) -> Option<&'static mut [MaybeUninit<u8>]> {
+    fn take_array(
+        &mut self,
+        len: usize,
+        size: usize,
+        align: usize,
+    ) -> (*mut MaybeUninit<u8>, usize) {
         let padding = self.0.as_ptr().addr().wrapping_neg() & (align - 1);
-        let (taken, rest) = mem::take(&mut self.0).get_mut(padding..)?.split_at_mut_checked(len)?;
-        self.0 = rest;
-        Some(taken)
+        let aligned = mem::take(&mut self.0).get_mut(padding..);
+        match aligned.and_then(|bytes| bytes.split_at_mut_checked(len.checked_mul(size)?)) {
+            Some((taken, rest)) => {
+                self.0 = rest;
+                (taken.as_mut_ptr(), len)
+            }
+            None => (ptr::without_provenance_mut(align), 0),
+        }
     }
 }
 
 impl Arena<'static> for Block {
     fn reserve<T>(&mut self) -> Option<&'static mut MaybeUninit<T>> {
-        self.take(1)?.first_mut()
+        self.take(1).first_mut()
     }
 
-    fn fill<T: Copy>(&mut self, len: usize, value: T) -> Option<&'static mut [T]> {
-        let values = self.take(len)?;
+    fn fill<T: Copy>(&mut self, len: usize, value: T) -> &'static mut [T] {
+        let values = self.take(len);
         values.fill(MaybeUninit::new(value));
         // SAFETY: All values have just been initialized.
-        Some(unsafe { slice::from_raw_parts_mut(values.as_mut_ptr().cast(), len) })
+        unsafe { slice::from_raw_parts_mut(values.as_mut_ptr().cast(), values.len()) }
     }
 
     fn rest(&mut self) -> Option<&'static mut [u8]> {
-        self.fill(self.0.len().max(MIN_BUFFERS), 0)
+        (self.0.len() >= MIN_BUFFERS).then(|| self.fill(self.0.len(), 0))
     }
 }

@@ -33,6 +33,8 @@ pub(crate) struct State {
     clippy::large_enum_variant,
     reason = "there is no heap, and a client spends its life in the largest"
 )]
+// A tag of its own is cheaper to check than one in a field of 64 bits.
+#[repr(u8)]
 pub(crate) enum Phase {
     Setup(Setup),
     /// An option or the start has failed with this error. A program that checks only the start must not run without the option.

@@ -5,11 +5,12 @@ use crate::cause::code_of;
 use crate::client::{Client, Phase, Running, Setup, State, enter, started};
 use crate::code::*;
 use crate::pointers::{check, input, output, text};
+use crate::store::Store;
 use crate::transport::{Callbacks, Clock, Transport};
 use core::ffi::{c_char, c_int, c_void};
-use core::{mem, ptr, slice};
+use core::{ptr, slice};
 use kafka_edge::binding::{Arena, BlockingStore, Transport as _, with_arena};
-use kafka_edge::{Options, PowerOff};
+use kafka_edge::{Cause, Options, PowerOff, Runner};
 
 /// The largest memory of a client. The size of each of its buffers fits into an `int`.
 const MAX_MEMORY: usize = 1 << 30;
@@ -87,14 +88,30 @@ pub unsafe extern "C" fn kafka_edge_start(kafka: *mut Client) -> c_int {
 }
 
 fn start(state: &mut State, address: usize) -> Result {
-    let Setup { block, options, producer_slots, consumer_slots, store } = state.setup()?;
-    let (_, runner) = with_arena(block, *producer_slots, *consumer_slots, options)
-        .ok_or(KAFKA_EDGE_ERROR_MEMORY)?;
-    let poller = runner.into_poller(mem::take(store).map(|store| store as &mut dyn BlockingStore));
     let now = state.callbacks.now();
-    state.phase = Phase::Running(Running { poller, ticket_salt: now << 32 ^ address as u64 });
+    let Setup { block, options, producer_slots, consumer_slots, store } = state.setup()?;
+    let runner = with_arena(block, *producer_slots, *consumer_slots, options);
+    let (runner, store) = (runner.ok_or(KAFKA_EDGE_ERROR_MEMORY)?, store.take());
+    run(&mut state.phase, runner, store, now << 32 ^ address as u64);
     let (running, callbacks) = state.running()?;
-    running.poller.start(now, callbacks.is_encrypted).map_err(code_of)
+    // `code_of` would link the codes of all causes.
+    running.poller.start(now, callbacks.is_encrypted).map_err(|cause| match cause {
+        Cause::InvalidAddress => KAFKA_EDGE_ERROR_ADDRESS,
+        Cause::TlsRequired => KAFKA_EDGE_ERROR_TLS_REQUIRED,
+        _ => KAFKA_EDGE_ERROR_BUFFERS,
+    })
+}
+
+// The poller is built on the stack, which the store needs next.
+#[inline(never)]
+fn run(
+    phase: &mut Phase,
+    runner: Runner<'static>,
+    store: Option<&'static mut dyn Store>,
+    ticket_salt: u64,
+) {
+    let poller = runner.into_poller(store.map(|store| store as &mut dyn BlockingStore));
+    *phase = Phase::Running(Running { poller, ticket_salt });
 }
 
 /// Does the work that is due: it connects, sends, receives, and keeps the store up to date.
@@ -118,18 +135,18 @@ pub unsafe extern "C" fn kafka_edge_process(kafka: *mut Client, wait_ms: *mut u3
         // SAFETY: The caller passes a client.
         let mut state = unsafe { enter(kafka)? };
         let (running, callbacks) = state.running()?;
-        let wait = running.poller.poll(callbacks).min(KAFKA_EDGE_MAX_WAIT_MS.into());
+        let wait = running.poller.poll(callbacks).min(KAFKA_EDGE_MAX_WAIT_MS);
         if let Some(wait_ms) = wait_ms {
-            *wait_ms = wait as u32;
+            *wait_ms = wait;
         }
         Ok(KAFKA_EDGE_OK)
     })
 }
 
-/// Tells whether the power can go. It also ends the linger of batches, and commits the records that were consumed.
+/// Tells whether the power can go. It also ends the linger of batches, and commits the records that the program is done with.
 ///
-/// - KAFKA_EDGE_OK: No work is left. All records are delivered or refused, all topics are consumed to their end, and the store or
-///   the group knows that.
+/// - KAFKA_EDGE_OK: No work is left. All records are delivered or refused, kafka_edge_consume() has returned
+///   KAFKA_EDGE_PENDING at the end of each topic, and the store or the group knows that.
 /// - KAFKA_EDGE_SAFE: Nothing is lost, and the next start continues the work. Sleep at this once the device has been awake for
 ///   long enough.
 /// - KAFKA_EDGE_PENDING: Records, acknowledgements or offsets are only in memory. With a store, this ends in the next

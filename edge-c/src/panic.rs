@@ -1,7 +1,7 @@
 //! The panic handler, which Rust requires of a static library.
 //!
-//! No input reaches it. The only code that calls it is the compiler's check that a future of the store is not polled after its
-//! end, and `tests/size` fails if there is more. It traps, since newlib's `abort` would link `malloc`.
+//! No input reaches it. A program without a store does not even link it, as `tests/size` checks. The store has checks that the
+//! compiler cannot prove needless, such as that no future is polled after its end. It traps, since newlib's `abort` links `malloc`.
 
 #[panic_handler]
 fn panic(_: &core::panic::PanicInfo<'_>) -> ! {

@@ -46,6 +46,7 @@ pub(crate) unsafe fn array<'a, T>(pointer: *const T, len: usize) -> Result<&'a [
 }
 
 /// Returns `None` for a null pointer without a size, which stands for Kafka's null.
+#[inline(never)]
 pub(crate) unsafe fn nullable<'a>(pointer: *const c_void, len: usize) -> Result<Option<&'a [u8]>> {
     // SAFETY: The contract is the same.
     let bytes = unsafe { array(pointer.cast(), len)? };

@@ -6,7 +6,7 @@ use crate::code::*;
 use crate::pointers::{array, input, text};
 use core::ffi::{c_char, c_int, c_void};
 use core::ptr;
-use kafka_edge::binding::Arena;
+
 use kafka_edge::{Login, OauthBearer};
 
 /// Returns the current OAuth token as a string, or NULL if there is none yet. The string must stay unchanged until
@@ -150,7 +150,7 @@ unsafe fn copy_pairs(
     strings: &[*const c_char],
 ) -> Result<&'static [(&'static str, &'static str)]> {
     let (pairs, []) = strings.as_chunks() else { return Err(KAFKA_EDGE_ERROR_ARGUMENT) };
-    let copies = block.fill(pairs.len(), ("", "")).ok_or(KAFKA_EDGE_ERROR_MEMORY)?;
+    let copies = block.repeat(pairs.len(), ("", ""))?;
     for (copy, &[key, value]) in copies.iter_mut().zip(pairs) {
         // SAFETY: The contract is the same.
         let (key, value) = unsafe { (text(key)?, text(value)?) };

@@ -22,7 +22,7 @@ pub(crate) mod setup;
 mod tests;
 
 use crate::base::fingerprint::Fingerprint;
-use crate::base::ids::{NodeId, TopicId};
+use crate::base::ids::{Endpoint, NodeId, TopicId};
 use crate::base::strings::StringRef;
 use crate::base::time::Time;
 use crate::base::timing::Timing;
@@ -212,9 +212,11 @@ impl Client<'_> {
         Ok(())
     }
 
-    /// Checks that the bootstrap list has an address.
+    /// Checks that the bootstrap list has an address among its first 256 entries.
     pub(crate) fn check_bootstrap(&self) -> Result<(), Cause> {
-        self.cx.brokers.check_bootstrap(&self.cx.strings)
+        let Context { brokers, strings, .. } = &self.cx;
+        let address = |index| brokers.address(strings, Endpoint::Bootstrap(u16::from(index)));
+        (0..=u8::MAX).find_map(address).map(drop).ok_or(Cause::InvalidAddress)
     }
 
     /// Advances the clock to a reading of the driver's millisecond counter. Returns the client's time, which never overflows.

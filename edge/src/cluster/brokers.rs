@@ -149,7 +149,11 @@ impl<'d> Brokers<'d> {
         if strings.get(self.bootstrap) == list {
             return Ok(false);
         }
-        check_list(list)?;
+        let default_port =
+            Some(bootstrap::DEFAULT_PORT).filter(|_| !bootstrap::may_have_secret(list));
+        bootstrap::entries(list)
+            .find_map(|entry| bootstrap::parse(entry, default_port))
+            .ok_or(Cause::InvalidAddress)?;
         let room = strings.widen(self.bootstrap, list.len());
         self.bootstrap = room
             .and_then(|room| strings.replace(room, list))
@@ -158,11 +162,6 @@ impl<'d> Brokers<'d> {
         (self.misses, self.retry_at) = (0, 0);
         self.reset();
         Ok(true)
-    }
-
-    /// Checks that the bootstrap list has an address.
-    pub(crate) fn check_bootstrap(&self, strings: &Strings<'_>) -> Result<(), Cause> {
-        check_list(strings.get(self.bootstrap))
     }
 
     /// Returns a number that changes with the bootstrap list.
@@ -278,11 +277,4 @@ impl<'d> Brokers<'d> {
 /// Returns the number of ids from `first` up to that of a broker, wrapping around. It has 31 bits.
 fn distance(first: i32, node: NodeId) -> u32 {
     (node.get().wrapping_sub(first) & i32::MAX) as u32
-}
-
-fn check_list(list: &[u8]) -> Result<(), Cause> {
-    let default_port = Some(bootstrap::DEFAULT_PORT).filter(|_| !bootstrap::may_have_secret(list));
-    let has_address =
-        bootstrap::entries(list).any(|entry| bootstrap::parse(entry, default_port).is_some());
-    if has_address { Ok(()) } else { Err(Cause::InvalidAddress) }
 }

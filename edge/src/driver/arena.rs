@@ -11,65 +11,58 @@ use crate::driver::runner::Runner;
 use crate::handle::Kafka;
 use crate::producer::ProducerMemory;
 use crate::producer::refusals::Refusal;
+use core::array;
 use core::cell::RefCell;
 use core::mem::MaybeUninit;
 
-/// A block of memory that hands out parts of itself. Each call returns `None` if too little is left.
+/// A block of memory that hands out parts of itself. Once a part does not fit, no later one does.
 pub trait Arena<'d> {
     /// Returns room for a value, which is never dropped.
     fn reserve<T>(&mut self) -> Option<&'d mut MaybeUninit<T>>;
 
-    /// Returns `len` copies of `value`.
-    fn fill<T: Copy>(&mut self, len: usize, value: T) -> Option<&'d mut [T]>;
+    /// Returns `len` copies of `value`, or none if they do not fit.
+    fn fill<T: Copy>(&mut self, len: usize, value: T) -> &'d mut [T];
 
-    /// Returns all bytes that are left.
+    /// Returns all bytes that are left, unless they are too few.
     fn rest(&mut self) -> Option<&'d mut [u8]>;
 }
 
 /// Does the same as [`with_options`](crate::with_options) for a `Memory<N, partitions, followed>`, where `N` is what the tables
-/// leave of the arena.
+/// leave of the arena. Returns `None` if the arena is too small.
+// The client is built on the stack, which the caller needs again.
+#[inline(never)]
 pub fn with_arena<'d>(
     arena: &mut impl Arena<'d>,
     partitions: u16,
     followed: u16,
     options: &Options<'_>,
-) -> Option<(Kafka<'d>, Runner<'d>)> {
+) -> Option<Runner<'d>> {
     let (partitions, followed) = (usize::from(partitions), usize::from(followed));
     let client = arena.reserve()?;
-    let mut index = || arena.fill(partitions, Link::NONE).map(Into::into);
-    let (topic_index, indexes) = (index()?, [index()?, index()?, index()?, index()?]);
-    let topics = TopicMemory {
-        slots: arena.fill(partitions, Slot::Free)?.into(),
-        index: topic_index,
-        leaders: arena.fill(partitions * LEADERS_PER_SLOT, None)?.into(),
-    };
-    let subscriptions = arena.fill(partitions, Slot::Free)?.into();
-    let subscribers = arena.fill(partitions, Slot::Free)?.into();
-    let consumed = arena.fill(followed, Slot::Free)?.into();
-    let produced = arena.fill(partitions, Slot::Free)?.into();
-    let produced_topics = arena.fill(partitions, Slot::Free)?.into();
-    let backlogs = arena.fill(partitions, Slot::Free)?.into();
-    let refusals = arena.fill(REFUSALS + 1, Refusal::NONE)?.into();
-    let addresses = arena.fill(ADDRESSES, 0)?.into();
-    let [request, strings, records] = divide(arena.rest()?, options);
-    let resources = Resources {
-        topics,
-        subscriptions,
-        subscribers,
-        consumed,
-        strings: strings.into(),
-        addresses,
-        producer: ProducerMemory {
-            records: records.into(),
-            partitions: produced,
-            topics: produced_topics,
-            backlogs,
-            indexes,
-            refusals,
+    let mut resources = Resources {
+        topics: TopicMemory {
+            slots: arena.fill(partitions, Slot::Free).into(),
+            index: arena.fill(partitions, Link::NONE).into(),
+            leaders: arena.fill(partitions * LEADERS_PER_SLOT, None).into(),
         },
-        request_size: request.len(),
+        subscriptions: arena.fill(partitions, Slot::Free).into(),
+        subscribers: arena.fill(partitions, Slot::Free).into(),
+        consumed: arena.fill(followed, Slot::Free).into(),
+        strings: <&mut [u8]>::default().into(),
+        addresses: arena.fill(ADDRESSES, 0).into(),
+        producer: ProducerMemory {
+            records: <&mut [u8]>::default().into(),
+            partitions: arena.fill(partitions, Slot::Free).into(),
+            topics: arena.fill(partitions, Slot::Free).into(),
+            backlogs: arena.fill(partitions, Slot::Free).into(),
+            indexes: array::from_fn(|_| arena.fill(partitions, Link::NONE).into()),
+            refusals: arena.fill(REFUSALS + 1, Refusal::NONE).into(),
+        },
+        request_size: 0,
     };
-    let kafka =
-        Kafka::new(client.write(RefCell::new(Client::new(options, &Platform::DEVICE, resources))));
-    Some((kafka, Runner::new(kafka, request)))
+    let [request, strings, records] = divide(arena.rest()?, options);
+    (resources.strings, resources.producer.records) = (strings.into(), records.into());
+    resources.request_size = request.len();
+    let client = client.write(RefCell::new(Client::new(options, &Platform::DEVICE, resources)));
+    Some(Runner::new(Kafka::new(client), request))
 }

@@ -52,17 +52,27 @@ pub trait Transport {
 
 /// A [`Store`] behind a pointer, so that a program without one does not link its code.
 pub trait BlockingStore {
-    /// Runs a round of the store's operations to its end.
-    fn run_round(&mut self, kafka: Kafka<'_>);
+    /// Runs a round of operations if there is work, or if the time `due_at` has come. Sets that to the time of the retry if the
+    /// round fails, and returns the milliseconds until then.
+    fn poll(&mut self, kafka: Kafka<'_>, counter: u64, due_at: &mut Time) -> u32;
 }
 
 impl<S: Store> BlockingStore for S {
-    fn run_round(&mut self, kafka: Kafka<'_>) {
-        block_on(catch_up(&kafka, self));
+    fn poll(&mut self, kafka: Kafka<'_>, counter: u64, due_at: &mut Time) -> u32 {
+        let (now, has_work) =
+            kafka.with(|client| (client.advance(counter), client.has_store_work()));
+        if has_work || now >= *due_at {
+            block_on(catch_up(&kafka, self));
+            let backoff = kafka.with(|client| client.journal().backoff());
+            *due_at = backoff.map_or(NEVER, |backoff| now + Time::from(backoff));
+        }
+        due_at.saturating_sub(now).try_into().unwrap_or(u32::MAX)
     }
 }
 
 /// The ranges are parts of [`Poller::buffer`].
+// A tag of its own takes less code than one in a range.
+#[repr(u8)]
 enum Socket {
     Closed,
     Opening { deadline: Time },
@@ -74,11 +84,12 @@ enum Socket {
 enum Flow {
     Continue,
     /// Nothing can be done for this many milliseconds, unless the transport becomes ready.
-    Wait(Time),
+    Wait(u32),
     Close,
 }
 
 impl<'d> Poller<'d> {
+    #[inline]
     pub(super) fn new(
         kafka: Kafka<'d>,
         buffer: &'d mut [u8],
@@ -92,8 +103,8 @@ impl<'d> Poller<'d> {
             buffer,
             session: kafka.with(|client| Session::new(client, ConnectionId::new(0))),
             socket: Socket::Closed,
-            store_due_at: if store.is_some() { 0 } else { NEVER },
             store,
+            store_due_at: 0,
         }
     }
 
@@ -128,17 +139,18 @@ impl<'d> Poller<'d> {
 
     /// Does the work that is due. Returns the milliseconds until there is more, unless the transport becomes ready or the program
     /// uses the client before. Returns 0 if the program may find something new, such as a record or room for one.
-    pub fn poll(&mut self, transport: &mut impl Transport) -> u64 {
-        self.kafka.with(Client::take_news);
+    pub fn poll(&mut self, transport: &mut impl Transport) -> u32 {
+        let kafka = self.kafka;
+        kafka.with(Client::take_news);
         for _ in 0..MAX_STEPS {
             let store_wait = self.run_store(transport.now());
-            match self.step(transport) {
-                Ok(Flow::Continue) => {}
-                Ok(Flow::Wait(_)) if self.kafka.with(|client| client.has_store_work()) => {}
-                Ok(Flow::Wait(_)) if self.kafka.with(Client::take_news) => break,
-                Ok(Flow::Wait(time)) => return time.min(store_wait),
-                Ok(Flow::Close) => self.close(transport, None),
-                Err(cause) => self.close(transport, Some(cause)),
+            let client = &mut *kafka.lock();
+            match self.step(client, transport) {
+                Ok(Flow::Wait(time)) if !client.has_store_work() => {
+                    return if client.take_news() { 0 } else { time.min(store_wait) };
+                }
+                Ok(Flow::Continue | Flow::Wait(_)) => {}
+                result @ (Ok(Flow::Close) | Err(_)) => self.close(client, transport, result.err()),
             }
         }
         0
@@ -146,67 +158,67 @@ impl<'d> Poller<'d> {
 
     /// Closes the connection, and lets the store take the records that were accepted. [`poll`](Self::poll) can continue later.
     pub fn stop(&mut self, transport: &mut impl Transport) {
+        let kafka = self.kafka;
         if !matches!(self.socket, Socket::Closed) {
-            self.close(transport, None);
+            kafka.with(|client| self.close(client, transport, None));
         }
-        self.kafka.with(Client::handle_stop);
+        kafka.with(Client::handle_stop);
         self.store_due_at = 0;
         self.run_store(transport.now());
     }
 
-    /// Runs a round of the store if one is due. Returns the time until it retries, if it has failed.
-    fn run_store(&mut self, counter: u64) -> Time {
-        let Some(store) = &mut self.store else { return NEVER };
-        let now = self.kafka.with(|client| client.advance(counter));
-        if now >= self.store_due_at || self.kafka.with(|client| client.has_store_work()) {
-            store.run_round(self.kafka);
-            let backoff = self.kafka.with(|client| client.journal().backoff());
-            self.store_due_at = backoff.map_or(NEVER, |backoff| now + Time::from(backoff));
-        }
-        self.store_due_at.saturating_sub(now)
+    fn run_store(&mut self, counter: u64) -> u32 {
+        self.store
+            .as_mut()
+            .map_or(u32::MAX, |store| store.poll(self.kafka, counter, &mut self.store_due_at))
     }
 
-    fn step(&mut self, transport: &mut impl Transport) -> Result<Flow, Cause> {
+    fn step(
+        &mut self,
+        client: &mut Client<'_>,
+        transport: &mut impl Transport,
+    ) -> Result<Flow, Cause> {
         let counter = transport.now();
-        let now = self.kafka.with(|client| client.advance(counter));
-        let wait_until = |deadline: Time| match deadline.saturating_sub(now) {
-            0 => Err(Cause::TimedOut),
-            time => Ok(Flow::Wait(time)),
-        };
-        match &mut self.socket {
-            Socket::Closed | Socket::Open { .. } => return self.follow_session(transport, counter),
+        let now = client.advance(counter);
+        let deadline = match &mut self.socket {
+            Socket::Closed | Socket::Open { .. } => {
+                return self.follow_session(client, transport, counter, now);
+            }
             Socket::Opening { deadline } => {
                 let address = self.session.address();
-                if !transport.open(address.host(), address.port())? {
-                    return wait_until(*deadline);
+                if transport.open(address.host(), address.port())? {
+                    self.socket = Socket::Open { unread: 0..0 };
+                    // The transport may have blocked.
+                    self.session.handle_open(client, transport.now());
+                    return Ok(Flow::Continue);
                 }
-                self.socket = Socket::Open { unread: 0..0 };
-                // The transport may have blocked.
-                let counter = transport.now();
-                self.kafka.with(|client| self.session.handle_open(client, counter));
+                *deadline
             }
             Socket::Writing { unsent, deadline } => {
-                let bytes = self.buffer.get(unsent.clone()).unwrap_or_default();
-                match transport.send(bytes)? {
-                    0 => return wait_until(*deadline),
-                    len if len < bytes.len() => unsent.start += len,
-                    len if len == bytes.len() => self.socket = Socket::Open { unread: 0..0 },
-                    _ => return Err(MISCOUNTED),
+                let len = transport.send(self.buffer.get(unsent.clone()).unwrap_or_default())?;
+                if len > 0 {
+                    match unsent.len().checked_sub(len).ok_or(MISCOUNTED)? {
+                        0 => self.socket = Socket::Open { unread: 0..0 },
+                        _ => unsent.start += len,
+                    }
+                    return Ok(Flow::Continue);
                 }
+                *deadline
             }
-        }
-        Ok(Flow::Continue)
+        };
+        if now < deadline { Ok(Flow::Wait((deadline - now) as u32)) } else { Err(Cause::TimedOut) }
     }
 
     /// Does what the session says while nothing is being opened or written.
     fn follow_session(
         &mut self,
+        client: &mut Client<'_>,
         transport: &mut impl Transport,
         counter: u64,
+        now: Time,
     ) -> Result<Flow, Cause> {
-        let mut client = self.kafka.lock();
-        let action = self.session.poll(&mut client, counter, self.buffer);
-        let (now, timing) = (client.advance(counter), client.timing());
+        let action = self.session.poll(client, counter, self.buffer);
+        let timing = client.timing();
         match (action, &mut self.socket) {
             (Action::Open, _) => {
                 self.socket = Socket::Opening { deadline: now + timing.connect_timeout() };
@@ -217,7 +229,7 @@ impl<'d> Poller<'d> {
             }
             // A response is held back until the program has read its records.
             (Action::Wait(time), Socket::Open { unread }) if !Range::is_empty(unread) => {
-                return Ok(Flow::Wait(time.into()));
+                return Ok(Flow::Wait(time));
             }
             // An idle connection is read too. Otherwise its end would keep waking a program that waits for the socket.
             (Action::Read(time) | Action::Wait(time), Socket::Open { unread }) => {
@@ -226,26 +238,43 @@ impl<'d> Poller<'d> {
                 }
                 let chunk = self.buffer.get(unread.clone()).ok_or(MISCOUNTED)?;
                 if chunk.is_empty() {
-                    return match (action, self.session.poll_interruption(&mut client, counter)) {
-                        (Action::Wait(_), _) => Ok(Flow::Wait(time.into())),
-                        _ if time == 0 => Err(Cause::TimedOut),
-                        (_, 0) => Ok(Flow::Close),
-                        (_, interruption) => Ok(Flow::Wait(time.min(interruption).into())),
-                    };
+                    return self.wait_for_input(client, counter, action, time);
                 }
-                let consumed = self.session.handle_input(&mut client, transport.now(), chunk);
+                let consumed = self.session.handle_input(client, transport.now(), chunk);
                 unread.start += consumed.map_err(|_| Cause::Disconnected)?;
             }
-            (Action::Wait(time), _) => return Ok(Flow::Wait(time.into())),
+            (Action::Wait(time), _) => return Ok(Flow::Wait(time)),
             (Action::Write(_) | Action::Read(_) | Action::Close, _) => return Ok(Flow::Close),
         }
         Ok(Flow::Continue)
     }
 
-    fn close(&mut self, transport: &mut impl Transport, failure: Option<Cause>) {
+    /// Returns what to do if no bytes have arrived, and `action` lasts for `time`.
+    fn wait_for_input(
+        &mut self,
+        client: &mut Client<'_>,
+        counter: u64,
+        action: Action,
+        time: u32,
+    ) -> Result<Flow, Cause> {
+        match action {
+            Action::Read(0) => Err(Cause::TimedOut),
+            Action::Read(_) => match self.session.poll_interruption(client, counter) {
+                0 => Ok(Flow::Close),
+                interruption => Ok(Flow::Wait(time.min(interruption))),
+            },
+            _ => Ok(Flow::Wait(time)),
+        }
+    }
+
+    fn close(
+        &mut self,
+        client: &mut Client<'_>,
+        transport: &mut impl Transport,
+        failure: Option<Cause>,
+    ) {
         self.socket = Socket::Closed;
         transport.close();
-        let counter = transport.now();
-        self.kafka.with(|client| self.session.handle_close(client, counter, failure));
+        self.session.handle_close(client, transport.now(), failure);
     }
 }

@@ -45,6 +45,7 @@ impl<'d> Runner<'d> {
 
     /// Returns the client for a transport that does not block.
     #[doc(hidden)]
+    #[inline]
     pub fn into_poller(mut self, store: Option<&'d mut dyn BlockingStore>) -> Poller<'d> {
         self.use_one_connection();
         Poller::new(self.kafka, self.buffer, store)

@@ -215,6 +215,7 @@ impl From<Cause> for Trouble {
 impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Self::Unreachable(ErrorKind::AddrNotAvailable) => f.write_str("no connection (the host has no usable address)"),
             Self::Unreachable(kind) => write!(f, "no connection ({kind})"),
             Self::Tls(fault, _) => fault.fmt(f),
             Self::InvalidAddress => f.write_str(
