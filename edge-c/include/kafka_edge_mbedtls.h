@@ -1,15 +1,18 @@
 /**
  * @file
- * A transport for kafka_edge.h that adds TLS to any other, with Mbed TLS 2.28, 3.6 or 4. TLS 1.3 needs 3.6.1 or later.
+ * A transport for kafka_edge.h that adds TLS to any other, with Mbed TLS 2.28, 3.6 or 4.
  *
  * It never waits for the network, so a program sleeps as it does with the inner transport. The computations of a
  * handshake run within kafka_edge_process(). It uses the heap of Mbed TLS only while a connection exists.
  *
  * Names: The broker's certificate must be for the host in the bootstrap list or in `advertised.listeners`. From 3.5
  * on, Mbed TLS compares an IP address with the certificate's IP addresses. Older versions ignore those, so the
- * certificate must also list the address as a DNS name.
+ * certificate must also list the address as a DNS name. A host name is sent as SNI, and an address is not.
  *
  * Dates: Mbed TLS checks them only if it is built with MBEDTLS_HAVE_TIME_DATE. The system's clock must then be set.
+ *
+ * Versions: TLS 1.3 needs Mbed TLS 3.6.1 or later. Unpatched, 3.6.6 and 4.1.0 fail if they offer TLS 1.3 to a broker
+ * that has only TLS 1.2 and an RSA key. For such a broker, limit the config to TLS 1.2.
  */
 
 #ifndef KAFKA_EDGE_MBEDTLS_H

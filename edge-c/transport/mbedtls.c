@@ -184,11 +184,25 @@ static int begin_handshake(kafka_edge_mbedtls *self, const char *host) {
     return mbedtls_ssl_set_hostname(ssl, host);
 }
 
-static int continue_handshake(kafka_edge_mbedtls *self) {
+static bool is_ip_address(const char *host) {
+    return strchr(host, ':') != NULL || host[strspn(host, "0123456789.")] == '\0';
+}
+
+/* Mbed TLS sends the name that it verifies as SNI. RFC 6066 allows no IP address there, and Java refuses one of IPv6.
+ */
+static int send_hello_without_sni(mbedtls_ssl_context *ssl, const char *host) {
+    (void)mbedtls_ssl_set_hostname(ssl, NULL);
+    const int step_error = mbedtls_ssl_handshake_step(ssl);
+    const int name_error = mbedtls_ssl_set_hostname(ssl, host);
+    return name_error != 0 ? name_error : step_error;
+}
+
+static int continue_handshake(kafka_edge_mbedtls *self, const char *host) {
     mbedtls_ssl_context *ssl = &self->connection.ssl;
     while (ssl->FIELD(state) != MBEDTLS_SSL_HANDSHAKE_OVER) {
         const int state = ssl->FIELD(state);
-        const int error = mbedtls_ssl_handshake_step(ssl);
+        const bool omits_sni = state == MBEDTLS_SSL_CLIENT_HELLO && is_ip_address(host);
+        const int error = omits_sni ? send_hello_without_sni(ssl, host) : mbedtls_ssl_handshake_step(ssl);
         if (error == 0 && state == MBEDTLS_SSL_CERTIFICATE_REQUEST) {
             self->connection.is_asked_for_certificate = message_byte(ssl, 0) == MBEDTLS_SSL_HS_CERTIFICATE_REQUEST;
         }
@@ -223,7 +237,7 @@ static int tls_open(void *context, const char *host, uint16_t port) {
         }
         error = begin_handshake(self, host);
     }
-    if (error != 0 || (error = continue_handshake(self)) != 0) {
+    if (error != 0 || (error = continue_handshake(self, host)) != 0) {
         return would_block(error) ? KAFKA_EDGE_PENDING : fail(self, error);
     }
     self->connection.stage = OPEN;
@@ -258,6 +272,10 @@ static int tls_receive(void *context, uint8_t *buffer, size_t size) {
     for (int reads = 0; reads < MAX_READS; reads++) {
         self->connection.is_blocked = false;
         result = mbedtls_ssl_read(&self->connection.ssl, buffer, size);
+        if (result == 0 && self->connection.inner_failure < 0) {
+            /* mbedtls_ssl_read() has replaced this code with 0. */
+            return fail(self, MBEDTLS_ERR_SSL_CONN_EOF);
+        }
         if (!is_interrupted(self, result)) {
             return result > 0 ? result : would_block(result) ? 0 : fail(self, result);
         }
