@@ -16,7 +16,7 @@
 #include <mbedtls/psa_util.h>
 #endif
 
-enum { PAGE_SIZE = 4096, STORE_SIZE = 16 * PAGE_SIZE, AWAKE_MS = 10000 };
+enum { FLASH_PAGE = 4096, STORE_SIZE = 16 * FLASH_PAGE, AWAKE_MS = 10000 };
 
 static uint64_t memory[32768 / sizeof(uint64_t)];
 
@@ -30,9 +30,9 @@ static int write_flash(void *file, uint32_t offset, const uint8_t *bytes, size_t
 }
 
 static int erase_flash(void *file, uint32_t offset, uint32_t size) {
-    uint8_t page[PAGE_SIZE];
+    uint8_t page[FLASH_PAGE];
     memset(page, 0xff, sizeof page);
-    for (uint32_t done = 0; done < size; done += PAGE_SIZE) {
+    for (uint32_t done = 0; done < size; done += FLASH_PAGE) {
         if (write_flash(file, offset + done, page, sizeof page) != 0) {
             return 1;
         }
@@ -98,7 +98,7 @@ int main(int argc, char **argv) {
     int file = open_store(argv[5]);
     const kafka_edge_flash flash = {.context = &file,
                                     .size = STORE_SIZE,
-                                    .page_size = PAGE_SIZE,
+                                    .page_size = FLASH_PAGE,
                                     .word_size = 1,
                                     .read = read_flash,
                                     .write = write_flash,
