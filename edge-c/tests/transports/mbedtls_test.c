@@ -88,7 +88,12 @@ static void slow_link_moves_one_byte_at_a_time(void) {
 
 static void tickets_and_empty_records_do_not_stall_a_read(void) {
     char text[8];
-    connect_to("broker");
+    set_up("broker");
+#ifdef MBEDTLS_SSL_TLS1_3_SIGNAL_NEW_SESSION_TICKETS_ENABLED
+    mbedtls_ssl_conf_tls13_enable_signal_new_session_tickets(&rig.config,
+                                                             MBEDTLS_SSL_TLS1_3_SIGNAL_NEW_SESSION_TICKETS_ENABLED);
+#endif
+    CHECK_EQUAL(shake_hands(HOST), KAFKA_EDGE_OK);
     CHECK(rig.server.tickets > 0);
     for (int i = 0; i < 3; i++) {
         CHECK_EQUAL(mbedtls_ssl_write(&rig.server.ssl, (const uint8_t *)"", 0), 0);
