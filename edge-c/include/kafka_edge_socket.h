@@ -1,8 +1,10 @@
 /**
  * @file
- * A transport for kafka_edge.h over BSD sockets, as POSIX systems, lwIP and Zephyr have them.
+ * A transport for kafka_edge.h over BSD sockets, as POSIX systems, lwIP and Zephyr have them. platforms.md
+ * tells what each of them needs.
  *
- * Only the look-up of a host name blocks. That may also allocate.
+ * Only the look-up of a host name blocks. The transport allocates nothing itself, but getaddrinfo() and the network
+ * stack may.
  */
 
 #ifndef KAFKA_EDGE_SOCKET_H
@@ -53,7 +55,7 @@ void kafka_edge_socket_wait(const kafka_edge_socket *socket, uint32_t wait_ms);
 int kafka_edge_socket_descriptor(const kafka_edge_socket *socket, short *events);
 
 /**
- * A kafka_edge_clock for the same platforms.
+ * A kafka_edge_clock for the same platforms. With KAFKA_EDGE_LWIP, it is sys_now(), which overflows after 49 days.
  *
  * Ownership: Nothing changes hands.
  * Threads: Any, at any time.

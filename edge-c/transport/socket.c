@@ -1,4 +1,4 @@
-/* The transport over BSD sockets. */
+/* The transport over BSD sockets. Define KAFKA_EDGE_LWIP for lwIP outside of ESP-IDF. */
 
 #ifndef _POSIX_C_SOURCE
 #define _POSIX_C_SOURCE 200809L
@@ -6,17 +6,28 @@
 
 #include "kafka_edge_socket.h"
 
+#include <string.h>
+
+#ifdef KAFKA_EDGE_LWIP
+/* lwIP has its own O_NONBLOCK and may have its own errno, which must not mix with those of the C library. */
+#include <lwip/netdb.h>
+#include <lwip/sockets.h>
+#include <lwip/sys.h>
+#else
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <poll.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
+#ifdef ESP_PLATFORM
+#include <sys/poll.h>
+#else
+#include <poll.h>
+#endif
+#endif
 
 /* Without it, a write to a closed connection raises SIGPIPE. Systems that lack it have SO_NOSIGPIPE or no signals. */
 #ifndef MSG_NOSIGNAL
@@ -31,6 +42,7 @@ static int fail(kafka_edge_socket *self, int error) {
     case ETIMEDOUT:
         return KAFKA_EDGE_ERROR_TIMED_OUT;
     case ECONNRESET:
+    case ENOTCONN:
     case EPIPE:
         return KAFKA_EDGE_ERROR_DISCONNECTED;
     default:
@@ -54,12 +66,16 @@ static void forget_addresses(kafka_edge_socket *self) {
 }
 
 static int resolve(kafka_edge_socket *self, const char *host, uint16_t port) {
-    char service[sizeof "65535"];
+    char digits[sizeof "65535"] = "", *service = &digits[sizeof digits - 1];
     struct addrinfo hints, *addresses = NULL;
     memset(&hints, 0, sizeof hints);
     hints.ai_family = AF_UNSPEC;
     hints.ai_socktype = SOCK_STREAM;
-    snprintf(service, sizeof service, "%u", (unsigned)port);
+    /* snprintf() would cost a small program more flash than all of this file. */
+    do {
+        *--service = (char)('0' + port % 10);
+        port /= 10;
+    } while (port > 0);
     if (getaddrinfo(host, service, &hints, &addresses) != 0 || addresses == NULL) {
         return KAFKA_EDGE_ERROR_HOST_NOT_FOUND;
     }
@@ -105,7 +121,8 @@ static int continue_connect(kafka_edge_socket *self) {
     if (getsockopt(self->fd, SOL_SOCKET, SO_ERROR, &error, &size) < 0) {
         return fail(self, errno);
     }
-    return error == 0 ? KAFKA_EDGE_OK : fail(self, error);
+    /* lwIP reports a refusal as the reset that it is on the wire. */
+    return error == 0 ? KAFKA_EDGE_OK : fail(self, error == ECONNRESET ? ECONNREFUSED : error);
 }
 
 static int socket_open(void *context, const char *host, uint16_t port) {
@@ -129,7 +146,9 @@ static int socket_open(void *context, const char *host, uint16_t port) {
 
 /* Turns the result of send() or recv() into that of a callback, and notes what to wait for. */
 static int transferred(kafka_edge_socket *self, ssize_t count, short event) {
-    const bool would_block = count < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR);
+    /* Zephyr returns ENOBUFS while all of its packet buffers are in use. */
+    const bool would_block =
+        count < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR || errno == ENOBUFS);
     self->events = would_block ? event : 0;
     if (would_block) {
         return 0;
@@ -180,12 +199,20 @@ int kafka_edge_socket_descriptor(const kafka_edge_socket *self, short *events) {
 
 void kafka_edge_socket_wait(const kafka_edge_socket *self, uint32_t wait_ms) {
     struct pollfd watched = {.fd = -1};
+    /* Without a descriptor, the poll() of ESP-IDF would sleep until the next tick. */
+    if (wait_ms == 0) {
+        return;
+    }
     watched.fd = kafka_edge_socket_descriptor(self, &watched.events);
     (void)poll(&watched, 1, (int)(wait_ms < KAFKA_EDGE_MAX_WAIT_MS ? wait_ms : KAFKA_EDGE_MAX_WAIT_MS));
 }
 
 uint64_t kafka_edge_socket_clock(void) {
+#ifdef KAFKA_EDGE_LWIP
+    return sys_now();
+#else
     struct timespec now = {0};
     (void)clock_gettime(CLOCK_MONOTONIC, &now);
     return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+#endif
 }
