@@ -1,8 +1,24 @@
 # Builds the Rust part. The CMake project, the ESP-IDF component and the Zephyr module share this file.
 
+# Rust's archive also defines memcpy(), sqrt(), __udivdi3() and the like, and is linked before libc and libgcc. It would
+# replace their functions in the whole program, including those that an SDK keeps in RAM for use while the flash is busy.
+# With KAFKA_EDGE_SYSTEM_BUILTINS, the build runs this file as a script, which copies only the library's own object.
+if(CMAKE_SCRIPT_MODE_FILE STREQUAL CMAKE_CURRENT_LIST_FILE)
+    execute_process(COMMAND "${AR}" t "${ARCHIVE}" OUTPUT_VARIABLE members COMMAND_ERROR_IS_FATAL ANY)
+    string(REGEX MATCH "kafka_edge_c[^\r\n]*\\.o" object "${members}")
+    execute_process(COMMAND "${AR}" x "${ARCHIVE}" "${object}" COMMAND_ERROR_IS_FATAL ANY)
+    # Nothing unwinds, and Zephyr's linker script for RISC-V has no place for this section.
+    execute_process(COMMAND "${OBJCOPY}" --remove-section=.eh_frame "${object}" COMMAND_ERROR_IS_FATAL ANY)
+    file(REMOVE "${COPY}")
+    execute_process(COMMAND "${AR}" rcs "${COPY}" "${object}" COMMAND_ERROR_IS_FATAL ANY)
+    file(REMOVE "${object}")
+    return()
+endif()
+
 set(KAFKA_EDGE_RUST_TARGET "" CACHE STRING "The Rust target, if it cannot be told from the C compiler and CMAKE_C_FLAGS")
-set(KAFKA_EDGE_RUST_TOOLCHAIN "" CACHE STRING "A toolchain of rustup other than the default, such as esp")
-option(KAFKA_EDGE_BUILD_CORE "Compile Rust's core library, for a target without a prebuilt one" OFF)
+set(KAFKA_EDGE_RUST_TOOLCHAIN "" CACHE STRING "A toolchain of rustup other than the default, which is esp for Xtensa")
+option(KAFKA_EDGE_BUILD_CORE "Compile Rust's core library, for a target without a prebuilt one. Xtensa implies it" OFF)
+option(KAFKA_EDGE_SYSTEM_BUILTINS "Take memcpy(), division and the like from the C toolchain, and never from Rust" OFF)
 set(KAFKA_EDGE_CARGO_DIR "${CMAKE_CURRENT_BINARY_DIR}/cargo" CACHE PATH "The build directory of cargo")
 set(KAFKA_EDGE_CODECS "gzip;snappy;lz4;zstd" CACHE STRING "The compression codecs. A consumer links all of them")
 set(KAFKA_EDGE_FLASH_PAGE_SIZE 4096 CACHE STRING "The page size of the store: a multiple of what the chip erases")
@@ -57,7 +73,22 @@ function(kafka_edge_check_size variable least most power_of_two)
     endif()
 endfunction()
 
-# Adds an interface library with the header and the archive. Sets KAFKA_EDGE_ARCHIVE to the path of the archive.
+# Sets the variables above from the options in esp-idf/kafka_edge/Kconfig.
+macro(kafka_edge_read_kconfig)
+    foreach(size PAGE WORD BUFFER)
+        set(KAFKA_EDGE_FLASH_${size}_SIZE ${CONFIG_KAFKA_EDGE_FLASH_${size}_SIZE})
+    endforeach()
+    set(KAFKA_EDGE_CODECS "")
+    foreach(codec gzip snappy lz4 zstd)
+        string(TOUPPER "CONFIG_KAFKA_EDGE_${codec}" symbol)
+        if(${symbol})
+            list(APPEND KAFKA_EDGE_CODECS ${codec})
+        endif()
+    endforeach()
+endmacro()
+
+# Adds an interface library with the header and the archive. Sets KAFKA_EDGE_ARCHIVE to the path of the archive. Further
+# arguments are compiler flags that select the processor, for an SDK that keeps them out of CMAKE_C_FLAGS.
 function(kafka_edge_add_library name)
     get_filename_component(source "${CMAKE_CURRENT_FUNCTION_LIST_DIR}" DIRECTORY)
     find_program(KAFKA_EDGE_CARGO cargo HINTS "$ENV{CARGO_HOME}/bin" "$ENV{HOME}/.cargo/bin" NO_CMAKE_FIND_ROOT_PATH)
@@ -71,9 +102,16 @@ function(kafka_edge_add_library name)
     set(target "${KAFKA_EDGE_RUST_TARGET}")
     if(NOT target AND CMAKE_CROSSCOMPILING)
         separate_arguments(flags NATIVE_COMMAND "${CMAKE_C_FLAGS}")
-        kafka_edge_detect_target(target ${flags})
+        kafka_edge_detect_target(target ${flags} ${ARGN})
         if(NOT target)
             message(FATAL_ERROR "Set KAFKA_EDGE_RUST_TARGET to a line of `rustc --print target-list`.")
+        endif()
+    endif()
+    if(target MATCHES "^xtensa-")
+        # Espressif's fork of Rust compiles for Xtensa, and has no prebuilt core library.
+        set(KAFKA_EDGE_BUILD_CORE ON)
+        if(NOT KAFKA_EDGE_RUST_TOOLCHAIN)
+            set(KAFKA_EDGE_RUST_TOOLCHAIN esp)
         endif()
     endif()
 
@@ -109,6 +147,17 @@ function(kafka_edge_add_library name)
 
     add_library(${name} INTERFACE)
     add_dependencies(${name} ${name}_cargo)
+    if(KAFKA_EDGE_SYSTEM_BUILTINS)
+        set(copy "${CMAKE_CURRENT_BINARY_DIR}/libkafka_edge_c.a")
+        add_custom_command(OUTPUT "${copy}"
+            COMMAND "${CMAKE_COMMAND}" "-DAR=${CMAKE_AR}" "-DOBJCOPY=${CMAKE_OBJCOPY}"
+                "-DARCHIVE=${archive}" "-DCOPY=${copy}" -P "${CMAKE_CURRENT_FUNCTION_LIST_FILE}"
+            DEPENDS ${name}_cargo "${archive}"
+            VERBATIM)
+        add_custom_target(${name}_copy ALL DEPENDS "${copy}")
+        add_dependencies(${name} ${name}_copy)
+        set(archive "${copy}")
+    endif()
     target_include_directories(${name} INTERFACE
         "$<BUILD_INTERFACE:${source}/include>" "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>")
     target_link_libraries(${name} INTERFACE

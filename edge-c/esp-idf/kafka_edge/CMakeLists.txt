@@ -1,0 +1,21 @@
+# The ESP-IDF component. It has not been built with the toolchains of ESP-IDF: see ../../platforms.md.
+get_filename_component(edge_c "${CMAKE_CURRENT_LIST_DIR}/../.." ABSOLUTE)
+
+set(sources "${edge_c}/transport/socket.c")
+if(CONFIG_KAFKA_EDGE_MBEDTLS)
+    list(APPEND sources "${edge_c}/transport/mbedtls.c")
+endif()
+idf_component_register(SRCS ${sources} INCLUDE_DIRS "${edge_c}/include" REQUIRES lwip mbedtls)
+
+include("${edge_c}/cmake/cargo.cmake")
+kafka_edge_read_kconfig()
+set(KAFKA_EDGE_SYSTEM_BUILTINS ON)
+if(CONFIG_IDF_TARGET_ARCH_XTENSA)
+    set(KAFKA_EDGE_RUST_TARGET xtensa-${CONFIG_IDF_TARGET}-none-elf)
+elseif(CONFIG_SOC_CPU_HAS_FPU)
+    set(KAFKA_EDGE_RUST_TARGET riscv32imafc-unknown-none-elf)
+elseif(CONFIG_IDF_TARGET_ARCH_RISCV)
+    set(KAFKA_EDGE_RUST_TARGET riscv32imc-unknown-none-elf)
+endif()
+kafka_edge_add_library(kafka_edge_rust)
+target_link_libraries(${COMPONENT_LIB} PUBLIC kafka_edge_rust)
