@@ -1,26 +1,11 @@
 # Builds the Rust part. The CMake project, the ESP-IDF component and the Zephyr module share this file.
 
-# Rust's archive also defines memcpy(), sqrt(), __udivdi3() and the like, and is linked before libc and libgcc. It would
-# replace their functions in the whole program, including those that an SDK keeps in RAM for use while the flash is busy.
-# With KAFKA_EDGE_SYSTEM_BUILTINS, the build runs this file as a script, which copies only the library's own object.
-if(CMAKE_SCRIPT_MODE_FILE STREQUAL CMAKE_CURRENT_LIST_FILE)
-    execute_process(COMMAND "${AR}" t "${ARCHIVE}" OUTPUT_VARIABLE members COMMAND_ERROR_IS_FATAL ANY)
-    string(REGEX MATCH "kafka_edge_c[^\r\n]*\\.o" object "${members}")
-    execute_process(COMMAND "${AR}" x "${ARCHIVE}" "${object}" COMMAND_ERROR_IS_FATAL ANY)
-    # Nothing unwinds, and Zephyr's linker script for RISC-V has no place for this section.
-    execute_process(COMMAND "${OBJCOPY}" --remove-section=.eh_frame "${object}" COMMAND_ERROR_IS_FATAL ANY)
-    file(REMOVE "${COPY}")
-    execute_process(COMMAND "${AR}" rcs "${COPY}" "${object}" COMMAND_ERROR_IS_FATAL ANY)
-    file(REMOVE "${object}")
-    return()
-endif()
-
 set(KAFKA_EDGE_RUST_TARGET "" CACHE STRING "The Rust target, if it cannot be told from the C compiler and CMAKE_C_FLAGS")
 set(KAFKA_EDGE_RUST_TOOLCHAIN "" CACHE STRING "A toolchain of rustup other than the default, which is esp for Xtensa")
 option(KAFKA_EDGE_BUILD_CORE "Compile Rust's core library, for a target without a prebuilt one. Xtensa implies it" OFF)
-option(KAFKA_EDGE_SYSTEM_BUILTINS "Take memcpy(), division and the like from the C toolchain, and never from Rust" OFF)
+option(KAFKA_EDGE_SYSTEM_BUILTINS "Take memcpy() and the like from libc and libgcc, and not from Rust" ON)
 set(KAFKA_EDGE_CARGO_DIR "${CMAKE_CURRENT_BINARY_DIR}/cargo" CACHE PATH "The build directory of cargo")
-set(KAFKA_EDGE_CODECS "gzip;snappy;lz4;zstd" CACHE STRING "The compression codecs. A consumer links all of them")
+set(KAFKA_EDGE_CODECS "gzip;snappy;lz4;zstd" CACHE STRING "The compression codecs. A consumer or a store links all of them")
 set(KAFKA_EDGE_FLASH_PAGE_SIZE 4096 CACHE STRING "The page size of the store: a multiple of what the chip erases")
 set(KAFKA_EDGE_FLASH_WORD_SIZE 8 CACHE STRING "The word size of the store: a multiple of what the chip writes")
 set(KAFKA_EDGE_FLASH_BUFFER_SIZE 1024 CACHE STRING "The buffer of the store, which limits the size of a record")
@@ -128,7 +113,9 @@ function(kafka_edge_add_library name)
         message(STATUS "kafka_edge: the Rust target is ${target}")
         list(APPEND arguments --target "${target}")
     endif()
+    set(objcopy "")
     if(target MATCHES "-none")
+        set(objcopy "${CMAKE_OBJCOPY}")
         # Unrolled, SHA-2 takes several times the flash.
         list(APPEND arguments --config "build.rustflags=['--cfg=sha2_backend_soft=\"compact\"']")
     endif()
@@ -150,8 +137,8 @@ function(kafka_edge_add_library name)
     if(KAFKA_EDGE_SYSTEM_BUILTINS)
         set(copy "${CMAKE_CURRENT_BINARY_DIR}/libkafka_edge_c.a")
         add_custom_command(OUTPUT "${copy}"
-            COMMAND "${CMAKE_COMMAND}" "-DAR=${CMAKE_AR}" "-DOBJCOPY=${CMAKE_OBJCOPY}"
-                "-DARCHIVE=${archive}" "-DCOPY=${copy}" -P "${CMAKE_CURRENT_FUNCTION_LIST_FILE}"
+            COMMAND "${CMAKE_COMMAND}" "-DAR=${CMAKE_AR}" "-DOBJCOPY=${objcopy}"
+                "-DARCHIVE=${archive}" "-DCOPY=${copy}" -P "${CMAKE_CURRENT_FUNCTION_LIST_DIR}/extract.cmake"
             DEPENDS ${name}_cargo "${archive}"
             VERBATIM)
         add_custom_target(${name}_copy ALL DEPENDS "${copy}")

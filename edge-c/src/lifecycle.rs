@@ -80,9 +80,9 @@ pub unsafe extern "C" fn kafka_edge_init(
 pub unsafe extern "C" fn kafka_edge_start(kafka: *mut Client) -> c_int {
     respond(|| {
         // SAFETY: The caller passes a client.
-        let mut state = unsafe { enter(kafka)? };
+        let state = &mut *unsafe { enter(kafka)? };
         state.setup()?;
-        start(&mut state, kafka.addr()).inspect_err(|error| state.phase = Phase::Failed(*error))?;
+        start(state, kafka.addr()).inspect_err(|error| state.phase = Phase::Failed(*error))?;
         Ok(KAFKA_EDGE_OK)
     })
 }

@@ -5,7 +5,6 @@ endif()
 
 include(../cmake/cargo.cmake)
 kafka_edge_read_kconfig()
-set(KAFKA_EDGE_SYSTEM_BUILTINS ON)
 kafka_edge_add_library(kafka_edge ${TOOLCHAIN_C_FLAGS})
 zephyr_link_libraries(kafka_edge)
 

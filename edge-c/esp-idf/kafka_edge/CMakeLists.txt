@@ -9,7 +9,6 @@ idf_component_register(SRCS ${sources} INCLUDE_DIRS "${edge_c}/include" REQUIRES
 
 include("${edge_c}/cmake/cargo.cmake")
 kafka_edge_read_kconfig()
-set(KAFKA_EDGE_SYSTEM_BUILTINS ON)
 if(CONFIG_IDF_TARGET_ARCH_XTENSA)
     set(KAFKA_EDGE_RUST_TARGET xtensa-${CONFIG_IDF_TARGET}-none-elf)
 elseif(CONFIG_SOC_CPU_HAS_FPU)

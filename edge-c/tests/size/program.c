@@ -3,12 +3,6 @@
 
 void start(void);
 
-#ifdef NOTHING
-
-void start(void) {}
-
-#else
-
 static uint64_t memory[2048];
 
 static uint64_t now(void) {
@@ -80,5 +74,3 @@ void start(void) {
         kafka_edge_process(kafka, &wait_ms);
     }
 }
-
-#endif

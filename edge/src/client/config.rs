@@ -47,7 +47,7 @@ impl<'d> Config<'d> {
             brokers,
             client_id: defaults.client_id,
             login: defaults.sasl,
-            linger: defaults.linger,
+            linger: Duration::from_millis(defaults.linger as u64),
             batch: defaults.batch_size,
             inbox: defaults.fetch_max_bytes,
             group: defaults.group,

@@ -37,7 +37,8 @@ pub struct Options<'o> {
     pub(super) bootstrap_servers: &'o str,
     pub(super) client_id: &'o str,
     pub(super) sasl: Login<'o>,
-    pub(super) linger: Duration,
+    /// In milliseconds.
+    pub(super) linger: u32,
     pub(super) batch_size: u32,
     pub(super) compression: Compression,
     pub(super) decompressor: Decompressor,
@@ -69,7 +70,7 @@ impl<'o> Options<'o> {
             bootstrap_servers,
             client_id: "kafka-edge",
             sasl: Login::NONE,
-            linger: Duration::from_millis(5),
+            linger: 5,
             batch_size: u32::MAX,
             compression: Compression::NONE,
             decompressor: Decompressor::BuiltIn,
@@ -104,7 +105,7 @@ impl<'o> Options<'o> {
     /// A closed connection stays closed meanwhile, unless the client needs metadata, as for the first record of a partition.
     #[doc(alias = "linger.ms")]
     pub const fn linger(self, linger: Duration) -> Self {
-        Self { linger, ..self }
+        Self { linger: millis(linger), ..self }
     }
 
     /// Sets `batch.size`, the number of bytes at which a batch is full. Defaults to, and is limited by, what fits into a request.
@@ -308,7 +309,7 @@ impl<'o> Options<'o> {
 }
 
 /// Converts a setting to milliseconds. Like Kafka's own, it can be up to 24 days.
-pub(super) const fn millis(time: Duration) -> u32 {
+const fn millis(time: Duration) -> u32 {
     if time.as_millis() > i32::MAX as u128 { i32::MAX as u32 } else { time.as_millis() as u32 }
 }
 

@@ -4,7 +4,7 @@ use crate::base::fingerprint::Fingerprint;
 use crate::base::managed::ManagedSlice;
 use crate::base::slots::SlotMemory;
 use crate::base::time::Time;
-use crate::client::options::{Options, millis};
+use crate::client::options::Options;
 use crate::client::rhythm::Rhythm;
 use crate::client::{Client, OptionalParts};
 use crate::cluster::topics::TopicMemory;
@@ -111,8 +111,9 @@ impl<'d> Client<'d> {
             options.timing,
             options.seed,
         );
-        if !options.device_id.is_empty() {
-            cx.random.mix(Fingerprint::of(options.device_id).pack());
+        let device = Fingerprint::of(options.device_id);
+        if !device.is_empty() {
+            cx.random.mix(device.pack());
         }
         let client_id = cx.strings.add(options.client_id.as_bytes()).unwrap_or_default();
         let credentials = options.sasl.copy_to(&mut cx.strings);
@@ -121,7 +122,7 @@ impl<'d> Client<'d> {
             member.set_group(&mut cx.strings, options.group.id, options.client_id);
         }
         let producer = ProducerSettings {
-            linger: millis(options.linger).into(),
+            linger: options.linger.into(),
             batch_size: options.batch_size,
             compression: options.compression.with_heap(platform.has_heap),
             request_size: memory.request_size,
@@ -149,7 +150,7 @@ impl<'d> Client<'d> {
             producer: Producer::new(producer, memory.producer),
             consumer: Consumer::new(consumer, memory.subscriptions, memory.consumed),
             member,
-            journal: JournalState::new(options.device_id, options.drop_hooks),
+            journal: JournalState::new(device, options.drop_hooks),
             rhythm: Rhythm::default(),
             optional: OptionalParts { group: options.group.hooks, ..Default::default() },
             has_single_connection: true,

@@ -113,8 +113,8 @@ enum Room {
 }
 
 impl JournalState {
-    pub(crate) fn new(device_id: &[u8], drop_hooks: Option<&'static DropHooks>) -> Self {
-        Self { device: Fingerprint::of(device_id), drop_hooks, ..Self::default() }
+    pub(crate) fn new(device: Fingerprint, drop_hooks: Option<&'static DropHooks>) -> Self {
+        Self { device, drop_hooks, ..Self::default() }
     }
 
     pub(crate) fn is_full(&self) -> bool {
