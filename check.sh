@@ -3,7 +3,7 @@
 #
 #   ./check.sh [PART]...    all parts, or only those named: style package tests verify drift oracle broker
 #                           tls torture sim site fuzz mbedtls docs features small tests-32 big-endian bare-metal
-#                           size budgets api wide device kernel
+#                           size budgets api wide device kernel c
 #   ./check.sh oldest       builds with the oldest compiler that Cargo.toml allows
 #   ./check.sh coverage     fails if the tests run fewer than 97 % of the core's lines
 #   ./check.sh boards       builds the firmware for the ESP32-C3 and the Raspberry Pi Pico W
@@ -26,7 +26,7 @@ target=${CARGO_TARGET_DIR:-$root/target}
 export CARGO_TERM_COLOR=never CARGO_INCREMENTAL=0 RUST_BACKTRACE=1
 
 # The parts of the first row share one build of the workspace with all features.
-first=(package tests verify drift oracle broker tls torture sim site fuzz mbedtls)
+first=(package tests verify drift oracle broker tls torture sim site fuzz mbedtls c)
 second=(style docs features small tests-32 big-endian bare-metal size budgets api wide device kernel)
 
 # The crates that are published, as options for cargo.
@@ -35,7 +35,7 @@ packages=(-p kafka-codec -p kafka-codec-cli -p kafka-edge -p kafka-sim)
 # The scripts that have to pass shellcheck. Add every new script.
 scripts=(tools/released/{api,stores,unpack} tools/broker/{cluster,slow,test} tools/fleet/run tools/benches/clients/run
     tools/tls/{issue,test} images/kernel/{run.sh,host/boot} images/mbedtls/run.sh
-    images/boards images/gateway/{run,handshakes}.sh)
+    images/boards images/gateway/{run,handshakes}.sh edge-c/tests/{run,size/report,transports/run,power/run})
 
 say() { printf '\n=== %s (%ds)\n' "$*" "$SECONDS"; }
 
@@ -156,6 +156,20 @@ prepare() { # PART
         need clang clang
         compgen -G '/usr/lib/llvm-*/lib/libclang.so' >/dev/null || add libclang-dev
         ;;
+    c)
+        cargo clippy --version >/dev/null 2>&1 || rustup component add clippy rustfmt
+        rustup -q target add thumbv7em-none-eabihf
+        need mvn maven
+        need javac default-jdk-headless
+        need openssl openssl
+        need cmake cmake make
+        need c++ g++
+        need clang-format clang-format
+        need qemu-system-arm qemu-system-arm
+        need arm-none-eabi-gcc gcc-arm-none-eabi
+        [ "$(arm-none-eabi-gcc -print-file-name=nano.specs)" != nano.specs ] || add libnewlib-arm-none-eabi
+        [ -e /usr/include/mbedtls/ssl.h ] || add libmbedtls-dev
+        ;;
     tests) need openssl openssl ;;
     tls)
         need mvn maven
@@ -230,6 +244,7 @@ part_oldest() {
     version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
     rustup toolchain install "$version" --profile minimal
     cargo "+$version" check --all-features -p kafka-codec -p kafka-codec-cli -p kafka-sim
+    cargo "+$version" check -p kafka-edge-c --profile c
     # smoltcp needs a newer compiler.
     cargo "+$version" check -p kafka-edge --features "$(cd edge && features embassy-net | xargs)"
 }
@@ -347,6 +362,13 @@ part_kernel() {
 part_mbedtls() {
     images/mbedtls/run.sh
     cargo clippy -q --locked --manifest-path images/mbedtls/Cargo.toml --all-targets -- -D warnings
+}
+
+# The library for C: on this machine with sanitizers and Mbed TLS, and on a Cortex-M4 in QEMU.
+part_c() {
+    find edge-c -regex '.*\.\(c\|cpp\|h\)' ! -name kafka_edge.h -exec clang-format --dry-run -Werror {} +
+    rustfmt --check --edition 2024 edge-c/tests/size/baseline.rs
+    edge-c/tests/run
 }
 
 part_fuzz() {

@@ -18,7 +18,8 @@ int main(int argc, char **argv) {
     for (uint64_t due = 0;;) {
         char buffer[256];
         kafka_edge_message command;
-        while ((result = kafka_edge_consume(kafka, "commands", buffer, sizeof buffer, &command)) != KAFKA_EDGE_PENDING) {
+        while ((result = kafka_edge_consume(kafka, "commands", buffer, sizeof buffer, &command)) !=
+               KAFKA_EDGE_PENDING) {
             if (result != KAFKA_EDGE_OK) {
                 fprintf(stderr, "commands: %s\n", kafka_edge_code_text(result));
             } else if (command.value != NULL) {
