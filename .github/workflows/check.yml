@@ -14,6 +14,8 @@ jobs:
           - style tests verify package
           - drift oracle broker
           - torture sim device
+          - tls mbedtls kernel
+          - c
           - site fuzz
           - docs features small tests-32 big-endian
           - bare-metal size budgets
