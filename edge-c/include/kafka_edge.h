@@ -819,7 +819,8 @@ int kafka_edge_process(struct kafka_edge *kafka,
  * Tells whether the power can go. It also ends the linger of batches, and commits the records that the program is done with.
  *
  * - KAFKA_EDGE_OK: No work is left. All records are delivered or refused, kafka_edge_consume() has returned
- *   KAFKA_EDGE_PENDING at the end of each topic, and the store or the group knows that.
+ *   KAFKA_EDGE_PENDING at the end of each topic, and the store or the group knows that. The end is that of the last Fetch
+ *   response, so newer records wait for the next start.
  * - KAFKA_EDGE_SAFE: Nothing is lost, and the next start continues the work. Sleep at this once the device has been awake for
  *   long enough.
  * - KAFKA_EDGE_PENDING: Records, acknowledgements or offsets are only in memory. With a store, this ends in the next
@@ -978,8 +979,8 @@ int kafka_edge_set_sasl_plain(struct kafka_edge *kafka,
 /**
  * Authenticates with SCRAM-SHA-256. Otherwise like kafka_edge_set_sasl_plain().
  *
- * `random` points to 16 bytes from a random number generator. If they repeat after a restart and there is no TLS, somebody who
- * has recorded a login can pretend to be the broker. A microcontroller computes for about a second, in many short calls of
+ * `random` points to 16 bytes from a random number generator. If they repeat after a restart and there is no TLS, an attacker with
+ * a recorded login can pretend to be the broker. A microcontroller computes for about a second, in many short calls of
  * kafka_edge_process().
  *
  * Ownership: The strings and `random` are copied.

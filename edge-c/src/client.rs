@@ -1,4 +1,4 @@
-//! The state behind a `kafka_edge *`, and the checks of each call.
+//! The state that a `kafka_edge *` points to, and the checks of each call.
 
 use crate::arena::Block;
 use crate::code::{
@@ -18,7 +18,12 @@ use kafka_edge::{Kafka, Options};
 const SEAL: usize = 0x6b66_6b65;
 
 /// A client. It lies in the memory that kafka_edge_init() was given.
-pub struct Client {
+pub struct Client(Sealed);
+
+// The seal comes first, so that a pointer to a small object is refused without a read beyond it. The header would show the fields
+// of a `Client` with this layout.
+#[repr(C)]
+struct Sealed {
     seal: Cell<usize>,
     /// Borrowed during a call, so that a callback cannot enter.
     state: RefCell<State>,
@@ -59,12 +64,12 @@ pub(crate) struct Running {
 impl Client {
     pub(crate) fn place(room: &mut MaybeUninit<Self>, state: State) -> &Self {
         let seal = Cell::new(room.as_ptr().addr() ^ SEAL);
-        room.write(Self { seal, state: RefCell::new(state) })
+        room.write(Self(Sealed { seal, state: RefCell::new(state) }))
     }
 
     /// Makes all further calls fail.
     pub(crate) fn unseal(&self) {
-        self.seal.set(0);
+        self.0.seal.set(0);
     }
 }
 
@@ -73,11 +78,11 @@ impl Client {
 pub(crate) unsafe fn enter<'c>(client: *const Client) -> Result<RefMut<'c, State>> {
     check(client, 1)?;
     // SAFETY: The memory is readable. Only the seal is read, since the rest may not be a client.
-    if unsafe { (*client).seal.get() } != client.addr() ^ SEAL {
+    if unsafe { (*client).0.seal.get() } != client.addr() ^ SEAL {
         return Err(KAFKA_EDGE_ERROR_NOT_A_CLIENT);
     }
     // SAFETY: Only `Client::place` writes the seal, and the caller has lent the memory since then.
-    unsafe { input(client)? }.state.try_borrow_mut().map_err(|_| KAFKA_EDGE_ERROR_IN_CALLBACK)
+    unsafe { input(client)? }.0.state.try_borrow_mut().map_err(|_| KAFKA_EDGE_ERROR_IN_CALLBACK)
 }
 
 /// Begins a call to a client that has started, for functions that need only its handle. Otherwise like [`enter`].

@@ -146,7 +146,8 @@ pub unsafe extern "C" fn kafka_edge_process(kafka: *mut Client, wait_ms: *mut u3
 /// Tells whether the power can go. It also ends the linger of batches, and commits the records that the program is done with.
 ///
 /// - KAFKA_EDGE_OK: No work is left. All records are delivered or refused, kafka_edge_consume() has returned
-///   KAFKA_EDGE_PENDING at the end of each topic, and the store or the group knows that.
+///   KAFKA_EDGE_PENDING at the end of each topic, and the store or the group knows that. The end is that of the last Fetch
+///   response, so newer records wait for the next start.
 /// - KAFKA_EDGE_SAFE: Nothing is lost, and the next start continues the work. Sleep at this once the device has been awake for
 ///   long enough.
 /// - KAFKA_EDGE_PENDING: Records, acknowledgements or offsets are only in memory. With a store, this ends in the next

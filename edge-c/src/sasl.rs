@@ -42,8 +42,8 @@ pub unsafe extern "C" fn kafka_edge_set_sasl_plain(
 
 /// Authenticates with SCRAM-SHA-256. Otherwise like kafka_edge_set_sasl_plain().
 ///
-/// `random` points to 16 bytes from a random number generator. If they repeat after a restart and there is no TLS, somebody who
-/// has recorded a login can pretend to be the broker. A microcontroller computes for about a second, in many short calls of
+/// `random` points to 16 bytes from a random number generator. If they repeat after a restart and there is no TLS, an attacker with
+/// a recorded login can pretend to be the broker. A microcontroller computes for about a second, in many short calls of
 /// kafka_edge_process().
 ///
 /// Ownership: The strings and `random` are copied.

@@ -100,7 +100,7 @@ fn only_a_client_at_its_own_address_is_accepted() {
     let cluster = cluster(1);
     let (device, closed) = (Device::started(&cluster), Device::started(&cluster));
     ok(unsafe { kafka_edge_close(closed.kafka) });
-    let (mut copy, mut blank) = (device.memory.clone(), vec![0_u64; device.memory.len()]);
+    let (mut copy, mut blank) = (device.memory.clone(), [0_u64]);
     for (_, name, _, call) in calls() {
         assert_eq!(call_with(call, null_mut()), KAFKA_EDGE_ERROR_NULL, "{name}");
         assert_eq!(

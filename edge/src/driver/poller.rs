@@ -20,7 +20,7 @@ const MISCOUNTED: Cause = Cause::Unreachable(ErrorKind::InvalidData);
 
 /// Does the work of a client over a [`Transport`].
 ///
-/// Unlike with [`Steps`](crate::Steps), the program needs no buffers of its own, and a write that makes no progress times out.
+/// Unlike with [`Steps`](crate::Steps), the program needs no buffers of its own, and writes have a timeout.
 pub struct Poller<'d> {
     kafka: Kafka<'d>,
     /// Holds a request until it is written, and then chunks of its response.
