@@ -4,6 +4,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 
 /** A device from power-on to its end. */
 final class Boot {
@@ -17,13 +18,13 @@ final class Boot {
     private final Thread reader;
     private final CompletableFuture<Void> triggered = new CompletableFuture<>();
 
-    /** Starts the device. {@code trigger} is the beginning of the line from which the cut is timed. */
-    Boot(List<String> command, String trigger) throws IOException {
+    /** Starts the device. {@code trigger} chooses the line from which the cut is timed. */
+    Boot(List<String> command, Predicate<String> trigger) throws IOException {
         process = new ProcessBuilder(command).redirectErrorStream(true).start();
         reader = new Thread(() -> {
             process.inputReader().lines().forEach(line -> {
                 lines.add(line);
-                if (line.startsWith(trigger)) {
+                if (trigger.test(line)) {
                     triggered.complete(null);
                 }
             });

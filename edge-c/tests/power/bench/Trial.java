@@ -21,22 +21,31 @@ final class Trial {
     /** When the power is cut. The boots take turns. */
     private enum Cut {
         // At a random time after the first line of the log.
-        AFTER_START("", "none", 1, 200),
-        // A slow machine would never get further than the login. So this one is timed from progress.
-        AFTER_COMMIT("committed", "none", 1, 150),
+        AFTER_START("none", 1, 200),
+        // At a random time after the device has consumed a recent record. Otherwise, a slow machine would fall behind.
+        AFTER_PROGRESS("none", 1, 150),
         // The device stalls at one of the first few such moments.
-        IN_FLIGHT("stalled", "flight", 4, 30),
-        IN_WRITE("stalled", "write", 40, 1),
-        IN_ERASE("stalled", "erase", 1, 1);
+        IN_FLIGHT("flight", 4, 30),
+        IN_WRITE("write", 40, 1),
+        IN_ERASE("erase", 1, 1);
 
-        final String trigger, moment;
+        final String moment;
         final int maxCount, maxDelayMs;
 
-        Cut(String trigger, String moment, int maxCount, int maxDelayMs) {
-            this.trigger = trigger;
+        Cut(String moment, int maxCount, int maxDelayMs) {
             this.moment = moment;
             this.maxCount = maxCount;
             this.maxDelayMs = maxDelayMs;
+        }
+
+        /** Returns {@code true} if the cut is timed from this line, in a boot that ends at {@code limit} records. */
+        boolean isTimedFrom(String line, int limit) {
+            return switch (this) {
+                case AFTER_START -> true;
+                case AFTER_PROGRESS -> line.matches("consumed \\d+ \\d+ \\d+")
+                        && Integer.parseInt(line.split(" ")[3]) >= limit - 2 * RECORDS_PER_BOOT;
+                default -> line.startsWith("stalled");
+            };
         }
     }
 
@@ -126,7 +135,8 @@ final class Trial {
         var arguments = List.of(broker, name, "" + limit, "" + seed, cut.moment, "" + count);
         int brokerPort = Integer.parseInt(broker.substring(broker.lastIndexOf(':') + 1));
         try (var modem = name.equals("qemu") ? new Modem(brokerPort) : null) {
-            var boot = new Boot(modem == null ? onHost(arguments) : inQemu(arguments, modem), cut.trigger);
+            var command = modem == null ? onHost(arguments) : inQemu(arguments, modem);
+            var boot = new Boot(command, line -> cut.isTimedFrom(line, limit));
             lastLog = boot.lines;
             int status = boot.cutAfter(random.nextInt(cut.maxDelayMs));
             boot.lines.forEach(ledger::read);
