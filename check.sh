@@ -135,7 +135,7 @@ prepare() { # PART
         [ -x "$target/ruff/bin/ruff" ] || {
             python3 -m venv "$target/ruff" && "$target/ruff/bin/pip" -q --disable-pip-version-check install ruff
         }
-        command -v defmt-print >/dev/null || cargo install -q --debug defmt-print
+        command -v defmt-print >/dev/null || cargo install -q --locked --debug defmt-print
         ;;
     boards)
         cargo clippy --version >/dev/null 2>&1 || rustup component add clippy
@@ -180,7 +180,7 @@ prepare() { # PART
         need npm nodejs npm
         need chromium chromium
         ;;
-    fuzz) cargo fuzz --version >/dev/null 2>&1 || cargo install -q cargo-fuzz ;;
+    fuzz) cargo fuzz --version >/dev/null 2>&1 || cargo install -q --locked --debug cargo-fuzz ;;
     esac
     case $1 in
     tests-32 | bare-metal | size | device | kernel | site | fuzz) nightly_with_source ;;
