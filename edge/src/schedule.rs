@@ -114,6 +114,16 @@ impl Schedule {
         self.has_spare && self.is_due_unserved && !self.is_due_here
     }
 
+    /// Returns `true` if a request is due that no other connection can take.
+    pub(crate) fn is_due_without_spare(&self) -> bool {
+        self.is_due_here || self.is_due_unserved && !self.has_spare
+    }
+
+    /// Returns `true` if a priority request is due that no other connection can take.
+    pub(crate) fn has_due_priority(&self, now: Time) -> bool {
+        self.priority_at <= now || self.urgent.is_some() && !self.has_spare
+    }
+
     /// Returns the next time in the future at which a request becomes due.
     pub(crate) fn wake_at(&self) -> Time {
         self.wake_at

@@ -1,5 +1,6 @@
 //! Tells a driver what to do with one socket: when to open it and where, what to write, and when to close it.
 
+mod backpressure;
 mod closing;
 mod flight;
 #[cfg(feature = "std")]
@@ -7,11 +8,12 @@ mod threaded;
 
 use crate::base::ids::ConnectionId;
 use crate::base::log::emit;
-use crate::base::time::{NEVER, Time};
+use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::client::Client;
 use crate::client::dispatch::Request;
 use crate::client::route::{Opening, Route};
+use crate::client::session::backpressure::Backpressure;
 use crate::cluster::address::Address;
 use crate::cluster::bootstrap::asks_for_tls;
 use crate::connection::response::{ProtocolError, Response};
@@ -22,9 +24,6 @@ use crate::schedule::Schedule;
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
 use kafka_codec::ErrorCode;
-
-/// The time for which a response may wait for the program to read records. Then the connection is closed.
-const MAX_STALL: Time = 60_000;
 
 /// The longest time after which a connection checks again whether a due request can be sent, as once the store has saved a value.
 const RECHECK: Time = 1_000;
@@ -45,8 +44,7 @@ pub(crate) struct Session {
     dialled_at: Time,
     /// The number of consecutive connections that have failed.
     failures: u8,
-    /// The time since which a response has waited for the program to read records.
-    stalled_since: Option<Time>,
+    backpressure: Backpressure,
     /// A request whose last acknowledgement is held until the Metadata response after it. Otherwise, a device could sleep before each refresh.
     acknowledged: Option<ProduceRequest>,
 }
@@ -81,7 +79,7 @@ impl Session {
             is_encrypted: false,
             dialled_at: 0,
             failures: 0,
-            stalled_since: None,
+            backpressure: Backpressure::default(),
             acknowledged: None,
         }
     }
@@ -219,21 +217,16 @@ impl Session {
 
     /// Returns what to do until the next response is complete.
     fn poll_response(&mut self, client: &mut Client<'_>) -> Action {
-        if self.stalled_since.is_some() && self.poll_room(client) > 0 {
-            self.stalled_since = None;
+        if self.backpressure.stalled_since().is_some() && self.poll_room(client) > 0 {
+            self.backpressure.resume(client.cx.now());
             self.connection.resume(client.cx.now());
         }
-        let Some(since) = self.stalled_since else {
+        let Some(since) = self.backpressure.stalled_since() else {
             let timeout = client.cx.timing.request_timeout(self.route.is_set_up());
             return Action::Read(until(client, self.connection.waits_since() + timeout));
         };
-        // The response blocks batches, heartbeats and commits, and the program may be waiting for one of them. The rest of it is
-        // fetched again later.
-        let needed_at = if client.producer.is_idle() { self.needed_at(client) } else { 0 };
-        let yield_at =
-            self.connection.oldest().map_or(NEVER, |request| request.yield_at(client, since));
-        let close_at = needed_at.min(yield_at).max(since + client.cx.timing.turn());
-        match until(client, close_at.min(since + MAX_STALL)) {
+        let close_at = self.give_way_at(client, since);
+        match until(client, close_at) {
             0 => Action::Close,
             time => Action::Wait(time),
         }
@@ -267,10 +260,11 @@ impl Session {
     ) -> Result<usize, ProtocolError> {
         client.cx.clock.advance(now);
         let (now, mut consumed) = (client.cx.now(), 0);
-        if !input.is_empty() && self.stalled_since.is_none() {
+        if !input.is_empty() && self.backpressure.stalled_since().is_none() {
             client.cx.timing.observe_wait(now.saturating_sub(self.connection.waits_since()));
         }
         while let Some(rest @ [_, ..]) = input.get(consumed..) {
+            self.backpressure.handle_input(now);
             let chunk = rest.get(..self.poll_room(client)).unwrap_or(rest);
             let len = self.connection.receive(now, chunk, |request, field| {
                 if !self.route.is_obsolete(&client.cx) {
@@ -284,9 +278,10 @@ impl Session {
             if let Some(completion) =
                 self.connection.poll_completion(&mut client.cx, &client.credentials)
             {
+                self.backpressure = Backpressure::default();
                 self.handle_completion(client, completion);
             } else if len == 0 {
-                self.stalled_since.get_or_insert(now);
+                self.backpressure.stall(now);
                 break;
             }
         }

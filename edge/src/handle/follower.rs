@@ -36,7 +36,8 @@ impl<'d> Kafka<'d> {
     /// [`Limit::ConsumerPartitions`](crate::Limit::ConsumerPartitions). So leave some free for partitions that are added later.
     ///
     /// If the client follows the topic already, both followers share the records. Followers of different topics are
-    /// independent: one that is slow, or not polled at all, delays the others by about a second at a time. Its records stay in
+    /// independent: one that is slow, or not polled at all, delays the others by about a second at a time, or
+    /// for as long as it keeps reading one batch that is larger than the buffer. Its records stay in
     /// the buffer until the others need the room, and are then fetched again when it asks for them.
     pub fn follow(&self, topic: &str, start: Start) -> Follower<'d> {
         let topic = self.with(|client| client.subscribe(topic, start)).ok();

@@ -121,3 +121,52 @@ fn the_ends_of_all_partitions_are_looked_up_before_any_fetch() {
     (0..12).for_each(|partition| cluster.append("commands", partition, None, b"open"));
     assert_eq!(rig.read(&mut commands, 12, MINUTE), ["open"; 12]);
 }
+
+/// Returns a cluster with one batch of 6,000 commands.
+fn cluster_with_a_large_batch(brokers: u16) -> Cluster {
+    let cluster = cluster(brokers);
+    ["commands", "readings"].iter().for_each(|topic| cluster.create_topic(topic, 1));
+    let mut sender = Rig::with_memory::<800_000>(&cluster, OPTIONS);
+    (0..6_000).for_each(|number| _ = sender.send("commands", &format!("{number:012}")));
+    sender.flush(MINUTE);
+    assert_eq!(cluster.requests(kafka_edge::ApiKey::PRODUCE), 1);
+    cluster
+}
+
+/// Reads these commands, and works on each for 10 ms. That empties the fetch buffer within a turn.
+fn obey(rig: &mut Rig, commands: &mut Follower<'_>, numbers: std::ops::Range<usize>) {
+    for number in numbers {
+        assert_eq!(rig.read(commands, 1, MINUTE), [format!("{number:012}")]);
+        rig.work(SECOND / 100);
+    }
+}
+
+#[test]
+fn a_member_that_reads_a_large_batch_slowly_stays_in_its_group() {
+    for options in [OPTIONS, OPTIONS.session_timeout(10 * SECOND)] {
+        for brokers in [1, 5] {
+            let cluster = cluster_with_a_large_batch(brokers);
+            let mut rig = Rig::new(&cluster, options.group_id("heaters"));
+            let mut commands = rig.device.kafka.follow("commands", Start::Oldest);
+            obey(&mut rig, &mut commands, 0..5_500);
+            assert!(cluster.committed_offset("heaters", "commands", 0) > Some(3_500));
+            obey(&mut rig, &mut commands, 5_500..6_000);
+            assert_eq!(rig.read(&mut commands, 1, MINUTE), [""; 0]);
+        }
+    }
+}
+
+#[test]
+fn a_large_batch_that_is_read_slowly_gives_way_only_if_a_record_waits() {
+    let cluster = cluster_with_a_large_batch(3);
+    let mut rig = Rig::new(&cluster, OPTIONS);
+    let mut commands = rig.device.kafka.follow("commands", Start::Oldest);
+    obey(&mut rig, &mut commands, 0..1);
+    let opened = rig.device.opened;
+    obey(&mut rig, &mut commands, 1..1_000);
+    assert_eq!(rig.device.opened, opened);
+    rig.send("readings", "20.5");
+    obey(&mut rig, &mut commands, 1_000..1_400);
+    assert_eq!(log(&cluster, "readings", 0), "20.5");
+    obey(&mut rig, &mut commands, 1_400..6_000);
+}

@@ -83,7 +83,7 @@ impl Session {
         });
         client.producer.handle_disconnect(self.route.node());
         let retry_at = failure.map_or(0, |cause| self.handle_failure(client, scope, cause, idle));
-        (self.socket, self.stalled_since) = (Socket::Closed { retry_at }, None);
+        (self.socket, self.backpressure) = (Socket::Closed { retry_at }, Default::default());
         client.cx.brokers.set_retry_at(retry_at);
         self.route.handle_disconnect(&mut client.cx);
         retry_at
