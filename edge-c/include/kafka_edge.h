@@ -56,302 +56,302 @@
 /**
  * A required pointer or callback is NULL.
  */
-#define KAFKA_EDGE_ERROR_NULL -1
+#define KAFKA_EDGE_ERROR_NULL -201
 
 /**
  * A pointer is not aligned for its type, or the client's memory is not aligned to 8 bytes.
  */
-#define KAFKA_EDGE_ERROR_MISALIGNED -2
+#define KAFKA_EDGE_ERROR_MISALIGNED -202
 
 /**
  * The client was closed, moved or never initialized.
  */
-#define KAFKA_EDGE_ERROR_NOT_A_CLIENT -3
+#define KAFKA_EDGE_ERROR_NOT_A_CLIENT -203
 
 /**
- * Options go before kafka_edge_start(), and all other calls after it.
+ * The call is out of order. Options go before kafka_edge_start(), and most other calls after it.
  */
-#define KAFKA_EDGE_ERROR_CALL_ORDER -4
+#define KAFKA_EDGE_ERROR_CALL_ORDER -204
 
 /**
  * A callback has called its own client.
  */
-#define KAFKA_EDGE_ERROR_IN_CALLBACK -5
+#define KAFKA_EDGE_ERROR_IN_CALLBACK -205
 
 /**
  * A string is not UTF-8.
  */
-#define KAFKA_EDGE_ERROR_UTF8 -6
+#define KAFKA_EDGE_ERROR_UTF8 -206
 
 /**
  * An argument is out of its range.
  */
-#define KAFKA_EDGE_ERROR_ARGUMENT -7
+#define KAFKA_EDGE_ERROR_ARGUMENT -207
 
 /**
  * The memory is too small for the slots, the options and 2,048 bytes of buffers.
  */
-#define KAFKA_EDGE_ERROR_MEMORY -8
+#define KAFKA_EDGE_ERROR_MEMORY -208
 
 /**
  * The text does not fit into the buffer.
  */
-#define KAFKA_EDGE_ERROR_TRUNCATED -9
+#define KAFKA_EDGE_ERROR_TRUNCATED -209
 
 /**
  * The flash does not suit the library's page and word sizes, or is too small. See kafka_edge_flash.
  */
-#define KAFKA_EDGE_ERROR_FLASH_GEOMETRY -10
+#define KAFKA_EDGE_ERROR_FLASH_GEOMETRY -210
 
 /**
- * The ticket is not from this client.
+ * The ticket is blank, damaged or from another client.
  */
-#define KAFKA_EDGE_ERROR_TICKET -11
+#define KAFKA_EDGE_ERROR_TICKET -211
 
 /**
  * The client has not subscribed to the topic.
  */
-#define KAFKA_EDGE_ERROR_NOT_SUBSCRIBED -12
+#define KAFKA_EDGE_ERROR_NOT_SUBSCRIBED -212
 
 /**
  * A record has more than KAFKA_EDGE_MAX_HEADERS headers.
  */
-#define KAFKA_EDGE_ERROR_TOO_MANY_HEADERS -13
+#define KAFKA_EDGE_ERROR_TOO_MANY_HEADERS -213
 
 /**
  * The program has used the topic since the start.
  */
-#define KAFKA_EDGE_ERROR_TOPIC_IN_USE -14
+#define KAFKA_EDGE_ERROR_TOPIC_IN_USE -214
 
 /**
  * There is no room for the record now. Call kafka_edge_process(), and try again.
  */
-#define KAFKA_EDGE_ERROR_FULL -20
+#define KAFKA_EDGE_ERROR_FULL -220
 
 /**
  * The record is too large for the client's memory, the store or the topic.
  */
-#define KAFKA_EDGE_ERROR_TOO_LARGE -21
+#define KAFKA_EDGE_ERROR_TOO_LARGE -221
 
 /**
  * The topic is invalid, missing or forbidden, or has no slot. See the status.
  */
-#define KAFKA_EDGE_ERROR_TOPIC -22
+#define KAFKA_EDGE_ERROR_TOPIC -222
 
 /**
  * The topic has refused the record, or the store has lost or dropped it.
  */
-#define KAFKA_EDGE_ERROR_RECORD_REFUSED -23
+#define KAFKA_EDGE_ERROR_RECORD_REFUSED -223
 
 /**
  * The client no longer knows whether the record was delivered or refused.
  */
-#define KAFKA_EDGE_ERROR_OUTCOME_UNKNOWN -24
+#define KAFKA_EDGE_ERROR_OUTCOME_UNKNOWN -224
 
 /**
  * The transport cannot connect, or has failed.
  */
-#define KAFKA_EDGE_ERROR_UNREACHABLE -30
+#define KAFKA_EDGE_ERROR_UNREACHABLE -230
 
 /**
  * The host name has no address.
  */
-#define KAFKA_EDGE_ERROR_HOST_NOT_FOUND -31
+#define KAFKA_EDGE_ERROR_HOST_NOT_FOUND -231
 
 /**
  * The connection was refused.
  */
-#define KAFKA_EDGE_ERROR_CONNECTION_REFUSED -32
+#define KAFKA_EDGE_ERROR_CONNECTION_REFUSED -232
 
 /**
  * The broker has not accepted the connection, or not responded, in time.
  */
-#define KAFKA_EDGE_ERROR_TIMED_OUT -33
+#define KAFKA_EDGE_ERROR_TIMED_OUT -233
 
 /**
  * The connection was closed. If it always is, the broker may expect TLS, SASL or another client certificate.
  */
-#define KAFKA_EDGE_ERROR_DISCONNECTED -34
+#define KAFKA_EDGE_ERROR_DISCONNECTED -234
 
 /**
  * TLS has failed for a reason without a code of its own.
  */
-#define KAFKA_EDGE_ERROR_TLS -40
+#define KAFKA_EDGE_ERROR_TLS -240
 
 /**
  * The broker's certificate is not from a trusted CA.
  */
-#define KAFKA_EDGE_ERROR_TLS_UNKNOWN_CA -41
+#define KAFKA_EDGE_ERROR_TLS_UNKNOWN_CA -241
 
 /**
  * The broker's certificate is for another host name.
  */
-#define KAFKA_EDGE_ERROR_TLS_WRONG_NAME -42
+#define KAFKA_EDGE_ERROR_TLS_WRONG_NAME -242
 
 /**
  * The broker's certificate has expired, or is not valid yet.
  */
-#define KAFKA_EDGE_ERROR_TLS_EXPIRED -43
+#define KAFKA_EDGE_ERROR_TLS_EXPIRED -243
 
 /**
  * The broker's certificate is not accepted.
  */
-#define KAFKA_EDGE_ERROR_TLS_BAD_CERTIFICATE -44
+#define KAFKA_EDGE_ERROR_TLS_BAD_CERTIFICATE -244
 
 /**
  * The broker supports none of the client's TLS versions.
  */
-#define KAFKA_EDGE_ERROR_TLS_VERSION -45
+#define KAFKA_EDGE_ERROR_TLS_VERSION -245
 
 /**
  * The broker needs an algorithm or a TLS version that the client lacks.
  */
-#define KAFKA_EDGE_ERROR_TLS_ALGORITHM -46
+#define KAFKA_EDGE_ERROR_TLS_ALGORITHM -246
 
 /**
  * The broker does not answer with TLS. The port may be plaintext.
  */
-#define KAFKA_EDGE_ERROR_TLS_NO_HANDSHAKE -47
+#define KAFKA_EDGE_ERROR_TLS_NO_HANDSHAKE -247
 
 /**
  * The broker requires a client certificate.
  */
-#define KAFKA_EDGE_ERROR_TLS_CERTIFICATE_REQUIRED -48
+#define KAFKA_EDGE_ERROR_TLS_CERTIFICATE_REQUIRED -248
 
 /**
  * The broker refuses the client certificate.
  */
-#define KAFKA_EDGE_ERROR_TLS_CERTIFICATE_REFUSED -49
+#define KAFKA_EDGE_ERROR_TLS_CERTIFICATE_REFUSED -249
 
 /**
  * An address is not a host and a port, such as kafka-1:9092.
  */
-#define KAFKA_EDGE_ERROR_ADDRESS -60
+#define KAFKA_EDGE_ERROR_ADDRESS -260
 
 /**
  * The bootstrap list or the port asks for TLS, and the transport does not encrypt.
  */
-#define KAFKA_EDGE_ERROR_TLS_REQUIRED -61
+#define KAFKA_EDGE_ERROR_TLS_REQUIRED -261
 
 /**
  * SASL has failed. kafka_edge_get_problem() has the broker's error code.
  */
-#define KAFKA_EDGE_ERROR_AUTHENTICATION -62
+#define KAFKA_EDGE_ERROR_AUTHENTICATION -262
 
 /**
  * A broker has refused a request. kafka_edge_get_problem() has its error code.
  */
-#define KAFKA_EDGE_ERROR_BROKER -63
+#define KAFKA_EDGE_ERROR_BROKER -263
 
 /**
  * The broker supports none of the client's versions of an API.
  */
-#define KAFKA_EDGE_ERROR_UNSUPPORTED_API -64
+#define KAFKA_EDGE_ERROR_UNSUPPORTED_API -264
 
 /**
  * The cluster was replaced, so the producer id and the offsets begin anew.
  */
-#define KAFKA_EDGE_ERROR_CLUSTER_REPLACED -65
+#define KAFKA_EDGE_ERROR_CLUSTER_REPLACED -265
 
 /**
  * A topic name is not 1 to 249 letters, digits, '.', '_' and '-'.
  */
-#define KAFKA_EDGE_ERROR_TOPIC_NAME -66
+#define KAFKA_EDGE_ERROR_TOPIC_NAME -266
 
 /**
  * Too few slots for topics and partitions. Raise KAFKA_EDGE_OPTION_PRODUCER_SLOTS.
  */
-#define KAFKA_EDGE_ERROR_PRODUCER_SLOTS -67
+#define KAFKA_EDGE_ERROR_PRODUCER_SLOTS -267
 
 /**
  * Too few slots for partitions to consume. Raise KAFKA_EDGE_OPTION_CONSUMER_SLOTS.
  */
-#define KAFKA_EDGE_ERROR_CONSUMER_SLOTS -68
+#define KAFKA_EDGE_ERROR_CONSUMER_SLOTS -268
 
 /**
  * A name, a setting, a request or a response does not fit. Give the client more memory.
  */
-#define KAFKA_EDGE_ERROR_BUFFERS -69
+#define KAFKA_EDGE_ERROR_BUFFERS -269
 
 /**
- * Records were skipped, since they are damaged, too large, or need a missing codec.
+ * Records were skipped: their batch needs more memory or a missing codec, or is damaged.
  */
-#define KAFKA_EDGE_ERROR_UNREADABLE -80
+#define KAFKA_EDGE_ERROR_UNREADABLE -280
 
 /**
  * The topic was recreated, and is read from its start.
  */
-#define KAFKA_EDGE_ERROR_TOPIC_RECREATED -81
+#define KAFKA_EDGE_ERROR_TOPIC_RECREATED -281
 
 /**
  * The log was truncated, and is read again from there.
  */
-#define KAFKA_EDGE_ERROR_LOG_TRUNCATED -82
+#define KAFKA_EDGE_ERROR_LOG_TRUNCATED -282
 
 /**
  * A member of a group cannot choose its partitions.
  */
-#define KAFKA_EDGE_ERROR_IN_GROUP -83
+#define KAFKA_EDGE_ERROR_IN_GROUP -283
 
 /**
  * The client has already subscribed to other partitions of the topic.
  */
-#define KAFKA_EDGE_ERROR_OTHER_PARTITIONS -84
+#define KAFKA_EDGE_ERROR_OTHER_PARTITIONS -284
 
 /**
  * The client does not read this partition.
  */
-#define KAFKA_EDGE_ERROR_NOT_ASSIGNED -85
+#define KAFKA_EDGE_ERROR_NOT_ASSIGNED -285
 
 /**
  * The flash fails. Records wait in memory meanwhile.
  */
-#define KAFKA_EDGE_ERROR_FLASH -90
+#define KAFKA_EDGE_ERROR_FLASH -290
 
 /**
  * The store has lost records.
  */
-#define KAFKA_EDGE_ERROR_RECORDS_LOST -91
+#define KAFKA_EDGE_ERROR_RECORDS_LOST -291
 
 /**
  * The store has lost a part of the client's state.
  */
-#define KAFKA_EDGE_ERROR_STATE_LOST -92
+#define KAFKA_EDGE_ERROR_STATE_LOST -292
 
 /**
  * The store has a newer format. Update the program, or erase the store.
  */
-#define KAFKA_EDGE_ERROR_STORE_FORMAT -93
+#define KAFKA_EDGE_ERROR_STORE_FORMAT -293
 
 /**
  * The store's region was shifted or shrunk, or has other page or word sizes. Restore it, or erase the store.
  */
-#define KAFKA_EDGE_ERROR_STORE_REGION -94
+#define KAFKA_EDGE_ERROR_STORE_REGION -294
 
 /**
  * The store's buffer is too small. Raise KAFKA_EDGE_FLASH_BUFFER_SIZE.
  */
-#define KAFKA_EDGE_ERROR_STORE_BUFFER -95
+#define KAFKA_EDGE_ERROR_STORE_BUFFER -295
 
 /**
  * The store has no room for the client's state.
  */
-#define KAFKA_EDGE_ERROR_STORE_TOO_SMALL -96
+#define KAFKA_EDGE_ERROR_STORE_TOO_SMALL -296
 
 /**
- * The flash is worn out.
+ * Too few pages keep what is written to them: the flash is worn out, or its callbacks are wrong.
  */
-#define KAFKA_EDGE_ERROR_FLASH_WORN_OUT -97
+#define KAFKA_EDGE_ERROR_FLASH_WORN_OUT -297
 
 /**
  * The store has records of another device. Send or discard them.
  */
-#define KAFKA_EDGE_ERROR_INHERITED -98
+#define KAFKA_EDGE_ERROR_INHERITED -298
 
 /**
  * Another failure. See the status.
  */
-#define KAFKA_EDGE_ERROR_OTHER -99
+#define KAFKA_EDGE_ERROR_OTHER -299
 
 /**
  * The longest time that kafka_edge_process() lets a program wait: an hour, whose microseconds fit into a `uint32_t`.
@@ -359,8 +359,9 @@
 #define KAFKA_EDGE_MAX_WAIT_MS 3600000
 
 /**
- * The number of topics, and of partitions that have records to send at the same time: 1 to 65,534. Defaults to 8.
- * More partitions take turns, which is slower.
+ * The number of topics that the client can produce to or consume, and of partitions with records to send: 1 to 65,534. Defaults
+ * to 8. More partitions take turns, which with a store is many times slower. So if records have many keys, set it to the number of
+ * partitions of their topics.
  */
 #define KAFKA_EDGE_OPTION_PRODUCER_SLOTS 1
 
@@ -558,7 +559,8 @@ typedef struct kafka_edge_transport {
      */
     int (*send)(void *context, const uint8_t *bytes, size_t size);
     /**
-     * Receives up to `size` bytes, and returns their number, or 0 if none have arrived. At the end of the stream, it returns
+     * Receives up to `size` bytes, and returns their number, or 0 if none have arrived: KAFKA_EDGE_PENDING would mean one
+     * byte. At the end of the stream, it returns
      * KAFKA_EDGE_ERROR_DISCONNECTED.
      */
     int (*receive)(void *context, uint8_t *buffer, size_t size);
@@ -694,7 +696,10 @@ typedef struct kafka_edge_record {
 } kafka_edge_record;
 
 /**
- * Identifies a record that a client has taken. It can be copied, needs no release, and is valid until that client ends.
+ * Identifies a record that a client has taken. It can be copied, and needs no release.
+ *
+ * It is valid until that client ends, so do not keep it over a restart. Another client refuses it, unless that has started in the
+ * same memory at the same reading of the clock.
  */
 typedef struct kafka_edge_ticket {
     /**
@@ -791,7 +796,8 @@ int kafka_edge_init(struct kafka_edge **kafka,
  * Ends the setup, and loads the store if there is one. It needs no network, and a store that fails is only a problem.
  *
  * Returns KAFKA_EDGE_ERROR_MEMORY, _BUFFERS, _ADDRESS or _TLS_REQUIRED if the client could never work. If an option has failed,
- * returns that error, so the results of options need no checks. After an error, begin again with kafka_edge_init().
+ * returns that error, so the results of options need no checks. After an error, all other calls return it too: begin again
+ * with kafka_edge_init().
  *
  * Ownership: Nothing changes hands.
  * Threads: One at a time. Calls the clock and the flash.
@@ -841,6 +847,14 @@ int kafka_edge_finish(struct kafka_edge *kafka);
 int kafka_edge_disconnect(struct kafka_edge *kafka);
 
 /**
+ * Ends the backoff before the next attempt to connect, as when the link has come up or there is a new token.
+ *
+ * Ownership: Nothing changes hands.
+ * Threads: One at a time.
+ */
+int kafka_edge_retry_now(struct kafka_edge *kafka);
+
+/**
  * Disconnects, and ends the client, whether it has started or not. It does not wait for the cluster: records that are only in
  * memory are lost, so ask kafka_edge_finish() first. A device that loses its power need not call this.
  *
@@ -851,7 +865,7 @@ int kafka_edge_close(struct kafka_edge *kafka);
 
 /**
  * Tells the client the time, in milliseconds since 1970. Until then, records have no timestamp, unless they have their own or
- * their topic has `message.timestamp.type=LogAppendTime`.
+ * their topic has `message.timestamp.type=LogAppendTime`. A time before 1973, as one in seconds would be, is refused.
  *
  * Ownership: Nothing changes hands.
  * Threads: One at a time. Calls the clock.
@@ -1004,7 +1018,8 @@ int kafka_edge_set_sasl_scram_sha512(struct kafka_edge *kafka,
 
 /**
  * Authenticates with OAUTHBEARER, which sends a token in clear text. Use it only with TLS. Since tokens expire, the client calls
- * `token` for each connection. A token that is NULL or not UTF-8 counts as a failed authentication.
+ * `token` for each connection. A token that is NULL or not UTF-8 counts as a failed authentication, which is retried after one
+ * to two minutes. So call kafka_edge_retry_now() when the program gets a token.
  *
  * `extensions` has `count` strings, which alternate between keys and values. It may be NULL if `count` is 0.
  *
@@ -1118,8 +1133,9 @@ int kafka_edge_flush(struct kafka_edge *kafka);
  * Reads all partitions of a topic or, in a group, those that the group assigns.
  *
  * Reading continues at the offsets that the store or the group has. Without those, it begins at `start`: KAFKA_EDGE_OLDEST,
- * KAFKA_EDGE_NEWEST, or an offset. Each partition needs one of the KAFKA_EDGE_OPTION_CONSUMER_SLOTS. If the topic turns out to
- * have more, it is not read, and the status says so. A subscription lasts as long as the client.
+ * KAFKA_EDGE_NEWEST, or an offset. The topic counts against KAFKA_EDGE_OPTION_PRODUCER_SLOTS, and each partition needs one of the
+ * KAFKA_EDGE_OPTION_CONSUMER_SLOTS. If the topic turns out to have more partitions, it is not read, and the status says so. A
+ * subscription lasts as long as the client.
  *
  * Ownership: `topic` is copied.
  * Threads: One at a time.
@@ -1161,8 +1177,8 @@ int kafka_edge_subscribe_partitions(struct kafka_edge *kafka,
  * - KAFKA_EDGE_PENDING: None has arrived.
  * - KAFKA_EDGE_PARTIAL: The record is larger than `buffer` or the client's fetch buffer. `*message` has its key and the beginning
  *   of its value, but no headers. kafka_edge_consume_rest() returns the rest of the value.
- * - KAFKA_EDGE_MISSED: `message->missed` records cannot be read. Most often, the topic has deleted them. Otherwise, the status
- *   has the reason, such as a key that does not fit.
+ * - KAFKA_EDGE_MISSED: `message->missed` records cannot be read, and the other fields are empty or -1. Most often, the topic
+ *   has deleted them. Otherwise, the status has the reason, such as a compressed batch that is too large for the client's memory.
  *
  * Call it until it returns KAFKA_EDGE_PENDING. To ask for the next record is to be done with the last one, whose offset can then
  * be committed. After a restart, the program gets the records since the last commit again.

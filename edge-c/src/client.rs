@@ -118,7 +118,8 @@ impl State {
     pub(crate) fn running(&mut self) -> Result<(&mut Running, &mut Callbacks)> {
         match &mut self.phase {
             Phase::Running(running) => Ok((running, &mut self.callbacks)),
-            Phase::Setup(_) | Phase::Failed(_) => Err(KAFKA_EDGE_ERROR_CALL_ORDER),
+            Phase::Setup(_) => Err(KAFKA_EDGE_ERROR_CALL_ORDER),
+            Phase::Failed(error) => Err(*error),
         }
     }
 }

@@ -28,143 +28,145 @@ pub const KAFKA_EDGE_PARTIAL: c_int = 3;
 /// Records cannot be read. See kafka_edge_consume().
 pub const KAFKA_EDGE_MISSED: c_int = 4;
 
+// Errors begin below the negated values of `errno`, which drivers return and callbacks pass on.
+
 // Mistakes of the caller.
 
 /// A required pointer or callback is NULL.
-pub const KAFKA_EDGE_ERROR_NULL: c_int = -1;
+pub const KAFKA_EDGE_ERROR_NULL: c_int = -201;
 /// A pointer is not aligned for its type, or the client's memory is not aligned to 8 bytes.
-pub const KAFKA_EDGE_ERROR_MISALIGNED: c_int = -2;
+pub const KAFKA_EDGE_ERROR_MISALIGNED: c_int = -202;
 /// The client was closed, moved or never initialized.
-pub const KAFKA_EDGE_ERROR_NOT_A_CLIENT: c_int = -3;
-/// Options go before kafka_edge_start(), and all other calls after it.
-pub const KAFKA_EDGE_ERROR_CALL_ORDER: c_int = -4;
+pub const KAFKA_EDGE_ERROR_NOT_A_CLIENT: c_int = -203;
+/// The call is out of order. Options go before kafka_edge_start(), and most other calls after it.
+pub const KAFKA_EDGE_ERROR_CALL_ORDER: c_int = -204;
 /// A callback has called its own client.
-pub const KAFKA_EDGE_ERROR_IN_CALLBACK: c_int = -5;
+pub const KAFKA_EDGE_ERROR_IN_CALLBACK: c_int = -205;
 /// A string is not UTF-8.
-pub const KAFKA_EDGE_ERROR_UTF8: c_int = -6;
+pub const KAFKA_EDGE_ERROR_UTF8: c_int = -206;
 /// An argument is out of its range.
-pub const KAFKA_EDGE_ERROR_ARGUMENT: c_int = -7;
+pub const KAFKA_EDGE_ERROR_ARGUMENT: c_int = -207;
 /// The memory is too small for the slots, the options and 2,048 bytes of buffers.
-pub const KAFKA_EDGE_ERROR_MEMORY: c_int = -8;
+pub const KAFKA_EDGE_ERROR_MEMORY: c_int = -208;
 /// The text does not fit into the buffer.
-pub const KAFKA_EDGE_ERROR_TRUNCATED: c_int = -9;
+pub const KAFKA_EDGE_ERROR_TRUNCATED: c_int = -209;
 /// The flash does not suit the library's page and word sizes, or is too small. See kafka_edge_flash.
-pub const KAFKA_EDGE_ERROR_FLASH_GEOMETRY: c_int = -10;
-/// The ticket is not from this client.
-pub const KAFKA_EDGE_ERROR_TICKET: c_int = -11;
+pub const KAFKA_EDGE_ERROR_FLASH_GEOMETRY: c_int = -210;
+/// The ticket is blank, damaged or from another client.
+pub const KAFKA_EDGE_ERROR_TICKET: c_int = -211;
 /// The client has not subscribed to the topic.
-pub const KAFKA_EDGE_ERROR_NOT_SUBSCRIBED: c_int = -12;
+pub const KAFKA_EDGE_ERROR_NOT_SUBSCRIBED: c_int = -212;
 /// A record has more than KAFKA_EDGE_MAX_HEADERS headers.
-pub const KAFKA_EDGE_ERROR_TOO_MANY_HEADERS: c_int = -13;
+pub const KAFKA_EDGE_ERROR_TOO_MANY_HEADERS: c_int = -213;
 /// The program has used the topic since the start.
-pub const KAFKA_EDGE_ERROR_TOPIC_IN_USE: c_int = -14;
+pub const KAFKA_EDGE_ERROR_TOPIC_IN_USE: c_int = -214;
 
 // Records.
 
 /// There is no room for the record now. Call kafka_edge_process(), and try again.
-pub const KAFKA_EDGE_ERROR_FULL: c_int = -20;
+pub const KAFKA_EDGE_ERROR_FULL: c_int = -220;
 /// The record is too large for the client's memory, the store or the topic.
-pub const KAFKA_EDGE_ERROR_TOO_LARGE: c_int = -21;
+pub const KAFKA_EDGE_ERROR_TOO_LARGE: c_int = -221;
 /// The topic is invalid, missing or forbidden, or has no slot. See the status.
-pub const KAFKA_EDGE_ERROR_TOPIC: c_int = -22;
+pub const KAFKA_EDGE_ERROR_TOPIC: c_int = -222;
 /// The topic has refused the record, or the store has lost or dropped it.
-pub const KAFKA_EDGE_ERROR_RECORD_REFUSED: c_int = -23;
+pub const KAFKA_EDGE_ERROR_RECORD_REFUSED: c_int = -223;
 /// The client no longer knows whether the record was delivered or refused.
-pub const KAFKA_EDGE_ERROR_OUTCOME_UNKNOWN: c_int = -24;
+pub const KAFKA_EDGE_ERROR_OUTCOME_UNKNOWN: c_int = -224;
 
 // Connections. A transport can return these.
 
 /// The transport cannot connect, or has failed.
-pub const KAFKA_EDGE_ERROR_UNREACHABLE: c_int = -30;
+pub const KAFKA_EDGE_ERROR_UNREACHABLE: c_int = -230;
 /// The host name has no address.
-pub const KAFKA_EDGE_ERROR_HOST_NOT_FOUND: c_int = -31;
+pub const KAFKA_EDGE_ERROR_HOST_NOT_FOUND: c_int = -231;
 /// The connection was refused.
-pub const KAFKA_EDGE_ERROR_CONNECTION_REFUSED: c_int = -32;
+pub const KAFKA_EDGE_ERROR_CONNECTION_REFUSED: c_int = -232;
 /// The broker has not accepted the connection, or not responded, in time.
-pub const KAFKA_EDGE_ERROR_TIMED_OUT: c_int = -33;
+pub const KAFKA_EDGE_ERROR_TIMED_OUT: c_int = -233;
 /// The connection was closed. If it always is, the broker may expect TLS, SASL or another client certificate.
-pub const KAFKA_EDGE_ERROR_DISCONNECTED: c_int = -34;
+pub const KAFKA_EDGE_ERROR_DISCONNECTED: c_int = -234;
 /// TLS has failed for a reason without a code of its own.
-pub const KAFKA_EDGE_ERROR_TLS: c_int = -40;
+pub const KAFKA_EDGE_ERROR_TLS: c_int = -240;
 /// The broker's certificate is not from a trusted CA.
-pub const KAFKA_EDGE_ERROR_TLS_UNKNOWN_CA: c_int = -41;
+pub const KAFKA_EDGE_ERROR_TLS_UNKNOWN_CA: c_int = -241;
 /// The broker's certificate is for another host name.
-pub const KAFKA_EDGE_ERROR_TLS_WRONG_NAME: c_int = -42;
+pub const KAFKA_EDGE_ERROR_TLS_WRONG_NAME: c_int = -242;
 /// The broker's certificate has expired, or is not valid yet.
-pub const KAFKA_EDGE_ERROR_TLS_EXPIRED: c_int = -43;
+pub const KAFKA_EDGE_ERROR_TLS_EXPIRED: c_int = -243;
 /// The broker's certificate is not accepted.
-pub const KAFKA_EDGE_ERROR_TLS_BAD_CERTIFICATE: c_int = -44;
+pub const KAFKA_EDGE_ERROR_TLS_BAD_CERTIFICATE: c_int = -244;
 /// The broker supports none of the client's TLS versions.
-pub const KAFKA_EDGE_ERROR_TLS_VERSION: c_int = -45;
+pub const KAFKA_EDGE_ERROR_TLS_VERSION: c_int = -245;
 /// The broker needs an algorithm or a TLS version that the client lacks.
-pub const KAFKA_EDGE_ERROR_TLS_ALGORITHM: c_int = -46;
+pub const KAFKA_EDGE_ERROR_TLS_ALGORITHM: c_int = -246;
 /// The broker does not answer with TLS. The port may be plaintext.
-pub const KAFKA_EDGE_ERROR_TLS_NO_HANDSHAKE: c_int = -47;
+pub const KAFKA_EDGE_ERROR_TLS_NO_HANDSHAKE: c_int = -247;
 /// The broker requires a client certificate.
-pub const KAFKA_EDGE_ERROR_TLS_CERTIFICATE_REQUIRED: c_int = -48;
+pub const KAFKA_EDGE_ERROR_TLS_CERTIFICATE_REQUIRED: c_int = -248;
 /// The broker refuses the client certificate.
-pub const KAFKA_EDGE_ERROR_TLS_CERTIFICATE_REFUSED: c_int = -49;
+pub const KAFKA_EDGE_ERROR_TLS_CERTIFICATE_REFUSED: c_int = -249;
 
 // Settings and the cluster.
 
 /// An address is not a host and a port, such as kafka-1:9092.
-pub const KAFKA_EDGE_ERROR_ADDRESS: c_int = -60;
+pub const KAFKA_EDGE_ERROR_ADDRESS: c_int = -260;
 /// The bootstrap list or the port asks for TLS, and the transport does not encrypt.
-pub const KAFKA_EDGE_ERROR_TLS_REQUIRED: c_int = -61;
+pub const KAFKA_EDGE_ERROR_TLS_REQUIRED: c_int = -261;
 /// SASL has failed. kafka_edge_get_problem() has the broker's error code.
-pub const KAFKA_EDGE_ERROR_AUTHENTICATION: c_int = -62;
+pub const KAFKA_EDGE_ERROR_AUTHENTICATION: c_int = -262;
 /// A broker has refused a request. kafka_edge_get_problem() has its error code.
-pub const KAFKA_EDGE_ERROR_BROKER: c_int = -63;
+pub const KAFKA_EDGE_ERROR_BROKER: c_int = -263;
 /// The broker supports none of the client's versions of an API.
-pub const KAFKA_EDGE_ERROR_UNSUPPORTED_API: c_int = -64;
+pub const KAFKA_EDGE_ERROR_UNSUPPORTED_API: c_int = -264;
 /// The cluster was replaced, so the producer id and the offsets begin anew.
-pub const KAFKA_EDGE_ERROR_CLUSTER_REPLACED: c_int = -65;
+pub const KAFKA_EDGE_ERROR_CLUSTER_REPLACED: c_int = -265;
 /// A topic name is not 1 to 249 letters, digits, '.', '_' and '-'.
-pub const KAFKA_EDGE_ERROR_TOPIC_NAME: c_int = -66;
+pub const KAFKA_EDGE_ERROR_TOPIC_NAME: c_int = -266;
 /// Too few slots for topics and partitions. Raise KAFKA_EDGE_OPTION_PRODUCER_SLOTS.
-pub const KAFKA_EDGE_ERROR_PRODUCER_SLOTS: c_int = -67;
+pub const KAFKA_EDGE_ERROR_PRODUCER_SLOTS: c_int = -267;
 /// Too few slots for partitions to consume. Raise KAFKA_EDGE_OPTION_CONSUMER_SLOTS.
-pub const KAFKA_EDGE_ERROR_CONSUMER_SLOTS: c_int = -68;
+pub const KAFKA_EDGE_ERROR_CONSUMER_SLOTS: c_int = -268;
 /// A name, a setting, a request or a response does not fit. Give the client more memory.
-pub const KAFKA_EDGE_ERROR_BUFFERS: c_int = -69;
+pub const KAFKA_EDGE_ERROR_BUFFERS: c_int = -269;
 
 // Consumers.
 
-/// Records were skipped, since they are damaged, too large, or need a missing codec.
-pub const KAFKA_EDGE_ERROR_UNREADABLE: c_int = -80;
+/// Records were skipped: their batch needs more memory or a missing codec, or is damaged.
+pub const KAFKA_EDGE_ERROR_UNREADABLE: c_int = -280;
 /// The topic was recreated, and is read from its start.
-pub const KAFKA_EDGE_ERROR_TOPIC_RECREATED: c_int = -81;
+pub const KAFKA_EDGE_ERROR_TOPIC_RECREATED: c_int = -281;
 /// The log was truncated, and is read again from there.
-pub const KAFKA_EDGE_ERROR_LOG_TRUNCATED: c_int = -82;
+pub const KAFKA_EDGE_ERROR_LOG_TRUNCATED: c_int = -282;
 /// A member of a group cannot choose its partitions.
-pub const KAFKA_EDGE_ERROR_IN_GROUP: c_int = -83;
+pub const KAFKA_EDGE_ERROR_IN_GROUP: c_int = -283;
 /// The client has already subscribed to other partitions of the topic.
-pub const KAFKA_EDGE_ERROR_OTHER_PARTITIONS: c_int = -84;
+pub const KAFKA_EDGE_ERROR_OTHER_PARTITIONS: c_int = -284;
 /// The client does not read this partition.
-pub const KAFKA_EDGE_ERROR_NOT_ASSIGNED: c_int = -85;
+pub const KAFKA_EDGE_ERROR_NOT_ASSIGNED: c_int = -285;
 
 // The store.
 
 /// The flash fails. Records wait in memory meanwhile.
-pub const KAFKA_EDGE_ERROR_FLASH: c_int = -90;
+pub const KAFKA_EDGE_ERROR_FLASH: c_int = -290;
 /// The store has lost records.
-pub const KAFKA_EDGE_ERROR_RECORDS_LOST: c_int = -91;
+pub const KAFKA_EDGE_ERROR_RECORDS_LOST: c_int = -291;
 /// The store has lost a part of the client's state.
-pub const KAFKA_EDGE_ERROR_STATE_LOST: c_int = -92;
+pub const KAFKA_EDGE_ERROR_STATE_LOST: c_int = -292;
 /// The store has a newer format. Update the program, or erase the store.
-pub const KAFKA_EDGE_ERROR_STORE_FORMAT: c_int = -93;
+pub const KAFKA_EDGE_ERROR_STORE_FORMAT: c_int = -293;
 /// The store's region was shifted or shrunk, or has other page or word sizes. Restore it, or erase the store.
-pub const KAFKA_EDGE_ERROR_STORE_REGION: c_int = -94;
+pub const KAFKA_EDGE_ERROR_STORE_REGION: c_int = -294;
 /// The store's buffer is too small. Raise KAFKA_EDGE_FLASH_BUFFER_SIZE.
-pub const KAFKA_EDGE_ERROR_STORE_BUFFER: c_int = -95;
+pub const KAFKA_EDGE_ERROR_STORE_BUFFER: c_int = -295;
 /// The store has no room for the client's state.
-pub const KAFKA_EDGE_ERROR_STORE_TOO_SMALL: c_int = -96;
-/// The flash is worn out.
-pub const KAFKA_EDGE_ERROR_FLASH_WORN_OUT: c_int = -97;
+pub const KAFKA_EDGE_ERROR_STORE_TOO_SMALL: c_int = -296;
+/// Too few pages keep what is written to them: the flash is worn out, or its callbacks are wrong.
+pub const KAFKA_EDGE_ERROR_FLASH_WORN_OUT: c_int = -297;
 /// The store has records of another device. Send or discard them.
-pub const KAFKA_EDGE_ERROR_INHERITED: c_int = -98;
+pub const KAFKA_EDGE_ERROR_INHERITED: c_int = -298;
 /// Another failure. See the status.
-pub const KAFKA_EDGE_ERROR_OTHER: c_int = -99;
+pub const KAFKA_EDGE_ERROR_OTHER: c_int = -299;
 
 /// Returns a line of English for any code. It is never NULL.
 ///
@@ -196,7 +198,7 @@ texts! {
     KAFKA_EDGE_ERROR_NULL => "a required pointer or callback is NULL",
     KAFKA_EDGE_ERROR_MISALIGNED => "a pointer is misaligned; the client's memory needs 8 bytes",
     KAFKA_EDGE_ERROR_NOT_A_CLIENT => "the client was closed, moved or never initialized",
-    KAFKA_EDGE_ERROR_CALL_ORDER => "options go before kafka_edge_start(), and all other calls after it",
+    KAFKA_EDGE_ERROR_CALL_ORDER => "the call is out of order, such as an option after kafka_edge_start(), or a record before it",
     KAFKA_EDGE_ERROR_IN_CALLBACK => "a callback has called its own client",
     KAFKA_EDGE_ERROR_UTF8 => "a string is not UTF-8",
     KAFKA_EDGE_ERROR_ARGUMENT => "an argument is out of its range",
@@ -237,7 +239,7 @@ texts! {
     KAFKA_EDGE_ERROR_PRODUCER_SLOTS => "too few slots for topics and partitions; raise KAFKA_EDGE_OPTION_PRODUCER_SLOTS",
     KAFKA_EDGE_ERROR_CONSUMER_SLOTS => "too few slots for partitions to consume; raise KAFKA_EDGE_OPTION_CONSUMER_SLOTS",
     KAFKA_EDGE_ERROR_BUFFERS => "a name, a setting, a request or a response does not fit; give the client more memory",
-    KAFKA_EDGE_ERROR_UNREADABLE => "records were skipped, since they are damaged, too large, or need a missing codec",
+    KAFKA_EDGE_ERROR_UNREADABLE => "records were skipped: their batch needs more memory or a missing codec, or is damaged",
     KAFKA_EDGE_ERROR_TOPIC_RECREATED => "the topic was recreated, and is read from its start",
     KAFKA_EDGE_ERROR_LOG_TRUNCATED => "the log was truncated, and is read again from there",
     KAFKA_EDGE_ERROR_IN_GROUP => "a member of a group cannot choose its partitions",

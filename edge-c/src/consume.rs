@@ -48,8 +48,9 @@ pub struct Message {
 /// Reads all partitions of a topic or, in a group, those that the group assigns.
 ///
 /// Reading continues at the offsets that the store or the group has. Without those, it begins at `start`: KAFKA_EDGE_OLDEST,
-/// KAFKA_EDGE_NEWEST, or an offset. Each partition needs one of the KAFKA_EDGE_OPTION_CONSUMER_SLOTS. If the topic turns out to
-/// have more, it is not read, and the status says so. A subscription lasts as long as the client.
+/// KAFKA_EDGE_NEWEST, or an offset. The topic counts against KAFKA_EDGE_OPTION_PRODUCER_SLOTS, and each partition needs one of the
+/// KAFKA_EDGE_OPTION_CONSUMER_SLOTS. If the topic turns out to have more partitions, it is not read, and the status says so. A
+/// subscription lasts as long as the client.
 ///
 /// Ownership: `topic` is copied.
 /// Threads: One at a time.
@@ -135,8 +136,8 @@ unsafe fn follower(kafka: *mut Client, topic: *const c_char) -> Result<Follower<
 /// - KAFKA_EDGE_PENDING: None has arrived.
 /// - KAFKA_EDGE_PARTIAL: The record is larger than `buffer` or the client's fetch buffer. `*message` has its key and the beginning
 ///   of its value, but no headers. kafka_edge_consume_rest() returns the rest of the value.
-/// - KAFKA_EDGE_MISSED: `message->missed` records cannot be read. Most often, the topic has deleted them. Otherwise, the status
-///   has the reason, such as a key that does not fit.
+/// - KAFKA_EDGE_MISSED: `message->missed` records cannot be read, and the other fields are empty or -1. Most often, the topic
+///   has deleted them. Otherwise, the status has the reason, such as a compressed batch that is too large for the client's memory.
 ///
 /// Call it until it returns KAFKA_EDGE_PENDING. To ask for the next record is to be done with the last one, whose offset can then
 /// be committed. After a restart, the program gets the records since the last commit again.

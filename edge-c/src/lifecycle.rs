@@ -18,6 +18,9 @@ const MAX_MEMORY: usize = 1 << 30;
 /// The alignment that all targets require of the memory, so that a program which works on one works on all.
 const ALIGNMENT: usize = 8;
 
+/// A time in 1973. An earlier one is in seconds, or from a clock that was never set. Retention would delete its records at once.
+const MIN_UNIX_MS: i64 = 100_000_000_000;
+
 const DEFAULT_SLOTS: u16 = 8;
 
 /// The longest time that kafka_edge_process() lets a program wait: an hour, whose microseconds fit into a `uint32_t`.
@@ -72,7 +75,8 @@ pub unsafe extern "C" fn kafka_edge_init(
 /// Ends the setup, and loads the store if there is one. It needs no network, and a store that fails is only a problem.
 ///
 /// Returns KAFKA_EDGE_ERROR_MEMORY, _BUFFERS, _ADDRESS or _TLS_REQUIRED if the client could never work. If an option has failed,
-/// returns that error, so the results of options need no checks. After an error, begin again with kafka_edge_init().
+/// returns that error, so the results of options need no checks. After an error, all other calls return it too: begin again
+/// with kafka_edge_init().
 ///
 /// Ownership: Nothing changes hands.
 /// Threads: One at a time. Calls the clock and the flash.
@@ -183,6 +187,19 @@ pub unsafe extern "C" fn kafka_edge_disconnect(kafka: *mut Client) -> c_int {
     })
 }
 
+/// Ends the backoff before the next attempt to connect, as when the link has come up or there is a new token.
+///
+/// Ownership: Nothing changes hands.
+/// Threads: One at a time.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_edge_retry_now(kafka: *mut Client) -> c_int {
+    respond(|| {
+        // SAFETY: The caller passes a client.
+        unsafe { enter(kafka)? }.running()?.0.poller.skip_backoff();
+        Ok(KAFKA_EDGE_OK)
+    })
+}
+
 /// Disconnects, and ends the client, whether it has started or not. It does not wait for the cluster: records that are only in
 /// memory are lost, so ask kafka_edge_finish() first. A device that loses its power need not call this.
 ///
@@ -202,7 +219,7 @@ pub unsafe extern "C" fn kafka_edge_close(kafka: *mut Client) -> c_int {
 }
 
 /// Tells the client the time, in milliseconds since 1970. Until then, records have no timestamp, unless they have their own or
-/// their topic has `message.timestamp.type=LogAppendTime`.
+/// their topic has `message.timestamp.type=LogAppendTime`. A time before 1973, as one in seconds would be, is refused.
 ///
 /// Ownership: Nothing changes hands.
 /// Threads: One at a time. Calls the clock.
@@ -212,7 +229,7 @@ pub unsafe extern "C" fn kafka_edge_update_time(kafka: *mut Client, unix_ms: i64
         // SAFETY: The caller passes a client.
         let mut state = unsafe { enter(kafka)? };
         let (running, callbacks) = state.running()?;
-        if unix_ms < 0 {
+        if unix_ms < MIN_UNIX_MS {
             return Err(KAFKA_EDGE_ERROR_ARGUMENT);
         }
         running.poller.set_time(callbacks.now(), unix_ms);

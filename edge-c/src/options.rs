@@ -11,8 +11,9 @@ use kafka_edge::Compression;
 /// The highest ids of slots have other uses.
 const MAX_SLOTS: u16 = u16::MAX - 1;
 
-/// The number of topics, and of partitions that have records to send at the same time: 1 to 65,534. Defaults to 8.
-/// More partitions take turns, which is slower.
+/// The number of topics that the client can produce to or consume, and of partitions with records to send: 1 to 65,534. Defaults
+/// to 8. More partitions take turns, which with a store is many times slower. So if records have many keys, set it to the number of
+/// partitions of their topics.
 pub const KAFKA_EDGE_OPTION_PRODUCER_SLOTS: c_int = 1;
 /// The number of partitions that the client can consume: 0 to 65,534. Defaults to 8.
 pub const KAFKA_EDGE_OPTION_CONSUMER_SLOTS: c_int = 2;

@@ -49,7 +49,10 @@ pub struct Record {
     pub has_partition: bool,
 }
 
-/// Identifies a record that a client has taken. It can be copied, needs no release, and is valid until that client ends.
+/// Identifies a record that a client has taken. It can be copied, and needs no release.
+///
+/// It is valid until that client ends, so do not keep it over a restart. Another client refuses it, unless that has started in the
+/// same memory at the same reading of the clock.
 #[repr(C)]
 #[derive(Clone, Copy)]
 pub struct Ticket {

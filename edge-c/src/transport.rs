@@ -28,7 +28,8 @@ pub struct Transport {
     /// Sends up to `size` bytes, and returns their number. After 0, for no room now, the client passes the same bytes again.
     pub send:
         Option<unsafe extern "C" fn(context: *mut c_void, bytes: *const u8, size: usize) -> c_int>,
-    /// Receives up to `size` bytes, and returns their number, or 0 if none have arrived. At the end of the stream, it returns
+    /// Receives up to `size` bytes, and returns their number, or 0 if none have arrived: KAFKA_EDGE_PENDING would mean one
+    /// byte. At the end of the stream, it returns
     /// KAFKA_EDGE_ERROR_DISCONNECTED.
     pub receive:
         Option<unsafe extern "C" fn(context: *mut c_void, buffer: *mut u8, size: usize) -> c_int>,

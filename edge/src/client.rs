@@ -192,7 +192,8 @@ impl Client<'_> {
         self.skip_backoff();
     }
 
-    fn skip_backoff(&mut self) {
+    /// Lets the next attempt to connect begin at once.
+    pub(crate) fn skip_backoff(&mut self) {
         self.skips_backoff = true;
         self.cx.wake(Interest::Network);
     }

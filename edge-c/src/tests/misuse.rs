@@ -44,7 +44,8 @@ fn calls() -> Vec<(When, &'static str, &'static str, Call)> {
         Running kafka_edge_process(&mut 0);
         Running kafka_edge_finish();
         Running kafka_edge_disconnect();
-        Running kafka_edge_update_time(0);
+        Running kafka_edge_retry_now();
+        Running kafka_edge_update_time(1_800_000_000_000);
         Running kafka_edge_update_brokers(text);
         Running kafka_edge_send_inherited();
         Running kafka_edge_discard_inherited();

@@ -127,7 +127,7 @@ fn each_ticket_tells_the_fate_of_its_record() {
 #[test]
 fn no_other_ticket_is_called_delivered() {
     let cluster = cluster(1);
-    let (device, other) = (Device::started(&cluster), Device::started(&cluster));
+    let (mut device, other) = (Device::started(&cluster), Device::started(&cluster));
     let own = device.produce(b"20.5");
     device.flush();
     let (mut damaged, mut reused) = (own, own);
@@ -148,6 +148,16 @@ fn no_other_ticket_is_called_delivered() {
         );
     }
     ok(unsafe { kafka_edge_check_delivery(device.kafka, &own) });
+
+    // A later client in the same memory.
+    ok(unsafe { kafka_edge_close(device.kafka) });
+    let (start, transport) = (device.memory.as_mut_ptr().cast(), device.board.transport());
+    let mut kafka = null_mut();
+    ok(unsafe {
+        kafka_edge_init(&mut kafka, start, 32_768, c"localhost".as_ptr(), &transport, Some(clock))
+    });
+    ok(unsafe { kafka_edge_start(kafka) });
+    assert_eq!(unsafe { kafka_edge_check_delivery(kafka, &own) }, KAFKA_EDGE_ERROR_TICKET);
 }
 
 #[test]

@@ -76,7 +76,8 @@ fn each_client_asks_its_own_context_for_the_token() {
         [KAFKA_EDGE_OK, KAFKA_EDGE_ERROR_AUTHENTICATION]
     );
     tokens[1].set(TOKEN.as_ptr());
-    devices[1].flush();
+    ok(unsafe { kafka_edge_retry_now(devices[1].kafka) });
+    devices[1].run(1);
     assert_eq!(cluster.values("readings", 0).len(), 2);
 }
 
@@ -95,10 +96,7 @@ fn settings_that_can_never_work_fail_the_start() {
             unsafe { [kafka_edge_start(device.kafka), kafka_edge_start(device.kafka)] },
             [error; 2]
         );
-        assert_eq!(
-            unsafe { kafka_edge_process(device.kafka, null_mut()) },
-            KAFKA_EDGE_ERROR_CALL_ORDER
-        );
+        assert_eq!(unsafe { kafka_edge_process(device.kafka, null_mut()) }, error);
     }
 }
 
@@ -170,4 +168,14 @@ fn the_bootstrap_list_can_be_replaced() {
     ok(unsafe { kafka_edge_update_brokers(device.kafka, c"localhost:9093".as_ptr()) });
     device.flush();
     assert_eq!(cluster.values("readings", 0), [b"20.5"]);
+}
+
+#[test]
+fn a_time_in_seconds_is_refused() {
+    let cluster = cluster(1);
+    let device = Device::started(&cluster);
+    assert_eq!(
+        unsafe { kafka_edge_update_time(device.kafka, cluster.timestamp() / 1_000) },
+        KAFKA_EDGE_ERROR_ARGUMENT
+    );
 }

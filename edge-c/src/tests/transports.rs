@@ -6,7 +6,8 @@ use std::rc::Rc;
 fn the_code_of_a_transport_becomes_the_problem() {
     let named = (KAFKA_EDGE_ERROR_DISCONNECTED..=KAFKA_EDGE_ERROR_UNREACHABLE)
         .chain(KAFKA_EDGE_ERROR_TLS_CERTIFICATE_REFUSED..=KAFKA_EDGE_ERROR_TLS);
-    let others = [-1, c_int::MIN, c_int::MAX].map(|code| (code, KAFKA_EDGE_ERROR_UNREACHABLE));
+    let others =
+        [-1, -32, -110, c_int::MIN, c_int::MAX].map(|code| (code, KAFKA_EDGE_ERROR_UNREACHABLE));
     for (code, problem) in named.map(|code| (code, code)).chain(others) {
         for callback in ["open", "send", "receive"] {
             let device = Device::started(&cluster(1));

@@ -137,6 +137,11 @@ impl<'d> Poller<'d> {
         self.kafka.with(|client| client.set_unix_time(counter, unix_ms));
     }
 
+    /// Lets the next attempt to connect begin at once.
+    pub fn skip_backoff(&mut self) {
+        self.kafka.with(Client::skip_backoff);
+    }
+
     /// Does the work that is due. Returns the milliseconds until there is more, unless the transport becomes ready or the program
     /// uses the client before. Returns 0 if the program may find something new, such as a record or room for one.
     pub fn poll(&mut self, transport: &mut impl Transport) -> u32 {

@@ -280,8 +280,8 @@ impl fmt::Display for SelectionFault {
             Self::Empty => "the selection has no partitions",
             Self::Negative => "the selection has a negative partition, offset or time",
             Self::InGroup => "a member of a group cannot choose its partitions",
-            Self::Conflict => "the topic is already followed with other partitions",
-            Self::NotAssigned => "the follower does not read this partition",
+            Self::Conflict => "the client already reads other partitions of the topic",
+            Self::NotAssigned => "the client does not read this partition",
         })
     }
 }
@@ -293,7 +293,7 @@ impl fmt::Display for StoreFault {
                 "the store has a newer format: update the program, or erase the store"
             }
             Self::RegionChanged => {
-                "the store's region was shifted or shrunk: restore it, or erase the store"
+                "the store's region was shifted or shrunk, or has other page or word sizes: restore it, or erase the store"
             }
             Self::BufferTooSmall => "the store's buffer is too small",
             Self::NoRoomForValues => "the store has no room for the client's state",
