@@ -8,9 +8,12 @@ use crate::client::session::{Session, Socket, until};
 use crate::cluster::profile::Profile;
 use crate::connection::response::Response;
 use crate::producer::sender::Batches;
+use crate::schedule::Schedule;
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
 
+/// The longest time for which a response waits at once for the program to read records.
+const MAX_STALL: Time = 60_000;
 /// The shortest idle time after which a NAT or a broker may have dropped a connection.
 const MIN_NAT_TIMEOUT: Time = 10_000;
 /// The backoff after a failed authentication. Jitter takes up to half of it away.
@@ -44,6 +47,31 @@ impl Session {
             true => 0,
             false => until(client, needed_at),
         }
+    }
+
+    /// Returns the time at which to give up a response that has waited for the program `since` then.
+    ///
+    /// It blocks batches, heartbeats and commits, and the program may be waiting for one of them. The rest of it is fetched again later.
+    pub(super) fn give_way_at(&mut self, client: &mut Client<'_>, since: Time) -> Time {
+        let turn = client.cx.timing.turn();
+        // A program that keeps reading ends each stall within a turn, but can take minutes for a large batch.
+        if self.backpressure.is_slow(since, turn) && self.blocks_request(client) {
+            return 0;
+        }
+        let needed_at = if client.producer.is_idle() { self.needed_at(client) } else { 0 };
+        let yield_at =
+            self.connection.oldest().map_or(NEVER, |request| request.yield_at(client, since));
+        needed_at.min(yield_at).max(since + turn).min(since + MAX_STALL)
+    }
+
+    /// Returns `true` if a batch or a priority request is due, and has no other connection. Other Fetch requests do not count, since
+    /// they are always due.
+    fn blocks_request(&self, client: &mut Client<'_>) -> bool {
+        let now = client.cx.now();
+        client.producer.begin_linger(now, None);
+        let mut batches = Schedule::new(&client.cx, self.route.node());
+        client.producer.schedule(&client.cx, &mut batches);
+        batches.is_due_without_spare() || self.schedule(client).has_due_priority(now)
     }
 
     /// Notes that the socket is closed, or could not be opened. `failure` is the driver's reason, if it has one.
