@@ -1,6 +1,6 @@
 //! The C interface of `kafka-edge`. README.md is its guide, and the comments of public items become those of the header.
 //!
-//! Each function checks its arguments, and passes them to the client. All pointers of the caller pass through `pointers`.
+//! Each function checks its arguments, and passes them to the client. The module `pointers` checks the caller's pointers.
 #![cfg_attr(panic = "abort", no_std)]
 
 // The header lists the items in this order.

@@ -67,7 +67,7 @@ pub struct Flash {
     pub erase: Option<unsafe extern "C" fn(context: *mut c_void, offset: u32, size: u32) -> c_int>,
 }
 
-/// A store behind a pointer, so that only a program with one links its code.
+/// A store as a trait object, so that only a program with one links its code.
 pub(crate) trait Store: BlockingStore {
     fn erase_all(&mut self) -> Result;
 }

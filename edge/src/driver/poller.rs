@@ -50,7 +50,7 @@ pub trait Transport {
     fn close(&mut self);
 }
 
-/// A [`Store`] behind a pointer, so that a program without one does not link its code.
+/// A [`Store`] as a trait object, so that a program without one does not link its code.
 pub trait BlockingStore {
     /// Runs a round of operations if there is work, or if the time `due_at` has come. Sets that to the time of the retry if the
     /// round fails, and returns the milliseconds until then.
