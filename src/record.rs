@@ -76,7 +76,7 @@ pub use codec::Snappy;
 pub use codec::Unpacker;
 pub use codec::{Compress, Decompress};
 #[cfg(feature = "gzip")]
-pub use codec::{GzipDecoder, GzipEncoder};
+pub use codec::{GzipDecoder, GzipEncoder, GzipStream};
 #[cfg(feature = "zstd")]
 pub use codec::{ZstdDecoder, ZstdEncoder};
 pub use control::{ControlRecord, ControlType};

@@ -42,7 +42,7 @@ mod window;
 mod zstd;
 
 #[cfg(feature = "gzip")]
-pub use gzip::{GzipDecoder, GzipEncoder};
+pub use gzip::{GzipDecoder, GzipEncoder, GzipStream};
 #[cfg(feature = "lz4")]
 pub use lz4::Lz4;
 #[cfg(feature = "snappy")]

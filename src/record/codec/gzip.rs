@@ -2,8 +2,10 @@
 
 mod header;
 mod pieces;
+mod stream;
 
 pub(super) use pieces::Pieces;
+pub use stream::GzipStream;
 
 use super::super::crc::Crc32;
 use super::inflate::Inflater;
