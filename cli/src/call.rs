@@ -2,15 +2,14 @@
 
 use crate::broker::{Broker, Options};
 use crate::decode::{self, Form, Output};
-use crate::errors;
 use crate::terminal::print;
+use crate::{errors, input};
 use anyhow::{Context as _, Result};
 use kafka_codec::schema::Role;
 use kafka_codec::{ApiKey, api};
 use kafka_codec_cli::target::Target;
-use kafka_codec_cli::{json, names};
+use kafka_codec_cli::{json, names, text};
 use serde_json::{Value as Json, json};
-use std::io;
 use std::process::ExitCode;
 
 /// Send a request to a broker, and print its response
@@ -45,8 +44,8 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
     let response = api::find(request.api_key, Role::Response);
     let response = response.with_context(|| format!("{} is no request", request.name()))?;
     let body = match args.body.as_deref() {
-        Some("-") => Some(serde_json::from_reader(io::stdin().lock()).context("standard input")?),
-        Some(text) => Some(serde_json::from_str(text).context("the body")?),
+        Some("-") => Some(input::json()?),
+        Some(body) => Some(serde_json::from_str(&text::plain(body)).context("the body")?),
         None => None,
     };
     let mut broker = Broker::connect(&args.address, &args.broker)?;

@@ -40,8 +40,9 @@ pub(crate) struct Args {
     records: bool,
     #[command(flatten)]
     output: Output,
-    /// File with a message, with or without its size: raw bytes, hex, base64, an array, or a dump of `xxd`, `hexdump`,
-    /// `tcpdump -X` or Wireshark. Or lines of JSON with the member `hex` [default: standard input]
+    /// File with a message, with or without its size: raw bytes, hex, base64, an array or a string as a console prints
+    /// it, or a dump of `xxd`, `hexdump`, `tcpdump -X` or Wireshark. Or a log segment, or lines of JSON with the member
+    /// `hex`. It may be compressed [default: standard input]
     file: Option<PathBuf>,
 }
 
@@ -84,8 +85,14 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
     for input in &inputs {
         let target = target(args, input);
         let is_known = target.version.is_some() || target.body.is_some();
-        let (shown, fault) = match args.records || !is_known && records::are_in(&input.bytes) {
+        let is_segment =
+            || records::are_in(&input.bytes) || records::is_unused_segment(&input.bytes);
+        let (shown, fault) = match args.records || !is_known && is_segment() {
             true => batches(&args.output, &input.bytes, &screen)?,
+            // The body of some messages is empty.
+            false if input.bytes.is_empty() && target.body.is_none() => {
+                bail!("{} is empty", input::name(args.file.as_deref()))
+            }
             false => message(&args.output, Form::Tree, target, &input.bytes, &screen)?,
         };
         all.push_str(&shown);
@@ -180,7 +187,14 @@ fn has_client_id(framed: &target::Framed<'_>) -> bool {
 }
 
 /// Returns the output for consecutive batches, and the description of their first fault.
-fn batches(output: &Output, bytes: &[u8], screen: &Screen) -> Result<(String, Option<String>)> {
+fn batches(output: &Output, segment: &[u8], screen: &Screen) -> Result<(String, Option<String>)> {
+    let bytes = records::without_padding(segment);
+    if bytes.is_empty() && !segment.is_empty() {
+        eprintln!(
+            "No records: all {} bytes are zero, as in a new preallocated segment.",
+            segment.len()
+        );
+    }
     let shown = match output.form.unwrap_or(Form::Tree) {
         Form::Tree => screen.tree(Tree::of_batches(bytes).unpacked(records::unpack)).to_string(),
         Form::Json => format!("{:#}", Json::of_batches(bytes).unpacked(records::unpack)),

@@ -1,13 +1,12 @@
 //! `encode`: the bytes of a message, made from JSON.
 
+use crate::input;
 use crate::terminal::print;
 use anyhow::{Context as _, Result, anyhow, bail};
 use kafka_codec::api::header::{RequestHeader, ResponseHeader};
 use kafka_codec::schema::{MessageSchema, Role};
 use kafka_codec::{ApiKey, Message};
 use kafka_codec_cli::{hex, json, names, records, write};
-use serde_json::Value as Json;
-use std::io;
 use std::process::ExitCode;
 
 /// Encode a message or records from JSON, and print the bytes in hex
@@ -48,7 +47,7 @@ pub(crate) struct Args {
 /// # Errors
 /// If the JSON does not fit the message.
 pub(crate) fn run(args: &Args) -> Result<ExitCode> {
-    let json: Json = serde_json::from_reader(io::stdin().lock()).context("standard input")?;
+    let json = input::json()?;
     if args.records {
         let elements = json.as_array().context("an array of records is expected")?;
         return print(&(hex::print(&records::parse(elements)?) + "\n"));

@@ -1,9 +1,8 @@
 //! The input of a command: a file or standard input.
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result, anyhow, bail};
 use kafka_codec_cli::traffic::Packets;
-use kafka_codec_cli::{hex, paste};
-use serde::Deserialize;
+use kafka_codec_cli::{compressed, hex, paste, text};
 use serde_json::Value as Json;
 use std::io::Read as _;
 use std::path::Path;
@@ -23,42 +22,47 @@ pub(crate) struct Input {
 
 /// Reads messages from a file, or from standard input if `file` is `None` or `-`.
 ///
-/// Text is parsed by `kafka_codec_cli::paste`, or as lines of JSON. Other text is an error, since no message consists
+/// Text is parsed by `kafka_codec_cli::paste`, or as objects of JSON. Other text is an error, since no message consists
 /// of text only.
 ///
 /// # Errors
 /// If the input cannot be read, or is text of another form.
 pub(crate) fn read(file: Option<&Path>) -> Result<Vec<Input>> {
-    let mut bytes = Vec::new();
-    match file.filter(|file| *file != Path::new("-")) {
-        Some(file) => {
-            bytes = fs::read(file).with_context(|| file.display().to_string())?;
-        }
-        None => {
-            io::stdin().read_to_end(&mut bytes).context("standard input")?;
-        }
-    }
+    let input = |bytes| Input { bytes, ..Input::default() };
+    let bytes = bytes(file)?;
     if Packets::are_in(&bytes) {
         bail!("this is captured network traffic, which the command `pcap` reads");
     }
-    let is_text = |byte: &u8| !byte.is_ascii_control() || byte.is_ascii_whitespace();
-    let text = str::from_utf8(&bytes).ok().filter(|text| text.bytes().all(|byte| is_text(&byte)));
-    let Some(text) = text else { return Ok(vec![Input { bytes, ..Input::default() }]) };
-    if text.trim_start().starts_with('{')
-        && let Some(Ok(first)) = text.lines().next().map(serde_json::from_str::<Json>)
-        && first.get("hex").is_some()
-    {
-        let line = |(number, line)| Line::read(line).with_context(|| format!("line {number}"));
-        return (1..).zip(text.lines()).map(line).collect();
+    let Some(text) = text::decode(&bytes) else {
+        let pasted = text::decode_code_page(&bytes).and_then(|text| paste::parse(&text));
+        return Ok(vec![input(pasted.unwrap_or(bytes))]);
+    };
+    let values = || serde_json::Deserializer::from_str(&text).into_iter::<Json>();
+    let first = values().next().and_then(Result::ok).unwrap_or_default();
+    if first.get("hex").is_some() || first[0].get("hex").is_some() {
+        let mut objects = Vec::new();
+        for value in values() {
+            match value? {
+                Json::Array(elements) => objects.extend(elements),
+                object => objects.push(object),
+            }
+        }
+        let read = |(number, json)| Input::of(json).with_context(|| format!("message {number}"));
+        return (1..).zip(&objects).map(read).collect();
     }
-    if let Some(messages) = paste::packets(text) {
-        let input = |bytes| Input { bytes, ..Input::default() };
+    if let Some(messages) = paste::packets(&text) {
         return Ok(messages.into_iter().map(input).collect());
     }
-    if let Some(bytes) = paste::parse(text) {
-        return Ok(vec![Input { bytes, ..Input::default() }]);
+    if let Some(bytes) = paste::parse(&text) {
+        return Ok(vec![input(bytes)]);
     }
-    match paste::stray(text) {
+    if let Some(mistake) = paste::mistake(&text) {
+        bail!(mistake);
+    }
+    if first.is_object() || first[0].is_object() {
+        bail!("JSON without the member `hex`. To make bytes from JSON, use the command `encode`");
+    }
+    match paste::stray(&text) {
         Some((at, c)) => bail!(
             "text, but not hex: {c:?} at character {at}. Remove what is not part of the bytes, such as the time and the \
              level in the line of a log"
@@ -67,28 +71,58 @@ pub(crate) fn read(file: Option<&Path>) -> Result<Vec<Input>> {
     }
 }
 
-/// A line of JSON. Other members are ignored.
-#[derive(Deserialize)]
-struct Line {
-    hex: String,
-    #[serde(alias = "apiKey", alias = "api")]
-    api_key: Option<Json>,
-    #[serde(alias = "apiVersion", alias = "version")]
-    api_version: Option<i16>,
-    #[serde(alias = "direction")]
-    dir: Option<String>,
-    message: Option<String>,
+/// Reads JSON from standard input.
+///
+/// # Errors
+/// If the input cannot be read, or is no JSON.
+pub(crate) fn json() -> Result<Json> {
+    let (name, bytes) = (name(None), bytes(None)?);
+    let json = match text::decode(&bytes) {
+        Some(text) if text.trim().is_empty() => bail!("{name} is empty, but JSON is expected"),
+        Some(text) => serde_json::from_str(&text),
+        None if text::decode_code_page(&bytes).is_some() => {
+            bail!("{name} is in a code page of Windows or the like; save it as UTF-8")
+        }
+        // The parser tells the place of the first byte that is not text.
+        None => serde_json::from_slice(&bytes),
+    };
+    json.with_context(|| format!("{name} is not JSON"))
 }
 
-impl Line {
-    fn read(line: &str) -> Result<Input> {
-        let Self { hex, api_key, api_version, dir, message } = serde_json::from_str(line)?;
-        Ok(Input {
-            bytes: hex::parse(hex.as_bytes()).context("hex is expected in `hex`")?,
-            api: api_key.map(|api| api.as_str().map_or_else(|| api.to_string(), str::to_owned)),
-            version: api_version,
-            is_response: dir.is_some_and(|dir| dir == "response"),
-            message,
+/// Returns the name of the input for error messages.
+pub(crate) fn name(file: Option<&Path>) -> String {
+    path(file).map_or_else(|| "standard input".to_owned(), |file| file.display().to_string())
+}
+
+fn path(file: Option<&Path>) -> Option<&Path> {
+    file.filter(|file| *file != Path::new("-"))
+}
+
+/// Returns all bytes of the input, decompressed.
+fn bytes(file: Option<&Path>) -> Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    match path(file) {
+        Some(path) => bytes = fs::read(path).with_context(|| name(file))?,
+        None => drop(io::stdin().read_to_end(&mut bytes).with_context(|| name(file))?),
+    }
+    let content =
+        compressed::content(&bytes).map_err(|fault| anyhow!("{}: {fault}", name(file)))?;
+    Ok(content.unwrap_or(bytes))
+}
+
+impl Input {
+    /// Reads an object of JSON. Other members are ignored.
+    fn of(json: &Json) -> Result<Self> {
+        let member = |names: &[&str]| names.iter().map(|name| &json[name]).find(|it| !it.is_null());
+        let text = |json: &Json| json.as_str().map_or_else(|| json.to_string(), str::to_owned);
+        let bytes = json["hex"].as_str().and_then(|digits| hex::parse(digits.as_bytes()));
+        let version = member(&["api_version", "apiVersion", "version"]).map(|it| text(it).parse());
+        Ok(Self {
+            bytes: bytes.context("hex is expected in `hex`")?,
+            api: member(&["api_key", "apiKey", "api"]).map(text),
+            version: version.transpose().context("a number is expected as the version")?,
+            is_response: member(&["dir", "direction"]).is_some_and(|dir| dir == "response"),
+            message: member(&["message"]).map(text),
         })
     }
 }

@@ -3,6 +3,7 @@
 //! They read captured traffic and pasted bytes, and convert messages and records between bytes and JSON. Programs that
 //! only print messages can use `kafka_codec::inspect` instead.
 
+pub mod compressed;
 pub mod fault;
 pub mod hex;
 pub mod json;
@@ -12,6 +13,7 @@ pub mod paste;
 pub mod path;
 pub mod records;
 pub mod target;
+pub mod text;
 pub mod traffic;
 pub mod value;
 pub mod viewer;

@@ -1,22 +1,27 @@
 //! Bytes in the forms in which people copy them: dumps, lists, string literals, hex and base64.
 
+mod dump;
+mod list;
 mod packets;
+mod string;
 
 pub use packets::packets;
 
-use crate::hex;
+use crate::{hex, text};
 use base64ct::{Base64, Base64UrlUnpadded, Encoding as _};
+use dump::dump;
 
 /// Returns the bytes that a text stands for, or `None` if it has no known form. Of a text that was cut, as logs do with
 /// long ones, returns the bytes that are complete.
 ///
 /// These are the forms:
-/// - hex digits, also with `0x` before each byte, or with `:`, `-` or `,` between them
-/// - the output of `xxd`, `hexdump`, `od` and `tcpdump -X`, and the dumps of Wireshark
-/// - arrays in C and other languages, in hex or decimal
-/// - strings in C and other languages, with escapes such as `\x00`
+/// - hex digits, also with `0x` or `\x` before them, or with `:`, `-` or `,` between the bytes
+/// - the output of `xxd`, `hexdump`, `od`, `tcpdump -X` and `Format-Hex`, and the dumps of Wireshark and Netty
+/// - lists in hex or decimal, as source code and consoles have them: `[0, 18]`, `<Buffer 00 12>`, `<<0,18>>`
+/// - string literals, with escapes such as `\x00`, `\000` and `\u0000`
 /// - base64
 pub fn parse(text: &str) -> Option<Vec<u8>> {
+    let text = text::plain(text);
     let text = text.trim();
     packets(text).map(|messages| messages.concat()).or_else(|| whole(text)).or_else(|| cut(text))
 }
@@ -28,16 +33,25 @@ pub fn stray(text: &str) -> Option<(usize, char)> {
     (1..).zip(text.chars()).find(|(_, c)| !is_hex(*c))
 }
 
+/// Explains a text that programs print in place of the bytes, or returns `None` for any other text.
+pub fn mistake(text: &str) -> Option<&'static str> {
+    if text.contains("[B@") || text.contains("System.Byte[]") {
+        Some("the text only names an array: print its bytes, for example as hex")
+    } else if text.contains('\u{fffd}') || text.contains("\\ufffd") {
+        Some("the bytes were printed as UTF-8, which has replaced some: print them as hex")
+    } else {
+        None
+    }
+}
+
 /// Reads a text that ends in `...` or `…`, or in half a byte.
 fn cut(text: &str) -> Option<Vec<u8>> {
     let dots = ["...", "…"].into_iter().filter_map(|dots| text.find(dots)).min();
-    // Dots within a dump are not its end.
-    let dots = dots.filter(|dots| !text[*dots..].contains('\n'));
-    let Some(dots) = dots else {
+    // Dots within a dump are not its end. The bracket of a list can have a line of its own.
+    let is_last = |dots: &usize| text[*dots..].lines().skip(1).all(|line| line.trim().len() <= 1);
+    let Some(dots) = dots.filter(is_last) else {
         let text = text.strip_suffix(|c: char| c.is_ascii_hexdigit())?;
-        return hex::parse(text.as_bytes())
-            .or_else(|| separated(text))
-            .filter(|bytes| !bytes.is_empty());
+        return digits(text).or_else(|| separated(text)).filter(|bytes| !bytes.is_empty());
     };
     let is_between = |c: char| c.is_whitespace() || matches!(c, ',' | ':' | '-');
     let text = &text[..dots];
@@ -55,11 +69,22 @@ fn cut(text: &str) -> Option<Vec<u8>> {
 fn whole(text: &str) -> Option<Vec<u8>> {
     // A dump without its texts looks like hex, so it comes first.
     dump(text)
-        .or_else(|| hex::parse(text.as_bytes()))
-        .or_else(|| string(text))
-        .or_else(|| array(text))
+        .or_else(|| list::bare(text))
+        .or_else(|| digits(text))
+        .or_else(|| string::escaped(text))
+        .or_else(|| list::bracketed(text))
         .or_else(|| separated(text))
         .or_else(|| base64(text))
+        .or_else(|| quoted(text))
+}
+
+/// Reads hex digits. A digit by itself has lost the other one, so all bytes after it would be wrong.
+fn digits(text: &str) -> Option<Vec<u8>> {
+    // PostgreSQL writes `\x` once, before all digits.
+    let text = text.strip_prefix("\\x").unwrap_or(text);
+    // A terminal can wrap a line within a byte, so the last line can have one digit.
+    let is_split = text.split_whitespace().rev().skip(1).any(|word| word.len() == 1);
+    hex::parse(text.as_bytes()).filter(|_| !is_split)
 }
 
 fn separated(text: &str) -> Option<Vec<u8>> {
@@ -76,148 +101,11 @@ fn base64(text: &str) -> Option<Vec<u8>> {
     Base64::decode_vec(&digits).or_else(|_| Base64UrlUnpadded::decode_vec(&digits)).ok()
 }
 
-/// Reads the elements between the outermost brackets.
-fn array(text: &str) -> Option<Vec<u8>> {
-    let text = without_comments(text);
-    let (start, end) = (text.rfind(['{', '['])? + 1, text.rfind(['}', ']'])?);
-    let element = |element: &str| match element.strip_prefix("0x").or(element.strip_prefix("0X")) {
-        Some(digits) => u8::from_str_radix(digits, 16).ok(),
-        // Java's bytes are signed.
-        None => element.parse().or_else(|_| element.parse::<i8>().map(|byte| byte as u8)).ok(),
-    };
-    let elements = text.get(start..end)?.split(|c: char| c == ',' || c.is_whitespace());
-    elements.filter(|text| !text.is_empty()).map(element).collect()
-}
-
-/// Removes comments such as those in Wireshark's arrays.
-fn without_comments(text: &str) -> String {
-    let mut parts = text.split("/*");
-    let first = parts.next().unwrap_or_default().to_owned();
-    parts.fold(first, |text, part| text + part.split_once("*/").map_or("", |(_, after)| after))
-}
-
-/// Reads one or more string literals.
-fn string(text: &str) -> Option<Vec<u8>> {
-    let start = text.find(['"', '\''])?;
-    // One with a name, such as `b'..'` or `char packet[] = ".."`, or none.
-    if !text.contains('\\') || text.get(..start)?.contains(['{', '\\']) {
-        return None;
-    }
-    let quote = text.get(start..)?.chars().next()?;
-    let (mut bytes, mut is_open) = (Vec::new(), false);
-    let mut rest = text.get(start..)?.chars();
-    while let Some(c) = rest.next() {
-        match c {
-            _ if c == quote => is_open = !is_open,
-            _ if !is_open => match c {
-                ';' | '\\' | '+' => {}
-                c if c.is_whitespace() => {}
-                _ => return None,
-            },
-            '\\' => match rest.next()? {
-                'x' => {
-                    let digits = [rest.next()?, rest.next()?];
-                    bytes.push(u8::from_str_radix(&String::from_iter(digits), 16).ok()?);
-                }
-                'n' => bytes.push(b'\n'),
-                'r' => bytes.push(b'\r'),
-                't' => bytes.push(b'\t'),
-                '0' => bytes.push(0),
-                c @ ('\\' | '"' | '\'') => bytes.push(c as u8),
-                _ => return None,
-            },
-            c => bytes.extend(c.encode_utf8(&mut [0; 4]).as_bytes()),
-        }
-    }
-    (!is_open).then_some(bytes)
-}
-
-/// A line of a dump.
-enum Row<'t> {
-    /// The offset, and the text after it.
-    Bytes { offset: &'t str, has_colon: bool, text: &'t str },
-    /// `*` stands for more rows like the last one.
-    Same,
-}
-
-impl<'t> Row<'t> {
-    fn of(line: &'t str) -> Option<Self> {
-        let line = line.trim();
-        if line == "*" {
-            return Some(Self::Same);
-        }
-        let line = line.strip_prefix("0x").unwrap_or(line);
-        let end = line.find(|c: char| !c.is_ascii_hexdigit()).unwrap_or(line.len());
-        let (offset, after) = line.split_at(end);
-        let text = after.strip_prefix(':').unwrap_or(after);
-        let is_row = offset.len() >= 4 && (text.is_empty() || text.starts_with([' ', '\t']));
-        is_row.then_some(Self::Bytes { offset, has_colon: text.len() < after.len(), text })
-    }
-}
-
-fn dump(text: &str) -> Option<Vec<u8>> {
-    let rows = text.lines().filter(|line| !line.trim().is_empty()).map(Row::of);
-    let rows: Vec<Row<'_>> = rows.collect::<Option<_>>()?;
-    // The offsets of `od` are octal.
-    [16, 8].into_iter().find_map(|radix| rows_in(&rows, radix))
-}
-
-/// Reads rows whose offsets have this radix. Each row has as many bytes as lie between its offset and the next one, so
-/// the text beside the bytes is not taken for bytes.
-fn rows_in(rows: &[Row<'_>], radix: u32) -> Option<Vec<u8>> {
-    let offset_of = |row: &Row<'_>| match row {
-        Row::Bytes { offset, .. } => Some(usize::from_str_radix(offset, radix).ok()),
-        Row::Same => None,
-    };
-    let first = offset_of(rows.first()?)??;
-    let (mut bytes, mut last) = (Vec::new(), Vec::new());
-    for (index, row) in rows.iter().enumerate() {
-        let rest = rows.get(index + 1..)?;
-        let next = match rest.iter().find_map(offset_of) {
-            Some(next) => Some(next?.checked_sub(first)?),
-            None => None,
-        };
-        let Row::Bytes { has_colon, text, .. } = row else {
-            while bytes.len() < next? {
-                bytes.extend(&last);
-            }
-            continue;
-        };
-        // A single row could also be hex in groups.
-        let is_dump = rows.len() > 1 || *has_colon || first == 0 && text.starts_with("  ");
-        if !is_dump || offset_of(row)??.checked_sub(first)? != bytes.len() {
-            return None;
-        }
-        let room = match next {
-            Some(next) if !matches!(rest.first(), Some(Row::Same)) => {
-                next.checked_sub(bytes.len())?
-            }
-            _ => last.len().max(16),
-        };
-        last = row_bytes(text, *has_colon, room);
-        bytes.extend(&last);
-    }
-    Some(bytes)
-}
-
-/// Reads up to `room` bytes of a row, which end before the text beside them.
-fn row_bytes(row: &str, has_colon: bool, room: usize) -> Vec<u8> {
-    let mut bytes = Vec::new();
-    let columns = row.trim_start().split(['|', '>']).next().unwrap_or_default();
-    let columns = columns.split("   ").next().unwrap_or_default();
-    for group in columns.split_whitespace() {
-        let Some(mut group) = hex::parse(group.as_bytes()).filter(|_| bytes.len() < room) else {
-            break;
-        };
-        // `hexdump` and `od` without options print numbers of two bytes. The low byte is first in memory.
-        if group.len() == 2 && !has_colon {
-            group.reverse();
-        }
-        bytes.extend(group);
-    }
-    // The last number of `hexdump` can have one byte too many.
-    bytes.truncate(room);
-    bytes
+/// Reads hex or base64 in quotes, as consoles print a string.
+fn quoted(text: &str) -> Option<Vec<u8>> {
+    let text = String::from_utf8(string::literal(text)?).ok()?;
+    let text = text.trim();
+    digits(text).or_else(|| separated(text)).or_else(|| base64(text))
 }
 
 #[cfg(test)]
@@ -331,6 +219,9 @@ mod tests {
             "00:01:fe:...",
             "00 01 fe ... (40 more bytes)",
             "[0, 1, -2, ...]",
+            "<Buffer 00 01 fe ... 40 more bytes>",
+            "Uint8Array(43) [\n  0, 1, 254,\n  ... 40 more items\n]",
+            "<<0,1,254,...>>",
             "{0x00, 0x01, 0xfe, ...",
             "b'\\x00\\x01\\xfe...",
             "\"\\x00\\x01\\xfe\\x0...",
@@ -339,6 +230,136 @@ mod tests {
         ] {
             assert_eq!(parse(text), Some(vec![0, 1, 254]), "{text}");
         }
+    }
+
+    #[test]
+    fn consoles_are_read() {
+        for text in [
+            // Python
+            r#"bytearray(b'\x00\x00\x00\x13\x00\x12\x00\x03\x00\x00\x00\x01\x00\x00\x00\x05test\x02a|"')"#,
+            "(b'\\x00\\x00\\x00\\x13\\x00\\x12\\x00\\x03\\x00\\x00\\x00\\x01'\n b'\\x00\\x00\\x00\\x05test\\x02a|\"')",
+            "'000000130012000300000001000000057465737402617c22'",
+            r"b'AAAAEwASAAMAAAABAAAABXRlc3QCYXwi\n'",
+            // Node.js
+            "<Buffer 00 00 00 13 00 12 00 03 00 00 00 01 00 00 00 05 74 65 73 74 02 61 7c 22>",
+            "ArrayBuffer {\n  [Uint8Contents]: <00 00 00 13 00 12 00 03 00 00 00 01 00 00 00 05 74 65 73 74 02 61 7c 22>,\n  byteLength: 24\n}",
+            // Go's `%q`, and Ruby
+            r#""\x00\x00\x00\x13\x00\x12\x00\x03\x00\x00\x00\x01\x00\x00\x00\x05test\x02a|\"""#,
+            r#"=> "\u0000\u0000\u0000\u0013\u0000\u0012\u0000\u0003\u0000\u0000\u0000\u0001\u0000\u0000\u0000\u0005test\u0002a|\"""#,
+            // GDB, and the text format of Protocol Buffers
+            r#"$1 = "\000\000\000\023\000\022\000\003\000\000\000\001\000\000\000\005test\002a|\"""#,
+            // A shell's `printf`
+            r"\x00\x00\x00\x13\x00\x12\x00\x03\x00\x00\x00\x01\x00\x00\x00\x05test\x02a|\x22",
+            // A literal of Python in a log in JSON
+            r#""b'\\x00\\x00\\x00\\x13\\x00\\x12\\x00\\x03\\x00\\x00\\x00\\x01\\x00\\x00\\x00\\x05test\\x02a|\"'""#,
+            // SQL
+            r"\x000000130012000300000001000000057465737402617c22",
+            "X'000000130012000300000001000000057465737402617C22'",
+            // Swift
+            "<00000013 00120003 00000001 00000005 74657374 02617c22>",
+            // PowerShell 5 and 7
+            "\r\n           Path: C:\\a.bin\r\n\r\n           00 01 02 03 04 05 06 07 08 09 0A 0B 0C 0D 0E 0F\r\n\r\n\
+             00000000   00 00 00 13 00 12 00 03 00 00 00 01 00 00 00 05  ................\r\n\
+             00000010   74 65 73 74 02 61 7C 22                          test.a|\"        \r\n",
+            "   Label: a.bin\n\n          Offset Bytes                                           Ascii\n\
+             \x20                00 01 02 03 04 05 06 07 08 09 0A 0B 0C 0D 0E 0F\n\
+             \x20         ------ ----------------------------------------------- -----\n\
+             0000000000000000 00 00 00 13 00 12 00 03 00 00 00 01 00 00 00 05    \u{fffd} \u{fffd}\n\
+             0000000000000010 74 65 73 74 02 61 7C 22                         test\u{fffd}a|\"\n",
+            // Netty
+            "[id: 0x1f2e3d4c] READ: 24B\n\
+             \x20        +-------------------------------------------------+\n\
+             \x20        |  0  1  2  3  4  5  6  7  8  9  a  b  c  d  e  f |\n\
+             +--------+-------------------------------------------------+----------------+\n\
+             |00000000| 00 00 00 13 00 12 00 03 00 00 00 01 00 00 00 05 |................|\n\
+             |00000010| 74 65 73 74 02 61 7c 22                         |test.a|\"        |\n\
+             +--------+-------------------------------------------------+----------------+\n",
+        ] {
+            assert_read(text);
+        }
+    }
+
+    #[test]
+    fn lists_of_consoles_are_read() {
+        let list = |between, element: fn(u8) -> String| {
+            BYTES.iter().map(|byte| element(*byte)).collect::<Vec<_>>().join(between)
+        };
+        let decimal = list(", ", |byte| byte.to_string());
+        for (before, after) in [
+            ("Uint8Array(24) [\n  ", "\n]"),
+            ("Uint8Array(24) [", ", buffer: ArrayBuffer(24), byteLength: 24]"),
+            ("{\"type\":\"Buffer\",\"data\":[", "]}"),
+            ("$1 ==> byte[24] { ", " }"),
+            ("val res0: Array[Byte] = Array(", ")"),
+            ("byteArrayOf(", ")"),
+            ("array([", "], dtype=uint8)"),
+            ("vec![", ",];"),
+            ("<<", ">>"),
+            ("(", ")"),
+            ("", ""),
+        ] {
+            assert_read(&format!("{before}{decimal}{after}"));
+        }
+        assert_read(&list("\r\n", |byte| byte.to_string()));
+        assert_read(&list(" ", |byte| byte.to_string()));
+        assert_read(&list(" ", |byte| format!("{byte:#x}")));
+        assert_read(&format!("[{}]", list(" ", |byte| byte.to_string())));
+        assert_read(&format!("[{}]", list(", ", |byte| format!("'{byte:#x}'"))));
+        assert_read(&format!("[{}]", list(", ", |byte| format!("{byte}u8"))));
+        assert_read(&format!("new byte[] {{{}}}", list(", ", |byte| format!("(byte) {byte:#x}"))));
+        assert_read(&format!("[ {} ]", list(", ", |byte| format!("\x1b[33m{byte}\x1b[39m"))));
+        assert_read(&format!("{BYTES:x?}"));
+        assert_read(&format!("{BYTES:02X?}"));
+        assert_read(&format!("{BYTES:#04x?}"));
+        assert_eq!(parse("{\"0\":0,\"1\":1,\"2\":254}"), Some(vec![0, 1, 254]));
+    }
+
+    #[test]
+    fn hex_without_letters_is_not_taken_for_decimal() {
+        assert_eq!(parse("[00 12 10]"), Some(vec![0, 0x12, 0x10]));
+        assert_eq!(parse("<Buffer 12 10>"), Some(vec![0x12, 0x10]));
+        // Only the size tells these apart.
+        let frame = [&[0, 0, 0, 0x10][..], &[0x12; 0x10]].concat();
+        assert_eq!(parse(&format!("{frame:x?}")).as_ref(), Some(&frame));
+        assert_eq!(parse(&format!("{frame:?}")).as_ref(), Some(&frame));
+    }
+
+    #[test]
+    fn escapes_mean_what_their_language_says() {
+        assert_eq!(parse(r#""\x00\a\b\f\v\e\#""#), Some(b"\0\x07\x08\x0c\x0b\x1b#".to_vec()));
+        // Rust has no octal escapes.
+        assert_eq!(parse(r#"b"\x01\012""#), Some(b"\x01\x0012".to_vec()));
+        assert_eq!(parse(r#""\1\012""#), Some(vec![1, 10]));
+        // Go and Ruby escape characters that are valid UTF-8. JSON has a character for each byte.
+        assert_eq!(parse(r#""\x00\u0085""#), Some(vec![0, 0xc2, 0x85]));
+        assert_eq!(parse(r#""\u0000\u0085""#), Some(vec![0, 0x85]));
+    }
+
+    #[test]
+    fn what_is_not_the_bytes_is_explained() {
+        for text in ["[B@1b6d3586", "System.Byte[]", r#""\u0000\ufffd""#, "'\\x00\u{fffd}'"] {
+            assert_eq!(parse(text), None, "{text}");
+            assert!(mistake(text).is_some(), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_lost_digit_is_not_passed_over() {
+        for text in ["00 1 02 3 04", "00 12 f 02 e1 3 00", "0\n1\n256", "[0, 1, 2 3x]"] {
+            assert_eq!(parse(text), None, "{text}");
+        }
+    }
+
+    #[test]
+    fn bytes_are_not_left_out() {
+        assert_eq!(parse("a[] = {0, 1, 2, 3};\nb[] = {4, 5, 6, 7, 8};"), None);
+        assert_eq!(parse("INFO 0000: 0001\n0002: 0203\n0004: 04"), None);
+    }
+
+    #[test]
+    fn a_row_is_not_repeated_without_end() {
+        assert_eq!(dump("0000:\n*\n0010: 01"), None);
+        assert_eq!(dump("0000: 01\n*\nffffffffff: 01"), None);
     }
 
     #[test]

@@ -1,16 +1,17 @@
 //! `pcap`: the messages in captured network traffic.
 
+use crate::input;
 use crate::terminal::{Screen, View};
 use anyhow::{Context as _, Result};
 use kafka_codec::inspect::Tree;
-use kafka_codec_cli::records;
 use kafka_codec_cli::traffic::{
     Event, Filter, Groups, Lines, Message, MessageJson, Packets, Ports, Selection, Summary, Totals,
     Traffic,
 };
+use kafka_codec_cli::{compressed, records};
 use std::fmt::Write as _;
 use std::fs::File;
-use std::io::{self, Read, Write as _};
+use std::io::{self, BufRead, BufReader, Read, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -44,7 +45,7 @@ pub(crate) struct Args {
     show_secrets: bool,
     #[command(flatten)]
     view: View,
-    /// Capture in the format pcap or pcapng, or `-` for standard input
+    /// Capture in the format pcap or pcapng, or `-` for standard input. It may be compressed with gzip, Zstandard or LZ4
     file: PathBuf,
 }
 
@@ -65,12 +66,17 @@ enum Form {
 /// # Errors
 /// If the capture cannot be read, or is none. What comes before the first fault is printed.
 pub(crate) fn run(args: &Args) -> Result<ExitCode> {
-    let mut input: Box<dyn Read> = if args.file == Path::new("-") {
+    let name = || input::name(Some(&args.file));
+    let file: Box<dyn BufRead> = if args.file == Path::new("-") {
         end_with_input()?;
         Box::new(io::stdin().lock())
     } else {
-        Box::new(File::open(&args.file).with_context(|| args.file.display().to_string())?)
+        Box::new(BufReader::new(File::open(&args.file).with_context(name)?))
     };
+    compressed::read(file, |input| print(args, input)).with_context(name)?
+}
+
+fn print(args: &Args, mut input: &mut dyn Read) -> Result<ExitCode> {
     let mut output = Output::new(args);
     let mut traffic = Traffic::new(Ports(args.port.clone()));
     let mut packets = Packets::new();
@@ -78,7 +84,8 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
     let result = loop {
         match packets.fill(&mut input) {
             Ok(true) => {}
-            end => break end.context("the capture cannot be read"),
+            Ok(false) => break packets.check_start(),
+            Err(error) => break Err(error).context("the capture cannot be read"),
         }
         let fault = loop {
             match packets.next() {
@@ -90,7 +97,7 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
             return Ok(ExitCode::SUCCESS);
         }
         if fault.is_err() {
-            break fault.map(|()| false);
+            break fault;
         }
     };
     let totals = traffic.finish(&mut |event| output.add(&event));

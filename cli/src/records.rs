@@ -7,7 +7,7 @@ pub use events::events;
 pub use parse::parse;
 
 use kafka_codec::inspect::Subject;
-use kafka_codec::record::{Batch, Batches, Compression};
+use kafka_codec::record::{BATCH_HEADER_LEN, Batch, Batches, Compression};
 use kafka_codec::{Decoder, Error, EventKind, Mode};
 use std::fmt;
 
@@ -96,6 +96,28 @@ pub fn are_in(bytes: &[u8]) -> bool {
         Some(Ok(Batch::Legacy(message))) => message.verify_crc().is_ok(),
         _ => false,
     }
+}
+
+/// Returns a log segment without the zeros after its last batch, which it has if the broker preallocates files
+/// (`log.preallocate`). Zeros that other bytes follow are kept, since they are a fault.
+pub fn without_padding(segment: &[u8]) -> &[u8] {
+    /// Fewer zeros can be the start of the offset of an incomplete batch.
+    const FEWEST: usize = size_of::<i64>();
+    let zeros = [0; 4_096];
+    let mut batches = Batches::new(segment);
+    let mut rest = segment;
+    while let Some(Ok(Batch::Records(_) | Batch::Legacy(_))) = batches.next() {
+        rest = batches.rest();
+    }
+    // A segment has up to 1 GiB of zeros. Comparing slices is fast even in a debug build.
+    let is_padding =
+        rest.len() >= FEWEST && rest.chunks(zeros.len()).all(|chunk| zeros.starts_with(chunk));
+    if is_padding { &segment[..segment.len() - rest.len()] } else { segment }
+}
+
+/// Returns `true` if `bytes` are a preallocated log segment to which no batch has been written.
+pub fn is_unused_segment(bytes: &[u8]) -> bool {
+    bytes.len() > BATCH_HEADER_LEN && without_padding(bytes).is_empty()
 }
 
 /// Returns the batches that are compressed, and their offsets in `bytes`.

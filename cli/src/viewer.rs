@@ -8,7 +8,7 @@ use crate::fault::{self, Fault};
 use crate::markup::{Markup, Settings};
 use crate::target::{self, Framed, Target};
 use crate::traffic::Packets;
-use crate::{paste, records};
+use crate::{compressed, paste, records, text};
 use askama::Template;
 use capture::Capture;
 use kafka_codec::inspect::{Framing, Json, api_name};
@@ -58,25 +58,35 @@ impl Viewer {
     pub fn text(&self, question: Question<'_>, text: &str) -> Result<String, String> {
         match paste::parse(text) {
             Some(bytes) => Ok(answer(question, &bytes)),
-            None => Err(match paste::stray(text) {
-                Some((at, c)) => format!("Character {at}, “{c}”, is not hex."),
-                None => "Each byte needs two digits.".to_owned(),
-            }),
+            None => Err(unreadable(text)),
         }
     }
 
-    /// Returns what a file means: the log of a topic, or messages as bytes or text.
+    /// Returns what a file means: the log of a topic, or messages as bytes or text. It may be compressed.
     pub fn file(&self, question: Question<'_>, bytes: &[u8]) -> String {
-        let text = str::from_utf8(bytes).ok().and_then(paste::parse);
-        answer(question, text.as_deref().unwrap_or(bytes))
+        let content = match compressed::content(bytes) {
+            Ok(content) => content,
+            Err(fault) => return problem(fault.to_owned()),
+        };
+        let bytes = content.as_deref().unwrap_or(bytes);
+        match text::decode(bytes) {
+            Some(text) if text.trim().is_empty() => problem("The file is empty.".into()),
+            Some(text) => self.text(question, &text).unwrap_or_else(problem),
+            None => {
+                let pasted = text::decode_code_page(bytes).and_then(|text| paste::parse(&text));
+                answer(question, pasted.as_deref().unwrap_or(bytes))
+            }
+        }
     }
 
-    /// Reads captured traffic. Returns `None` if the file is something else.
+    /// Reads captured traffic, which may be compressed. Returns `None` if the file is something else.
     ///
     /// The result is text with a line for each message and each notice about a connection. Its parts have tabs after them:
     /// marks, time, client, name and subject. The marks are `>` for a request, `<` for a response, `!` for an error, and
     /// `=` for a message that [`message`](Self::message) can show. The last line describes the rest of the capture.
     pub fn capture(&mut self, bytes: &[u8]) -> Option<&str> {
+        let content = compressed::content(bytes).ok()?;
+        let bytes = content.as_deref().unwrap_or(bytes);
         if !Packets::are_in(bytes) {
             return None;
         }
@@ -88,6 +98,15 @@ impl Viewer {
     pub fn message(&self, index: usize, longest: usize) -> String {
         let Some((subject, about)) = self.capture.message(index) else { return String::new() };
         Answer::of(&Framed { subject, framing: Framing::Size }, about, "x", longest).html()
+    }
+}
+
+/// Says why a text does not stand for bytes.
+fn unreadable(text: &str) -> String {
+    match (paste::mistake(text), paste::stray(text)) {
+        (Some(mistake), _) => format!("Not decoded, since {mistake}."),
+        (None, Some((at, c))) => format!("Character {at}, “{c}”, is not hex."),
+        (None, None) => "Each byte needs two digits.".to_owned(),
     }
 }
 
@@ -114,7 +133,7 @@ const LINES_IN_MESSAGE: usize = 20;
 /// Decodes one or more messages, one after another.
 fn answer(question: Question<'_>, bytes: &[u8]) -> String {
     let Question { kind, api, version, longest } = question;
-    if kind == Kind::Records {
+    if kind == Kind::Records || kind == Kind::Request && records::is_unused_segment(bytes) {
         return Answer::of_records(bytes, longest).html();
     }
     let is_response = kind == Kind::Response;
@@ -138,7 +157,7 @@ fn answer(question: Question<'_>, bytes: &[u8]) -> String {
         return html + &answer.html();
     }
     if !is_response && (answer.fault.is_some() || answer.markup.is_none()) {
-        if records::batches(bytes).next().is_some() && records::fault(bytes).is_none() {
+        if records::are_in(bytes) {
             return Answer::of_records(bytes, longest).html();
         }
         answer.responses = target::responses(bytes);
@@ -182,7 +201,8 @@ impl Answer {
         }
     }
 
-    fn of_records(bytes: &[u8], longest: usize) -> Self {
+    fn of_records(segment: &[u8], longest: usize) -> Self {
+        let bytes = records::without_padding(segment);
         let settings = Settings {
             title: "Records".to_owned(),
             note: format!("{} bytes", bytes.len()),
@@ -200,6 +220,11 @@ impl Answer {
         // Writing to a string does not fail.
         self.render().unwrap_or_default()
     }
+}
+
+/// Returns the answer if nothing can be shown.
+fn problem(problem: String) -> String {
+    Answer { problem, ..Answer::default() }.html()
 }
 
 fn settings(id: &str, longest: usize, fault: Option<Fault>) -> Settings {
@@ -265,6 +290,39 @@ mod tests {
     fn lines_are_left_out() {
         let html = answer(Question { longest: 5, ..QUESTION }, HEARTBEAT);
         assert!(html.contains("9 more lines") && !html.contains("client_id"), "{html}");
+    }
+
+    #[test]
+    fn files_are_read_as_they_were_saved() {
+        let file = |bytes: &[u8]| Viewer::new().file(QUESTION, bytes);
+        let text = format!("\u{feff}{HEARTBEAT}\r\n");
+        let utf_16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for bytes in [text.as_bytes(), &utf_16, &gzip(&utf_16)] {
+            assert_eq!(file(bytes), answer(QUESTION, HEARTBEAT));
+        }
+        assert!(file(b"").contains("The file is empty."));
+        assert!(file(b"00 0g").contains("is not hex"));
+        assert!(file(&gzip(&utf_16)[..20]).contains("damaged or incomplete"));
+    }
+
+    #[test]
+    fn a_preallocated_segment_is_read() {
+        let record = serde_json::json!({"value": "20.5"});
+        let segment = records::parse(&[record]).expect("a batch");
+        let html = Viewer::new().file(QUESTION, &[&segment[..], &[0; 1_000]].concat());
+        assert!(html.contains("20.5") && !html.contains("class=\"fault\""), "{html}");
+        let html = Viewer::new().file(QUESTION, &[0; 1_000]);
+        assert!(
+            html.contains("Records <small>0 bytes") && !html.contains("class=\"fault\""),
+            "{html}"
+        );
+    }
+
+    fn gzip(bytes: &[u8]) -> Vec<u8> {
+        use kafka_codec::record::{Compress as _, Compression};
+        let mut file = vec![0; 1_000];
+        let len = Compression::Gzip.compress(bytes, &mut file).expect("enough room");
+        file[..len].to_vec()
     }
 
     #[test]

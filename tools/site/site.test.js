@@ -3,6 +3,7 @@ import { AxeBuilder } from '@axe-core/playwright';
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
+import { gzipSync } from 'node:zlib';
 import { chromium } from 'playwright-core';
 
 const { SITE, CHROMIUM } = process.env;
@@ -225,6 +226,19 @@ test('captures are decoded', async () => {
   assert.ok(await page.getByText('From Wireshark').isVisible());
   await page.goForward();
   assert.equal(await rows.count(), all);
+});
+
+test('files are decoded as they were saved', async () => {
+  const page = await open('decode.html');
+  for (const [name, buffer, title] of [
+    ['request.txt', Buffer.from(`\ufeff${HEARTBEAT}\r\n`, 'utf16le'), /^HeartbeatRequest/],
+    ['rebalance.pcap.gz', gzipSync(readFileSync(data('rebalance.pcap'))), /^Capture/],
+    ['0.log', Buffer.concat([readFileSync(data('coordinators.log')), Buffer.alloc(1 << 20)]), /^Records/],
+  ]) {
+    await page.locator('#file').setInputFiles({ name, buffer, mimeType: 'application/octet-stream' });
+    await page.locator('#answer h2', { hasText: title }).waitFor();
+    assert.equal(await page.locator('.fault').count(), 0);
+  }
 });
 
 test('the checker of accessibility finds nothing', async () => {

@@ -145,6 +145,17 @@ impl Packets {
         }
     }
 
+    /// Checks that the bytes had the header of a capture. Call this at their end.
+    ///
+    /// # Errors
+    /// If there were no bytes, or too few for that header.
+    pub fn check_start(&self) -> Result<()> {
+        match self.format {
+            Format::Unknown => bail!("{}", unknown(&self.buffer[self.unread.clone()])),
+            _ => Ok(()),
+        }
+    }
+
     /// Returns `true` if the bytes end within a packet.
     pub fn is_cut(&self) -> bool {
         !self.unread.is_empty()
@@ -158,9 +169,16 @@ fn is_too_long(needed: nom::Needed) -> bool {
 /// Describes an input that is no capture.
 fn unknown(bytes: &[u8]) -> &'static str {
     match bytes {
-        [0x1f, 0x8b, ..] => "the capture is compressed; pass it through `gunzip -c` first",
-        [0x28, 0xb5, 0x2f, 0xfd, ..] => {
-            "the capture is compressed; pass it through `zstd -dc` first"
+        [] => "the capture is empty",
+        _ if Packets::are_in(bytes) => "the capture ends within its header",
+        [0x1f, 0x8b, ..]
+        | [0x28, 0xb5, 0x2f, 0xfd, ..]
+        | [0xfd, b'7', b'z', b'X', ..]
+        | [b'B', b'Z', b'h', ..]
+        | [b'P', b'K', 3, 4, ..] => "the capture is compressed; unpack it first",
+        // Windows PowerShell converts what it redirects.
+        [0xff, 0xfe, ..] | [0xef, 0xbb, 0xbf, ..] => {
+            "text, but no capture; save a capture with `tcpdump -w FILE`, not with `>`"
         }
         _ => "neither a pcap nor a pcapng capture",
     }

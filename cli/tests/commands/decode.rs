@@ -219,11 +219,14 @@ fn garbage_is_refused_in_words() {
         (b"0003 0005 0z", "not hex: 'z' at character 12"),
         (b"12:00:00 WARN bytes: 0003", "Remove what is not part of the bytes"),
         (b"0", "each byte needs two digits"),
-        (b"0x1 0x2", "each byte needs two digits"),
+        (b"00 1 02", "each byte needs two digits"),
+        (b"[B@1b6d3586", "only names an array"),
+        (br#"{"groupId": "a"}"#, "use the command `encode`"),
         (b"0003 0063 00000000 0000", "version 99"),
         (b"7fff 0000 00000000 0000", "requestApiKey: 32767"),
         (b"0003", "needs 2 bytes"),
-        (b"", "needs 2 bytes"),
+        (b"", "standard input is empty"),
+        (b"\xff\xfe\r\0\n\0", "standard input is empty"),
         (b"\xff\xff\xff\xff\xff\xff\xff\xff\xff", "is not known"),
     ] {
         let shown = run(&["decode"], input);

@@ -5,6 +5,7 @@ mod decode;
 mod encode;
 mod pcap;
 mod records;
+mod saved;
 #[cfg(target_os = "linux")]
 mod terminal;
 #[cfg(all(feature = "tls", target_os = "linux"))]
