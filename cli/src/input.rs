@@ -38,11 +38,11 @@ pub(crate) fn read(file: Option<&Path>) -> Result<Vec<Input>> {
         return Ok(vec![input(pasted.unwrap_or(bytes))]);
     };
     let values = || serde_json::Deserializer::from_str(&text).into_iter::<Json>();
-    let first = values().next().and_then(Result::ok).unwrap_or_default();
-    if first.get("hex").is_some() || first[0].get("hex").is_some() {
+
+    if text.contains("\"hex\"") && text.trim_start().starts_with(['{', '[']) {
         let mut objects = Vec::new();
         for value in values() {
-            match value? {
+            match value.context("the input is not JSON")? {
                 Json::Array(elements) => objects.extend(elements),
                 object => objects.push(object),
             }
@@ -59,7 +59,8 @@ pub(crate) fn read(file: Option<&Path>) -> Result<Vec<Input>> {
     if let Some(mistake) = paste::mistake(&text) {
         bail!(mistake);
     }
-    if first.is_object() || first[0].is_object() {
+    if values().next().is_some_and(|json| json.is_ok_and(|it| it.is_object() || it[0].is_object()))
+    {
         bail!("JSON without the member `hex`. To make bytes from JSON, use the command `encode`");
     }
     match paste::stray(&text) {

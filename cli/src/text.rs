@@ -54,10 +54,12 @@ fn is_text(c: char) -> bool {
     !c.is_ascii_control() || c.is_ascii_whitespace() || matches!(c, ESCAPE | END_OF_FILE)
 }
 
-/// Returns `text` with line feeds as its only line ends, and without byte order marks and the colours of terminals.
+/// Returns `text` with line feeds as its only line ends, and without byte order marks, the colours of terminals, and a
+/// Markdown fence around it.
 pub fn plain(text: &str) -> String {
     let mut plain = String::with_capacity(text.len());
-    let mut rest = text.trim_end_matches(END_OF_FILE).chars();
+    let text = text.trim_end_matches(END_OF_FILE);
+    let mut rest = in_fence(text).unwrap_or(text).chars();
     while let Some(c) = rest.next() {
         match c {
             '\r' if rest.as_str().starts_with('\n') => {}
@@ -69,6 +71,13 @@ pub fn plain(text: &str) -> String {
         }
     }
     plain
+}
+
+fn in_fence(text: &str) -> Option<&str> {
+    let block =
+        text.trim_start_matches('\u{feff}').trim().strip_prefix("```")?.strip_suffix("```")?;
+    // The first line can name a language.
+    Some(block.split_once(['\r', '\n']).map_or(block, |(_, lines)| lines))
 }
 
 #[cfg(test)]
@@ -106,7 +115,8 @@ mod tests {
     }
 
     #[test]
-    fn line_ends_and_colours_do_not_matter() {
+    fn line_ends_colours_and_fences_do_not_matter() {
         assert_eq!(plain("a\r\nb\rc\n\x1b[1;33md\x1b[0m\x1a"), "a\nb\nc\nd");
+        assert_eq!(plain("```json\n{}\n```\n"), "{}\n");
     }
 }

@@ -220,6 +220,7 @@ fn garbage_is_refused_in_words() {
         (b"12:00:00 WARN bytes: 0003", "Remove what is not part of the bytes"),
         (b"0", "each byte needs two digits"),
         (b"00 1 02", "each byte needs two digits"),
+        (br#"{"hex": "00", "at": NaN}"#, "not JSON: expected value at line 1 column 21"),
         (b"[B@1b6d3586", "only names an array"),
         (br#"{"groupId": "a"}"#, "use the command `encode`"),
         (b"0003 0063 00000000 0000", "version 99"),
