@@ -1,7 +1,7 @@
 //! Keeps chosen fields of a message in containers of fixed capacity.
 //!
 //! [`capture!`](crate::capture!) declares which fields to keep, in containers of `heapless`. The message may
-//! be larger than memory and come in pieces of any size. Other fields are skipped, but still checked. A
+//! be larger than memory and come in chunks of any size. Other fields are skipped, but still checked. A
 //! capture takes eight bytes in addition to the captured value and the [`Decoder`]. It never panics or
 //! allocates. The recursion is as deep as the declared structures are nested.
 //!
@@ -129,7 +129,7 @@ pub trait Capture: CaptureField<Self::Of> {
         decoder.finish()
     }
 
-    /// Returns a decoder that captures from a message of `len` bytes, which may come in pieces.
+    /// Returns a decoder that captures from a message of `len` bytes, which may come in chunks.
     ///
     /// # Errors
     /// The errors of [`Decoder::new`].
@@ -169,7 +169,7 @@ pub trait Capture: CaptureField<Self::Of> {
     }
 }
 
-/// Captures fields of a message that comes in pieces. [`Capture::decoder`] creates it. `C` is a structure
+/// Captures fields of a message that comes in chunks. [`Capture::decoder`] creates it. `C` is a structure
 /// that [`capture!`](crate::capture!) has declared.
 #[derive(Clone)]
 pub struct CaptureDecoder<C> {
@@ -179,13 +179,13 @@ pub struct CaptureDecoder<C> {
 }
 
 impl<C: Capture> CaptureDecoder<C> {
-    /// Reads the next piece of the message.
+    /// Reads the next chunk of the message.
     ///
     /// # Errors
     /// Returns the first error. Each later call returns the same error.
     ///
     /// - [`ErrorKind::CaptureOverflow`] if a value is larger than its container.
-    /// - [`ErrorKind::TrailingBytes`] if all pieces together are longer than the message.
+    /// - [`ErrorKind::TrailingBytes`] if all chunks together are longer than the message.
     /// - Otherwise, an error in the bytes.
     pub fn push(&mut self, mut piece: &[u8]) -> Result<()> {
         if self.advance(&mut piece) && !piece.is_empty() {
@@ -280,8 +280,8 @@ impl<C: Capture> CaptureDecoder<C> {
 /// let len = response.encode(12, &mut body)?;
 ///
 /// let mut capturing = Cluster::decoder(12, len)?;
-/// for piece in body[..len].chunks(5) {
-///     capturing.push(piece)?;
+/// for chunk in body[..len].chunks(5) {
+///     capturing.push(chunk)?;
 /// }
 /// let cluster = capturing.finish()?;
 /// assert_eq!(cluster.brokers.kept[0].host, "kafka-1");

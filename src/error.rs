@@ -148,7 +148,7 @@ pub enum ErrorKind {
         limit: u32,
     },
     /// A response does not fit into the buffer for incoming bytes. Use a larger buffer, or read the response
-    /// in pieces.
+    /// in chunks.
     ResponseTooLarge {
         /// The size in bytes that the buffer should have.
         need: u32,
@@ -180,9 +180,9 @@ pub enum ErrorKind {
     /// The calls that write a message do not match its structure. For example, an array is ended that has not
     /// begun, or the message is ended although a value is incomplete.
     Structure,
-    /// The records of a batch are compressed, and the function reads a response in pieces. Receive the response
+    /// The records of a batch are compressed, and the function reads a response in chunks. Receive the response
     /// as a whole, and read it with [`PartitionReader::read`](crate::record::PartitionReader::read). Batches that are
-    /// compressed with gzip or LZ4 can also be read in pieces, see
+    /// compressed with gzip or LZ4 can also be read in chunks, see
     /// [`PartitionReader::stream`](crate::record::PartitionReader::stream).
     ///
     /// The error does not tell how much memory the decompressed records take, since batches of Java's producer begin
@@ -239,20 +239,20 @@ pub enum SessionFault {
     Unexpected,
     /// A response cannot be read from its start, since an earlier call has read a part of it.
     PartlyRead,
-    /// A response does not answer the oldest request in flight. Brokers answer in the order of the requests.
+    /// A response does not belong to the oldest request in flight. Brokers respond in the order of the requests.
     OutOfOrder,
-    /// A response belongs to a request that has already been answered, or that asked for no response.
+    /// A response belongs to a request that already has one, or that asked for none.
     Repeated,
     /// The response that a call waits for will not come. It has been read or skipped, or the request was sent on
-    /// an earlier connection, or it was a Produce request with acks 0, which brokers do not answer.
+    /// an earlier connection, or it was a Produce request with acks 0, to which brokers do not respond.
     Unanswered,
     /// The versions that the broker supports are not known. Negotiate them first.
     NotNegotiated,
     /// The broker and this crate have no version of this API in common, or the broker does not have the API.
     NoVersion(ApiKey),
-    /// The broker's answer to a login does not follow the SASL mechanism.
+    /// The broker's response during authentication does not follow the SASL mechanism.
     Authentication,
-    /// The broker refused a login, a request for its versions, or access to a partition.
+    /// The broker refused the authentication, a request for its versions, or access to a partition.
     Refused(ErrorCode),
     /// The connection is closed.
     Closed,

@@ -1,7 +1,7 @@
 //! Both directions of a connection between a client and a broker, for programs that stand in between, such as
 //! proxies, or that watch the traffic.
 //!
-//! An [`Exchange`] finds the messages in the bytes of both sides, and the request that each response answers. It
+//! An [`Exchange`] finds the messages in the bytes of both sides, and the request of each response. It
 //! takes a fixed amount of memory, does no I/O, and also lets messages pass that are newer than this crate.
 
 mod addresses;
@@ -35,9 +35,9 @@ use heapless::Deque;
 /// while let Some(request) = exchange.request(&mut from_client)? {
 ///     println!("{:?} asks for {:?}", request.header, request.schema);
 ///     while exchange.request_left() > 0 {
-///         let piece = exchange.request_body(&mut from_client);
-///         // Forward the piece, or read it with a `Decoder`. If it is empty, wait for more bytes.
-///         # assert!(!piece.is_empty());
+///         let chunk = exchange.request_body(&mut from_client);
+///         // Forward the chunk, or read it with a `Decoder`. If it is empty, wait for more bytes.
+///         # assert!(!chunk.is_empty());
 ///     }
 /// }
 ///
@@ -66,7 +66,7 @@ pub struct Exchange<const N: usize = 64> {
 /// The beginning of a request.
 #[derive(Clone, Copy, Debug)]
 pub struct RequestHead<'i> {
-    /// The header. `None` if the request is a token of a login, which has none: this follows a SaslHandshake request in
+    /// The header. `None` if the request is a SASL token, which has none: this follows a SaslHandshake request in
     /// version 0.
     pub header: Option<RequestHeader<'i>>,
     /// The bytes of the header, without the size of the frame. If the schema is unknown, they end before tagged fields.
@@ -82,15 +82,15 @@ pub struct RequestHead<'i> {
 /// The beginning of a response.
 #[derive(Clone, Copy, Debug)]
 pub struct ResponseHead<'i> {
-    /// The header. `None` if the response answers a token.
+    /// The header. `None` if this is the response to a token.
     pub header: Option<ResponseHeader<'i>>,
     /// The bytes of the header, without the size of the frame.
     pub header_bytes: &'i [u8],
-    /// The ids of the request that this answers. `None` if the exchange has not seen it, and for tokens.
+    /// The ids of the request of this response. `None` if the exchange has not seen it, and for tokens.
     pub request: Option<RequestIds>,
     /// The schema of the body. `None` if the request, the API or its version is unknown, and for tokens.
     pub schema: Option<&'static MessageSchema>,
-    /// The version of the body. If a broker does not know the version of an ApiVersions request, it answers in version 0.
+    /// The version of the body. If a broker does not know the version of an ApiVersions request, it responds in version 0.
     pub version: i16,
     /// The size of the body in bytes.
     pub body_len: usize,
@@ -228,7 +228,7 @@ impl<const N: usize> Exchange<N> {
         self.waiting.push_back(request).map_err(|_| Error::new(full, 0))
     }
 
-    /// Returns the next piece of the request's body: all bytes at the start of `input` that belong to it.
+    /// Returns the next chunk of the request's body: all bytes at the start of `input` that belong to it.
     pub fn request_body<'i>(&mut self, input: &mut &'i [u8]) -> &'i [u8] {
         take(input, &mut self.request_left)
     }
@@ -246,7 +246,7 @@ impl<const N: usize> Exchange<N> {
 
     /// Returns the beginning of the next response, or `None` if more bytes are needed. Skips the rest of the last response.
     ///
-    /// Brokers answer in the order of the requests. If the exchange has missed some responses, it forgets their requests.
+    /// Brokers respond in the order of the requests. If the exchange has missed some responses, it forgets their requests.
     ///
     /// # Errors
     /// - [`ErrorKind::FrameSize`] if the size is negative or above the limit. The bytes are no Kafka response then.
@@ -307,7 +307,7 @@ impl<const N: usize> Exchange<N> {
         }))
     }
 
-    /// Returns the next piece of the response's body: all bytes at the start of `input` that belong to it.
+    /// Returns the next chunk of the response's body: all bytes at the start of `input` that belong to it.
     pub fn response_body<'i>(&mut self, input: &mut &'i [u8]) -> &'i [u8] {
         take(input, &mut self.response_left)
     }
@@ -343,9 +343,9 @@ fn take<'i>(input: &mut &'i [u8], left: &mut u32) -> &'i [u8] {
     taken
 }
 
-/// Returns `true` if a frame is a token of a login, `false` if it is a request, or `None` if that is not known yet.
+/// Returns `true` if a frame is a SASL token, `false` if it is a request, or `None` if that is not known yet.
 ///
-/// Nothing but the bytes tells when a login has ended. Tokens are text, which would be a far too high key or version, or
+/// Nothing but the bytes tells when authentication has ended. Tokens are text, which would be a far too high key or version, or
 /// they begin with 0x60.
 fn is_token(frame: &Arriving<'_>) -> Option<bool> {
     let Some([k0, k1, v0, v1]) = frame.bytes.first_chunk() else {

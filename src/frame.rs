@@ -5,7 +5,7 @@
 //! [`decode_response`] split them into header and body. [`encode_request`] and [`encode_response`] write
 //! them. [`FrameDecoder`] reads responses that are larger than any buffer, and [`RequestDecoder`] such requests.
 //!
-//! Servers answer a request with methods of its [`Frame`], such as [`respond`](Frame::respond).
+//! Servers respond to a request with methods of its [`Frame`], such as [`respond`](Frame::respond).
 //!
 //! The byte offset in a decoding error counts from the start of the header. In an encoding error, it counts
 //! from the start of the buffer, which begins with the size.
@@ -102,7 +102,7 @@ pub struct RequestIds {
 
 impl RequestIds {
     /// Reads the ids from a frame. Does not check if the API and the version are known, so a server can also
-    /// answer requests that it does not support (KIP-511).
+    /// respond to requests that it does not support (KIP-511).
     ///
     /// # Errors
     /// [`ErrorKind::Truncated`] if the frame has fewer than 8 bytes.
@@ -227,7 +227,7 @@ pub fn decode_request_with(
 /// Splits the frame of a response into header and body. `version` is the version of the request.
 ///
 /// A response does not contain its type. Get `schema` and `version` from the request with the same
-/// correlation id. If a broker does not know the version of an ApiVersions request, it answers in version
+/// correlation id. If a broker does not know the version of an ApiVersions request, it responds in version
 /// 0, and the result has version 0 (KIP-511).
 ///
 /// # Errors
@@ -266,7 +266,7 @@ fn split<'a, H: Message<'a>>(
 /// body, at least its first two bytes.
 ///
 /// Only responses to ApiVersions requests can have another version than the request. A broker that does not
-/// know the version answers in version 0 with UNSUPPORTED_VERSION (KIP-511).
+/// know the version responds in version 0 with UNSUPPORTED_VERSION (KIP-511).
 pub fn answered_version(api_key: ApiKey, version: i16, body: &[u8]) -> i16 {
     const UNSUPPORTED: [u8; 2] = crate::ErrorCode::UnsupportedVersion.code().to_be_bytes();
     if api_key == ApiKey::API_VERSIONS && body.starts_with(&UNSUPPORTED) { 0 } else { version }

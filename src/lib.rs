@@ -33,32 +33,32 @@
 //! | Talk to a broker | `Connection`, with the feature `std` or `embedded-io`; [`session`] does the same without I/O | 17 KB: a producer with its session |
 //! | Write messages, and read those that fit into memory | [`Message`] | 13 KB: three messages, both ways |
 //! | The same in versions that are known at compile time | [`Pinned`], [`compose!`] | 1 KB: writing two requests |
-//! | Read messages of any size, in pieces of any size | [`Decoder`], one [`Event`] at a time | 5 KB: three messages |
+//! | Read messages of any size, in chunks of any size | [`Decoder`], one [`Event`] at a time | 5 KB: three messages |
 //! | Read only a few fields of a message of any size | [`capture!`] | a little more than [`Decoder`] |
 //! | Change messages on their way, as proxies do | [`transcode`], [`Transcoder`]; [`patch`] to replace only numbers | 10 KB more than [`Decoder`] |
 //! | Write a message field by field, without a struct of all its fields | [`Encoder`] | 10 KB with records |
 //! | Read and write records, compressed or not | [`record`] | |
 //! | Read the records of a topic with 1 KB of buffers | [`PartitionReader::stream`](record::PartitionReader::stream) | 13 KB without a connection |
 //! | Watch or change the traffic of other programs | [`exchange`] | |
-//! | Answer requests, as brokers do | [`frame::decode_request_with`], then [`respond`](frame::Frame::respond) | |
+//! | Respond to requests, as brokers do | [`frame::decode_request_with`], then [`respond`](frame::Frame::respond) | |
 //! | Read and write headers and sizes | [`frame`] | |
 //! | Define messages that Kafka does not have | [`message!`] | |
 //! | Find the message of an API key | `api::find`, with the feature `registry` | 28 KB: all messages |
 //! | Test a program with valid messages of any content | [`arbitrary`] | not for microcontrollers |
 //! | Show messages to people | `inspect`, with the feature of that name | not for microcontrollers |
 //!
-//! # Input in pieces
-//! Types that read a message in pieces do no I/O. Pass them the next piece when it has arrived:
+//! # Input in chunks
+//! Types that read a message in chunks do no I/O. Pass them the next chunk when it has arrived:
 //! - [`Decoder::next`] and similar methods return `Ok(None)` if they need more input. They remove the bytes that
 //!   they have read from the start of the slice that you pass.
-//! - Types that always read the whole piece, such as [`Transcoder`], have a method `is_done`, which returns
+//! - Types that always read the whole chunk, such as [`Transcoder`], have a method `is_done`, which returns
 //!   `true` at the end of the message.
 //!
 //! # Errors
 //! An [`Error`] says what is wrong, at which byte and in which field. If a buffer was too small,
 //! [`Error::needed`] returns the size that it should have. No input makes a function panic.
 //!
-//! Brokers answer with error codes. [`ErrorCode::remedy`] tells what to do after each of them.
+//! Brokers respond with error codes. [`ErrorCode::remedy`] tells what to do after each of them.
 //!
 //! Decoding accepts everything that Kafka's Java classes accept. To accept only what they write, for example in
 //! tests, use [`Mode::Strict`].

@@ -79,7 +79,7 @@ crate::capture! {
     struct Last1: Level1 { flag: bool }
 }
 
-/// Processes a message in every way, in pieces of each of these sizes. Returns the name of each way and the
+/// Processes a message in every way, in chunks of each of these sizes. Returns the name of each way and the
 /// number of steps that it takes. Ignores errors.
 fn ways(version: i16, body: &[u8], pieces: &[usize]) -> Vec<(&'static str, u64)> {
     let (mut ways, message) = (Vec::new(), &Root::SCHEMA);

@@ -249,11 +249,11 @@ pub trait Message<'a>: FieldType<'a> + core::fmt::Debug + Default {
     }
 }
 
-/// A message that a client sends and a broker answers.
+/// A message that a client sends, and to which a broker responds.
 ///
 /// [`message!`](crate::message!) implements it for requests that name their response.
 pub trait Request<'a>: Message<'a> {
-    /// The message that answers the request.
+    /// The response to the request.
     type Response<'r>: Message<'r>;
 
     /// The schemas of the request and of its response, for

@@ -32,7 +32,7 @@
 //! | all that a `records` field contains | [`Batches`], which returns [`RecordBatch`], [`LegacyMessage`] and, if the last batch is truncated, [`Incomplete`] |
 //! | the records of a batch | [`RecordBatch::records`], or [`RecordBatch::records_with`] if it may be compressed |
 //! | compressed records, with a codec of another library or with working memory of your own | [`RecordBatch::records_using`], [`Decompress`] |
-//! | batches that arrive in pieces, or records that are larger than memory | [`RecordDecoder`] |
+//! | batches that arrive in chunks, or records that are larger than memory | [`RecordDecoder`] |
 //! | records of a batch of which only a part is in memory | [`BatchHeader::split_record`], [`BatchHeader::begin_record`], [`BatchCrc`] |
 //! | control records, such as the markers that end transactions | [`ControlRecord`], [`ControlValue`] |
 //!

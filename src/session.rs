@@ -1,7 +1,7 @@
 //! The client's side of one connection, without I/O.
 //!
 //! A [`Session`] numbers the requests, remembers which of them are in flight, finds the request that each
-//! response answers, and chooses the newest version that the broker supports. It takes a fixed amount of
+//! response belongs to, and chooses the newest version that the broker supports. It takes a fixed amount of
 //! memory and does no I/O, so it works in blocking, asynchronous and interrupt-driven code.
 //! [`BufferedSession`] adds a buffer for each direction. The connections in [`io`] add a transport.
 //!
@@ -54,7 +54,7 @@ use in_flight::{InFlight, Slot};
 /// let mut buffer = [0; 64];
 /// let request = HeartbeatRequest { group_id: "g", ..Default::default() };
 /// let sent = session.encode(0, Some("meter"), &request, &mut buffer)?;
-/// // Write `sent.frame` to the broker, and read its answer:
+/// // Write `sent.frame` to the broker, and read its response:
 /// let mut input: &[u8] = b"\0\0\0\x06\0\0\0\0\0\x1b";
 /// let response = session.receive(&mut input)?.expect("all of its header is there");
 /// assert_eq!((response.api_key, response.version, response.body_len), (ApiKey::HEARTBEAT, 0, 2));
@@ -79,7 +79,7 @@ pub struct Outgoing<'b> {
     pub frame: &'b [u8],
     /// The correlation id, which the response will repeat.
     pub correlation_id: i32,
-    /// `true` if the broker will answer. It does not answer Produce requests with acks 0.
+    /// `true` if the broker will respond. It does not respond to Produce requests with acks 0.
     pub is_answered: bool,
 }
 
@@ -87,11 +87,11 @@ pub struct Outgoing<'b> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Response {
-    /// The correlation id of the request that the response answers.
+    /// The correlation id of the request that the response belongs to.
     pub correlation_id: i32,
     /// The key of the API.
     pub api_key: ApiKey,
-    /// The version of the request. The body is in the same version, except that brokers may answer an
+    /// The version of the request. The body is in the same version, except that brokers may respond to an
     /// ApiVersions request in version 0: see [`answered_version`](crate::frame::answered_version).
     pub version: i16,
     /// The size of the body in bytes.
@@ -103,7 +103,7 @@ pub struct Response {
 impl Session {
     /// Returns a session for a new connection, with up to 4 requests in flight. It accepts responses of at
     /// most `max` bytes. A larger response causes the error [`ErrorKind::FrameSize`], even if the program
-    /// reads bodies in pieces.
+    /// reads bodies in chunks.
     ///
     /// The session does not know yet which versions the broker supports. To find out, run the task
     /// [`Negotiate`], or set them with [`versions_mut`](Self::versions_mut).
@@ -170,7 +170,7 @@ impl<const N: usize> Session<N> {
 
     /// Encodes a request into the start of `buffer`, and counts it as in flight.
     ///
-    /// Write each frame to the broker completely, and in the order of these calls, since the broker answers
+    /// Write each frame to the broker completely, and in the order of these calls, since the broker responds
     /// in the order in which it receives requests.
     ///
     /// # Errors
@@ -317,8 +317,8 @@ impl<const N: usize> Session<N> {
     /// # Errors
     /// - The errors of [`FrameDecoder::front`] and [`FrameDecoder::header`] if the size or the header is
     ///   invalid.
-    /// - [`SessionFault::OutOfOrder`] if the response answers a request in flight, but not the oldest.
-    /// - [`SessionFault::Repeated`] if the request has already been answered, or expects no response.
+    /// - [`SessionFault::OutOfOrder`] if the response belongs to a request in flight, but not the oldest.
+    /// - [`SessionFault::Repeated`] if the request already has its response, or expects none.
     /// - [`SessionFault::Unexpected`] if the session has not sent a request with this correlation id.
     ///
     /// Each later call returns the same error. Close the connection.
@@ -347,7 +347,7 @@ impl<const N: usize> Session<N> {
         }))
     }
 
-    /// Returns the next piece of the body: all bytes at the start of `input` that belong to the body. Removes
+    /// Returns the next chunk of the body: all bytes at the start of `input` that belong to the body. Removes
     /// them from `input`.
     pub fn body<'i>(&mut self, input: &mut &'i [u8]) -> &'i [u8] {
         self.incoming.body(input)

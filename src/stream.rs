@@ -1,6 +1,6 @@
 //! Reads, writes and changes messages as a stream of events.
 //!
-//! A [`Decoder`] returns the values of a message one by one, from input that comes in pieces of any size.
+//! A [`Decoder`] returns the values of a message one by one, from input that comes in chunks of any size.
 //! An [`Encoder`] writes a message value by value. [`transcode`] and [`Transcoder`] copy a message with
 //! changes. [`patch`] overwrites values of fixed size in place.
 

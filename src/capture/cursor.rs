@@ -27,7 +27,7 @@ pub(super) enum Part {
     Stop,
 }
 
-/// The start of a character whose other bytes are in the next piece.
+/// The start of a character whose other bytes are in the next chunk.
 #[derive(Clone, Copy)]
 pub(super) struct Cut {
     bytes: Utf8,

@@ -17,7 +17,7 @@ pub enum Remedy {
     /// Wait, for example for half a second. Then send the same request again.
     Wait,
     /// Ask which broker is responsible, with a Metadata request, or with a FindCoordinator request for a group or
-    /// transaction. Then send the same request to that broker. If the answer does not change, wait before you ask
+    /// transaction. Then send the same request to that broker. If the response does not change, wait before you ask
     /// again.
     ///
     /// A topic that stays unknown may have been deleted, or its name is wrong, or the client may not see it. If it was
@@ -52,7 +52,7 @@ impl ErrorCode {
         match self {
             Self::None | Self::DuplicateSequenceNumber | Self::ElectionNotNeeded => Remedy::Nothing,
 
-            // The broker may have stored a batch before it answered with one of these.
+            // The broker may have stored a batch before it responded with one of these.
             Self::UnknownServerError
             | Self::CorruptMessage
             | Self::RequestTimedOut

@@ -1,11 +1,11 @@
-//! Decodes the size and the header of a response that arrives in pieces.
+//! Decodes the size and the header of a response that arrives in chunks.
 
 use super::{SIZE, check_size};
 use crate::error::{Error, ErrorKind, Result};
 use crate::wire::check_tag_count;
 use crate::wire::varint::{self, Partial};
 
-/// Reads responses that arrive in pieces. Decodes their size and header, and returns the bytes of
+/// Reads responses that arrive in chunks. Decodes their size and header, and returns the bytes of
 /// their body.
 ///
 /// Call [`front`](Self::front) until it returns the correlation id, then [`header`](Self::header)
@@ -236,8 +236,8 @@ impl FrameDecoder {
         }
     }
 
-    /// Returns the next piece of the body: all bytes at the start of `input` that belong to the
-    /// body. The piece is empty if the header has not been read.
+    /// Returns the next chunk of the body: all bytes at the start of `input` that belong to the
+    /// body. The chunk is empty if the header has not been read.
     pub fn body<'i>(&mut self, input: &mut &'i [u8]) -> &'i [u8] {
         match self.state {
             State::Body => self.take(input, self.left),

@@ -17,7 +17,7 @@ impl Frame<'_, RequestHeader<'_>> {
     /// Responses without a field for such an error contain it in each of the topics, partitions, groups or
     /// resources that the request names. Kafka's brokers do the same.
     ///
-    /// The frame is empty if the request must not be answered: see [`is_answered`](Self::is_answered).
+    /// The frame is empty if the request gets no response: see [`is_answered`](Self::is_answered).
     ///
     /// ```
     /// use kafka_codec::api::delete_topics::{DeleteTopicsRequest, DeleteTopicsResponse};
@@ -81,7 +81,7 @@ struct Refusal {
 
 impl Refusal {
     /// Writes the fields of a structure of the response that depend on the error or on the request. `part` is the
-    /// part of the request that the structure answers.
+    /// part of the request that the structure responds to.
     fn write(
         &self,
         response: &mut Encoder<'_>,

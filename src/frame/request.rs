@@ -1,4 +1,4 @@
-//! Decodes the size and the header of a request that arrives in pieces.
+//! Decodes the size and the header of a request that arrives in chunks.
 
 use super::{Frame, FrameDecoder, RequestHeader, RequestIds, fixed};
 use crate::error::{Error, ErrorKind, Result};
@@ -7,7 +7,7 @@ use crate::schema::ApiSchema;
 use crate::stream::{Decoder, EventKind};
 use heapless::Vec;
 
-/// Reads requests that arrive in pieces. Decodes their size and header, and returns the bytes of their body. So a
+/// Reads requests that arrive in chunks. Decodes their size and header, and returns the bytes of their body. So a
 /// server does not need a buffer for the largest request.
 ///
 /// Call [`front`](Self::front) until it returns the ids, then [`header`](Self::header) until it returns the
@@ -31,9 +31,9 @@ use heapless::Vec;
 /// let mut decoder = Decoder::new(request.schema, request.version, incoming.left() as usize)?;
 /// let mut topics = 0;
 /// while incoming.left() > 0 {
-///     // Read the next piece from the client here.
-///     let mut piece = incoming.body(&mut received);
-///     while let Some(event) = decoder.next(&mut piece)? {
+///     // Read the next chunk from the client here.
+///     let mut chunk = incoming.body(&mut received);
+///     while let Some(event) = decoder.next(&mut chunk)? {
 ///         if let Some(name) = event.get(TopicProduceData::name) {
 ///             topics += u32::from(name.is_first);
 ///         }
@@ -107,8 +107,8 @@ impl RequestDecoder {
     /// returned. Returns the request without its body, or `None` if more input is needed or `front` has not
     /// returned any ids yet.
     ///
-    /// To answer the request, use [`respond`](Frame::respond) or [`respond_with`](Frame::respond_with). They cannot
-    /// see its body: do not call them for Produce requests with acks 0, which must not be answered.
+    /// To respond to the request, use [`respond`](Frame::respond) or [`respond_with`](Frame::respond_with). They cannot
+    /// see its body: do not call them for Produce requests with acks 0, which get no response.
     ///
     /// # Errors
     /// - [`ErrorKind::WrongMessage`] if `api` belongs to another API key.
@@ -192,7 +192,7 @@ impl RequestDecoder {
         Some(start.map_or("", |chunk| chunk.valid()))
     }
 
-    /// Returns the next piece of the body: all bytes at the start of `input` that belong to the body. The piece is
+    /// Returns the next chunk of the body: all bytes at the start of `input` that belong to the body. The chunk is
     /// empty if the header has not been read.
     pub fn body<'i>(&mut self, input: &mut &'i [u8]) -> &'i [u8] {
         if let Header::Read = self.header { self.frame.body(input) } else { &[] }

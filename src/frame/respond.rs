@@ -1,4 +1,4 @@
-//! The server's side: answers requests.
+//! The server's side: responds to requests.
 
 use super::encode::{fill_response, needed};
 use super::{Frame, RequestHeader, RequestIds, ResponseHeader, encode_response};
@@ -13,10 +13,10 @@ use crate::wire::{Context, Mode, Reader};
 impl Frame<'_, RequestHeader<'_>> {
     /// Writes the frame of a response to this request to the start of `buffer`, and returns it.
     ///
-    /// The frame is empty if the request must not be answered: see [`is_answered`](Self::is_answered).
+    /// The frame is empty if the request gets no response: see [`is_answered`](Self::is_answered).
     ///
-    /// To answer an unsupported version of ApiVersions, use [`RequestIds::refuse_version`] instead. Clients read
-    /// that answer in version 0, whatever the version of the request.
+    /// To respond to an unsupported version of ApiVersions, use [`RequestIds::refuse_version`] instead. Clients read
+    /// that response in version 0, whatever the version of the request.
     ///
     /// ```
     /// use kafka_codec::api::heartbeat::{HeartbeatRequest, HeartbeatResponse};
@@ -64,7 +64,7 @@ impl Frame<'_, RequestHeader<'_>> {
     /// Writes the frame of a response to this request to the start of `buffer`, and returns it. `fill` writes
     /// the fields of the response. So nested arrays need no `Vec`, and records can be copied into the frame.
     ///
-    /// The frame is empty if the request must not be answered: see [`is_answered`](Self::is_answered). `fill`
+    /// The frame is empty if the request gets no response: see [`is_answered`](Self::is_answered). `fill`
     /// is also called then, so it can store the records of a Produce request.
     ///
     /// ```
@@ -101,9 +101,9 @@ impl Frame<'_, RequestHeader<'_>> {
         Ok(if self.is_answered() { frame } else { &[] })
     }
 
-    /// Returns `false` if the request must not be answered, which is a Produce request with acks 0.
+    /// Returns `false` if the request gets no response, which is a Produce request with acks 0.
     ///
-    /// The methods that answer the request return an empty frame then. To report an error to such a client,
+    /// The methods that respond return an empty frame then. To report an error to such a client,
     /// a broker closes the connection.
     pub fn is_answered(&self) -> bool {
         is_answered(self.schema, self.version, self.body)
@@ -125,7 +125,7 @@ impl RequestIds {
     /// Call this before decoding the request.
     ///
     /// Clients ask for the supported versions in their newest version of ApiVersions. If the server is older, its
-    /// answer contains the versions of ApiVersions that it supports, and the client asks again (KIP-511).
+    /// response contains the versions of ApiVersions that it supports, and the client asks again (KIP-511).
     ///
     /// ```
     /// use kafka_codec::ApiKey;
@@ -140,9 +140,9 @@ impl RequestIds {
     /// let ids = RequestIds::of(b"\0\x12\0\x63\0\0\0\x07 and more")?;
     /// let mut buffer = [0; 32];
     /// if !ids.is_supported(APIS) {
-    ///     let answer = ids.refuse_version(APIS, &mut buffer)?;
-    ///     // Send the answer.
-    ///     # assert_eq!(answer.len(), 20);
+    ///     let response = ids.refuse_version(APIS, &mut buffer)?;
+    ///     // Send the response.
+    ///     # assert_eq!(response.len(), 20);
     /// }
     /// # Ok(())
     /// # }
@@ -151,7 +151,7 @@ impl RequestIds {
     /// # Errors
     /// - [`ErrorKind::UnknownApi`] or [`ErrorKind::UnsupportedVersion`] for all other requests. Kafka's brokers
     ///   close the connection then.
-    /// - [`ErrorKind::BufferTooSmall`] if `buffer` is too small. The answer takes 20 bytes.
+    /// - [`ErrorKind::BufferTooSmall`] if `buffer` is too small. The response takes 20 bytes.
     pub fn refuse_version<'b>(
         self,
         apis: &[ApiVersion<'_>],
@@ -173,7 +173,7 @@ impl RequestIds {
     }
 }
 
-/// Returns `true` if the broker answers this request.
+/// Returns `true` if the broker responds to this request.
 pub(crate) fn is_answered(message: &MessageSchema, version: i16, body: &[u8]) -> bool {
     message.api_key != ApiKey::PRODUCE || acks(message, version, body) != Some(0)
 }

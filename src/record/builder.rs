@@ -23,7 +23,7 @@ use crate::wire::varint;
 ///
 /// # fn main() -> kafka_codec::Result<()> {
 /// # let response = InitProducerIdResponse { producer_id: 7, ..Default::default() };
-/// // `response` answers `InitProducerIdRequest::idempotent()`.
+/// // The broker has sent `response` for `InitProducerIdRequest::idempotent()`.
 /// let mut options = BatchOptions::idempotent(response.producer_id, response.producer_epoch);
 /// let mut buffer = [0; 256];
 /// for values in [["20.5", "20.7"], ["20.8", "20.6"]] {

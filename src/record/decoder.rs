@@ -1,4 +1,4 @@
-//! Reads batches of any size from pieces of any size, down to single bytes.
+//! Reads batches of any size from chunks of any size, down to single bytes.
 //!
 //! The state is small and of fixed size: keys, values and headers are passed on in chunks. The checksum is
 //! computed while a batch is read, and returned in the last event of the batch.
@@ -13,7 +13,7 @@ use crate::error::{BatchFault, Error, ErrorKind, Result};
 use crate::stream::Chunk;
 use crate::wire::varint::{self, Partial};
 
-/// Reads batches of magic 2, one after another, from pieces of any size.
+/// Reads batches of magic 2, one after another, from chunks of any size.
 ///
 /// If the input ends within a batch, this is not an error: [`missing`](Self::missing) returns the number of
 /// bytes that are still missing. The byte offset in an error counts from the start of the batch.
@@ -185,7 +185,7 @@ impl RecordDecoder {
     }
 
     /// Returns the byte offset of a fault in the batch. For a fault in the batch header, this is the start of
-    /// the field, no matter in which pieces the header arrived. After the header, it is the number of bytes
+    /// the field, no matter in which chunks the header arrived. After the header, it is the number of bytes
     /// read.
     #[cold]
     fn place_of(&self, kind: ErrorKind) -> u32 {

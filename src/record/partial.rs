@@ -129,7 +129,7 @@ fn truncated(need: usize, bytes: &[u8]) -> Error {
     Error::new(ErrorKind::Truncated { need: need as u32, remaining: bytes.len() as u32 }, 0)
 }
 
-/// Computes the checksum of a batch that arrives in pieces.
+/// Computes the checksum of a batch that arrives in chunks.
 #[derive(Clone, Debug)]
 pub struct BatchCrc {
     crc: Crc32c,

@@ -9,7 +9,7 @@ use crate::stream::Encoder;
 /// Writes the fields of a Produce request that sends one batch to one partition. `build` writes the batch
 /// directly into the request, and returns its size. So the batch needs no buffer of its own.
 ///
-/// The broker answers when all in-sync replicas have stored the batch, or with an error after 30 seconds. Up
+/// The broker responds when all in-sync replicas have stored the batch, or with an error after 30 seconds. Up
 /// to version 12, the request contains the name of the topic, `topic`. Later versions contain `topic_id`
 /// instead, which [`MetadataResponse::leader`](crate::api::metadata::MetadataResponse::leader) returns.
 ///

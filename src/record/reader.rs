@@ -1,7 +1,7 @@
 //! Reads the records of a partition in order, from one Fetch response after another.
 //!
 //! [`PartitionReader`] keeps the offset to fetch next. [`FetchedRecords`] returns the records of one
-//! response, and [`StreamedRecords`] those of a response that is read in pieces. Records of all formats are
+//! response, and [`StreamedRecords`] those of a response that is read in chunks. Records of all formats are
 //! returned as [`Record`]s, so callers do not see how they were stored.
 
 mod parts;
@@ -43,7 +43,7 @@ use core::ops::Range;
 /// let mut reader = PartitionReader::new(7);
 /// let _request = FetchPartition { fetch_offset: reader.next_offset(), ..Default::default() };
 ///
-/// // What a broker could answer: the batch that holds offset 7 begins at offset 6.
+/// // A possible response: the batch that holds offset 7 begins at offset 6.
 /// # let mut buffer = [0; 256];
 /// # let options = BatchOptions { base_offset: 6, ..BatchOptions::default() };
 /// # let mut batch = BatchBuilder::new(&mut buffer, options)?;

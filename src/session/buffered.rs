@@ -32,10 +32,10 @@ use core::fmt;
 /// let written = kafka.unsent().len();
 /// kafka.sent(written);
 ///
-/// for piece in [&b"\0\0\0\x06\0"[..], b"\0\0\0\0\x1b"] {
+/// for chunk in [&b"\0\0\0\x06\0"[..], b"\0\0\0\0\x1b"] {
 ///     // Read from the broker:
-///     kafka.space()[..piece.len()].copy_from_slice(piece);
-///     kafka.received(piece.len());
+///     kafka.space()[..chunk.len()].copy_from_slice(chunk);
+///     kafka.received(chunk.len());
 ///     if let Some(response) = kafka.receive(sent)? {
 ///         assert_eq!(response.error_code, 27);
 ///     }
@@ -45,7 +45,7 @@ use core::fmt;
 /// ```
 ///
 /// The incoming buffer has to hold the largest response that is read with `receive`. Responses of any size can
-/// be read in pieces: the tasks [`Walk`](super::Walk) and [`Captured`](super::Captured) do that, and so does
+/// be read in chunks: the tasks [`Walk`](super::Walk) and [`Captured`](super::Captured) do that, and so does
 /// [`piece`](Self::piece) after [`response`](Self::response).
 ///
 /// The outgoing buffer has to hold the largest request. To send a larger one, first receive all responses, so
@@ -298,8 +298,8 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
     /// - [`SessionFault::Unanswered`] if the response will not come: the request was sent with acks 0 or on an
     ///   earlier connection, or its response has been read or skipped.
     /// - [`ErrorKind::ResponseTooLarge`] if the response is larger than the incoming buffer. It can still be
-    ///   read in pieces.
-    /// - [`SessionFault::PartlyRead`] if part of the response has been read in pieces.
+    ///   read in chunks.
+    /// - [`SessionFault::PartlyRead`] if part of the response has been read in chunks.
     /// - The errors of [`Message::decode`]. The byte offset counts from the start of the frame.
     pub fn receive<'r, R>(&'r mut self, sent: Sent<R>) -> Result<Option<R::With<'r>>>
     where
@@ -382,7 +382,7 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
         R::decode(version, body).map_err(|error| error.at(body_offset))
     }
 
-    /// Returns the next piece of the response's body: all bytes of the body that have arrived. The piece is
+    /// Returns the next chunk of the response's body: all bytes of the body that have arrived. The chunk is
     /// empty at the end of the body. Returns `None` if more bytes have to arrive first.
     ///
     /// Call [`response`](Self::response) first.
@@ -414,7 +414,7 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
         self.response = None;
     }
 
-    /// Returns the broker's reasons if it has refused the last login.
+    /// Returns the broker's reasons if it has refused the last authentication.
     pub fn refusal(&self) -> Option<Refusal<'_>> {
         Refusal::decode(self.response.as_ref()?, self.arrived.bytes())
     }

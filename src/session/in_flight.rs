@@ -43,7 +43,7 @@ impl<const N: usize> InFlight<N> {
         self.0.iter().any(|slot| slot.correlation_id == correlation_id)
     }
 
-    /// Checks that a response with this correlation id answers the oldest request. `next_id` is the first id
+    /// Checks that a response with this correlation id belongs to the oldest request. `next_id` is the first id
     /// that has not been used.
     pub(super) fn check(
         &self,

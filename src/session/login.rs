@@ -1,4 +1,4 @@
-//! Logs in over SASL (KIP-43, KIP-152, KIP-368).
+//! Authenticates with SASL (KIP-43, KIP-152, KIP-368).
 
 use super::{BufferedSession, Progress, Response, Sent, Task};
 use crate::ErrorCode;
@@ -10,10 +10,10 @@ use crate::schema::{ApiKey, Versions};
 use crate::session::sasl::{Mechanism, Step};
 use core::fmt;
 
-/// A task that logs in with a SASL mechanism. Run it after [`Negotiate`](super::Negotiate) and before other
+/// A task that authenticates with a SASL mechanism. Run it after [`Negotiate`](super::Negotiate) and before other
 /// requests.
 ///
-/// If the broker limits the [lifetime](Accepted::session_lifetime_ms) of logins, log in again on the same
+/// If the broker limits the [lifetime](Accepted::session_lifetime_ms) of sessions, authenticate again on the same
 /// connection before it ends.
 pub struct Login<'m> {
     mechanism: &'m mut dyn Mechanism,
@@ -28,16 +28,16 @@ enum State {
     Authenticate(i32),
 }
 
-/// The broker's answer to a successful login.
+/// The broker's response to a successful SASL authentication.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Accepted {
-    /// The time in milliseconds after which the broker closes the connection unless the client has logged in
-    /// again (KIP-368). If it is 0, there is no limit, and the broker refuses another login.
+    /// The time in milliseconds after which the broker closes the connection unless the client authenticates
+    /// again (KIP-368). If it is 0, there is no limit, and the broker refuses to authenticate again.
     pub session_lifetime_ms: i64,
 }
 
-/// The reasons why a broker has refused a login. [`BufferedSession::refusal`] returns them.
+/// The reasons why a broker has refused SASL authentication. [`BufferedSession::refusal`] returns them.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Refusal<'r> {
     /// The text of the broker, such as "Authentication failed: Invalid username or password".
@@ -81,7 +81,7 @@ impl fmt::Display for Refusal<'_> {
 }
 
 impl<'m> Login<'m> {
-    /// Returns a login with this mechanism, which must not have been used yet.
+    /// Returns a task with this mechanism, which must not have been used yet.
     pub const fn new(mechanism: &'m mut dyn Mechanism) -> Self {
         Self { mechanism, state: State::Propose }
     }
@@ -112,7 +112,7 @@ impl Task for Login<'_> {
         if !kafka.has_arrived(correlation_id)? {
             return Ok(Progress::Waiting);
         }
-        // Brokers close the connection after a login that failed.
+        // Brokers close the connection after a failed authentication.
         self.answer(kafka).map_err(|error| {
             kafka.wipe();
             kafka.session.fail(error)
@@ -121,8 +121,8 @@ impl Task for Login<'_> {
 }
 
 impl Login<'_> {
-    /// Answers the response that has arrived. The response stays in the buffer until it has been answered, so
-    /// that the mechanism can take several steps, and callers can read why the broker refuses the login.
+    /// Replies to the response that has arrived. The response stays in the buffer until the reply is written, so
+    /// that the mechanism can take several steps, and callers can read why the broker refuses the authentication.
     fn answer<const N: usize>(
         &mut self,
         kafka: &mut BufferedSession<'_, N>,

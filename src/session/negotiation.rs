@@ -9,7 +9,7 @@ use crate::message::Message;
 use crate::schema::{ApiKey, Versions};
 use crate::stream::{Decoder, EventKind};
 
-/// Reads an ApiVersions response of any version, in pieces, into [`ApiVersions`].
+/// Reads an ApiVersions response of any version, in chunks, into [`ApiVersions`].
 #[derive(Clone)]
 pub struct Negotiation {
     /// The version of the request.
@@ -56,7 +56,7 @@ impl Negotiation {
         }
     }
 
-    /// Reads the next piece of the body into `ranges`. Returns the outcome once the body is complete.
+    /// Reads the next chunk of the body into `ranges`. Returns the outcome once the body is complete.
     ///
     /// # Errors
     /// - The errors of [`Decoder::next`] if the body is malformed. The byte offset counts from the start of

@@ -1,6 +1,6 @@
 //! SASL mechanisms, without allocation.
 //!
-//! A [`Mechanism`] answers the broker's challenges, and [`Login`](crate::session::Login) sends the answers.
+//! A [`Mechanism`] responds to the broker's challenges, and [`Login`](crate::session::Login) sends the responses.
 //! [`Plain`] sends the password in clear text. `Scram` (feature `scram`) proves that the client knows the
 //! password without sending it. [`OauthBearer`] sends a token.
 
@@ -21,17 +21,17 @@ pub trait Mechanism {
     /// Returns the name of the mechanism in Kafka, such as `PLAIN`.
     fn name(&self) -> &str;
 
-    /// Writes the answer to the broker's challenge into the start of `out`. In the first call there is no
+    /// Writes the response to the broker's challenge into the start of `out`. In the first call there is no
     /// challenge. After [`Step::Busy`], the next call has the same challenge.
     ///
     /// # Errors
     /// - [`Authentication`](crate::error::SessionFault::Authentication) if the challenge breaks the rules of
     ///   the mechanism, or shows that the broker does not know the password.
-    /// - [`ErrorKind::BufferTooSmall`] if the answer does not fit into `out`.
+    /// - [`ErrorKind::BufferTooSmall`] if the response does not fit into `out`.
     fn respond(&mut self, challenge: Option<&[u8]>, out: &mut [u8]) -> Result<Step>;
 }
 
-/// The answer of a [`Mechanism`] to a challenge.
+/// The response of a [`Mechanism`] to a challenge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Step {
@@ -39,11 +39,11 @@ pub enum Step {
     Send(usize),
     /// Send nothing: the exchange is complete.
     Done,
-    /// Send nothing yet: the answer takes more processor time.
+    /// Send nothing yet: the response takes more processor time.
     Busy,
 }
 
-/// A login with user name and password in clear text (RFC 4616). Use it only on encrypted connections.
+/// SASL/PLAIN: user name and password in clear text (RFC 4616). Use it only on encrypted connections.
 #[derive(Clone, Copy)]
 pub struct Plain<'a> {
     /// The user's name, without NUL characters.
@@ -62,7 +62,7 @@ impl Mechanism for Plain<'_> {
             return Ok(Step::Done);
         }
         let mut out = Text::new(out);
-        // The first field, the user to act for, is empty: it is the user who logs in.
+        // The first field, the user to act for, is empty: it is the user who authenticates.
         for part in ["\0", self.username, "\0", self.password] {
             out.push(part);
         }

@@ -11,7 +11,7 @@ use core::marker::PhantomData;
 pub struct Sent<R> {
     /// The correlation id, which the response will repeat.
     pub correlation_id: i32,
-    /// `true` if the broker will answer. It does not answer Produce requests with acks 0.
+    /// `true` if the broker will respond. It does not respond to Produce requests with acks 0.
     pub is_answered: bool,
     response: PhantomData<R>,
 }

@@ -55,7 +55,7 @@ pub struct Captured<C: Capture> {
     body: Option<Body<CaptureDecoder<C>>>,
 }
 
-/// The body of a response that is being read in pieces.
+/// The body of a response that is being read in chunks.
 struct Body<D> {
     decoder: D,
     /// The byte offset of the body in the frame.

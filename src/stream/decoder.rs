@@ -1,4 +1,4 @@
-//! Decodes a message as events, from input that comes in pieces of any size.
+//! Decodes a message as events, from input that comes in chunks of any size.
 //!
 //! A [`Decoder`] walks the schema with a stack of fixed size. It does not recurse, and does a bounded amount
 //! of work for each event. Events borrow long values from the input. If the input ends within a varint or a
@@ -21,7 +21,7 @@ use core::ops::Range;
 /// Decodes one message as events: its values one by one, and the beginning and end of each structure and
 /// array.
 ///
-/// Pass each piece of the input to [`next`](Self::next), again and again until it returns `None`. At the end,
+/// Pass each chunk of the input to [`next`](Self::next), again and again until it returns `None`. At the end,
 /// call [`finish`](Self::finish) to check that the message is complete.
 #[derive(Clone)]
 pub struct Decoder {

@@ -1,6 +1,6 @@
 //! Copies a message with changes, as proxies do, in one pass and with fixed memory.
 //!
-//! A [`Transcoder`] reads the message in pieces of any size, asks the caller for an [`Edit`] of each event,
+//! A [`Transcoder`] reads the message in chunks of any size, asks the caller for an [`Edit`] of each event,
 //! and writes the result to the caller's buffer. It adjusts counts and sizes. The example `proxy` sends
 //! clients to another host and hides topics.
 
@@ -33,7 +33,7 @@ pub enum Edit<'e> {
     Null,
 }
 
-/// Copies one message, which comes in pieces, with changes.
+/// Copies one message, which comes in chunks, with changes.
 ///
 /// ```
 /// use kafka_codec::api::metadata::{MetadataResponse, MetadataResponseBroker};
@@ -43,8 +43,8 @@ pub enum Edit<'e> {
 /// let body = [0, 0, 0, 0, 2, 0, 0, 0, 7, 2, b'h', 0, 0, 0x23, 0x84, 0, 0, 0, 0, 0, 0, 7, 1, 0];
 /// let mut copy = [0; 256];
 /// let mut transcoder = Transcoder::new(&MetadataResponse::SCHEMA, 12, body.len(), &mut copy)?;
-/// for piece in body.chunks(5) {
-///     transcoder.push(piece, |event| {
+/// for chunk in body.chunks(5) {
+///     transcoder.push(chunk, |event| {
 ///         if event.field() == MetadataResponseBroker::host {
 ///             Edit::Replace("proxy.example".into())
 ///         } else {
@@ -108,18 +108,18 @@ impl<'b> Transcoder<'b> {
         })
     }
 
-    /// Copies the next piece of the message.
+    /// Copies the next chunk of the message.
     ///
     /// Calls `edit` for each event. If a string, bytes, records, a tagged field or trailing bytes continue in
-    /// the next piece, there are several events for one value. Any edit other than [`Edit::Keep`] then
+    /// the next chunk, there are several events for one value. Any edit other than [`Edit::Keep`] then
     /// applies to the whole value. So callers that need the whole value to decide should return
-    /// [`Edit::Keep`] for its first chunks, and decide at the last one.
+    /// [`Edit::Keep`] for its first events, and decide at the last one.
     ///
     /// # Errors
     /// Returns the first error. Each later call returns the same error.
     ///
     /// - An error in the bytes of the message.
-    /// - [`ErrorKind::TrailingBytes`] if all pieces together are longer than `len`.
+    /// - [`ErrorKind::TrailingBytes`] if all chunks together are longer than `len`.
     /// - [`ErrorKind::FieldType`] if an [`Edit::Replace`] has a value of another type.
     /// - [`ErrorKind::NullNotAllowed`] if an [`Edit::Null`] is for a field that cannot be null in this
     ///   version.
@@ -173,7 +173,7 @@ impl<'b> Transcoder<'b> {
     }
 
     /// Returns the error of the decoder, if there is one, or an error if `rest` is not empty. `rest` is the
-    /// part of the piece after the end of the message.
+    /// part of the chunk after the end of the message.
     fn end_of_piece(&mut self, rest: &[u8]) -> Result<()> {
         match self.decoder.error() {
             Some(error) => Err(error),
@@ -190,7 +190,7 @@ impl<'b> Transcoder<'b> {
         !self.drop_end && !self.gap
     }
 
-    /// Writes the bytes of `kept` up to the start of `before`. Both slices end where the current piece ends.
+    /// Writes the bytes of `kept` up to the start of `before`. Both slices end where the current chunk ends.
     /// `next` is the index of the field after these bytes.
     fn write_kept(&mut self, kept: &[u8], before: &[u8], next: u8) {
         let len = kept.len() - before.len();

@@ -1,4 +1,4 @@
-//! Decompresses DEFLATE (RFC 1951), at once or in pieces. The output is the window, so only the tables of codes take
+//! Decompresses DEFLATE (RFC 1951), at once or in chunks. The output is the window, so only the tables of codes take
 //! memory.
 
 use super::bit_reader::BitReader;

@@ -1,4 +1,4 @@
-//! Decompresses batches that arrive in pieces.
+//! Decompresses batches that arrive in chunks.
 
 use super::window::Window;
 use crate::error::{BatchFault, ErrorKind};

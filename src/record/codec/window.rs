@@ -1,4 +1,4 @@
-//! The last bytes of content that is decompressed in pieces. Matches refer to them.
+//! The last bytes of content that is decompressed in chunks. Matches refer to them.
 
 /// A ring of bytes.
 #[derive(Debug)]

@@ -15,7 +15,7 @@ use crate::record::{
 };
 use crate::stream::{Chunk, Event, EventKind};
 
-/// The records of a partition in one Fetch response, which is read in pieces.
+/// The records of a partition in one Fetch response, which is read in chunks.
 ///
 /// [`PartitionReader::stream`] has an example. On a 32-bit microcontroller, this type takes half a kilobyte of RAM
 /// besides the buffer.
@@ -51,7 +51,7 @@ pub struct StreamedRecords<'r> {
     failed: Option<Error>,
 }
 
-/// A record from a response that is read in pieces.
+/// A record from a response that is read in chunks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StreamedRecord<'b> {
     /// A record that fits into the buffer.

@@ -4,7 +4,7 @@ use crate::error::ErrorKind;
 use crate::record::{BatchHeader, RecordEvent, field};
 use core::fmt;
 
-/// Reads the records of a compressed batch in pieces.
+/// Reads the records of a compressed batch in chunks.
 // A trait, so that programs contain an `Unpacker` only if they use it.
 pub(in crate::record) trait Unpack: Send + Sync {
     /// Begins a batch.
@@ -37,7 +37,7 @@ impl fmt::Debug for dyn Unpack + '_ {
     }
 }
 
-/// Returns the error for a batch that cannot be decompressed in pieces.
+/// Returns the error for a batch that cannot be decompressed in chunks.
 pub(in crate::record) const fn compressed(header: &BatchHeader) -> ErrorKind {
     ErrorKind::CompressedBatch { size: header.batch_length as u32 + field::LENGTH_FROM as u32 }
 }

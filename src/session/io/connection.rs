@@ -34,7 +34,7 @@ macro_rules! connection {
             ///
             /// Brokers show `client_id` in their logs and use it for quotas. Requests are encoded into
             /// `outgoing`, which has to hold the largest request. Responses are read into `incoming`, which
-            /// has to hold the largest response that is not read in pieces. Up to 4 requests can be in flight.
+            /// has to hold the largest response that is not read in chunks. Up to 4 requests can be in flight.
             pub const fn new(
                 io: T,
                 client_id: &'b str,
@@ -105,20 +105,20 @@ macro_rules! connection {
             /// not been done.
             ///
             /// # Errors
-            /// - [`SessionFault::Refused`](crate::SessionFault::Refused) if the broker answers with an error code.
+            /// - [`SessionFault::Refused`](crate::SessionFault::Refused) if the broker responds with an error code.
             /// - The errors of [`Negotiation::feed`](crate::session::Negotiation::feed) if the response is
             ///   malformed.
             pub $($async)? fn negotiate(&mut self) -> Result<(), T::Error> {
                 self.run(&mut Negotiate::new())$($await)*
             }
 
-            /// Logs in. Call it first on each connection if the broker requires a login.
+            /// Authenticates with SASL. Call it first on each connection if the broker requires SASL.
             ///
-            /// If the broker limits the [lifetime](Accepted::session_lifetime_ms) of logins, call it again before
+            /// If the broker limits the [lifetime](Accepted::session_lifetime_ms) of SASL sessions, call it again before
             /// that time is over. Receive all responses first, since this skips them.
             ///
             /// # Errors
-            /// - [`SessionFault::Refused`](crate::SessionFault::Refused) if the broker refuses the login, for
+            /// - [`SessionFault::Refused`](crate::SessionFault::Refused) if the broker refuses the authentication, for
             ///   example because of a wrong password. [`BufferedSession::refusal`] returns what it says.
             /// - [`SessionFault::Authentication`](crate::SessionFault::Authentication) if the broker cannot prove
             ///   that it knows the password, or breaks the rules of the mechanism.
@@ -157,7 +157,7 @@ macro_rules! connection {
             /// # Errors
             /// - The errors of [`BufferedSession::submit`] and [`receive`](Self::receive).
             /// - [`SessionFault::Unanswered`](crate::SessionFault::Unanswered) for a Produce request with acks 0,
-            ///   which brokers do not answer. Nothing is sent then. Use [`send`](Self::send) for such requests.
+            ///   to which brokers do not respond. Nothing is sent then. Use [`send`](Self::send) for such requests.
             pub $($async)? fn call<'a, 'r, Q: Request<'a>>(
                 &'r mut self,
                 request: &Q,

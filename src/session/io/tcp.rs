@@ -120,7 +120,7 @@ impl<const N: usize> Connection<'_, StdStream<TcpStream>, N> {
     }
 }
 
-/// Connects to the first address that answers. The socket has the timeouts of the last one, if there is one.
+/// Connects to the first address that accepts. The socket has the timeouts of the last one, if there is one.
 fn open(broker: impl ToSocketAddrs, last: Option<&TcpStream>) -> io::Result<TcpStream> {
     let [read, write] = match last {
         Some(last) => [last.read_timeout()?, last.write_timeout()?],

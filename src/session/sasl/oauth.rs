@@ -3,7 +3,7 @@
 use super::{Mechanism, Step, Text};
 use crate::error::Result;
 
-/// A login with an OAuth bearer token, such as a JSON Web Token. Use it only on encrypted connections.
+/// SASL/OAUTHBEARER: an OAuth bearer token, such as a JSON Web Token. Use it only on encrypted connections.
 #[derive(Clone, Copy)]
 pub struct OauthBearer<'a> {
     /// The token, as the authorization server has issued it.
@@ -32,7 +32,7 @@ impl Mechanism for OauthBearer<'_> {
                 out.push("\x01\x01");
             }
             Some([]) => return Ok(Step::Done),
-            // The challenge says why the broker refuses the token. It sends the error code after this answer.
+            // The challenge says why the broker refuses the token. It sends the error code after this response.
             Some(_) => out.push("\x01"),
         }
         out.end().map(Step::Send)

@@ -8,7 +8,7 @@ use core::marker::PhantomData;
 use core::ops::RangeInclusive;
 use hmac::{Hmac, KeyInit, Mac};
 
-/// A login with SCRAM. Like Kafka's own clients, this login does not support channel binding, and uses the
+/// SASL/SCRAM. Like Kafka's own clients, it does not support channel binding, and uses the
 /// password without normalizing it.
 ///
 /// ```
@@ -21,7 +21,7 @@ use hmac::{Hmac, KeyInit, Mac};
 /// # scram.respond(None, &mut out).expect("fits");
 /// # assert!(out.starts_with(b"n,,n=user,r=BwcH"));
 /// ```
-// Not `Clone`, since another login with the same random bytes would not be safe.
+// Not `Clone`, since another exchange with the same random bytes would not be safe.
 pub struct Scram<'a, H> {
     username: &'a str,
     password: &'a str,
@@ -29,7 +29,7 @@ pub struct Scram<'a, H> {
     hash: PhantomData<H>,
 }
 
-/// A login with SCRAM, without the user's name and password. It borrows nothing, so a program can keep it between two
+/// A SCRAM exchange, without the user's name and password. It borrows nothing, so a program can keep it between two
 /// steps. See [`Scram::into_progress`].
 pub struct ScramProgress {
     nonce: [u8; NONCE_TEXT],
@@ -37,7 +37,7 @@ pub struct ScramProgress {
     state: State,
 }
 
-/// The number of random bytes in a login.
+/// The number of random bytes in an exchange.
 const NONCE: usize = 15;
 const NONCE_TEXT: usize = NONCE / 3 * 4;
 /// The longest output of a [`Hash`], in bytes.
@@ -92,8 +92,8 @@ impl Derivation {
 }
 
 impl<'a, H: Hash> Scram<'a, H> {
-    /// Returns a login for this user. `random` has to come from a cryptographically secure generator, and
-    /// must not be used for another login.
+    /// Returns the mechanism for this user. `random` has to come from a cryptographically secure generator, and
+    /// must not be used for another exchange.
     pub fn new(username: &'a str, password: &'a str, random: [u8; NONCE]) -> Self {
         let mut nonce = [0; NONCE_TEXT];
         // The text fits exactly, so this does not fail.
@@ -102,7 +102,7 @@ impl<'a, H: Hash> Scram<'a, H> {
         Self::with_progress(username, password, progress)
     }
 
-    /// Continues a login. User name, password and hash function must be the same as before: otherwise, the login
+    /// Continues an exchange. User name, password and hash function must be the same as before: otherwise, authentication
     /// fails.
     pub const fn with_progress(
         username: &'a str,
@@ -112,12 +112,12 @@ impl<'a, H: Hash> Scram<'a, H> {
         Self { username, password, progress, hash: PhantomData }
     }
 
-    /// Returns what [`with_progress`](Self::with_progress) needs to continue this login.
+    /// Returns what [`with_progress`](Self::with_progress) needs to continue this exchange.
     pub fn into_progress(self) -> ScramProgress {
         self.progress
     }
 
-    /// Logs in with a delegation token (KIP-48). The user name must be the id of the token, and the
+    /// Authenticates with a delegation token (KIP-48). The user name must be the id of the token, and the
     /// password its HMAC in base64.
     pub fn for_token(self) -> Self {
         Self { progress: ScramProgress { is_token: true, ..self.progress }, ..self }
@@ -373,7 +373,7 @@ mod tests {
         scram
     }
 
-    /// Answers the broker's first message. Returns the length of the answer.
+    /// Responds to the broker's first message. Returns the length of the response.
     fn proven(scram: &mut Scram<'_, Sha256>, out: &mut [u8]) -> usize {
         loop {
             let step = scram.respond(Some(SERVER_FIRST.as_bytes()), out).expect("is answered");
@@ -395,7 +395,7 @@ mod tests {
             assert_eq!(error.expect_err("is too small").needed(), Some(CLIENT_FINAL.len()));
         }
         let mut out = [0xa5; 200];
-        // The answer fits exactly.
+        // The response fits exactly.
         assert_eq!(proven(&mut scram, &mut out[..CLIENT_FINAL.len()]), CLIENT_FINAL.len());
         assert!(out.starts_with(CLIENT_FINAL.as_bytes()));
         assert!(out[CLIENT_FINAL.len()..].iter().all(|byte| *byte == 0xa5));

@@ -1,5 +1,5 @@
 //! Reads bytes of the input: chunks of long values, and short values, which can continue in the
-//! next piece of the input.
+//! next chunk of the input.
 
 use super::{Decoder, ENDED, Read, Scratch, Step};
 use crate::error::ErrorKind;

@@ -4,7 +4,7 @@ use super::{Decoder, Level, PLAIN, Scratch, Step, UNDER_TAG};
 use core::ptr;
 
 /// Two decoders are equal if they return the same events for the same remaining input. Earlier
-/// events, and the sizes of the pieces of the input, do not matter.
+/// events, and the sizes of the chunks of the input, do not matter.
 impl PartialEq for Decoder {
     fn eq(&self, other: &Self) -> bool {
         let depth = usize::from(self.level);

@@ -1,5 +1,5 @@
 //! The steps of a [`Decoder`] that `quick` does not handle: structures, tagged fields, skipping,
-//! and values that continue in the next piece of the input.
+//! and values that continue in the next chunk of the input.
 
 use super::payload::Bytes;
 use super::{

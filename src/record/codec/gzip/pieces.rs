@@ -1,4 +1,4 @@
-//! Decompresses gzip that arrives in pieces.
+//! Decompresses gzip that arrives in chunks.
 
 use super::TRAILER_LEN;
 use super::header::Header;
@@ -7,7 +7,7 @@ use crate::record::codec::inflate::{Inflater, Output};
 use crate::record::codec::window::Window;
 use crate::record::crc::{Checksum, Crc32};
 
-/// The state between two pieces.
+/// The state between two chunks.
 pub(in crate::record::codec) struct Pieces {
     part: Part,
     bits: BitReader<'static>,

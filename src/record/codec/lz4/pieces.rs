@@ -1,4 +1,4 @@
-//! Decompresses LZ4 frames that arrive in pieces.
+//! Decompresses LZ4 frames that arrive in chunks.
 //!
 //! The checksums of blocks and of the content are not compared. Kafka's clients do not write them, since the checksum of
 //! the batch covers the same bytes.
@@ -9,7 +9,7 @@ use super::{
 use crate::record::codec::lz4_block::{LONG, MIN_MATCH};
 use crate::record::codec::window::Window;
 
-/// The state between two pieces.
+/// The state between two chunks.
 pub(in crate::record::codec) struct Pieces {
     part: Part,
     /// The first bytes of the part, of which `filled` have been read.

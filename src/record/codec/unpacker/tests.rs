@@ -5,7 +5,7 @@ use twox_hash::xxhash32::Hasher as XxHash32;
 
 const SIZES: [usize; 5] = [1, 2, 7, 300, usize::MAX];
 
-/// Decompresses `input` in pieces of `size` bytes. Returns `None` if it is malformed or incomplete.
+/// Decompresses `input` in chunks of `size` bytes. Returns `None` if it is malformed or incomplete.
 fn in_pieces(codec: Codec, input: &[u8], size: usize, window: &mut [u8]) -> Option<Vec<u8>> {
     let mut unpacker = Unpacker { codec, ..Unpacker::new(window) };
     let mut content = Vec::new();
@@ -25,7 +25,7 @@ fn in_pieces(codec: Codec, input: &[u8], size: usize, window: &mut [u8]) -> Opti
     unpacker.is_complete().then_some(content)
 }
 
-/// Compares the content in pieces with that of the whole. Returns whether the input is valid.
+/// Compares the content in chunks with that of the whole. Returns whether the input is valid.
 fn check(codec: Codec, input: &[u8]) -> bool {
     let compression = match codec {
         Codec::Gzip => Compression::Gzip,
@@ -37,7 +37,7 @@ fn check(codec: Codec, input: &[u8]) -> bool {
     for size in SIZES {
         let mut window = std::vec![0xa5; 1 << 16];
         let found = in_pieces(codec, input, size, &mut window);
-        // An empty piece tells nothing.
+        // An empty chunk tells nothing.
         assert!(found.as_deref() == expected || input.is_empty(), "{codec:?} {size} {input:?}");
     }
     expected.is_some()
