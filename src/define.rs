@@ -99,6 +99,7 @@ macro_rules! structure {
                 )*
             }
 
+            // The functions below are `#[inline]`, so that only those in use are compiled. That halves a release build.
             // Deriving `Clone` would make the compiler check every field again.
             impl Clone for $name<'_> {
                 #[inline]

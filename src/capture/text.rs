@@ -92,6 +92,7 @@ fn take_text<LenT: LenType>(
     if cursor.cut.len() == 0 && shortcut!(push_all(kept, chunk.bytes)).is_some() {
         return chunk.is_last();
     }
+    // Byte by byte, since a chunk can end inside a character. Small code then does not link `str::from_utf8`.
     for (at, byte) in chunk.bytes.iter().enumerate() {
         let begun = cursor.cut.len();
         match cursor.cut.push(*byte) {

@@ -121,7 +121,7 @@ impl RequestIds {
         own.any(|api| (api.min_version..=api.max_version).contains(&self.api_version))
     }
 
-    /// Answers a request in a version that the server does not [support](Self::is_supported), if that is possible.
+    /// Responds to a request in a version that the server does not [support](Self::is_supported), if that is possible.
     /// Call this before decoding the request.
     ///
     /// Clients ask for the supported versions in their newest version of ApiVersions. If the server is older, its

@@ -9,7 +9,7 @@ use crate::wire::{AllVersions, Context, Elements, PassOne, Reader, VersionSet};
 #[doc(hidden)]
 pub struct Reading<'r, 'a> {
     reader: &'r mut Reader<'a>,
-    /// The part of the current run that has not been read.
+    /// The unread part of the current run: neighbouring fields of fixed size, which share one check of the length.
     run: Reader<'a>,
     of: &'static StructSchema,
     cx: Context,

@@ -209,6 +209,7 @@ tuned! {
         if cx.is_passing() && (cx.is_trusted() || bytes.is_ascii()) {
             return Some("");
         }
+        // Text in an array is checked again when its element is read: safe code has no other way to get a `&str`.
         match str::from_utf8(bytes) {
             Ok(text) => Some(text),
             Err(_) => {

@@ -111,6 +111,8 @@ impl<'a> Iterator for RecordIter<'a> {
     // not use are not computed.
     #[inline(always)]
     fn next(&mut self) -> Option<Result<Record<'a>>> {
+        // With only the second fast path, records without key and headers would take a sixth more time. Behind a call, it would
+        // return records through memory. Each loop over records pays for both in code, except on microcontrollers.
         let (left, none_left) = self.left.overflowing_sub(1);
         if none_left {
             if self.rest.is_empty() {

@@ -36,6 +36,7 @@ impl Record<'_> {
     /// # Errors
     /// [`ErrorKind::BufferTooSmall`](crate::ErrorKind::BufferTooSmall) with the size that is needed.
     pub fn pack(&self, buffer: &mut [u8]) -> Result<usize> {
+        // Writes first, since only the error needs the size.
         let room = buffer.len();
         put_nullable(buffer, self.key)
             .and_then(|out| put_nullable(out, self.value))

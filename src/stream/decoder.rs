@@ -215,6 +215,7 @@ impl Decoder {
         let kind = match shortcut!(self.quick(input)) {
             Some(kind) => kind,
             None => {
+                // A copy for the call, so that the caller's input stays in registers.
                 let mut rest = *input;
                 let kind = self.general(&mut rest, |_, _| None);
                 *input = rest;
@@ -238,6 +239,7 @@ impl Decoder {
     /// message is complete, if `input` ends before the next event, or after an error.
     #[inline(never)]
     fn general<'i>(&mut self, input: &mut &'i [u8], skip: Skip<'i>) -> Option<EventKind<'i>> {
+        // Not part of `quick`: with strings in the inlined code, all events would be returned through memory.
         if let Some(kind) = shortcut!(self.quick_payload(input)) {
             return Some(kind);
         }
@@ -387,6 +389,7 @@ impl Decoder {
     }
 
     /// Enters the failed state. The error is located `back` bytes before the current position.
+    // The decoder keeps the error, since returning it from each step would take more flash and stack.
     #[cold]
     #[inline(never)]
     fn fail(&mut self, kind: ErrorKind, back: u32) {

@@ -26,6 +26,7 @@ macro_rules! foldable {
 
 /// Tries a shortcut for common input: an expression of type `Option`. If it is `None`, the caller runs
 /// the general code.
+// A macro, since the compiler does not inline a closure here, and events would take twice as long.
 macro_rules! shortcut {
     ($find:expr) => {
         $find

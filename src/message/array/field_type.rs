@@ -161,6 +161,7 @@ impl<'a, T: FieldType<'a>> Array<'a, T> {
     }
 
     /// Checks an element by reading it.
+    // Skipping it by its schema would take less stack, but 2 KB more flash.
     fn pass_one<V: VersionSet>(reader: &mut Reader<'a>, cx: Context, field: FieldId) {
         T::read::<V>(reader, cx, field);
     }
@@ -222,6 +223,7 @@ impl<'a, T: FieldType<'a>> Array<'a, T> {
 
     /// Fast path: writes an array with the caller's elements, without a function call. Returns `None` without
     /// writing if the elements have a fixed size, and there are more than 126 of them or they do not fit.
+    // Without it for arrays of numbers, encoding a Metadata response takes about 8 % more instructions.
     #[inline(always)]
     fn write_inline<V: VersionSet>(
         items: &[T],
