@@ -50,6 +50,7 @@ use heapless::Deque;
 /// # }
 /// ```
 #[derive(Clone, Debug)]
+#[doc(alias = "proxy")]
 pub struct Exchange<const N: usize = 64> {
     find: fn(ApiKey) -> Option<ApiSchema>,
     max: u32,

@@ -267,6 +267,7 @@ fn split<'a, H: Message<'a>>(
 ///
 /// Only responses to ApiVersions requests can have another version than the request. A broker that does not
 /// know the version responds in version 0 with UNSUPPORTED_VERSION (KIP-511).
+#[doc(alias = "response_version")]
 pub fn answered_version(api_key: ApiKey, version: i16, body: &[u8]) -> i16 {
     const UNSUPPORTED: [u8; 2] = crate::ErrorCode::UnsupportedVersion.code().to_be_bytes();
     if api_key == ApiKey::API_VERSIONS && body.starts_with(&UNSUPPORTED) { 0 } else { version }

@@ -87,14 +87,11 @@
 #[cfg(any(test, feature = "std", feature = "proptest"))]
 extern crate std;
 
-/// Runs the examples of the README as tests.
-#[cfg(all(doctest, feature = "std"))]
-#[doc = include_str!("../README.md")]
-mod readme {}
-
 /// Runs the examples of the guides as tests.
-#[cfg(all(doctest, feature = "names", feature = "registry"))]
+#[cfg(all(doctest, feature = "std", feature = "names", feature = "registry"))]
 mod guides {
+    #[doc = include_str!("../docs/codec.md")]
+    mod codec {}
     #[doc = include_str!("../docs/proxies.md")]
     mod proxies {}
     #[doc = include_str!("../docs/servers.md")]

@@ -395,6 +395,7 @@ impl<const N: usize> Session<N> {
     }
 
     /// Sets the throttle time of the last response in milliseconds.
+    #[doc(alias = "quota")]
     pub const fn throttle(&mut self, time_ms: i32) {
         self.throttle_time_ms = time_ms;
     }

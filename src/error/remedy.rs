@@ -8,6 +8,7 @@ use super::ErrorCode;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
+#[doc(alias("retry", "backoff"))]
 pub enum Remedy {
     /// Nothing: the broker has done what the request asks for, now or before.
     Nothing,

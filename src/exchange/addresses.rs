@@ -38,6 +38,7 @@ use crate::stream::{Event, EventKind};
 /// # }
 /// ```
 #[derive(Clone, Debug, Default)]
+#[doc(alias = "advertised.listeners")]
 pub struct Addresses {
     /// The id of the broker whose address comes next.
     broker: i32,

@@ -41,6 +41,7 @@ impl Frame<'_, RequestHeader<'_>> {
     ///   the start of the request's frame.
     /// - [`ErrorKind::BufferTooSmall`](crate::ErrorKind::BufferTooSmall) if `buffer` is too small. The error
     ///   contains a sufficient size.
+    #[doc(alias = "getErrorResponse")]
     pub fn refuse<'b>(&self, error: ErrorCode, buffer: &'b mut [u8]) -> Result<&'b [u8]> {
         let MessageSchema { api_key, versions, .. } = *self.schema;
         if api_key == ApiKey::API_VERSIONS && error == ErrorCode::UnsupportedVersion {

@@ -105,6 +105,7 @@ impl Frame<'_, RequestHeader<'_>> {
     ///
     /// The methods that respond return an empty frame then. To report an error to such a client,
     /// a broker closes the connection.
+    #[doc(alias = "acks")]
     pub fn is_answered(&self) -> bool {
         is_answered(self.schema, self.version, self.body)
     }

@@ -199,6 +199,7 @@ impl<'a> FieldType<'a> for Uuid {
 /// reads and builds them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
+#[doc(alias = "MemoryRecords")]
 pub struct Records<'a>(pub &'a [u8]);
 
 tuned! {

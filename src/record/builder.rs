@@ -88,6 +88,7 @@ impl BatchOptions {
 
     /// Returns the options for the first batch of an idempotent producer, with the id and epoch that an
     /// InitProducerId response assigns.
+    #[doc(alias = "enable.idempotence")]
     pub const fn idempotent(producer_id: i64, producer_epoch: i16) -> Self {
         Self { producer_id, producer_epoch, base_sequence: 0, ..Self::DEFAULT }
     }
@@ -180,6 +181,7 @@ pub fn encode_batch<'r>(
 
 /// Writes a batch to a buffer, one record at a time.
 #[derive(Debug)]
+#[doc(alias = "MemoryRecordsBuilder")]
 pub struct BatchBuilder<'b> {
     buffer: &'b mut [u8],
     /// The byte offset of the next record in `buffer`.

@@ -72,6 +72,7 @@ impl ControlType {
 /// A record of a control batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
+#[doc(alias = "transaction marker")]
 pub struct ControlRecord<'a> {
     /// The version of the key.
     pub version: i16,

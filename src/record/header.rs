@@ -10,6 +10,7 @@ use core::fmt;
 /// The codec of a batch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
+#[doc(alias("CompressionType", "compression.type"))]
 pub enum Compression {
     /// Not compressed.
     #[default]

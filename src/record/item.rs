@@ -11,6 +11,7 @@ use core::{fmt, slice};
 ///
 /// The default has no key, no value, no headers and no [`timestamp`](Self::timestamp).
 #[derive(Clone, Copy, PartialEq, Eq)]
+#[doc(alias("ProducerRecord", "ConsumerRecord"))]
 pub struct Record<'a> {
     /// Attributes, of which Kafka has not defined any. They are written unchanged.
     pub attributes: i8,

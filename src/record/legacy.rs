@@ -22,6 +22,7 @@ type Read<T> = core::result::Result<T, ErrorKind>;
 
 /// A message of magic 0 or 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(alias = "MessageSet")]
 pub struct LegacyMessage<'a> {
     /// The absolute offset. A wrapper has the offset of the last message in it. If
     /// [`decode_prefix`](Self::decode_prefix) reads a message from a decompressed wrapper of magic 1,

@@ -61,6 +61,7 @@ use crate::stream::Encoder;
 ///
 /// # Errors
 /// The errors of `build`, and of [`Encoder::put`] if something has been written to `request` before.
+#[doc(alias = "producer")]
 pub fn write_produce(
     request: &mut Encoder<'_>,
     topic: &str,

@@ -69,6 +69,7 @@ use core::ops::Range;
 /// transactions are returned like all others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
+#[doc(alias("consumer", "read_committed", "isolation.level"))]
 pub struct PartitionReader {
     next_offset: i64,
     checks_crcs: bool,
@@ -82,6 +83,7 @@ impl PartitionReader {
 
     /// Disables the check of checksums, which detect damage on disks and in transit.
     #[must_use]
+    #[doc(alias = "check.crcs")]
     pub const fn without_crc_checks(mut self) -> Self {
         self.checks_crcs = false;
         self
@@ -92,6 +94,7 @@ impl PartitionReader {
     /// It is the offset after the last returned record, or a later one if the records in between are not
     /// for the application. If a record could not be processed, [`seek`](Self::seek) to its offset to read
     /// it again.
+    #[doc(alias = "position")]
     pub const fn next_offset(&self) -> i64 {
         self.next_offset
     }
@@ -117,6 +120,7 @@ impl PartitionReader {
     ///
     /// [`ListOffsetsPartition::earliest`]:
     ///     crate::api::list_offsets::ListOffsetsPartition::earliest
+    #[doc(alias = "poll")]
     pub fn read<'r>(
         &'r mut self,
         partition: &PartitionData<'r>,

@@ -386,6 +386,7 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
     /// empty at the end of the body. Returns `None` if more bytes have to arrive first.
     ///
     /// Call [`response`](Self::response) first.
+    #[doc(alias = "chunk")]
     pub fn piece(&mut self) -> Option<&[u8]> {
         self.piece_and_session().map(|(piece, _)| piece)
     }

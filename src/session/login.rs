@@ -15,6 +15,7 @@ use core::fmt;
 ///
 /// If the broker limits the [lifetime](Accepted::session_lifetime_ms) of sessions, authenticate again on the same
 /// connection before it ends.
+#[doc(alias("SASL", "authentication"))]
 pub struct Login<'m> {
     mechanism: &'m mut dyn Mechanism,
     state: State,
@@ -34,6 +35,7 @@ enum State {
 pub struct Accepted {
     /// The time in milliseconds after which the broker closes the connection unless the client authenticates
     /// again (KIP-368). If it is 0, there is no limit, and the broker refuses to authenticate again.
+    #[doc(alias = "connections.max.reauth.ms")]
     pub session_lifetime_ms: i64,
 }
 

@@ -136,6 +136,7 @@ impl Negotiation {
 /// A task that asks the broker which versions it supports. It asks again if the broker does not support the
 /// version of the request (KIP-511).
 #[derive(Clone)]
+#[doc(alias = "ApiVersions")]
 pub struct Negotiate<'n> {
     software_name: &'n str,
     software_version: &'n str,

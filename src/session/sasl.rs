@@ -17,6 +17,7 @@ use crate::error::SessionFault;
 use crate::error::{Error, ErrorKind, Result};
 
 /// The client's side of one SASL exchange.
+#[doc(alias = "sasl.mechanism")]
 pub trait Mechanism {
     /// Returns the name of the mechanism in Kafka, such as `PLAIN`.
     fn name(&self) -> &str;

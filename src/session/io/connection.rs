@@ -108,6 +108,7 @@ macro_rules! connection {
             /// - [`SessionFault::Refused`](crate::SessionFault::Refused) if the broker responds with an error code.
             /// - The errors of [`Negotiation::feed`](crate::session::Negotiation::feed) if the response is
             ///   malformed.
+            #[doc(alias = "ApiVersions")]
             pub $($async)? fn negotiate(&mut self) -> Result<(), T::Error> {
                 self.run(&mut Negotiate::new())$($await)*
             }
@@ -126,6 +127,7 @@ macro_rules! connection {
             ///
             /// An error closes the connection, even a timeout. To go on after a timeout, [`run`](Self::run) the
             /// task [`Login`] instead.
+            #[doc(alias("SASL", "authenticate"))]
             pub $($async)? fn login(
                 &mut self,
                 mechanism: &mut dyn Mechanism,

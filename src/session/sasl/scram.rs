@@ -119,6 +119,7 @@ impl<'a, H: Hash> Scram<'a, H> {
 
     /// Authenticates with a delegation token (KIP-48). The user name must be the id of the token, and the
     /// password its HMAC in base64.
+    #[doc(alias = "delegation token")]
     pub fn for_token(self) -> Self {
         Self { progress: ScramProgress { is_token: true, ..self.progress }, ..self }
     }
