@@ -26,26 +26,26 @@
 //! Encoding fails if such a field has another value, unless Kafka's schema marks the field as ignorable.
 //!
 //! # What to use for which job
-//! The last column is a rough guide: the flash memory that such a program takes on a Cortex-M4.
+//! `docs/performance.md` in the repository has the speed of these, and their flash on a microcontroller.
 //!
-//! | Job | Use | Flash |
-//! |---|---|---|
-//! | Talk to a broker | `Connection`, with the feature `std` or `embedded-io`; [`session`] does the same without I/O | 17 KB: a producer with its session |
-//! | Write messages, and read those that fit into memory | [`Message`] | 13 KB: three messages, both ways |
-//! | The same in versions that are known at compile time | [`Pinned`], [`compose!`] | 1 KB: writing two requests |
-//! | Read messages of any size, in chunks of any size | [`Decoder`], one [`Event`] at a time | 5 KB: three messages |
-//! | Read only a few fields of a message of any size | [`capture!`] | a little more than [`Decoder`] |
-//! | Change messages on their way, as proxies do | [`transcode`], [`Transcoder`]; [`patch`] to replace only numbers | 10 KB more than [`Decoder`] |
-//! | Write a message field by field, without a struct of all its fields | [`Encoder`] | 10 KB with records |
-//! | Read and write records, compressed or not | [`record`] | |
-//! | Read the records of a topic with 1 KB of buffers | [`PartitionReader::stream`](record::PartitionReader::stream) | 13 KB without a connection |
-//! | Watch or change the traffic of other programs | [`exchange`] | |
-//! | Respond to requests, as brokers do | [`frame::decode_request_with`], then [`respond`](frame::Frame::respond) | |
-//! | Read and write headers and sizes | [`frame`] | |
-//! | Define messages that Kafka does not have | [`message!`] | |
-//! | Find the message of an API key | `api::find`, with the feature `registry` | 28 KB: all messages |
-//! | Test a program with valid messages of any content | [`arbitrary`] | not for microcontrollers |
-//! | Show messages to people | `inspect`, with the feature of that name | not for microcontrollers |
+//! | Job | Use |
+//! |---|---|
+//! | Talk to a broker | `Connection`, with the feature `std` or `embedded-io`; [`session`] does the same without I/O |
+//! | Write messages, and read those that fit into memory | [`Message`] |
+//! | The same in versions that are known at compile time | [`Pinned`], [`compose!`] |
+//! | Read messages of any size, in chunks of any size | [`Decoder`], one [`Event`] at a time |
+//! | Read only a few fields of a message of any size | [`capture!`] |
+//! | Change messages on their way, as proxies do | [`transcode`], [`Transcoder`]; [`patch`] to replace only numbers |
+//! | Write a message field by field, without a struct of all its fields | [`Encoder`] |
+//! | Read and write records, compressed or not | [`record`] |
+//! | Read the records of a topic with 1 KB of buffers | [`PartitionReader::stream`](record::PartitionReader::stream) |
+//! | Watch or change the traffic of other programs | [`exchange`] |
+//! | Respond to requests, as brokers do | [`frame::decode_request_with`], then [`respond`](frame::Frame::respond) |
+//! | Read and write headers and sizes | [`frame`] |
+//! | Define messages that Kafka does not have | [`message!`] |
+//! | Find the message of an API key | `api::find`, with the feature `registry` |
+//! | Test a program with valid messages of any content | [`arbitrary`]; not for microcontrollers |
+//! | Show messages to people | `inspect`, with the feature of that name; not for microcontrollers |
 //!
 //! # Input in chunks
 //! Types that read a message in chunks do no I/O. Pass them the next chunk when it has arrived:

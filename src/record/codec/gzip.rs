@@ -15,7 +15,7 @@ use crate::record::builder::too_small;
 use core::fmt;
 use header::Header;
 
-/// Decompresses gzip. Contains the working memory, which takes 4 KB.
+/// Decompresses gzip. The value is its working memory, and has a size of 3.5 KB.
 pub struct GzipDecoder {
     inflater: Inflater,
 }
@@ -33,14 +33,16 @@ impl Default for GzipDecoder {
     }
 }
 
-/// Compresses to gzip. Contains the working memory, which takes 88 KB, or 7 KB on microcontrollers.
+/// Compresses to gzip. The value is its working memory, and has a size of 88 KB, or 7 KB on microcontrollers.
+///
+/// Compressing takes some stack in addition. `docs/performance.md` in the repository has the peak on a microcontroller.
 pub struct GzipEncoder {
     splitter: Splitter,
 }
 
 impl GzipEncoder {
-    /// Makes the output about as small as Java's client does by default. On microcontrollers, which have less
-    /// memory, the output of 16 KB is up to 12 % larger.
+    /// Makes the output about as small as Java's client does by default, with zlib's level 6. Long text can be up to a
+    /// tenth larger. On microcontrollers, which have less memory, the output of 16 KB is up to 12 % larger.
     pub const fn small() -> Self {
         Self { splitter: Splitter::new(false) }
     }

@@ -13,7 +13,7 @@ use twox_hash::xxhash32::Hasher as XxHash32;
 /// The LZ4 codec.
 ///
 /// Writes the same kind of frames as Kafka's own clients, and reads all frames that need no
-/// dictionary. Compressing takes 8 KB of stack, or 4 KB on microcontrollers.
+/// dictionary. Compressing puts a hash table of 8 KB on the stack, or of 4 KB on microcontrollers.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Lz4 {
     magic_0: bool,

@@ -8,7 +8,7 @@ use crate::record::builder::too_small;
 /// The Snappy codec.
 ///
 /// Kafka's Java client uses the framing of xerial's library. librdkafka and others write a bare block.
-/// This codec decompresses both. Compressing takes 8 KB of stack, or 4 KB on microcontrollers.
+/// This codec decompresses both. Compressing puts a hash table of 8 KB on the stack, or of 4 KB on microcontrollers.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Snappy {
     bare: bool,

@@ -29,15 +29,17 @@ use frame::{Block, Frame};
 use splitter::Splitter;
 use twox_hash::xxhash64::Hasher as XxHash64;
 
-/// Decompresses Zstandard. Contains the working memory, which takes 7 KB.
+/// Decompresses Zstandard. The value is its working memory, and has a size of 7 KB.
 ///
-/// No other memory is needed, since the output buffer serves as the window. Frames that need a dictionary are
-/// refused. Kafka has none.
+/// Besides that, it needs only some stack, since the output buffer serves as the window. Frames that need a dictionary
+/// are refused. Kafka has none.
 pub struct ZstdDecoder {
     decoder: Decoder,
 }
 
-/// Compresses to Zstandard. Contains the working memory, which takes 88 KB, or 7 KB on microcontrollers.
+/// Compresses to Zstandard. The value is its working memory, and has a size of 88 KB, or 7 KB on microcontrollers.
+///
+/// Compressing takes some stack in addition. `docs/performance.md` in the repository has the peak on a microcontroller.
 pub struct ZstdEncoder {
     is_fast: bool,
     tables: matcher::Tables,
