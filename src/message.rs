@@ -183,6 +183,7 @@ pub type FieldOf<'a, T> = Field<<T as FieldType<'a>>::Leaf>;
 
 /// A message that can be encoded and decoded. [`message!`](crate::message!) implements this trait for the
 /// messages that it defines, such as those in [`api`](crate::api).
+#[doc(alias = "ApiMessage")]
 pub trait Message<'a>: FieldType<'a> + core::fmt::Debug + Default {
     /// The schema of the message.
     const SCHEMA: MessageSchema;
@@ -249,11 +250,11 @@ pub trait Message<'a>: FieldType<'a> + core::fmt::Debug + Default {
     }
 }
 
-/// A message that a client sends and a broker answers.
+/// A message that a client sends, and to which a broker responds.
 ///
 /// [`message!`](crate::message!) implements it for requests that name their response.
 pub trait Request<'a>: Message<'a> {
-    /// The message that answers the request.
+    /// The response to the request.
     type Response<'r>: Message<'r>;
 
     /// The schemas of the request and of its response, for

@@ -199,6 +199,7 @@ impl<'a> FieldType<'a> for Uuid {
 /// reads and builds them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
+#[doc(alias = "MemoryRecords")]
 pub struct Records<'a>(pub &'a [u8]);
 
 tuned! {
@@ -209,6 +210,7 @@ tuned! {
         if cx.is_passing() && (cx.is_trusted() || bytes.is_ascii()) {
             return Some("");
         }
+        // Text in an array is checked again when its element is read: safe code has no other way to get a `&str`.
         match str::from_utf8(bytes) {
             Ok(text) => Some(text),
             Err(_) => {

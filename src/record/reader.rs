@@ -1,7 +1,7 @@
 //! Reads the records of a partition in order, from one Fetch response after another.
 //!
 //! [`PartitionReader`] keeps the offset to fetch next. [`FetchedRecords`] returns the records of one
-//! response, and [`StreamedRecords`] those of a response that is read in pieces. Records of all formats are
+//! response, and [`StreamedRecords`] those of a response that is read in chunks. Records of all formats are
 //! returned as [`Record`]s, so callers do not see how they were stored.
 
 mod parts;
@@ -43,7 +43,7 @@ use core::ops::Range;
 /// let mut reader = PartitionReader::new(7);
 /// let _request = FetchPartition { fetch_offset: reader.next_offset(), ..Default::default() };
 ///
-/// // What a broker could answer: the batch that holds offset 7 begins at offset 6.
+/// // A possible response: the batch that holds offset 7 begins at offset 6.
 /// # let mut buffer = [0; 256];
 /// # let options = BatchOptions { base_offset: 6, ..BatchOptions::default() };
 /// # let mut batch = BatchBuilder::new(&mut buffer, options)?;
@@ -69,6 +69,7 @@ use core::ops::Range;
 /// transactions are returned like all others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
+#[doc(alias("consumer", "read_committed", "isolation.level"))]
 pub struct PartitionReader {
     next_offset: i64,
     checks_crcs: bool,
@@ -82,6 +83,7 @@ impl PartitionReader {
 
     /// Disables the check of checksums, which detect damage on disks and in transit.
     #[must_use]
+    #[doc(alias = "check.crcs")]
     pub const fn without_crc_checks(mut self) -> Self {
         self.checks_crcs = false;
         self
@@ -92,6 +94,7 @@ impl PartitionReader {
     /// It is the offset after the last returned record, or a later one if the records in between are not
     /// for the application. If a record could not be processed, [`seek`](Self::seek) to its offset to read
     /// it again.
+    #[doc(alias = "position")]
     pub const fn next_offset(&self) -> i64 {
         self.next_offset
     }
@@ -117,6 +120,7 @@ impl PartitionReader {
     ///
     /// [`ListOffsetsPartition::earliest`]:
     ///     crate::api::list_offsets::ListOffsetsPartition::earliest
+    #[doc(alias = "poll")]
     pub fn read<'r>(
         &'r mut self,
         partition: &PartitionData<'r>,

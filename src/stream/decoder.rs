@@ -1,4 +1,4 @@
-//! Decodes a message as events, from input that comes in pieces of any size.
+//! Decodes a message as events, from input that comes in chunks of any size.
 //!
 //! A [`Decoder`] walks the schema with a stack of fixed size. It does not recurse, and does a bounded amount
 //! of work for each event. Events borrow long values from the input. If the input ends within a varint or a
@@ -21,7 +21,7 @@ use core::ops::Range;
 /// Decodes one message as events: its values one by one, and the beginning and end of each structure and
 /// array.
 ///
-/// Pass each piece of the input to [`next`](Self::next), again and again until it returns `None`. At the end,
+/// Pass each chunk of the input to [`next`](Self::next), again and again until it returns `None`. At the end,
 /// call [`finish`](Self::finish) to check that the message is complete.
 #[derive(Clone)]
 pub struct Decoder {
@@ -215,6 +215,7 @@ impl Decoder {
         let kind = match shortcut!(self.quick(input)) {
             Some(kind) => kind,
             None => {
+                // A copy for the call, so that the caller's input stays in registers.
                 let mut rest = *input;
                 let kind = self.general(&mut rest, |_, _| None);
                 *input = rest;
@@ -238,6 +239,7 @@ impl Decoder {
     /// message is complete, if `input` ends before the next event, or after an error.
     #[inline(never)]
     fn general<'i>(&mut self, input: &mut &'i [u8], skip: Skip<'i>) -> Option<EventKind<'i>> {
+        // Not part of `quick`: with strings in the inlined code, all events would be returned through memory.
         if let Some(kind) = shortcut!(self.quick_payload(input)) {
             return Some(kind);
         }
@@ -387,6 +389,7 @@ impl Decoder {
     }
 
     /// Enters the failed state. The error is located `back` bytes before the current position.
+    // The decoder keeps the error, since returning it from each step would take more flash and stack.
     #[cold]
     #[inline(never)]
     fn fail(&mut self, kind: ErrorKind, back: u32) {
