@@ -1,4 +1,4 @@
-//! A gate obeys the commands in a topic. After a loss of power, it begins with the first one that it has not finished.
+//! A gate subscribes to a topic of commands. After a loss of power, it continues at the last committed offset.
 
 mod flash;
 mod network;
@@ -31,7 +31,7 @@ async fn obey(kafka: Kafka<'static>) {
             Next::Long { length, .. } => println!("no command has {length} bytes"),
             Next::Missed { records } => println!("{records} commands are gone"),
         }
-        // The store keeps that the gate has obeyed. Without this, it keeps it only each minute.
+        // Commits the offset to the store. Without this, the client commits once a minute.
         commands.done().await;
     }
 }

@@ -1,7 +1,7 @@
-//! Prints the values of a topic, a line each.
+//! Subscribes to a topic and prints its values, a line each.
 //!
 //! It begins at the end of the topic, or with its oldest record. With a state file, it continues where it stopped. Members of
-//! a group share the partitions, and continue where others have stopped. If a program was killed, some values can be printed
+//! a consumer group share the partitions, and continue where others have stopped. If a program was killed, some values can be printed
 //! again. Problems go to the standard error. With a count, it fails at the end if records were missing or left out.
 //!
 //! `consume --bootstrap HOST:PORT[,..] --topic T [--group G] [--from-beginning] [--count N] [--state FILE]`
@@ -40,7 +40,7 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
         };
         match next {
             Next::Record(record) => {
-                // In one piece, so that a kill does not cut it.
+                // In one write, so that a kill does not cut it.
                 line.clear();
                 line.extend_from_slice(record.value);
                 line.push(b'\n');

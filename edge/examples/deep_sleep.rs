@@ -1,4 +1,4 @@
-//! A sensor with a battery. Each run is one wake: it delivers a reading, obeys its commands, and switches itself off. From the
+//! A sensor with a battery. Each run is one wake: it delivers a reading, consumes its commands, and switches itself off. From the
 //! second wake on, the network part takes one round trip.
 
 mod flash;

@@ -1,4 +1,4 @@
-//! A device measures the temperature and obeys commands, while its network goes away and comes back.
+//! A device measures the temperature and consumes commands, while its network goes away and comes back.
 //!
 //! It uses a simulated cluster, or a real one if it gets the address of a broker, such as `localhost:9092`.
 

@@ -1,4 +1,4 @@
-//! A gateway shares the work in a topic with others. If one of them fails, the others take over where it stopped.
+//! Gateways share a topic in a consumer group. If one of them fails, the others take over at its committed offsets.
 
 mod network;
 
@@ -29,7 +29,7 @@ async fn work(kafka: Kafka<'static>) {
             Next::Long { length, .. } => eprintln!("a job of {length} bytes is left out"),
             Next::Missed { records } => eprintln!("{records} jobs are missing"),
         }
-        // The group learns that this job is done. Without this, it learns it after some seconds.
+        // Commits the offset to the group. Without this, the client commits after the next heartbeat.
         jobs.done().await;
     }
 }

@@ -1,4 +1,4 @@
-//! A sensor sends a reading each second, and goes on with its life while the network is away. Readings that the cluster does not
+//! A sensor sends a reading each second, also while the network is down. Readings that the cluster does not
 //! have yet survive a loss of power.
 
 mod flash;

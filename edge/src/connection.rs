@@ -126,12 +126,12 @@ impl<T> Connection<T> {
         (!self.is_assumed).then(|| Profile::of(&self.versions))
     }
 
-    /// Returns `true` while the broker has not answered the login.
+    /// Returns `true` while the broker has not completed SASL.
     fn is_logging_in(&self) -> bool {
         self.in_flight.front().is_some_and(|request| matches!(request.sender, Sender::Sasl))
     }
 
-    /// Returns `true` if the next request may be sent before the response to the last one, which belongs to the login.
+    /// Returns `true` if the next request may be sent before the response to the last one, which belongs to SASL.
     pub(crate) fn pipelines_login(&self) -> bool {
         self.sasl.is_pipelined()
             && self.in_flight.back().is_some_and(|request| matches!(request.sender, Sender::Sasl))
@@ -200,7 +200,7 @@ impl<T> Connection<T> {
         self.failure
     }
 
-    /// Returns `true` if the broker has answered with a TLS alert.
+    /// Returns `true` if the broker has responded with a TLS alert.
     pub(crate) fn has_met_tls(&self) -> bool {
         self.response.as_ref().is_some_and(ResponseDecoder::is_tls_alert)
     }

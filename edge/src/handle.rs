@@ -17,7 +17,7 @@ use core::future::poll_fn;
 use core::task::Poll;
 use embassy_time::{Duration, Instant};
 
-/// A handle to a client. Each task can have a copy.
+/// A handle to a client, which is both producer and consumer. Each task can have a copy.
 ///
 /// ```
 /// use embassy_time::Timer;
@@ -37,6 +37,7 @@ use embassy_time::{Duration, Instant};
 ///
 /// Four tasks can sleep on the same kind of event (room, progress or status), or 1,024 with the feature `std`. Further ones check
 /// every 50 ms.
+#[doc(alias("Producer", "KafkaProducer"))]
 #[derive(Clone, Copy)]
 pub struct Kafka<'d> {
     shared: &'d RefCell<Client<'d>>,
@@ -47,18 +48,19 @@ impl<'d> Kafka<'d> {
         Self { shared }
     }
 
-    /// Takes a record. If there is no room, waits until there is.
+    /// Accepts a record. If there is no room, waits until there is.
     ///
-    /// The client sends the record later, and as often as it takes. To know when the cluster has it, pass the ticket to
+    /// The client sends the record later, and retries without a limit. To know when the cluster has it, pass the ticket to
     /// [`fate`](Self::fate). If there is a store, it gets the record shortly after this returns. To know when a loss of power
     /// cannot take it away any more, pass the ticket to [`stored`](Self::stored).
     ///
     /// # Errors
     /// - [`SendError::TooLarge`] if the record does not fit into the client's memory.
-    /// - [`SendError::Topics`] if the client cannot take records for this topic.
+    /// - [`SendError::Topics`] if the client cannot accept records for this topic.
     ///
     /// # Cancellation
-    /// If the future is dropped before it is ready, the record was not taken.
+    /// If the future is dropped before it is ready, the record was not accepted.
+    #[doc(alias = "produce")]
     pub async fn send(&self, topic: &str, record: Record<'_>) -> Result<Ticket, SendError> {
         self.wait_for(Interest::Room, |client| match client.send(topic, &record) {
             Err(SendError::Full) => None,
@@ -67,11 +69,12 @@ impl<'d> Kafka<'d> {
         .await
     }
 
-    /// Takes a record without waiting.
+    /// Accepts a record without waiting.
     ///
     /// # Errors
     /// - [`SendError::Full`] if there is no room at the moment.
     /// - The errors of [`send`](Self::send).
+    #[doc(alias = "produce")]
     pub fn try_send(&self, topic: &str, record: Record<'_>) -> Result<Ticket, SendError> {
         self.with(|client| client.send(topic, &record))
     }
@@ -92,6 +95,7 @@ impl<'d> Kafka<'d> {
     ///
     /// # Errors
     /// The errors of [`send`](Self::send). The timestamp takes 8 bytes of the record's size limit.
+    #[doc(alias("timestamp", "CreateTime"))]
     pub async fn send_at(
         &self,
         topic: &str,
@@ -120,7 +124,7 @@ impl<'d> Kafka<'d> {
         self.with(|client| client.send_at(topic, &record, Some(unix_ms)))
     }
 
-    /// Waits until the cluster has stored a record, or refuses it for ever.
+    /// Waits for the delivery report of a record: until the cluster has acknowledged it, or refuses it for good.
     ///
     /// It never calls a refused record delivered. It calls one refused whose [`outcome`](Self::outcome) is unknown.
     pub async fn fate(&self, ticket: Ticket) -> Fate {
@@ -133,6 +137,7 @@ impl<'d> Kafka<'d> {
     }
 
     /// Does the same as [`fate`](Self::fate), but tells if the client [no longer knows](Outcome::Unknown) what became of the record.
+    #[doc(alias("delivery report", "ack", "dr_msg_cb"))]
     pub async fn outcome(&self, ticket: Ticket) -> Outcome {
         self.wait(|client| client.outcome(ticket)).await
     }
@@ -166,6 +171,7 @@ impl<'d> Kafka<'d> {
     /// Waits until all records are delivered or refused, including those that the store has from before a restart.
     /// It does not wait for [held](crate::Status::held) records.
     /// While a task waits for this, batches do not wait for more records.
+    #[doc(alias = "drain")]
     pub async fn flush(&self) -> Report {
         self.wait(|client| client.poll_flush()).await
     }
@@ -175,10 +181,11 @@ impl<'d> Kafka<'d> {
         self.with(Client::poll_flush)
     }
 
-    /// Waits until the power can go with [no work left](PowerOff::Done): the records are delivered, the program has read the topics
-    /// that it follows, and the store knows all that.
+    /// Waits until the power can go with [no work left](PowerOff::Done): the records are delivered, the program has consumed its
+    /// topics, and the store knows all that.
     ///
     /// This needs the network, so give it a timeout. [`Runner::run_until`](crate::Runner::run_until) then stores what is left.
+    #[doc(alias = "close")]
     pub async fn finish(&self) -> Report {
         self.wait(|client| (client.poll_finish() == PowerOff::Done).then(|| client.report())).await
     }
@@ -191,12 +198,13 @@ impl<'d> Kafka<'d> {
         self.with(Client::poll_finish)
     }
 
-    /// Leaves the [group](crate::Options::group_id), so that its other members get the partitions at once.
-    /// Returns once the cluster knows that, and how far the program has read. If the group keeps refusing that last commit,
+    /// Leaves the [consumer group](crate::Options::group_id), so that its other members get the partitions at once.
+    /// Returns once the offsets are committed and the member has left. If the group keeps refusing that last commit,
     /// the client leaves without it after a few seconds, and reports the error. While there is no working coordinator, this waits.
     ///
-    /// Call this before the device sleeps for more than half a minute. The next [`follow`](Self::follow) joins the group
-    /// again.
+    /// Call this before the device sleeps for longer than the [session timeout](crate::Options::session_timeout). The next
+    /// [`follow`](Self::follow) joins the group again.
+    #[doc(alias("LeaveGroup", "leave_group"))]
     pub async fn leave(&self) {
         self.wait(Client::poll_leave).await;
     }
@@ -206,7 +214,7 @@ impl<'d> Kafka<'d> {
         self.with(Client::poll_leave).is_some()
     }
 
-    /// Waits until it is known what is in the store. Only then does the report count the records that were taken before
+    /// Waits until it is known what is in the store. Only then does the report count the records that were accepted before
     /// the device started.
     pub async fn resumed(&self) -> Report {
         self.wait(|client| client.is_started().then(|| client.report())).await
@@ -215,7 +223,7 @@ impl<'d> Kafka<'d> {
     /// Sends the records that the store has [inherited](crate::Options::device_id) from another device, if there are any. Use this
     /// if the store has moved here, for example from a broken gateway.
     ///
-    /// The other device may have sent them too, so the promise becomes [`AtLeastOnce`](crate::Promise::AtLeastOnce).
+    /// The other device may have sent them too, so the guarantee becomes [`AtLeastOnce`](crate::Promise::AtLeastOnce).
     pub fn send_inherited(&self) {
         self.with(|client| client.decide_inheritance(Inheritance::Send));
     }
@@ -231,7 +239,7 @@ impl<'d> Kafka<'d> {
     /// gone. They count as refused, although the cluster may have a batch that was in doubt. If the topic takes records, those that
     /// the client has already read back into memory may still be delivered, and then count as that.
     ///
-    /// Returns `false`, and discards nothing, if the program has sent to the topic or followed it since it started. Otherwise
+    /// Returns `false`, and discards nothing, if the program has sent or subscribed to the topic since it started. Otherwise
     /// returns `true`, also offline or without such records; [`Status::discarded`] counts them.
     pub async fn discard_topic(&self, topic: &str) -> bool {
         let has_begun = self.wait(|client| client.begin_discard(topic)).await;
@@ -247,11 +255,13 @@ impl<'d> Kafka<'d> {
     }
 
     /// Returns the counts of records, the delivery guarantee, and the newest problem.
+    #[doc(alias("metrics", "statistics"))]
     pub fn status(&self) -> Status {
         self.with(|client| client.status())
     }
 
     /// Returns the current problems, newest first. The client keeps up to eight.
+    #[doc(alias("errors", "error_cb"))]
     pub fn problems(&self) -> impl Iterator<Item = Problem> {
         let problems = self.with(|client| client.problems());
         problems.map(|problem| self.with(|client| client.describe(problem)))
@@ -278,8 +288,9 @@ impl<'d> Kafka<'d> {
         .await
     }
 
-    /// Logs in with other values from now on, for example after somebody has corrected the password. If a broker has refused the
-    /// login before, this connects again at once.
+    /// Replaces the SASL mechanism and credentials, for example after a password was corrected. If authentication has failed before,
+    /// this ends the backoff.
+    #[doc(alias("sasl", "credentials"))]
     pub fn set_login(&self, login: Login<'_>) {
         self.with(|client| client.set_login(login));
     }

@@ -1,14 +1,19 @@
 //! A Kafka client for devices.
 //!
-//! It needs no operating system and no allocator. It is an idempotent producer, and with a [`Store`] it stays one through
-//! losses of power. [`Status::promise`] tells its guarantee, and `docs/delivery.md` in the repository lists it for each fault.
+//! It needs no operating system and no allocator. It is an idempotent producer with `acks=all`, and with a [`Store`] it stays one
+//! through losses of power. [`Status::promise`] is its delivery guarantee. It is also a consumer, alone or in a consumer group.
 //!
-//! - [`Kafka`] is the handle that tasks use to [send](Kafka::send) records and to [follow](Kafka::follow) topics.
+//! - [`Kafka`] is the handle that tasks use to [produce](Kafka::send) records and to [subscribe](Kafka::follow) to topics.
+//! - [`Follower`] is the consumer of a topic: it [polls](Follower::next) for records, and [commits](Follower::done) their offsets.
 //! - [`Runner`] does the work, on any executor and any network stack. [`Steps`] is for programs without an executor.
 //! - [`Memory`] is all the memory that the client uses, besides its future.
-//! - [`Options`] are its settings, and [`Status`] says what it has done and what fails.
+//! - [`Options`] are its settings, such as [SASL](Login) and the [backoff](Options::retry_backoff), and [`Status`] says
+//!   what it has done and what fails.
 //!
 //! On Linux, macOS and Windows, programs can also use `host::Client`, which does without async code.
+//!
+//! The search box knows Kafka's names, such as `linger.ms` and `commit`. The manual is in `docs` in the repository: `settings.md` maps
+//! the settings of Java and librdkafka, and `delivery.md` has the guarantee for each fault.
 //!
 //! # Features
 //! No feature is enabled by default.
@@ -17,12 +22,12 @@
 //! |---|---|
 //! | `flash` | `FlashStore`, which keeps records over a loss of power |
 //! | `gzip`, `snappy`, `lz4`, `zstd` | the codecs in [`Compression`], for sending and reading |
-//! | `scram` | the logins `Login::scram_sha256` and `Login::scram_sha512` |
+//! | `scram` | the SASL mechanisms `Login::scram_sha256` and `Login::scram_sha512` |
 //! | `embassy-net` | `EmbassyTcp`, the connector for that network stack |
 //! | `tls` | `Tls`, for devices, with certificates on P-256 |
 //! | `tls-p384`, `tls-rsa` | `tls::P384` and `tls::RSA`, for other certificates |
 //! | `defmt` | Log messages through `defmt`, and `defmt::Format` for reports and errors |
-//! | `std` | `host::Client`, `FileStore`, and all codecs and logins |
+//! | `std` | `host::Client`, `FileStore`, and all codecs and SASL mechanisms |
 //! | `rustls` | `host::Tls`, for hosts |
 //! | `libzstd` | `Compression::LIBZSTD` and `Options::decompress_with_libzstd`, for hosts with a C compiler |
 //!
@@ -38,7 +43,17 @@
 #[doc = include_str!("../../docs/gateway.md")]
 mod gateway {}
 
-/// Compiles the settings for rented clusters.
+/// Compiles the example of the page about consuming.
+#[cfg(all(doctest, feature = "std"))]
+#[doc = include_str!("../../docs/consuming.md")]
+mod consuming {}
+
+/// Compiles the example of the page about settings.
+#[cfg(all(doctest, feature = "lz4"))]
+#[doc = include_str!("../../docs/settings.md")]
+mod settings {}
+
+/// Compiles the settings for managed clusters.
 #[cfg(all(doctest, feature = "rustls", feature = "tls-rsa"))]
 #[doc = include_str!("../../docs/clusters.md")]
 mod clusters {}

@@ -30,7 +30,7 @@ use core::fmt;
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
 pub struct Status {
-    /// The number of records taken, since the store was first used. A source that can be read again continues here
+    /// The number of records accepted, since the store was first used. A source that can be read again continues here
     /// after a restart.
     pub taken: u64,
     /// The number of records that no loss of power can take away, since they were in the store. It includes those that were
@@ -60,7 +60,7 @@ pub struct Status {
     /// `true` if new records wait in memory until the store has room. A store remembers this across a restart, unless it was
     /// draining.
     pub is_store_full: bool,
-    /// The promise for records that the client takes now.
+    /// The delivery guarantee for records that the client accepts now.
     pub promise: Promise,
     /// The newest problem, if there is any. [`Kafka::problems`](crate::Kafka::problems) also returns the others.
     pub problem: Option<Problem>,
@@ -68,6 +68,7 @@ pub struct Status {
 
 impl Status {
     /// Returns the number of records that are neither delivered nor refused.
+    #[doc(alias = "outq_len")]
     pub fn waiting(&self) -> u64 {
         Report::from(self).waiting()
     }
@@ -81,7 +82,7 @@ impl From<&Status> for Report {
     }
 }
 
-/// Shows the numbers of records that were taken, delivered and refused, a full store, and the problem.
+/// Shows the numbers of records that were accepted, delivered and refused, a full store, and the problem.
 impl fmt::Display for Status {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         Report { trouble: None, ..self.into() }.fmt(f)?;

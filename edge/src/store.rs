@@ -161,7 +161,7 @@ pub trait Store {
     }
 
     /// Frees the room of entries that are not needed, wherever they are, as far as that pays off. The others keep their order,
-    /// also if the power fails. `is_needed` may be called several times for an entry, and gives the same answer each time.
+    /// also if the power fails. `is_needed` may be called several times for an entry, and gives the same result each time.
     ///
     /// # Errors
     /// The errors of the device.

@@ -18,19 +18,24 @@ use core::time::Duration;
 #[derive(Clone, Copy, Debug)]
 pub struct Config<'d> {
     /// The addresses of some brokers, such as `kafka-1:9092,kafka-2:9092`. The client finds the others.
+    #[doc(alias = "bootstrap.servers")]
     pub brokers: &'d str,
     /// The name of the client in the logs and metrics of brokers. Defaults to `kafka-edge`.
     pub client_id: &'d str,
-    /// The login. Defaults to none.
+    /// The SASL mechanism and credentials. Defaults to none.
+    #[doc(alias = "sasl")]
     pub login: Login<'d>,
     /// The time for which a batch waits for more records, unless it is full. Defaults to 5 ms.
     pub linger: Duration,
     /// The size at which a batch is sent without waiting, in bytes. Defaults to what the client's memory allows.
+    #[doc(alias = "batch.size")]
     pub batch: u32,
-    /// The memory for records that have arrived, in bytes. The first [`follow`](crate::Kafka::follow) takes it from the
+    /// The size of the fetch buffer, in bytes. The first [subscription](crate::Kafka::follow) takes it from the
     /// memory for records to send. Defaults to, and is limited by, half of that.
+    #[doc(alias = "fetch.max.bytes")]
     pub inbox: u32,
-    /// The group with which the client shares the partitions that it follows. Defaults to none.
+    /// The consumer group with which the client shares the partitions of its topics. Defaults to none.
+    #[doc(alias = "group.id")]
     pub group: Group<'d>,
     /// The codec for batches. Defaults to none.
     pub compression: Compression,

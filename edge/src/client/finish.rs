@@ -11,8 +11,8 @@ pub enum PowerOff {
     Unsafe,
     /// Nothing is lost, and the next start continues the work.
     Safe,
-    /// No work is left: all records are delivered or refused, the program has read all topics that it follows to their end, and
-    /// the store or the group knows that.
+    /// No work is left: all records are delivered or refused, the program has consumed its topics to their end, and the
+    /// offsets are committed.
     Done,
 }
 

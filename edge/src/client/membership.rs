@@ -4,7 +4,7 @@ use crate::client::{Client, Hooks};
 use crate::group::coordinator::GroupRequest;
 use core::fmt;
 
-/// A consumer group. Its members share the partitions of the topics that they follow.
+/// A consumer group. Its members share the partitions of the topics to which they subscribe.
 ///
 /// ```
 /// use kafka_edge::{Config, Group};
@@ -14,6 +14,7 @@ use core::fmt;
 ///
 /// The cluster keeps the group's committed offsets. So a member continues where another one has stopped, and no store is
 /// needed for that.
+#[doc(alias = "consumer group")]
 #[derive(Clone, Copy)]
 pub struct Group<'c> {
     pub(super) id: &'c str,

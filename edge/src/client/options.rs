@@ -30,7 +30,20 @@ use core::time::Duration;
 /// The client copies the strings, so they need not outlive its start.
 ///
 /// These settings are fixed: `acks=all`, `enable.idempotence=true`, `isolation.level=read_committed` and
-/// `allow.auto.create.topics=true`.
+/// `allow.auto.create.topics=true`. The client retries without a limit, and commits the offsets of processed records automatically.
+/// `docs/settings.md` in the repository has all settings of Java and librdkafka, including the fixed and the unsupported ones.
+#[doc(alias(
+    "ProducerConfig",
+    "ConsumerConfig",
+    "acks",
+    "enable.idempotence",
+    "idempotent",
+    "retries",
+    "delivery.timeout.ms",
+    "max.in.flight.requests.per.connection",
+    "isolation.level",
+    "allow.auto.create.topics"
+))]
 #[derive(Clone, Copy, Debug)]
 #[must_use]
 pub struct Options<'o> {
@@ -95,7 +108,14 @@ impl<'o> Options<'o> {
     }
 
     /// Sets `sasl.mechanism` and its credentials. Defaults to no authentication.
-    #[doc(alias("sasl.mechanism", "sasl.jaas.config", "login"))]
+    #[doc(alias(
+        "sasl.mechanism",
+        "sasl.jaas.config",
+        "login",
+        "sasl.username",
+        "sasl.password",
+        "security.protocol"
+    ))]
     pub const fn sasl(self, sasl: Login<'o>) -> Self {
         Self { sasl, ..self }
     }
@@ -103,7 +123,7 @@ impl<'o> Options<'o> {
     /// Sets `linger.ms`, the time for which a batch waits for more records, unless it is full or flushed. Defaults to 5 ms.
     ///
     /// A closed connection stays closed meanwhile, unless the client needs metadata, as for the first record of a partition.
-    #[doc(alias = "linger.ms")]
+    #[doc(alias("linger.ms", "queue.buffering.max.ms"))]
     pub const fn linger(self, linger: Duration) -> Self {
         Self { linger: millis(linger), ..self }
     }
@@ -119,13 +139,18 @@ impl<'o> Options<'o> {
     ///
     /// Spread records have no order, and need a slot in the client's memory for each partition. Like records with a key, they wait
     /// while their partition is unavailable.
-    #[doc(alias("partitioner", "RoundRobinPartitioner", "sticky.partitioning.linger.ms"))]
+    #[doc(alias(
+        "partitioner",
+        "RoundRobinPartitioner",
+        "sticky.partitioning.linger.ms",
+        "partitioner.class"
+    ))]
     pub const fn spread_keyless(self, spreads: bool) -> Self {
         Self { spreads_keyless: spreads, ..self }
     }
 
     /// Sets `compression.type`, the codec for batches. Defaults to none.
-    #[doc(alias = "compression.type")]
+    #[doc(alias("compression.type", "compression.codec"))]
     pub const fn compression(self, compression: Compression) -> Self {
         Self { compression, ..self }
     }
@@ -140,7 +165,7 @@ impl<'o> Options<'o> {
     /// Sets the largest size to which a fetched batch may decompress. Defaults to 64 MiB, and is limited to 1,000 MB.
     ///
     /// If a batch does not fit into the [fetch buffer](Self::fetch_max_bytes), `host::Client` takes more memory until the program has
-    /// read it. A batch above this size is skipped: the follower gets [`Next::Missed`](crate::Next::Missed), and the client reports
+    /// read it. A batch above this size is skipped: the consumer gets [`Next::Missed`](crate::Next::Missed), and the client reports
     /// [`Cause::Unreadable`](crate::Cause::Unreadable) with the size that it needs.
     #[cfg(feature = "std")]
     pub const fn max_decompressed_size(self, bytes: u32) -> Self {
@@ -151,12 +176,12 @@ impl<'o> Options<'o> {
 
     /// Sets `group.id`, the consumer group with which the client shares the partitions of its topics. By default, it is in no
     /// group, and reads all partitions.
-    #[doc(alias = "group.id")]
+    #[doc(alias("group.id", "consumer group", "group.protocol", "partition.assignment.strategy"))]
     pub const fn group_id(self, group_id: &'o str) -> Self {
         Self { group: Group::new(group_id), ..self }
     }
 
-    /// Sets `fetch.max.bytes`, the size of the buffer for fetched records. The first [`follow`](crate::Kafka::follow) takes it
+    /// Sets `fetch.max.bytes`, the size of the buffer for fetched records. The first [subscription](crate::Kafka::follow) takes it
     /// from the memory for records to send. Defaults to, and is limited by, half of that.
     ///
     /// A size below 92 bytes counts as 92, which holds a batch header and the beginning of a record with a short key.
@@ -180,7 +205,7 @@ impl<'o> Options<'o> {
     /// shortest time for which the topics keep a record, by `retention.ms` and `retention.bytes`. By default, the client assumes nothing.
     ///
     /// If the power or the link fails before a batch is acknowledged, a client with a store asks the leader about it. That needs READ,
-    /// and 37 bytes for each producer in the partition. Within half of the shorter time, it sends the batch again instead, provided
+    /// and downloads the partition's producers. Within half of the shorter time, it sends the batch again instead, provided
     /// that the program has [set the time](crate::Kafka::set_time). If either time is overstated, or the clock is wrong by hours, records
     /// can be written twice unnoticed.
     #[doc(alias("producer.id.expiration.ms"))]
@@ -212,7 +237,7 @@ impl<'o> Options<'o> {
         self
     }
 
-    /// Sets `retry.backoff.ms` and `reconnect.backoff.ms`, the pause after the first failure. It doubles with each further one, and
+    /// Sets `retry.backoff.ms` and `reconnect.backoff.ms`, the backoff after the first failure. It doubles with each further one, and
     /// jitter takes up to half of it away. Defaults to 100 ms, or to half a round trip if that is longer.
     #[doc(alias("retry.backoff.ms", "reconnect.backoff.ms"))]
     pub const fn retry_backoff(mut self, time: Duration) -> Self {
@@ -229,7 +254,7 @@ impl<'o> Options<'o> {
     }
 
     /// Sets `connections.max.idle.ms`, the time after which an idle connection is closed. It should be below the timeouts of NATs
-    /// and load balancers. Defaults to 230 seconds. If a request times out after a long pause, the default becomes half of that pause.
+    /// and load balancers. Defaults to 230 seconds. If a request times out after a long silence, the default becomes half of that.
     #[doc(alias("connections.max.idle.ms"))]
     pub const fn connections_max_idle(mut self, time: Duration) -> Self {
         self.timing.max_idle = positive_millis(time);
@@ -241,7 +266,7 @@ impl<'o> Options<'o> {
     /// [`fetch_max_wait`](Self::fetch_max_wait).
     ///
     /// A store keeps the metadata over a restart. If the device does not know the time, it is refreshed after 16 records.
-    #[doc(alias("metadata.max.age.ms"))]
+    #[doc(alias("metadata.max.age.ms", "topic.metadata.refresh.interval.ms"))]
     pub const fn metadata_max_age(mut self, time: Duration) -> Self {
         self.timing.metadata_max_age = positive_millis(time);
         self
@@ -252,7 +277,7 @@ impl<'o> Options<'o> {
     ///
     /// With any other time than 45 seconds, the client prefers the classic protocol, since only that lets a member choose. The
     /// client asks for at most 30 minutes, and for 5 once the coordinator has refused its time.
-    #[doc(alias("session.timeout.ms"))]
+    #[doc(alias("session.timeout.ms", "heartbeat.interval.ms"))]
     pub const fn session_timeout(mut self, time: Duration) -> Self {
         self.timing.session_timeout = positive_millis(time);
         self
@@ -281,7 +306,7 @@ impl<'o> Options<'o> {
     /// the newest records survive an outage. Defaults to `false`: nothing is dropped. Without a store, it has no effect.
     ///
     /// The topic with the most waiting records loses them first. [`Status::dropped`](crate::Status::dropped) counts them, and their
-    /// fate is [`Reason::Invalid`](crate::Reason::Invalid). A batch that the log may have stays, unless nothing else makes room.
+    /// reason is [`Reason::Invalid`](crate::Reason::Invalid). A batch that the log may have stays, unless nothing else makes room.
     #[inline]
     pub const fn drop_oldest(self, drops: bool) -> Self {
         Self { drop_hooks: if drops { Some(&DROP_OLDEST) } else { None }, ..self }

@@ -23,14 +23,15 @@ use kafka_codec::{Error, ErrorKind, SessionFault};
 /// let config = Config { login, ..Config::new("broker.local:9092") };
 /// ```
 ///
-/// If a broker refuses the login, [`Report::trouble`](crate::Report::trouble) says so, and the client tries again after one
+/// If authentication fails, [`Report::trouble`](crate::Report::trouble) says so, and the client retries after a backoff of one
 /// to two minutes, or as soon as the program calls [`Kafka::set_login`](crate::Kafka::set_login). A program contains only the
 /// mechanisms that it names.
+#[doc(alias("SASL", "authentication", "credentials"))]
 #[derive(Clone, Copy)]
 pub struct Login<'c>(Secrets<'c>);
 
 impl<'c> Login<'c> {
-    /// Does not log in.
+    /// No authentication.
     pub const NONE: Self = Self::new("", "", None);
 
     const fn new(
@@ -42,7 +43,7 @@ impl<'c> Login<'c> {
         Self(Secrets { username, password, method })
     }
 
-    /// Logs in with PLAIN, which sends the password in clear text. Use it only with TLS.
+    /// Authenticates with SASL PLAIN, which sends the password in clear text. Use it only with TLS.
     pub const fn plain(username: &'c str, password: &'c str) -> Self {
         const PLAIN: &Mechanism = &Mechanism::new("PLAIN", |exchange, secrets, out| {
             let mut plain = Plain { username: secrets.username, password: secrets.password };
@@ -51,22 +52,25 @@ impl<'c> Login<'c> {
         Self::new(username, password, Some(PLAIN))
     }
 
-    /// Logs in with SCRAM-SHA-256. The password is never sent, and the broker has to prove that it knows it too.
+    /// Authenticates with SASL SCRAM-SHA-256. The password is never sent, and the broker has to prove that it knows it too.
     ///
     /// Fill `random` from the random number generator of the device at each start. The client makes different bytes from it
-    /// for each login. If a device has the same `random` after a restart, an attacker who has recorded an earlier login can
+    /// for each exchange. If a device has the same `random` after a restart, an attacker who has recorded an earlier exchange can
     /// pretend to be the broker, unless the connection uses TLS. The password stays secret. A device without a generator can
     /// use its serial number and the number of its starts. `host::Client` adds random bytes, so there it can be `[0; 16]`.
     ///
-    /// A microcontroller computes for about a second, in steps of a few milliseconds. Between them, other tasks run.
+    /// The password is hashed thousands of times, which is slow on a microcontroller. The client does that in short steps, between
+    /// which other tasks run.
+    #[doc(alias = "SCRAM-SHA-256")]
     #[cfg(feature = "scram")]
     pub const fn scram_sha256(username: &'c str, password: &'c str, random: [u8; 16]) -> Self {
         const SCRAM: &Mechanism = &Mechanism::new("SCRAM-SHA-256", scram::<sasl::Sha256>);
         Self::new(username, password, Some(SCRAM)).with_random(random)
     }
 
-    /// Logs in with SCRAM-SHA-512. On microcontrollers, this takes several times as long as
+    /// Authenticates with SASL SCRAM-SHA-512. On microcontrollers, this takes several times as long as
     /// [`scram_sha256`](Self::scram_sha256), which has the details.
+    #[doc(alias = "SCRAM-SHA-512")]
     #[cfg(feature = "scram")]
     pub const fn scram_sha512(username: &'c str, password: &'c str, random: [u8; 16]) -> Self {
         const SCRAM: &Mechanism = &Mechanism::new("SCRAM-SHA-512", scram::<sasl::Sha512>);
@@ -86,9 +90,9 @@ impl<'c> Login<'c> {
         self
     }
 
-    /// Logs in with OAUTHBEARER, which sends a token in clear text. Use it only with TLS.
+    /// Authenticates with SASL OAUTHBEARER, which sends a token in clear text. Use it only with TLS.
     ///
-    /// Since tokens expire, the client asks for the current one at each login: it calls `token`, which passes the token on.
+    /// Since tokens expire, the client asks for the current one for each connection: it calls `token`, which passes the token on.
     ///
     /// ```
     /// use kafka_edge::{Login, OauthBearer};
@@ -101,6 +105,7 @@ impl<'c> Login<'c> {
     ///     log_in(OauthBearer { token: &TOKEN.lock().unwrap(), extensions: &[] });
     /// });
     /// ```
+    #[doc(alias("OAUTHBEARER", "oauthbearer_token_refresh_cb"))]
     pub const fn oauth_bearer(token: fn(&mut dyn FnMut(OauthBearer<'_>))) -> Self {
         Self::with_token(TokenSource::Function(token))
     }

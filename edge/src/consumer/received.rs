@@ -25,7 +25,8 @@ pub enum Next<'b> {
     },
 }
 
-/// A record of a topic.
+/// A record that a consumer has read.
+#[doc(alias("ConsumerRecord", "Message"))]
 #[derive(Clone, Copy, Debug)]
 pub struct Received<'b> {
     /// The partition.

@@ -41,6 +41,7 @@ impl<'s> Selection<'s> {
     /// Reads only these partitions, like `assign` in Java's consumer. Replaces a [`key`](Self::key).
     ///
     /// A partition that the topic lacks is reported, and read from its oldest record once it exists.
+    #[doc(alias = "assign")]
     pub const fn partitions(self, partitions: &'s [i32]) -> Self {
         Self { partitions: Partitions::Listed(partitions), ..self }
     }
@@ -48,7 +49,7 @@ impl<'s> Selection<'s> {
     /// Reads only the partition to which this client and Java's producer send the records with `key`. Replaces
     /// [`partitions`](Self::partitions).
     ///
-    /// The follower gets all records of that partition, so compare [their keys](crate::Received::key). If the topic grows and the
+    /// The consumer gets all records of that partition, so compare [their keys](crate::Received::key). If the topic grows and the
     /// key moves, the client finishes the old partition, and reads the new one from its oldest record. That needs no second slot.
     /// If the topic grows again before the device has caught up, records in the partition in between may not be read.
     pub const fn key(self, key: &'s [u8]) -> Self {
@@ -62,7 +63,7 @@ impl<'s> Selection<'s> {
 
     /// Starts at this offset in each partition.
     ///
-    /// If the topic has deleted the record, the follower gets [`Next::Missed`](crate::Next::Missed) first. If the log ends before
+    /// If the topic has deleted the record, the consumer gets [`Next::Missed`](crate::Next::Missed) first. If the log ends before
     /// `offset`, the client starts at its end, and reports `OffsetOutOfRange`.
     pub const fn start_offset(self, offset: i64) -> Self {
         Self { start: StartAt::Offset(offset), ..self }
@@ -70,6 +71,7 @@ impl<'s> Selection<'s> {
 
     /// Starts at the first record of each partition whose timestamp is at least `unix_ms`, in milliseconds since 1970. If there is
     /// none, starts at the end of the log.
+    #[doc(alias = "offsetsForTimes")]
     pub const fn start_time(self, unix_ms: i64) -> Self {
         Self { start: StartAt::Time(unix_ms), ..self }
     }

@@ -51,10 +51,12 @@ pub(super) enum Choice {
 #[non_exhaustive]
 pub enum StartAt {
     /// The oldest record that the partition has.
+    #[doc(alias = "seekToBeginning")]
     Oldest,
     /// The next record that is written, once the client has asked the leader.
+    #[doc(alias = "seekToEnd")]
     Newest,
-    /// The record with this offset. If the topic has deleted it, the follower gets [`Next::Missed`](crate::Next::Missed) first. If the
+    /// The record with this offset. If the topic has deleted it, the consumer gets [`Next::Missed`](crate::Next::Missed) first. If the
     /// log ends before it, the client continues at the end, and reports `OffsetOutOfRange`.
     Offset(i64),
     /// The first record whose timestamp is at least this, in milliseconds since 1970. If there is none, the end of the log.
@@ -98,13 +100,16 @@ pub(super) struct LongRecord {
 }
 
 /// The record from which a topic is read if there is no committed offset, like `auto.offset.reset`.
+#[doc(alias = "auto.offset.reset")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Start {
     /// The oldest record that the topic has.
+    #[doc(alias = "earliest")]
     Oldest,
     /// The next record of each partition once the client has reached its leader for the first time. It visits all leaders before
     /// it reads, which takes one connection setup each. Partitions that are added later are read from their oldest record.
+    #[doc(alias = "latest")]
     Newest,
 }
 

@@ -30,17 +30,17 @@ pub(super) const ADDRESSES: usize = 2 * MAX_ENTRY;
 pub(super) const REFUSALS: usize = 8;
 
 /// The memory of a client: `N` bytes for records and messages, slots for the partitions to which it sends records, and
-/// slots for those that it follows.
+/// slots for those that it consumes.
 ///
 /// A quarter of the bytes is for the messages on their way to and from brokers, which limits the size of a batch. The
 /// rest is for records that wait, each with 10 to 20 bytes besides its value, and for names. Until a [`Store`](crate::Store) has
 /// taken them, records can use half of that.
 ///
-/// There are as many slots for topics as `PARTITIONS`: for those that get records, and for those that the program follows. A store
+/// There are as many slots for topics as `PARTITIONS`: for those that get records, and for those that the program consumes. A store
 /// has records of that many topics, so a new topic may have to wait until those of an earlier firmware are delivered.
 ///
-/// A partition that gets records takes 744 bytes with its topic, and one that the program follows 176 bytes. Only partitions that
-/// have records to send at the same time need a slot each. If the program follows no topic, `FOLLOWED` can be 0.
+/// Only partitions that have records to send at the same time need a slot each. If the program consumes no topic, `FOLLOWED` can be 0.
+/// `docs/firmware.md` in the repository has the sizes of the slots.
 ///
 /// An empty memory is all zeros. So in a `static`, it takes no flash:
 ///
@@ -52,6 +52,7 @@ pub(super) const REFUSALS: usize = 8;
 ///
 /// let (kafka, runner) = kafka_edge::new(MEMORY.take(), Config::new("broker.local:9092"));
 /// ```
+#[doc(alias = "buffer.memory")]
 pub struct Memory<'d, const N: usize, const PARTITIONS: usize = 8, const FOLLOWED: usize = 8> {
     // Without a destructor, a client can borrow memory that is on the stack.
     client: Slot<ManuallyDrop<RefCell<Client<'d>>>>,

@@ -42,21 +42,21 @@ impl Compression {
         has_heap: false,
     };
 
-    /// Compresses fast. Needs 4 KB of stack on microcontrollers, and 8 KB elsewhere.
+    /// Compresses fast. The working memory of [`Lz4`](record::Lz4), which states its size, is on the stack.
     #[cfg(feature = "lz4")]
     pub const LZ4: Self = Self::new("LZ4", |batch, out| copy(batch, record::Lz4::STANDARD, out));
 
-    /// Compresses fast. Needs 4 KB of stack on microcontrollers, and 8 KB elsewhere.
+    /// Compresses fast. The working memory of [`Snappy`](record::Snappy), which states its size, is on the stack.
     #[cfg(feature = "snappy")]
     pub const SNAPPY: Self =
         Self::new("SNAPPY", |batch, out| copy(batch, record::Snappy::FRAMED, out));
 
-    /// Compresses well. Needs 7 KB of stack on microcontrollers, and 88 KB elsewhere.
+    /// Compresses well. The working memory of [`GzipEncoder`](record::GzipEncoder), which states its size, is on the stack.
     #[cfg(feature = "gzip")]
     pub const GZIP: Self =
         Self::new("GZIP", |batch, out| copy(batch, record::GzipEncoder::small(), out));
 
-    /// Compresses well. Needs 7 KB of stack on microcontrollers, and 88 KB elsewhere.
+    /// Compresses well. The working memory of [`ZstdEncoder`](record::ZstdEncoder), which states its size, is on the stack.
     #[cfg(feature = "zstd")]
     pub const ZSTD: Self =
         Self::new("ZSTD", |batch, out| copy(batch, record::ZstdEncoder::small(), out));

@@ -1,6 +1,6 @@
 //! Remembers where the cluster has put recent records. Only hosts have the memory for that.
 
-/// The place of a delivered record in its topic. [`Client::receipt`](crate::host::Client::receipt) returns it.
+/// The partition and offset of a delivered record. [`Client::receipt`](crate::host::Client::receipt) returns it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 #[doc(alias("RecordMetadata", "delivery report"))]

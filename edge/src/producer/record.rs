@@ -16,6 +16,7 @@ pub(crate) const TIMESTAMP_LEN: usize = size_of::<i64>();
 ///
 /// The client sets its timestamp when it sends the record, since brokers delete records by their age. To give it the time of a
 /// measurement, use [`Kafka::send_at`](crate::Kafka::send_at).
+#[doc(alias("ProducerRecord", "Message"))]
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Record<'a> {
     /// The key. Records with the same key go to the same partition, in order. It is the partition that Java's producer
@@ -41,7 +42,7 @@ impl<'a> Record<'a> {
     }
 }
 
-/// Identifies a record that was taken, to ask what became of it. No two records of a client have the same ticket.
+/// Identifies a record that was accepted, to ask what became of it. No two records of a client have the same ticket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Ticket {
@@ -81,7 +82,7 @@ pub(super) enum Place {
     Unpartitioned(Target),
 }
 
-/// The reason why a record was not taken. The network is never a reason.
+/// The reason why a record was not accepted. The network is never a reason.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum SendError {
@@ -91,8 +92,9 @@ pub enum SendError {
         limit: usize,
     },
     /// There is no room at the moment. [`Kafka::send`](crate::Kafka::send) waits instead.
+    #[doc(alias = "QUEUE_FULL")]
     Full,
-    /// The client cannot take records for this topic. Its [status](crate::Kafka::problems) says why:
+    /// The client cannot accept records for this topic. Its [status](crate::Kafka::problems) says why:
     ///
     /// - Kafka does not allow the name.
     /// - The client's memory has no slot for another topic, or it or the store has no room for its name.

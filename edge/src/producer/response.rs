@@ -69,7 +69,7 @@ impl ProduceRequest {
         }
     }
 
-    /// Notes that the request has followed a login that failed.
+    /// Notes that the request has followed a SASL exchange that failed.
     pub(crate) fn set_unread(&mut self) {
         self.is_unread = true;
     }

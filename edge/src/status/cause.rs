@@ -51,14 +51,14 @@ pub enum Cause {
     TlsRequired,
     /// The program has named a topic that Kafka does not allow. A name has 1 to 249 ASCII letters, digits, `.`, `_` and `-`.
     InvalidTopicName,
-    /// A topic that the program follows was deleted and created again. The client reads the new one from its start.
+    /// A subscribed topic was deleted and created again. The client reads the new one from its start.
     TopicRecreated,
     /// The cluster has lost records that the program has read, as after an unclean election. The client continues with those
     /// that have replaced them.
     LogTruncated,
-    /// A [`Selection`](crate::Selection) is refused, for this reason. Its follower gets no records.
+    /// A [`Selection`](crate::Selection) is refused, for this reason. Its consumer gets no records.
     Selection(SelectionFault),
-    /// The broker has answered a plaintext request with a TLS alert: its port needs a transport with TLS.
+    /// The broker has responded to a plaintext request with a TLS alert: its port needs a transport with TLS.
     TlsExpected,
 }
 
@@ -73,9 +73,9 @@ pub enum SelectionFault {
     Negative,
     /// It names partitions or a key, and the client is in a group, which assigns the partitions.
     InGroup,
-    /// The client already follows the topic with other partitions or another key. That subscription continues.
+    /// The client has already subscribed to the topic with other partitions or another key. That subscription continues.
     Conflict,
-    /// The follower does not read the partition in which it is to [seek](crate::Follower::seek), or its subscription has failed.
+    /// The consumer does not read the partition in which it is to [seek](crate::Follower::seek), or its subscription has failed.
     NotAssigned,
 }
 
@@ -120,7 +120,7 @@ pub enum Limit {
     /// The buffer for fetched records, which a classic group also uses in a rebalance:
     /// [`Options::fetch_max_bytes`](crate::Options::fetch_max_bytes).
     FetchBuffer,
-    /// The room for the bootstrap list, the client id, the group id and the credentials: three eighths of `N`, and at most 64 KB.
+    /// The room for the bootstrap list, the client id, the group id and the credentials: three eighths of `N`, and at most 64 KiB.
     /// The client does not connect.
     Settings,
     /// The room for a token or password in its request: the [`RequestBuffer`](Self::RequestBuffer), less the client id and about

@@ -9,12 +9,13 @@ use kafka_codec::ApiKey;
 /// Room for the longest topic name, or the longest host name with a scheme and a port.
 pub(crate) type Name = heapless::String<280>;
 
-/// Something that fails: what the client was doing, where, and why. The client keeps trying by itself.
+/// Something that fails: what the client was doing, where, and why. The client retries by itself, with a backoff.
 ///
 /// A problem ends when the same activity succeeds, or is no longer needed. Other successes do not end it. A single event,
 /// such as a refused record, also ends with the first response after five minutes. A subscription without room stays a problem.
 ///
 /// Some problems are usual for a moment: for example, a topic that is being created is unknown at first.
+#[doc(alias = "error")]
 #[derive(Clone, PartialEq, Eq)]
 pub struct Problem {
     scope: Scope,

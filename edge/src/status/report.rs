@@ -3,23 +3,25 @@
 use core::fmt;
 use kafka_codec::ErrorCode;
 
-/// The fate of a record that was taken.
+/// The delivery report of a record.
+#[doc(alias = "delivery report")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Fate {
-    /// The cluster has stored it.
+    /// The cluster has acknowledged it.
     Delivered,
     /// The cluster will never store it. This also stands for [`Outcome::Unknown`], which may have been delivered, so check the
     /// [outcome](crate::Kafka::outcome) before sending a record again.
     Refused(Reason),
 }
 
-/// What became of a record. Unlike a [`Fate`], it tells if the client no longer knows.
+/// The delivery report of a record. Unlike a [`Fate`], it tells if the client no longer knows.
+#[doc(alias = "delivery report")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
 pub enum Outcome {
-    /// The cluster has stored it.
+    /// The cluster has acknowledged it.
     Delivered,
     /// The cluster will never store it.
     Refused(Reason),
@@ -54,7 +56,7 @@ pub enum Reason {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Report {
-    /// The number of records taken, since the store was first used. A source that can be read again continues here
+    /// The number of records accepted, since the store was first used. A source that can be read again continues here
     /// after a restart.
     pub taken: u64,
     /// The number of records that no loss of power can take away, since they were in the store. It includes those that were
@@ -67,21 +69,21 @@ pub struct Report {
     /// The number of records that the cluster will never store: it refuses them, the store has lost them, or the program
     /// has discarded them.
     pub refused: u64,
-    /// The promise for records that the client takes now.
+    /// The delivery guarantee for records that the client accepts now.
     pub promise: Promise,
     /// The cause of the client's newest [`Problem`](crate::Problem), if there is any.
     pub trouble: Option<Trouble>,
 }
 
 impl Report {
-    /// Returns the number of records that have not met their fate.
+    /// Returns the number of records that are neither delivered nor refused.
     pub const fn waiting(&self) -> u64 {
         // Another device with a copy of the store can have delivered more.
         self.taken.saturating_sub(self.delivered + self.refused)
     }
 }
 
-/// Shows the numbers of records that were taken, delivered and refused, and the trouble.
+/// Shows the numbers of records that were accepted, delivered and refused, and the trouble.
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} taken, {} delivered", self.taken, self.delivered)?;
@@ -95,7 +97,8 @@ impl fmt::Display for Report {
     }
 }
 
-/// The number of times that a record can be in its topic.
+/// The delivery guarantee: the number of times that a record can be in its topic.
+#[doc(alias("delivery guarantee", "exactly once", "idempotent"))]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Promise {
@@ -110,6 +113,7 @@ pub enum Promise {
 /// The reason why a client cannot work: a summary of a [`Cause`](crate::Cause). The client tries again by itself.
 ///
 /// Some reasons are usual for a moment, and go away: for example, a topic that is being created is unknown at first.
+#[doc(alias = "error")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[repr(u8)]
@@ -118,26 +122,27 @@ pub enum Trouble {
     Unreachable(embedded_io_async::ErrorKind) = 1,
     /// An address in the settings is not a host and a port, such as `kafka-1:9092`.
     Address,
-    /// No broker has answered in time.
+    /// No broker has responded in time.
     NoAnswer,
-    /// A connection was closed, or a broker has sent something that is not an answer. If this happens each time, the broker
-    /// may expect TLS or a login.
+    /// A connection was closed, or a broker has sent something that is not a response. If this happens each time, the broker
+    /// may expect TLS or SASL.
     Disconnected,
     /// A broker refuses requests with this error.
     Refused(ErrorCode),
-    /// A broker refuses the login with this error: `SaslAuthenticationFailed` for a wrong name, password or token, or
+    /// SASL authentication fails with this error: `SaslAuthenticationFailed` for a wrong name, password or token, or
     /// `UnsupportedSaslMechanism`. The first also means that the broker has not proved that it knows the password.
-    /// `IllegalSaslState` means that this address expects no login.
+    /// `IllegalSaslState` means that this address expects no SASL.
+    #[doc(alias = "SASL")]
     Login(ErrorCode),
     /// A broker does not support a request that the client needs.
     Unsupported,
-    /// A topic has more partitions than there are places for in the program's [`Memory`](crate::Memory). Or the store has
+    /// A topic has more partitions than there are slots for in the program's [`Memory`](crate::Memory). Or the store has
     /// records of more partitions, from a program with more memory: they and new records wait.
     Partitions,
     /// Records were left out, since they cannot be read. If the reason is
     /// [`BufferTooSmall`](kafka_codec::ErrorKind::BufferTooSmall), they need more memory.
     Unreadable(kafka_codec::ErrorKind),
-    /// A request or the login does not fit into the client's memory. Give it more.
+    /// A request or the SASL credentials do not fit into the client's memory. Give it more.
     Memory,
     /// The store fails, or has lost records, which the report counts as refused. While it fails, records wait in memory.
     Store,

@@ -52,6 +52,7 @@ impl<'o, S: Store + Send + 'static> Builder<'o, S> {
     }
 
     /// Encrypts the connections, like `security.protocol=SSL` or `SASL_SSL`.
+    #[doc(alias("SSL", "security.protocol"))]
     #[cfg(feature = "rustls")]
     pub fn tls(self, tls: Tls) -> Self {
         Self { security: Security::Tls(tls), ..self }
@@ -60,13 +61,12 @@ impl<'o, S: Store + Send + 'static> Builder<'o, S> {
     /// Limits the memory that the client keeps resident, with any backlog. Defaults to 64 MiB, plus what larger requests and more
     /// topics or partitions than by default need. With a limit, the [slots for partitions](Self::max_partitions) do not grow.
     ///
-    /// The limit covers waiting and fetched records, tables, threads, connections and a [`FileStore`](crate::FileStore). Without a
-    /// store, about 42 MiB of the default are for records to send. The first [`follow`](Client::follow) takes up to half of the
-    /// limit for fetched records, which is also the size of the largest record that is not [long](crate::Next::Long). Each
-    /// follower has its own copy of the record that it returns, which does not count.
+    /// The limit covers waiting and fetched records, tables, threads, connections and a [`FileStore`](crate::FileStore). The first
+    /// [subscription](Client::follow) takes up to half of it for fetched records, which is also the size of the largest record that is
+    /// not [long](crate::Next::Long). Each consumer has its own copy of the record that it returns, which does not count.
     ///
-    /// With the other defaults, the least limit is about 27 MiB, or 33 MiB with a store. Smaller [requests](Self::max_request_size) lower
-    /// it. The client uses at most 2 GB each for waiting and for fetched records.
+    /// `docs/gateway.md` in the repository has the parts, and the least limit. Smaller [requests](Self::max_request_size) lower that.
+    /// The client uses at most 2 GB each for waiting and for fetched records.
     #[doc(alias("buffer.memory", "queue.buffering.max.kbytes", "queued.max.messages.kbytes"))]
     pub fn memory_limit(mut self, bytes: usize) -> Self {
         (self.limits.memory, self.limits.may_grow) = (Some(bytes), false);
@@ -96,10 +96,10 @@ impl<'o, S: Store + Send + 'static> Builder<'o, S> {
         self
     }
 
-    /// Sets the number of slots for partitions with records to send, and as many for followed partitions, from 1 to 65,534.
+    /// Sets the number of slots for partitions with records to send, and as many for consumed partitions, from 1 to 65,534.
     /// Defaults to 4,096. Without this and [`memory_limit`](Self::memory_limit), those for sending grow to 32,768 as they are needed.
     ///
-    /// Past it, partitions take turns in the slots, and a topic that does not fit is not followed. Turns are slow, and the partitions
+    /// Past it, partitions take turns in the slots, and a topic that does not fit is not consumed. Turns are slow, and the partitions
     /// of a broker that is down can take all slots until they have a leader again. So allow for all partitions that the program sends to.
     pub fn max_partitions(mut self, count: usize) -> Self {
         (self.limits.partitions, self.limits.may_grow) = (count, false);
@@ -118,7 +118,7 @@ impl<'o, S: Store + Send + 'static> Builder<'o, S> {
     /// A record is sent only after that sync, and a crash before it takes the record away. Each sync writes several pages, so a longer
     /// interval spares an SD card. With zero, the store takes each record as soon as it can.
     ///
-    /// The first record after a pause of this length does not wait. Neither do records while the program waits in
+    /// The first record after an idle time of this length does not wait. Neither do records while the program waits in
     /// [`stored`](Client::stored), [`fate`](Client::fate) or [`flush`](Client::flush), or once several megabytes have collected.
     #[doc(alias("fsync", "flush.ms"))]
     pub fn sync_interval(mut self, interval: Duration) -> Self {

@@ -23,7 +23,7 @@ use std::time::Duration;
 /// The time for which a client that is dropped waits for the cluster, and then for its store.
 const DROP_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// A client that threads can share.
+/// A producer and consumer that threads can share.
 ///
 /// A call that can block has a variant that ends in `_timeout`, and one that ends in `_async` and returns a future. The
 /// [builder](Self::builder) sets limits for memory, requests, topics and partitions. The client takes the time from the system.
@@ -42,6 +42,7 @@ const DROP_TIMEOUT: Duration = Duration::from_secs(1);
 /// If the client is dropped, it delivers its records, but waits for a second at most. Without a [store](Self::with_store),
 /// the others are lost. It then waits up to another second for the store to be released. To choose the time, call
 /// [`close`](Self::close).
+#[doc(alias("Producer", "KafkaProducer"))]
 pub struct Client(Arc<Shared>);
 
 impl Client {
@@ -53,26 +54,28 @@ impl Client {
         &self.0
     }
 
-    /// Waits until it is known what is in the store. Only then does the report count the records that were taken before
+    /// Waits until it is known what is in the store. Only then does the report count the records that were accepted before
     /// the program started.
     pub fn resumed(&self) -> Report {
         self.0.wait(Interest::Progress, |client| client.is_started().then(|| client.report()))
     }
 
-    /// Takes a record. If there is no room, waits until there is.
+    /// Accepts a record. If there is no room, waits until there is.
     ///
     /// # Errors
     /// - [`SendError::TooLarge`] if the record does not fit into a [request](crate::host::Builder::max_request_size).
-    /// - [`SendError::Topics`] if the client cannot take records for this topic.
+    /// - [`SendError::Topics`] if the client cannot accept records for this topic.
+    #[doc(alias = "produce")]
     pub fn send(&self, topic: &str, record: Record<'_>) -> Result<Ticket, SendError> {
         self.send_within(topic, &record, None, Duration::MAX)
     }
 
-    /// Takes a record without waiting.
+    /// Accepts a record without waiting.
     ///
     /// # Errors
     /// - [`SendError::Full`] if there is no room at the moment.
     /// - The errors of [`send`](Self::send).
+    #[doc(alias = "produce")]
     pub fn try_send(&self, topic: &str, record: Record<'_>) -> Result<Ticket, SendError> {
         self.0.try_send(topic, &record, None)
     }
@@ -118,7 +121,8 @@ impl Client {
             .unwrap_or(Err(SendError::Full))
     }
 
-    /// Reads a topic from `start` on, or, with a store, from where it stopped.
+    /// Subscribes to a topic, and returns its consumer. That begins at the offsets that are committed to the store or the group, and
+    /// otherwise at `start`.
     ///
     /// ```no_run
     /// use kafka_edge::{Next, Start, host::Client};
@@ -131,6 +135,7 @@ impl Client {
     ///     }
     /// }
     /// ```
+    #[doc(alias("subscribe", "consume"))]
     pub fn follow(&self, topic: &str, start: Start) -> Follower<'_> {
         Follower::new(
             &self.0,
@@ -153,6 +158,7 @@ impl Client {
     ///     }
     /// }
     /// ```
+    #[doc(alias("assign", "subscribe"))]
     pub fn follow_with(&self, topic: &str, selection: Selection<'_>) -> Follower<'_> {
         Follower::new(
             &self.0,
@@ -161,7 +167,7 @@ impl Client {
         )
     }
 
-    /// Waits until the cluster has stored a record, or refuses it for ever.
+    /// Waits for the delivery report of a record: until the cluster has acknowledged it, or refuses it for good.
     pub fn fate(&self, ticket: Ticket) -> Fate {
         self.outcome(ticket).into()
     }
@@ -172,6 +178,7 @@ impl Client {
     }
 
     /// Does the same as [`fate`](Self::fate), but tells if the client [no longer knows](Outcome::Unknown) what became of the record.
+    #[doc(alias("delivery report", "ack", "dr_msg_cb"))]
     pub fn outcome(&self, ticket: Ticket) -> Outcome {
         self.0.wait(Interest::Progress, |client| client.poll_outcome(ticket))
     }
@@ -194,8 +201,8 @@ impl Client {
     /// # Ok::<(), kafka_edge::SendError>(())
     /// ```
     ///
-    /// Returns `None` unless the record is [delivered](Outcome::Delivered). The client keeps the receipts of the newest
-    /// [131,072](crate::host::Builder::max_receipts) records, and may return `None` for older ones.
+    /// Returns `None` unless the record is [delivered](Outcome::Delivered). The client keeps the receipts of the
+    /// [newest](crate::host::Builder::max_receipts) records, and may return `None` for older ones.
     #[doc(alias("offset", "partition"))]
     pub fn receipt(&self, ticket: Ticket) -> Option<Receipt> {
         self.0.with(|client| client.receipt(ticket))
@@ -213,14 +220,16 @@ impl Client {
 
     /// Waits until all records are delivered or refused, including those that the store has from before a restart.
     /// It does not wait for [held](crate::Status::held) records.
+    #[doc(alias = "drain")]
     pub fn flush(&self) -> Report {
         self.0.wait(Interest::Progress, |client| client.poll_flush())
     }
 
-    /// Leaves the [group](crate::Options::group_id), so that its other members get the partitions at once. Returns once the cluster
-    /// knows how far the program has read.
+    /// Leaves the [consumer group](crate::Options::group_id), so that its other members get the partitions at once. Returns
+    /// once the offsets are committed and the member has left.
     ///
     /// A client that is dropped does the same, but waits for a second at most.
+    #[doc(alias("LeaveGroup", "leave_group"))]
     pub fn leave(&self) {
         self.0.wait(Interest::Progress, Core::poll_leave);
     }
@@ -251,7 +260,7 @@ impl Client {
     /// Sends the records that the store has [inherited](crate::Options::device_id) from another device, if there are any. Use this
     /// if the store has moved here, for example from a broken gateway.
     ///
-    /// The other device may have sent them too, so the promise becomes [`AtLeastOnce`](crate::Promise::AtLeastOnce).
+    /// The other device may have sent them too, so the guarantee becomes [`AtLeastOnce`](crate::Promise::AtLeastOnce).
     pub fn send_inherited(&self) {
         self.0.with(|client| client.decide_inheritance(Inheritance::Send));
     }
@@ -267,7 +276,7 @@ impl Client {
     /// gone. They count as refused, although the cluster may have a batch that was in doubt. If the topic takes records, those that
     /// the client has already read back into memory may still be delivered, and then count as that.
     ///
-    /// Returns `false`, and discards nothing, if the program has sent to the topic or followed it since it started. Otherwise
+    /// Returns `false`, and discards nothing, if the program has sent or subscribed to the topic since it started. Otherwise
     /// returns `true`, also offline or without such records; [`Status::discarded`] counts them.
     pub fn discard_topic(&self, topic: &str) -> bool {
         let has_begun = self.0.wait(Interest::Progress, |client| client.begin_discard(topic));
@@ -277,8 +286,9 @@ impl Client {
         has_begun
     }
 
-    /// Logs in with other values from now on, for example after a password was rotated. If a broker has refused the login before,
-    /// this connects again at once.
+    /// Replaces the SASL mechanism and credentials, for example after a password was rotated. If authentication has failed before,
+    /// this ends the backoff.
+    #[doc(alias("sasl", "credentials"))]
     pub fn set_login(&self, login: Login<'_>) {
         let login = login.add_random(random().map(u64::to_ne_bytes).as_flattened());
         self.0.with(|client| client.set_login(login));
@@ -297,11 +307,13 @@ impl Client {
     }
 
     /// Returns the counts of records, the delivery guarantee, and the newest problem.
+    #[doc(alias("metrics", "statistics"))]
     pub fn status(&self) -> Status {
         self.0.with(|client| client.status())
     }
 
     /// Returns the current problems, newest first. The client keeps up to eight.
+    #[doc(alias("errors", "error_cb"))]
     pub fn problems(&self) -> impl Iterator<Item = Problem> {
         let problems = self.0.with(|client| client.problems());
         problems.map(|problem| self.0.with(|client| client.describe(problem)))

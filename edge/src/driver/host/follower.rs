@@ -11,7 +11,8 @@ use crate::store::worker::SharedClient;
 use std::fmt;
 use std::time::Duration;
 
-/// Reads the records of a topic. [`Client::follow`](crate::host::Client::follow) returns it.
+/// The consumer of a topic. [`Client::follow`](crate::host::Client::follow) returns it.
+#[doc(alias("Consumer", "KafkaConsumer"))]
 pub struct Follower<'c> {
     client: &'c Shared,
     /// `None` if the subscription has failed.
@@ -25,9 +26,11 @@ impl<'c> Follower<'c> {
         Self { client, topic, buffer: vec![0; buffer_size] }
     }
 
-    /// Waits for the next record. To ask for it is to be done with the last one.
+    /// Polls the topic: waits for the next record. This marks the last one as processed, so that its offset can be committed.
     ///
-    /// Records up to 32 MB are never [long](Next::Long) by default. [`rest`](Self::rest) returns the rest of one that is.
+    /// A record is [long](Next::Long) only if it exceeds the fetch buffer, which has up to half of the
+    /// [memory limit](crate::host::Builder::memory_limit). [`rest`](Self::rest) returns the rest of its value.
+    #[doc(alias("poll", "consume", "recv"))]
     pub fn read(&mut self) -> Next<'_> {
         let Self { client, topic, buffer } = self;
         let ready = |client: &mut Core<'static>| client.poll_record(*topic, buffer);
@@ -35,6 +38,7 @@ impl<'c> Follower<'c> {
     }
 
     /// Does the same, but returns `None` if there is no record within this time.
+    #[doc(alias = "poll")]
     pub fn read_timeout(&mut self, timeout: Duration) -> Option<Next<'_>> {
         let Self { client, topic, buffer } = self;
         let ready = |client: &mut Core<'static>| client.poll_record(*topic, buffer);
@@ -49,7 +53,7 @@ impl<'c> Follower<'c> {
         Some(polled.view(buffer))
     }
 
-    /// Does the same as [`read`](Self::read), but returns `None` if the follower [is caught up](Self::is_caught_up). It waits for
+    /// Does the same as [`read`](Self::read), but returns `None` if the consumer [is caught up](Self::is_caught_up). It waits for
     /// as long as a chosen partition cannot be read.
     pub fn read_until_caught_up(&mut self) -> Option<Next<'_>> {
         let Self { client, topic, buffer } = self;
@@ -70,21 +74,23 @@ impl<'c> Follower<'c> {
         self.client.with(|client| client.is_caught_up(self.topic))
     }
 
-    /// Tells that the program is done with the last record. Returns once the store or the group knows it.
+    /// Commits the offsets of all records that the program has got from the topic. Returns once the store or the group has them.
     ///
-    /// Without this, the store learns it after up to a second. If the process is killed, the program gets the records again
-    /// that the store does not know about.
+    /// Without this, the client commits automatically: to a group after each heartbeat, and to a store once a second. If the process
+    /// is killed, the program gets the records since the last commit again.
+    #[doc(alias("commit", "commitSync"))]
     pub fn done(&mut self) {
         self.client.wait(Interest::Progress, |client| client.poll_commit(self.topic));
     }
 
-    /// Does the same, but waits for this time at most. Returns `true` if the store or the group knows it. The commit goes on otherwise.
+    /// Does the same, but waits for this time at most. Returns `true` if the offsets are committed. The commit goes on otherwise.
     pub fn done_timeout(&mut self, timeout: Duration) -> bool {
         let ready = |client: &mut Core<'static>| client.poll_commit(self.topic);
         self.client.wait_timeout(Interest::Progress, timeout, ready).is_some()
     }
 
-    /// Does the same as [`done`](Self::done) without waiting. Returns `true` once the store or the group knows it.
+    /// Does the same as [`done`](Self::done) without waiting. Returns `true` once the offsets are committed.
+    #[doc(alias("commit", "commitAsync"))]
     pub fn try_done(&mut self) -> bool {
         self.client.with(|client| client.poll_commit(self.topic)).is_some()
     }
@@ -107,7 +113,7 @@ impl<'c> Follower<'c> {
     }
 }
 
-/// Partitions and positions. Followers of one topic share them.
+/// Partitions and positions. Consumers of one topic share them.
 impl<'c> Follower<'c> {
     /// Continues at another record of a partition, like [`Follower::seek`](crate::Follower::seek) on a device. It waits only until the
     /// client knows its partitions of the topic.
@@ -124,7 +130,7 @@ impl<'c> Follower<'c> {
     /// ```
     ///
     /// # Errors
-    /// The errors on a device, such as for a partition that the follower does not read.
+    /// The errors on a device, such as for a partition that the consumer does not read.
     pub fn seek(&mut self, partition: i32, to: StartAt) -> Result<(), Cause> {
         self.client.wait(Interest::Progress, |client| client.poll_seek(self.topic, partition, to))
     }
@@ -169,7 +175,7 @@ impl<'c> Follower<'c> {
         self.client.with(|client| client.poll_assign(self.topic, partitions))
     }
 
-    /// Returns the partitions that the follower reads, like [`Follower::partitions`](crate::Follower::partitions) on a device.
+    /// Returns the partitions that the consumer reads, like [`Follower::partitions`](crate::Follower::partitions) on a device.
     #[doc(alias = "assignment")]
     pub fn partitions(&self) -> impl Iterator<Item = i32> + use<'c> {
         let (client, topic) = (self.client, self.topic);
@@ -184,6 +190,7 @@ impl<'c> Follower<'c> {
 
     /// Returns the number of records up to the end of a partition, like
     /// [`Follower::partition_lag`](crate::Follower::partition_lag) on a device.
+    #[doc(alias("currentLag", "consumer_lag"))]
     pub fn partition_lag(&self, partition: i32) -> Option<u64> {
         self.client.with(|client| client.partition_lag(self.topic, partition))
     }

@@ -40,12 +40,13 @@ use std::fmt;
 /// [`flush_async`](Self::flush_async) and [`leave_async`](Self::leave_async) first, or drop it on a thread that may block.
 ///
 /// # Cancellation
-/// Each future can be dropped at any time. If that of a send is dropped before it is ready, the record was not taken.
+/// Each future can be dropped at any time. If that of a send is dropped before it is ready, the record was not accepted.
 impl Client {
     /// Does the same as [`send`](Self::send) without blocking the thread.
     ///
     /// # Errors
     /// The errors of [`send`](Self::send).
+    #[doc(alias = "produce")]
     pub async fn send_async(&self, topic: &str, record: Record<'_>) -> Result<Ticket, SendError> {
         self.send_when_room(topic, &record, None).await
     }
@@ -109,7 +110,7 @@ impl Client {
         has_begun
     }
 
-    /// Does the same as [`follow`](Self::follow), and returns a follower whose calls return futures.
+    /// Does the same as [`follow`](Self::follow), and returns a consumer whose calls return futures.
     ///
     /// ```no_run
     /// use kafka_edge::{Next, Start, host::Client};
@@ -124,6 +125,7 @@ impl Client {
     ///     }
     /// }
     /// ```
+    #[doc(alias = "subscribe")]
     pub fn follow_async(&self, topic: &str, start: Start) -> AsyncFollower<'_> {
         AsyncFollower::new(
             self.shared(),
@@ -131,7 +133,7 @@ impl Client {
         )
     }
 
-    /// Does the same as [`follow_with`](Self::follow_with), and returns a follower whose calls return futures.
+    /// Does the same as [`follow_with`](Self::follow_with), and returns a consumer whose calls return futures.
     pub fn follow_with_async(&self, topic: &str, selection: Selection<'_>) -> AsyncFollower<'_> {
         AsyncFollower::new(
             self.shared(),
@@ -154,11 +156,12 @@ impl Client {
     }
 }
 
-/// Reads the records of a topic in a task, as a [`Follower`](crate::host::Follower) does in a thread. [`Client::follow_async`]
+/// The consumer of a topic for a task, as a [`Follower`](crate::host::Follower) is for a thread. [`Client::follow_async`]
 /// returns it.
 ///
 /// # Cancellation
 /// Its futures are `Send`, and can be dropped at any time. No record is lost.
+#[doc(alias = "Consumer")]
 pub struct AsyncFollower<'c> {
     client: &'c Shared,
     /// `None` if the subscription has failed.
@@ -172,14 +175,15 @@ impl<'c> AsyncFollower<'c> {
         Self { client, topic, buffer: vec![0; client.capacities().fetch()] }
     }
 
-    /// Waits for the next record. To ask for it is to be done with the last one.
+    /// Polls the topic: waits for the next record. This marks the last one as processed, so that its offset can be committed.
+    #[doc(alias("poll", "recv"))]
     pub async fn read(&mut self) -> Next<'_> {
         let Self { client, topic, buffer } = self;
         let ready = |client: &mut Core<'static>| client.poll_record(*topic, buffer);
         client.until(Interest::Progress, ready).await.view(buffer)
     }
 
-    /// Does the same as [`read`](Self::read), but returns `None` if the follower [is caught up](Self::is_caught_up). It waits for
+    /// Does the same as [`read`](Self::read), but returns `None` if the consumer [is caught up](Self::is_caught_up). It waits for
     /// as long as a chosen partition cannot be read.
     pub async fn read_until_caught_up(&mut self) -> Option<Next<'_>> {
         let Self { client, topic, buffer } = self;
@@ -192,7 +196,8 @@ impl<'c> AsyncFollower<'c> {
         self.client.with(|client| client.is_caught_up(self.topic))
     }
 
-    /// Tells that the program is done with the last record. Returns once the store or the group knows it.
+    /// Commits the offsets of all records that the program has got from the topic. Returns once the store or the group has them.
+    #[doc(alias = "commit")]
     pub async fn done(&mut self) {
         self.client.until(Interest::Progress, |client| client.poll_commit(self.topic)).await
     }
@@ -205,7 +210,7 @@ impl<'c> AsyncFollower<'c> {
     /// Continues at another record of a partition, like [`Follower::seek`](crate::Follower::seek) on a device.
     ///
     /// # Errors
-    /// The errors on a device, such as for a partition that the follower does not read.
+    /// The errors on a device, such as for a partition that the consumer does not read.
     pub async fn seek(&mut self, partition: i32, to: StartAt) -> Result<(), Cause> {
         let ready = |client: &mut Core<'static>| client.poll_seek(self.topic, partition, to);
         self.client.until(Interest::Progress, ready).await
@@ -220,7 +225,7 @@ impl<'c> AsyncFollower<'c> {
         self.client.until(Interest::Progress, ready).await
     }
 
-    /// Returns the partitions that the follower reads, like [`Follower::partitions`](crate::Follower::partitions) on a device.
+    /// Returns the partitions that the consumer reads, like [`Follower::partitions`](crate::Follower::partitions) on a device.
     #[doc(alias = "assignment")]
     pub fn partitions(&self) -> impl Iterator<Item = i32> + use<'c> {
         let (client, topic) = (self.client, self.topic);

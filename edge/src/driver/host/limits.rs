@@ -133,7 +133,7 @@ pub(super) struct Capacities {
     limits: Limits,
     /// The size of the record buffer and the fetch buffer together.
     total: usize,
-    /// The size of the record buffer until the program follows a topic.
+    /// The size of the record buffer until the program subscribes to a topic.
     records: usize,
     fetch: usize,
 }

@@ -8,7 +8,7 @@ use crate::status::report::{Fate, Outcome, Report};
 use std::time::{Duration, Instant};
 
 /// # Timeouts
-/// A timeout ends only the wait. The client goes on with the records that it has taken, and each call can be repeated.
+/// A timeout ends only the wait. The client goes on with the records that it has accepted, and each call can be repeated.
 ///
 /// ```no_run
 /// use kafka_edge::{Record, host::Client};
@@ -25,7 +25,7 @@ impl Client {
     /// Does the same as [`send`](Self::send), but waits for room for `timeout` at most.
     ///
     /// # Errors
-    /// - [`SendError::Full`] after the timeout. The record was not taken.
+    /// - [`SendError::Full`] after the timeout. The record was not accepted.
     /// - The errors of [`send`](Self::send).
     #[doc(alias = "max.block.ms")]
     pub fn send_timeout(

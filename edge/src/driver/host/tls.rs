@@ -22,15 +22,16 @@ use std::time::Duration;
 
 /// TLS for the connections of a [`Client`](crate::host::Client), by `rustls`.
 ///
-/// Brokers have to prove their names with certificates from an authority that the program trusts. If one does not,
+/// Brokers have to prove their names with certificates from a CA that the program trusts. If one does not,
 /// or TLS fails in another way, the status has a [`TlsFault`]. The crate `log` gets the details.
 ///
 /// For other settings, such as revocation lists, convert a [`ClientConfig`] of [`host::rustls`](crate::host::rustls).
+#[doc(alias = "SSL")]
 #[derive(Clone, Debug)]
 pub struct Tls(Arc<ClientConfig>);
 
 impl Tls {
-    /// Trusts the authorities that the operating system trusts.
+    /// Trusts the CAs that the operating system trusts.
     ///
     /// # Errors
     /// If there are none.
@@ -42,7 +43,7 @@ impl Tls {
         }
     }
 
-    /// Trusts only some authorities. `certificates` are theirs, in PEM.
+    /// Trusts only some CAs. `certificates` are theirs, in PEM.
     ///
     /// ```no_run
     /// use kafka_edge::{Config, Ram, host::{Client, Tls}};
@@ -54,6 +55,7 @@ impl Tls {
     ///
     /// # Errors
     /// If `certificates` is not PEM, or contains no certificate or a malformed one.
+    #[doc(alias("ssl.ca.location", "ssl.truststore.location", "truststore"))]
     pub fn with_authorities(certificates: &[u8]) -> io::Result<Self> {
         Self::trust(read_certificates(certificates, "CA certificate")?)
     }
@@ -76,7 +78,13 @@ impl Tls {
     /// # Errors
     /// If either is missing, malformed or not PEM, or if the key is encrypted, unsupported or not that of the first
     /// certificate. The message says which.
-    #[doc(alias("mTLS", "ssl.certificate.location", "ssl.key.location", "keystore"))]
+    #[doc(alias(
+        "mTLS",
+        "ssl.certificate.location",
+        "ssl.key.location",
+        "keystore",
+        "ssl.keystore.location"
+    ))]
     pub fn client_certificate(self, certificates_pem: &[u8], key_pem: &[u8]) -> io::Result<Self> {
         let key = read_key(key_pem, self.0.crypto_provider())?;
         self.client_certificate_with_signer(certificates_pem, key)

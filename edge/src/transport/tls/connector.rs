@@ -42,6 +42,7 @@ pub(super) const MIN_OUTGOING_LEN: usize = embedded_tls::TLS_RECORD_OVERHEAD + 1
 ///
 /// [`with_settings`](Self::with_settings) verifies the certificates that real clusters have. [`new`](Self::new) needs less RAM,
 /// for brokers whose certificates you issue yourself. A handshake computes without yielding to other tasks.
+#[doc(alias("SSL", "security.protocol"))]
 pub struct Tls<'b, C, R, S = &'b [u8]> {
     pub(super) network: C,
     /// The [`Settings`], or the certificate of the one CA.

@@ -40,6 +40,7 @@ impl<'b> Settings<'b> {
     ///
     /// # Errors
     /// If a list is empty, or an element of `roots` is not one certificate in DER.
+    #[doc(alias("ssl.ca.location", "ssl.truststore.location", "truststore"))]
     pub fn new(roots: &'b [&'b [u8]], algorithms: &'b [Algorithm]) -> Result<Self, SettingsError> {
         let is_invalid = |root: &&[u8]| webpki::anchor_from_trusted_cert(&(*root).into()).is_err();
         match roots.iter().position(is_invalid) {
@@ -60,7 +61,13 @@ impl<'b> Settings<'b> {
     ///
     /// # Errors
     /// If `certificate` is not one certificate in DER, or its key is not on the curve P-256, or is not `key`.
-    #[doc(alias = "mtls", alias = "keystore")]
+    #[doc(alias(
+        "mtls",
+        "keystore",
+        "ssl.certificate.location",
+        "ssl.key.location",
+        "ssl.keystore.location"
+    ))]
     pub fn client_certificate(
         self,
         certificate: &'b [u8],
