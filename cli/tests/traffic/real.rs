@@ -6,10 +6,10 @@ use kafka_codec_cli::traffic::Direction;
 use std::path::Path;
 
 /// Compares the messages in a capture with those in a file of tshark's.
-fn compare(capture: &Path, port: u16, messages: &str) {
-    let capture = std::fs::read(capture).unwrap();
+fn compare(name: &str, port: u16) {
     let data = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/data");
-    let expected = std::fs::read_to_string(data.join(messages)).unwrap();
+    let capture = std::fs::read(data.join(format!("{name}.pcap"))).unwrap();
+    let expected = std::fs::read_to_string(data.join(format!("{name}.tsv"))).unwrap();
     for ports in [&[][..], &[port]] {
         let read = read(&capture, ports, 10_000);
         let mut found = read.messages.iter();
@@ -32,12 +32,8 @@ fn compare(capture: &Path, port: u16, messages: &str) {
 
 #[test]
 fn tshark_finds_the_same_messages() {
-    let manifest = Path::new(env!("CARGO_MANIFEST_DIR"));
-    compare(&manifest.join("../tests/data/librdkafka.pcap"), 29_092, "librdkafka.tsv");
-    let other = manifest.join("../../shared/captures/franz-go-2.3.pcap");
-    if other.exists() {
-        compare(&other, 29_292, "franz-go-2.3.tsv");
-    }
+    compare("librdkafka", 29_092);
+    compare("franz-go-2.3", 29_292);
 }
 
 #[test]
