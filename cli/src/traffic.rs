@@ -1,8 +1,8 @@
 //! Kafka's messages in captured network traffic.
 //!
-//! [`Packets`] finds the packets in the bytes of a capture. [`Traffic`] puts the TCP streams together, finds the messages
-//! in them, and pairs responses with their requests. Nothing here reads files, prints or knows the time, so it also runs
-//! in a browser.
+//! [`Packets`] finds the packets in the bytes of a capture. [`Traffic`] takes them out of tunnels, puts the TCP streams
+//! together, finds the messages in them, and pairs responses with their requests. Nothing here reads files, prints or
+//! knows the time, so it also runs in a browser.
 //!
 //! ```
 //! use kafka_codec_cli::traffic::{Event, Packets, Ports, Traffic};
@@ -28,13 +28,16 @@ mod clients;
 mod connection;
 mod dialog;
 mod filter;
+mod fragments;
 mod gist;
 mod groups;
 mod json;
+mod layers;
 mod lines;
 mod order;
 mod packets;
 mod pairs;
+mod proxy;
 mod search;
 mod segment;
 mod side;
@@ -43,6 +46,7 @@ mod stream;
 mod summary;
 mod time;
 mod units;
+mod unread;
 mod waiting;
 
 pub use filter::{Filter, Selection};
@@ -51,16 +55,20 @@ pub use groups::Groups;
 pub use json::MessageJson;
 pub use lines::Lines;
 pub use packets::{Packet, Packets};
+pub use proxy::proxy_header_len;
 pub use summary::Summary;
 pub use time::{Time, TimeOfDay};
 pub use units::{Duration, Size};
+pub use unread::Unread;
 
 use connection::Connection;
+use fragments::Fragments;
 use gist::{Topics, Unsure};
 use kafka_codec::Mode;
 use kafka_codec::frame::RequestIds;
 use kafka_codec::inspect::{Framing, Subject};
 use kafka_codec::schema::MessageSchema;
+use layers::{Content, Layers};
 use segment::Segment;
 use side::Frame;
 use std::collections::HashMap;
@@ -70,10 +78,13 @@ use std::net::SocketAddr;
 #[derive(Debug)]
 pub struct Traffic {
     ports: Ports,
-    connections: HashMap<[SocketAddr; 2], Connection>,
+    fragments: Fragments,
+    /// The connections between two addresses. There are several if virtual networks use the same addresses.
+    connections: HashMap<[SocketAddr; 2], Vec<Connection>>,
     /// The number of connections at which those that are over are removed next.
     sweep_at: usize,
     state: State,
+    unread: Unread,
 }
 
 /// The state that all connections share.
@@ -96,7 +107,7 @@ pub struct Totals {
     pub foreign: u64,
     /// The number of bytes that the capture lacks in the streams of Kafka.
     pub lost: u64,
-    /// The number of packets whose end was not captured, because of a snap length.
+    /// The number of packets whose end was not captured, because of a snap length or a mirror that truncates.
     pub cut: u64,
     /// The number of packets with an unknown type of link.
     pub unknown_links: u64,
@@ -201,7 +212,7 @@ pub enum Direction {
 pub struct Client {
     /// The number of the connection. Connections are counted from 1, in the order in which they appear in events.
     pub connection: u32,
-    /// The address of the client.
+    /// The address of the client. If the connection begins with a PROXY header, it is the address in that header.
     pub address: SocketAddr,
     /// The address of the broker.
     pub server: SocketAddr,
@@ -242,6 +253,15 @@ pub enum Notice {
     Tls,
     /// The connection to a broker's port uses another protocol.
     Foreign,
+    /// The connection to a broker's port has no message. The capture lacks its start, or it uses another protocol.
+    Unrecognized,
+    /// The connection to a broker's port has only responses. They cannot be decoded, since only requests name the API.
+    Unasked {
+        /// The correlation id of the first response.
+        correlation_id: i32,
+        /// The number of bytes that the broker has sent.
+        bytes: u64,
+    },
 }
 
 impl Notice {
@@ -262,11 +282,25 @@ impl Client {
     }
 }
 
-/// Returns the data of the TCP segment in a packet, which begins with the header of IP or Ethernet.
+/// Returns the data of the TCP segment in a packet, which begins with the header of IP, of Ethernet or of Linux's
+/// interface `any`. The segment can be in a tunnel.
 pub(crate) fn data(packet: &[u8]) -> Option<&[u8]> {
-    const LINKS: [i32; 2] = [101, 1];
-    let packet = |link| Packet { time: Time::default(), link, bytes: packet, missing: 0 };
-    LINKS.into_iter().find_map(|link| Some(Segment::of(&packet(link))?.data))
+    const LINKS: [i32; 4] = [101, 1, 276, 113];
+    let time = Time::default();
+    LINKS.into_iter().find_map(|link| {
+        let mut layers = Layers::of(&Packet { time, link, bytes: packet, missing: 0 })?;
+        loop {
+            match layers.content() {
+                Content::Tcp => return Some(Segment::of(&layers, time)?.data),
+                Content::Fragment(fragment) if fragment.offset == 0 => {}
+                // The data goes on here. An Ethernet address can look like the start of IP, but not like these two.
+                Content::Fragment(_) if link != 101 || matches!(packet, [0x45 | 0x60, ..]) => {
+                    return Some(layers.bytes);
+                }
+                _ => return None,
+            }
+        }
+    })
 }
 
 /// A message without its gist.
@@ -292,31 +326,76 @@ struct Watch<'w> {
 impl Traffic {
     /// Returns a reader of the traffic of brokers with these ports.
     pub fn new(ports: Ports) -> Self {
-        Self { ports, connections: HashMap::new(), sweep_at: 1_024, state: State::default() }
+        Self {
+            ports,
+            fragments: Fragments::default(),
+            connections: HashMap::new(),
+            sweep_at: 1_024,
+            state: State::default(),
+            unread: Unread::default(),
+        }
     }
 
     /// Reads a packet, and passes what is found to `each`.
     pub fn read(&mut self, packet: &Packet<'_>, each: &mut dyn FnMut(Event<'_>)) {
-        let Some(segment) = Segment::of(packet) else {
-            self.state.totals.unknown_links += u64::from(!segment::is_known(packet.link));
-            self.state.totals.cut += u64::from(packet.missing > 0);
-            return;
+        match Layers::of(packet) {
+            Some(layers) => self.read_layers(layers, packet.time, each),
+            None => {
+                self.state.totals.unknown_links += 1;
+                self.state.totals.cut += u64::from(packet.missing > 0);
+            }
+        }
+    }
+
+    fn read_layers(&mut self, mut layers: Layers<'_>, time: Time, each: &mut dyn FnMut(Event<'_>)) {
+        let count = match layers.content() {
+            Content::Tcp => match Segment::of(&layers, time) {
+                Some(segment) => return self.read_segment(&segment, each),
+                None => &mut self.unread.without_tcp,
+            },
+            Content::Fragment(fragment) => {
+                if !layers.is_partial
+                    && let Some((bytes, missing)) = self.fragments.add(time, fragment, &layers)
+                {
+                    self.read_layers(layers.reassembled(&bytes, missing), time, each);
+                } else if fragment.offset == 0 {
+                    // The others may never come: a capture filter for a port keeps only the first fragment.
+                    layers.is_partial = true;
+                    self.read_layers(layers, time, each);
+                }
+                return;
+            }
+            Content::Encrypted => &mut self.unread.encrypted,
+            Content::Other => &mut self.unread.without_tcp,
         };
+        if !layers.is_partial {
+            *count += 1;
+            self.state.totals.cut += u64::from(layers.missing > 0);
+        }
+    }
+
+    fn read_segment(&mut self, segment: &Segment<'_>, each: &mut dyn FnMut(Event<'_>)) {
         let Self { ports, connections, state, .. } = self;
         // Both directions have the same key.
         let from = usize::from(segment.from > segment.to);
         let mut key = [segment.from, segment.to];
         key.rotate_left(from);
         if !ports.include(key) {
+            self.unread.other_ports += 1;
             return;
         }
         state.totals.cut += u64::from(segment.missing > 0);
         let mut watch = Watch { ports, state, each };
-        let connection = connections.entry(key).or_insert_with(|| Connection::new(key, ports));
-        if connection.is_before(&segment, from) {
+        let all = connections.entry(key).or_insert_with(|| Vec::with_capacity(1));
+        let index = Connection::find(all, segment, from).unwrap_or_else(|| {
+            all.push(Connection::new(key, ports));
+            all.len() - 1
+        });
+        let connection = &mut all[index];
+        if connection.is_before(segment, from) {
             std::mem::replace(connection, Connection::new(key, ports)).finish(&mut watch);
         }
-        connection.read(&segment, from, &mut watch);
+        connection.read(segment, from, &mut watch);
         if self.connections.len() > self.sweep_at {
             self.sweep(segment.time, each);
         }
@@ -325,17 +404,24 @@ impl Traffic {
     /// Removes the connections that are over.
     fn sweep(&mut self, now: Time, each: &mut dyn FnMut(Event<'_>)) {
         let mut watch = Watch { ports: &self.ports, state: &mut self.state, each };
-        for (_, connection) in self.connections.extract_if(|_, connection| connection.is_over(now))
-        {
-            connection.finish(&mut watch);
-        }
+        self.connections.retain(|_, all| {
+            while let Some(index) = all.iter().position(|connection| connection.is_over(now)) {
+                all.swap_remove(index).finish(&mut watch);
+            }
+            !all.is_empty()
+        });
         self.sweep_at = self.connections.len() * 2 + 1_024;
+    }
+
+    /// Returns the numbers of the packets so far that were not searched for messages.
+    pub fn unread(&self) -> Unread {
+        self.unread
     }
 
     /// Reads what is left at the end of the capture. Returns what it contains besides messages.
     pub fn finish(mut self, each: &mut dyn FnMut(Event<'_>)) -> Totals {
         let mut watch = Watch { ports: &self.ports, state: &mut self.state, each };
-        let mut connections: Vec<_> = self.connections.into_values().collect();
+        let mut connections: Vec<_> = self.connections.into_values().flatten().collect();
         connections.sort_by_key(Connection::last_seen);
         for connection in connections {
             connection.finish(&mut watch);
@@ -381,12 +467,18 @@ impl Watch<'_> {
     /// Passes on a notice. Connections to ports that the user has not given are only counted if they are foreign.
     fn notice(&mut self, time: Time, client: &mut Client, notice: Notice) {
         let totals = &mut self.state.totals;
-        match notice {
-            Notice::Tls => totals.tls += 1,
-            Notice::Foreign => totals.foreign += 1,
-            _ => {}
+        let has_ports = !self.ports.0.is_empty();
+        let count = match notice {
+            Notice::Tls => Some(&mut totals.tls),
+            Notice::Foreign | Notice::Unrecognized => Some(&mut totals.foreign),
+            Notice::Unasked { .. } if !has_ports => Some(&mut totals.foreign),
+            _ => None,
+        };
+        let is_shown = has_ports || count.is_none();
+        if let Some(count) = count {
+            *count += 1;
         }
-        if !matches!(notice, Notice::Tls | Notice::Foreign) || !self.ports.0.is_empty() {
+        if is_shown {
             self.number(client);
             (self.each)(Event::Notice(time, client, notice));
         }

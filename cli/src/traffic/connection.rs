@@ -6,6 +6,12 @@ use super::stream::{self, Piece, Stream};
 use super::{Ports, Time, Watch};
 use std::net::SocketAddr;
 
+/// The number of connections between the same addresses that are told apart.
+const MAX_NETWORKS: usize = 64;
+
+/// The distance of sequence numbers up to which segments in two networks belong to one connection.
+const NEAR: u32 = 4 << 20;
+
 /// A TCP connection.
 #[derive(Debug)]
 pub(super) struct Connection {
@@ -16,6 +22,10 @@ pub(super) struct Connection {
     /// Segments that answer others which have not been read.
     early: Vec<Early>,
     dialog: Dialog,
+    /// The virtual network of the last segment of each side.
+    networks: [Option<u32>; 2],
+    /// The last sequence number of each side that a segment has named.
+    sequences: [Option<u32>; 2],
     /// The time of the last segment.
     seen: Time,
     /// The number of segments.
@@ -43,9 +53,37 @@ impl Connection {
             is_closed: [false; 2],
             early: Vec::new(),
             dialog: Dialog::new(addresses, ports),
+            networks: [None; 2],
+            sequences: [None; 2],
             seen: Time::default(),
             segments: 0,
         }
+    }
+
+    /// Returns the index of the segment's connection among those between its addresses, or `None` if it is a new one.
+    ///
+    /// Virtual networks can use the same addresses. But the network alone does not tell the connection: its directions
+    /// can take different tunnels, and a capture can have a segment both inside and outside of one. So sequence numbers
+    /// count first.
+    pub(super) fn find(all: &[Self], segment: &Segment<'_>, from: usize) -> Option<usize> {
+        let ranks = all.iter().enumerate().map(|(index, connection)| {
+            let distance = connection.distance(segment, from);
+            let is_far = distance > if segment.opens { 1 } else { NEAR };
+            let is_elsewhere = !connection.networks.contains(&Some(segment.network));
+            (is_far, is_elsewhere, distance, index)
+        });
+        let (is_far, is_elsewhere, _, index) = ranks.min()?;
+        (!(is_far && is_elsewhere) || all.len() == MAX_NETWORKS).then_some(index)
+    }
+
+    /// Returns how far the numbers of a segment are from the last ones of this connection.
+    fn distance(&self, segment: &Segment<'_>, from: usize) -> u32 {
+        let between = |last: Option<u32>, number: Option<u32>| match last.zip(number) {
+            Some((last, number)) => stream::distance(last, number).unsigned_abs(),
+            None => u32::MAX,
+        };
+        between(self.sequences[from], Some(segment.sequence))
+            .min(between(self.sequences[1 - from], segment.acknowledged))
     }
 
     /// Returns the time of the last segment.
@@ -71,8 +109,10 @@ impl Connection {
         let Segment { time, sequence, data, missing, .. } = *segment;
         self.seen = time;
         self.segments += 1;
+        self.networks[from] = Some(segment.network);
+        self.sequences[from] = Some(sequence);
+        self.sequences[1 - from] = segment.acknowledged.or(self.sequences[1 - from]);
         let Self { streams, dialog, .. } = self;
-        dialog.hear(from);
         if segment.opens {
             let mut is_new = streams[from].begin(sequence.wrapping_add(1));
             let mut client = from;
@@ -88,7 +128,7 @@ impl Connection {
         }
         let was_closed = self.is_closed;
         if segment.closes {
-            streams[from].end(sequence.wrapping_add(data.len() as u32));
+            streams[from].end(sequence.wrapping_add(data.len() as u32).wrapping_add(missing));
             self.is_closed[from] = true;
         }
         if segment.resets {
@@ -130,7 +170,11 @@ impl Connection {
 
     fn take_early(&mut self, index: usize, watch: &mut Watch<'_>) {
         let Self { streams, dialog, early, .. } = self;
-        let Early { time, from, sequence, data, missing, .. } = early.remove(index);
+        let Early { time, from, sequence, acknowledged, data, missing, .. } = early.remove(index);
+        // A request whose end is missing has to come before its response.
+        if let Some(lost) = streams[1 - from].skip_to(acknowledged) {
+            dialog.read(1 - from, lost, time, watch);
+        }
         streams[from].push(time, sequence, &data, missing, &mut |piece, time| {
             dialog.read(from, piece, time, watch);
         });

@@ -3,7 +3,9 @@
 //! Where the capture contains the start of a connection, the place of each frame is certain. Elsewhere, a frame has to be
 //! found by its content.
 
+mod end;
 mod evidence;
+mod start;
 
 use super::pairs::{Asked, Pairs, Request, Response};
 use super::search::{self, ClientId, Guess};
@@ -32,8 +34,12 @@ pub(super) struct Dialog {
     pairs: Option<Box<Pairs>>,
     /// The requests that wait for a response that agrees with one of them. Each follows the one before it directly.
     held: Vec<Held>,
-    /// `true` for each side from which the capture has packets.
-    is_heard: [bool; 2],
+    /// `true` for each side of which bytes have been read that are no PROXY header.
+    has_begun: [bool; 2],
+    /// `true` if the user has given the port of one side as that of a broker.
+    has_port: bool,
+    /// The correlation id in the first segment of the broker that can begin a response, while no request is known.
+    first_response: Option<i32>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -50,6 +56,8 @@ enum Next {
     Frame,
     /// Pass over this number of bytes.
     Pass(usize),
+    /// Leave out a header with this number of bytes.
+    Skip(usize),
     /// Wait for more bytes.
     Wait,
 }
@@ -67,10 +75,13 @@ impl Dialog {
             sides: [Side::new(), Side::new()],
             pairs: None,
             held: Vec::new(),
-            is_heard: [false; 2],
+            has_begun: [false; 2],
+            has_port: false,
+            first_response: None,
         };
         if let Some(side) = ports.client_side(addresses) {
             dialog.set_client(side);
+            dialog.has_port = true;
         }
         dialog
     }
@@ -81,11 +92,6 @@ impl Dialog {
         self.sides[client_side].place = Place::Likely;
         self.sides[1 - client_side].place = Place::Sure;
         (self.is_guessed, self.is_opening) = (false, true);
-    }
-
-    /// Notes that the capture has a packet from this side.
-    pub(super) fn hear(&mut self, from: usize) {
-        self.is_heard[from] = true;
     }
 
     fn set_client(&mut self, side: usize) {
@@ -119,18 +125,24 @@ impl Dialog {
             self.end_cut(from, time, watch);
         }
         let is_start = self.sides[from].is_empty();
-        if self.protocol == Protocol::Unknown && is_start && search::is_tls(data) {
-            return self.leave(Notice::Tls, time, watch);
+        if self.protocol == Protocol::Unknown && is_start {
+            if search::is_tls(data) {
+                return self.leave(Notice::Tls, time, watch);
+            }
+            if self.client_side == Some(1 - from) && self.first_response.is_none() {
+                self.first_response = search::correlation_id(data);
+            }
         }
         // A frame that lies in one segment is read there. Only others are copied.
         let mut waiting = self.sides[from].take();
         let used = if is_start {
-            let used = self.frames(from, data, true, time, watch);
+            let used = self.frames(from, data, 0, time, watch);
             waiting.extend_from_slice(&data[used..]);
             0
         } else {
+            let start = waiting.len();
             waiting.extend_from_slice(data);
-            self.frames(from, &waiting, false, time, watch)
+            self.frames(from, &waiting, start, time, watch)
         };
         self.sides[from].wait(waiting, used);
     }
@@ -139,6 +151,10 @@ impl Dialog {
     fn lost(&mut self, from: usize, len: usize, time: Time, watch: &mut Watch<'_>) {
         watch.count_lost(len);
         let mut passed = len;
+        // The start of a PROXY header is no size.
+        if !self.has_begun[from] && !self.sides[from].is_empty() {
+            self.sides[from].lose();
+        }
         if self.sides[from].place != Place::Lost {
             let Some(after) = self.sides[from].leave_out(len) else { return };
             self.end_cut(from, time, watch);
@@ -146,6 +162,9 @@ impl Dialog {
                 return;
             }
             passed = after;
+        }
+        if self.client_side == Some(from) && self.sides[from].is_aligned {
+            self.believe_unanswered(watch);
         }
         self.sides[from].passed += passed as u64;
         self.sides[from].lose();
@@ -163,12 +182,13 @@ impl Dialog {
         }
     }
 
-    /// Reads all complete frames in `bytes`. Returns the number of bytes that have been read.
+    /// Reads all complete frames in `bytes`, whose last segment begins at `start`. Returns the number of bytes that have
+    /// been read.
     fn frames(
         &mut self,
         from: usize,
         bytes: &[u8],
-        is_start: bool,
+        start: usize,
         time: Time,
         watch: &mut Watch<'_>,
     ) -> usize {
@@ -178,9 +198,12 @@ impl Dialog {
                 return bytes.len();
             }
             let rest = &bytes[at..];
-            match self.next(from, rest, is_start && at == 0, time, watch) {
+            self.sides[from].is_aligned |= at == start;
+            match self.next(from, rest, start.checked_sub(at), time, watch) {
                 Next::Wait => break,
+                Next::Skip(len) => at += len,
                 Next::Pass(len) => {
+                    self.sides[from].is_aligned &= len == 0;
                     self.sides[from].passed += len as u64;
                     at += len;
                 }
@@ -196,14 +219,20 @@ impl Dialog {
         at
     }
 
+    /// Returns the next step with `bytes`. `start` is the offset of a segment that begins within them.
     fn next(
         &mut self,
         from: usize,
         bytes: &[u8],
-        is_start: bool,
+        start: Option<usize>,
         time: Time,
         watch: &mut Watch<'_>,
     ) -> Next {
+        if !self.has_begun[from]
+            && let Some(next) = self.start(from, bytes, time, watch)
+        {
+            return next;
+        }
         match self.sides[from].place {
             Place::Sure if self.client_side != Some(from) && search::is_tls(bytes) => {
                 self.leave(Notice::TlsExpected, time, watch);
@@ -223,9 +252,11 @@ impl Dialog {
                     Next::Pass(0)
                 }
             },
-            Place::Lost if self.client_side != Some(1 - from) => self.find_request(from, bytes),
+            Place::Lost if self.client_side != Some(1 - from) => {
+                self.find_request(from, bytes, start)
+            }
             // Responses are looked for only at the start of segments: they contain few bytes that tell them apart.
-            Place::Lost if is_start && self.guess(from, bytes) == Guess::Yes => {
+            Place::Lost if start == Some(0) && self.guess(from, bytes) == Guess::Yes => {
                 self.sides[from].place = Place::Likely;
                 Next::Frame
             }
@@ -237,17 +268,27 @@ impl Dialog {
         if self.client_side == Some(1 - from) {
             return search::response(bytes, |id| self.waits(id));
         }
-        match search::request(bytes, self.client_id()) {
+        self.guess_request(bytes, self.sides[from].is_aligned)
+    }
+
+    /// Looks for a request. More is accepted at the start of a segment, where most requests begin.
+    fn guess_request(&self, bytes: &[u8], is_aligned: bool) -> Guess {
+        let is_first = is_aligned && self.protocol == Protocol::Unknown;
+        match search::request(bytes, self.client_id(is_aligned)) {
+            Guess::No if is_first && self.has_port && search::has_only_a_header(bytes) => {
+                Guess::Yes
+            }
             // A new client begins with the newest version that it knows.
             Guess::No if self.is_opening => search::new_request(bytes),
             guess => guess,
         }
     }
 
-    fn client_id(&self) -> ClientId<'_> {
+    fn client_id(&self, is_aligned: bool) -> ClientId<'_> {
         match self.protocol {
             Protocol::Kafka => ClientId::Is(self.client.id.as_deref()),
-            _ if self.is_opening => ClientId::Any,
+            _ if self.is_opening || is_aligned && self.has_port => ClientId::Any,
+            _ if is_aligned => ClientId::Distinct,
             _ => ClientId::Some,
         }
     }
@@ -263,12 +304,15 @@ impl Dialog {
         in_flight.chain(self.held.iter().map(|held| held.ids))
     }
 
-    fn find_request(&mut self, from: usize, bytes: &[u8]) -> Next {
+    fn find_request(&mut self, from: usize, bytes: &[u8], start: Option<usize>) -> Next {
+        // The first place at which more bytes could show a request. A later request shows that they will not.
+        let mut possible = None;
         for at in 0..bytes.len() {
-            match search::request(&bytes[at..], self.client_id()) {
+            let is_aligned = start == Some(at) || at == 0 && self.sides[from].is_aligned;
+            match self.guess_request(&bytes[at..], is_aligned) {
                 Guess::No => {}
-                _ if at > 0 => return Next::Pass(at),
-                Guess::More => return Next::Wait,
+                Guess::More => possible = possible.or(Some(at)),
+                Guess::Yes if at > 0 => return Next::Pass(at),
                 Guess::Yes => {
                     self.sides[from].place = Place::Likely;
                     if self.client_side.is_none() {
@@ -279,7 +323,10 @@ impl Dialog {
                 }
             }
         }
-        Next::Pass(bytes.len())
+        match possible.unwrap_or(bytes.len()) {
+            0 => Next::Wait,
+            len => Next::Pass(len),
+        }
     }
 
     /// Notes that no frame begins where one should.
@@ -389,45 +436,6 @@ impl Dialog {
         if bytes > 0 {
             let direction = self.direction(from);
             watch.notice(time, &mut self.client, Notice::Passed { direction, bytes });
-        }
-    }
-
-    /// Reports that the side `from` closes the connection.
-    pub(super) fn close(&mut self, from: usize, time: Time, watch: &mut Watch<'_>) {
-        if self.protocol == Protocol::Kafka {
-            let by_client = self.client_side == Some(from);
-            let (unanswered, first) = (self.requests().count(), self.requests().next());
-            let pairs = self.pairs.iter();
-            pairs.flat_map(|pairs| pairs.contexts()).for_each(|request| watch.give_up(request));
-            watch.notice(time, &mut self.client, Notice::Closed { by_client, unanswered, first });
-        }
-    }
-
-    /// Reports what has not become a message, at the end of the connection or of the capture.
-    pub(super) fn finish(&mut self, time: Time, watch: &mut Watch<'_>) {
-        if self.is_one_sided() {
-            self.believe(watch);
-        }
-        self.drop_held();
-        match self.protocol {
-            Protocol::Kafka => {
-                for from in [0, 1] {
-                    let bytes = self.sides[from].len() as u64;
-                    if self.sides[from].place == Place::Sure && bytes > 0 {
-                        let notice = Notice::Unfinished { direction: self.direction(from), bytes };
-                        watch.notice(time, &mut self.client, notice);
-                    } else {
-                        self.sides[from].lose();
-                    }
-                    self.report_passed(from, time, watch);
-                }
-            }
-            Protocol::Unknown
-                if self.sides.iter().any(|side| side.passed > 0 || !side.is_empty()) =>
-            {
-                self.leave(Notice::Foreign, time, watch);
-            }
-            Protocol::Unknown | Protocol::Other => {}
         }
     }
 }

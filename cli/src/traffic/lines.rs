@@ -120,6 +120,14 @@ impl fmt::Display for Notice {
             }
             Self::Tls => f.write_str("encrypted with TLS, cannot be read"),
             Self::Foreign => f.write_str("not Kafka's protocol"),
+            Self::Unrecognized => {
+                f.write_str("no message found: incomplete capture, or not Kafka's protocol")
+            }
+            Self::Unasked { correlation_id, bytes } => write!(
+                f,
+                "{} of responses whose requests were not captured, from correlation id {correlation_id}",
+                Size(*bytes)
+            ),
         }
     }
 }

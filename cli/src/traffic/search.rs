@@ -4,7 +4,7 @@
 use super::side::Frame;
 use kafka_codec::frame::{self, RequestHeader, RequestIds, ResponseHeader};
 use kafka_codec::schema::MessageSchema;
-use kafka_codec::{Decoder, Error, ErrorKind, EventKind, Message as _, Mode, api};
+use kafka_codec::{ApiKey, Decoder, Error, ErrorKind, EventKind, Message as _, Mode, api};
 use std::ops::RangeInclusive;
 
 /// The sizes that a frame can have where its place is uncertain. The lower limit is that of a response without a body.
@@ -37,6 +37,8 @@ pub(super) enum ClientId<'a> {
     Any,
     /// Any id. Requests without one are not looked for, since other data contains many zeros.
     Some,
+    /// Any id, or none, but no empty one in a Produce request: such a header can be all zeros, as in ZooKeeper's replies.
+    Distinct,
     /// This id, or none.
     Is(Option<&'a str>),
 }
@@ -45,7 +47,7 @@ pub(super) enum ClientId<'a> {
 pub(super) fn request(bytes: &[u8], client_id: ClientId<'_>) -> Guess {
     // Most bytes that are no request are refused here.
     if !matches!(bytes, [0..=7, _, _, _, 0, _, 0, _, 0..=0x7f, ..]) {
-        return more_if(bytes.len() < 9 && bytes.iter().all(|byte| *byte < 0x80));
+        return more_if(bytes.len() < 9 && matches!(bytes, [] | [0..=7, ..]));
     }
     let Some(frame) = candidate(bytes) else { return Guess::No };
     let (content, is_complete) = (frame.content(), frame.missing() == 0);
@@ -58,6 +60,9 @@ pub(super) fn request(bytes: &[u8], client_id: ClientId<'_>) -> Guess {
             let is_expected = match client_id {
                 ClientId::Any => true,
                 ClientId::Some => header.client_id.is_some_and(|id| !id.is_empty()),
+                ClientId::Distinct => {
+                    header.client_id != Some("") || ids.api_key != ApiKey::PRODUCE
+                }
                 ClientId::Is(id) => header.client_id == id,
             };
             if !is_expected || !header.client_id.is_none_or(is_text) {
@@ -92,22 +97,39 @@ pub(super) fn response(bytes: &[u8], find: impl Fn(i32) -> Option<RequestIds>) -
     }
 }
 
+/// Returns the correlation id, if `bytes` can begin with a response.
+pub(super) fn correlation_id(bytes: &[u8]) -> Option<i32> {
+    Some(i32::from_be_bytes(*candidate(bytes)?.content().first_chunk()?)).filter(|id| *id >= 0)
+}
+
 fn candidate(bytes: &[u8]) -> Option<Frame<'_>> {
     Frame::at(bytes).filter(|frame| LENGTHS.contains(&frame.len))
 }
 
 /// Returns `true` if a frame, which has `len` bytes but can be cut, is a request without any fault.
 pub(super) fn is_request(frame: &[u8], len: usize) -> bool {
-    let parts = || {
-        let ids = RequestIds::of(frame).ok()?;
-        let schema = api::find_api(ids.api_key)?.request;
-        let header_version = schema.header_version(ids.api_version)?;
-        let header = RequestHeader::decode_prefix(Mode::Lenient, header_version, frame);
-        Some((schema, ids.api_version, header.ok()?.1))
-    };
-    parts().is_some_and(|(schema, version, body)| {
-        decode(schema, version, body, len - (frame.len() - body.len())) == Some(0)
-    })
+    matches!(check_request(frame, len), Some((_, 0)))
+}
+
+/// Returns `true` if a frame is a request even without a response that agrees with it. One without a client id has to be
+/// complete, and to end with its body.
+pub(super) fn is_evident(frame: Frame<'_>) -> bool {
+    match check_request(frame.content(), frame.len) {
+        Some((true, trailing)) => trailing <= MAX_TRAILING,
+        Some((false, trailing)) => trailing == 0 && frame.missing() == 0,
+        None => false,
+    }
+}
+
+/// Decodes a request, which has `len` bytes but can be cut. Returns whether it has a client id, and the number of bytes
+/// after its body. Returns `None` if there is a fault.
+fn check_request(frame: &[u8], len: usize) -> Option<(bool, u32)> {
+    let ids = RequestIds::of(frame).ok()?;
+    let schema = api::find_api(ids.api_key)?.request;
+    let header_version = schema.header_version(ids.api_version)?;
+    let (header, body) = RequestHeader::decode_prefix(Mode::Lenient, header_version, frame).ok()?;
+    let trailing = decode(schema, ids.api_version, body, len - (frame.len() - body.len()))?;
+    Some((header.client_id.is_some_and(|id| !id.is_empty()), trailing))
 }
 
 /// Returns `true` if a frame, which has `len` bytes but can be cut, can be the response to a request.
@@ -161,8 +183,7 @@ pub(super) fn new_request(bytes: &[u8]) -> Guess {
     let Some(Frame { len: 8.., .. }) = Frame::at(bytes) else { return more_if(bytes.len() < 4) };
     let header = bytes.get(4..).unwrap_or_default();
     let Ok(ids) = RequestIds::of(header) else { return Guess::More };
-    let is_possible = (0..1_000).contains(&ids.api_key.0) && (0..100).contains(&ids.api_version);
-    if !is_possible || is_known(ids) {
+    if !is_possible(ids) || is_known(ids) {
         return Guess::No;
     }
     match RequestHeader::decode_prefix(Mode::Lenient, 1, header) {
@@ -170,6 +191,20 @@ pub(super) fn new_request(bytes: &[u8]) -> Guess {
         Ok(_) => Guess::No,
         Err(_) => more_if(header.len() < LONGEST_HEADER),
     }
+}
+
+/// Returns `true` if `bytes` begin with a complete frame that has the header of a request, with a client id. Its body can
+/// be malformed, or of an unknown API or version.
+pub(super) fn has_only_a_header(bytes: &[u8]) -> bool {
+    let Some(frame) = candidate(bytes).filter(|frame| frame.missing() == 0) else { return false };
+    let header = RequestHeader::decode_prefix(Mode::Lenient, 1, frame.content());
+    let id = header.ok().and_then(|(header, _)| header.client_id);
+    RequestIds::of(frame.content()).is_ok_and(is_possible)
+        && id.is_some_and(|id| !id.is_empty() && is_text(id))
+}
+
+fn is_possible(ids: RequestIds) -> bool {
+    (0..1_000).contains(&ids.api_key.0) && (0..100).contains(&ids.api_version)
 }
 
 /// Returns `true` if `bytes` begin with a record of TLS, as all segments do that begin a message in an encrypted

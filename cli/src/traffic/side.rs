@@ -15,6 +15,8 @@ const MAX_KEPT: usize = 16 << 20;
 #[derive(Debug)]
 pub(super) struct Side {
     pub(super) place: Place,
+    /// `true` if no bytes have been passed over since the start of a segment.
+    pub(super) is_aligned: bool,
     /// The start of the next frame, or bytes that may begin one.
     buffer: Vec<u8>,
     /// The number of bytes until the end of the frame in `buffer`, if they will not be added.
@@ -64,7 +66,7 @@ impl<'a> Frame<'a> {
 
 impl Side {
     pub(super) const fn new() -> Self {
-        Self { place: Place::Lost, buffer: Vec::new(), cut: None, passed: 0 }
+        Self { place: Place::Lost, is_aligned: false, buffer: Vec::new(), cut: None, passed: 0 }
     }
 
     /// Returns `true` if no bytes wait.
@@ -75,6 +77,11 @@ impl Side {
     /// Returns the number of bytes that wait.
     pub(super) fn len(&self) -> usize {
         self.buffer.len()
+    }
+
+    /// Returns the bytes that wait.
+    pub(super) fn bytes(&self) -> &[u8] {
+        &self.buffer
     }
 
     /// Removes the bytes that wait, and returns them.
@@ -110,6 +117,6 @@ impl Side {
     /// Passes over the bytes that wait, and forgets the place of the next frame.
     pub(super) fn lose(&mut self) {
         self.passed += self.take().len() as u64;
-        (self.place, self.cut) = (Place::Lost, None);
+        (self.place, self.cut, self.is_aligned) = (Place::Lost, None, false);
     }
 }

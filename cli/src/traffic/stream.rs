@@ -164,6 +164,18 @@ impl Stream {
         self.early.front().map(|early| early.time)
     }
 
+    /// Gives up the bytes before `acknowledged`, unless some of them wait.
+    pub(super) fn skip_to(&mut self, acknowledged: u32) -> Option<Piece<'static>> {
+        let len = self.behind(acknowledged);
+        let waits =
+            self.early.front().is_some_and(|first| distance(first.sequence, acknowledged) > 0);
+        if len == 0 || waits {
+            return None;
+        }
+        self.next = self.next.map(|next| next.wrapping_add(len));
+        Some(Piece::Lost(len))
+    }
+
     /// Gives up the gap before the first segment that waits.
     pub(super) fn skip_gap(&mut self, each: &mut impl FnMut(Piece<'_>, Time)) {
         if let Some(next) = self.next {
@@ -195,7 +207,7 @@ fn in_order(
 }
 
 /// Returns how far `to` is after `from`. The numbers begin again at 0 after 4 GiB.
-fn distance(from: u32, to: u32) -> i32 {
+pub(super) fn distance(from: u32, to: u32) -> i32 {
     to.wrapping_sub(from) as i32
 }
 

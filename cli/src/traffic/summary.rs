@@ -175,7 +175,7 @@ impl fmt::Display for Totals {
         if cut > 0 {
             writeln!(
                 f,
-                "Packets of which only the start was captured: {cut}. `tcpdump -s 0` keeps all."
+                "Packets of which only the start was captured: {cut}. `tcpdump -s 0` keeps all, unless a mirror truncates them."
             )?;
         }
         if tls > 0 {

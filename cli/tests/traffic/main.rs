@@ -5,8 +5,11 @@ mod damaged;
 mod formats;
 mod groups;
 mod logins;
+mod proxies;
 mod real;
 mod transactions;
+mod tunnels;
+mod unanswered;
 mod wire;
 
 use kafka_codec::api::heartbeat::{HeartbeatRequest, HeartbeatResponse};
@@ -19,6 +22,7 @@ use kafka_codec::{Array, Message, Records};
 use kafka_codec_cli::traffic::{
     Direction, Event, Groups, Lines, Notice, Packets, Ports, Summary, Totals, Traffic,
 };
+use std::net::SocketAddr;
 use wire::{BROKER, CLIENT, Connection};
 
 /// A message that was found in a capture: its direction, API, version, correlation id and body.
@@ -44,6 +48,8 @@ impl Found {
 #[derive(Debug, Default)]
 struct Read {
     messages: Vec<Found>,
+    /// The address of the client of each message.
+    addresses: Vec<SocketAddr>,
     /// The lines for all events.
     lines: String,
     /// The history of groups.
@@ -52,6 +58,8 @@ struct Read {
     /// The lines of notices.
     notices: Vec<String>,
     totals: Totals,
+    /// The lines for the packets that were not searched.
+    unread: String,
 }
 
 /// Reads a capture, in pieces of `size` bytes.
@@ -65,6 +73,7 @@ fn read(capture: &[u8], ports: &[u16], size: usize) -> Read {
         let start = read.lines.len();
         lines.print(&event, &mut read.lines);
         if let Event::Message(message) = event {
+            read.addresses.push(message.client.address);
             read.messages.push(Found {
                 direction: message.direction,
                 ids: message.ids.map(|ids| (ids.api_key.0, ids.api_version, ids.correlation_id)),
@@ -84,8 +93,9 @@ fn read(capture: &[u8], ports: &[u16], size: usize) -> Read {
         }
     }
     assert!(!packets.is_cut());
+    let unread = traffic.unread().to_string();
     let totals = traffic.finish(&mut each);
-    (read.totals, read.groups) = (totals, groups.to_string());
+    (read.totals, read.unread, read.groups) = (totals, unread, groups.to_string());
     read.summary = summary.to_string();
     read
 }

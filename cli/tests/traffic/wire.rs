@@ -180,11 +180,17 @@ impl Default for Format {
 
 /// Returns the bytes of a capture.
 pub(super) fn capture(segments: &[Segment], format: Format) -> Vec<u8> {
+    let packets = segments.iter().map(|segment| (segment.time, packet(segment, format.link)));
+    capture_of(&packets.collect::<Vec<_>>(), format)
+}
+
+/// Returns the bytes of a capture of packets, each with its time in nanoseconds.
+pub(super) fn capture_of(packets: &[(u64, Vec<u8>)], format: Format) -> Vec<u8> {
     let mut file = File { format, bytes: Vec::new() };
     if format.is_next_generation {
-        file.write_ng(segments)
+        file.write_ng(packets)
     } else {
-        file.write(segments)
+        file.write(packets)
     }
     file.bytes
 }
@@ -211,7 +217,7 @@ impl File {
         });
     }
 
-    fn write(&mut self, segments: &[Segment]) {
+    fn write(&mut self, packets: &[(u64, Vec<u8>)]) {
         let Format { has_nanos, link, snap_len, .. } = self.format;
         self.long(if has_nanos { 0xa1b2_3c4d } else { 0xa1b2_c3d4 });
         self.short(2);
@@ -219,11 +225,10 @@ impl File {
         self.bytes.extend([0; 8]);
         self.long(snap_len as u32);
         self.long(link.number());
-        for segment in segments {
-            let packet = packet(segment, link);
+        for (time, packet) in packets {
             let len = packet.len().min(snap_len);
-            self.long((segment.time / 1_000_000_000) as u32);
-            let nanos = (segment.time % 1_000_000_000) as u32;
+            self.long((time / 1_000_000_000) as u32);
+            let nanos = (time % 1_000_000_000) as u32;
             self.long(if has_nanos { nanos } else { nanos / 1_000 });
             self.long(len as u32);
             self.long(packet.len() as u32);
@@ -231,7 +236,7 @@ impl File {
         }
     }
 
-    fn write_ng(&mut self, segments: &[Segment]) {
+    fn write_ng(&mut self, packets: &[(u64, Vec<u8>)]) {
         let Format { has_nanos, link, snap_len, .. } = self.format;
         self.block(0x0a0d_0d0a, |file| {
             file.long(0x1a2b_3c4d);
@@ -249,10 +254,9 @@ impl File {
             file.bytes.extend([if has_nanos { 9 } else { 6 }, 0, 0, 0]);
             file.long(0);
         });
-        for segment in segments {
-            let packet = packet(segment, link);
+        for (time, packet) in packets {
             let len = packet.len().min(snap_len);
-            let time = if has_nanos { segment.time } else { segment.time / 1_000 };
+            let time = if has_nanos { *time } else { time / 1_000 };
             self.block(6, |file| {
                 file.long(0);
                 file.long((time >> 32) as u32);

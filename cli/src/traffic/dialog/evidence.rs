@@ -1,5 +1,5 @@
 //! The evidence for requests that were found by their content. They are held back until a response agrees with them, since
-//! the records in other requests can contain frames too.
+//! the records in other requests can contain frames too. Where no response comes, they are judged by themselves.
 
 use super::Dialog;
 use crate::traffic::search::{self, Guess};
@@ -8,10 +8,16 @@ use crate::traffic::{Time, Watch};
 use kafka_codec::frame::RequestIds;
 use std::mem;
 
-/// The number of requests in a row, and the time in nanoseconds, after which they are believed if the capture lacks the
-/// other direction.
+/// The number of requests in a row, and the time in nanoseconds, after which they are believed without a response. The
+/// capture can lack that direction, and Produce requests with acks 0 get none.
 const MANY: usize = 3;
 const LONG: i64 = 1_000_000_000;
+
+/// The number of requests in a row that are believed at once.
+const PLENTY: usize = 256;
+
+/// The number of bytes from which the start of a request without a client id is no coincidence.
+const TELLING: usize = 48;
 
 /// The number of bytes of requests that are held back.
 const MAX_HELD: usize = 32 << 20;
@@ -31,16 +37,33 @@ impl Dialog {
         self.held.push(Held { time, bytes: frame.bytes.to_vec(), ids });
         let is_first = mem::take(&mut self.is_opening);
         let is_certain = is_first && search::is_request(frame.content(), frame.len);
-        if is_certain || self.is_one_sided() && time.since(self.held[0].time) > LONG {
+        let is_full = self.held.len() >= PLENTY
+            || self.held.iter().map(|held| held.bytes.len()).sum::<usize>() > MAX_HELD;
+        if is_certain || self.holds_many() && (is_full || time.since(self.held[0].time) > LONG) {
             self.believe(watch);
-        } else if self.held.iter().map(|held| held.bytes.len()).sum::<usize>() > MAX_HELD {
+        } else if is_full {
             self.drop_held();
         }
     }
 
-    /// Returns `true` if several requests wait, but the capture has only one direction.
-    pub(super) fn is_one_sided(&self) -> bool {
-        self.is_heard != [true; 2] && self.held.len() >= MANY
+    /// Returns `true` if several requests in a row are held back.
+    pub(super) fn holds_many(&self) -> bool {
+        self.held.len() >= MANY
+    }
+
+    /// Reads the requests that are held back if one of them is evidence enough. On the port of a broker, less is needed.
+    pub(super) fn believe_unanswered(&mut self, watch: &mut Watch<'_>) {
+        let is_enough = |held: &Held| {
+            let Some(frame) = Frame::at(&held.bytes) else { return false };
+            let is_telling = frame.missing() == 0 || held.bytes.len() >= TELLING;
+            search::is_evident(frame)
+                || self.has_port
+                    && is_telling
+                    && self.guess_request(&held.bytes, true) == Guess::Yes
+        };
+        if self.holds_many() || self.held.iter().any(is_enough) {
+            self.believe(watch);
+        }
     }
 
     /// Compares a response with the requests that wait. If it agrees with one of them, the places of both are certain.
@@ -73,7 +96,7 @@ impl Dialog {
     }
 
     /// Reads the requests that were held back.
-    pub(super) fn believe(&mut self, watch: &mut Watch<'_>) {
+    fn believe(&mut self, watch: &mut Watch<'_>) {
         let Some(side) = self.client_side else { return };
         self.is_guessed = false;
         self.sides[side].place = Place::Sure;
