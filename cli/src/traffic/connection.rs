@@ -62,7 +62,7 @@ impl Connection {
 
     /// Returns the index of the segment's connection among those between its addresses, or `None` if it is a new one.
     ///
-    /// Virtual networks can use the same addresses. But the network alone does not tell the connection: its directions
+    /// Virtual networks can use the same addresses. But the network does not identify a connection: its directions
     /// can take different tunnels, and a capture can have a segment both inside and outside of one. So sequence numbers
     /// count first.
     pub(super) fn find(all: &[Self], segment: &Segment<'_>, from: usize) -> Option<usize> {

@@ -1,7 +1,7 @@
 //! The TCP segment in a packet.
 
-use super::Time;
-use super::layers::Layers;
+use super::layers::{Content, Layers};
+use super::{Packet, Time};
 use etherparse::TcpSlice;
 use std::net::SocketAddr;
 
@@ -45,4 +45,25 @@ impl<'a> Segment<'a> {
             missing: if is_partial { 0 } else { missing },
         })
     }
+}
+
+/// Returns the data of the TCP segment in a packet, which begins with the header of IP, of Ethernet or of Linux's
+/// interface `any`. The segment can be in a tunnel.
+pub(crate) fn data(packet: &[u8]) -> Option<&[u8]> {
+    const LINKS: [i32; 4] = [101, 1, 276, 113];
+    let time = Time::default();
+    LINKS.into_iter().find_map(|link| {
+        let mut layers = Layers::of(&Packet { time, link, bytes: packet, missing: 0 })?;
+        loop {
+            match layers.content() {
+                Content::Tcp => return Some(Segment::of(&layers, time)?.data),
+                Content::Fragment(fragment) if fragment.offset == 0 => {}
+                // The data goes on here. An Ethernet address can look like the start of IP, but not like these two.
+                Content::Fragment(_) if link != 101 || matches!(packet, [0x45 | 0x60, ..]) => {
+                    return Some(layers.bytes);
+                }
+                _ => return None,
+            }
+        }
+    })
 }
