@@ -11,7 +11,7 @@ use kafka_codec::inspect::{Framing, Json, Layout, Part, Tree};
 use kafka_codec::schema::MessageSchema;
 use kafka_codec::{ApiKey, Decoder, ErrorCode};
 use kafka_codec_cli::target::{self, Target};
-use kafka_codec_cli::{fault, records};
+use kafka_codec_cli::{fault, records, traffic};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -93,7 +93,10 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
             false if input.bytes.is_empty() && target.body.is_none() => {
                 bail!("{} is empty", input::name(args.file.as_deref()))
             }
-            false => message(&args.output, Form::Tree, target, &input.bytes, &screen)?,
+            false => {
+                let bytes = traffic::without_proxy_header(&input.bytes);
+                message(&args.output, Form::Tree, target, bytes, &screen)?
+            }
         };
         all.push_str(&shown);
         if !shown.is_empty() && !shown.ends_with('\n') {

@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result};
 use kafka_codec::inspect::Tree;
 use kafka_codec_cli::traffic::{
     Event, Filter, Groups, Lines, Message, MessageJson, Packets, Ports, Selection, Summary, Totals,
-    Traffic,
+    Traffic, Unread,
 };
 use kafka_codec_cli::{compressed, records};
 use std::fmt::Write as _;
@@ -100,10 +100,11 @@ fn print(args: &Args, mut input: &mut dyn Read) -> Result<ExitCode> {
             break fault;
         }
     };
+    let unread = traffic.unread();
     let totals = traffic.finish(&mut |event| output.add(&event));
     output.flush()?;
     if result.is_ok() || !output.summary.is_empty() {
-        output.finish(totals);
+        output.finish(totals, unread);
     }
     output.flush()?;
     result?;
@@ -197,9 +198,10 @@ impl<'a> Output<'a> {
     }
 
     /// Adds what is known at the end of the capture.
-    fn finish(&mut self, totals: Totals) {
+    fn finish(&mut self, totals: Totals, unread: Unread) {
         let summary = match self.is_filtered && self.summary.is_empty() {
             true => "No message fits the filter.\n".to_owned(),
+            false if self.summary.is_empty() => format!("{}{unread}", self.summary),
             false => self.summary.to_string(),
         };
         if self.args.form == Form::Json {

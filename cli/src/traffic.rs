@@ -55,7 +55,7 @@ pub use groups::Groups;
 pub use json::MessageJson;
 pub use lines::Lines;
 pub use packets::{Packet, Packets};
-pub use proxy::proxy_header_len;
+pub use proxy::without_proxy_header;
 pub use summary::Summary;
 pub use time::{Time, TimeOfDay};
 pub use units::{Duration, Size};

@@ -7,7 +7,7 @@ mod capture;
 use crate::fault::{self, Fault};
 use crate::markup::{Markup, Settings};
 use crate::target::{self, Framed, Target};
-use crate::traffic::Packets;
+use crate::traffic::{Packets, without_proxy_header};
 use crate::{compressed, paste, records, text};
 use askama::Template;
 use capture::Capture;
@@ -136,6 +136,7 @@ fn answer(question: Question<'_>, bytes: &[u8]) -> String {
     if kind == Kind::Records || kind == Kind::Request && records::is_unused_segment(bytes) {
         return Answer::of_records(bytes, longest).html();
     }
+    let bytes = without_proxy_header(bytes);
     let is_response = kind == Kind::Response;
     let target = Target { api: is_response.then_some(api), version, is_response, body: None };
     let (mut html, mut rest) = (String::new(), bytes);
@@ -300,6 +301,8 @@ mod tests {
         for bytes in [text.as_bytes(), &utf_16, &gzip(&utf_16)] {
             assert_eq!(file(bytes), answer(QUESTION, HEARTBEAT));
         }
+        let frame = paste::parse(HEARTBEAT).expect("hex");
+        assert_eq!(file(&[b"PROXY UNKNOWN\r\n", &frame[..]].concat()), file(&frame));
         assert!(file(b"").contains("The file is empty."));
         assert!(file(b"00 0g").contains("is not hex"));
         assert!(file(&gzip(&utf_16)[..20]).contains("damaged or incomplete"));

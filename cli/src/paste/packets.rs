@@ -20,7 +20,7 @@ pub fn packets(text: &str) -> Option<Vec<Vec<u8>>> {
     for packet in &packets {
         let bytes = dump(packet)?;
         // Some people copy only the data.
-        let data = traffic::data(&bytes).unwrap_or(&bytes);
+        let data = traffic::without_proxy_header(traffic::data(&bytes).unwrap_or(&bytes));
         match messages.last_mut().filter(|message| goes_on(message)) {
             Some(message) => message.extend(data),
             None if data.is_empty() => {}
@@ -66,6 +66,12 @@ mod tests {
         assert_eq!(messages.len(), 2);
         assert_eq!((messages[0].len(), &messages[0][..8]), (67, &b"\0\0\0\x3f\0\x12\0\x03"[..]));
         assert_eq!(packets(ACK), None);
+    }
+
+    #[test]
+    fn a_proxy_header_is_left_out() {
+        let header = "0x0000: 0d0a 0d0a 000d 0a51 5549 540a 2000 0000\n";
+        assert_eq!(packets(&[header, REQUEST].concat()), packets(REQUEST));
     }
 
     #[test]

@@ -22,18 +22,18 @@ pub(super) enum Proxy {
     Header { len: usize, client: Option<SocketAddr> },
 }
 
-/// Returns the length of the PROXY header of version 1 or 2 at the start of `bytes`, or `None` if no complete one is there.
+/// Returns the first bytes of a connection without their PROXY header of version 1 or 2, if they have a complete one.
 ///
 /// ```
-/// use kafka_codec_cli::traffic::proxy_header_len;
+/// use kafka_codec_cli::traffic::without_proxy_header;
 ///
-/// assert_eq!(proxy_header_len(b"PROXY TCP4 192.0.2.7 10.0.0.2 41000 9092\r\n\0\0\0\x0a"), Some(42));
-/// assert_eq!(proxy_header_len(b"\0\0\0\x0a"), None);
+/// assert_eq!(without_proxy_header(b"PROXY TCP4 192.0.2.7 10.0.0.2 41000 9092\r\n\0\0\0\x0a"), b"\0\0\0\x0a");
+/// assert_eq!(without_proxy_header(b"\0\0\0\x0a"), b"\0\0\0\x0a");
 /// ```
-pub fn proxy_header_len(bytes: &[u8]) -> Option<usize> {
+pub fn without_proxy_header(bytes: &[u8]) -> &[u8] {
     match header(bytes) {
-        Proxy::Header { len, .. } => Some(len),
-        Proxy::No | Proxy::More => None,
+        Proxy::Header { len, .. } => &bytes[len..],
+        Proxy::No | Proxy::More => bytes,
     }
 }
 

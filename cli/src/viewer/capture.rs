@@ -1,6 +1,6 @@
 //! The messages in captured traffic.
 
-use crate::traffic::{Client, Direction, Event, Packet, Packets, Ports, Time, Traffic};
+use crate::traffic::{Client, Direction, Event, Packet, Packets, Ports, Time, Traffic, Unread};
 use anyhow::Result;
 use kafka_codec::Mode;
 use kafka_codec::inspect::{Framing, Subject};
@@ -33,9 +33,11 @@ impl Capture {
         let end = packets(bytes, |packet| {
             traffic.read(packet, &mut |event| capture.add(&event));
         });
+        let unread = traffic.unread();
         let totals = traffic.finish(&mut |event| capture.add(&event));
+        let unread = if capture.messages.is_empty() { unread } else { Unread::default() };
         let fault = end.err().map(|error| format!("{error:#}. ")).unwrap_or_default();
-        capture.line([&format!("{fault}{totals}")]);
+        capture.line([&format!("{fault}{totals}{unread}")]);
         capture
     }
 

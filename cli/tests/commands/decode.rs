@@ -60,6 +60,7 @@ fn a_frame_may_come_in_any_form() {
         spaced.into_bytes(),
         unhex(&hex),
         unhex(&sized(&hex)),
+        [b"PROXY TCP4 192.0.2.7 10.0.0.2 41000 9092\r\n", &unhex(&sized(&hex))[..]].concat(),
         format!("0x{}\r\n", sized(&hex)).into_bytes(),
     ] {
         let shown = run(&["decode", "--as", "json", "-"], &input);

@@ -138,3 +138,9 @@ fn trouble_without_errors_is_explained() {
         \x20    1 20:16:43.679 cannot commit (UNKNOWN_MEMBER_ID): orders can be read twice\n\n";
     assert!(shown.contains(signs), "{shown}");
 }
+
+#[test]
+fn a_capture_without_messages_says_what_it_has() {
+    let shown = run(&["pcap", "--port", "1", &capture()], b"").out;
+    assert!(shown.starts_with("No messages of Kafka.\nPackets of TCP on other ports: "), "{shown}");
+}

@@ -2,7 +2,7 @@
 
 use super::wire::{self, CLIENT, Connection, Format};
 use super::{Read, expected, read, session, talk};
-use kafka_codec_cli::traffic::proxy_header_len;
+use kafka_codec_cli::traffic::without_proxy_header;
 
 const BALANCER: &str = "10.0.0.1:50000";
 
@@ -104,9 +104,12 @@ fn a_header_that_is_cut_hides_no_messages() {
 #[test]
 fn only_complete_headers_have_a_length() {
     for (header, _) in headers() {
-        assert_eq!(proxy_header_len(&[&header[..], b"\0\0\0\n"].concat()), Some(header.len()));
-        assert!((0..header.len()).all(|len| proxy_header_len(&header[..len]).is_none()));
+        assert_eq!(without_proxy_header(&[&header[..], b"\0\0\0\n"].concat()), b"\0\0\0\n");
+        assert!((0..header.len()).all(|len| without_proxy_header(&header[..len]).len() == len));
     }
-    assert_eq!(proxy_header_len(&[b"PROXY ", &[b'a'; 200][..], b"\r\n"].concat()), None);
-    assert_eq!(proxy_header_len(b"\r\n\r\n\0\r\nQUIT\n\x31\0\0\0"), None);
+    for other in
+        [&[b"PROXY ", &[b'a'; 200][..], b"\r\n"].concat()[..], b"\r\n\r\n\0\r\nQUIT\n\x31\0\0\0"]
+    {
+        assert_eq!(without_proxy_header(other), other);
+    }
 }
