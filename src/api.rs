@@ -16,6 +16,8 @@ pub mod assign_replicas_to_dirs;
 pub mod begin_quorum_epoch;
 pub mod broker_heartbeat;
 pub mod broker_registration;
+#[cfg(feature = "cluster-metadata")]
+pub mod cluster_metadata;
 pub mod consumer_group_describe;
 pub mod consumer_group_heartbeat;
 pub mod controlled_shutdown;

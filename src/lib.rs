@@ -78,6 +78,7 @@
 //! | `registry` | the table of all messages, and [`frame`]'s `decode_request` | 28 KB of flash |
 //! | `inspect` | messages as trees, byte layouts, JSON and grammars | |
 //! | `descriptions` | the meaning of messages, fields and error codes as text, also in what `inspect` prints | |
+//! | `cluster-metadata` | `api::cluster_metadata`: the records of KRaft's metadata log and its snapshots | |
 //! | `proptest` | [`arbitrary`] messages as a strategy for property tests | `std` |
 //! | `defmt` | `defmt::Format` for errors, events and ids | |
 #![cfg_attr(docsrs, feature(doc_cfg))]

@@ -24,13 +24,14 @@ public class Export {
 
     private static void schemas(Path out) throws IOException {
         for (String jar : System.getProperty("java.class.path").split(File.pathSeparator)) {
-            if (!jar.matches(".*kafka-(clients|(group|transaction)-coordinator)-[0-9][^/]*[.]jar")) {
+            if (!jar.matches(".*kafka-(clients|metadata|(group|transaction)-coordinator)-[0-9][^/]*[.]jar")) {
                 continue;
             }
             try (JarFile file = new JarFile(jar)) {
                 for (var entry : (Iterable<java.util.jar.JarEntry>) file.stream()::iterator) {
                     Path path = Path.of(entry.getName());
-                    if (path.startsWith("common/message") && entry.getName().endsWith(".json")) {
+                    boolean isSchema = path.startsWith("common/message") || path.startsWith("common/metadata");
+                    if (isSchema && entry.getName().endsWith(".json")) {
                         try (InputStream in = file.getInputStream(entry)) {
                             Files.copy(in, out.resolve(path.getFileName().toString()));
                         }

@@ -20,5 +20,10 @@
       <artifactId>kafka-transaction-coordinator</artifactId>
       <version>${kafka.version}</version>
     </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-metadata</artifactId>
+      <version>${kafka.version}</version>
+    </dependency>
   </dependencies>
 </project>

@@ -13,6 +13,7 @@ use crate::release::Release;
 use crate::set::Set;
 use crate::sketch;
 use kafka_codec::api::MESSAGES;
+use kafka_codec::api::cluster_metadata::RECORD_TYPES;
 use kafka_codec::schema::{MessageSchema, Role, Versions};
 use std::fmt;
 
@@ -67,16 +68,21 @@ pub(crate) fn compare(release: &Release, renames: &'static [Renamed]) -> Compari
     let mut check = Check { release, renames, result: Comparison::default() };
     for schema in release.schemas.values() {
         let name = check.name(&schema.name);
-        match MESSAGES.iter().find(|message| message.name() == name) {
+        match defined().find(|message| message.name() == name) {
             Some(message) => check.message(&name, schema, message),
             None => check.unknown(&name, schema),
         }
     }
-    for message in MESSAGES {
+    for message in defined() {
         check.removed(message);
     }
     check.errors();
     check.result
+}
+
+/// Returns all messages and metadata records that are defined here.
+fn defined() -> impl Iterator<Item = &'static MessageSchema> {
+    MESSAGES.iter().chain(RECORD_TYPES.iter().map(|(_, record)| record))
 }
 
 struct Check<'r> {
@@ -139,8 +145,13 @@ impl<'r> Check<'r> {
         let all = Set::from(schema.valid_versions.0);
         self.result.messages += usize::from(!all.is_empty());
         self.result.versions += all.len();
-        self.same(name, "API key", schema.api_key.unwrap_or(-1), message.api_key.0);
-        self.same(name, "role", schema.role.as_str(), role(message.role));
+        // Kafka calls the type of a metadata record its API key.
+        let (key, role) = match RECORD_TYPES.iter().find(|(_, record)| record.name() == name) {
+            Some((id, _)) => (i16::from(*id), "metadata"),
+            None => (message.api_key.0, role(message.role)),
+        };
+        self.same(name, "API key", schema.api_key.unwrap_or(-1), key);
+        self.same(name, "role", schema.role.as_str(), role);
         self.valid_versions(name, &all, message);
 
         let unstable = if self.is_latest_unstable(schema) { all.highest() } else { Set::default() };

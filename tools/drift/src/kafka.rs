@@ -13,9 +13,9 @@ use serde_json::Value as Json;
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct Schema {
-    /// The API key, or `None` for headers and data.
+    /// The API key or the type of a metadata record, or `None` for headers and data.
     pub(crate) api_key: Option<i16>,
-    /// The kind of message: `request`, `response`, `header` or `data`.
+    /// The kind of message: `request`, `response`, `header`, `data` or `metadata`.
     #[serde(rename = "type")]
     pub(crate) role: String,
     /// The name, such as `MetadataRequest`.

@@ -1,7 +1,8 @@
 //! Reads the schema files, error codes and header versions of a Kafka release.
 //!
-//! Maven fetches kafka-clients, the coordinators of groups and transactions, and their dependencies. A small Java program
-//! then reads the jars and calls their classes. Nothing else is downloaded. Uses `kafka`.
+//! Maven fetches kafka-clients, kafka-metadata, the coordinators of groups and transactions, and their dependencies.
+//! A small Java program then reads the jars and calls their classes. Nothing else is downloaded.
+//! Uses `kafka`.
 
 use crate::kafka::Schema;
 use anyhow::{Context, Result, bail, ensure};

@@ -20,6 +20,9 @@ pub(crate) fn message(schema: &Schema) -> String {
         facts.insert_str(0, &format!("response = super::{name}Response, "));
     }
     let attribute = match schema.api_key {
+        Some(id) if schema.role == "metadata" => {
+            format!("    // Type {id} in `record_types!`.\n    #[message(Data, {facts})]\n")
+        }
         Some(key) => format!("    #[api({key}, {role}, {facts})]\n"),
         None => format!("    #[message({role}, {facts})]\n"),
     };

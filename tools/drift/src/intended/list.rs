@@ -74,6 +74,18 @@ pub(crate) const RENAMED: &[Renamed] = &[
 pub(crate) const INTENDED: &[Intended] = &[
     Intended {
         releases: &[(3, 9), (4, 4)],
+        reason: "tagged fields are defined in the order of their tags here, in which they are encoded",
+        facts: &[(
+            "PartitionChangeRecord v2",
+            "order",
+            "partition_id, topic_id, isr, leader, replicas, removing_replicas, adding_replicas, \
+             leader_recovery_state, directories, eligible_leader_replicas, last_known_elr",
+            "partition_id, topic_id, isr, leader, replicas, removing_replicas, adding_replicas, \
+             leader_recovery_state, eligible_leader_replicas, last_known_elr, directories",
+        )],
+    },
+    Intended {
+        releases: &[(3, 9), (4, 4)],
         reason: "a structure that may be null is encoded in another way in tagged fields",
         facts: &[(
             "ConsumerGroupMemberMetadataValue.ClassicMemberMetadata",
