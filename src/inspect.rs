@@ -25,6 +25,7 @@ mod batch;
 mod grammar;
 mod json;
 mod layout;
+mod log;
 mod name;
 mod payload;
 mod schema;
@@ -37,8 +38,9 @@ mod width;
 pub use grammar::{Grammar, Notation};
 pub use json::{Json, MASK};
 pub use layout::{Layout, Paint, Part};
+pub use log::{Log, RecordTypes};
 pub use name::{Camel, FieldName};
-pub use payload::{Inner, text};
+pub use payload::{Inner, Prefix, text};
 pub use schema::Schema;
 pub use secret::Secrets;
 pub use smallest::{smallest, smallest_frame};
@@ -74,6 +76,7 @@ pub struct Subject<'a> {
     framing: Framing,
     mode: Mode,
     has_secrets: bool,
+    types: RecordTypes,
     bytes: &'a [u8],
 }
 
@@ -97,7 +100,8 @@ impl<'a> Subject<'a> {
         if framing != Framing::Body && message.header_version(version).is_none() {
             return Err(Error::new(ErrorKind::UnknownApi { api_key: message.api_key }, 0));
         }
-        Ok(Self { message, version, framing, mode: Mode::Strict, has_secrets: false, bytes })
+        let mode = Mode::Strict;
+        Ok(Self { message, version, framing, mode, has_secrets: false, types: &[], bytes })
     }
 
     /// Decodes the bytes in this mode instead of [`Mode::Strict`].
@@ -108,6 +112,22 @@ impl<'a> Subject<'a> {
     /// Prints secrets too, instead of masking them.
     pub const fn with_secrets(self) -> Self {
         Self { has_secrets: true, ..self }
+    }
+
+    /// Prints the fields of these metadata records, if the message is a Fetch or FetchSnapshot response for the topic
+    /// `__cluster_metadata`.
+    pub const fn with_metadata(self, types: RecordTypes) -> Self {
+        Self { types, ..self }
+    }
+
+    /// Returns the log for `records`, which are the value of a field in this message. It has the options of the subject.
+    pub fn log<'r>(&self, records: &'r [u8]) -> Log<'r> {
+        self.sections().body.map_or(Log::new(records), |body| body.log(records))
+    }
+
+    /// Returns `true` if secrets are printed instead of masked.
+    pub const fn shows_secrets(&self) -> bool {
+        self.has_secrets
     }
 
     /// Returns the schema of the message.
@@ -203,8 +223,8 @@ impl<'a> Subject<'a> {
         base: u32,
         bytes: &'a [u8],
     ) -> Section<'a> {
-        let Self { mode, has_secrets, .. } = *self;
-        Section { message, version, mode, has_secrets, base, bytes }
+        let Self { mode, has_secrets, types, .. } = *self;
+        Section { message, version, mode, has_secrets, types, base, bytes }
     }
 }
 
@@ -213,7 +233,7 @@ impl<'a> Subject<'a> {
 enum Of<'a> {
     Message(Subject<'a>),
     /// Consecutive batches.
-    Batches(&'a [u8]),
+    Batches(Log<'a>),
 }
 
 /// Returns the part of `follows` that belongs to a frame of this size. Also returns an error if `size` is
@@ -252,6 +272,7 @@ pub(crate) struct Section<'a> {
     pub(crate) version: i16,
     mode: Mode,
     has_secrets: bool,
+    types: RecordTypes,
     pub(crate) base: u32,
     pub(crate) bytes: &'a [u8],
 }
@@ -308,8 +329,8 @@ impl<'a> Section<'a> {
     }
 
     fn alone(&self) -> Subject<'a> {
-        let Section { message, version, mode, has_secrets, bytes, .. } = *self;
-        Subject { message, version, framing: Framing::Body, mode, has_secrets, bytes }
+        let Section { message, version, mode, has_secrets, types, bytes, .. } = *self;
+        Subject { message, version, framing: Framing::Body, mode, has_secrets, types, bytes }
     }
 }
 

@@ -111,6 +111,9 @@ pub(super) fn words(attributes: record::Attributes) -> impl Iterator<Item = &'st
     compression.into_iter().chain(flags.into_iter().flatten())
 }
 
+/// A key or a value.
+pub(super) type Nullable<'a> = Option<&'a [u8]>;
+
 /// Reads the parts of a record.
 #[derive(Clone, Copy)]
 pub(super) struct Parts<'a> {
@@ -135,14 +138,24 @@ impl<'a> Parts<'a> {
         Some(taken)
     }
 
+    /// Reads a record, and returns its parts after the length.
+    pub(super) fn record(&mut self) -> Option<Self> {
+        let len = usize::try_from(self.varint()?).ok()?;
+        Some(Self { at: self.at, rest: self.take(len)? })
+    }
+
+    /// Reads a record up to the end of its value. The length of the record has already been read.
+    pub(super) fn key_and_value(&mut self) -> Option<(Nullable<'a>, Nullable<'a>)> {
+        self.take(1)?;
+        self.varint()?;
+        self.varint()?;
+        Some((self.bytes()?, self.bytes()?))
+    }
+
     /// Returns `true` if the remaining bytes are exactly one record without its length.
     pub(super) fn is_record(mut self) -> bool {
         let mut read = || {
-            self.take(1)?;
-            self.varint()?;
-            self.varint()?;
-            self.bytes()?;
-            self.bytes()?;
+            self.key_and_value()?;
             for _ in 0..u32::try_from(self.varint()?).ok()? {
                 self.bytes()??;
                 self.bytes()?;
@@ -155,10 +168,7 @@ impl<'a> Parts<'a> {
     /// Returns the type of a control record, or `None` if the record is malformed. The length of the
     /// record has already been read.
     pub(super) fn control(mut self) -> Option<ControlType> {
-        self.take(1)?;
-        self.varint()?;
-        self.varint()?;
-        let (key, value) = (self.bytes()?, self.bytes()?);
+        let (key, value) = self.key_and_value()?;
         let control = ControlRecord::decode(&Record { key, value, ..Record::default() });
         Some(control.ok()?.control_type)
     }

@@ -8,7 +8,7 @@ mod records;
 
 use super::name::Camel;
 use super::seen::Seen;
-use super::{Inner, Of, Section, Subject, Unpack};
+use super::{Inner, Log, Of, Section, Subject, Unpack};
 use crate::stream::EventKind;
 use core::fmt::{self, Write};
 
@@ -33,11 +33,17 @@ impl<'a> Json<'a> {
     /// Returns the JSON of consecutive batches, such as a log segment. Without [`unpacked`](Self::unpacked), it is a string
     /// in base64.
     pub const fn of_batches(bytes: &'a [u8]) -> Self {
-        Self { of: Of::Batches(bytes), unpack: None }
+        Self::of_log(Log::new(bytes))
+    }
+
+    /// Returns the JSON of the batches in `log`. Without [`unpacked`](Self::unpacked), it is a string in base64, which is
+    /// masked as a whole if it contains a secret.
+    pub const fn of_log(log: Log<'a>) -> Self {
+        Self { of: Of::Batches(log), unpack: None }
     }
 
     /// Prints records as objects, and decompresses them with `unpack`. Also prints messages inside of bytes as objects,
-    /// such as the subscription of a consumer.
+    /// such as the subscription of a consumer. Their unknown tagged fields are in the member `unknownTags`.
     ///
     /// A record has the members `offset`, `timestamp`, `key`, `value` and `headers`. Its member `batch` tells that a
     /// batch begins with it, and has the properties of the batch that are unusual. Bytes that are not text are
@@ -53,11 +59,11 @@ impl fmt::Display for Json<'_> {
         let mut printer = Printer { f, pretty, unpack, arrays: 0, depth: 0, follows: false };
         match (&self.of, unpack) {
             (Of::Message(subject), _) => match subject.sections().body {
-                Some(section) => printer.section(&section),
+                Some(section) => printer.section(&section, false),
                 None => Ok(()),
             },
-            (Of::Batches(bytes), Some(unpack)) => printer.records(bytes, unpack),
-            (Of::Batches(bytes), None) => printer.base64(bytes),
+            (Of::Batches(log), Some(unpack)) => printer.records(log, unpack),
+            (Of::Batches(log), None) => printer.batches(log, log.bytes()),
         }
     }
 }
@@ -75,13 +81,29 @@ struct Printer<'f, 'b> {
 }
 
 impl Printer<'_, '_> {
-    fn section(&mut self, section: &Section<'_>) -> fmt::Result {
+    /// Prints a body. `is_inner` is `true` to print its unknown tagged fields too, so that no bytes are lost.
+    fn section(&mut self, section: &Section<'_>, is_inner: bool) -> fmt::Result {
         let Ok(mut decoder) = section.decoder() else { return Ok(()) };
         let (mut input, mut secrets, depth) = (section.bytes, section.secrets(), self.depth);
+        let mut in_tags = false;
         while let Ok(Some(event)) = decoder.next(&mut input)
             && let Some(seen) = Seen::new(&event, &mut secrets)
         {
-            self.event(&seen)?;
+            match seen.item {
+                EventKind::UnknownTaggedField(tag, chunk) if is_inner => {
+                    if !core::mem::replace(&mut in_tags, true) {
+                        self.member(&"unknownTags")?;
+                        self.open(true)?;
+                    }
+                    self.unknown_tag(tag, chunk.bytes)?;
+                }
+                _ => {
+                    if core::mem::take(&mut in_tags) {
+                        self.close()?;
+                    }
+                    self.event(section, &seen)?;
+                }
+            }
         }
         while self.depth > depth {
             self.close()?;
@@ -89,7 +111,7 @@ impl Printer<'_, '_> {
         Ok(())
     }
 
-    fn event(&mut self, seen: &Seen<'_>) -> fmt::Result {
+    fn event(&mut self, section: &Section<'_>, seen: &Seen<'_>) -> fmt::Result {
         if matches!(seen.item, EventKind::StructEnd(_) | EventKind::ArrayEnd(_)) {
             return self.close();
         }
@@ -126,8 +148,8 @@ impl Printer<'_, '_> {
             }
             EventKind::Str(_, chunk) => string(chunk.bytes, self.f)?,
             EventKind::Records(_, chunk) => match self.unpack {
-                Some(unpack) => return self.records(chunk.bytes, unpack),
-                None => self.base64(chunk.bytes)?,
+                Some(unpack) => return self.records(&section.log(chunk.bytes), unpack),
+                None => self.batches(&section.log(chunk.bytes), chunk.bytes)?,
             },
             EventKind::Bytes(_, chunk) => match Inner::of_event(&seen.item) {
                 Some(inner) if self.unpack.is_some() => return self.inner(&inner),
@@ -151,9 +173,25 @@ impl Printer<'_, '_> {
         self.value("version", &subject.version())?;
         self.member(&"body")?;
         if let Some(body) = subject.sections().body {
-            self.section(&body)?;
+            self.section(&body, true)?;
         }
         self.close()
+    }
+
+    /// Prints an element of `unknownTags`.
+    fn unknown_tag(&mut self, tag: u32, bytes: &[u8]) -> fmt::Result {
+        self.item()?;
+        self.open(false)?;
+        self.value("tag", &tag)?;
+        self.value("hex", &'"')?;
+        bytes.iter().try_for_each(|byte| write!(self.f, "{byte:02x}"))?;
+        self.f.write_char('"')?;
+        self.close()
+    }
+
+    /// Prints batches of `log` in base64, or the mask if they contain a secret.
+    fn batches(&mut self, log: &Log<'_>, bytes: &[u8]) -> fmt::Result {
+        if log.masks(bytes) { write!(self.f, "\"{MASK}\"") } else { self.base64(bytes) }
     }
 
     fn base64(&mut self, bytes: &[u8]) -> fmt::Result {

@@ -2,7 +2,7 @@
 
 use super::batch::{self, Form};
 use super::seen::Seen;
-use super::{Section, Subject};
+use super::{Log, Section, Subject};
 use crate::record::Batch;
 use crate::schema::Role;
 use crate::stream::EventKind;
@@ -106,7 +106,7 @@ pub struct Layout<'a> {
 enum Of<'a> {
     Message(Subject<'a>),
     /// Consecutive batches.
-    Batches(&'a [u8]),
+    Batches(Log<'a>),
     /// Bytes that all belong to the same part.
     Part(Part, &'a [u8]),
 }
@@ -126,7 +126,12 @@ impl<'a> Layout<'a> {
 
     /// Returns the layout of consecutive batches, such as a log segment or a field `records`.
     pub const fn of_batches(bytes: &'a [u8]) -> Self {
-        Self { of: Of::Batches(bytes), paint: None }
+        Self::of_log(Log::new(bytes))
+    }
+
+    /// Returns the layout of the batches in `log`.
+    pub const fn of_log(log: Log<'a>) -> Self {
+        Self { of: Of::Batches(log), paint: None }
     }
 
     /// Returns the layout of bytes that all belong to one part, such as decompressed records.
@@ -137,14 +142,15 @@ impl<'a> Layout<'a> {
     const fn bytes(&self) -> &'a [u8] {
         match self.of {
             Of::Message(subject) => subject.bytes(),
-            Of::Batches(bytes) | Of::Part(_, bytes) => bytes,
+            Of::Batches(log) => log.bytes(),
+            Of::Part(_, bytes) => bytes,
         }
     }
 
     fn runs(&self, each: Each<'_>) -> fmt::Result {
         match &self.of {
             Of::Message(subject) => runs(subject, each),
-            Of::Batches(bytes) => runs_of_records(0, bytes, Part::Unread, each),
+            Of::Batches(log) => runs_of_records(0, log, Part::Unread, each),
             Of::Part(part, bytes) => give(0..bytes.len() as u32, *part, each),
         }
     }
@@ -300,13 +306,11 @@ fn runs_of_section(section: &Section<'_>, part: Part, each: Each<'_>) -> Result<
         if let EventKind::Records(_, chunk) = seen.item {
             let records = span.end.saturating_sub(chunk.bytes.len() as u32);
             give(span.start..records, part, each)?;
-            runs_of_records(records, chunk.bytes, part, each)?;
+            runs_of_records(records, &section.log(chunk.bytes), part, each)?;
             continue;
         }
-        if let (EventKind::Str(_, chunk) | EventKind::Bytes(_, chunk), true) =
-            (seen.item, seen.is_secret)
-        {
-            let secret = span.end.saturating_sub(chunk.bytes.len() as u32);
+        if let Some(secret) = seen.secret() {
+            let secret = base + secret.start;
             give(span.start..secret, part, each)?;
             give(secret..span.end, Part::Secret, each)?;
             continue;
@@ -316,8 +320,8 @@ fn runs_of_section(section: &Section<'_>, part: Part, each: Each<'_>) -> Result<
     Ok(end)
 }
 
-fn runs_of_records(start: u32, bytes: &[u8], other: Part, each: Each<'_>) -> fmt::Result {
-    for entry in batch::entries(bytes) {
+fn runs_of_records(start: u32, log: &Log<'_>, other: Part, each: Each<'_>) -> fmt::Result {
+    for entry in batch::entries(log.bytes()) {
         let (head, rest) = entry.split();
         let part = match entry.form {
             Form::Whole(Batch::Records(_)) => Part::RecordBatch,
@@ -327,7 +331,17 @@ fn runs_of_records(start: u32, bytes: &[u8], other: Part, each: Each<'_>) -> fmt
         let at = start + entry.at;
         let split = at + head.len() as u32;
         give(at..split, part, each)?;
-        give(split..split + rest.len() as u32, Part::Record, each)?;
+        let (mut next, mut result) = (split, Ok(()));
+        if let Form::Whole(Batch::Records(batch)) = entry.form {
+            log.secrets_in(&batch, &mut |secret| {
+                let (start, end) = (split + secret.start, split + secret.end);
+                result = result.and_then(|()| give(next..start, Part::Record, each));
+                result = result.and_then(|()| give(start..end, Part::Secret, each));
+                next = end;
+            });
+        }
+        result?;
+        give(next..split + rest.len() as u32, Part::Record, each)?;
     }
     Ok(())
 }

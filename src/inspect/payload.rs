@@ -1,6 +1,6 @@
-//! The contents of bytes: text, or a message that follows its version.
+//! The contents of bytes: text, or another message.
 
-use super::{Framing, Subject};
+use super::{Framing, RecordTypes, Subject};
 use crate::api::data::consumer_group::{
     ConsumerGroupCurrentMemberAssignmentKey, ConsumerGroupCurrentMemberAssignmentValue,
     ConsumerGroupMemberMetadataKey, ConsumerGroupMemberMetadataValue, ConsumerGroupMetadataKey,
@@ -13,12 +13,18 @@ use crate::api::data::consumer_group::{
 use crate::api::data::consumer_protocol_assignment::ConsumerProtocolAssignment;
 use crate::api::data::consumer_protocol_subscription::ConsumerProtocolSubscription;
 use crate::api::data::group_metadata::{GroupMetadataKey, GroupMetadataValue, MemberMetadata};
+use crate::api::data::k_raft_version_record::KRaftVersionRecord;
+use crate::api::data::leader_change_message::LeaderChangeMessage;
 use crate::api::data::offset_commit::{OffsetCommitKey, OffsetCommitValue};
+use crate::api::data::snapshot_footer_record::SnapshotFooterRecord;
+use crate::api::data::snapshot_header_record::SnapshotHeaderRecord;
 use crate::api::data::transaction_log::{TransactionLogKey, TransactionLogValue};
+use crate::api::data::voters_record::VotersRecord;
 use crate::api::describe_groups::DescribedGroupMember;
 use crate::api::join_group::{JoinGroupRequestProtocol, JoinGroupResponseMember};
 use crate::api::sync_group::{SyncGroupRequestAssignment, SyncGroupResponse};
 use crate::message::Message;
+use crate::record::{ControlRecord, ControlType, Record};
 use crate::schema::MessageSchema;
 use crate::stream::EventKind;
 
@@ -49,6 +55,15 @@ static STORED: [[MessageSchema; 2]; 10] = [
     [TransactionLogKey::SCHEMA, TransactionLogValue::SCHEMA],
 ];
 
+/// The values of the control records of KRaft.
+static CONTROL: [(ControlType, MessageSchema); 5] = [
+    (ControlType::LeaderChange, LeaderChangeMessage::SCHEMA),
+    (ControlType::SnapshotHeader, SnapshotHeaderRecord::SCHEMA),
+    (ControlType::SnapshotFooter, SnapshotFooterRecord::SCHEMA),
+    (ControlType::KRaftVersion, KRaftVersionRecord::SCHEMA),
+    (ControlType::KRaftVoters, VotersRecord::SCHEMA),
+];
+
 /// Returns bytes as text, or `None` if they are not UTF-8 or contain control characters other than tabs and line
 /// breaks.
 pub fn text(bytes: &[u8]) -> Option<&str> {
@@ -57,11 +72,14 @@ pub fn text(bytes: &[u8]) -> Option<&str> {
     (!text.contains(is_binary)).then_some(text)
 }
 
-/// A message inside of bytes. The two bytes before it are its version.
+/// A message inside of bytes, with the [`Prefix`] before it.
 #[derive(Clone, Copy, Debug)]
-pub struct Inner<'a>(Subject<'a>);
+pub struct Inner<'a>(Subject<'a>, pub(super) Prefix);
 
 impl<'a> Inner<'a> {
+    /// The first byte in the value of a metadata record.
+    pub const FRAME_VERSION: u8 = 1;
+
     /// Returns the message that the value of an event contains: the subscription or the assignment of a consumer in a
     /// classic group. Returns `None` for groups of other programs, such as Kafka Connect.
     pub fn of_event(event: &EventKind<'a>) -> Option<Self> {
@@ -106,22 +124,81 @@ impl<'a> Inner<'a> {
         })
     }
 
+    /// Returns the message in the value of a control record of KRaft.
+    pub(super) fn of_control(record: &Record<'a>) -> Option<Self> {
+        let control = ControlRecord::decode(record).ok()?;
+        let (_, message) = CONTROL.iter().find(|(known, _)| *known == control.control_type)?;
+        Self::checked(message, control.value_version, control.value, Prefix::None)
+    }
+
+    /// Returns the message if `value` is exactly a metadata record of one of the `types`.
+    pub(super) fn of_metadata(types: RecordTypes, value: &'a [u8]) -> Option<Self> {
+        // These are varints, but no known type or version takes more than one byte.
+        let [Self::FRAME_VERSION, id @ ..0x80, version @ ..0x80, body @ ..] = value else {
+            return None;
+        };
+        let (_, message) = types.iter().find(|(known, _)| known == id)?;
+        Self::checked(message, i16::from(*version), body, Prefix::Frame(*id))
+    }
+
     /// Returns the message if `bytes` are exactly its version and its body.
     fn new(message: &'static MessageSchema, bytes: &'a [u8]) -> Option<Self> {
         let (version, body) = bytes.split_first_chunk()?;
-        let version = i16::from_be_bytes(*version);
+        Self::checked(message, i16::from_be_bytes(*version), body, Prefix::Version)
+    }
+
+    fn checked(
+        message: &'static MessageSchema,
+        version: i16,
+        body: &'a [u8],
+        prefix: Prefix,
+    ) -> Option<Self> {
         let subject = Subject::new(message, version, Framing::Body, body).ok()?;
-        subject.check().is_ok().then_some(Self(subject))
+        subject.check().is_ok().then_some(Self(subject, prefix))
     }
 
-    /// Returns the number of bytes with the version.
+    pub(super) const fn with_secrets(self) -> Self {
+        Self(self.0.with_secrets(), self.1)
+    }
+
+    /// Returns the number of bytes with the prefix.
     pub(super) const fn len(&self) -> u32 {
-        (size_of::<i16>() + self.0.bytes.len()) as u32
+        let prefix = match self.1 {
+            Prefix::None => 0,
+            Prefix::Version => size_of::<i16>(),
+            Prefix::Frame(_) => 3,
+        };
+        (prefix + self.0.bytes.len()) as u32
     }
 
-    /// Returns the message without its version.
+    /// Returns the message without its prefix.
     pub const fn subject(&self) -> Subject<'a> {
         self.0
+    }
+}
+
+/// The bytes before an [`Inner`] message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Prefix {
+    /// No bytes. In the control records of KRaft, the version is the first field of the message.
+    None,
+    /// The version as an `i16`.
+    Version,
+    /// The frame of a metadata record of this type: [`Inner::FRAME_VERSION`], the type and the version, as unsigned
+    /// varints.
+    Frame(u8),
+}
+
+impl Prefix {
+    /// Returns the prefix of `message` inside of bytes, where `types` are the metadata records.
+    pub fn of(message: &MessageSchema, types: RecordTypes) -> Self {
+        let is_it = |other: &MessageSchema| other.body.id() == message.body.id();
+        match types.iter().find(|(_, other)| is_it(other)) {
+            Some((id, _)) => Self::Frame(*id),
+            None if CONTROL.iter().any(|(_, other)| is_it(other)) => Self::None,
+            None => Self::Version,
+        }
     }
 }
 

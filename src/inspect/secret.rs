@@ -2,6 +2,8 @@
 
 use crate::api::alter_configs::AlterableConfig;
 use crate::api::alter_user_scram_credentials::ScramCredentialUpsertion;
+#[cfg(feature = "cluster-metadata")]
+use crate::api::cluster_metadata::{ConfigRecord, UserScramCredentialRecord};
 use crate::api::create_delegation_token::CreateDelegationTokenResponse;
 use crate::api::create_topics::{CreatableTopicConfig, CreatableTopicConfigs};
 use crate::api::describe_configs::{DescribeConfigsResourceResult, DescribeConfigsSynonym};
@@ -16,7 +18,7 @@ use crate::stream::{Chunk, EventKind};
 /// Finds the secrets in a message: what a login sends, SCRAM credentials, delegation tokens, and passwords in
 /// configurations. Messages inside of an Envelope are secret as a whole, since they can contain all of these.
 ///
-/// Records are not searched.
+/// The only records that are searched are the metadata records of a [`Log`](super::Log).
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Secrets {
     /// `true` if the last name of a configuration is that of a password.
@@ -66,6 +68,22 @@ impl Secrets {
                 | DescribeConfigsSynonym::value,
                 chunk,
             ) => self.is_password && !chunk.bytes.is_empty(),
+            #[cfg(feature = "cluster-metadata")]
+            EventKind::Bytes(
+                UserScramCredentialRecord::salt
+                | UserScramCredentialRecord::stored_key
+                | UserScramCredentialRecord::server_key,
+                chunk,
+            ) => !chunk.bytes.is_empty(),
+            #[cfg(feature = "cluster-metadata")]
+            EventKind::Str(ConfigRecord::name, name) => {
+                self.is_password = is_password(name);
+                false
+            }
+            #[cfg(feature = "cluster-metadata")]
+            EventKind::Str(ConfigRecord::value, chunk) => {
+                self.is_password && !chunk.bytes.is_empty()
+            }
             _ => false,
         }
     }

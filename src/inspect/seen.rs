@@ -40,6 +40,16 @@ impl<'i> Seen<'i> {
         Some(Self { item, of, field, level, index: event.index_at(level), span, is_secret })
     }
 
+    /// Returns the byte range of a masked value, without its length.
+    pub(super) fn secret(&self) -> Option<Range<u32>> {
+        match self.item {
+            EventKind::Str(_, chunk) | EventKind::Bytes(_, chunk) if self.is_secret => {
+                Some(self.span.end.saturating_sub(chunk.bytes.len() as u32)..self.span.end)
+            }
+            _ => None,
+        }
+    }
+
     /// Returns `true` if the event is the value of a tagged field, or the beginning or end of such
     /// a value.
     pub(super) fn is_tagged(&self) -> bool {

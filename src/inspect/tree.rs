@@ -10,7 +10,7 @@ mod records;
 mod value;
 mod walk;
 
-use super::{Of, Part, Subject};
+use super::{Log, Of, Part, Subject};
 use crate::error::Result;
 use crate::record::Batch;
 use crate::schema::StructSchema;
@@ -65,7 +65,12 @@ impl<'a> Tree<'a> {
 
     /// Returns the tree of consecutive batches, such as a log segment or a field `records`.
     pub const fn of_batches(bytes: &'a [u8]) -> Self {
-        Self::of(Of::Batches(bytes))
+        Self::of_log(Log::new(bytes))
+    }
+
+    /// Returns the tree of the batches in `log`.
+    pub const fn of_log(log: Log<'a>) -> Self {
+        Self::of(Of::Batches(log))
     }
 
     const fn of(of: Of<'a>) -> Self {
@@ -119,7 +124,7 @@ impl Tree<'_> {
     fn walk(&self, rows: &mut dyn Rows) -> fmt::Result {
         match &self.of {
             Of::Message(subject) => walk::walk(subject, self.unpack, rows),
-            Of::Batches(bytes) => walk::walk_batches(bytes, self.unpack, rows),
+            Of::Batches(log) => walk::walk_batches(log, self.unpack, rows),
         }
     }
 }

@@ -4,6 +4,8 @@
 
 mod json;
 mod layout;
+#[cfg(feature = "cluster-metadata")]
+mod metadata;
 mod payload;
 mod records;
 mod schema;

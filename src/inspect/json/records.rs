@@ -3,7 +3,7 @@
 use super::{Printer, string};
 use crate::error::Result;
 use crate::inspect::batch::{self, Form};
-use crate::inspect::{Inner, Unpack, payload};
+use crate::inspect::{Log, Unpack, payload};
 use crate::record::{
     Batch, BatchOptions, Compression, LegacyMessage, Record, RecordBatch, RecordIter,
 };
@@ -12,39 +12,44 @@ use core::fmt::{self, Write};
 impl Printer<'_, '_> {
     /// Prints an array with the records of all batches. Bytes that are no valid batch, and batches without records, are
     /// printed in base64.
-    pub(super) fn records(&mut self, bytes: &[u8], unpack: Unpack) -> fmt::Result {
+    pub(super) fn records(&mut self, log: &Log<'_>, unpack: Unpack) -> fmt::Result {
         self.open(true)?;
-        for entry in batch::entries(bytes) {
+        for entry in batch::entries(log.bytes()) {
             let Form::Whole(batch) = entry.form else {
-                self.raw(entry.bytes)?;
+                self.raw(log, entry.bytes)?;
                 continue;
             };
             match batch {
                 Batch::Records(plain) if plain.compression() == Compression::None => {
-                    self.batch(&plain, Ok(plain.body()))?;
+                    self.batch(log, &plain, Ok(plain.body()))?;
                 }
                 Batch::Records(packed) => {
-                    unpack(&batch, &mut |inside| self.batch(&packed, inside))?;
+                    unpack(&batch, &mut |inside| self.batch(log, &packed, inside))?;
                 }
                 Batch::Legacy(plain) if plain.compression() == Compression::None => {
-                    self.message(&plain, None)?;
+                    self.message(log, &plain, None)?;
                 }
                 Batch::Legacy(packed) => {
-                    unpack(&batch, &mut |inside| self.message(&packed, Some(inside)))?;
+                    unpack(&batch, &mut |inside| self.message(log, &packed, Some(inside)))?;
                 }
-                Batch::Incomplete(_) => self.raw(entry.bytes)?,
+                Batch::Incomplete(_) => self.raw(log, entry.bytes)?,
             }
         }
         self.close()
     }
 
     /// Prints the records of a batch. `inside` are its records without compression.
-    fn batch(&mut self, batch: &RecordBatch<'_>, inside: Result<&[u8]>) -> fmt::Result {
+    fn batch(
+        &mut self,
+        log: &Log<'_>,
+        batch: &RecordBatch<'_>,
+        inside: Result<&[u8]>,
+    ) -> fmt::Result {
         let Some(records) = inside.ok().and_then(|inside| valid(batch, inside)) else {
-            return self.raw(batch.bytes());
+            return self.raw(log, batch.bytes());
         };
         for (record, index) in records.flatten().zip(0..) {
-            self.begin(&record)?;
+            self.begin(log, Some(batch), &record)?;
             if index == 0 {
                 self.properties(batch, record.offset)?;
             }
@@ -56,6 +61,7 @@ impl Printer<'_, '_> {
     /// Prints a message of magic 0 or 1, or those in a compressed one.
     fn message(
         &mut self,
+        log: &Log<'_>,
         message: &LegacyMessage<'_>,
         inside: Option<Result<&[u8]>>,
     ) -> fmt::Result {
@@ -68,10 +74,10 @@ impl Printer<'_, '_> {
         };
         let messages = messages.ok().filter(|messages| messages.clone().all(is_valid));
         let Some(messages) = messages.filter(|_| message.verify_crc().is_ok()) else {
-            return self.raw(message.bytes());
+            return self.raw(log, message.bytes());
         };
         for (inner, index) in messages.flatten().zip(0..) {
-            self.begin(&inner.record())?;
+            self.begin(log, None, &inner.record())?;
             if index == 0 {
                 self.member(&"batch")?;
                 self.open(false)?;
@@ -88,26 +94,25 @@ impl Printer<'_, '_> {
     }
 
     /// Prints the start of an object for a record.
-    fn begin(&mut self, record: &Record<'_>) -> fmt::Result {
+    fn begin(
+        &mut self,
+        log: &Log<'_>,
+        batch: Option<&RecordBatch<'_>>,
+        record: &Record<'_>,
+    ) -> fmt::Result {
         self.item()?;
         self.open(false)?;
         self.value("offset", &record.offset)?;
         self.value("timestamp", &record.timestamp)?;
-        match Inner::of_record(record.key, record.value) {
-            Some((key, value)) => {
-                self.member(&"key")?;
-                self.inner(&key)?;
-                match value {
-                    Some(value) => {
-                        self.member(&"value")?;
-                        self.inner(&value)?;
-                    }
-                    None => self.value("value", &"null")?,
+        let [in_key, in_value] = log.messages_in(batch, record.key, record.value);
+        for (name, bytes, inner) in [("key", record.key, in_key), ("value", record.value, in_value)]
+        {
+            match inner {
+                Some(inner) => {
+                    self.member(&name)?;
+                    self.inner(&inner)?;
                 }
-            }
-            None => {
-                self.payload("key", record.key)?;
-                self.payload("value", record.value)?;
+                None => self.payload(name, bytes)?,
             }
         }
         self.member(&"headers")?;
@@ -172,22 +177,23 @@ impl Printer<'_, '_> {
         match bytes {
             None => self.f.write_str("null")?,
             Some(bytes) if payload::text(bytes).is_some() => string(bytes, self.f)?,
-            Some(bytes) => return self.raw_value(bytes),
+            Some(bytes) => return self.raw_value(&|printer| printer.base64(bytes)),
         }
         self.follows = true;
         Ok(())
     }
 
     /// Prints an element with bytes in base64.
-    fn raw(&mut self, bytes: &[u8]) -> fmt::Result {
+    fn raw(&mut self, log: &Log<'_>, bytes: &[u8]) -> fmt::Result {
         self.item()?;
-        self.raw_value(bytes)
+        self.raw_value(&|printer| printer.batches(log, bytes))
     }
 
-    fn raw_value(&mut self, bytes: &[u8]) -> fmt::Result {
+    /// Prints an object whose member `base64` has the value that `print` prints.
+    fn raw_value(&mut self, print: &dyn Fn(&mut Self) -> fmt::Result) -> fmt::Result {
         let space = if self.pretty { " " } else { "" };
         write!(self.f, "{{\"base64\":{space}")?;
-        self.base64(bytes)?;
+        print(self)?;
         self.follows = true;
         self.f.write_char('}')
     }

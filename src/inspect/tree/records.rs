@@ -7,15 +7,15 @@ use super::walk::rows_of_inner;
 use crate::inspect::batch::{
     self, ATTRIBUTES, CRC, Entry, Form, HEADER, MESSAGE_HEADER, Parts, TIMESTAMP,
 };
-use crate::inspect::{Inner, Part};
+use crate::inspect::{Log, Part};
 use crate::record::{Attributes, Batch, Compression, ControlType, LegacyMessage, RecordBatch};
 use crate::schema::Kind;
 use core::fmt;
 use core::ops::Range;
 
 /// Outputs the rows for records that begin at the byte offset `start`.
-pub(super) fn walk(out: &mut Out<'_>, parent: Guide, start: u32, bytes: &[u8]) -> fmt::Result {
-    let mut entries = batch::entries(bytes).zip(0_u32..).peekable();
+pub(super) fn walk(out: &mut Out<'_>, parent: Guide, start: u32, log: &Log<'_>) -> fmt::Result {
+    let mut entries = batch::entries(log.bytes()).zip(0_u32..).peekable();
     while let Some((entry, index)) = entries.next() {
         let guide = parent.child(entries.peek().is_none());
         let at = start + entry.at;
@@ -23,7 +23,7 @@ pub(super) fn walk(out: &mut Out<'_>, parent: Guide, start: u32, bytes: &[u8]) -
         let rest = Some(&Raw(entry.bytes) as &dyn fmt::Display);
         match entry.form {
             Form::Whole(Batch::Records(batch)) => {
-                rows_of_batch(out, guide, index, &entry, &batch, span)?;
+                rows_of_batch(out, guide, index, &entry, Source { log, batch: &batch }, span)?;
             }
             Form::Whole(Batch::Legacy(message)) => {
                 rows_of_message(out, guide, index, &message, span)?;
@@ -42,14 +42,22 @@ pub(super) fn walk(out: &mut Out<'_>, parent: Guide, start: u32, bytes: &[u8]) -
     Ok(())
 }
 
+/// The log and the batch that records are in. They decide which messages the records contain.
+#[derive(Clone, Copy)]
+struct Source<'s> {
+    log: &'s Log<'s>,
+    batch: &'s RecordBatch<'s>,
+}
+
 fn rows_of_batch(
     out: &mut Out<'_>,
     guide: Guide,
     index: u32,
     entry: &Entry<'_>,
-    batch: &RecordBatch<'_>,
+    source: Source<'_>,
     span: Range<u32>,
 ) -> fmt::Result {
+    let batch = source.batch;
     let mut out = out.of(Part::RecordBatch);
     let name = format_args!("RecordBatch[{index}]");
     let start = span.start;
@@ -75,11 +83,10 @@ fn rows_of_batch(
         return Ok(());
     }
     let span = parts.at..span.end;
-    let is_control = batch.attributes().is_control();
     let out = &mut out.of(Part::Record);
     match batch.compression() {
         Compression::None => {
-            rows_of_records(out, guide, Parts { at: span.start, rest: records }, is_control)
+            rows_of_records(out, guide, Parts { at: span.start, rest: records }, source)
         }
         codec => {
             let value = format_args!("{}, {codec}", Count(records.len() as u32, "byte"));
@@ -87,7 +94,7 @@ fn rows_of_batch(
             let guide = guide.child(true);
             out.row(guide, &"Records", &"[]Record", Some(&value), span, &about)?;
             unpacked(out, guide, &Batch::Records(*batch), &mut |out, bytes| {
-                rows_of_records(out, guide, Parts { at: 0, rest: bytes }, is_control)
+                rows_of_records(out, guide, Parts { at: 0, rest: bytes }, source)
             })
         }
     }
@@ -153,22 +160,23 @@ fn rows_of_message(
     }
     let about = "Messages, compressed together.";
     out.row(below, &"Value", &"[]Message", Some(&value), split..span.end, &about)?;
-    unpacked(out, below, &Batch::Legacy(*message), &mut |out, bytes| walk(out, below, 0, bytes))
+    unpacked(out, below, &Batch::Legacy(*message), &mut |out, bytes| {
+        walk(out, below, 0, &Log::new(bytes))
+    })
 }
 
 fn rows_of_records(
     out: &mut Out<'_>,
     parent: Guide,
     mut rest: Parts<'_>,
-    is_control: bool,
+    source: Source<'_>,
 ) -> fmt::Result {
     for index in 0_u32.. {
         if rest.rest.is_empty() {
             return Ok(());
         }
         let start = rest;
-        let record = rest.varint().and_then(|len| rest.take(usize::try_from(len).ok()?));
-        let Some(record) = record else {
+        let Some(parts) = rest.record() else {
             let span = start.at..start.at + start.rest.len() as u32;
             let about = "No whole record.";
             let value = Raw(start.rest);
@@ -176,8 +184,8 @@ fn rows_of_records(
         };
         let guide = parent.child(rest.rest.is_empty());
         let name = format_args!("Record[{index}]");
-        let content = rest.at - record.len() as u32;
-        let parts = Parts { at: content, rest: record };
+        let Parts { at: content, rest: record } = parts;
+        let is_control = source.batch.attributes().is_control();
         let control = if is_control { parts.control() } else { None };
         let value = control.map_or("struct", control_name);
         out.row(guide, &name, &"Record", Some(&value), start.at..rest.at, &"")?;
@@ -186,7 +194,7 @@ fn rows_of_records(
         let length = guide.child(record.is_empty());
         out.row(length, &"Length", &"varint", Some(&len), span, &about)?;
         if parts.is_record() {
-            rows_of_record(out, guide, parts)?;
+            rows_of_record(out, guide, parts, source)?;
         } else if !record.is_empty() {
             let (span, value) = (content..rest.at, Raw(record));
             out.row(guide.child(true), &"rest", &"bytes", Some(&value), span, &"No record.")?;
@@ -196,7 +204,12 @@ fn rows_of_records(
 }
 
 /// Outputs the rows for the parts of a valid record after its length.
-fn rows_of_record(out: &mut Out<'_>, parent: Guide, mut parts: Parts<'_>) -> fmt::Result {
+fn rows_of_record(
+    out: &mut Out<'_>,
+    parent: Guide,
+    mut parts: Parts<'_>,
+    source: Source<'_>,
+) -> fmt::Result {
     let guide = parent.child(false);
     let at = parts.at;
     let Some(attributes) = parts.take(1) else { return Ok(()) };
@@ -211,13 +224,13 @@ fn rows_of_record(out: &mut Out<'_>, parent: Guide, mut parts: Parts<'_>) -> fmt
         out.row(guide, &name, &"varint", Some(&value), at..parts.at, &about)?;
     }
     let mut ahead = parts;
-    let inner = match (ahead.bytes(), ahead.bytes()) {
-        (Some(key), Some(value)) => Inner::of_record(key, value),
-        _ => None,
+    let [in_key, in_value] = match (ahead.bytes(), ahead.bytes()) {
+        (Some(key), Some(value)) => source.log.messages_in(Some(source.batch), key, value),
+        _ => [None; 2],
     };
     for (name, about, inner) in [
-        ("Key", "Decides the partition, and what compaction keeps.", inner.map(|(key, _)| key)),
-        ("Value", "What the record says.", inner.and_then(|(_, value)| value)),
+        ("Key", "Decides the partition, and what compaction keeps.", in_key),
+        ("Value", "What the record says.", in_value),
     ] {
         let at = parts.at;
         let Some(value) = parts.bytes() else { return Ok(()) };
@@ -228,7 +241,7 @@ fn rows_of_record(out: &mut Out<'_>, parent: Guide, mut parts: Parts<'_>) -> fmt
         let count = Count(inner.len(), "byte");
         out.row(guide, &name, &"bytes", Some(&count), at..parts.at, &about)?;
         let length = ("varint", &inner.len() as &dyn fmt::Display);
-        rows_of_inner(out, guide, at..parts.at, length, &inner.subject())?;
+        rows_of_inner(out, guide, at..parts.at, length, &inner)?;
     }
     let at = parts.at;
     let Some(count) = parts.varint() else { return Ok(()) };

@@ -4,7 +4,7 @@ use super::out::Out;
 use super::value::{Count, Length, Raw, TypeName, Value};
 use super::{Guide, Mark, Rows, Unpack, records};
 use crate::inspect::seen::Seen;
-use crate::inspect::{FieldName, Inner, Part, Section, Subject};
+use crate::inspect::{FieldName, Inner, Log, Part, Prefix, Section, Subject};
 use crate::schema::{FieldId, FieldSchema, MessageSchema, Role, StructSchema};
 use crate::stream::{Chunk, Decoder, EventKind};
 use crate::wire::MAX_DEPTH;
@@ -47,16 +47,16 @@ pub(super) fn walk(
 
 /// Outputs the rows for consecutive batches.
 pub(super) fn walk_batches(
-    bytes: &[u8],
+    log: &Log<'_>,
     unpack: Option<Unpack>,
     rows: &mut dyn Rows,
 ) -> fmt::Result {
     let mut out =
         Out { rows, base: 0, unpack, part: Part::RecordBatch, field: None, is_inner: false };
-    let all = 0..bytes.len() as u32;
+    let all = 0..log.bytes().len() as u32;
     let about = "Batches, one after another.";
     out.row(Guide::ROOT, &"Records", &"[]RecordBatch", None, all, &about)?;
-    records::walk(&mut out, Guide::ROOT, 0, bytes)
+    records::walk(&mut out, Guide::ROOT, 0, log)
 }
 
 /// Returns the mark of a part that is incomplete if `is_cut` is `true`.
@@ -103,15 +103,32 @@ pub(super) fn rows_of_inner(
     guide: Guide,
     span: Range<u32>,
     (ty, length): (&str, &dyn fmt::Display),
-    subject: &Subject<'_>,
+    inner: &Inner<'_>,
 ) -> fmt::Result {
+    let subject = inner.subject();
     let (version, message) = (subject.version(), subject.message());
     let body = span.end - subject.bytes().len() as u32;
-    let split = body - size_of_val(&version) as u32;
+    let split = span.end - inner.len();
     let (below, about) = (guide.child(false), Bytes(span.end - split));
     out.row(below, &"length", &ty, Some(length), span.start..split, &about)?;
-    let about = "Version of the message inside. In keys of brokers, it is the type of the record.";
-    out.row(below, &"version", &"int16", Some(&version), split..body, &about)?;
+    match inner.1 {
+        Prefix::None => {}
+        Prefix::Version => {
+            let about =
+                "Version of the message inside. In keys of brokers, it is the type of the record.";
+            out.row(below, &"version", &"int16", Some(&version), split..body, &about)?;
+        }
+        Prefix::Frame(id) => {
+            let rows = [
+                ("frame_version", Inner::FRAME_VERSION, "Format of the value."),
+                ("type", id, "Type of the metadata record."),
+                ("version", version as u8, "Version of the message inside."),
+            ];
+            for (at, (name, value, about)) in (split..).zip(rows) {
+                out.row(below, &name, &"uvarint", Some(&value), at..at + 1, &about)?;
+            }
+        }
+    }
     let section = subject.section(message, version, out.base + body, subject.bytes());
     let part = out.part;
     walk_section(&mut out.of(part), message, &section, guide.child(true), &"struct")
@@ -266,13 +283,13 @@ impl Walk<'_, '_, '_> {
                 let is_last = chunk.bytes.is_empty();
                 let below = guide.child(is_last);
                 self.out.row(below, &"length", &length.ty(), Some(&length), span, &about)?;
-                records::walk(self.out, guide, split, chunk.bytes)
+                records::walk(self.out, guide, split, &self.section.log(chunk.bytes))
             }
             _ => match Inner::of_event(&item) {
                 Some(inner) => {
                     let length = Length { compact, length: Some(inner.len()) };
                     let length = (length.ty(), &length as &dyn fmt::Display);
-                    rows_of_inner(self.out, guide, span, length, &inner.subject())
+                    rows_of_inner(self.out, guide, span, length, &inner)
                 }
                 None => Ok(()),
             },
