@@ -8,7 +8,7 @@ use crate::value::{self, Object, Value};
 use crate::{hex, names, records, write};
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use base64ct::{Base64, Base64UrlUnpadded, Encoding as _};
-use kafka_codec::inspect::MASK;
+use kafka_codec::inspect::{Inner, MASK, Prefix};
 use kafka_codec::schema::{FieldSchema, Kind, MessageSchema, Role, StructSchema};
 use serde_json::Value as Json;
 
@@ -127,13 +127,17 @@ fn single(
     })
 }
 
-/// Returns the bytes that an object stands for: either `{"base64": "AA=="}`, or a message after its version, such as
+/// Returns the bytes that an object stands for: either `{"base64": "AA=="}`, or a message after its [`Prefix`], such as
 /// `{"message": "ConsumerProtocolAssignment", "version": 0, "body": {}}`.
 ///
 /// # Errors
 /// If the object has another form, or the body does not fit the message.
 pub fn payload(json: &Json) -> Result<Vec<u8>> {
     if let Some(text) = json.get("base64") {
+        ensure!(
+            text != MASK,
+            "this batch has a secret and is masked; decode it with --show-secrets"
+        );
         let bytes = text.as_str().and_then(|text| Base64::decode_vec(text).ok());
         return bytes.context("base64 is expected");
     }
@@ -149,7 +153,15 @@ pub fn payload(json: &Json) -> Result<Vec<u8>> {
     let version = i16::try_from(version).context("version")?;
     let body = write::body(message, version, &parse(message, version, body)?);
     let body = body.map_err(|error| anyhow!("{}", error.in_message(message, version)))?;
-    Ok([&version.to_be_bytes()[..], &body].concat())
+    match Prefix::of(message, names::METADATA) {
+        Prefix::Frame(id) => Ok([&[Inner::FRAME_VERSION, id, version as u8][..], &body].concat()),
+        Prefix::None => {
+            let is_same = body.starts_with(&version.to_be_bytes());
+            ensure!(is_same, "{name}: the member `version` of the body has to be {version} too");
+            Ok(body)
+        }
+        _ => Ok([&version.to_be_bytes()[..], &body].concat()),
+    }
 }
 
 fn int(json: &Json, min: i64, max: i64, path: &str) -> Result<Value> {

@@ -1,16 +1,35 @@
 //! Messages and fields by the names that Kafka gives them, including those of older releases.
 
 use anyhow::{Result, anyhow};
-use kafka_codec::inspect::{self, Camel, FieldName, api_name};
+use kafka_codec::inspect::{self, Camel, FieldName, RecordTypes, api_name};
 use kafka_codec::schema::{FieldSchema, MessageSchema, Role, StructSchema};
+
+/// The records of `__cluster_metadata` that the inspector names and decodes.
+pub static METADATA: RecordTypes = kafka_codec::api::cluster_metadata::RECORD_TYPES;
+
+/// Returns the messages that `name` refers to, as [`inspect::find`] does, or the metadata record with this name.
+pub fn all(name: &str) -> impl Iterator<Item = &'static MessageSchema> {
+    let plain = lower(name);
+    let is_it = move |record: &&MessageSchema| record.name().eq_ignore_ascii_case(&plain);
+    inspect::find(name).chain(metadata_records().filter(is_it))
+}
+
+fn metadata_records() -> impl Iterator<Item = &'static MessageSchema> {
+    METADATA.iter().map(|(_, record)| record)
+}
+
+/// Returns a name in lower case, without separators.
+fn lower(name: &str) -> String {
+    name.replace(['-', '_', ' '], "").to_ascii_lowercase()
+}
 
 /// Returns the message with this name, such as `MetadataResponse`. The name or key of an API, such as
 /// `Metadata` or `3`, stands for its message with this role.
 pub fn message(name: &str, role: Role) -> Option<&'static MessageSchema> {
-    let mut found = inspect::find(name);
+    let mut found = all(name);
     match (found.next(), found.next()) {
         (Some(only), None) => Some(only),
-        _ => inspect::find(name).find(|message| message.role == role),
+        _ => all(name).find(|message| message.role == role),
     }
 }
 
@@ -20,7 +39,9 @@ pub fn message(name: &str, role: Role) -> Option<&'static MessageSchema> {
 /// If no message has this name.
 pub fn find(name: &str, role: Role) -> Result<&'static MessageSchema> {
     message(name, role).ok_or_else(|| {
-        let names = inspect::messages().map(|message| api_name(message).to_owned());
+        let names = inspect::messages()
+            .chain(metadata_records())
+            .map(|message| api_name(message).to_owned());
         match did_you_mean(name, names) {
             None => anyhow!("no API or message is called {name}; `apis` lists them"),
             Some(hint) => anyhow!("no API or message is called {name}; {hint}"),
@@ -31,7 +52,6 @@ pub fn find(name: &str, role: Role) -> Result<&'static MessageSchema> {
 /// Returns a question for the names that are most like `name`, such as "did you mean Fetch?". Returns `None` if none is
 /// similar.
 pub fn did_you_mean(name: &str, names: impl Iterator<Item = String>) -> Option<String> {
-    let lower = |name: &str| name.replace(['-', '_', ' '], "").to_ascii_lowercase();
     let name = lower(name);
     let stem = name.trim_end_matches("request").trim_end_matches("response");
     let mut similar: Vec<(f64, String)> = names

@@ -5,7 +5,7 @@ use crate::terminal::{self, Format, Screen, View};
 use anyhow::{Context as _, Result, bail, ensure};
 use kafka_codec::ApiKey;
 use kafka_codec::inspect::{
-    self, Framing, Grammar, Json as BodyJson, Layout, Schema, Subject, Tree,
+    self, Framing, Grammar, Json as BodyJson, Layout, Prefix, Schema, Subject, Tree,
 };
 use kafka_codec::schema::{MessageSchema, Role, Versions};
 use kafka_codec_cli::names;
@@ -55,7 +55,7 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
 
 /// Returns the output of the command.
 fn text(args: &Args, screen: &Screen) -> Result<String> {
-    let mut messages: Vec<MessageSchema> = inspect::find(&args.name)
+    let mut messages: Vec<MessageSchema> = names::all(&args.name)
         .filter(|message| match message.role {
             Role::Request => !args.response,
             Role::Response => !args.request,
@@ -224,6 +224,9 @@ fn facts(shown: &[Shown<'_>]) -> Vec<(&'static str, String)> {
     } else if first.message.header_version(first.version).is_some() {
         facts.push(("API key", "none".to_owned()));
     }
+    if let Prefix::Frame(id) = Prefix::of(first.message, names::METADATA) {
+        facts.push(("Record type", format!("{id}, in __cluster_metadata")));
+    }
     facts.push(("Encoded at", format!("v{}", first.version)));
     facts.push(("Flexible versions", flexible(first.message).to_string()));
     let of = |role| shown.iter().find(|one| one.message.role == role);
@@ -374,7 +377,7 @@ mod tests {
 
     #[test]
     fn each_message_has_its_pages() {
-        for message in inspect::messages() {
+        for message in inspect::messages().chain(names::METADATA.iter().map(|(_, record)| record)) {
             for version in message.versions.iter() {
                 let line = format!("{} --version {version}", message.name());
                 assert!(
@@ -441,7 +444,7 @@ mod tests {
 
     #[test]
     fn every_page_fits_a_terminal() {
-        for message in inspect::messages() {
+        for message in inspect::messages().chain(names::METADATA.iter().map(|(_, record)| record)) {
             for width in [80, 120] {
                 let screen = Screen { width: Some(width), ..Screen::default() };
                 let page = show_on(&screen, message.name());

@@ -72,7 +72,7 @@ fn new_framed<'b>(
     let version = version.context("--version is missing")?;
     let subject = Subject::new(message, version, framing, bytes)
         .map_err(|error| anyhow!("{}: {} ({})", message.name(), error.kind, message.versions))?;
-    Ok(Framed { subject, framing })
+    Ok(Framed { subject: subject.with_metadata(names::METADATA), framing })
 }
 
 /// Returns the request, whose API and version are in its header.

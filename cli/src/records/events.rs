@@ -2,16 +2,19 @@
 
 use super::{batches, decompress};
 use crate::hex;
-use kafka_codec::Chunk;
+use crate::path::Path;
+use kafka_codec::inspect::{Log, MASK, Secrets, Subject};
 use kafka_codec::record::{
     Batch, Compression, LegacyMessage, RecordBatch, RecordDecoder, RecordEvent,
 };
+use kafka_codec::{Chunk, Decoder};
 use std::fmt::{self, Write as _};
 
 /// Writes lines that begin with offsets. Offsets in decompressed bytes count from the first decompressed
 /// byte, and are in braces.
 struct Lines<'o> {
     out: &'o mut String,
+    log: &'o Log<'o>,
     base: usize,
     indent: usize,
     is_inner: bool,
@@ -22,7 +25,16 @@ struct Lines<'o> {
 /// # Errors
 /// None, as writing to a string does not fail.
 pub fn events(bytes: &[u8], base: usize, indent: usize, out: &mut String) -> fmt::Result {
-    let mut lines = Lines { out, base, indent, is_inner: false };
+    events_of_log(&Log::new(bytes), base, indent, out)
+}
+
+/// Does the same as [`events`], with the options of `log`.
+///
+/// # Errors
+/// None, as writing to a string does not fail.
+pub fn events_of_log(log: &Log<'_>, base: usize, indent: usize, out: &mut String) -> fmt::Result {
+    let bytes = log.bytes();
+    let mut lines = Lines { out, log, base, indent, is_inner: false };
     for (start, batch) in batches(bytes) {
         let bytes = bytes.get(start..).unwrap_or(&[]);
         lines.base = base + start;
@@ -51,6 +63,11 @@ impl Lines<'_> {
         writeln!(self.out, "{:indent$}{text}", "")
     }
 
+    /// Returns the lines for the decompressed bytes of a batch.
+    fn decompressed(&mut self) -> Lines<'_> {
+        Lines { out: self.out, log: self.log, base: 0, indent: self.indent + 2, is_inner: true }
+    }
+
     fn batch(&mut self, batch: &RecordBatch<'_>) -> fmt::Result {
         self.walk(batch.bytes())?;
         if batch.compression() == Compression::None {
@@ -68,7 +85,7 @@ impl Lines<'_> {
         let mut plain = vec![0; batch.bytes().len() - batch.body().len() + inner.len()];
         let Ok(len) = batch.decompress_into(&mut plain) else { return Ok(()) };
         plain.truncate(len);
-        let mut lines = Lines { out: self.out, base: 0, indent: self.indent + 2, is_inner: true };
+        let mut lines = self.decompressed();
         lines.walk(&plain)
     }
 
@@ -76,6 +93,8 @@ impl Lines<'_> {
     fn walk(&mut self, bytes: &[u8]) -> fmt::Result {
         let header_len = kafka_codec::record::BATCH_HEADER_LEN;
         let (mut decoder, mut input) = (RecordDecoder::new(), bytes);
+        let batch = RecordBatch::decode(bytes).ok().filter(|_| !self.is_inner);
+        let mut key = None;
         loop {
             let start = bytes.len() - input.len();
             let event = decoder.next(&mut input);
@@ -86,6 +105,15 @@ impl Lines<'_> {
             match event {
                 Ok(Some(RecordEvent::Batch(_) | RecordEvent::BatchEnd(_))) if self.is_inner => {}
                 Ok(Some(event)) => {
+                    if let RecordEvent::Key(chunk) = event {
+                        key = chunk.map(|chunk| chunk.bytes);
+                    }
+                    if let (RecordEvent::Value(Some(value)), Some(batch)) = (event, &batch)
+                        && let Some(inner) = self.log.message_in(batch, key, Some(value.bytes))
+                    {
+                        self.value(at, &inner.subject())?;
+                        continue;
+                    }
                     let (more, text) = shown(&event, bytes);
                     self.line(at, more, &text)?;
                 }
@@ -93,6 +121,29 @@ impl Lines<'_> {
                 Err(error) => return self.line(at, 2, &format!("fault: {}", error.kind)),
             }
         }
+    }
+
+    /// Writes the events of the message at the end of a value.
+    fn value(&mut self, at: std::ops::Range<usize>, subject: &Subject<'_>) -> fmt::Result {
+        let (message, version, mut input) = (subject.message(), subject.version(), subject.bytes());
+        let start = at.end - input.len();
+        self.line(at, 4, &format!("value {} v{version}", message.name()))?;
+        let Ok(mut decoder) = Decoder::new(message, version, input.len()) else { return Ok(()) };
+        let (mut path, mut secrets) = (Path::new(message.body), Secrets::new());
+        while let Ok(Some(event)) = decoder.next(&mut input) {
+            let (name, span) = (path.step(&event), event.span());
+            let colon = if name.is_empty() { "" } else { ": " };
+            let text = match secrets.find(&event.kind) && !subject.shows_secrets() {
+                true => format!("{name}{colon}{MASK}"),
+                false => format!("{name}{colon}{}", event.kind),
+            };
+            self.line(
+                start + span.start..start + span.end,
+                6 + usize::from(event.level()) * 2,
+                &text,
+            )?;
+        }
+        Ok(())
     }
 
     fn message(&mut self, message: &LegacyMessage<'_>) -> fmt::Result {
@@ -107,7 +158,7 @@ impl Lines<'_> {
             Err(error) => return self.line(0..0, 2, &format!("not decompressed: {error}")),
         };
         let mut at = 0;
-        let mut lines = Lines { out: self.out, base: 0, indent: self.indent + 2, is_inner: true };
+        let mut lines = self.decompressed();
         for result in message.messages_in(&inner).into_iter().flatten() {
             match result {
                 Ok(message) => {

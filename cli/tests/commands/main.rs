@@ -3,6 +3,7 @@
 mod call;
 mod decode;
 mod encode;
+mod metadata;
 mod pcap;
 mod records;
 #[cfg(target_os = "linux")]
