@@ -112,7 +112,7 @@ pub(super) fn words(attributes: record::Attributes) -> impl Iterator<Item = &'st
 }
 
 /// A key or a value.
-pub(super) type Nullable<'a> = Option<&'a [u8]>;
+type Nullable<'a> = Option<&'a [u8]>;
 
 /// Reads the parts of a record.
 #[derive(Clone, Copy)]

@@ -1,6 +1,6 @@
 //! Consecutive batches, and the records of KRaft in them.
 
-use super::batch::{self, Form, Nullable, Parts};
+use super::batch::{self, Form, Parts};
 use super::seen::Seen;
 use super::{Inner, Section};
 use crate::api::fetch::FetchableTopicResponse;
@@ -92,18 +92,27 @@ impl<'a> Log<'a> {
         if self.has_secrets || self.types.is_empty() {
             return;
         }
-        for (key, value, end) in keys_and_values(batch) {
-            let Some(inner) = self.message_in(batch, key, value) else { continue };
-            let Some(body) = inner.subject().sections().body else { continue };
-            let Ok(mut decoder) = body.decoder() else { continue };
-            let (start, mut input) = (end - body.bytes.len() as u32, body.bytes);
-            let mut secrets = body.secrets();
-            while let Ok(Some(event)) = decoder.next(&mut input)
-                && let Some(seen) = Seen::new(&event, &mut secrets)
-            {
-                if let Some(secret) = seen.secret() {
-                    each(start + secret.start..start + secret.end);
-                }
+        records(batch).for_each(|record| self.secrets_in_record(batch, record, each));
+    }
+
+    /// Calls `each` with the byte range of every masked secret in a record, whose length has already been read.
+    pub(super) fn secrets_in_record(
+        &self,
+        batch: &RecordBatch<'_>,
+        mut record: Parts<'_>,
+        each: &mut dyn FnMut(Range<u32>),
+    ) {
+        let inner =
+            record.key_and_value().and_then(|(key, value)| self.message_in(batch, key, value));
+        let Some(body) = inner.and_then(|inner| inner.subject().sections().body) else { return };
+        let Ok(mut decoder) = body.decoder() else { return };
+        let (start, mut input) = (record.at - body.bytes.len() as u32, body.bytes);
+        let mut secrets = body.secrets();
+        while let Ok(Some(event)) = decoder.next(&mut input)
+            && let Some(seen) = Seen::new(&event, &mut secrets)
+        {
+            if let Some(secret) = seen.secret() {
+                each(start + secret.start..start + secret.end);
             }
         }
     }
@@ -126,7 +135,7 @@ impl<'a> Log<'a> {
                 foreign = foreign.saturating_add(batch.record_count().try_into().unwrap_or(0));
                 continue;
             }
-            for (key, value, _) in keys_and_values(&batch) {
+            for (key, value) in records(&batch).filter_map(|mut record| record.key_and_value()) {
                 match (self.message_in(&batch, key, value), key, value) {
                     (Some(_), ..) if is_control => return true,
                     (Some(inner), ..) => (known, longest) = (known + 1, longest.max(inner.len())),
@@ -182,14 +191,8 @@ fn batches(bytes: &[u8]) -> impl Iterator<Item = RecordBatch<'_>> {
     })
 }
 
-/// Returns the keys and values in a batch without compression, each with the byte offset of the end of the value.
-/// Like the tree, goes on after a malformed record.
-fn keys_and_values<'a>(
-    batch: &RecordBatch<'a>,
-) -> impl Iterator<Item = (Nullable<'a>, Nullable<'a>, u32)> {
+/// Returns the records in a batch without compression. Like the tree, goes on after a malformed one.
+fn records<'a>(batch: &RecordBatch<'a>) -> impl Iterator<Item = Parts<'a>> {
     let mut rest = Parts { at: 0, rest: batch.body() };
-    core::iter::from_fn(move || rest.record()).filter_map(|mut record| {
-        let (key, value) = record.key_and_value()?;
-        Some((key, value, record.at))
-    })
+    core::iter::from_fn(move || rest.record())
 }

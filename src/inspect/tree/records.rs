@@ -7,7 +7,7 @@ use super::walk::rows_of_inner;
 use crate::inspect::batch::{
     self, ATTRIBUTES, CRC, Entry, Form, HEADER, MESSAGE_HEADER, Parts, TIMESTAMP,
 };
-use crate::inspect::{Log, Part};
+use crate::inspect::{Log, MASK, Part};
 use crate::record::{Attributes, Batch, Compression, ControlType, LegacyMessage, RecordBatch};
 use crate::schema::Kind;
 use core::fmt;
@@ -196,8 +196,10 @@ fn rows_of_records(
         if parts.is_record() {
             rows_of_record(out, guide, parts, source)?;
         } else if !record.is_empty() {
-            let (span, value) = (content..rest.at, Raw(record));
-            out.row(guide.child(true), &"rest", &"bytes", Some(&value), span, &"No record.")?;
+            let (span, raw) = (content..rest.at, Raw(record));
+            let mut value: &dyn fmt::Display = &raw;
+            source.log.secrets_in_record(source.batch, parts, &mut |_| value = &MASK);
+            out.row(guide.child(true), &"rest", &"bytes", Some(value), span, &"No record.")?;
         }
     }
     Ok(())
