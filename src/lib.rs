@@ -70,7 +70,7 @@
 //! |---|---|---|
 //! | `std` | connections over TCP sockets | `std` |
 //! | `embedded-io`, `embedded-io-async` | connections over any transport with these traits | |
-//! | `scram` | SCRAM-SHA-256 and -512 logins | |
+//! | `scram` | SASL with SCRAM-SHA-256 and -512 | |
 //! | `gzip`, `snappy`, `lz4`, `zstd` | compressed records | |
 //! | `crc-table-small`, `crc-table-large` | faster checksums of records | 1 or 16 KB of flash |
 //! | `crc-hardware` | checksums by instructions of x86_64 and aarch64 | `std` |

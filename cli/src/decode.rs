@@ -198,16 +198,18 @@ fn batches(output: &Output, segment: &[u8], screen: &Screen) -> Result<(String, 
             segment.len()
         );
     }
+    let log = records::log(bytes);
+    let log = if output.show_secrets { log.with_secrets() } else { log };
     let shown = match output.form.unwrap_or(Form::Tree) {
-        Form::Tree => screen.tree(Tree::of_batches(bytes).unpacked(records::unpack)).to_string(),
-        Form::Json => format!("{:#}", Json::of_batches(bytes).unpacked(records::unpack)),
-        Form::KafkaJson => Json::of_batches(bytes).to_string(),
+        Form::Tree => screen.tree(Tree::of_log(log).unpacked(records::unpack)).to_string(),
+        Form::Json => format!("{:#}", Json::of_log(log).unpacked(records::unpack)),
+        Form::KafkaJson => Json::of_log(log).to_string(),
         Form::Layout => {
-            screen.layout(Layout::of_batches(bytes)).to_string() + &unpacked(bytes, 0, screen)
+            screen.layout(Layout::of_log(log)).to_string() + &unpacked(bytes, 0, screen)
         }
         Form::Events => {
             let mut shown = String::new();
-            records::events(bytes, 0, 0, &mut shown)?;
+            records::events_of_log(&log, 0, 0, &mut shown)?;
             shown
         }
     };

@@ -80,7 +80,8 @@ impl Markup {
     /// Returns the markup of consecutive batches. The ids in it are offsets in hex.
     pub fn batches(settings: Settings, bytes: &[u8]) -> Self {
         let lines = Lines::new(&settings, None, None);
-        Self::new(settings, lines, Tree::of_batches(bytes), Layout::of_batches(bytes), bytes)
+        let log = records::log(bytes);
+        Self::new(settings, lines, Tree::of_log(log), Layout::of_log(log), bytes)
     }
 
     fn new(

@@ -3,10 +3,11 @@
 mod events;
 mod parse;
 
-pub use events::events;
+pub use events::{events, events_of_log};
 pub use parse::parse;
 
-use kafka_codec::inspect::Subject;
+use crate::names;
+use kafka_codec::inspect::{Log, Subject};
 use kafka_codec::record::{BATCH_HEADER_LEN, Batch, Batches, Compression};
 use kafka_codec::{Decoder, Error, EventKind, Mode};
 use std::fmt;
@@ -54,6 +55,11 @@ pub fn unpack(
         Ok(bytes) => then(Ok(&bytes)),
         Err(error) => then(Err(error)),
     }
+}
+
+/// Returns consecutive batches for printing. Secrets are masked, and the records of `__cluster_metadata` are decoded.
+pub fn log(bytes: &[u8]) -> Log<'_> {
+    Log::new(bytes).with_metadata(names::METADATA)
 }
 
 /// A field of records in a message.

@@ -186,7 +186,7 @@ impl<'a> Message<'a> {
     /// masking them.
     pub fn subject(&self, shows_secrets: bool) -> Option<Subject<'a>> {
         let subject = Subject::new(self.schema?, self.version, Framing::Body, self.body).ok()?;
-        let subject = subject.with_mode(Mode::default());
+        let subject = subject.with_mode(Mode::default()).with_metadata(crate::names::METADATA);
         Some(if shows_secrets { subject.with_secrets() } else { subject })
     }
 

@@ -212,7 +212,7 @@ impl Answer {
         Self {
             problem: records::fault(bytes).unwrap_or_default(),
             markup: Some(Markup::batches(settings, bytes)),
-            json: format!("{:#}", Json::of_batches(bytes).unpacked(records::unpack)),
+            json: format!("{:#}", Json::of_log(records::log(bytes)).unpacked(records::unpack)),
             ..Self::default()
         }
     }

@@ -39,7 +39,8 @@ fn show_section(section: &Section<'_>, show_secrets: bool, out: &mut String) -> 
             false => writeln!(out, "{}", event.kind)?,
         }
         if let EventKind::Records(_, chunk) = event.kind {
-            records::events(chunk.bytes, end - chunk.bytes.len(), indent + 2, out)?;
+            let log = subject.log(chunk.bytes);
+            records::events_of_log(&log, end - chunk.bytes.len(), indent + 2, out)?;
         }
     }
     if decoder.is_done() {
