@@ -134,6 +134,16 @@ impl<'d> Member<'d> {
         self.has_left()
     }
 
+    /// Begins to leave like [`poll_leave`](Self::poll_leave), but does not count the program's last records as processed.
+    #[cfg(feature = "std")]
+    pub(crate) fn abandon(&mut self, cx: &mut Context<'_>, consumer: &mut Consumer<'_>) {
+        if !core::mem::replace(&mut self.wants_to_leave, true) {
+            consumer.revoke_all(cx);
+            consumer.end_grace();
+            cx.wake(Interest::Network);
+        }
+    }
+
     fn has_left(&self) -> bool {
         self.wants_to_leave && self.id.is_empty() && self.stage == Stage::Unjoined
     }

@@ -202,8 +202,8 @@ impl<'d> Kafka<'d> {
     /// Returns once the offsets are committed and the member has left. If the group keeps refusing that last commit,
     /// the client leaves without it after a few seconds, and reports the error. While there is no working coordinator, this waits.
     ///
-    /// Call this before the device sleeps for longer than the [session timeout](crate::Options::session_timeout). The next
-    /// [`follow`](Self::follow) joins the group again.
+    /// The last record of each topic counts as processed. Call this before the device sleeps for longer than the
+    /// [session timeout](crate::Options::session_timeout). The next [`follow`](Self::follow) joins the group again.
     #[doc(alias("LeaveGroup", "leave_group"))]
     pub async fn leave(&self) {
         self.wait(Client::poll_leave).await;

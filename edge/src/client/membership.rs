@@ -60,4 +60,12 @@ impl Client<'_> {
             || self.member.poll_leave(&mut self.cx, &mut self.consumer);
         has_left.then_some(())
     }
+
+    /// Begins to leave the group, if there is one, without committing the records that the program has not processed.
+    #[cfg(feature = "std")]
+    pub(crate) fn abandon_group(&mut self) {
+        if self.optional.group.is_some() {
+            self.member.abandon(&mut self.cx, &mut self.consumer);
+        }
+    }
 }

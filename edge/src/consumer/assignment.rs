@@ -124,6 +124,12 @@ impl Consumer<'_> {
         self.end_assignment(cx.now());
     }
 
+    /// Stops waiting for the program to process its records of revoked partitions. Their next owners get these again.
+    #[cfg(feature = "std")]
+    pub(crate) fn end_grace(&mut self) {
+        self.partitions.values_mut().for_each(|partition| partition.grace_ends_at = 0);
+    }
+
     pub(crate) fn has_revoked(&self) -> bool {
         self.partitions().any(AssignedPartition::is_revoked)
     }

@@ -195,6 +195,28 @@ fn a_builder_combines_options_and_a_store() {
 }
 
 #[test]
+fn a_dropped_member_leaves_its_unprocessed_record_to_the_next() {
+    let address = start_cluster(1);
+    let producer = Client::new(&address);
+    for value in ["open", "close"] {
+        producer.send("commands", Record::keyed(b"valve", value.as_bytes())).unwrap();
+    }
+    producer.flush();
+    // Each member ends as after an error: with its last record in hand. Polling again has finished the one before.
+    for values in [&["open"][..], &["open", "close"], &["close"]] {
+        let kafka = Client::builder(Options::new(&address).group_id("heaters")).start();
+        let mut commands = kafka.follow("commands", Start::Oldest);
+        for value in values {
+            let next = commands.read_timeout(Duration::from_secs(30));
+            assert!(
+                matches!(next, Some(Next::Record(record)) if record.value == value.as_bytes()),
+                "{values:?}: {next:?}"
+            );
+        }
+    }
+}
+
+#[test]
 fn a_store_can_be_opened_again_right_after_its_client_was_dropped() {
     let (address, directory) = (start_cluster(1), tempfile::tempdir().unwrap());
     for _ in 0..20 {

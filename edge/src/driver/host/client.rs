@@ -226,15 +226,16 @@ impl Client {
     }
 
     /// Leaves the [consumer group](crate::Options::group_id), so that its other members get the partitions at once. Returns
-    /// once the offsets are committed and the member has left.
+    /// once the offsets are committed and the member has left. The last record of each topic counts as processed.
     ///
-    /// A client that is dropped does the same, but waits for a second at most.
+    /// A client that is dropped leaves too, but waits for a second at most, and commits only the records before the last poll or
+    /// [`done`](Follower::done).
     #[doc(alias("LeaveGroup", "leave_group"))]
     pub fn leave(&self) {
         self.0.wait(Interest::Progress, Core::poll_leave);
     }
 
-    /// Delivers the records and leaves the group, but waits for `timeout` at most. Then ends the client's threads.
+    /// Delivers the records and [leaves](Self::leave) the group, but waits for `timeout` at most. Then ends the client's threads.
     ///
     /// A store takes the records that it does not have yet, and is released. For that, this waits up to `timeout` again, and up to
     /// a second in any case.
@@ -333,6 +334,8 @@ impl fmt::Debug for Client {
 
 impl Drop for Client {
     fn drop(&mut self) {
+        // The program may be ending with an error or a panic, in the middle of a record.
+        self.0.with(|client| client.abandon_group());
         self.finish(DROP_TIMEOUT);
     }
 }
