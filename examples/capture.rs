@@ -3,11 +3,11 @@
 //!
 //! The response is read through a buffer of 64 bytes, as it would be from a UART.
 
-use heapless::String;
 use kafka_codec::Message;
 use kafka_codec::api::metadata::{
     MetadataResponse, MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
 };
+use kafka_codec::capture::heapless::String;
 use kafka_codec::capture::{Capture, CaptureDecoder, TruncatedVec};
 use std::io::Read;
 

@@ -1,5 +1,5 @@
 //! Prints records of partition 0 of a topic, like `read_records`, but in the memory of a device: two buffers of 512 bytes,
-//! and a window of 64 KB for compressed batches.
+//! and a window of 64 KB for batches in gzip and LZ4.
 //!
 //!     cargo run --example consume_in_pieces --all-features -- BROKER TOPIC [OFFSET [COUNT]]
 //!

@@ -1,4 +1,4 @@
-//! Prints brokers and topics of a cluster. The memory does not depend on the size of the cluster: two
+//! Prints the first brokers and topics of a cluster. The memory does not depend on the size of the cluster: two
 //! buffers of 128 bytes, and the values that `capture!` keeps.
 //!
 //!     cargo run --example metadata --all-features -- BROKER
@@ -6,7 +6,7 @@
 use kafka_codec::api::metadata::{
     MetadataRequest, MetadataResponse, MetadataResponseBroker, MetadataResponseTopic,
 };
-use kafka_codec::capture::{TruncatedString, TruncatedVec};
+use kafka_codec::capture::{TruncatedString, TruncatedVec, heapless};
 use kafka_codec::{Connection, ErrorCode};
 use std::error::Error;
 
@@ -55,5 +55,6 @@ fn main() -> Result<(), Box<dyn Error>> {
             Err(error) => println!("topic {name}: {error}"),
         }
     }
+    println!("in all: {} brokers, {} topics", cluster.brokers.total, cluster.topics.total);
     Ok(())
 }

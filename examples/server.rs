@@ -1,5 +1,5 @@
 //! A server that keeps topics with one partition in memory. Kafka's clients and the other examples can use it as a
-//! broker:
+//! broker. It has no consumer groups, so consumers have to assign partition 0:
 //!
 //!     cargo run --example server --all-features -- 9092
 //!     echo hello | cargo run --example write_records --all-features -- 127.0.0.1:9092 readings

@@ -14,7 +14,8 @@ pub(crate) const PAUSE: Duration = Duration::from_millis(100);
 /// Returns the address of the leader of partition 0, and the id of the topic. Any broker knows them. The
 /// cluster creates the topic if it does not exist.
 pub(crate) fn find(broker: &str, topic: &str) -> Result<(String, Uuid), Box<dyn Error>> {
-    let (mut incoming, mut outgoing) = ([0; 16_384], [0; 1_024]);
+    // The response lists all partitions of the topic. This is enough for over 10,000.
+    let (mut incoming, mut outgoing) = (vec![0; 1 << 20], [0; 1_024]);
     let mut kafka = Connection::connect(broker, "examples", &mut incoming, &mut outgoing)?;
     let request = MetadataRequest {
         topics: Some(Array::Items(&[MetadataRequestTopic {
