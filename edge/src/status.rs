@@ -31,7 +31,7 @@ use core::fmt;
 #[non_exhaustive]
 pub struct Status {
     /// The number of records accepted, since the store was first used. A source that can be read again continues here
-    /// after a restart.
+    /// after a restart. Read it from the result of [`resumed`](crate::Kafka::resumed), since it is 0 until the store is loaded.
     pub taken: u64,
     /// The number of records that no loss of power can take away, since they were in the store. It includes those that were
     /// delivered since.

@@ -171,11 +171,13 @@ fn unknown(bytes: &[u8]) -> &'static str {
     match bytes {
         [] => "the capture is empty",
         _ if Packets::are_in(bytes) => "the capture ends within its header",
-        [0x1f, 0x8b, ..]
-        | [0x28, 0xb5, 0x2f, 0xfd, ..]
-        | [0xfd, b'7', b'z', b'X', ..]
-        | [b'B', b'Z', b'h', ..]
-        | [b'P', b'K', 3, 4, ..] => "the capture is compressed; unpack it first",
+        [0x1f, 0x8b, ..] => "the capture is compressed; pass it through `gunzip -c` first",
+        [0x28, 0xb5, 0x2f, 0xfd, ..] => {
+            "the capture is compressed; pass it through `zstd -dc` first"
+        }
+        [0xfd, b'7', b'z', b'X', ..] | [b'B', b'Z', b'h', ..] | [b'P', b'K', 3, 4, ..] => {
+            "the capture is compressed; unpack it first"
+        }
         // Windows PowerShell converts what it redirects.
         [0xff, 0xfe, ..] | [0xef, 0xbb, 0xbf, ..] => {
             "text, but no capture; save a capture with `tcpdump -w FILE`, not with `>`"

@@ -57,7 +57,7 @@ pub enum Reason {
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Report {
     /// The number of records accepted, since the store was first used. A source that can be read again continues here
-    /// after a restart.
+    /// after a restart. Read it from the result of [`resumed`](crate::Kafka::resumed), since it is 0 until the store is loaded.
     pub taken: u64,
     /// The number of records that no loss of power can take away, since they were in the store. It includes those that were
     /// delivered since.
