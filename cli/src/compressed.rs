@@ -13,7 +13,8 @@ const MAGIC_LEN: usize = 4;
 fn codec(bytes: &[u8]) -> Compression {
     match bytes {
         [0x1f, 0x8b, 8, ..] => Compression::Gzip,
-        [0x28, 0xb5, 0x2f, 0xfd, ..] => Compression::Zstd,
+        // `pzstd` begins with a skippable frame.
+        [0x28, 0xb5, 0x2f, 0xfd, ..] | [0x50..=0x5f, 0x2a, 0x4d, 0x18, ..] => Compression::Zstd,
         [0x04, 0x22, 0x4d, 0x18, ..] => Compression::Lz4,
         _ => Compression::None,
     }
@@ -38,7 +39,12 @@ pub fn content(file: &[u8]) -> Result<Option<Vec<u8>>, &'static str> {
             }
             Err(Some(need)) if room < LONGEST => room = need.min(LONGEST),
             Err(Some(_)) => return Err("the file holds more than 1 GiB; decompress it first"),
-            Err(None) => return Err("the compressed file is damaged or incomplete"),
+            // Kafka's LZ4 has only one frame.
+            Err(None) => {
+                return Err(
+                    "the compressed file is damaged, incomplete or of an unusual kind; decompress it first",
+                );
+            }
         }
     }
 }
@@ -131,6 +137,9 @@ mod tests {
                 assert!(read_all(&file, chunk) == (sample(), None), "{codec:?} {chunk}");
             }
         }
+        let skippable =
+            [b"\x50\x2a\x4d\x18\x01\0\0\0\0", &compress(Compression::Zstd, b"ab")[..]].concat();
+        assert_eq!(read_all(&skippable, 1), (b"ab".to_vec(), None));
         assert_eq!(read_all(b"\x1f", 1), (vec![0x1f], None));
     }
 

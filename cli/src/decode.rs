@@ -13,7 +13,7 @@ use kafka_codec::{ApiKey, Decoder, ErrorCode};
 use kafka_codec_cli::target::{self, Target};
 use kafka_codec_cli::{fault, records, traffic};
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 /// Print the bytes of a message in readable form
@@ -79,15 +79,20 @@ pub(crate) enum Form {
 /// If the input cannot be read, or its message is unknown. Malformed bytes are not an error here, but change
 /// the exit code.
 pub(crate) fn run(args: &Args) -> Result<ExitCode> {
+    if let Some(kind) = args.file.as_deref().and_then(without_records)
+        && args.version.is_none()
+    {
+        bail!(
+            "this is {kind}, which has no records: decode a `.log` file, or a `.checkpoint` of `__cluster_metadata`"
+        );
+    }
     let inputs = input::read(args.file.as_deref())?;
     let (screen, form) = (args.output.view.screen(), args.output.form.unwrap_or(Form::Tree));
     let (mut all, mut faults) = (String::new(), Vec::new());
     for input in &inputs {
         let target = target(args, input);
         let is_known = target.version.is_some() || target.body.is_some();
-        let is_segment =
-            || records::are_in(&input.bytes) || records::is_unused_segment(&input.bytes);
-        let (shown, fault) = match args.records || !is_known && is_segment() {
+        let (shown, fault) = match args.records || !is_known && records::is_segment(&input.bytes) {
             true => batches(&args.output, &input.bytes, &screen)?,
             // The body of some messages is empty.
             false if input.bytes.is_empty() && target.body.is_none() => {
@@ -112,6 +117,16 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
         eprintln!("{}", screen.wrap(fault.clone()));
     }
     Ok(if faults.is_empty() { code } else { ExitCode::FAILURE })
+}
+
+/// Names a file in the log directory of a broker that consists of neither batches nor messages.
+fn without_records(file: &Path) -> Option<&'static str> {
+    match file.file_name()?.to_str()?.rsplit('.').next()? {
+        "index" | "timeindex" | "txnindex" => Some("an index of a log segment"),
+        "snapshot" => Some("a snapshot of the state of producers"),
+        name if name.ends_with("-checkpoint") => Some("a list of offsets in plain text"),
+        _ => None,
+    }
 }
 
 /// Returns what the options and the input say about a message.

@@ -121,9 +121,15 @@ pub fn without_padding(segment: &[u8]) -> &[u8] {
     if is_padding { &segment[..segment.len() - rest.len()] } else { segment }
 }
 
-/// Returns `true` if `bytes` are a preallocated log segment to which no batch has been written.
-pub fn is_unused_segment(bytes: &[u8]) -> bool {
-    bytes.len() > BATCH_HEADER_LEN && without_padding(bytes).is_empty()
+/// Returns `true` if `bytes` are a log segment and no request. Unlike for [`are_in`], its first batch may be damaged, and a
+/// preallocated one may have no batch yet.
+pub fn is_segment(bytes: &[u8]) -> bool {
+    // The upper half of an offset is 0, unlike the size of a frame.
+    let has_batch =
+        bytes.starts_with(&[0; 4]) && matches!(batches(bytes).next(), Some((_, Batch::Records(_))));
+    has_batch
+        || are_in(bytes)
+        || bytes.len() > BATCH_HEADER_LEN && without_padding(bytes).is_empty()
 }
 
 /// Returns the batches that are compressed, and their offsets in `bytes`.

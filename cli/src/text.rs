@@ -51,7 +51,7 @@ const ESCAPE: char = '\x1b';
 const END_OF_FILE: char = '\x1a';
 
 fn is_text(c: char) -> bool {
-    !c.is_ascii_control() || c.is_ascii_whitespace() || matches!(c, ESCAPE | END_OF_FILE)
+    c >= ' ' || c.is_ascii_whitespace() || matches!(c, ESCAPE | END_OF_FILE)
 }
 
 /// Returns `text` with line feeds as its only line ends, and without byte order marks, the colours of terminals, and a

@@ -133,7 +133,7 @@ const LINES_IN_MESSAGE: usize = 20;
 /// Decodes one or more messages, one after another.
 fn answer(question: Question<'_>, bytes: &[u8]) -> String {
     let Question { kind, api, version, longest } = question;
-    if kind == Kind::Records || kind == Kind::Request && records::is_unused_segment(bytes) {
+    if kind == Kind::Records || kind == Kind::Request && records::is_segment(bytes) {
         return Answer::of_records(bytes, longest).html();
     }
     let bytes = without_proxy_header(bytes);
@@ -158,9 +158,6 @@ fn answer(question: Question<'_>, bytes: &[u8]) -> String {
         return html + &answer.html();
     }
     if !is_response && (answer.fault.is_some() || answer.markup.is_none()) {
-        if records::are_in(bytes) {
-            return Answer::of_records(bytes, longest).html();
-        }
         answer.responses = target::responses(bytes);
     }
     answer.html()
@@ -305,7 +302,7 @@ mod tests {
         assert_eq!(file(&[b"PROXY UNKNOWN\r\n", &frame[..]].concat()), file(&frame));
         assert!(file(b"").contains("The file is empty."));
         assert!(file(b"00 0g").contains("is not hex"));
-        assert!(file(&gzip(&utf_16)[..20]).contains("damaged or incomplete"));
+        assert!(file(&gzip(&utf_16)[..20]).contains("damaged, incomplete"));
     }
 
     #[test]

@@ -2,6 +2,9 @@
 
 use crate::hex;
 
+/// The usual number of bytes in a row.
+const FULL_ROW: usize = 16;
+
 /// The largest offset up to which a row is repeated. This is the default size of a log segment.
 const LONGEST: usize = 1 << 30;
 
@@ -12,7 +15,7 @@ pub(super) fn dump(text: &str) -> Option<Vec<u8>> {
     let is_heading = |line: &&&str| {
         Row::of(line).is_none() && (is_ruler(line) || hex::parse(line.as_bytes()).is_none())
     };
-    let is_border = |line: &&&str| line.trim_start().starts_with('+');
+    let is_border = |line: &&&str| line.trim_start().starts_with(['+', '=']);
     let start = lines.iter().take_while(is_heading).count();
     let end = lines.len() - lines.iter().rev().take_while(is_border).count();
     let rows: Vec<Row<'_>> =
@@ -23,8 +26,19 @@ pub(super) fn dump(text: &str) -> Option<Vec<u8>> {
     if start > 0 && !is_whole {
         return None;
     }
-    // The offsets of `od` are octal.
-    [16, 8].into_iter().find_map(|radix| rows_in(&rows, radix))
+    // The offsets of `od` are octal, or decimal on request.
+    [16, 8, 10].into_iter().find_map(|radix| rows_in(&rows, radix))
+}
+
+/// Returns `true` if the text begins with the offsets of a dump. If [`dump`] cannot read it, any other reading is wrong.
+pub(super) fn has_offsets(text: &str) -> bool {
+    /// The largest offset of a second row.
+    const WIDEST: usize = 0x40;
+    let mut offsets = text.lines().filter_map(|line| match Row::of(line)? {
+        Row::Bytes { offset, .. } => Some((offset.len(), usize::from_str_radix(offset, 16).ok()?)),
+        Row::Same => None,
+    });
+    matches!((offsets.next(), offsets.next()), (Some((a, 0)), Some((b, 1..=WIDEST))) if a == b)
 }
 
 /// Returns `true` for the line of PowerShell and hex editors that numbers the columns.
@@ -89,30 +103,56 @@ fn rows_in(rows: &[Row<'_>], radix: u32) -> Option<Vec<u8>> {
             Some(next) if !matches!(rest.first(), Some(Row::Same)) => {
                 next.checked_sub(bytes.len())?
             }
-            _ => last.len().max(16),
+            _ => last.len().max(FULL_ROW),
         };
-        last = row_bytes(text, *has_colon, room);
+        last = row_bytes(text, *has_colon, room)?;
         bytes.extend(&last);
     }
     Some(bytes)
 }
 
-/// Reads up to `room` bytes of a row, which end before the text beside them.
-fn row_bytes(row: &str, has_colon: bool, room: usize) -> Vec<u8> {
-    let mut bytes = Vec::new();
+/// Reads up to `room` bytes of a row, which end before the text beside them. Returns `None` if the row is not in hex, or
+/// its bytes are in another order than that text.
+fn row_bytes(row: &str, has_colon: bool, room: usize) -> Option<Vec<u8>> {
     let columns = row.trim_start().split(['|', '>']).next().unwrap_or_default();
-    let columns = columns.split("   ").next().unwrap_or_default();
-    for group in columns.split_whitespace() {
-        let Some(mut group) = hex::parse(group.as_bytes()).filter(|_| bytes.len() < room) else {
+    let width = columns.split(' ').next().unwrap_or_default().len() / 2;
+    // Without a colon, groups are the numbers of `hexdump` and `od`. Those with six digits are octal.
+    let are_numbers = !has_colon && width > 1;
+    if are_numbers && !width.is_power_of_two() {
+        return None;
+    }
+    // Rows of single bytes can have two spaces in their middle.
+    let end = if are_numbers {
+        "\n"
+    } else if width > 1 {
+        "  "
+    } else {
+        "   "
+    };
+    let groups = columns.split(end).next().unwrap_or_default().split_whitespace();
+    let (mut bytes, mut swapped) = (Vec::new(), Vec::new());
+    for group in groups.map_while(|group| hex::parse(group.as_bytes())) {
+        if bytes.len() >= room {
+            // This is either the text beside single bytes, or the offsets have another radix.
+            if width > 1 || !has_colon && room < FULL_ROW {
+                return None;
+            }
             break;
-        };
-        // `hexdump` and `od` without options print numbers of two bytes. The low byte is first in memory.
-        if group.len() == 2 && !has_colon {
-            group.reverse();
         }
+        swapped.extend(group.iter().rev());
         bytes.extend(group);
     }
-    // The last number of `hexdump` can have one byte too many.
-    bytes.truncate(room);
-    bytes
+    if are_numbers {
+        // The low byte of a number is first in memory, and the last number is filled up.
+        swapped.truncate(room);
+        return Some(swapped);
+    }
+    // Only its text tells `xxd -e` from `xxd -g 4`.
+    let is_beside = |bytes: &[u8]| {
+        let shown = |byte: &u8| if matches!(byte, b' '..=b'~') { char::from(*byte) } else { '.' };
+        row.trim_end().ends_with(bytes.iter().map(shown).collect::<String>().trim_end())
+    };
+    let is_swapped = width >= 4 && is_beside(&swapped) && !is_beside(&bytes);
+    // `xxd -b` has more digits than bytes.
+    (bytes.len() <= room && !is_swapped).then_some(bytes)
 }

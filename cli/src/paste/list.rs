@@ -1,5 +1,6 @@
 //! Lists of numbers, as source code and consoles have them.
 
+use super::is_frame;
 use crate::hex;
 
 /// Reads numbers without brackets, such as `0,0,18`.
@@ -18,6 +19,10 @@ pub(super) fn bracketed(text: &str) -> Option<Vec<u8>> {
     const CLOSING: [char; 4] = [']', '}', ')', '>'];
     /// The size of the shortest message.
     const SHORTEST: usize = 4;
+    // A text with escapes is a string, and a list in it is a part of the payload.
+    if text.contains('\\') {
+        return None;
+    }
     let text = without_noise(text);
     let lists = text.split(OPENING).skip(1).filter_map(|after| Some(after.split_once(CLOSING)?.0));
     let is_message = |list: &&str| {
@@ -84,9 +89,4 @@ fn numbers(words: &[&str]) -> Option<Vec<u8>> {
         (None, hex) if has_letter => hex,
         (decimal, _) => decimal,
     }
-}
-
-fn is_frame(bytes: &[u8]) -> bool {
-    let size = bytes.split_first_chunk();
-    size.is_some_and(|(size, rest)| u32::from_be_bytes(*size) as usize == rest.len())
 }

@@ -1,15 +1,26 @@
-//! The packets that `tcpdump -X` prints.
+//! The packets that `tcpdump -X` and `tshark -x` print.
 
 use super::dump;
 use crate::traffic;
 
-/// Returns the messages in packets as `tcpdump -X` prints them, or `None` if the text contains no such packets.
+/// Returns the messages in packets as `tcpdump -X` or `tshark -x` print them, or `None` if the text contains no such packets.
 ///
 /// The lines between the packets and the headers of IP and TCP are left out. A message can take several packets.
 pub fn packets(text: &str) -> Option<Vec<Vec<u8>>> {
     let mut packets: Vec<String> = Vec::new();
-    for row in text.lines().map(str::trim).filter(|line| line.starts_with("0x")) {
-        if row.starts_with("0x0000:") {
+    let mut is_copy = false;
+    for row in text.lines().map(str::trim) {
+        // After a frame, tshark prints what it has reassembled or decompressed.
+        if row.is_empty() || row.ends_with(" bytes):") {
+            is_copy = !row.is_empty() && !row.starts_with("Frame ");
+        }
+        let has_offset = row.split_once("  ").is_some_and(|(offset, _)| {
+            offset.len() >= 4 && offset.bytes().all(|digit| digit.is_ascii_hexdigit())
+        });
+        if is_copy || !has_offset && !row.starts_with("0x") {
+            continue;
+        }
+        if row.starts_with("0x0000:") || row.starts_with("0000  ") {
             packets.push(String::new());
         }
         let packet = packets.last_mut()?;
@@ -72,6 +83,20 @@ mod tests {
     fn a_proxy_header_is_left_out() {
         let header = "0x0000: 0d0a 0d0a 000d 0a51 5549 540a 2000 0000\n";
         assert_eq!(packets(&[header, REQUEST].concat()), packets(REQUEST));
+    }
+
+    #[test]
+    fn frames_of_tshark_are_read() {
+        let packet = dump(REQUEST.split_once('\n').expect("a heading").1).expect("bytes");
+        let frame = [&[2; 12][..], &[8, 0], &packet].concat();
+        let row = |(index, bytes): (usize, &[u8])| {
+            let digits: Vec<String> = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
+            format!("{:04x}  {}   ..\n", index * 16, digits.join(" "))
+        };
+        let rows: String = frame.chunks(16).enumerate().map(row).collect();
+        let text =
+            format!("Frame (133 bytes):\n{rows}Reassembled TCP (1 bytes):\n0000  00   .\n\n{rows}");
+        assert_eq!(packets(&text), packets(&REQUEST.repeat(2)));
     }
 
     #[test]

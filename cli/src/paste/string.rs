@@ -1,5 +1,7 @@
 //! String literals, as source code and consoles have them.
 
+use super::is_frame;
+
 /// Reads literals that have escapes, or such a literal without its quotes.
 pub(super) fn escaped(text: &str) -> Option<Vec<u8>> {
     if !text.contains('\\') {
@@ -20,7 +22,7 @@ fn has_hex_escape(text: &str) -> bool {
 
 /// Reads one or more literals. They may follow a name, as in `b'..'`, `bytearray(b'..')` and `char packet[] = ".."`.
 pub(super) fn literal(text: &str) -> Option<Vec<u8>> {
-    let start = text.find(['"', '\''])?;
+    let start = text.find(['"', '\'', '`'])?;
     if text[..start].contains(['{', '\\']) {
         return None;
     }
@@ -28,8 +30,8 @@ pub(super) fn literal(text: &str) -> Option<Vec<u8>> {
     let mut rest = text[start..].chars();
     while let Some(c) = rest.next() {
         match (c, quote) {
-            ('"' | '\'', None) => quote = Some(c),
-            (';' | '\\' | '+' | 'b' | ')' | ',', None) => {}
+            ('"' | '\'' | '`', None) => quote = Some(c),
+            (';' | '\\' | '+' | 'b' | ')' | ']' | ',', None) => {}
             (_, None) if c.is_whitespace() => {}
             (_, None) => return None,
             _ if quote == Some(c) => quote = None,
@@ -41,13 +43,22 @@ pub(super) fn literal(text: &str) -> Option<Vec<u8>> {
 }
 
 fn unescape(text: &str) -> Option<Vec<u8>> {
+    // Go and Ruby print characters for UTF-8. A binary string of JavaScript has one for each byte.
+    let in_latin_1 = unescape_as(text, true).filter(|bytes| is_frame(bytes));
+    in_latin_1.or_else(|| unescape_as(text, false))
+}
+
+fn unescape_as(text: &str, is_latin_1: bool) -> Option<Vec<u8>> {
     // Programs print one kind of escape. Beside `\x`, `\012` is not octal but Rust's `\0` and two digits, and `\u0085` is
     // not a byte of JSON but a character in UTF-8.
     let has_hex = has_hex_escape(text);
     let (mut bytes, mut rest) = (Vec::new(), text);
     while let Some(c) = take(&mut rest) {
         if c != '\\' {
-            push(&mut bytes, c)?;
+            match is_latin_1 {
+                true => bytes.push(c.try_into().ok()?),
+                false => push(&mut bytes, c)?,
+            }
             continue;
         }
         if rest.starts_with(|c: char| c.is_digit(8)) && !(has_hex && rest.starts_with('0')) {

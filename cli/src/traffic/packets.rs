@@ -175,9 +175,10 @@ fn unknown(bytes: &[u8]) -> &'static str {
         [0x28, 0xb5, 0x2f, 0xfd, ..] => {
             "the capture is compressed; pass it through `zstd -dc` first"
         }
-        [0xfd, b'7', b'z', b'X', ..] | [b'B', b'Z', b'h', ..] | [b'P', b'K', 3, 4, ..] => {
-            "the capture is compressed; unpack it first"
-        }
+        [0xfd, b'7', b'z', b'X', ..]
+        | [2, 0x21, 0x4c, 0x18, ..]
+        | [b'B', b'Z', b'h', ..]
+        | [b'P', b'K', 3, 4, ..] => "the capture is compressed; unpack it first",
         // Windows PowerShell converts what it redirects.
         [0xff, 0xfe, ..] | [0xef, 0xbb, 0xbf, ..] => {
             "text, but no capture; save a capture with `tcpdump -w FILE`, not with `>`"

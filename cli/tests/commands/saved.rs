@@ -122,3 +122,23 @@ fn zeros_hide_no_fault_of_a_segment() {
         assert!(shown.code == Some(1) && shown.err.starts_with("records, "), "{}", shown.err);
     }
 }
+
+#[test]
+fn a_segment_with_a_damaged_first_batch_is_recognised() {
+    let mut segment = std::fs::read(data("segment.log")).expect("a file");
+    segment[70] ^= 1;
+    let shown = run(&["decode"], &segment);
+    assert!(shown.code == Some(1) && shown.err.contains("checksum does not"), "{}", shown.err);
+}
+
+#[test]
+fn other_files_of_a_broker_are_named() {
+    for (name, says) in [
+        ("0.timeindex", "an index"),
+        ("0.snapshot", "producers"),
+        ("leader-epoch-checkpoint", "offsets"),
+    ] {
+        let shown = run(&["decode", name], b"");
+        assert!(shown.code == Some(1) && shown.err.contains(says), "{}", shown.err);
+    }
+}
