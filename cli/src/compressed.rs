@@ -81,7 +81,7 @@ struct Gzip<'w, R> {
 
 impl<R: BufRead> Read for Gzip<'_, R> {
     fn read(&mut self, output: &mut [u8]) -> io::Result<usize> {
-        // What has arrived is returned before waiting for more, since the file may be a live capture.
+        // Returns the content so far before it waits for more, since the file may be a live capture.
         let mut len = self.stream.read(&mut &[][..], output).map_err(damaged)?;
         while len == 0 && !output.is_empty() {
             let chunk = self.file.fill_buf()?;
