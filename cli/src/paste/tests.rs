@@ -1,4 +1,3 @@
-
 use super::*;
 
 const BYTES: &[u8] = b"\0\0\0\x13\0\x12\0\x03\0\0\0\x01\0\0\0\x05test\x02a|\"";
