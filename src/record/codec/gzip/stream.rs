@@ -17,7 +17,7 @@ use core::fmt;
 /// let len = Compression::Gzip.compress(b"20.5 20.5 20.5", &mut compressed)?;
 ///
 /// let mut window = [0; GzipStream::WINDOW];
-/// let (mut stream, mut content) = (GzipStream::new(&mut window), Vec::new());
+/// let (mut stream, mut content) = (GzipStream::new(&mut window), Vec::<u8>::new());
 /// for mut chunk in compressed[..len].chunks(3) {
 ///     let mut output = [0; 4];
 ///     while let len @ 1.. = stream.read(&mut chunk, &mut output)? {
