@@ -29,22 +29,36 @@ pub fn content(file: &[u8]) -> Result<Option<Vec<u8>>, &'static str> {
     if codec == Compression::None {
         return Ok(None);
     }
-    let mut room = file.len().saturating_mul(8).min(LONGEST);
+    match to_vec(file.len(), LONGEST, &mut |content| codec.decompress(file, content)) {
+        Ok(content) => Ok(Some(content)),
+        Err(error) if error.needed().is_some() => {
+            Err("the file holds more than 1 GiB; decompress it first")
+        }
+        // The codec reads Kafka's LZ4, which has only one frame.
+        Err(_) => Err(
+            "the compressed file is damaged, incomplete or of an unusual kind; decompress it first",
+        ),
+    }
+}
+
+/// Returns what `decompress` makes of `len` compressed bytes. Its buffer grows as needed, up to `limit` bytes.
+pub(crate) fn to_vec(
+    len: usize,
+    limit: usize,
+    decompress: &mut dyn FnMut(&mut [u8]) -> kafka_codec::Result<usize>,
+) -> kafka_codec::Result<Vec<u8>> {
+    let mut room = len.saturating_mul(8).clamp(1 << 12, limit);
     loop {
-        let mut content = vec![0; room];
-        match codec.decompress(file, &mut content).map_err(|error| error.needed()) {
+        let mut buffer = vec![0; room];
+        match decompress(&mut buffer) {
             Ok(len) => {
-                content.truncate(len);
-                return Ok(Some(content));
+                buffer.truncate(len);
+                return Ok(buffer);
             }
-            Err(Some(need)) if room < LONGEST => room = need.min(LONGEST),
-            Err(Some(_)) => return Err("the file holds more than 1 GiB; decompress it first"),
-            // Kafka's LZ4 has only one frame.
-            Err(None) => {
-                return Err(
-                    "the compressed file is damaged, incomplete or of an unusual kind; decompress it first",
-                );
-            }
+            Err(error) => match error.needed() {
+                Some(need) if room < limit => room = need.min(limit),
+                _ => return Err(error),
+            },
         }
     }
 }

@@ -81,6 +81,7 @@ pub(crate) enum Form {
 pub(crate) fn run(args: &Args) -> Result<ExitCode> {
     if let Some(kind) = args.file.as_deref().and_then(without_records)
         && args.version.is_none()
+        && !args.records
     {
         bail!(
             "this is {kind}, which has no records: decode a `.log` file, or a `.checkpoint` of `__cluster_metadata`"
@@ -121,10 +122,16 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
 
 /// Names a file in the log directory of a broker that consists of neither batches nor messages.
 fn without_records(file: &Path) -> Option<&'static str> {
-    match file.file_name()?.to_str()?.rsplit('.').next()? {
-        "index" | "timeindex" | "txnindex" => Some("an index of a log segment"),
-        "snapshot" => Some("a snapshot of the state of producers"),
-        name if name.ends_with("-checkpoint") => Some("a list of offsets in plain text"),
+    let name = file.file_name()?.to_str()?;
+    // Brokers name these files by an offset. Other files with such an extension can hold anything.
+    let numbered = name.split_once('.').filter(|(offset, _)| offset.parse::<u64>().is_ok());
+    match numbered.map_or(name, |(_, extension)| extension) {
+        "index" | "timeindex" | "txnindex" if numbered.is_some() => {
+            Some("an index of a log segment")
+        }
+        "snapshot" if numbered.is_some() => Some("a snapshot of the state of producers"),
+        "leader-epoch-checkpoint" => Some("a list of offsets in plain text"),
+        name if name.ends_with("-offset-checkpoint") => Some("a list of offsets in plain text"),
         _ => None,
     }
 }

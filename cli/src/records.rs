@@ -6,7 +6,7 @@ mod parse;
 pub use events::{events, events_of_log};
 pub use parse::parse;
 
-use crate::names;
+use crate::{compressed, names};
 use kafka_codec::inspect::{Log, Subject};
 use kafka_codec::record::{BATCH_HEADER_LEN, Batch, Batches, Compression};
 use kafka_codec::{Decoder, Error, EventKind, Mode};
@@ -26,20 +26,7 @@ pub fn decompress(batch: &Batch<'_>) -> Result<Vec<u8>, Error> {
         Batch::Legacy(message) => message.bytes().len(),
         _ => 0,
     };
-    let mut room = len.saturating_mul(8).clamp(1 << 12, LONGEST);
-    loop {
-        let mut buffer = vec![0; room];
-        match batch.decompress(&mut buffer) {
-            Ok(len) => {
-                buffer.truncate(len);
-                return Ok(buffer);
-            }
-            Err(error) => match error.needed() {
-                Some(need) if room < LONGEST => room = need.min(LONGEST),
-                _ => return Err(error),
-            },
-        }
-    }
+    compressed::to_vec(len, LONGEST, &mut |buffer| batch.decompress(buffer))
 }
 
 /// Calls `then` with the decompressed records or the error. Can be passed to `Tree::unpacked` of

@@ -142,3 +142,11 @@ fn other_files_of_a_broker_are_named() {
         assert!(shown.code == Some(1) && shown.err.contains(says), "{}", shown.err);
     }
 }
+
+#[test]
+fn a_file_of_the_user_is_read_with_any_extension() {
+    let file = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("request.snapshot");
+    std::fs::write(&file, DUMP).expect("a file");
+    let shown = run(&["decode", file.to_str().expect("UTF-8")], b"");
+    assert!(shown.code == Some(0) && shown.out.starts_with("HeartbeatRequest"), "{}", shown.err);
+}
