@@ -3,6 +3,7 @@
 mod device;
 mod flash;
 mod records;
+mod restore;
 mod snapshot;
 
 use base64ct::{Base64, Encoding};
@@ -12,7 +13,7 @@ use flash::Flash;
 use kafka_codec::api::init_producer_id::InitProducerIdRequest;
 use kafka_edge::{FileStore, Memory, Store};
 use kafka_sim::Cluster;
-use records::{COMMANDS, PARTITIONS, PRODUCED};
+use records::{COMMANDS, FIRST_RELEASE, PARTITIONS, PRODUCED};
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -30,6 +31,12 @@ const COMMON: [&str; 8] = [
 ];
 /// The key of the value with the producer id and the member id.
 const IDENTITY: u8 = 0;
+/// The magic of a file of format 1.
+const FORMAT_1: &[u8] = b"kafkaed1";
+/// In a file of format 2, the address of the header's field that names the journal pair in use.
+const JOURNAL_PAIR: usize = 24;
+/// In a file of format 2 with the smallest journal, the address at which segments begin.
+const SEGMENTS: usize = 8192 + 4 * 12 * 1024;
 
 fn main() {
     let set = PathBuf::from(std::env::args_os().nth(1).expect("usage: write_stores DIRECTORY"));
@@ -41,6 +48,12 @@ fn main() {
     for name in COMMON.into_iter().chain(["trimmed", "compacted"]) {
         write_file(&set, name);
     }
+    if !set.ends_with(FIRST_RELEASE) {
+        write_migrated_flash::<1, 512>(&set);
+        write_migrated_flash::<4, 1024>(&set);
+        write_migrated_flash::<32, 1024>(&set);
+        write_migrated_file(&set);
+    }
 }
 
 fn write_flash<const WORD: usize, const PAGE: usize>(set: &Path, name: &str) {
@@ -48,7 +61,9 @@ fn write_flash<const WORD: usize, const PAGE: usize>(set: &Path, name: &str) {
     let snapshot = run(name, flash.open(), |device| {
         match name {
             "cut-header" => flash.writable.set(Some(2)),
-            "cut-entry" => flash.writable.set(Some(19)),
+            "cut-entry" if set.ends_with(FIRST_RELEASE) => flash.writable.set(Some(19)),
+            // Entries of format 2 are shorter.
+            "cut-entry" => flash.writable.set(Some(13)),
             // The first page of the entries is erased when the log wraps around.
             "cut-erase" => flash.failing_page.set(Some(2 * PAGE)),
             _ => return,
@@ -64,34 +79,90 @@ fn write_flash<const WORD: usize, const PAGE: usize>(set: &Path, name: &str) {
 fn write_file(set: &Path, name: &str) {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("store");
-    let len = || fs::metadata(&path).unwrap().len() as usize;
+    let read = || fs::read(&path).unwrap();
     let mut cut = None;
     let mut snapshot = run(name, FileStore::open(&path).unwrap(), |device| match name {
         "cut-header" | "cut-entry" => {
-            let stored = device.kafka.report().stored;
-            cut = Some((len() + if name == "cut-header" { 2 } else { 21 }, stored));
+            let (before, stored) = (read(), device.kafka.report().stored);
             device.offer(stored);
+            cut = Some((interrupt(before, &read(), name == "cut-header"), stored));
         }
         "compacted" => {
-            // Compaction needs 16 MiB of obsolete data. Records would make the snapshot that large too.
-            let identity = identity(&mut device.store);
-            for _ in 0..17 {
-                block_on(device.store.save(IDENTITY, &vec![0; 1 << 20])).unwrap();
-            }
-            block_on(device.store.save(IDENTITY, &identity)).unwrap();
-            assert!(len() < 8192, "the file was not compacted");
+            compact(&mut device.store, read);
             let next = device.kafka.report().taken;
             device.send(next..next + 4);
         }
         _ => {}
     });
-    let mut image = fs::read(&path).unwrap();
-    if let Some((len, stored)) = cut {
-        // Only the beginning of the last write has reached the disk.
-        image.truncate(len);
+    let mut image = read();
+    if let Some((interrupted, stored)) = cut {
+        image = interrupted;
         snapshot["records"] = stored.into();
     }
     save(&set.join("file"), name, &image, &snapshot);
+}
+
+/// Returns the file as it is if only the beginning of a new entry has reached the disk.
+fn interrupt(mut before: Vec<u8>, after: &[u8], is_in_header: bool) -> Vec<u8> {
+    if after.starts_with(FORMAT_1) {
+        return after[..before.len() + if is_in_header { 2 } else { 21 }].to_vec();
+    }
+    // Format 2 writes the entry into space that the file already has, and the header only after a sync.
+    let start = (SEGMENTS..before.len()).find(|&at| before[at] != after[at]).unwrap();
+    let end = start + if is_in_header { 2 } else { 15 };
+    before[start..end].copy_from_slice(&after[start..end]);
+    assert!(before[end..] != after[end..], "the entry is complete");
+    before
+}
+
+/// Replaces a value until the store rewrites the file (format 1) or the journal (format 2).
+fn compact(store: &mut FileStore, read: impl Fn() -> Vec<u8>) {
+    let (identity, before) = (identity(store), read());
+    if before.starts_with(FORMAT_1) {
+        // Compaction needs 16 MiB of obsolete data. Records would make the snapshot that large too.
+        (0..17).for_each(|_| block_on(store.save(IDENTITY, &vec![0; 1 << 20])).unwrap());
+        block_on(store.save(IDENTITY, &identity)).unwrap();
+        return assert!(read().len() < 8192, "the file was not compacted");
+    }
+    let is_compacted = (0..=u8::MAX).any(|filler| {
+        block_on(store.save(IDENTITY, &[filler; 200])).unwrap();
+        read()[JOURNAL_PAIR] != before[JOURNAL_PAIR]
+    });
+    assert!(is_compacted, "the journal was not compacted");
+    block_on(store.save(IDENTITY, &identity)).unwrap();
+}
+
+/// Opens an image of the first release, and stores one more record if there is room.
+fn migrate(mut snapshot: Value, store: impl Store) -> Value {
+    let (cluster, mut memory) = (restore::restore(&snapshot, 0), Memory::new());
+    let mut device = Device::start::<8>(&cluster, &mut memory, store, false);
+    device.offer(device.kafka.report().taken);
+    snapshot["records"] = device.kafka.report().stored.into();
+    snapshot
+}
+
+fn write_migrated_flash<const WORD: usize, const PAGE: usize>(set: &Path) {
+    let medium = format!("flash-{WORD}-{PAGE}");
+    let (image, snapshot) = load_oldest(set, &medium);
+    let flash = Flash::<WORD, PAGE>::new(image);
+    let snapshot = migrate(snapshot, flash.open());
+    save(&set.join(medium), "migrated", &flash.bytes.borrow(), &snapshot);
+}
+
+fn write_migrated_file(set: &Path) {
+    let (image, snapshot) = load_oldest(set, "file");
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("store");
+    fs::write(&path, image).unwrap();
+    let snapshot = migrate(snapshot, FileStore::open(&path).unwrap());
+    save(&set.join("file"), "migrated", &fs::read(&path).unwrap(), &snapshot);
+}
+
+/// Returns the image and the snapshot of `half-delivered` from the first release.
+fn load_oldest(set: &Path, medium: &str) -> (Vec<u8>, Value) {
+    let path = set.with_file_name(FIRST_RELEASE).join(medium).join("half-delivered");
+    let read = |extension| fs::read(path.with_extension(extension)).unwrap();
+    (read("bin"), serde_json::from_slice(&read("json")).unwrap())
 }
 
 /// Runs a scenario and then `finish`, and returns the snapshot.

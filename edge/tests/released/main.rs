@@ -11,7 +11,7 @@ use flash::Flash;
 use kafka_codec::record::RecordBatch;
 use kafka_edge::{FileStore, Memory, Promise, Ram, RecordHeader, Store};
 use kafka_sim::Cluster;
-use records::{PARTITIONS, PRODUCED, with_record};
+use records::{FIRST_RELEASE, PARTITIONS, PRODUCED, with_record};
 use restore::{offsets, restore};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -57,6 +57,11 @@ fn an_interrupted_write_loses_no_stored_record() {
 #[test]
 fn an_interrupted_erase_loses_no_stored_record() {
     check_flash("cut-erase");
+}
+
+#[test]
+fn a_store_that_a_release_has_migrated_keeps_its_records() {
+    check_both("migrated");
 }
 
 #[test]
@@ -128,9 +133,11 @@ fn check_file(name: &str) {
 /// Returns the image and the snapshot of a scenario from every release.
 fn images(medium: &str, name: &str) -> impl Iterator<Item = (Vec<u8>, Value)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/images");
-    let sets: Vec<PathBuf> = root.read_dir().unwrap().map(|set| set.unwrap().path()).collect();
+    let mut sets: Vec<PathBuf> = root.read_dir().unwrap().map(|set| set.unwrap().path()).collect();
     let newest = root.join(&include_str!("../../../tools/released/commit")[..7]);
     assert!(sets.contains(&newest), "the last release has no images: run tools/released/stores");
+    // The first release had nothing to migrate.
+    sets.retain(|set| name != "migrated" || !set.ends_with(FIRST_RELEASE));
     sets.into_iter().map(move |set| {
         let path = set.join(medium).join(name);
         println!("{}", path.display());

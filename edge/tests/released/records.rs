@@ -2,6 +2,8 @@
 
 use kafka_edge::{Record, RecordHeader};
 
+/// The folder with the images of the first release.
+pub(crate) const FIRST_RELEASE: &str = "7a18099";
 /// The topics that the device produces to.
 pub(crate) const PRODUCED: [&str; 3] = ["readings", "events", "doors"];
 /// The topic that the device consumes.
