@@ -1,5 +1,6 @@
 //! The client's log messages.
 
+#[path = "support/device.rs"]
 mod device;
 
 use device::Device;

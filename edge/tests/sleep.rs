@@ -1,6 +1,6 @@
 //! Tasks sleep while they wait for the client, also if their waker differs from its clones.
 
-#[path = "cluster/disk.rs"]
+#[path = "support/disk.rs"]
 #[allow(dead_code, reason = "no power fails here")]
 mod disk;
 #[path = "../examples/network/mod.rs"]

@@ -10,7 +10,7 @@ use crate::base::wakers::Interest;
 use crate::context::Context;
 use std::sync::Arc;
 
-#[path = "../../tests/woken/mod.rs"]
+#[path = "../../tests/support/woken.rs"]
 mod woken;
 
 /// Returns a producer with two partition slots, and the topic `readings`.

@@ -17,9 +17,9 @@ use std::time::Duration;
 use std::vec::Vec;
 use std::{format, vec};
 
-#[path = "../../../tests/cluster/disk.rs"]
+#[path = "../../../tests/support/disk.rs"]
 mod disk;
-#[path = "../../../tests/seeds/mod.rs"]
+#[path = "../../../tests/support/seeds.rs"]
 mod seeds;
 
 const TOPICS: [&str; 2] = ["readings", "alarms"];

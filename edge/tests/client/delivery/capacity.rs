@@ -1,0 +1,154 @@
+//! Many partitions in one store, and stores that fill up.
+
+use super::rig::Rig;
+use super::site::Site;
+use super::stores::erased_flash;
+use super::{OPTIONS, assert_values, numbered, sorted, text};
+use kafka_edge::host::Client;
+use kafka_edge::{FileStore, Next, Options, Record, Start};
+use kafka_sim::{Settings, serve};
+use std::net::{TcpListener, TcpStream};
+use std::sync::mpsc;
+use std::thread;
+use std::time::Duration;
+
+fn record_for(partition: i32, value: &str) -> Record<'_> {
+    Record { partition: Some(partition), ..Record::new(value.as_bytes()) }
+}
+
+/// Writes and consumes 200 partitions in each of two runs. Only one of the two clients has a store.
+fn use_200_partitions(producer_has_store: bool) {
+    let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let settings =
+        Settings { brokers: 1, port: address.port(), partitions: 200, ..Settings::default() };
+    thread::spawn(|| serve(settings).unwrap());
+    while TcpStream::connect(address).is_err() {
+        thread::yield_now();
+    }
+    let (address, directory) = (address.to_string(), tempfile::tempdir().unwrap());
+    let start = |address: &str| {
+        let store = FileStore::open(directory.path().join("store")).unwrap();
+        Client::builder(Options::new(address)).store(store).start()
+    };
+    let other = Client::new(&address);
+    for values in numbered("a", 0..400).chunks(200) {
+        let durable = start(&address);
+        let (producer, consumer) =
+            if producer_has_store { (&durable, &other) } else { (&other, &durable) };
+        for (value, partition) in values.iter().zip(0..) {
+            producer.send("t", record_for(partition, value)).unwrap();
+        }
+        assert_eq!(producer.flush().refused, 0);
+        let mut follower = consumer.follow("t", Start::Oldest);
+        let mut found = vec![String::new(); 200];
+        for _ in values {
+            let Next::Record(record) = follower.read() else { panic!("{}", consumer.status()) };
+            found[record.partition as usize] = text(record.value);
+        }
+        follower.done();
+        assert_values(&found, values);
+    }
+}
+
+/// Runs a test with blocking calls, and fails instead of hanging.
+fn with_watchdog(test: fn()) {
+    let (done, wait) = mpsc::channel();
+    thread::spawn(move || {
+        test();
+        done.send(())
+    });
+    wait.recv_timeout(Duration::from_secs(120)).expect("the test neither panics nor hangs");
+}
+
+#[test]
+fn a_host_with_a_store_writes_200_partitions() {
+    with_watchdog(|| use_200_partitions(true));
+}
+
+#[test]
+fn a_host_with_a_store_consumes_200_partitions() {
+    with_watchdog(|| use_200_partitions(false));
+}
+
+#[test]
+fn flash_keeps_the_state_of_as_many_partitions_as_the_memory_has_slots() {
+    let (site, flash) = (Site::new("a", &[("t", 48)]), erased_flash::<4_096>(16));
+    let start = || Rig::unloaded::<16_384, 48, 48>(&site, flash.open(), OPTIONS);
+    for values in numbered("a", 0..3 * 48).chunks(48) {
+        let mut rig = start();
+        rig.go_offline();
+        for (value, partition) in values.iter().zip(0..) {
+            let ticket = rig.send_record("t", record_for(partition, value));
+            rig.until(|rig| rig.kafka.is_stored(ticket));
+        }
+        let mut rig = start();
+        rig.flush();
+        let mut follower = rig.kafka.follow("t", Start::Oldest);
+        assert_values(&sorted(rig.consume(&mut follower, 48)), values);
+        assert_eq!(rig.status().problem, None);
+    }
+    site.check();
+}
+
+#[test]
+fn a_record_does_not_wait_behind_quiet_partitions() {
+    let (site, flash) = (Site::new("a", &[("t", 128)]), erased_flash::<4_096>(16));
+    let mut rig = Rig::unloaded::<65_536, 1, 128>(&site, flash.open(), OPTIONS);
+    let mut follower = rig.kafka.follow("t", Start::Oldest);
+    rig.consume(&mut follower, 0);
+    for partition in (0..128).step_by(13) {
+        site.produce("t", partition, &numbered("a", 0..1));
+        let sent_at = site.cluster.now();
+        rig.until(|_| follower.try_next(&mut [0; 100]).is_some());
+        // The time is simulated.
+        assert!(site.cluster.now() - sent_at < Duration::from_secs(2), "partition {partition}");
+    }
+}
+
+/// Sends one record that cannot be delivered until `repair`, and then several times what the flash holds.
+fn overtake(topic: &str, record: Record<'_>, repair: impl Fn(&Site)) {
+    let (site, flash) = (Site::new("a", &[("t", 1)]), erased_flash::<1_024>(6));
+    let values = numbered("a", 0..600);
+    let mut rig = Rig::start(&site, flash.open());
+    rig.send_record(topic, record);
+    for values in values.chunks(200) {
+        rig.send("t", values);
+        rig.until(|rig| rig.status().waiting() == 1);
+        rig = Rig::start(&site, flash.open());
+    }
+    repair(&site);
+    let status = rig.flush();
+    assert_eq!((status.delivered, status.refused), (601, 0));
+    assert_values(&site.values("t", "a"), &values);
+    assert_eq!(site.values(topic, "stuck"), ["stuck"]);
+    site.check();
+}
+
+#[test]
+fn a_record_for_a_missing_topic_does_not_pin_the_flash() {
+    for record in [Record::new(b"stuck"), Record::keyed(b"key", b"stuck")] {
+        overtake("missing", record, |site| site.cluster.create_topic("missing", 2));
+    }
+}
+
+#[test]
+fn a_record_for_a_missing_partition_does_not_pin_the_flash() {
+    overtake("t", record_for(1, "stuck"), |site| site.cluster.add_partitions("t", 1));
+}
+
+#[test]
+fn a_full_store_is_reported_until_it_drains() {
+    let (site, flash) = (Site::new("a", &[("t", 1)]), erased_flash::<1_024>(4));
+    let values = numbered("a", 0..1_000);
+    let mut rig = Rig::start(&site, flash.open());
+    rig.go_offline();
+    let is_taken = |value: &&String| {
+        rig.keep();
+        rig.kafka.try_send("t", Record::new(value.as_bytes())).is_ok()
+    };
+    let taken = values.iter().take_while(is_taken).count();
+    assert!(rig.status().is_store_full, "{:?}", rig.status());
+    rig.go_online(&site);
+    assert!(!rig.flush().is_store_full);
+    assert_values(&site.values("t", ""), &values[..taken]);
+}

@@ -1,0 +1,115 @@
+//! Logins to a simulated cluster.
+
+use crate::device::Device;
+use kafka_codec::ErrorCode;
+use kafka_edge::{Config, Login, Memory, OauthBearer, Record, Trouble};
+use kafka_sim::{Cluster, Fault, Settings};
+use std::time::Duration;
+
+fn cluster() -> Cluster {
+    let cluster = Cluster::new(Settings {
+        users: vec![("sensor-7".into(), "secret".into())],
+        ..Settings::default()
+    });
+    cluster.create_topic("readings", 1);
+    cluster
+}
+
+/// Sends ten records. Returns what keeps the client from it after 10 minutes, if anything does.
+fn send(cluster: &Cluster, login: Login<'_>) -> Option<Trouble> {
+    let mut memory: Memory<2048> = Memory::new();
+    let config = Config { login, ..Config::new("localhost:9092") };
+    let mut device = Device::new(cluster, &mut memory, config);
+    let values: Vec<_> = (0..10).map(|number: u8| vec![number]).collect();
+    for value in &values {
+        device.kafka.try_send("readings", Record::new(value)).unwrap();
+    }
+    let end = cluster.now() + Duration::from_secs(600);
+    while device.kafka.report().waiting() > 0 {
+        device.step(Duration::from_secs(1));
+        if cluster.now() > end {
+            return device.kafka.report().trouble;
+        }
+    }
+    cluster.advance(Duration::from_secs(20));
+    assert_eq!(cluster.values("readings", 0), values);
+    assert_eq!(cluster.complaints(), []);
+    None
+}
+
+#[test]
+fn the_right_password_is_accepted() {
+    assert_eq!(send(&cluster(), Login::plain("sensor-7", "secret")), None);
+}
+
+#[test]
+fn the_client_logs_in_again_after_faults() {
+    for seed in 0..100 {
+        let cluster = cluster();
+        cluster.plan(Fault::of_seed(seed));
+        assert_eq!(send(&cluster, Login::plain("sensor-7", "secret")), None, "seed {seed}");
+    }
+}
+
+#[test]
+fn refusals_are_reported() {
+    let wrong = Some(Trouble::Login(ErrorCode::SaslAuthenticationFailed));
+    assert_eq!(send(&cluster(), Login::plain("sensor-7", "secre")), wrong);
+    assert_eq!(send(&cluster(), Login::plain("sensor-8", "secret")), wrong);
+
+    let unsupported = Some(Trouble::Login(ErrorCode::UnsupportedSaslMechanism));
+    assert_eq!(send(&cluster(), Login::scram_sha256("sensor-7", "secret", [7; 16])), unsupported);
+    let token = |log_in: &mut dyn FnMut(OauthBearer<'_>)| {
+        log_in(OauthBearer { token: "token", extensions: &[] });
+    };
+    assert_eq!(send(&cluster(), Login::oauth_bearer(token)), unsupported);
+
+    assert_eq!(send(&cluster(), Login::NONE), Some(Trouble::Disconnected));
+    let no_login = Some(Trouble::Login(ErrorCode::IllegalSaslState));
+    assert_eq!(send(&Cluster::default(), Login::plain("sensor-7", "secret")), no_login);
+}
+
+#[test]
+fn a_refused_login_is_tried_again_rarely() {
+    let cluster = cluster();
+    let mut memory: Memory<2048> = Memory::new();
+    let login = Login::plain("sensor-7", "old secret");
+    let config = Config { login, ..Config::new("localhost:9092") };
+    let mut device = Device::new(&cluster, &mut memory, config);
+    device.kafka.try_send("readings", Record::new(b"1")).unwrap();
+    while cluster.now() < Duration::from_secs(600) {
+        device.step(Duration::from_secs(1));
+    }
+    // A login takes three requests with about 100 bytes together.
+    assert!((400..1_100).contains(&device.sent), "{} bytes in 10 minutes", device.sent);
+}
+
+#[test]
+fn a_login_can_be_corrected() {
+    let cluster = cluster();
+    let mut memory: Memory<2048> = Memory::new();
+    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    device.kafka.try_send("readings", Record::new(b"1")).unwrap();
+    // The shorter ones take no new room.
+    let wrong = ["a longer secret", "old", "a wrong secret"].into_iter().cycle().take(100);
+    for password in wrong.chain(["secret"]) {
+        device.kafka.set_login(Login::plain("sensor-7", password));
+        for _ in 0..100 {
+            device.step(Duration::from_millis(50));
+        }
+        let is_delivered = device.kafka.report().delivered == 1;
+        assert_eq!(is_delivered, password == "secret", "{:?}", device.kafka.report());
+    }
+}
+
+#[test]
+fn a_login_that_does_not_fit_is_reported() {
+    let long = "secret".repeat(300);
+    assert_eq!(send(&cluster(), Login::plain("sensor-7", &long)), Some(Trouble::Memory));
+}
+
+#[test]
+fn secrets_are_not_shown() {
+    let login = Login::scram_sha256("sensor-7", "secret", [7; 16]);
+    assert_eq!(format!("{login:?}"), "SCRAM-SHA-256");
+}

@@ -1,0 +1,39 @@
+//! The tests of the client on `kafka-sim`, and of its stores. They are one program, so that generic code is compiled only
+//! once.
+
+#[path = "../support/chip.rs"]
+mod chip;
+#[path = "../support/device.rs"]
+mod device;
+#[path = "../support/disk.rs"]
+mod disk;
+#[path = "../support/seeds.rs"]
+mod seeds;
+#[path = "../support/woken.rs"]
+mod woken;
+
+mod backlog;
+mod batches;
+mod cluster;
+mod compression;
+mod connections;
+mod delivery;
+mod embassy_net;
+mod flash;
+mod follow;
+mod layers;
+mod login;
+mod offline;
+mod progress;
+mod run;
+mod selection;
+mod status;
+mod steps;
+mod stores;
+mod subscriptions;
+mod traffic;
+mod waiting;
+mod wake;
+
+// `disk` also serves the unit tests, which name these in another way.
+use kafka_edge::{Store, StoreError};

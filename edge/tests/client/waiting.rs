@@ -1,0 +1,121 @@
+//! Tasks that wait for the client.
+
+use crate::device::Device;
+use crate::disk::Disk;
+use crate::woken::Woken;
+use embassy_futures::{block_on, poll_once};
+use kafka_edge::{Config, Fate, Group, Kafka, Memory, Next, Record, SendError, Start};
+use kafka_sim::{Cluster, Settings};
+use std::pin::pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, Wake};
+use std::time::Duration;
+
+/// Lets the device work until a task is done, which runs only when it is woken.
+fn finish<T>(device: &mut Device<'_>, task: impl Future<Output = T>) -> T {
+    let (mut task, woken) = (pin!(task), Arc::new(Woken::default()));
+    let waker = woken.clone().into();
+    woken.clone().wake();
+    for _ in 0..1_000 {
+        if woken.take()
+            && let Poll::Ready(value) = task.as_mut().poll(&mut Context::from_waker(&waker))
+        {
+            return value;
+        }
+        device.step(Duration::from_millis(100));
+    }
+    panic!("the task was not woken: {:?}", device.kafka.report());
+}
+
+#[test]
+fn tasks_are_woken_when_they_can_go_on() {
+    let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
+    let mut memory: Memory<4096> = Memory::new();
+    let config = Config { group: Group::new("heaters"), ..Config::new("localhost:9092") };
+    let mut device = Device::new(&cluster, &mut memory, config);
+    let kafka: Kafka<'_> = device.kafka;
+
+    let (ticket, taken) = (kafka.try_send("readings", Record::new(b"20.5")), kafka.report());
+    let ticket = ticket.unwrap();
+    assert_eq!(kafka.try_fate(ticket), None);
+    assert_ne!(finish(&mut device, kafka.changed(taken)), taken);
+    finish(&mut device, kafka.stored(ticket));
+    assert_eq!((kafka.report().delivered, kafka.try_fate(ticket)), (1, Some(Fate::Delivered)));
+
+    let mut readings = kafka.follow("readings", Start::Oldest);
+    let mut buffer = [0; 100];
+    let next = finish(&mut device, readings.next(&mut buffer));
+    assert!(matches!(next, Next::Record(record) if record.value == b"20.5"), "{next:?}");
+    finish(&mut device, readings.done());
+    assert!(readings.try_done());
+    finish(&mut device, kafka.leave());
+    assert!(kafka.try_leave());
+}
+
+#[test]
+fn errors_say_what_to_do() {
+    let texts = [SendError::TooLarge { limit: 700 }, SendError::Full, SendError::Topics]
+        .map(|error| error.to_string());
+    let expected = [
+        "the record is larger than 700 bytes: give the client more memory",
+        "no room until the cluster has stored other records",
+        "the topic is invalid, missing or forbidden, or there is no place for it: see the status",
+    ];
+    assert_eq!(texts, expected);
+}
+
+#[test]
+fn flush_waits_for_the_records_of_a_store_that_is_not_loaded_yet() {
+    let (cluster, mut disk) = (Cluster::default(), Disk::default());
+    let mut memory: Memory<4096> = Memory::new();
+    let mut offline = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    offline.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
+    block_on(offline.steps.keep(&mut disk));
+    disk.restart(&mut fastrand::Rng::with_seed(0));
+
+    let mut memory: Memory<4096> = Memory::new();
+    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    while poll_once(device.kafka.flush()).is_pending() {
+        block_on(device.steps.keep(&mut disk));
+        device.step(Duration::from_millis(100));
+        assert!(cluster.now() < Duration::from_secs(10), "{}", device.kafka.report());
+    }
+    assert_eq!(cluster.values("readings", 0), [b"20.5"]);
+}
+
+#[test]
+fn a_task_that_watches_the_status_is_woken_by_each_change() {
+    let cluster = Cluster::default();
+    let mut memory: Memory<4096> = Memory::new();
+    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    let (kafka, woken) = (device.kafka, Arc::new(Woken::default()));
+    for step in 0..100 {
+        let seen = kafka.status();
+        assert!(
+            pin!(kafka.status_changed(&seen))
+                .poll(&mut Context::from_waker(&woken.clone().into()))
+                .is_pending()
+        );
+        match step % 20 {
+            0 => drop(kafka.try_send("readings", Record::new(b"20.5"))),
+            _ => device.step(Duration::from_millis(100)),
+        }
+        assert!(woken.take() || kafka.status() == seen, "{seen:?}, {:?}", kafka.status());
+    }
+    assert_eq!(kafka.status().delivered, 5);
+}
+
+#[test]
+fn the_fate_of_a_record_from_before_the_start_does_not_wait_for_later_records() {
+    let (cluster, mut disk) = (Cluster::default(), Disk::default());
+    let mut memory: Memory<4096> = Memory::new();
+    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    let first = device.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
+    while device.kafka.report().delivered == 0 {
+        assert_eq!(device.kafka.try_fate(first), None);
+        block_on(device.steps.keep(&mut disk));
+        device.step(Duration::from_millis(100));
+    }
+    device.kafka.try_send("readings", Record::new(b"20.6")).unwrap();
+    assert_eq!(device.kafka.try_fate(first), Some(Fate::Delivered));
+}

@@ -1,0 +1,504 @@
+//! Sessions with a scripted peer: matching, choice of versions, throttling, splits and malformed input.
+#![cfg(all(feature = "names", feature = "registry"))]
+
+use kafka_codec::api::MESSAGES;
+use kafka_codec::api::api_versions::{ApiVersion, ApiVersionsResponse};
+use kafka_codec::api::heartbeat::HeartbeatRequest;
+use kafka_codec::api::init_producer_id::InitProducerIdRequest;
+use kafka_codec::api::metadata::MetadataRequest;
+use kafka_codec::api::produce::{
+    PartitionProduceResponse, ProduceRequest, ProduceResponse, TopicProduceResponse,
+};
+use kafka_codec::frame::{RequestHeader, RequestIds, ResponseHeader};
+use kafka_codec::schema::{MessageSchema, Role, Versions};
+use kafka_codec::session::{
+    ApiVersions, BufferedSession, Negotiation, Outcome, Response, Session, throttle_field,
+    throttle_time_ms,
+};
+use kafka_codec::{
+    ApiKey, Decoder, Encoder, Error, ErrorCode, ErrorKind, Message, Mode, SessionFault,
+};
+use proptest::prelude::*;
+
+fn fault(fault: SessionFault) -> Error {
+    Error::new(ErrorKind::Session(fault), 0)
+}
+
+fn of_correlation_id(fault: SessionFault) -> Error {
+    Error { field: ResponseHeader::correlation_id.id(), ..self::fault(fault) }
+}
+
+/// Sends a heartbeat in this version, and returns its correlation id.
+fn beat<const N: usize>(session: &mut Session<N>, version: i16) -> Result<i32, Error> {
+    let mut buffer = [0; 64];
+    let sent = session.encode(version, None, &HeartbeatRequest::default(), &mut buffer)?;
+    assert!(sent.is_answered);
+    assert_eq!(
+        RequestIds::of(&sent.frame[4..]).map(|ids| ids.correlation_id),
+        Ok(sent.correlation_id)
+    );
+    Ok(sent.correlation_id)
+}
+
+/// Returns a response frame with this body. Flexible versions of Heartbeat begin with 4.
+fn answer(correlation_id: i32, version: i16, body: &[u8]) -> Vec<u8> {
+    let tags: &[u8] = if version < 4 { &[] } else { &[0] };
+    let size = 4 + tags.len() + body.len();
+    [&(size as i32).to_be_bytes()[..], &correlation_id.to_be_bytes(), tags, body].concat()
+}
+
+#[test]
+fn what_is_filled_goes_behind_what_is_unsent() {
+    let fill = |acks| {
+        move |request: &mut Encoder<'_>| {
+            request.put(ProduceRequest::acks, acks)?;
+            request.put(ProduceRequest::timeout_ms, 7)
+        }
+    };
+    let mut buffers = [[0xa5; 80]; 4];
+    let [incoming, outgoing, other_incoming, other_outgoing] = &mut buffers;
+    let mut session = Session::<4>::new(64);
+    session.versions_mut().set(ApiKey::PRODUCE, 9, 9);
+    let mut kafka = BufferedSession::new(session.clone(), Some("id"), incoming, outgoing);
+    let mut other = BufferedSession::new(session, Some("id"), other_incoming, other_outgoing);
+    for acks in [1, 0, -1] {
+        let request = ProduceRequest { acks, timeout_ms: 7, ..Default::default() };
+        let submitted = kafka.fill::<ProduceRequest<'_>>(fill(acks)).expect("fits");
+        assert_eq!(Ok(submitted), other.submit(&request));
+        assert_eq!(submitted.is_answered, acks != 0);
+        assert_eq!(kafka.unsent(), other.unsent());
+    }
+    // There is no space for another request until one has been sent.
+    let (unsent, one) = (kafka.unsent().len(), kafka.unsent().len() / 3);
+    let error = kafka.fill::<ProduceRequest<'_>>(fill(1)).expect_err("is full");
+    assert_eq!(error.needed(), Some(one));
+    assert_eq!((kafka.unsent().len(), kafka.session().in_flight()), (unsent, 2));
+    kafka.sent(one);
+    assert!(kafka.fill::<ProduceRequest<'_>>(fill(1)).is_ok());
+    assert_eq!((kafka.unsent().len(), kafka.session().in_flight()), (unsent, 3));
+}
+
+#[test]
+fn what_is_filled_is_in_flight_as_what_is_encoded() {
+    let message = const { &ProduceRequest::SCHEMA };
+    for version in message.versions.iter() {
+        for (acks, is_answered) in [(-1, true), (0, false), (1, true)] {
+            let (mut filled, mut encoded) = ([0xa5; 64], [0xa5; 64]);
+            let (mut session, mut other) = (Session::<1>::with_max(64), Session::<1>::with_max(64));
+            let mut fill = |buffer: &mut [u8; 64]| {
+                let sent = session.fill(message, version, Some("id"), buffer, |request| {
+                    request.put(ProduceRequest::acks, acks)
+                });
+                sent.map(|sent| (sent.frame.len(), sent.correlation_id, sent.is_answered))
+            };
+            let sent = fill(&mut filled);
+            let request = ProduceRequest { acks, ..Default::default() };
+            let same = other.encode(version, Some("id"), &request, &mut encoded);
+            assert_eq!(same.map(|same| (same.frame.len(), 0, is_answered)), sent);
+            assert_eq!(filled, encoded);
+            // After an error, the size of the frame is zero, so nobody can send it.
+            if is_answered {
+                assert_eq!(fill(&mut filled), Err(fault(SessionFault::Full)));
+                assert_eq!(filled[..4], [0; 4]);
+            }
+        }
+    }
+    let mut session = Session::<1>::with_max(64);
+    let mut buffer = [0xa5; 64];
+    let failed = session.fill(message, 9, None, &mut buffer, |request| request.end_array());
+    assert_eq!(failed.map_err(|error| error.kind), Err(ErrorKind::Structure));
+    assert_eq!(beat(&mut session, 0), Ok(0));
+}
+
+#[test]
+fn a_response_is_returned_once_it_is_complete() {
+    // The buffer is just large enough for the body.
+    let (mut incoming, mut outgoing) = ([0; 6], [0; 64]);
+    let mut kafka = BufferedSession::new(Session::new(64), None, &mut incoming, &mut outgoing);
+    for (correlation_id, time_ms) in [(0, 77), (1, 78)] {
+        // A new broker may support other versions.
+        kafka.session_mut().versions_mut().set(ApiKey::HEARTBEAT, 1, 1);
+        let sent = kafka.submit(&HeartbeatRequest::default()).expect("fits");
+        assert_eq!(sent.correlation_id, correlation_id);
+        let error_code = 27_i16.to_be_bytes();
+        let body = [&i32::to_be_bytes(time_ms)[..], &error_code].concat();
+        for byte in answer(correlation_id, 1, &body) {
+            assert_eq!(kafka.receive(sent), Ok(None));
+            kafka.space()[0] = byte;
+            kafka.received(1);
+        }
+        let response = kafka.receive(sent).expect("is right").expect("is complete");
+        assert_eq!((response.error_code, response.throttle_time_ms), (27, time_ms));
+        assert_eq!(kafka.session().throttle_time_ms(), time_ms);
+        // Later requests have other numbers, so that nobody takes them for earlier ones.
+        kafka.restart();
+        assert_eq!(kafka.session().throttle_time_ms(), 0);
+    }
+}
+
+#[test]
+fn responses_arrive_after_the_highest_correlation_id() {
+    let message = const { &HeartbeatRequest::SCHEMA };
+    let mut session = Session::<4>::new(64);
+    session.versions_mut().set(ApiKey::HEARTBEAT, 0, 0);
+    let header = RequestHeader { correlation_id: i32::MAX - 1, ..session.header(message, 0, None) };
+    session.sent(message, &header, false).expect("is known");
+    let (mut incoming, mut outgoing) = ([0; 64], [0; 256]);
+    let mut kafka = BufferedSession::new(session, None, &mut incoming, &mut outgoing);
+    kafka.give_up();
+    for correlation_id in [i32::MAX, 0, 1] {
+        let sent = kafka.submit(&HeartbeatRequest::default()).expect("fits");
+        assert_eq!(sent.correlation_id, correlation_id);
+        let answer = answer(correlation_id, 0, &[0, 0]);
+        kafka.space()[..answer.len()].copy_from_slice(&answer);
+        kafka.received(answer.len());
+        assert!(kafka.receive(sent).is_ok_and(|response| response.is_some()), "{correlation_id}");
+    }
+}
+
+#[test]
+fn responses_are_matched_in_order() {
+    let mut session = Session::<3>::with_max(100);
+    assert_eq!((0..3).map(|_| beat(&mut session, 0)).collect::<Vec<_>>(), [Ok(0), Ok(1), Ok(2)]);
+    assert_eq!(beat(&mut session, 0), Err(fault(SessionFault::Full)));
+    let input = [answer(0, 0, b"a"), answer(1, 0, b"bc")].concat();
+    let mut input = &input[..];
+    let first = session.receive(&mut input).expect("is right").expect("is all there");
+    let expected = Response {
+        correlation_id: 0,
+        api_key: ApiKey::HEARTBEAT,
+        version: 0,
+        body_len: 1,
+        body_offset: 4,
+    };
+    assert_eq!((first, session.in_flight()), (expected, 2));
+    assert_eq!(session.body(&mut input), b"a");
+    // A slot is free again.
+    assert_eq!(beat(&mut session, 4), Ok(3));
+    // A body that is not read is skipped.
+    assert_eq!(session.receive(&mut input).map(|r| r.map(|r| r.correlation_id)), Ok(Some(1)));
+    assert_eq!(session.receive(&mut input), Ok(None));
+    let input = [answer(2, 0, b""), answer(3, 4, b"d")].concat();
+    let mut input = &input[..];
+    assert_eq!(session.receive(&mut input).map(|r| r.map(|r| r.body_len)), Ok(Some(0)));
+    let last = session.receive(&mut input).expect("is right").expect("is all there");
+    assert_eq!((last.version, last.body_len, last.body_offset), (4, 1, 5));
+    assert_eq!(session.close(), fault(SessionFault::Closed));
+}
+
+#[test]
+fn wrong_responses_end_the_session() {
+    for (id, kind) in [
+        (1, SessionFault::Repeated),
+        (3, SessionFault::OutOfOrder),
+        (4, SessionFault::Unexpected),
+        (-1, SessionFault::Unexpected),
+        (i32::MAX, SessionFault::Unexpected),
+    ] {
+        let mut session = Session::<4>::new(100);
+        let asked = (0..4).map(|_| beat(&mut session, 0)).collect::<Vec<_>>();
+        assert_eq!(asked, [Ok(0), Ok(1), Ok(2), Ok(3)]);
+        for done in 0..2 {
+            let response = session.receive(&mut &answer(done, 0, b"")[..]);
+            assert_eq!(response.map(|r| r.map(|r| r.correlation_id)), Ok(Some(done)));
+        }
+        let mut input = &answer(id, 0, b"body")[..];
+        assert_eq!(session.receive(&mut input), Err(of_correlation_id(kind)));
+        assert!(session.body(&mut input).is_empty());
+        // After an error, even the right response is refused.
+        assert_eq!(session.receive(&mut &answer(2, 0, b"")[..]), Err(of_correlation_id(kind)));
+        assert_eq!(session.close(), of_correlation_id(kind));
+    }
+    let mut session = Session::<4>::new(100);
+    let unexpected = Err(of_correlation_id(SessionFault::Unexpected));
+    assert_eq!(session.receive(&mut &answer(0, 0, b"")[..]), unexpected);
+}
+
+#[test]
+fn a_failed_request_waits_for_nothing() {
+    let mut session = Session::<1>::with_max(100);
+    let request =
+        MetadataRequest { include_topic_authorized_operations: true, ..Default::default() };
+    for version in [0, 99] {
+        assert!(session.encode(version, None, &request, &mut [0; 64]).is_err());
+        assert!(session.encode(12, None, &request, &mut [0; 8]).is_err());
+    }
+    assert_eq!(session.in_flight(), 0);
+    assert_eq!(session.encode(12, None, &request, &mut [0; 64]).map(|o| o.correlation_id), Ok(0));
+}
+
+#[test]
+fn produce_without_acks_takes_no_slot() {
+    let message = &ProduceRequest::SCHEMA;
+    for version in message.versions.iter() {
+        for transactional_id in [None, Some("t")] {
+            if transactional_id.is_some() && version < 3 {
+                continue;
+            }
+            let mut session = Session::<1>::with_max(100);
+            for (acks, in_flight) in [(0, 0), (1, 1), (0, 1)] {
+                let request = ProduceRequest { acks, transactional_id, ..Default::default() };
+                let mut buffer = [0; 64];
+                let sent =
+                    session.encode(version, Some("id"), &request, &mut buffer).expect("fits");
+                assert_eq!(sent.is_answered, acks != 0, "version {version}");
+                assert_eq!(session.in_flight(), in_flight);
+            }
+            let request = ProduceRequest { acks: -1, transactional_id, ..Default::default() };
+            let mut buffer = [0xa5; 64];
+            let full = session.encode(version, None, &request, &mut buffer);
+            assert_eq!(full, Err(fault(SessionFault::Full)));
+            assert_eq!(buffer[..4], [0; 4]);
+            // A request that was refused gets no response.
+            assert_eq!(
+                session.receive(&mut &answer(0, 0, b"")[..]),
+                Err(of_correlation_id(SessionFault::Repeated)),
+            );
+        }
+    }
+}
+
+#[test]
+fn versions_are_what_all_sides_know() {
+    let mut session = Session::<1>::with_max(100);
+    let message = &MetadataRequest::SCHEMA;
+    assert_eq!(session.version(message), Err(fault(SessionFault::NotNegotiated)));
+    session.versions_mut().set(ApiKey::PRODUCE, 0, 9);
+    assert_eq!(session.version(message), Err(fault(SessionFault::NotNegotiated)));
+    *session.versions_mut() = ApiVersions::from(&ApiVersionsResponse::default());
+    let none = Err(fault(SessionFault::NoVersion(ApiKey::METADATA)));
+    assert_eq!(session.version(message), none);
+    for (first, last, expected) in
+        [(0, 3, Ok(3)), (5, 99, Ok(13)), (13, 13, Ok(13)), (14, 20, none), (3, 2, none)]
+    {
+        session.versions_mut().set(ApiKey::METADATA, first, last);
+        assert_eq!(session.version(message), expected, "{first}-{last}");
+    }
+    session.versions_mut().set(ApiKey::METADATA, 2, 9);
+    for (first, last, expected) in
+        [(0, 255, Ok(9)), (0, 5, Ok(5)), (0, 1, none), (9, 12, Ok(9)), (10, 255, none)]
+    {
+        assert_eq!(session.version_in(message, Versions { first, last }), expected);
+    }
+    session.versions_mut().narrow(ApiKey::METADATA, Versions { first: 0, last: 7 });
+    assert_eq!(session.version(message), Ok(7));
+
+    // Unstable versions are only chosen on request.
+    let message = &InitProducerIdRequest::SCHEMA;
+    session.versions_mut().set(ApiKey::INIT_PRODUCER_ID, 0, 6);
+    assert_eq!(session.version(message), Ok(5));
+    assert_eq!(session.version_in(message, Versions { first: 0, last: 255 }), Ok(6));
+}
+
+fn hex(text: &str) -> Vec<u8> {
+    let text = text.trim();
+    (0..text.len() / 2)
+        .map(|i| u8::from_str_radix(&text[2 * i..2 * i + 2], 16).expect("hex"))
+        .collect()
+}
+
+/// Passes a body in pieces of `piece` bytes.
+fn negotiate(
+    asked: i16,
+    body: &[u8],
+    piece: usize,
+) -> (Result<Option<Outcome>, Error>, ApiVersions) {
+    let mut ranges = ApiVersions::NONE;
+    ranges.set(ApiKey::PRODUCE, 0, 1);
+    let mut reading = Negotiation::new(asked, body.len());
+    let mut outcome = Ok(None);
+    for piece in body.chunks(piece) {
+        assert_eq!(outcome, Ok(None));
+        outcome = reading.feed(piece, &mut ranges);
+        if outcome.is_err() {
+            break;
+        }
+    }
+    (outcome, ranges)
+}
+
+#[test]
+fn a_broker_tells_its_versions_in_any_pieces() {
+    let frame = hex(include_str!("../data/api_versions_5.hex"));
+    let body = &frame[4..];
+    let typed = ApiVersionsResponse::decode(5, body).expect("is right");
+    let expected: Vec<_> = ApiVersions::from(&typed).iter().collect();
+    assert!(expected.len() > 60);
+    for piece in 1..=body.len() {
+        let (outcome, ranges) = negotiate(5, body, piece);
+        assert_eq!(outcome, Ok(Some(Outcome::Agreed)));
+        assert_eq!(ranges.iter().collect::<Vec<_>>(), expected);
+    }
+    for cut in 1..body.len() {
+        // According to the size, more bytes follow, so this is no error.
+        let mut reading = Negotiation::new(5, body.len());
+        assert_eq!(reading.feed(&body[..cut], &mut ApiVersions::NONE.clone()), Ok(None));
+        // According to the size, this is the complete body, so it is an error.
+        assert!(negotiate(5, &body[..cut], cut).0.is_err());
+    }
+}
+
+#[test]
+fn old_brokers_are_asked_again() {
+    let range = |first, last| ApiVersion {
+        api_key: ApiKey::API_VERSIONS.0,
+        min_version: first,
+        max_version: last,
+        ..Default::default()
+    };
+    let again = |version| Ok(Some(Outcome::Again { version }));
+    let refused = |code| {
+        let kind = ErrorKind::Session(SessionFault::Refused(ErrorCode::from_code(code)));
+        Err(Error { kind, offset: 0, field: ApiVersionsResponse::error_code.id() })
+    };
+    for (code, ranges, asked, expected) in [
+        (35, &[range(0, 4)][..], 5, again(4)),
+        (35, &[range(0, 0)], 5, again(0)),
+        (35, &[], 5, again(0)),
+        // The broker lists the version, but refuses it.
+        (35, &[range(0, 9)], 5, again(4)),
+        (35, &[range(7, 9)], 5, again(0)),
+        (35, &[range(0, 4)], 0, refused(35)),
+        (41, &[], 0, refused(41)),
+    ] {
+        let response =
+            ApiVersionsResponse { error_code: code, api_keys: ranges.into(), ..Default::default() };
+        let mut buffer = [0; 64];
+        let len = response.encode(0, &mut buffer).expect("fits");
+        for piece in 1..=len {
+            assert_eq!(negotiate(asked, &buffer[..len], piece).0, expected, "{code} {ranges:?}");
+        }
+    }
+    // Responses with other errors are in the requested version.
+    let response = ApiVersionsResponse { error_code: 42, ..Default::default() };
+    let mut buffer = [0; 64];
+    let len = response.encode(5, &mut buffer).expect("fits");
+    assert_eq!(negotiate(5, &buffer[..len], 1).0, refused(42));
+    assert!(negotiate(5, b"\0", 1).0.is_err());
+    assert!(Negotiation::new(5, 0).feed(b"", &mut ApiVersions::NONE.clone()).is_err());
+}
+
+#[test]
+fn every_response_tells_its_throttling() {
+    let responses = MESSAGES.iter().filter(|message| message.role == Role::Response);
+    let with: usize = responses.map(throttling).sum();
+    // All responses except 17, most of which are sent between brokers.
+    assert_eq!(with, 95 - 17);
+    assert_eq!(throttle_field(ApiKey::NONE), None);
+
+    // Here the field comes after an array of structures.
+    let partitions = [PartitionProduceResponse { base_offset: 7, ..Default::default() }; 3];
+    let partition_responses = (&partitions).into();
+    let topics = [TopicProduceResponse { name: "t", partition_responses, ..Default::default() }; 2];
+    let responses = (&topics).into();
+    let response = ProduceResponse { responses, throttle_time_ms: 77, ..Default::default() };
+    for version in 3..=12 {
+        let mut body = [0; 512];
+        let len = response.encode(version, &mut body).expect("fits");
+        assert_eq!(throttle_time_ms(&ProduceResponse::SCHEMA, version, &body[..len]), 77);
+    }
+    assert_eq!(throttle_field(ApiKey(95)), None);
+}
+
+/// Checks that the field is found at the right position in every version of a response. Returns 1 if the
+/// response has the field.
+fn throttling(message: &'static MessageSchema) -> usize {
+    let field = throttle_field(message.api_key);
+    let named = message.body.field_by_name("throttle_time_ms");
+    assert_eq!(field.is_some(), named.is_some(), "{}", message.name());
+    for version in message.versions.iter() {
+        let mut body = [0; 256];
+        let empty = Encoder::new(message, version, &mut body).expect("is defined");
+        let len = empty.finish().expect("fits");
+        assert_eq!(throttle_time_ms(message, version, &body[..len]), 0);
+        let mut place = None;
+        let mut decoder =
+            Decoder::with_mode(Mode::Strict, message, version, len).expect("is defined");
+        let mut input = &body[..len];
+        while let Some(event) = decoder.next(&mut input).expect("is right") {
+            if field.is_some_and(|field| event.field() == field) {
+                place = Some(event.span());
+            }
+        }
+        let Some(place) = place else { continue };
+        let place = place.start..place.end;
+        body[place.clone()].copy_from_slice(&[1, 2, 3, 4]);
+        let expected = 0x0102_0304;
+        assert_eq!(throttle_time_ms(message, version, &body[..len]), expected);
+        assert_eq!(throttle_time_ms(message, version, &body[..place.end - 1]), 0);
+    }
+    usize::from(field.is_some())
+}
+
+type Conversation = (Vec<(Response, Vec<u8>)>, Result<(), Error>);
+
+/// Returns all responses with their bodies from a stream that comes in these pieces, and the error at its
+/// end.
+fn converse<'s>(sent: usize, pieces: impl Iterator<Item = &'s [u8]>) -> Conversation {
+    let mut session = Session::<8>::with_max(64);
+    for version in [0, 4].into_iter().cycle().take(sent) {
+        beat(&mut session, version).expect("has room");
+    }
+    let (mut out, mut body, mut at) = (vec![], vec![], None);
+    for mut piece in pieces {
+        loop {
+            if let Some(response) = at {
+                body.extend(session.body(&mut piece));
+                if session.body_left() > 0 {
+                    break;
+                }
+                out.push((response, std::mem::take(&mut body)));
+            }
+            at = match session.receive(&mut piece) {
+                Ok(response) => response,
+                Err(error) => return (out, Err(error)),
+            };
+            if at.is_none() {
+                break;
+            }
+        }
+    }
+    let is_complete = session.in_flight() == 0 && session.body_left() == 0;
+    (out, if is_complete { Ok(()) } else { Err(session.close()) })
+}
+
+#[test]
+fn a_conversation_may_be_cut_anywhere() {
+    let stream =
+        [answer(0, 0, b"abc"), answer(1, 4, b""), answer(2, 0, b""), answer(3, 4, b"z")].concat();
+    let (expected, end) = converse(4, [&stream[..]].into_iter());
+    assert_eq!((expected.len(), end), (4, Ok(())));
+    for first in 0..=stream.len() {
+        for second in first..=stream.len() {
+            let pieces = [&stream[..first], &stream[first..second], &stream[second..]];
+            assert_eq!(converse(4, pieces.into_iter()), (expected.clone(), Ok(())));
+        }
+        // It is an error if the stream ends early.
+        let (responses, end) = converse(4, [&stream[..first]].into_iter());
+        assert!(expected.starts_with(&responses));
+        assert_eq!(end.is_ok(), first == stream.len());
+    }
+}
+
+proptest! {
+    /// Whatever a peer sends, one piece and many small ones give the same responses and the same error. The
+    /// ids are in the order of the requests.
+    #[test]
+    fn hostile_streams_never_match_wrong(
+        sizes in prop::collection::vec((any::<bool>(), 0..9i32, -2..6i32, 0..9usize), 0..6),
+        tail in prop::collection::vec(any::<u8>(), 0..9),
+        piece in 1..7usize,
+    ) {
+        let mut stream = vec![];
+        for (is_right, size, id, len) in sizes {
+            let size = if is_right { 4 + len as i32 } else { size };
+            stream.extend(size.to_be_bytes());
+            stream.extend(id.to_be_bytes());
+            stream.extend(vec![0; len]);
+        }
+        stream.extend(tail);
+        let whole = converse(4, [&stream[..]].into_iter());
+        prop_assert!(whole.0.iter().map(|(r, _)| r.correlation_id).eq(0..whole.0.len() as i32));
+        prop_assert_eq!(converse(4, stream.chunks(piece)), whole);
+    }
+}
