@@ -34,8 +34,8 @@ packages=(-p kafka-codec -p kafka-codec-cli -p kafka-edge -p kafka-sim)
 
 # The scripts that have to pass shellcheck. Add every new script.
 scripts=(tools/released/{api,stores,unpack} tools/broker/{cluster,slow,test} tools/fleet/run tools/benches/clients/run
-    tools/tls/{issue,test} images/kernel/{run.sh,host/boot} images/mbedtls/run.sh
-    images/boards images/gateway/{run,handshakes}.sh edge-c/tests/{run,size/report,transports/run,power/run})
+    tools/tls/{issue,test} firmware/kernel/{run.sh,host/boot} firmware/mbedtls/run.sh
+    firmware/boards firmware/qemu/{run,handshakes}.sh edge-c/tests/{run,size/report,transports/run,power/run})
 
 say() { printf '\n=== %s (%ds)\n' "$*" "$SECONDS"; }
 
@@ -203,7 +203,7 @@ build_programs() {
 part_style() {
     cargo fmt --all -- --check
     local apart
-    for apart in fuzz images/{esp32-c3,gateway,kernel,mbedtls,pico-w,sensor} tools/{size,benches/clients,benches/peers,wide}; do
+    for apart in fuzz firmware/{app,esp32-c3,kernel,mbedtls,pico-w,qemu} tools/{size,benches/clients,benches/peers,wide}; do
         cargo fmt --manifest-path "$apart/Cargo.toml" -- --check
     done
     shellcheck "${scripts[@]}"
@@ -343,25 +343,25 @@ part_budgets() {
 
 # A device in QEMU whose power fails.
 part_device() {
-    "$target/ruff/bin/ruff" check -q --no-cache images/gateway
-    images/boards gateway
-    images/gateway/run.sh 300
+    "$target/ruff/bin/ruff" check -q --no-cache firmware/qemu
+    firmware/boards qemu
+    firmware/qemu/run.sh 300
 }
 
 part_boards() {
-    images/boards
+    firmware/boards
 }
 
 # The codec in a kernel in QEMU.
 part_kernel() {
-    (cd images/kernel && cargo +nightly clippy -q --locked --release --all-features -- -D warnings)
-    images/kernel/run.sh
+    (cd firmware/kernel && cargo +nightly clippy -q --locked --release --all-features -- -D warnings)
+    firmware/kernel/run.sh
 }
 
 # The connector for Mbed TLS, on a real broker.
 part_mbedtls() {
-    images/mbedtls/run.sh
-    cargo clippy -q --locked --manifest-path images/mbedtls/Cargo.toml --all-targets -- -D warnings
+    firmware/mbedtls/run.sh
+    cargo clippy -q --locked --manifest-path firmware/mbedtls/Cargo.toml --all-targets -- -D warnings
 }
 
 # The library for C: on this machine with sanitizers and Mbed TLS, and on a Cortex-M4 in QEMU.

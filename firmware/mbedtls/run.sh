@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Tests the connector and both example programs against a Kafka broker, and prints the heap that a connection takes.
 #
-#   images/mbedtls/run.sh [TEST]      all tests, or those whose names contain TEST
-#   images/mbedtls/run.sh cortex-m    only builds the connector and Mbed TLS for thumbv7em-none-eabihf
+#   firmware/mbedtls/run.sh [TEST]      all tests, or those whose names contain TEST
+#   firmware/mbedtls/run.sh cortex-m    only builds the connector and Mbed TLS for thumbv7em-none-eabihf
 #
 # For what it needs, see README.md.
 set -euo pipefail

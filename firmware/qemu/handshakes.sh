@@ -2,7 +2,7 @@
 # Prints the stack and the instructions of a TLS handshake on the emulated Cortex-M4F, for several certificate chains.
 # The peer is a Kafka broker that requires a P-256 client certificate. The stack includes the executor's frames.
 #
-#   images/gateway/handshakes.sh [TARGET]    thumbv6m-none-eabi measures the code of a Cortex-M0+ instead
+#   firmware/qemu/handshakes.sh [TARGET]    thumbv6m-none-eabi measures the code of a Cortex-M0+ instead
 set -euo pipefail
 cd "$(dirname "$0")"
 here=$PWD

@@ -2,7 +2,7 @@
 # Builds the kernel, runs it in QEMU with a real broker, and prints the stack's high-water mark. Fails if a verdict
 # or the produced record is wrong, if the stack overflows, or if the image has an allocator or floating point.
 #
-#   images/kernel/run.sh
+#   firmware/kernel/run.sh
 #
 # For what it needs, see README.md.
 set -euo pipefail

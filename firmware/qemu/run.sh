@@ -3,7 +3,7 @@
 # Fails unless each of them has arrived once, and in order. The broker has an RSA chain, and requires a client
 # certificate and SASL. Before that, the device must refuse to connect without the time, and after the chain's expiry.
 #
-#   images/gateway/run.sh [READINGS]    1,000 by default
+#   firmware/qemu/run.sh [READINGS]    1,000 by default
 #
 # MECHANISM is PLAIN by default, or SCRAM-SHA-256 or SCRAM-SHA-512. For the tools that this needs, see README.md.
 set -euo pipefail
