@@ -33,8 +33,8 @@ second=(style docs features small tests-32 big-endian bare-metal size budgets ap
 packages=(-p kafka-codec -p kafka-codec-cli -p kafka-edge -p kafka-sim)
 
 # The scripts that have to pass shellcheck. Add every new script.
-scripts=(tools/released/{api,stores,unpack} tools/broker/{cluster,slow,test} tools/fleet/run tools/benches/clients/run
-    tools/tls/{issue,test} firmware/kernel/{run.sh,host/boot} firmware/mbedtls/run.sh
+scripts=(tools/released/{api,stores,unpack} tools/scripts/{cluster,issue-certificate} tools/simulation/slow-cluster tools/conformance/broker tools/simulation/fleet/run tools/benchmarks/gateway/run
+    tools/conformance/tls/test firmware/kernel/{run.sh,host/boot} firmware/mbedtls/run.sh
     firmware/boards firmware/qemu/{run,handshakes}.sh edge-c/tests/{run,size/report,transports/run,power/run})
 
 say() { printf '\n=== %s (%ds)\n' "$*" "$SECONDS"; }
@@ -203,7 +203,7 @@ build_programs() {
 part_style() {
     cargo fmt --all -- --check
     local apart
-    for apart in fuzz firmware/{app,esp32-c3,kernel,mbedtls,pico-w,qemu} tools/{size,benches/clients,benches/peers,wide}; do
+    for apart in fuzz firmware/{app,esp32-c3,kernel,mbedtls,pico-w,qemu} tools/benchmarks/{gateway,peers,size} tools/simulation/worlds; do
         cargo fmt --manifest-path "$apart/Cargo.toml" -- --check
     done
     shellcheck "${scripts[@]}"
@@ -313,7 +313,7 @@ part_bare-metal() {
 }
 
 part_size() {
-    tools/size/report
+    tools/benchmarks/size/report
 }
 
 part_verify() {
@@ -386,7 +386,7 @@ part_fuzz() {
 
 # The client in random worlds: truth, progress and cost.
 part_wide() {
-    cargo clippy -q --manifest-path tools/wide/Cargo.toml -- -D warnings
+    cargo clippy -q --manifest-path tools/simulation/worlds/Cargo.toml -- -D warnings
     run_wide 0..2000
 }
 
@@ -395,58 +395,58 @@ part_wide-all() {
 }
 
 run_wide() { # ARGUMENT...
-    cargo run -q --release --manifest-path tools/wide/Cargo.toml -- "$@"
+    cargo run -q --release --manifest-path tools/simulation/worlds/Cargo.toml -- "$@"
 }
 
 part_oracle() {
-    tools/oracle/compare
+    tools/conformance/oracle/compare
 }
 
 part_broker() {
-    tools/broker/test
+    tools/conformance/broker
 }
 
 # Devices and hosts accept real certificates, and name the cause for the others.
 part_tls() {
-    test -z "$(gofmt -l tools/tls)"
-    go vet tools/tls/front.go
-    tools/tls/test
+    test -z "$(gofmt -l tools/conformance/tls)"
+    go vet tools/conformance/tls/front.go
+    tools/conformance/tls/test
 }
 
 part_slow-cluster() {
-    tools/broker/slow
+    tools/simulation/slow-cluster
 }
 
 part_fleet-bench() {
-    tools/fleet/run bench
-    tools/fleet/run tls
+    tools/simulation/fleet/run bench
+    tools/simulation/fleet/run tls
 }
 
 part_fleet-all() {
-    tools/fleet/run changes
-    tools/fleet/run cuts
+    tools/simulation/fleet/run changes
+    tools/simulation/fleet/run cuts
 }
 
 part_fleet-memory() {
-    tools/fleet/run memory
+    tools/simulation/fleet/run memory
 }
 
 # Clippy runs here and not in `style`, since librdkafka takes minutes to build. With --release, it is built only once.
 part_gateway-bench() {
-    cargo clippy -q --release --manifest-path tools/benches/clients/Cargo.toml -- -D warnings
-    tools/benches/clients/run
+    cargo clippy -q --release --manifest-path tools/benchmarks/gateway/Cargo.toml -- -D warnings
+    tools/benchmarks/gateway/run
 }
 
 # The client and real brokers are killed, frozen and cut off.
 part_torture() {
     build_programs
-    tools/broker/torture --seconds "${TORTURE_SECONDS:-60}"
+    tools/simulation/torture --seconds "${TORTURE_SECONDS:-60}"
 }
 
 # The simulated cluster is like a real one: part_broker checks the answers with which it is compared.
 part_sim() {
     cargo test --workspace --all-features --test probes
-    tools/clients/test
+    tools/conformance/clients/test
     # README shows it.
     build_programs
     "$target/debug/examples/demo" | grep 'the device obeys "cool"'
@@ -455,8 +455,8 @@ part_sim() {
 # The reference as web pages, with the decoder that runs in them.
 part_site() {
     build_programs
-    tools/wasm/build "$target/decoder.wasm"
-    tools/site/test "$target/debug/kafka-codec" "$target/decoder.wasm"
+    cli/wasm/build "$target/decoder.wasm"
+    cli/tests/site/test "$target/debug/kafka-codec" "$target/decoder.wasm"
 }
 
 run() { # PART...

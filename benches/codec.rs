@@ -1,4 +1,4 @@
-//! Runs the benchmarks in `tools/benches`, which also has their documentation. To run some of them:
+//! Runs the benchmarks in `tools/benchmarks/codec`, which also has their documentation. To run some of them:
 //! `cargo bench -- metadata/`.
 
 use std::process::{Command, exit};

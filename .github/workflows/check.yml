@@ -22,7 +22,7 @@ jobs:
           - api wide
           - oldest
     runs-on: ubuntu-latest
-    # The budgets in tools/benches are those of this compiler.
+    # The budgets in tools/benchmarks/codec are those of this compiler.
     container: rust:1.95-bookworm
     steps:
       - uses: actions/checkout@v4

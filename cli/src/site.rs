@@ -29,7 +29,7 @@ use std::process::ExitCode;
 pub(crate) struct Args {
     /// Directory for the files. It is created if it does not exist
     dir: PathBuf,
-    /// Decoder for the page that decodes bytes, made by `tools/wasm/build`. Without it, this page is left out
+    /// Decoder for the page that decodes bytes, made by `cli/wasm/build`. Without it, this page is left out
     #[arg(long, value_name = "FILE")]
     wasm: Option<PathBuf>,
 }

@@ -10,7 +10,7 @@ cd "$(dirname "$0")"
 if [ "${1-}" = cortex-m ]; then
     exec cargo +nightly build --locked --lib -Zbuild-std=core,alloc --target thumbv7em-none-eabihf
 fi
-cluster=$PWD/../../tools/broker/cluster issue=$PWD/../../tools/tls/issue
+cluster=$PWD/../../tools/scripts/cluster issue=$PWD/../../tools/scripts/issue-certificate
 examples=$(realpath -m "${CARGO_TARGET_DIR:-target}")/debug/examples
 
 cargo test -q --locked --no-run

@@ -6,8 +6,8 @@
 set -euo pipefail
 cd "$(dirname "$0")"
 here=$PWD
-cluster=$here/../../tools/broker/cluster
-issue=$here/../../tools/tls/issue
+cluster=$here/../../tools/scripts/cluster
+issue=$here/../../tools/scripts/issue-certificate
 target=${1:-thumbv7em-none-eabihf}
 image=$(realpath -m "${CARGO_TARGET_DIR:-target}")/$target/release/examples/handshake
 

@@ -10,8 +10,8 @@ set -euo pipefail
 cd "$(dirname "$0")"
 readings=${1:-1000}
 here=$PWD
-cluster=$here/../../tools/broker/cluster
-issue=$here/../../tools/tls/issue
+cluster=$here/../../tools/scripts/cluster
+issue=$here/../../tools/scripts/issue-certificate
 image=$(realpath -m "${CARGO_TARGET_DIR:-target}")/thumbv7em-none-eabihf/release/gateway
 
 fail() { echo "run.sh: $*" >&2; exit 1; }

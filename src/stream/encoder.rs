@@ -65,7 +65,7 @@ pub struct Encoder<'b> {
 }
 
 /// The result of a step. After an error it is `None`, and the encoder keeps the error.
-// Returning the error itself takes 1 KB more of flash in the program `encoder` of `tools/size`.
+// Returning the error itself takes 1 KB more of flash in the program `encoder` of `tools/benchmarks/size`.
 type Done<T = ()> = Option<T>;
 
 /// A structure that is being written.

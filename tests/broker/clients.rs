@@ -63,7 +63,7 @@ pub(super) fn java(arguments: &[&str]) -> String {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn java_reads_what_the_examples_write() {
     let broker = &brokers()[0];
     Topic::create("from-rust", &[1], &[]);
@@ -94,7 +94,7 @@ fn java_reads_what_the_examples_write() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn the_examples_read_what_java_writes() {
     let broker = &brokers()[0];
     Topic::create("from-java", &[1], &[]);
@@ -109,7 +109,7 @@ fn the_examples_read_what_java_writes() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn small_buffers_read_large_batches() {
     let broker = &brokers()[0];
     Topic::create("in-pieces", &[1], &[]);

@@ -56,7 +56,7 @@ const NEW: [(By, &str); 4] = [
 ];
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn consume_reads_a_compacted_log_like_java() {
     let settings = [
         ("cleanup.policy", "compact"),

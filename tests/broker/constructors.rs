@@ -32,7 +32,7 @@ use kafka_codec::record::{BatchOptions, PartitionReader, Record, encode_batch};
 use kafka_codec::{ErrorCode, Records};
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn the_first_requests_of_a_client() {
     let mut kafka = connect(&brokers()[0]);
     let request = ApiVersionsRequest::new("tests", "1.0");
@@ -53,7 +53,7 @@ fn the_first_requests_of_a_client() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn records_are_written_read_and_deleted() {
     let mut topic = Topic::create("constructors", &[1, 2], &[]);
     let mut batch = [0; 256];
@@ -113,7 +113,7 @@ fn records_are_written_read_and_deleted() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn topics_are_created_enlarged_and_deleted() {
     let (name, mut kafka) = ("constructed", connect(&brokers()[0]));
     let topics = [CreatableTopic::new(name)];
@@ -135,7 +135,7 @@ fn topics_are_created_enlarged_and_deleted() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn members_join_groups() {
     let mut kafka = connect_to_coordinator(0, "constructors");
     let protocols = [JoinGroupRequestProtocol { name: "range", ..Default::default() }];

@@ -31,7 +31,7 @@ fn one_record() -> Vec<u8> {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn api_versions_without_a_client_name_is_refused() {
     let mut kafka = connect(&brokers()[0]);
     let response: ApiVersionsResponse<'_> =
@@ -41,7 +41,7 @@ fn api_versions_without_a_client_name_is_refused() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn an_empty_transactional_id_is_refused() {
     let mut kafka = connect(&brokers()[0]);
     let response: InitProducerIdResponse<'_> =
@@ -50,7 +50,7 @@ fn an_empty_transactional_id_is_refused() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn produce_with_acks_0_is_not_answered() {
     let mut kafka = connect(&brokers()[0]);
     assert!(!kafka.send(&ProduceRequest::default()).expect("is sent").is_answered);
@@ -59,7 +59,7 @@ fn produce_with_acks_0_is_not_answered() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn produce_with_timeout_0_reports_an_error_for_stored_records() {
     let mut topic = Topic::create("no-timeout", &[1, 2], &[]);
     assert_eq!(topic.produce(None, 0, &one_record()), Err(ErrorCode::RequestTimedOut));
@@ -69,7 +69,7 @@ fn produce_with_timeout_0_reports_an_error_for_stored_records() {
 
 /// Version 13 finds the topic by its id, and earlier ones by its name.
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn produce_needs_the_name_or_the_id_of_a_topic() {
     let mut topic = Topic::create("name-and-id", &[1], &[]);
     let id = std::mem::take(&mut topic.id);
@@ -84,7 +84,7 @@ fn produce_needs_the_name_or_the_id_of_a_topic() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn fetch_with_min_bytes_0_does_not_wait() {
     let mut topic = Topic::create("no-min-bytes", &[1], &[]);
     let partitions = [FetchPartition::default()];
@@ -102,7 +102,7 @@ fn fetch_with_min_bytes_0_does_not_wait() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn list_offsets_asks_for_time_0_as_a_follower() {
     let mut topic = Topic::create("offsets", &[1], &[]);
     let record = Record { timestamp: -1, value: Some(b"value"), ..Default::default() };
@@ -116,7 +116,7 @@ fn list_offsets_asks_for_time_0_as_a_follower() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn changes_of_topics_need_counts_and_timeouts() {
     let mut kafka = connect(&brokers()[0]);
     let topics = [CreatableTopic { name: "no-counts", ..Default::default() }];
@@ -148,7 +148,7 @@ fn changes_of_topics_need_counts_and_timeouts() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn offset_fetch_returns_offsets_only_if_topics_are_null() {
     let topic = Topic::create("committed", &[1], &[]);
     let mut kafka = connect_to_coordinator(0, "no-topics");

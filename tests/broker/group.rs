@@ -28,7 +28,7 @@ const TOPIC: &str = "group-topic";
 const GROUP: &str = "group";
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn a_group_commits_offsets_of_a_topic() {
     let mut topic = Topic::create(TOPIC, &[1], &[]);
     let values = [&b"one"[..], b"two", b"three"];
@@ -52,7 +52,7 @@ fn a_group_commits_offsets_of_a_topic() {
 
 /// The documentation warns about this default.
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 #[should_panic = "UNKNOWN_MEMBER_ID (25)"]
 fn members_without_a_rebalance_timeout_are_removed_at_once() {
     let group = "no-timeout";
@@ -66,7 +66,7 @@ fn members_without_a_rebalance_timeout_are_removed_at_once() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn consumers_join_with_fields_that_are_not_their_defaults() {
     let group_id = "consumers";
     let mut kafka = connect_to_coordinator(0, group_id);

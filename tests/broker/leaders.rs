@@ -18,7 +18,7 @@ fn for_each_broker_and_leader(name: &str, test: impl Fn(&str, &mut Topic)) {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn produce_finds_the_leader() {
     for_each_broker_and_leader("produce", |broker, topic| {
         let printed = example("write_records", broker, &[&topic.name], "one\ntwo");
@@ -27,7 +27,7 @@ fn produce_finds_the_leader() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn async_produce_finds_the_leader() {
     for_each_broker_and_leader("async-produce", |broker, topic| {
         let printed = example("async_produce", broker, &[&topic.name, "2"], "");
@@ -36,7 +36,7 @@ fn async_produce_finds_the_leader() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn consume_finds_the_leader() {
     for_each_broker_and_leader("consume", |broker, topic| {
         topic.append(&[Record { value: Some(b"one"), ..Default::default() }]);
@@ -53,7 +53,7 @@ struct NewCluster {
 impl NewCluster {
     fn start() -> Self {
         let directory = environment("KAFKA_CODEC_DIR");
-        let output = Command::new("tools/broker/cluster")
+        let output = Command::new("tools/scripts/cluster")
             .args(["start", &environment("KAFKA_CODEC_VERSION"), &directory])
             .output()
             .expect("the script is there");
@@ -67,8 +67,8 @@ impl NewCluster {
 
 impl Drop for NewCluster {
     fn drop(&mut self) {
-        // If this fails, `tools/broker/test` stops the broker.
-        let _ = Command::new("tools/broker/cluster").args(["stop", &self.directory]).status();
+        // If this fails, `tools/conformance/broker` stops the broker.
+        let _ = Command::new("tools/scripts/cluster").args(["stop", &self.directory]).status();
     }
 }
 
@@ -82,7 +82,7 @@ fn for_each_broker(name: &str, test: impl Fn(&str, &str)) {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn produce_writes_to_a_new_topic() {
     for_each_broker("new-produce", |broker, topic| {
         let arguments = [topic, "-1", "none", "idempotent"];
@@ -91,7 +91,7 @@ fn produce_writes_to_a_new_topic() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn async_produce_writes_to_a_new_topic() {
     for_each_broker("new-async-produce", |broker, topic| {
         let printed = example("async_produce", broker, &[topic, "2"], "");
@@ -100,7 +100,7 @@ fn async_produce_writes_to_a_new_topic() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn consume_waits_for_the_first_record_of_a_new_topic() {
     for_each_broker("new-consume", |broker, topic| {
         let consume = Example::start("read_records", broker, &[topic]);

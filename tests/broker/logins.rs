@@ -10,7 +10,7 @@ use std::thread::sleep;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn logins_are_accepted_and_refused() {
     let (user, right) = ("alice", "alice-secret");
     for password in [right, "wrong"] {
@@ -67,7 +67,7 @@ fn token(seconds: u64) -> String {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn logins_that_expire_are_renewed() {
     let (renewed, expired) = (
         &mut connect(&environment("KAFKA_CODEC_SASL")),
@@ -89,7 +89,7 @@ fn logins_that_expire_are_renewed() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn brokers_say_why_they_refuse_a_login() {
     let mut kafka = connect(&environment("KAFKA_CODEC_SASL"));
     assert!(kafka.login(&mut OauthBearer { token: "no.such.token", extensions: &[] }).is_err());

@@ -1,4 +1,4 @@
-//! Tests against a cluster of two real brokers, which `tools/broker/test` starts. It sets
+//! Tests against a cluster of two real brokers, which `tools/conformance/broker` starts. It sets
 //!
 //! - `KAFKA_CODEC_BROKERS` to the addresses of the brokers 1 and 2,
 //! - `KAFKA_CODEC_SASL` to the address of broker 1 for clients that log in,
@@ -35,7 +35,8 @@ use std::time::Duration;
 type Kafka = Connection<'static, StdStream<TcpStream>, 4>;
 
 fn environment(name: &str) -> String {
-    std::env::var(name).unwrap_or_else(|_| panic!("{name} is not set: run tools/broker/test"))
+    std::env::var(name)
+        .unwrap_or_else(|_| panic!("{name} is not set: run tools/conformance/broker"))
 }
 
 /// Returns the addresses of the two brokers. Their ids are 1 and 2.

@@ -8,7 +8,7 @@ use kafka_codec::record::{BatchBuilder, BatchOptions, Record, RecordBatchMut};
 /// Brokers store the offsets in uncompressed batches unchecked. Kafka's own consumer then skips the
 /// next batch, but `read_records` does not.
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn consume_reads_on_after_a_wrong_offset() {
     let mut topic = Topic::create("wrong-offset", &[1], &[]);
     let mut buffer = [0; 1_024];

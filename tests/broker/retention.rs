@@ -1,4 +1,4 @@
-//! Retention does not delete new records, even without a timestamp. `tools/broker/test` makes the
+//! Retention does not delete new records, even without a timestamp. `tools/conformance/broker` makes the
 //! brokers check for old records often. Topics keep records for 7 days, which is the default.
 
 use super::brokers;
@@ -7,7 +7,7 @@ use super::topic::{Topic, wait_until};
 use kafka_codec::record::Record;
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn records_outlive_retention_checks() {
     let mut topics = ["keeps-produce", "keeps-async-produce", "keeps-default"]
         .map(|name| Topic::create(name, &[1], &[]));

@@ -17,7 +17,7 @@ use std::net::TcpStream;
 const MAX: u32 = 1 << 20;
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn every_version_of_every_api_is_answered() {
     let [broker, _] = brokers();
     let kafka = connect(&broker);

@@ -1,5 +1,5 @@
 //! Refusals of every API and version, of malformed requests, and into buffers that are too small.
-//! `tools/oracle/compare` compares them with those of Kafka's own classes.
+//! `tools/conformance/oracle/compare` compares them with those of Kafka's own classes.
 #![cfg(feature = "inspect")]
 
 use kafka_codec::api::alter_client_quotas::AlterClientQuotasResponse;

@@ -28,7 +28,7 @@ fn path(name: &str) -> String {
     static DIRECTORY: LazyLock<&str> = LazyLock::new(|| {
         let directory = concat!(env!("CARGO_TARGET_TMPDIR"), "/certificates");
         std::fs::create_dir_all(directory).expect("a directory");
-        let issue = concat!(env!("CARGO_MANIFEST_DIR"), "/../tools/tls/issue");
+        let issue = concat!(env!("CARGO_MANIFEST_DIR"), "/../tools/scripts/issue-certificate");
         let script = format!("issue() {{ '{issue}' \"$@\"; }}\n{FILES}");
         let output = Command::new("bash").args(["-euc", &script]).current_dir(directory).output();
         assert!(output.as_ref().is_ok_and(|it| it.status.success()), "{output:?}");

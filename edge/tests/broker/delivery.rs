@@ -34,7 +34,7 @@ const KEY: &[u8] = b"valve";
 const PATIENCE: Duration = Duration::from_secs(60);
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn a_backlog_reaches_a_rebuilt_cluster() {
     let (topic, flash, [address, _]) = (Topic::create("rebuilt", &[]), erased(), addresses());
     let read = async |kafka: Kafka<'_>, expected: &str| {
@@ -74,7 +74,7 @@ fn a_backlog_reaches_a_rebuilt_cluster() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn restarts_with_a_write_only_acl_duplicate_nothing() {
     let (topic, flash, [_, address]) = (Topic::create("write-only", &[]), erased(), addresses());
     topic.allow_only_write("User:alice");
@@ -97,7 +97,7 @@ fn restarts_with_a_write_only_acl_duplicate_nothing() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn acknowledged_records_are_not_resent_after_compaction() {
     let settings =
         [("cleanup.policy", "compact"), ("segment.ms", "100"), ("min.cleanable.dirty.ratio", "0")];
@@ -162,15 +162,17 @@ fn wait_until(event: &str, mut has_happened: impl FnMut() -> bool) {
 }
 
 fn addresses() -> [String; 2] {
-    let addresses = std::env::var("KAFKA_CODEC_STRICT").expect("is set by tools/broker/test");
+    let addresses =
+        std::env::var("KAFKA_CODEC_STRICT").expect("is set by tools/conformance/broker");
     let (plain, sasl) = addresses.split_once(' ').unwrap();
     [plain.into(), sasl.into()]
 }
 
 /// Replaces the broker with an empty one that has the same addresses and another cluster id.
 fn rebuild_cluster() {
-    const CLUSTER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tools/broker/cluster");
-    let directory = std::env::var("KAFKA_CODEC_STRICT_DIR").expect("is set by tools/broker/test");
+    const CLUSTER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tools/scripts/cluster");
+    let directory =
+        std::env::var("KAFKA_CODEC_STRICT_DIR").expect("is set by tools/conformance/broker");
     let script = format!(
         r#"
         {CLUSTER} stop "$PWD"

@@ -28,9 +28,9 @@ fn create(broker: &str, name: &str) {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn one_connection_is_enough_for_partitions_with_several_leaders() {
-    let brokers = std::env::var("KAFKA_CODEC_BROKERS").expect("is set by tools/broker/test");
+    let brokers = std::env::var("KAFKA_CODEC_BROKERS").expect("is set by tools/conformance/broker");
     let brokers = brokers.replace(' ', ",");
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis();
     let topic = format!("edge-commands-{now}");

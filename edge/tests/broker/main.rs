@@ -1,4 +1,4 @@
-//! Tests against a real broker, which `tools/broker/test` starts. It sets `KAFKA_CODEC_SASL` to the address for clients that
+//! Tests against a real broker, which `tools/conformance/broker` starts. It sets `KAFKA_CODEC_SASL` to the address for clients that
 //! log in.
 
 mod delivery;
@@ -12,7 +12,7 @@ use std::thread::sleep;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 fn client(login: Login<'_>, compression: Compression) -> Client {
-    let address = std::env::var("KAFKA_CODEC_SASL").expect("is set by tools/broker/test");
+    let address = std::env::var("KAFKA_CODEC_SASL").expect("is set by tools/conformance/broker");
     Client::with_config(Config { login, compression, ..Config::new(&address) })
 }
 
@@ -26,7 +26,7 @@ fn log_in(log_in: &mut dyn FnMut(OauthBearer<'_>)) {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn each_mechanism_and_codec_is_accepted() {
     let logins = [
         Login::plain("alice", "alice-secret"),
@@ -46,7 +46,7 @@ fn each_mechanism_and_codec_is_accepted() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn wrong_passwords_are_reported() {
     for login in [
         Login::plain("alice", "wrong"),
@@ -68,7 +68,7 @@ fn wrong_passwords_are_reported() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/broker/test"]
+#[ignore = "needs a broker: tools/conformance/broker"]
 fn logins_are_renewed_before_they_expire() {
     let kafka = client(Login::oauth_bearer(log_in), Compression::NONE);
     // The first record can create the topic.

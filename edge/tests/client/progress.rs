@@ -1,4 +1,4 @@
-//! The client makes progress on any cluster and link, or says why not. `tools/wide` draws such worlds at random.
+//! The client makes progress on any cluster and link, or says why not. `tools/simulation/worlds` draws such worlds at random.
 
 mod brokers;
 mod consuming;

@@ -1,4 +1,4 @@
-//! What a wake of a sleeping sensor costs, and what it may never do to save that. `tools/fleet` measures real brokers.
+//! What a wake of a sleeping sensor costs, and what it may never do to save that. `tools/simulation/fleet` measures real brokers.
 
 mod brokers;
 mod doubt;

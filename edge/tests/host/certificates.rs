@@ -41,7 +41,7 @@ const FILES: &str = r#"
 pub(crate) fn file(name: &str) -> &'static [u8] {
     static ALL: LazyLock<HashMap<String, Vec<u8>>> = LazyLock::new(|| {
         let directory = tempfile::tempdir().unwrap();
-        let issue = concat!(env!("CARGO_MANIFEST_DIR"), "/../tools/tls/issue");
+        let issue = concat!(env!("CARGO_MANIFEST_DIR"), "/../tools/scripts/issue-certificate");
         let script = format!("issue() {{ '{issue}' \"$@\"; }}\n{FILES}");
         let output = Command::new("bash").args(["-euc", &script]).current_dir(&directory).output();
         assert!(output.as_ref().unwrap().status.success(), "{output:?}");

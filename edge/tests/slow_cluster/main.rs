@@ -1,4 +1,4 @@
-//! A device with one connection and SCRAM, on a slow link to five real brokers. `tools/broker/slow` starts them.
+//! A device with one connection and SCRAM, on a slow link to five real brokers. `tools/simulation/slow-cluster` starts them.
 
 #[path = "../../examples/network/mod.rs"]
 mod network;

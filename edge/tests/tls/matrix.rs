@@ -1,4 +1,4 @@
-//! Which brokers a client accepts, and why it refuses the others. `tools/tls/test` starts the broker, with a listener for each
+//! Which brokers a client accepts, and why it refuses the others. `tools/conformance/tls/test` starts the broker, with a listener for each
 //! kind of certificate, and sets `KAFKA_CODEC_TLS` to the directory of their files.
 
 #[path = "../../examples/network/mod.rs"]
@@ -112,7 +112,7 @@ fn common_cases() -> Vec<(&'static str, Case, Verdict)> {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/tls/test"]
+#[ignore = "needs a broker: tools/conformance/tls/test"]
 fn devices_accept_real_chains_and_name_each_refusal() {
     let plain = Login::plain("alice", "alice-secret");
     let scram = Login::scram_sha512("alice", "alice-secret", [7; 16]);
@@ -179,7 +179,7 @@ fn devices_accept_real_chains_and_name_each_refusal() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/tls/test"]
+#[ignore = "needs a broker: tools/conformance/tls/test"]
 fn devices_with_one_ca_need_no_clock_and_only_small_buffers() {
     let small = |case| Case { incoming: 2_304, has_clock: false, ..case };
     let cases = [
@@ -215,7 +215,7 @@ fn devices_with_one_ca_need_no_clock_and_only_small_buffers() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/tls/test"]
+#[ignore = "needs a broker: tools/conformance/tls/test"]
 fn hosts_accept_real_chains_and_name_each_refusal() {
     let own = [
         ("TLS 1.2", to("tls_12"), Works),
@@ -241,7 +241,7 @@ fn hosts_accept_real_chains_and_name_each_refusal() {
 }
 
 #[test]
-#[ignore = "needs a broker: tools/tls/test"]
+#[ignore = "needs a broker: tools/conformance/tls/test"]
 fn plaintext_on_a_port_with_tls_is_named() {
     let cases =
         [("plaintext on a port with TLS", to("direct"), Verdict::Other(Cause::TlsExpected))];
@@ -339,7 +339,7 @@ impl From<Cause> for Verdict {
 }
 
 fn file(name: &str, extension: &str) -> Vec<u8> {
-    let directory = std::env::var("KAFKA_CODEC_TLS").expect("is set by tools/tls/test");
+    let directory = std::env::var("KAFKA_CODEC_TLS").expect("is set by tools/conformance/tls/test");
     std::fs::read(format!("{directory}/{name}.{extension}")).unwrap()
 }
 

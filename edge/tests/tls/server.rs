@@ -18,11 +18,12 @@ use tempfile::TempDir;
 pub(crate) struct Pki(TempDir);
 
 impl Pki {
-    /// Issues the CA `root`, and then runs a script in which `issue` is `tools/tls/issue`.
+    /// Issues the CA `root`, and then runs a script in which `issue` is `tools/scripts/issue-certificate`.
     pub(crate) fn new(script: &str) -> Self {
         let directory = tempfile::tempdir().unwrap();
-        let tools = concat!(env!("CARGO_MANIFEST_DIR"), "/../tools/tls");
-        let script = format!("PATH='{tools}':$PATH\nFROM='1 year ago' issue root P-256\n{script}");
+        let tools = concat!(env!("CARGO_MANIFEST_DIR"), "/../tools/scripts");
+        let issue = format!("issue() {{ '{tools}/issue-certificate' \"$@\"; }}");
+        let script = format!("{issue}\nFROM='1 year ago' issue root P-256\n{script}");
         let output =
             Command::new("bash").args(["-euc", &script]).current_dir(&directory).output().unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));

@@ -1,4 +1,4 @@
-//! The simulated brokers answer the probes of `tools/probes` as real brokers do.
+//! The simulated brokers answer the probes of `tools/conformance/probes` as real brokers do.
 
 use kafka_codec_probes::compare;
 use std::io::{BufRead, BufReader};
