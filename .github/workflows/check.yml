@@ -9,17 +9,21 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # Together, these are all parts of check.sh.
+        # Together, these are `./check.sh all`, and `oldest`.
         parts:
-          - style tests verify package
+          - tests verify
+          - style docs package
+          - api semver
           - drift oracle broker
-          - torture sim device
-          - tls mbedtls kernel
-          - c
+          - torture sim tls
+          - wide
           - site fuzz
-          - docs features small tests-32 big-endian
+          - features small tests-32 big-endian
           - bare-metal size budgets
-          - api wide
+          - device kernel
+          - mbedtls
+          - c
+          - boards
           - oldest
     runs-on: ubuntu-latest
     # The budgets in tools/benchmarks/codec are those of this compiler.

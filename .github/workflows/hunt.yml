@@ -33,6 +33,13 @@ jobs:
       - run: .ci/run wide-all slow-cluster fleet-bench fleet-all
       - run: TORTURE_SECONDS=7200 .ci/run torture
 
+  benchmarks:
+    runs-on: ubuntu-latest
+    container: rust:1.95-bookworm
+    steps:
+      - uses: actions/checkout@v4
+      - run: .ci/run fleet-memory gateway-bench
+
   mutants:
     strategy:
       fail-fast: false

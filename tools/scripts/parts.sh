@@ -1,0 +1,291 @@
+#!/usr/bin/env bash
+# The parts of check.sh besides `tests` and `verify`. It sources this file, and runs each part in a subshell at the root
+# of the repository. A new part also needs its tools in `install`, a row in check.sh, and a job in .github/workflows.
+
+# The crates that are published, as options for cargo.
+packages=(-p kafka-codec -p kafka-codec-cli -p kafka-edge -p kafka-sim)
+
+# Prints all features of the crate in the current directory, except for those named.
+features() { # [FEATURE]...
+    local all
+    all=$(sed -n '/^\[features\]/,/^\[dep/s/^\([a-z0-9-]*\) =.*/\1/p' Cargo.toml)
+    grep -vxF -e default "${@/#/-e}" <<<"$all"
+}
+
+# Builds all programs as the tests are built, so that the core is not compiled again. Without --examples,
+# the dependencies of the tests are left out, which changes features of those that the core has.
+build_programs() {
+    cargo build -q --workspace --all-features --bins --examples
+}
+
+# The formatters and linters of all languages. Crates outside the workspace are linted by the parts that build them.
+part_style() {
+    local lock name
+    cargo fmt --all -- --check
+    for lock in $(git ls-files '*/Cargo.lock'); do
+        cargo fmt --manifest-path "${lock%.lock}.toml" -- --check
+    done
+    rustfmt --check --edition 2024 edge-c/tests/size/baseline.rs
+    git grep -lE --untracked '^#!.*[ /](ba)?sh$' -- ':!*.md' | xargs shellcheck -x
+    ruff check -q --no-cache firmware/qemu
+    test -z "$(gofmt -l tools/conformance/tls)"
+    go vet tools/conformance/tls/front.go
+    find edge-c -regex '.*\.\(c\|cpp\|h\)' ! -name kafka_edge.h -exec clang-format --dry-run -Werror {} +
+    cc -std=c99 -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror -fsyntax-only -Iedge-c/include \
+        edge-c/transport/*.c edge-c/examples/*.c
+    for name in $(compgen -A function part_); do
+        grep -qE "^[^#]*(- |\.ci/run )([a-z0-9-]+ )*${name#part_}( |$)" .github/workflows/*.yml ||
+            { echo "No workflow in .github runs the part ${name#part_}."; return 1; }
+    done
+    cargo clippy --locked --workspace --all-targets --all-features -- -D warnings
+}
+
+# The licences of the dependencies, and the manifests and files of the packages.
+part_package() {
+    cargo deny --workspace check licenses bans sources
+    cargo package -q --allow-dirty --no-verify "${packages[@]}"
+}
+
+# The libraries and the C headers have all that the last release had, with the same types.
+part_api() {
+    tools/released/api
+}
+
+# The same by the rules of cargo-semver-checks.
+part_semver() {
+    tools/released/semver
+}
+
+# Builds the packages as users get them, and asks for known vulnerabilities.
+part_publish() {
+    cargo deny --workspace check
+    cargo package --allow-dirty "${packages[@]}"
+    part_api
+    part_semver
+}
+
+# The tests run 97 % of the core's lines.
+part_coverage() {
+    export CARGO_TARGET_DIR+=/coverage
+    # Optimization would hide lines.
+    unset RUSTC_WORKSPACE_WRAPPER
+    # shellcheck source=/dev/null
+    source <(cargo llvm-cov show-env --sh)
+    cargo llvm-cov clean --workspace
+    # Some tests run examples.
+    cargo build -q -p kafka-codec --all-features --examples
+    cargo test -p kafka-codec --all-features --tests
+    cargo llvm-cov report --fail-under-lines 97
+}
+
+# The oldest compiler that Cargo.toml allows builds the packages.
+part_oldest() {
+    local version
+    version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
+    cargo "+$version" check --all-features -p kafka-codec -p kafka-codec-cli -p kafka-sim
+    cargo "+$version" check -p kafka-edge-c --profile c
+    # smoltcp needs a newer compiler.
+    cargo "+$version" check -p kafka-edge --features "$(cd edge && features embassy-net | xargs)"
+}
+
+# Each feature compiles by itself, without warnings.
+part_features() {
+    local feature
+    for feature in "" $(features); do
+        echo "feature: ${feature:-none}"
+        RUSTFLAGS="-D warnings" cargo check -q -p kafka-codec --lib --features "$feature"
+    done
+    # Names in errors and checksums by hardware hide what there is without them.
+    echo "tests without features"
+    cargo check -q -p kafka-codec --all-targets
+    cargo test -p kafka-codec --lib -- --skip linear::
+}
+
+# Small targets have code paths of their own. This tests them on the host.
+part_small() {
+    RUSTFLAGS="--cfg kafka_codec_small -D warnings" cargo test -p kafka-codec --all-features --lib -- --skip linear::
+    RUSTFLAGS="--cfg kafka_codec_small -D warnings" cargo test -p kafka-codec --all-features --test codec -- \
+        {bad_input,capture,encoder,transcode,trailing,skip,patch,pinned,session,record_in_place,zstd}::
+}
+
+# Lengths and counts that overflow a `usize` of 32 bits. Checksums by the small table are tested here too.
+part_tests-32() {
+    [ "$(uname -m)" = x86_64 ] || { echo "needs x86_64"; return 1; }
+    cargo +nightly test -Zbuild-std=std,panic_abort,panic_unwind,test \
+        --target i686-unknown-linux-gnu -p kafka-codec \
+        --features "$(features crc-hardware crc-table-large | xargs)" \
+        --test codec -- {bad_input,capture,lengths,record_hostile,record_captures}::
+}
+
+# The tests on a big-endian processor in QEMU.
+part_big-endian() {
+    export CARGO_TARGET_S390X_UNKNOWN_LINUX_GNU_LINKER=s390x-linux-gnu-gcc
+    export CARGO_TARGET_S390X_UNKNOWN_LINUX_GNU_RUNNER="qemu-s390x -L /usr/s390x-linux-gnu"
+    local run=(cargo test --target s390x-unknown-linux-gnu -p kafka-codec --features "$(features crc-hardware | xargs)")
+    "${run[@]}" --lib -- --skip linear::
+    "${run[@]}" --test codec -- bad_input:: record_captures::
+}
+
+# The documentation builds without warnings.
+part_docs() {
+    # Without features, a link to something that a feature adds is broken.
+    RUSTDOCFLAGS="-D warnings" cargo doc -p kafka-codec --no-deps
+    RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --all-features
+}
+
+# Nothing needs an operating system, or atomics that a target lacks. With these features there are also all
+# dependencies that the codec has without features.
+part_bare-metal() {
+    cargo +nightly check -Zbuild-std=core -p kafka-codec \
+        --target={thumbv7em-none-eabihf,thumbv6m-none-eabi,riscv32imc-unknown-none-elf,x86_64-unknown-none} \
+        --features "$(features std proptest crc-hardware crc-table-large | xargs)"
+    # The inspector and its reader of captures run in browsers.
+    echo "wasm32-unknown-unknown"
+    cargo +nightly check -q -Zbuild-std=std,panic_abort --target wasm32-unknown-unknown \
+        -p kafka-codec-cli --lib
+    echo "thumbv6m-none-eabi without features"
+    cargo +nightly build -q -Zbuild-std=core --target thumbv6m-none-eabi -p kafka-codec
+}
+
+# Flash, RAM and stack on a Cortex-M4 stay within their ceilings, and no image links a panic.
+part_size() {
+    tools/benchmarks/size/report
+}
+
+# The definitions equal the schema files of Kafka.
+part_drift() {
+    build_programs
+    "$CARGO_TARGET_DIR/debug/kafka-codec-drift" 3.9.2
+    "$CARGO_TARGET_DIR/debug/kafka-codec-drift" 4.4.0
+}
+
+# The instructions of the benchmarks stay within their budgets.
+part_budgets() {
+    cargo build -q --release -p kafka-codec-benches
+    "$CARGO_TARGET_DIR/release/kafka-codec-benches" --check
+    # Fails if hostile records take more for each byte the more there are.
+    "$CARGO_TARGET_DIR/release/kafka-codec-benches" --growth --instructions hostile >/dev/null
+}
+
+# A device in QEMU whose power fails.
+part_device() {
+    firmware/boards qemu
+    firmware/qemu/run.sh 300
+}
+
+# The firmware for the ESP32-C3 and the Raspberry Pi Pico W builds.
+part_boards() {
+    firmware/boards
+}
+
+# The codec in a kernel in QEMU.
+part_kernel() {
+    (cd firmware/kernel && cargo +nightly clippy -q --locked --release --all-features -- -D warnings)
+    firmware/kernel/run.sh
+}
+
+# The connector for Mbed TLS, on a real broker.
+part_mbedtls() {
+    firmware/mbedtls/run.sh
+    cargo clippy -q --locked --manifest-path firmware/mbedtls/Cargo.toml --all-targets -- -D warnings
+}
+
+# The library for C: on this machine with sanitizers and Mbed TLS, and on a Cortex-M4 in QEMU.
+part_c() {
+    edge-c/tests/run
+}
+
+# Each fuzz target runs for FUZZ_SECONDS, 5 by default.
+part_fuzz() {
+    build_programs
+    "$CARGO_TARGET_DIR/debug/examples/seeds"
+    # Without `unsafe`, a sanitizer finds nothing, and the build takes longer with it.
+    cargo +nightly fuzz build --sanitizer none
+    local name
+    for name in $(cargo +nightly fuzz list); do
+        echo "fuzz: $name"
+        cargo +nightly fuzz run --sanitizer none "$name" -- \
+            -max_total_time="${FUZZ_SECONDS:-5}" -timeout=20 -rss_limit_mb=2048 -verbosity=0 -print_funcs=0
+    done
+}
+
+# The client in 2,000 random worlds: truth, progress and cost.
+part_wide() {
+    cargo clippy -q --locked --manifest-path tools/simulation/worlds/Cargo.toml -- -D warnings
+    run_wide 0..2000
+}
+
+# The same in 100,000 worlds.
+part_wide-all() {
+    run_wide 0..100000 --jobs "$(nproc)"
+}
+
+run_wide() { # ARGUMENT...
+    cargo run -q --release --manifest-path tools/simulation/worlds/Cargo.toml -- "$@"
+}
+
+# Kafka's Java classes read our record batches, and we read theirs.
+part_oracle() {
+    tools/conformance/oracle/compare
+}
+
+# The tests with real brokers of Kafka 3.9 and 4.4, and a fleet of 200 sensors.
+part_broker() {
+    tools/conformance/broker
+}
+
+# Devices and hosts accept real certificates, and name the cause for the others.
+part_tls() {
+    tools/conformance/tls/test
+}
+
+# A device on five brokers, with SCRAM and round trips of 400 ms.
+part_slow-cluster() {
+    tools/simulation/slow-cluster
+}
+
+# Prints the cost of a sensor's wake beside MQTT, and fails if a target is missed.
+part_fleet-bench() {
+    tools/simulation/fleet/run bench
+    tools/simulation/fleet/run tls
+}
+
+# 10,000 sensors with power cuts on real brokers.
+part_fleet-all() {
+    tools/simulation/fleet/run changes
+    tools/simulation/fleet/run cuts
+}
+
+# Measures the heap and disk space that a broker needs for a producer.
+part_fleet-memory() {
+    tools/simulation/fleet/run memory
+}
+
+# Compares the client with librdkafka on a real broker, and fails if a target is missed.
+# Clippy runs here and not in `style`, since librdkafka takes minutes to build. With --release, it is built only once.
+part_gateway-bench() {
+    cargo clippy -q --release --manifest-path tools/benchmarks/gateway/Cargo.toml -- -D warnings
+    tools/benchmarks/gateway/run
+}
+
+# The client and real brokers are killed, frozen and cut off.
+part_torture() {
+    build_programs
+    tools/simulation/torture --seconds "${TORTURE_SECONDS:-60}"
+}
+
+# The simulated cluster is like a real one: part_broker checks the answers with which it is compared.
+part_sim() {
+    cargo test --workspace --all-features --test simulator probes::
+    tools/conformance/clients/test
+    # README shows it.
+    build_programs
+    "$CARGO_TARGET_DIR/debug/examples/demo" | grep 'the device obeys "cool"'
+}
+
+# The reference as web pages, with the decoder that runs in them.
+part_site() {
+    build_programs
+    cli/wasm/build "$CARGO_TARGET_DIR/decoder.wasm"
+    cli/tests/site/test "$CARGO_TARGET_DIR/debug/kafka-codec" "$CARGO_TARGET_DIR/decoder.wasm"
+}
