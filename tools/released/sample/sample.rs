@@ -26,6 +26,7 @@ changes! {
     breaks_new_field: { pub struct S { pub a: u8 } } => { pub struct S { pub a: u8, pub b: u8 } }
     breaks_private_field: { pub struct S { pub a: u8 } } => { pub struct S { pub a: u8, b: u8 } }
     breaks_tuple: { pub struct S(pub u8); } => { pub struct S(pub u8, pub u8); }
+    breaks_tuple_field: { pub struct S(pub u8, u8); } => { pub struct S(pub u16, u8); }
     breaks_new_variant: { pub enum E { A } } => { pub enum E { A, B } }
     breaks_hidden_variant: { pub enum E { A } } => { pub enum E { A, #[doc(hidden)] B } }
     breaks_order: { pub enum E { A, B } } => { pub enum E { B, A } }
@@ -44,6 +45,9 @@ changes! {
     keeps_argument_name: { pub fn f(a: u8) {} } => { pub fn f(b: u8) {} }
     keeps_const: { pub fn f() {} } => { pub const fn f() {} }
     keeps_private_field: { pub struct S { a: u8 } } => { pub struct S { a: u16, pub b: u8 } }
+    keeps_private_tuple: { pub struct S(u8, u8); } => { pub struct S { a: u8 } }
+    keeps_derived_bound: { pub struct S(u8); impl Clone for S where u8: Clone { fn clone(&self) -> S { S(0) } } }
+        => { pub struct S(u16); impl Clone for S where u16: Clone { fn clone(&self) -> S { S(0) } } }
     keeps_open_enum: { #[non_exhaustive] pub enum E { A } } => { #[non_exhaustive] pub enum E { A, B } }
     keeps_send: { pub struct S(*const u8); } => { pub struct S(u8); }
     keeps_provided: { pub trait T {} } => { pub trait T { fn f(&self) {} } }

@@ -5,8 +5,8 @@
 use anyhow::{Context, Result, ensure};
 use public_api::{Builder, PublicItem};
 use rustdoc_types::{
-    Attribute, Crate, FORMAT_VERSION, GenericBound, Id, Item, ItemEnum, StructKind, Trait,
-    VariantKind,
+    Attribute, Crate, FORMAT_VERSION, GenericBound, GenericParamDef, GenericParamDefKind, Id, Item,
+    ItemEnum, StructKind, Trait, VariantKind,
 };
 use std::collections::{BTreeSet, HashMap};
 use std::io::{self, Write};
@@ -46,7 +46,7 @@ struct Api<'a> {
 impl Api<'_> {
     /// Returns the lines for an item.
     fn facts(&self, public: &PublicItem) -> Vec<String> {
-        let mut line = public.to_string();
+        let mut line = self.text(public);
         let Some(item) = self.docs.index.get(&public.id()) else { return vec![line] };
         if let ItemEnum::Impl(block) = &item.inner
             && (block.trait_.is_none() || block.is_negative)
@@ -61,7 +61,7 @@ impl Api<'_> {
                 return Vec::new();
             }
             // The bounds of the block apply to each item in it.
-            line = format!("{} {{ {line} }}", self.public[&parent]);
+            line = format!("{} {{ {line} }}", self.text(self.public[&parent]));
         }
         let mut facts = Vec::new();
         if let Some(members) = self.closed_members(item) {
@@ -74,6 +74,25 @@ impl Api<'_> {
         facts.push(line.replacen("pub const fn", "pub fn", 1));
         facts.push(line);
         facts
+    }
+
+    /// Returns the declaration of an item, without what shows only its private fields.
+    fn text(&self, public: &PublicItem) -> String {
+        let mut text = public.to_string();
+        match self.docs.index.get(&public.id()).map(|item| &item.inner) {
+            Some(ItemEnum::Struct(_)) => {
+                while text.contains(", _)") {
+                    text = text.replace(", _)", ")");
+                }
+                text.replace("(_)", "")
+            }
+            // Some derives, such as that of defmt, add a bound for the type of each field.
+            Some(ItemEnum::Impl(block)) if block.generics.params.iter().all(is_lifetime) => {
+                text.truncate(text.find(" where ").unwrap_or(text.len()));
+                text
+            }
+            _ => text,
+        }
     }
 
     /// Returns the members that a program has to name all at once, to construct, match or implement `item`.
@@ -134,4 +153,8 @@ impl Api<'_> {
     fn name(&self, id: &Id) -> String {
         self.docs.index[id].name.clone().unwrap_or_default()
     }
+}
+
+fn is_lifetime(parameter: &GenericParamDef) -> bool {
+    matches!(parameter.kind, GenericParamDefKind::Lifetime { .. })
 }
