@@ -3,9 +3,10 @@
 #
 #   ./check.sh            the parts `tests` and `verify`. Needs Rust, a C compiler, bash and openssl, and installs nothing
 #   ./check.sh PART...    these parts. tools/scripts/parts.sh defines them, and CONTRIBUTING.md says which to run when
-#   ./check.sh all        all parts but the long ones that run on request
+#   ./check.sh all        all parts but those that run only on request, such as the benchmarks
 #
 # With other parts than those two, tools/scripts/install first installs their tools, which may need root.
+
 # shellcheck disable=SC2317 # The parts are called by name.
 set -euo pipefail
 cd "$(dirname "$0")"
@@ -53,19 +54,29 @@ run_row() { # BUILD_DIRECTORY PART...
     done
 }
 
+usage() { # STATUS
+    sed -n '2,/^$/s/^# \{0,1\}//p' check.sh
+    echo "The parts are: $(compgen -A function part_ | cut -c6- | xargs)"
+    exit "$1"
+}
+
 [ $# -gt 0 ] || set -- tests verify
-[ "$*" != all ] || set -- "${first[@]}" "${second[@]}"
-here=() beside=()
-for part in "$@"; do
-    declare -F "part_$part" >/dev/null || {
-        echo "There is no part '$part'. Give 'all', or some of: $(compgen -A function part_ | cut -c6- | xargs)" >&2
-        exit 2
-    }
+parts=() here=() beside=()
+for argument in "$@"; do
+    case $argument in
+    -h | --help) usage 0 ;;
+    all) parts+=("${first[@]}" "${second[@]}") ;;
+    *) parts+=("$argument") ;;
+    esac
+done
+for part in "${parts[@]}"; do
+    declare -F "part_$part" >/dev/null || { echo "There is no part '$part'."; usage 2; } >&2
+    [[ " ${here[*]} ${beside[*]} " != *" $part "* ]] || { echo "The part '$part' is named twice." >&2; exit 2; }
     if [[ " ${second[*]} " == *" $part "* ]]; then beside+=("$part"); else here+=("$part"); fi
 done
 
 export PATH=$target/tools/bin:$PATH
-tools/scripts/install "$target/tools" "$@"
+tools/scripts/install "$target/tools" "${parts[@]}"
 installed=$SECONDS results=$(mktemp -d)
 # Each row gets a process group, so that an interrupt ends all that it has started.
 clean_up() {
@@ -86,9 +97,10 @@ wait
 
 [ ! -e "$results/second-row" ] || cat "$results/second-row"
 printf '\n=== %d s in total, of which %d s to install\n' "$SECONDS" "$installed"
-status=0
-for part in "$@"; do
+failed=()
+for part in "${parts[@]}"; do
     cat "$results/$part"
-    grep -q "^$part  *passed" "$results/$part" || status=1
+    grep -q "^$part  *passed" "$results/$part" || failed+=("$part")
 done
-exit $status
+[ ${#failed[@]} = 0 ] || { echo "Failed: ${failed[*]}"; exit 1; }
+echo "No part has failed."
