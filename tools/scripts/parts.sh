@@ -18,7 +18,7 @@ build_programs() {
     cargo build -q --workspace --all-features --bins --examples
 }
 
-# The formatters and linters of all languages. Crates outside the workspace are linted by the parts that build them.
+# The formatters and linters. Clippy runs here only on the workspace: the parts for firmware and for the random worlds lint their own crates.
 part_style() {
     local lock name
     cargo fmt --all -- --check

@@ -35,5 +35,5 @@ mod traffic;
 mod waiting;
 mod wake;
 
-// `disk` also serves the unit tests, which name these in another way.
+// `disk` imports these from its parent, because the unit tests include it too and cannot name `kafka_edge`.
 use kafka_edge::{Store, StoreError};

@@ -1,6 +1,6 @@
 // A crate before and after a change, with which `tools/released/api` tests itself. It has to report each name that
 // begins with `breaks_`, and none that begins with `keeps_`.
-#![allow(warnings)]
+#![allow(warnings, reason = "the items exist only to be listed")]
 
 macro_rules! changes {
     ($($name:ident: { $($before:item)* } => { $($after:item)* })*) => {$(
