@@ -10,6 +10,7 @@ mod payload;
 mod quick;
 mod same;
 mod step;
+mod tolerant;
 
 use crate::error::{Error, ErrorKind, Result};
 use crate::schema::{Field, FieldId, FieldSchema, Kind, MessageSchema, StructSchema};
@@ -212,20 +213,7 @@ impl Decoder {
     // Without inlining, an event takes 80 % more instructions.
     #[inline(always)]
     pub fn next<'i>(&mut self, input: &mut &'i [u8]) -> Result<Option<Event<'_, 'i>>> {
-        let kind = match shortcut!(self.quick(input)) {
-            Some(kind) => kind,
-            None => {
-                // A copy for the call, so that the caller's input stays in registers.
-                let mut rest = *input;
-                let kind = self.general(&mut rest, |_, _| None);
-                *input = rest;
-                match kind {
-                    Some(kind) => kind,
-                    None => return self.error().map_or(Ok(None), Err),
-                }
-            }
-        };
-        Ok(Some(Event { kind, decoder: self }))
+        self.next_with(input, |this, rest| this.general(rest, |_, _| None))
     }
 
     /// Returns the next event if [`quick`](Self::quick) can read it. An [`Encoder`](crate::Encoder) would

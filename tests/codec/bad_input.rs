@@ -263,6 +263,39 @@ fn known_tags() {
     );
 }
 
+#[test]
+fn only_tolerant_decoding_reads_a_tag_of_another_version() {
+    let mut buffer = [0; 128];
+    let len = FetchRequest::default().encode(12, &mut buffer).unwrap();
+    // Tag 1 was added in version 15. Here it comes twice, once as a padded varint, and then tag 0.
+    let body = [&buffer[..len - 1], &[3, 1, 1, 7, 0x81, 0, 0, 0, 2, 2, b'a']].concat();
+    let decode = |body: &[u8], piece| {
+        let mut decoder = Decoder::new(&FetchRequest::SCHEMA, 12, body.len())?;
+        let mut tagged = Vec::new();
+        for mut input in body.chunks(piece) {
+            while let Some(event) = decoder.next_tolerant(&mut input)? {
+                match event.kind {
+                    EventKind::UnknownTaggedField(1, chunk) => tagged.extend(chunk.bytes),
+                    EventKind::Str(FetchRequest::cluster_id, chunk) => tagged.extend(chunk.bytes),
+                    _ => {}
+                }
+            }
+        }
+        decoder.finish().map(|()| tagged)
+    };
+    for piece in 1..=body.len() {
+        assert_eq!(decode(&body, piece), Ok(vec![7, b'a']), "pieces of {piece}");
+        assert!((1..body.len()).all(|len| decode(&body[..len], piece).is_err()));
+    }
+
+    let refusal = FetchRequest::decode(12, &body).unwrap_err();
+    assert_eq!(refusal.kind, ErrorKind::TagVersion { tag: 1 });
+    let mut decoder = Decoder::new(&FetchRequest::SCHEMA, 12, body.len()).unwrap();
+    let mut input = &body[..];
+    while let Ok(Some(_)) = decoder.next(&mut input) {}
+    assert_eq!(decoder.next_tolerant(&mut input).err(), Some(refusal));
+}
+
 /// Skipping an array checks the tagged fields of its elements.
 #[test]
 fn tags_of_elements() {

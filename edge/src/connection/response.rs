@@ -69,7 +69,7 @@ impl ResponseDecoder {
         input: &mut &[u8],
         mut on_field: impl FnMut(&EventKind<'_>),
     ) -> Option<()> {
-        while let Some(event) = self.decoder.next(input).ok()? {
+        while let Some(event) = self.decoder.next_tolerant(input).ok()? {
             match (self.section, &event.kind) {
                 (Section::Header { .. }, &EventKind::I32(SizedHeader::size, size)) => {
                     self.section = Section::Header { size };

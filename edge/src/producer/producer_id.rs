@@ -11,7 +11,8 @@ use crate::status::problems::Scope;
 use kafka_codec::api::init_producer_id::{InitProducerIdRequest, InitProducerIdResponse};
 use kafka_codec::{ErrorCode, EventKind, compose};
 
-static INIT_PRODUCER_ID: Api<InitProducerIdRequest<'_>, 0, 1> = Api::new()
+// Without transactions, the versions mean the same. But tansu 0.6 lists all, and fails below 3.
+static INIT_PRODUCER_ID: Api<InitProducerIdRequest<'_>, 0, 5> = Api::new()
     .throttle(InitProducerIdResponse::throttle_time_ms.id())
     .error(InitProducerIdResponse::error_code.id());
 

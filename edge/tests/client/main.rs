@@ -21,6 +21,7 @@ mod delivery;
 mod embassy_net;
 mod flash;
 mod follow;
+mod foreign;
 mod layers;
 mod login;
 mod offline;

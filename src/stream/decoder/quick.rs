@@ -2,12 +2,36 @@
 //! contains completely, outside of tagged fields.
 
 use super::{Decoder, Step};
+use crate::error::Result;
 use crate::schema::{Field, FieldId, FieldSchema, Kind};
 use crate::steps;
-use crate::stream::{Chunk, EventKind};
+use crate::stream::{Chunk, Event, EventKind};
 use crate::wire::{Extent, Reader, is_utf8};
 
 impl Decoder {
+    /// Reads the next event, with `general` if [`quick`](Self::quick) cannot.
+    #[inline(always)]
+    pub(super) fn next_with<'i>(
+        &mut self,
+        input: &mut &'i [u8],
+        general: impl FnOnce(&mut Self, &mut &'i [u8]) -> Option<EventKind<'i>>,
+    ) -> Result<Option<Event<'_, 'i>>> {
+        let kind = match shortcut!(self.quick(input)) {
+            Some(kind) => kind,
+            None => {
+                // A copy for the call, so that the caller's input stays in registers.
+                let mut rest = *input;
+                let kind = general(self, &mut rest);
+                *input = rest;
+                match kind {
+                    Some(kind) => kind,
+                    None => return self.error().map_or(Ok(None), Err),
+                }
+            }
+        };
+        Ok(Some(Event { kind, decoder: self }))
+    }
+
     /// Reads the next event if it is a number, a `bool`, a UUID, the beginning or end of an array,
     /// the beginning of an element, or the end of a structure.
     ///
