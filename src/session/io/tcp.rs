@@ -3,7 +3,7 @@
 use super::{Connection, Error, Result};
 use embedded_io::{ErrorType, Read, Write};
 use std::io;
-use std::net::{TcpStream, ToSocketAddrs};
+use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
 use std::time::Duration;
 
 /// The longest time to connect, and the longest time that a read or write may take, unless the program sets
@@ -61,7 +61,8 @@ fn timed_out(error: io::Error) -> io::Error {
 }
 
 impl<'b> Connection<'b, StdStream<TcpStream>> {
-    /// Connects to a broker, such as `localhost:9092`, and asks which versions it supports.
+    /// Connects to a broker, such as `localhost:9092`, and asks which versions it supports. If the name has several
+    /// addresses, this tries each in turn until one responds.
     ///
     /// The other arguments are the same as for [`new`](Self::new). If a read or write takes more than a minute,
     /// the error is a timeout. The response to a JoinGroup request can take longer: call
@@ -104,36 +105,37 @@ impl<'b> Connection<'b, StdStream<TcpStream>> {
 
 impl<const N: usize> Connection<'_, StdStream<TcpStream>, N> {
     /// Connects again, to the same broker or another one, with the same buffers and timeouts. Requests in flight
-    /// are dropped.
+    /// are dropped. The addresses of a name are tried as in [`connect`](Connection::connect).
     ///
     /// # Errors
     /// The errors of the socket and of [`negotiate`](Self::negotiate). The connection is closed then.
     pub fn reconnect(&mut self, broker: impl ToSocketAddrs) -> Result<(), io::Error> {
         self.session_mut().close();
-        let stream = open(broker, self.io_mut().0.as_ref()).map_err(Error::Io)?;
-        self.restart(StdStream::new(stream));
-        let negotiated = self.negotiate();
-        if negotiated.is_err() {
+        let (mut unreachable, mut refusal) = (io::ErrorKind::AddrNotAvailable.into(), None);
+        for address in broker.to_socket_addrs().map_err(Error::Io)? {
+            match open(address, self.io_mut().0.as_ref()) {
+                Ok(stream) => drop(self.restart(StdStream::new(stream))),
+                Err(error) => {
+                    unreachable = error;
+                    continue;
+                }
+            }
+            let Err(error) = self.negotiate() else { return Ok(()) };
             self.session_mut().close();
+            refusal = Some(error);
         }
-        negotiated
+        // An address that has accepted tells more than one at which nothing listens.
+        Err(refusal.unwrap_or(Error::Io(unreachable)))
     }
 }
 
-/// Connects to the first address that accepts. The socket has the timeouts of the last one, if there is one.
-fn open(broker: impl ToSocketAddrs, last: Option<&TcpStream>) -> io::Result<TcpStream> {
+/// Connects to an address. The socket has the timeouts of the last one, if there is one.
+fn open(address: SocketAddr, last: Option<&TcpStream>) -> io::Result<TcpStream> {
     let [read, write] = match last {
         Some(last) => [last.read_timeout()?, last.write_timeout()?],
         None => [Some(TIMEOUT); 2],
     };
-    let mut result = Err(io::ErrorKind::AddrNotAvailable.into());
-    for address in broker.to_socket_addrs()? {
-        result = TcpStream::connect_timeout(&address, read.unwrap_or(TIMEOUT));
-        if result.is_ok() {
-            break;
-        }
-    }
-    let stream = result?;
+    let stream = TcpStream::connect_timeout(&address, read.unwrap_or(TIMEOUT))?;
     stream.set_nodelay(true)?;
     stream.set_read_timeout(read)?;
     stream.set_write_timeout(write)?;

@@ -77,3 +77,27 @@ fn a_connection_survives_a_timeout_and_can_be_opened_again() {
     let kafka = Connection::connect(address, "test", &mut incoming, &mut outgoing);
     assert!(kafka.expect("agrees").versions().iter().count() > 0);
 }
+
+/// Returns an address that accepts one connection, and closes it.
+fn closing() -> SocketAddr {
+    let listener = TcpListener::bind("127.0.0.1:0").expect("there is a free port");
+    let address = listener.local_addr().expect("is bound");
+    thread::spawn(move || listener.accept().map(drop));
+    address
+}
+
+#[test]
+fn an_address_that_accepts_and_does_not_respond_gives_way_to_the_next() {
+    let (address, answer) = broker();
+    let (mut incoming, mut outgoing) = ([0; 200], [0; 200]);
+    answer.send(()).expect("the broker runs");
+    let addresses = [closing(), closing(), address];
+    let mut kafka = Connection::connect(&addresses[..], "test", &mut incoming, &mut outgoing)
+        .expect("the last one responds");
+    assert_eq!(kafka.io_mut().get_mut().expect("is open").peer_addr().unwrap(), address);
+
+    kafka.reconnect(&[closing(), closing()][..]).expect_err("none responds");
+    let closed = kafka.call(&HeartbeatRequest::default()).expect_err("is closed");
+    let expected = ErrorKind::Session(SessionFault::Closed);
+    assert!(matches!(closed, Error::Kafka(error) if error.kind == expected), "{closed}");
+}
