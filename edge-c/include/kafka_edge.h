@@ -274,6 +274,11 @@
 #define KAFKA_EDGE_ERROR_BUFFERS -269
 
 /**
+ * A broker has sent a response that cannot be decoded.
+ */
+#define KAFKA_EDGE_ERROR_UNDECODABLE -270
+
+/**
  * Records were skipped: their batch needs more memory or a missing codec, or is damaged.
  */
 #define KAFKA_EDGE_ERROR_UNREADABLE -280

@@ -48,6 +48,7 @@ pub(crate) fn code_of(cause: Cause) -> c_int {
         Cause::Authentication(_) => KAFKA_EDGE_ERROR_AUTHENTICATION,
         Cause::Refused(_) => KAFKA_EDGE_ERROR_BROKER,
         Cause::UnsupportedApi => KAFKA_EDGE_ERROR_UNSUPPORTED_API,
+        Cause::Undecodable(..) => KAFKA_EDGE_ERROR_UNDECODABLE,
         Cause::ClusterReplaced => KAFKA_EDGE_ERROR_CLUSTER_REPLACED,
         Cause::InvalidTopicName => KAFKA_EDGE_ERROR_TOPIC_NAME,
         Cause::Limit(Limit::Topics | Limit::ProducerPartitions) => KAFKA_EDGE_ERROR_PRODUCER_SLOTS,

@@ -129,6 +129,8 @@ pub const KAFKA_EDGE_ERROR_PRODUCER_SLOTS: c_int = -267;
 pub const KAFKA_EDGE_ERROR_CONSUMER_SLOTS: c_int = -268;
 /// A name, a setting, a request or a response does not fit. Give the client more memory.
 pub const KAFKA_EDGE_ERROR_BUFFERS: c_int = -269;
+/// A broker has sent a response that cannot be decoded.
+pub const KAFKA_EDGE_ERROR_UNDECODABLE: c_int = -270;
 
 // Consumers.
 
@@ -239,6 +241,7 @@ texts! {
     KAFKA_EDGE_ERROR_PRODUCER_SLOTS => "too few slots for topics and partitions; raise KAFKA_EDGE_OPTION_PRODUCER_SLOTS",
     KAFKA_EDGE_ERROR_CONSUMER_SLOTS => "too few slots for partitions to consume; raise KAFKA_EDGE_OPTION_CONSUMER_SLOTS",
     KAFKA_EDGE_ERROR_BUFFERS => "a name, a setting, a request or a response does not fit; give the client more memory",
+    KAFKA_EDGE_ERROR_UNDECODABLE => "a broker has sent a response that cannot be decoded",
     KAFKA_EDGE_ERROR_UNREADABLE => "records were skipped: their batch needs more memory or a missing codec, or is damaged",
     KAFKA_EDGE_ERROR_TOPIC_RECREATED => "the topic was recreated, and is read from its start",
     KAFKA_EDGE_ERROR_LOG_TRUNCATED => "the log was truncated, and is read again from there",

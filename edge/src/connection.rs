@@ -200,9 +200,9 @@ impl<T> Connection<T> {
         self.failure
     }
 
-    /// Returns `true` if the broker has responded with a TLS alert.
-    pub(crate) fn has_met_tls(&self) -> bool {
-        self.response.as_ref().is_some_and(ResponseDecoder::is_tls_alert)
+    /// Returns the cause if the broker has responded with a TLS alert, or with a response that cannot be decoded.
+    pub(crate) fn diagnose(&self) -> Option<Cause> {
+        self.response.as_ref()?.diagnose()
     }
 
     /// Returns the request that a failure after the handshake is about: the one that could not be sent, or else the one whose

@@ -27,6 +27,7 @@
 //! | `tls` | `Tls`, for devices, with certificates on P-256 |
 //! | `tls-p384`, `tls-rsa` | `tls::P384` and `tls::RSA`, for other certificates |
 //! | `defmt` | Log messages through `defmt`, and `defmt::Format` for reports and errors |
+//! | `names` | Names of fields in the text of [`Cause::Undecodable`], for about 65 KB of flash. `std` includes it |
 //! | `std` | `host::Client`, `FileStore`, and all codecs and SASL mechanisms |
 //! | `rustls` | `host::Tls`, for hosts |
 //! | `libzstd` | `Compression::LIBZSTD` and `Options::decompress_with_libzstd`, for hosts with a C compiler |

@@ -2,8 +2,9 @@
 
 use crate::base::time::Time;
 use crate::connection::request::{ApiInfo, SIZE};
+use crate::status::cause::Cause;
 use kafka_codec::define::since;
-use kafka_codec::{Decoder, ErrorCode, EventKind, FieldId, Message};
+use kafka_codec::{ApiKey, Decoder, ErrorCode, EventKind, FieldId, Message};
 
 /// The longest throttle time that is observed. A broker that wants more throttles the next request again.
 const MAX_THROTTLE: i32 = 5 * 60_000;
@@ -32,6 +33,8 @@ pub(super) struct ResponseDecoder {
     correlation_id: i32,
     decoder: Decoder,
     section: Section,
+    /// `true` once the bytes have turned out to be malformed.
+    has_failed: bool,
     error: i16,
     throttled_until: Time,
 }
@@ -58,7 +61,16 @@ impl ResponseDecoder {
         let header_version = api.response.header_version(version.into())?;
         let decoder = Decoder::new(&SizedHeader::SCHEMA, header_version, u32::MAX as usize).ok()?;
         let section = Section::Header { size: 0 };
-        Some(Self { api, version, correlation_id, decoder, section, error: 0, throttled_until: 0 })
+        Some(Self {
+            api,
+            version,
+            correlation_id,
+            decoder,
+            section,
+            has_failed: false,
+            error: 0,
+            throttled_until: 0,
+        })
     }
 
     /// Consumes `input` up to the end of the response, and passes the fields of its body on. Returns `None` if it is
@@ -69,6 +81,8 @@ impl ResponseDecoder {
         input: &mut &[u8],
         mut on_field: impl FnMut(&EventKind<'_>),
     ) -> Option<()> {
+        // This covers each early return.
+        self.has_failed = true;
         while let Some(event) = self.decoder.next_tolerant(input).ok()? {
             match (self.section, &event.kind) {
                 (Section::Header { .. }, &EventKind::I32(SizedHeader::size, size)) => {
@@ -100,12 +114,23 @@ impl ResponseDecoder {
                 (Section::Body, field) => on_field(field),
             }
         }
-        Some(())
+        // A response that ends within its header would otherwise time out.
+        let read = self.decoder.position() as i32 - SIZE as i32;
+        self.has_failed = matches!(self.section, Section::Header { size } if size <= read);
+        (!self.has_failed).then_some(())
     }
 
-    /// Returns `true` if the bytes so far are not a header, and begin as a TLS alert does.
-    pub(super) fn is_tls_alert(&self) -> bool {
-        matches!(self.section, Section::Header { size } if size >> 16 == TLS_ALERT)
+    /// Returns what is wrong with the bytes so far, if they tell.
+    pub(super) fn diagnose(&self) -> Option<Cause> {
+        let api = self.api.response.api_key;
+        let field = match self.section {
+            Section::Header { size } if size >> 16 == TLS_ALERT => return Some(Cause::TlsExpected),
+            // Without a first valid header, the peer may be no broker at all.
+            Section::Header { .. } if api == ApiKey::API_VERSIONS => return None,
+            Section::Header { .. } => FieldId::NONE,
+            Section::Body => self.decoder.error()?.field,
+        };
+        self.has_failed.then_some(Cause::Undecodable(api, field))
     }
 
     pub(super) fn is_complete(&self) -> bool {

@@ -3,7 +3,7 @@
 use crate::status::report::Trouble;
 use core::fmt;
 use embedded_io_async::ErrorKind;
-use kafka_codec::ErrorCode;
+use kafka_codec::{ApiKey, ErrorCode, FieldId};
 
 /// The cause of a [`Problem`](crate::Problem). [`Trouble`] is its summary.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,6 +60,9 @@ pub enum Cause {
     Selection(SelectionFault),
     /// The broker has responded to a plaintext request with a TLS alert: its port needs a transport with TLS.
     TlsExpected,
+    /// A response of this API is malformed at this field, so the client has closed the connection. [`FieldId::NONE`] stands for the
+    /// header, as with a wrong correlation id. With the feature `names`, which hosts have, the text names the field.
+    Undecodable(ApiKey, FieldId),
 }
 
 /// The reason why a [`Selection`](crate::Selection) is refused.
@@ -182,7 +185,7 @@ impl From<Cause> for Trouble {
             Cause::LogTruncated => Self::Refused(ErrorCode::OffsetOutOfRange),
             Cause::Selection(_) => Self::Refused(ErrorCode::InvalidRequest),
             Cause::TimedOut => Self::NoAnswer,
-            Cause::Disconnected | Cause::TlsExpected => Self::Disconnected,
+            Cause::Disconnected | Cause::TlsExpected | Cause::Undecodable(..) => Self::Disconnected,
             Cause::Refused(error) => Self::Refused(error),
             Cause::Authentication(error) => Self::Login(error),
             Cause::UnsupportedApi => Self::Unsupported,
@@ -256,8 +259,29 @@ impl fmt::Display for Cause {
             Self::ClusterReplaced => {
                 f.write_str("the cluster was replaced: producer id and offsets begin anew")
             }
+            Self::Undecodable(api, field) => {
+                write!(f, "the {api} response cannot be decoded at ")?;
+                match field_name(*api, *field) {
+                    Some((structure, name)) => write!(f, "{structure}.{name}"),
+                    None if *field == FieldId::NONE => f.write_str("its header"),
+                    None => write!(f, "{field:?}"),
+                }
+            }
         }
     }
+}
+
+/// Returns the names of a field of a response, and of the structure that has it.
+#[cfg(feature = "names")]
+fn field_name(api: ApiKey, field: FieldId) -> Option<(&'static str, &'static str)> {
+    let response = kafka_codec::api::find(api, kafka_codec::schema::Role::Response)?;
+    let (structure, index) = response.body.find(field)?;
+    Some((structure.name(), structure.field_name(index).unwrap_or("tagged_fields")))
+}
+
+#[cfg(not(feature = "names"))]
+fn field_name(_: ApiKey, _: FieldId) -> Option<(&'static str, &'static str)> {
+    None
 }
 
 impl core::error::Error for Cause {}

@@ -107,10 +107,12 @@ impl Problem {
         self.address.as_deref()
     }
 
-    /// Returns the API of the request at which a connection has failed, if its handshake was complete.
+    /// Returns the API of the request at which a connection has failed, if its handshake was complete or the response
+    /// [cannot be decoded](Cause::Undecodable).
     pub fn api(&self) -> Option<ApiKey> {
-        match self.scope {
-            Scope::Connection(_, api) => api,
+        match (self.scope, self.cause) {
+            (_, Cause::Undecodable(api, _)) => Some(api),
+            (Scope::Connection(_, api), _) => api,
             _ => None,
         }
     }
@@ -139,7 +141,7 @@ impl fmt::Display for Problem {
         detail(f, "partition", self.partition())?;
         detail(f, "broker", self.broker())?;
         detail(f, "address", self.address())?;
-        detail(f, "API key", self.api().map(|api| i32::from(api.0)))?;
+        detail(f, "API", self.api())?;
         write!(f, ": {}", self.cause)
     }
 }

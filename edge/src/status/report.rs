@@ -124,8 +124,8 @@ pub enum Trouble {
     Address,
     /// No broker has responded in time.
     NoAnswer,
-    /// A connection was closed, or a broker has sent something that is not a response. If this happens each time, the broker
-    /// may expect TLS or SASL.
+    /// A connection was closed, or a broker has sent something that is not a valid response. If this happens each time, the
+    /// broker may expect TLS or SASL. [`Cause`](crate::Cause) tells more.
     Disconnected,
     /// A broker refuses requests with this error.
     Refused(ErrorCode),

@@ -1,7 +1,7 @@
 //! Brokers whose responses differ from Kafka's. The tests rewrite those of `kafka-sim`.
 
-use kafka_codec::ApiKey;
-use kafka_edge::{Kafka, Line, Memory, Options, Record, Start, Steps};
+use kafka_codec::{ApiKey, FieldId};
+use kafka_edge::{Cause, Kafka, Line, Login, Memory, Options, Problem, Record, Start, Steps};
 use kafka_sim::{Cluster, Settings, Stream};
 use std::collections::VecDeque;
 use std::io::{Read, Write};
@@ -136,5 +136,64 @@ fn a_tagged_field_of_another_version_is_skipped() {
             rig.until(|_| readings.try_next(&mut [0; 100]).is_some());
         }
         assert_eq!((rig.opened, rig.kafka.problems().count()), (1, 0), "chunks of {chunk}");
+    }
+}
+
+/// Returns the first problem of a device that produces and consumes, and the device.
+fn first_problem(options: Options<'_>, settings: Settings, rewrite: Rewrite) -> (Problem, Rig) {
+    let mut rig = Rig::new(settings, options, rewrite);
+    rig.kafka.follow("readings", Start::Oldest);
+    rig.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
+    rig.until(|kafka| kafka.problems().next().is_some());
+    (rig.kafka.status().problem.unwrap(), rig)
+}
+
+/// Cuts the last byte off the responses of the API with the key `KEY`.
+fn cut<const KEY: i16>(api: ApiKey, _: i16, response: &mut Vec<u8>) {
+    response.truncate(response.len() - usize::from(api.0 == KEY));
+}
+
+#[test]
+fn a_malformed_response_is_reported_with_its_api_and_field() {
+    let cases: [(Rewrite, _, _); 7] = [
+        (cut::<18>, ApiKey::API_VERSIONS, "ApiVersion.max_version"),
+        (cut::<17>, ApiKey::SASL_HANDSHAKE, "SaslHandshakeResponse.mechanisms"),
+        (cut::<36>, ApiKey::SASL_AUTHENTICATE, "SaslAuthenticateResponse.session_lifetime_ms"),
+        (cut::<3>, ApiKey::METADATA, "MetadataResponse.tagged_fields"),
+        (cut::<22>, ApiKey::INIT_PRODUCER_ID, "InitProducerIdResponse.tagged_fields"),
+        (cut::<0>, ApiKey::PRODUCE, "ProduceResponse.throttle_time_ms"),
+        (cut::<1>, ApiKey::FETCH, "FetchResponse.tagged_fields"),
+    ];
+    for (rewrite, api, field) in cases {
+        let users = vec![("sensor".into(), "secret".into())];
+        let options = OPTIONS.sasl(Login::plain("sensor", "secret"));
+        let (problem, mut rig) =
+            first_problem(options, Settings { users, ..Settings::default() }, rewrite);
+        assert!(matches!(problem.cause(), Cause::Undecodable(of, _) if of == api), "{problem}");
+        assert_eq!(problem.api(), Some(api));
+        let text = format!(", API {api}: the {api} response cannot be decoded at {field}");
+        assert!(problem.to_string().ends_with(&text), "{problem}");
+
+        rig.rewrite = |_, _, _| {};
+        rig.until(|kafka| kafka.report().delivered == 1 && kafka.problems().next().is_none());
+        assert_eq!(rig.cluster.values("readings", 0).len(), 1);
+    }
+}
+
+#[test]
+fn a_malformed_header_is_reported_with_its_api() {
+    let rewrites: [Rewrite; 2] = [
+        |api, _, response| response[0] ^= u8::from(api == ApiKey::INIT_PRODUCER_ID),
+        // The size then ends within the header.
+        |api, _, response| {
+            if api == ApiKey::INIT_PRODUCER_ID {
+                response.truncate(4);
+            }
+        },
+    ];
+    for rewrite in rewrites {
+        let (problem, _) = first_problem(OPTIONS, Settings::default(), rewrite);
+        assert_eq!(problem.cause(), Cause::Undecodable(ApiKey::INIT_PRODUCER_ID, FieldId::NONE));
+        assert!(problem.to_string().ends_with("cannot be decoded at its header"), "{problem}");
     }
 }

@@ -196,8 +196,7 @@ fn problems_name_their_brokers() {
     device.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
     work(&cluster, &mut device, 40 * SECOND);
     let status = device.kafka.status();
-    let expected =
-        "1 taken, 0 delivered; connection, broker 1, address localhost:9092, API key 0: timed out";
+    let expected = "1 taken, 0 delivered; connection, broker 1, address localhost:9092, API Produce: timed out";
     assert_eq!(status.to_string(), expected);
     assert!(poll_once(device.kafka.status_changed(&status)).is_pending());
     // The third timeout takes a minute.

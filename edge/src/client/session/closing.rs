@@ -86,8 +86,7 @@ impl Session {
             // Its broker has named no cluster id, as in a response with an error.
             Some(id) if id.is_empty() => None,
             Some(_) => failure.and(Some(Cause::ClusterReplaced)),
-            None if self.connection.has_met_tls() => failure.and(Some(Cause::TlsExpected)),
-            None => failure,
+            None => failure.map(|cause| self.connection.diagnose().unwrap_or(cause)),
         };
         let is_redirected = self.route.has_old_bootstrap(&client.cx);
         self.close(client, self.failure().or(failure).filter(|_| !is_redirected));
