@@ -5,6 +5,9 @@
  *
  * Only the look-up of a host name blocks. The transport allocates nothing itself, but getaddrinfo() and the network
  * stack may.
+ *
+ * If a name has several addresses, the transport tries them in turn. It also moves on to the next one after a connection
+ * that has received nothing, or that the peer has ended.
  */
 
 #ifndef KAFKA_EDGE_SOCKET_H
@@ -22,6 +25,8 @@ typedef struct kafka_edge_socket {
     int error;
     int fd;
     short events;
+    bool is_suspect;
+    uint8_t misses;
     void *addresses;
     unsigned address_count;
     unsigned first_address;

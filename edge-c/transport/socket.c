@@ -138,6 +138,7 @@ static int socket_open(void *context, const char *host, uint16_t port) {
         }
     }
     self->events = result == KAFKA_EDGE_PENDING ? POLLOUT : 0;
+    self->is_suspect = result == KAFKA_EDGE_OK;
     if (result != KAFKA_EDGE_PENDING) {
         forget_addresses(self);
     }
@@ -152,6 +153,9 @@ static int transferred(kafka_edge_socket *self, ssize_t count, short event) {
     self->events = would_block ? event : 0;
     if (would_block) {
         return 0;
+    }
+    if (count <= 0 || event == POLLIN) {
+        self->is_suspect = count <= 0;
     }
     if (count == 0) {
         return KAFKA_EDGE_ERROR_DISCONNECTED;
@@ -176,7 +180,14 @@ static void socket_close(void *context) {
         /* The address has stayed silent, as an IPv6 address without a route can. */
         self->failed_addresses++;
         forget_addresses(self);
+    } else if (self->is_suspect) {
+        /* The address has accepted, and then closed or stayed silent, as a load balancer without a broker does. All
+         * names share the position. So it stays at one miss in eight, at irregular distances: otherwise, two names that
+         * fail in turn could each get the same address for ever. The factor is 256 divided by the golden ratio. */
+        self->misses++;
+        self->first_address += (uint8_t)(self->misses * 159) >= 32;
     }
+    self->is_suspect = false;
 }
 
 kafka_edge_transport kafka_edge_socket_transport(kafka_edge_socket *self) {

@@ -136,6 +136,31 @@ static void later_address_serves_if_the_first_fail(void) {
     close(connect_pair());
 }
 
+/* Connects to the listener, which sends `reply`. Then one side closes first. */
+static void visit(int listener, const char *reply, bool peer_closes) {
+    uint8_t buffer[8];
+    CHECK_EQUAL(open_host(HOST), KAFKA_EDGE_OK);
+    const int peer = accept_from(listener), size = (int)strlen(reply);
+    if (size > 0) {
+        CHECK_EQUAL(write(peer, reply, (size_t)size), size);
+        CHECK_EQUAL(receive(buffer, sizeof buffer), size);
+    }
+    close(peer);
+    if (peer_closes) {
+        CHECK_EQUAL(receive(buffer, sizeof buffer), KAFKA_EDGE_ERROR_DISCONNECTED);
+    }
+    transport.close(transport.context);
+}
+
+static void address_that_accepts_and_does_not_serve_gives_way(void) {
+    const int first = add_listener(), second = add_listener(), third = add_listener();
+    visit(first, "", true);
+    visit(second, "", false);
+    visit(third, "alert", true);
+    visit(first, "reply", false);
+    visit(first, "reply", false);
+}
+
 static void failure_of_all_addresses_is_not_final(void) {
     const int first = add_port();
     add_port();
@@ -249,6 +274,7 @@ int main(void) {
     RUN(unknown_name_is_not_found);
     RUN(closed_port_refuses);
     RUN(later_address_serves_if_the_first_fail);
+    RUN(address_that_accepts_and_does_not_serve_gives_way);
     RUN(failure_of_all_addresses_is_not_final);
     RUN(stream_ends_after_its_last_bytes);
     RUN(send_after_a_reset_raises_no_signal);

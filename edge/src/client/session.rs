@@ -92,6 +92,11 @@ impl Session {
         self.route.address()
     }
 
+    /// Returns `true` once a broker has responded to a request after the handshake, until the connection closes.
+    pub(crate) fn is_set_up(&self) -> bool {
+        self.route.is_set_up()
+    }
+
     /// Returns the client's own reason to close the connection, if it has one.
     pub(super) fn failure(&self) -> Option<Cause> {
         self.connection.failure()

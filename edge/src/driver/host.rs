@@ -3,6 +3,7 @@
 mod builder;
 mod client;
 mod connection;
+mod dialer;
 mod follower;
 mod futures;
 mod limits;

@@ -263,6 +263,9 @@ async fn serve<C: Connect>(kafka: Kafka<'_>, index: u8, network: &mut C, buffer:
                         Err(_) => Ok(Some(Cause::TimedOut)),
                     };
                 let failure = result.unwrap_or_else(|error| Some(network.diagnose(&error)));
+                if failure.is_some() && !session.is_set_up() {
+                    network.prefer_next_address();
+                }
                 kafka.with(|client| session.handle_close(client, now(), failure));
                 close(network).await;
             }

@@ -1,7 +1,7 @@
 //! Connections to brokers.
 
 use crate::status::cause::Cause;
-use crate::transport::dial::Preference;
+use crate::transport::dial::{Misses, Preference};
 use core::net::IpAddr;
 use embedded_io_async::{Error as _, ErrorKind, ErrorType, Read, Write};
 use embedded_nal_async::{AddrType, Dns, TcpConnect};
@@ -35,6 +35,13 @@ pub trait Connect {
     /// cancellation [`connect`](Self::connect) may come first. A connector that wraps another one has to forward the call.
     async fn close(&mut self) {}
 
+    /// Asks the connector to begin with another address the next time, if a name has several. By default, it does nothing.
+    ///
+    /// The runner calls this if an attempt or its connection has failed before the broker has served a request. An address may
+    /// accept and then close or stay silent, as a load balancer without a broker does. A connector that wraps another one has to
+    /// forward the call.
+    fn prefer_next_address(&mut self) {}
+
     /// Returns the cause that the status shows for the error of the last [`connect`](Self::connect). A connector with TLS
     /// returns [`Cause::Tls`] where it applies.
     fn diagnose(&self, error: &Self::Error) -> Cause {
@@ -59,6 +66,9 @@ pub trait Connect {
     }
 
     /// Returns `true` if the connections use TLS, which addresses with `SSL://` or `SASL_SSL://` require. Defaults to `false`.
+    ///
+    /// The client then [avoids new connections](crate::Options::fetch_max_wait). A connector that wraps another one has to forward
+    /// the call.
     fn is_encrypted(&self) -> bool {
         false
     }
@@ -81,6 +91,10 @@ impl<C: Connect> Connect for &mut C {
 
     fn close(&mut self) -> impl Future<Output = ()> {
         C::close(self)
+    }
+
+    fn prefer_next_address(&mut self) {
+        C::prefer_next_address(self)
     }
 
     fn diagnose(&self, error: &Self::Error) -> Cause {
@@ -106,7 +120,7 @@ impl<C: Connect> Connect for &mut C {
 /// Connects over TCP, with any network stack that implements the traits of `embedded-nal-async`.
 ///
 /// If a name has an IPv4 and an IPv6 address, and the first fails or is silent for 3 seconds, the connector tries the other. It
-/// then keeps to the family that has worked, until an attempt fails.
+/// then keeps to the family that has worked, until an attempt fails or a connection ends before the broker has served it.
 ///
 /// With `embassy-net`, use `EmbassyTcp` instead. The `TcpClient` of version 0.9 cannot close connections, so brokers keep them for
 /// 10 minutes, and without its feature `proto-ipv6` it panics if a host is given as an IPv6 address.
@@ -115,12 +129,13 @@ pub struct Tcp<T, D> {
     stack: T,
     dns: D,
     preference: Preference,
+    misses: Misses,
 }
 
 impl<T: TcpConnect, D: Dns> Tcp<T, D> {
     /// Returns a connector. Both arguments can be references.
     pub const fn new(stack: T, dns: D) -> Self {
-        Self { stack, dns, preference: Preference::None }
+        Self { stack, dns, preference: Preference::None, misses: Misses::NONE }
     }
 }
 
@@ -136,7 +151,7 @@ impl<T: TcpConnect, D: Dns> Connect for Tcp<T, D> {
         host: &'a str,
         port: u16,
     ) -> Result<Self::Connection<'a>, Self::Error> {
-        let Self { stack, dns, preference } = self;
+        let Self { stack, dns, preference, .. } = self;
         let stack = &*stack;
         let connect = async |address: IpAddr| {
             stack.connect((address, port).into()).await.map_err(|error| error.kind())
@@ -149,5 +164,9 @@ impl<T: TcpConnect, D: Dns> Connect for Tcp<T, D> {
         preference
             .dial(queries, async |query| dns.get_host_by_name(host, query).await.ok(), connect)
             .await
+    }
+
+    fn prefer_next_address(&mut self) {
+        self.preference.handle_miss(&mut self.misses);
     }
 }

@@ -1,4 +1,4 @@
-//! The choice between the IPv4 and the IPv6 address of a host name.
+//! The choice among the IPv4 and IPv6 addresses of a host name.
 
 use core::future::pending;
 use core::net::IpAddr;
@@ -28,7 +28,24 @@ pub(super) enum Family {
     V6,
 }
 
+/// The number of attempts at which no broker has responded, which wraps.
+// All names share a connector. If it changed the address at each miss, two names that fail in turn could each get the same
+// address for ever. So it follows sequences that have no short period.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Misses(u8);
+
 impl Preference {
+    /// Counts a miss, and usually prefers the other family from now on.
+    pub(super) fn handle_miss(&mut self, misses: &mut Misses) {
+        misses.0 = misses.0.wrapping_add(1);
+        // Otherwise, `dial` has already changed the family.
+        if let Self::Proven(family) = *self
+            && !misses.keeps_family()
+        {
+            *self = Self::Guessed(family.other());
+        }
+    }
+
     /// Connects to an address of a name, and if that fails, to one of the other family. `queries` has the default order.
     pub(super) async fn dial<A: Copy + Into<IpAddr>, T>(
         &mut self,
@@ -87,6 +104,23 @@ impl Preference {
     }
 }
 
+impl Misses {
+    pub(super) const NONE: Self = Self(0);
+
+    /// Returns `true` for one count in eight, at irregular distances.
+    fn keeps_family(self) -> bool {
+        // The multiples of 256 divided by the golden ratio are spread evenly, and so is every second or third of them.
+        self.0.wrapping_mul(159) < 32
+    }
+
+    /// Returns one of the addresses of a family: the first before any miss, and a later one after the first miss.
+    #[cfg(feature = "embassy-net")]
+    pub(super) fn pick<A>(self, addresses: &[A]) -> Option<&A> {
+        // The factor is 256 divided by the root of 2, so that this choice is independent of the family.
+        addresses.get(usize::from(self.0.wrapping_mul(181)) * addresses.len() / 256)
+    }
+}
+
 impl Family {
     fn of(address: impl Into<IpAddr>) -> Self {
         if address.into().is_ipv4() { Self::V4 } else { Self::V6 }
@@ -103,6 +137,30 @@ impl Family {
         match self {
             Self::V4 => AddrType::IPv4,
             Self::V6 => AddrType::IPv6,
+        }
+    }
+}
+
+#[cfg(all(test, feature = "embassy-net"))]
+mod tests {
+    use super::*;
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn a_name_gets_each_of_its_addresses_although_other_names_fail_in_between() {
+        for names in 1..=6 {
+            let (mut family, mut misses, mut tried) = (Family::V4, Misses::NONE, BTreeSet::new());
+            for attempt in 0..40 * names {
+                if attempt % names == 0 {
+                    tried.insert((family == Family::V4, misses.pick(&[0, 1])));
+                }
+                let mut preference = Preference::Proven(family);
+                preference.handle_miss(&mut misses);
+                if let Preference::Guessed(next) = preference {
+                    family = next;
+                }
+            }
+            assert_eq!(tried.len(), 4, "{names} names");
         }
     }
 }

@@ -1,7 +1,7 @@
 //! TCP over `embassy-net`.
 
 use crate::transport::connect::Connect;
-use crate::transport::dial::Preference;
+use crate::transport::dial::{Misses, Preference};
 use embassy_net::dns::DnsQueryType;
 use embassy_net::tcp::{self, ConnectError, State, TcpSocket};
 use embassy_net::{IpAddress, Stack};
@@ -29,12 +29,14 @@ const RST_TIMEOUT: Duration = Duration::from_millis(500);
 /// within 2 seconds. Dropping the connector itself sends nothing, so stop with [`run_until`](crate::Runner::run_until).
 ///
 /// Host names resolve as for [`Tcp`](crate::Tcp), beginning with IPv4 if the stack has such an address. Without the feature
-/// `proto-ipv6` of `embassy-net`, an IPv6 address fails with [`ErrorKind::Unsupported`].
+/// `proto-ipv6` of `embassy-net`, an IPv6 address fails with [`ErrorKind::Unsupported`]. By default, smoltcp keeps one address of
+/// each family. With one of its features `dns-max-result-count-*`, the connector also tries the others after failures.
 pub struct EmbassyTcp<'d> {
     stack: Stack<'d>,
     // The stack forgets a dropped socket before it can send FIN or RST, so one socket serves all connections.
     socket: TcpSocket<'d>,
     preference: Preference,
+    misses: Misses,
 }
 
 impl<'d> EmbassyTcp<'d> {
@@ -46,7 +48,7 @@ impl<'d> EmbassyTcp<'d> {
         let mut socket = TcpSocket::new(stack, incoming, outgoing);
         // The end of a request would wait a round trip for the acknowledgement of its beginning.
         socket.set_nagle_enabled(false);
-        Self { stack, socket, preference: Preference::None }
+        Self { stack, socket, preference: Preference::None, misses: Misses::NONE }
     }
 }
 
@@ -62,7 +64,7 @@ impl<'d> Connect for EmbassyTcp<'d> {
         host: &'a str,
         port: u16,
     ) -> Result<Self::Connection<'a>, ErrorKind> {
-        let Self { stack, socket, preference } = self;
+        let Self { stack, socket, preference, misses } = self;
         let mut connect = async |address: IpAddress| {
             reset(socket).await;
             socket.connect((address, port)).await.map_err(|error| match error {
@@ -83,7 +85,7 @@ impl<'d> Connect for EmbassyTcp<'d> {
             let resolve = async |query| {
                 let query =
                     if query == AddrType::IPv6 { DnsQueryType::Aaaa } else { DnsQueryType::A };
-                stack.dns_query(host, query).await.ok()?.first().copied()
+                misses.pick(&stack.dns_query(host, query).await.ok()?).copied()
             };
             preference.dial(queries, resolve, connect).await?;
         }
@@ -100,6 +102,10 @@ impl<'d> Connect for EmbassyTcp<'d> {
         };
         let _ = with_timeout(FIN_TIMEOUT, finished).await;
         reset(socket).await;
+    }
+
+    fn prefer_next_address(&mut self) {
+        self.preference.handle_miss(&mut self.misses);
     }
 }
 

@@ -211,6 +211,32 @@ fn embassy_tcp_finds_the_routed_family() {
     });
 }
 
+/// Returns the IP versions of a client's first attempts, if the server closes each connection at its first bytes.
+async fn attempts_after_closes(network: impl Connect, server: Stack<'_>, wire: &Wire) -> Vec<u8> {
+    let memory = Box::leak(Box::new(Memory::<4096>::new()));
+    let (kafka, mut runner) = kafka_edge::new(memory, Config::new("v4.v6.test:9092"));
+    kafka.try_send("readings", Record::new(b"1")).unwrap();
+    let server = async {
+        for _ in 0..3 {
+            let mut socket = accept_request(server).await;
+            socket.abort();
+            socket.flush().await.unwrap();
+        }
+    };
+    runner.run_until(network, Ram, server).await;
+    let attempts = wire.flags.take().into_iter().filter(|(_, flag)| *flag == SYN);
+    attempts.map(|(version, _)| version).collect()
+}
+
+#[test]
+fn an_address_that_accepts_and_closes_gives_way_to_the_other() {
+    link::run(async |device, server, wire| {
+        assert_eq!(attempts_after_closes(generic(device), server, wire).await, [6, 4, 6]);
+        assert_eq!(attempts_after_closes(&mut embassy(device), server, wire).await, [4, 6, 4]);
+        assert_eq!(attempts_after_closes(tls(device), server, wire).await, [4, 6, 4]);
+    });
+}
+
 #[test]
 fn tls_reports_a_name_that_is_too_long() {
     link::run(async |device, _, _| {

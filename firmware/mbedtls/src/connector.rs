@@ -43,6 +43,10 @@ impl<C: Connect> Connect for MbedTls<'_, C> {
         self.transport.close().await;
     }
 
+    fn prefer_next_address(&mut self) {
+        self.transport.prefer_next_address();
+    }
+
     fn diagnose(&self, error: &Self::Error) -> Cause {
         match error {
             Error::Connect(error) => self.transport.diagnose(error),

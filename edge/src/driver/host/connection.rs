@@ -4,6 +4,7 @@ use crate::base::ids::ConnectionId;
 use crate::base::wakers::Interest;
 use crate::client::Client;
 use crate::client::session::{Action, Session};
+use crate::driver::host::dialer::Dialer;
 use crate::driver::host::limits::{COALESCE, READ_SIZE};
 use crate::driver::host::socket::{Security, Socket, cause_of};
 use crate::driver::host::threads::{Inner, LOG_TARGET, Shared, thread_waker};
@@ -24,16 +25,16 @@ const NAP: u32 = 1;
 
 /// Starts the thread of the first connection. It starts others as brokers need them.
 pub(super) fn spawn_first(shared: &Arc<Shared>, security: Security) -> io::Result<()> {
-    shared.lock(|inner| spawn(shared, inner, security))
+    shared.lock(|inner| spawn(shared, inner, Dialer::new(security)))
 }
 
-fn spawn(shared: &Arc<Shared>, inner: &mut Inner, security: Security) -> io::Result<()> {
+fn spawn(shared: &Arc<Shared>, inner: &mut Inner, dialer: Dialer) -> io::Result<()> {
     let id = ConnectionId::new(inner.connections);
     let mut session = Session::new(&inner.client, id);
-    session.set_encrypted(!matches!(security, Security::Plaintext));
+    session.set_encrypted(dialer.is_encrypted());
     let connection = Connection {
         shared: shared.clone(),
-        security,
+        dialer,
         session,
         output: vec![0; COALESCE + shared.capacities().request_size()],
         input: vec![0; READ_SIZE],
@@ -50,7 +51,7 @@ fn spawn(shared: &Arc<Shared>, inner: &mut Inner, security: Security) -> io::Res
 /// One connection, through all of its reconnects.
 struct Connection {
     shared: Arc<Shared>,
-    security: Security,
+    dialer: Dialer,
     session: Session,
     output: Vec<u8>,
     input: Vec<u8>,
@@ -94,6 +95,9 @@ impl Connection {
             if let Some(error) = &error {
                 let (host, port) = (self.session.address().host(), self.session.address().port());
                 log::warn!(target: LOG_TARGET, "{host}:{port}: {error}");
+                if !self.session.is_set_up() {
+                    self.dialer.handle_miss();
+                }
             }
             self.unread = 0..0;
             self.shared.with(|client| {
@@ -105,7 +109,7 @@ impl Connection {
     fn open(&mut self) -> io::Result<Socket> {
         let timeout =
             Duration::from_millis(self.shared.with(|client| client.timing().connect_timeout()));
-        let socket = Socket::connect(self.session.address(), &self.security, timeout)?;
+        let socket = self.dialer.connect(self.session.address(), timeout)?;
         self.shared.with(|client| self.session.handle_open(client, self.shared.now()));
         Ok(socket)
     }
@@ -251,7 +255,7 @@ impl Connection {
         if usize::from(inner.connections) < ConnectionId::COUNT
             && self.session.needs_another(&inner.client)
         {
-            let _ = spawn(&self.shared, inner, self.security.clone());
+            let _ = spawn(&self.shared, inner, self.dialer.clone());
         }
     }
 }

@@ -1,12 +1,11 @@
-//! A connection's socket, with or without TLS. Only [`Socket::connect`] and [`Socket::wait`] block.
+//! A connection's socket, with or without TLS. Only [`Socket::new`] and [`Socket::wait`] block.
 
-use crate::cluster::address::Address;
 #[cfg(feature = "rustls")]
 use crate::driver::host::tls::{Encryption, Tls};
 use crate::status::cause::Cause;
 use mio::{Events, Interest, Poll, Token};
 use std::io::{self, ErrorKind, Read, Write};
-use std::net::{TcpStream, ToSocketAddrs};
+use std::net::TcpStream;
 use std::sync::Arc;
 use std::task::{Wake, Waker};
 use std::time::Duration;
@@ -45,23 +44,23 @@ impl Wake for Interrupt {
 }
 
 impl Socket {
-    /// Connects, and completes the handshake of TLS. Each step can take `timeout`.
-    pub(super) fn connect(
-        address: &Address,
+    /// Completes the handshake of TLS with `host`. Each step can take `timeout`.
+    pub(super) fn new(
+        stream: TcpStream,
+        host: &str,
         security: &Security,
         timeout: Duration,
     ) -> io::Result<Self> {
         let poll = Poll::new()?;
         let waker = Arc::new(Interrupt(mio::Waker::new(poll.registry(), WAKER)?)).into();
-        let stream = connect(address, timeout)?;
         stream.set_nodelay(true)?;
         #[cfg(feature = "rustls")]
         let encryption = match security {
             Security::Plaintext => None,
-            Security::Tls(tls) => Some(tls.handshake(address.host(), &stream, timeout)?),
+            Security::Tls(tls) => Some(tls.handshake(host, &stream, timeout)?),
         };
         #[cfg(not(feature = "rustls"))]
-        let Security::Plaintext = security;
+        let (Security::Plaintext, ..) = (security, host, timeout);
         stream.set_nonblocking(true)?;
         let mut stream = mio::net::TcpStream::from_std(stream);
         poll.registry().register(&mut stream, STREAM, Interest::READABLE | Interest::WRITABLE)?;
@@ -132,17 +131,6 @@ impl Socket {
         }
         Ok(true)
     }
-}
-
-fn connect(address: &Address, timeout: Duration) -> io::Result<TcpStream> {
-    let mut result = Err(ErrorKind::AddrNotAvailable.into());
-    for address in (address.host(), address.port()).to_socket_addrs()? {
-        result = TcpStream::connect_timeout(&address, timeout);
-        if result.is_ok() {
-            break;
-        }
-    }
-    result
 }
 
 /// Returns the result of an operation, or `None` if it would block.

@@ -103,6 +103,10 @@ impl<C: Connect, R: CryptoRngCore> Connect for Tls<'_, C, R> {
         self.network.close()
     }
 
+    fn prefer_next_address(&mut self) {
+        self.network.prefer_next_address();
+    }
+
     fn diagnose(&self, error: &TlsError) -> Cause {
         match (self.fault, error) {
             (Some(TlsFault::NameTooLong), _) => {

@@ -116,6 +116,10 @@ impl<C: Connect, R: CryptoRngCore> Connect for Tls<'_, C, R, Settings<'_>> {
         self.network.close()
     }
 
+    fn prefer_next_address(&mut self) {
+        self.network.prefer_next_address();
+    }
+
     fn diagnose(&self, cause: &Cause) -> Cause {
         *cause
     }
