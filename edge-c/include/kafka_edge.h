@@ -1023,8 +1023,8 @@ int kafka_edge_set_sasl_scram_sha512(struct kafka_edge *kafka,
 
 /**
  * Authenticates with OAUTHBEARER, which sends a token in clear text. Use it only with TLS. Since tokens expire, the client calls
- * `token` for each connection. A token that is NULL or not UTF-8 counts as a failed authentication, which is retried after one
- * to two minutes. So call kafka_edge_retry_now() when the program gets a token.
+ * `token` for each connection. A token that is NULL or not UTF-8 counts as a failed authentication, which is retried after the
+ * usual backoff, of up to 10 seconds by default. kafka_edge_retry_now() ends that when the program gets a token.
  *
  * `extensions` has `count` strings, which alternate between keys and values. It may be NULL if `count` is 0.
  *

@@ -24,8 +24,8 @@ use kafka_codec::{Error, ErrorKind, SessionFault};
 /// ```
 ///
 /// If authentication fails, [`Report::trouble`](crate::Report::trouble) says so, and the client retries after a backoff of one
-/// to two minutes, or as soon as the program calls [`Kafka::set_login`](crate::Kafka::set_login). A program contains only the
-/// mechanisms that it names.
+/// to two minutes, or as soon as the program calls [`Kafka::set_login`](crate::Kafka::set_login). A
+/// [token](Self::oauth_bearer) has the usual backoff instead. A program contains only the mechanisms that it names.
 #[doc(alias("SASL", "authentication", "credentials"))]
 #[derive(Clone, Copy)]
 pub struct Login<'c>(Secrets<'c>);
@@ -93,6 +93,7 @@ impl<'c> Login<'c> {
     /// Authenticates with SASL OAUTHBEARER, which sends a token in clear text. Use it only with TLS.
     ///
     /// Since tokens expire, the client asks for the current one for each connection: it calls `token`, which passes the token on.
+    /// If there is none, or the broker refuses it, the client asks again after its [usual backoff](crate::Options::retry_backoff).
     ///
     /// ```
     /// use kafka_edge::{Login, OauthBearer};
@@ -128,7 +129,8 @@ impl<'c> Login<'c> {
                     step = sasl::Mechanism::respond(&mut token, exchange.challenge.as_deref(), out);
                 });
                 step
-            });
+            })
+            .with_token();
         let mut login = Self::new("", "", Some(OAUTH_BEARER));
         login.0.method.token = token;
         login

@@ -54,6 +54,8 @@ pub(super) enum Progress {
 /// A SASL mechanism. The functions are pointers, so that a program links only the mechanisms that it names.
 pub(super) struct Mechanism {
     pub(super) name: &'static str,
+    /// `true` if the program lends the secret anew for each connection.
+    has_token: bool,
     respond: Respond,
     step: fn(
         &Self,
@@ -149,7 +151,11 @@ impl Exchange {
 
 impl Mechanism {
     pub(super) const fn new(name: &'static str, respond: Respond) -> Self {
-        Self { name, respond, step: Self::step }
+        Self { name, has_token: false, respond, step: Self::step }
+    }
+
+    pub(super) const fn with_token(self) -> Self {
+        Self { has_token: true, ..self }
     }
 
     fn step(
@@ -235,6 +241,11 @@ impl Credentials {
     /// Returns `true` for the only mechanism that never has to answer a challenge.
     pub(crate) fn is_plain(&self) -> bool {
         self.method.mechanism.is_some_and(|mechanism| mechanism.name == "PLAIN")
+    }
+
+    /// Returns `true` if the credentials can change without a call to the client.
+    pub(crate) fn has_token(&self) -> bool {
+        self.method.mechanism.is_some_and(|mechanism| mechanism.has_token)
     }
 
     pub(super) fn uses_sasl(&self) -> bool {

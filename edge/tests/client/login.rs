@@ -3,7 +3,8 @@
 use crate::device::Device;
 use kafka_codec::ErrorCode;
 use kafka_edge::{Config, Login, Memory, OauthBearer, Record, Trouble};
-use kafka_sim::{Cluster, Fault, Settings};
+use kafka_sim::{Cluster, Fault, Mechanism, Settings};
+use std::cell::Cell;
 use std::time::Duration;
 
 fn cluster() -> Cluster {
@@ -82,6 +83,31 @@ fn a_refused_login_is_tried_again_rarely() {
     }
     // A login takes three requests with about 100 bytes together.
     assert!((400..1_100).contains(&device.sent), "{} bytes in 10 minutes", device.sent);
+}
+
+#[test]
+fn a_token_that_is_renewed_late_is_tried_after_the_usual_backoff() {
+    thread_local!(static TOKEN: Cell<Option<&'static str>> = const { Cell::new(None) });
+    let login = Login::oauth_bearer(|log_in| {
+        TOKEN.get().inspect(|token| log_in(OauthBearer { token, extensions: &[] }));
+    });
+    let too_long: &str = "secret".repeat(300).leak();
+    for stale in [Some("expired"), None, Some(too_long)] {
+        let cluster = cluster();
+        cluster.enable_sasl_mechanism(Mechanism::OauthBearer);
+        let mut memory: Memory<2048> = Memory::new();
+        let config = Config { login, ..Config::new("localhost:9092") };
+        let mut device = Device::new(&cluster, &mut memory, config);
+        device.kafka.try_send("readings", Record::new(b"1")).unwrap();
+        for (token, until, delivered) in [(stale, 2, 0), (Some("secret"), 6, 1)] {
+            TOKEN.set(token);
+            while cluster.now() < Duration::from_secs(until) {
+                device.step(Duration::from_millis(100));
+            }
+            assert_eq!(device.kafka.report().delivered, delivered, "{stale:.9?}");
+        }
+        assert!(device.opened < 10, "{} connections", device.opened);
+    }
 }
 
 #[test]

@@ -16,7 +16,7 @@ use crate::status::problems::Scope;
 const MAX_STALL: Time = 60_000;
 /// The shortest idle time after which a NAT or a broker may have dropped a connection.
 const MIN_NAT_TIMEOUT: Time = 10_000;
-/// The backoff after a failed authentication. Jitter takes up to half of it away.
+/// The backoff after a failed authentication with a password. Jitter takes up to half of it away.
 const AUTHENTICATION_BACKOFF: u32 = 120_000;
 
 impl Session {
@@ -160,6 +160,7 @@ impl Session {
         let mut retry_at = client.cx.retry_at(self.failures);
         if let Cause::Authentication(_)
         | Cause::Limit(Limit::Credentials | Limit::SaslMessage | Limit::SaslChallenge) = cause
+            && !client.credentials.has_token()
         {
             retry_at =
                 retry_at.max(client.cx.now() + client.cx.random.jitter(AUTHENTICATION_BACKOFF));
