@@ -574,7 +574,8 @@ typedef struct kafka_edge_transport {
      */
     void (*close)(void *context);
     /**
-     * `true` if the connections use TLS. Otherwise, the client refuses a bootstrap list with `SSL://` or `SASL_SSL://`.
+     * `true` if the connections use TLS. Otherwise, the client refuses a bootstrap list with `SSL://` or `SASL_SSL://`,
+     * and reconnects to send a record while a Fetch request of the default time waits.
      */
     bool is_encrypted;
 } kafka_edge_transport;

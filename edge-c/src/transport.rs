@@ -35,7 +35,8 @@ pub struct Transport {
         Option<unsafe extern "C" fn(context: *mut c_void, buffer: *mut u8, size: usize) -> c_int>,
     /// Closes the connection. The client calls it once for each attempt to connect, also if that has failed or is pending.
     pub close: Option<unsafe extern "C" fn(context: *mut c_void)>,
-    /// `true` if the connections use TLS. Otherwise, the client refuses a bootstrap list with `SSL://` or `SASL_SSL://`.
+    /// `true` if the connections use TLS. Otherwise, the client refuses a bootstrap list with `SSL://` or `SASL_SSL://`,
+    /// and reconnects to send a record while a Fetch request of the default time waits.
     pub is_encrypted: bool,
 }
 

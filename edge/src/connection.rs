@@ -167,6 +167,11 @@ impl<T> Connection<T> {
         self.active_at.max(self.paused_until) + self.hold
     }
 
+    /// Returns the time for which the broker may hold the next response back on purpose.
+    pub(crate) fn hold(&self) -> Time {
+        self.hold
+    }
+
     /// Returns the time until which the broker may hold the next response back on purpose, or 0.
     pub(crate) fn held_until(&self) -> Time {
         if self.hold > 0 && !self.is_idle() { self.waits_since() } else { 0 }

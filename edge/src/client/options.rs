@@ -195,7 +195,7 @@ impl<'o> Options<'o> {
     /// devices, and to 500 ms on hosts.
     ///
     /// A waiting request blocks its connection. So the client shortens the wait while the program sends often, and otherwise
-    /// reconnects for a record.
+    /// reconnects for a record. With TLS, it does so only if the wait is longer than the default: a record waits for a shorter one.
     #[doc(alias("fetch.max.wait.ms", "fetch.wait.max.ms", "long poll"))]
     pub const fn fetch_max_wait(self, time: Duration) -> Self {
         Self { fetch_max_wait: positive_millis(time), ..self }

@@ -1,7 +1,8 @@
 //! Guesses when the program sends its next record.
 //!
 //! A Fetch request that waits blocks its connection, so a record then needs a new one. That costs less than short waits if records
-//! are rare. If they are frequent, the wait ends in time for the next one.
+//! are rare. If they are frequent, the wait ends in time for the next one. With TLS, a new connection costs so much that a record
+//! waits for the response instead, unless the program has chosen a long wait.
 
 use crate::base::time::{NEVER, Time};
 
@@ -11,14 +12,24 @@ pub(super) const SHARED_WAIT: Time = 500;
 const FREQUENT: Time = 20_000;
 
 /// The times at which the consumer has last seen new records of the program.
-#[derive(Default)]
 pub(super) struct Rhythm {
+    /// The platform's default for the wait of a Fetch request.
+    default_wait: u32,
     accepted: u32,
     last_at: Option<Time>,
     expected_at: Option<Time>,
 }
 
 impl Rhythm {
+    pub(super) fn new(default_wait: Time) -> Self {
+        Self { default_wait: default_wait as u32, accepted: 0, last_at: None, expected_at: None }
+    }
+
+    /// Returns `true` if a Fetch request with this `wait` is too short to be worth a TLS handshake.
+    pub(super) fn is_brief(&self, wait: Time) -> bool {
+        wait <= self.default_wait.into()
+    }
+
     /// Notes the number of records that the program has sent.
     pub(super) fn observe(&mut self, now: Time, accepted: u64) {
         if core::mem::replace(&mut self.accepted, accepted as u32) != accepted as u32 {

@@ -151,7 +151,7 @@ impl<'d> Client<'d> {
             consumer: Consumer::new(consumer, memory.subscriptions, memory.consumed),
             member,
             journal: JournalState::new(device, options.drop_hooks),
-            rhythm: Rhythm::default(),
+            rhythm: Rhythm::new(platform.fetch_max_wait),
             optional: OptionalParts { group: options.group.hooks, ..Default::default() },
             has_single_connection: true,
             skips_backoff: false,

@@ -140,7 +140,7 @@ impl<'d> Steps<'d> {
     }
 
     /// Tells that the program's connections use TLS, for example that of a modem. Otherwise, the client refuses a bootstrap list
-    /// with `SSL://`.
+    /// with `SSL://`, and [reconnects more readily](crate::Options::fetch_max_wait).
     pub fn set_encrypted(&mut self, is_encrypted: bool) {
         self.session.set_encrypted(is_encrypted);
     }

@@ -22,7 +22,9 @@ const AUTHENTICATION_BACKOFF: u32 = 120_000;
 impl Session {
     /// Returns `true` if [`poll_interruption`](Self::poll_interruption) can end the current read.
     pub(crate) fn is_interruptible(&self, client: &Client<'_>) -> bool {
-        self.connection.held_until() > client.cx.now() + client.cx.timing.turn()
+        let is_kept = self.is_encrypted && client.rhythm.is_brief(self.connection.hold());
+        !is_kept
+            && self.connection.held_until() > client.cx.now() + client.cx.timing.turn()
             && !client.consumer.uses_group()
     }
 

@@ -2,7 +2,7 @@
 
 use super::*;
 use embedded_io_async::ErrorKind;
-use kafka_edge::{Line, Steps, TlsFault};
+use kafka_edge::{Line, Start, Steps, TlsFault};
 
 /// Returns the causes after a client has begun to connect, and `act` has played the network.
 fn causes_after(act: impl FnOnce(&mut Steps<'_>)) -> Vec<Cause> {
@@ -69,4 +69,38 @@ fn the_right_time_ends_the_backoff_after_a_fault_of_dates() {
             assert_eq!(matches!(line, Line::Open { .. }), retries, "{before:?}, {fault:?}");
         });
     }
+}
+
+/// Returns the number of connections that a device opens for 11 readings, one every 30 seconds, while it listens for commands.
+/// Each reading has to arrive within `latency`.
+fn connections_for_readings(options: Options<'_>, is_encrypted: bool, latency: Duration) -> u32 {
+    let cluster = cluster(1);
+    ["commands", "readings"].iter().for_each(|topic| cluster.create_topic(topic, 1));
+    let mut rig = Rig::new(&cluster, options);
+    rig.device.steps.set_encrypted(is_encrypted);
+    let mut commands = rig.device.kafka.follow("commands", Start::Oldest);
+    rig.work(2 * SECOND);
+    for _ in 0..11 {
+        let next_at = cluster.now() + 30 * SECOND;
+        rig.send("readings", "20.5");
+        rig.flush(latency);
+        rig.work(4 * SECOND);
+        append(&cluster, "commands", "open");
+        assert_eq!(rig.read(&mut commands, 1, SECOND), ["open"]);
+        rig.work(next_at - cluster.now());
+    }
+    assert_eq!(rig.causes(), []);
+    rig.device.opened
+}
+
+#[test]
+fn an_encrypted_connection_is_not_closed_to_end_a_fetch_of_the_default_time() {
+    assert_eq!(connections_for_readings(OPTIONS, true, 11 * SECOND), 1);
+    assert_eq!(connections_for_readings(OPTIONS.fetch_max_wait(7 * SECOND), true, 8 * SECOND), 1);
+}
+
+#[test]
+fn a_reading_waits_neither_for_a_longer_fetch_nor_on_a_plaintext_connection() {
+    assert!(connections_for_readings(OPTIONS.fetch_max_wait(MINUTE), true, 2 * SECOND) > 5);
+    assert!(connections_for_readings(OPTIONS, false, 2 * SECOND) > 5);
 }
