@@ -318,23 +318,17 @@ impl Decoder {
                 ErrorKind::TagVersion { tag }
             }
             known => {
-                self.begin_tag(tag, known);
+                (self.at.index, self.at.elements) = match known {
+                    Some((index, _)) => (index, self.at.elements),
+                    None => (FieldId::UNKNOWN, 1),
+                };
+                self.at.tags -= 1;
+                self.at.count = tag;
+                self.step = Step::TagSize;
                 return Some(());
             }
         };
         self.fault(kind, size)
-    }
-
-    /// Moves to the size of a tagged field. `known` has its index, unless it is unknown.
-    #[inline(always)]
-    pub(super) fn begin_tag(&mut self, tag: u32, known: Option<(u8, &FieldSchema)>) {
-        (self.at.index, self.at.elements) = match known {
-            Some((index, _)) => (index, self.at.elements),
-            None => (FieldId::UNKNOWN, 1),
-        };
-        self.at.tags -= 1;
-        self.at.count = tag;
-        self.step = Step::TagSize;
     }
 
     /// Reads the size of a tagged field. Returns the size if the field is unknown, and `Some(None)`

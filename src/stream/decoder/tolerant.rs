@@ -32,7 +32,10 @@ impl Decoder {
             let Scratch::Failed(ErrorKind::TagVersion { tag }) = self.scratch else { return kind };
             self.left = beyond_input.wrapping_add(input.len() as u32);
             self.scratch = Scratch::Bytes([0; 15]);
-            self.begin_tag(tag, None);
+            // This is the state after the tag of an unknown field. The error has already reset the index.
+            (self.at.count, self.at.elements) = (tag, 1);
+            self.at.tags -= 1;
+            self.step = Step::TagSize;
         }
     }
 }
