@@ -91,6 +91,11 @@ impl Apis {
     pub(crate) fn ignores_replica_id(&self) -> bool {
         self.service == Some(Service::Redpanda)
     }
+
+    /// Returns `true` if followers serve only Fetch requests that have a rack id.
+    pub(crate) fn followers_need_rack_id(&self) -> bool {
+        self.service == Some(Service::Redpanda)
+    }
 }
 
 fn intersect(a: &Versions, b: &Versions) -> Versions {

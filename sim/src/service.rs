@@ -21,7 +21,8 @@ pub enum Service {
     /// Redpanda, as of December 2024.
     ///
     /// Known: Produce up to version 7, Fetch up to 11, ListOffsets up to 4, and DescribeProducers. ListOffsets ignores the
-    /// replica id. Producers expire after 7 days.
+    /// replica id. A follower refuses a Fetch request without a rack id, with `NotLeaderOrFollower`. Producers expire after
+    /// 7 days.
     ///
     /// Assumed: there are no topic ids, with Metadata up to version 8 and OffsetCommit and OffsetFetch up to 7.
     Redpanda,

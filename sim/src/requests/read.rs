@@ -82,8 +82,9 @@ fn read<'a>(
     // Simulated followers copy without requests, so the client only pretends to be one.
     let is_follower = request.replica_id >= 0 || request.replica_state.replica_id >= 0;
     // Since version 11, consumers may read from followers (KIP-392).
-    let checked =
-        partition.check_epoch(call.node(), wanted.part.current_leader_epoch, call.version() < 11);
+    let only_leader =
+        call.version() < 11 || state.apis.followers_need_rack_id() && request.rack_id.is_empty();
+    let checked = partition.check_epoch(call.node(), wanted.part.current_leader_epoch, only_leader);
     let checked = checked.and(ensure(!is_follower, ErrorCode::NotLeaderOrFollower));
     if let Err(error) = checked
         && error != ErrorCode::UnknownLeaderEpoch

@@ -106,3 +106,23 @@ fn redpanda_hides_the_end_of_the_log_from_debuggers() {
     });
     assert_eq!(ends, [1, 0]);
 }
+
+#[test]
+fn followers_of_redpanda_serve_only_consumers_with_a_rack_id() {
+    let fetch = |cluster: &Cluster, node, rack_id| {
+        let partitions = [FetchPartition::default()];
+        let topics =
+            [FetchTopic { topic: "t", partitions: (&partitions).into(), ..Default::default() }];
+        let request = FetchRequest { topics: (&topics).into(), rack_id, ..Default::default() };
+        with(dial(cluster, node), |kafka| {
+            let topic = kafka.call(&request).unwrap().responses.get(0).unwrap();
+            check(topic.partitions.get(0).unwrap().error_code)
+        })
+    };
+    let (kafka, redpanda) = (cluster(), imitating(Service::Redpanda));
+    kafka.limit_api(ApiKey::FETCH, 4..=11);
+    assert_eq!(fetch(&kafka, 2, ""), Ok(()));
+    assert_eq!(fetch(&redpanda, 1, ""), Ok(()));
+    assert_eq!(fetch(&redpanda, 2, ""), Err(ErrorCode::NotLeaderOrFollower));
+    assert_eq!(fetch(&redpanda, 2, "west"), Ok(()));
+}
