@@ -186,10 +186,12 @@ impl Consumer<'_> {
         {
             // The response to a request in flight would be taken for one of this epoch.
             (partition.leader_epoch, partition.requested_by) = (epoch, None);
+            // An election explains why a follower has refused a request.
+            partition.leader_requests = 0;
         }
     }
 
-    /// Notes an in-sync replica of a partition, and reads from it if it `is_connected`.
+    /// Notes an in-sync replica of a partition, and reads from it if it `is_connected` and no follower has refused lately.
     pub(crate) fn add_replica(
         &mut self,
         topic: TopicId,
@@ -198,7 +200,7 @@ impl Consumer<'_> {
         is_connected: bool,
     ) {
         let Some(partition) = self.partitions.find_mut(topic, index) else { return };
-        if is_connected {
+        if is_connected && partition.leader_requests == 0 {
             partition.read_replica = Some(node);
         }
         if partition.leader != Some(node)
@@ -211,7 +213,9 @@ impl Consumer<'_> {
     /// Reads from the broker that the only connection has reached, wherever that is known to be in sync.
     pub(crate) fn prefer_replica(&mut self, node: NodeId) {
         for partition in self.partitions.values_mut().filter(|known| known.leader.is_some()) {
-            if partition.leader == Some(node) || partition.followers.contains(&Some(node)) {
+            let may_follow =
+                partition.leader_requests == 0 && partition.followers.contains(&Some(node));
+            if partition.leader == Some(node) || may_follow {
                 partition.read_replica = Some(node);
             }
         }

@@ -27,6 +27,10 @@ pub(super) const UNKNOWN_INDEX: i32 = -1;
 /// The number of refused commits after which a revoked partition is given up, so that the rebalance can end.
 const FINAL_COMMIT_ATTEMPTS: u8 = 6;
 
+/// The number of requests that go to the leader after a follower has refused one. Then followers get another try, since the
+/// error may have passed. Requests are counted instead of time, so that the leader gets its turn however slow the link is.
+const LEADER_REQUESTS: u8 = 64;
+
 /// A partition that the consumer reads.
 #[derive(Clone, Copy)]
 pub(crate) struct AssignedPartition {
@@ -43,6 +47,8 @@ pub(crate) struct AssignedPartition {
     pub(super) read_replica: Option<NodeId>,
     /// In-sync followers to which a single connection can take the partition along.
     pub(super) followers: [Option<NodeId>; 2],
+    /// The number of requests that must go to the leader before a follower gets one again.
+    pub(super) leader_requests: u8,
     /// The epoch of the leader, or -1 if the cluster has none.
     pub(super) leader_epoch: i32,
     /// The log to which the offsets belong.
@@ -139,6 +145,7 @@ impl AssignedPartition {
             leader: None,
             read_replica: None,
             followers: [None; 2],
+            leader_requests: 0,
             leader_epoch: -1,
             lineage: Lineage::UNKNOWN,
             requested_by: None,
@@ -329,6 +336,12 @@ impl AssignedPartition {
 
     /// Ends the partition's part in a request with an error.
     pub(super) fn fail(&mut self, cx: &mut Context<'_>, error: ErrorCode) {
+        if self.broker() == self.leader {
+            cx.raise(self.scope(), Cause::Refused(error));
+        } else {
+            // The followers of some services serve no consumers. An error is a problem only if the leader has it too.
+            (self.read_replica, self.leader_requests) = (self.leader, LEADER_REQUESTS);
+        }
         if error == ErrorCode::OffsetOutOfRange && self.fetch_offset() >= 0 {
             self.state = FetchState::CheckingLogEnd;
         }
@@ -337,7 +350,6 @@ impl AssignedPartition {
             ErrorCode::TopicAuthorizationFailed => self.pause(cx),
             _ => self.back_off(cx),
         }
-        cx.raise(self.scope(), Cause::Refused(error));
     }
 
     /// Pauses after a failure, and has the leader looked up.

@@ -182,6 +182,7 @@ impl Consumer<'_> {
                 }
                 partition.requested_by = Some(request.connection);
                 partition.is_listed = true;
+                partition.leader_requests = partition.leader_requests.saturating_sub(1);
                 if request.kind != Kind::OffsetForLeaderEpoch {
                     partition.confirm_epoch();
                 }

@@ -2,6 +2,7 @@
 
 mod brokers;
 mod consuming;
+mod followers;
 mod links;
 mod producing;
 mod requests;
