@@ -4,7 +4,7 @@
 //! has its addresses without and with SASL, and `KAFKA_CODEC_STRICT_DIR` its directory.
 
 #[path = "../released/flash.rs"]
-mod flash;
+pub(crate) mod flash;
 #[path = "../../examples/network/mod.rs"]
 mod network;
 

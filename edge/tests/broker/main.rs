@@ -3,6 +3,7 @@
 
 mod delivery;
 mod device;
+mod others;
 
 use base64ct::{Base64UrlUnpadded, Encoding};
 use kafka_codec::ErrorCode;
