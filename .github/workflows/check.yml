@@ -9,12 +9,13 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # Together, these are `./check.sh all`, and `oldest`.
+        # Together, these are `./check.sh all`, `kfake` and `oldest`.
         parts:
           - tests verify
           - style docs package
           - api semver
           - drift oracle broker
+          - kfake other-brokers
           - torture sim tls
           - wide
           - site fuzz

@@ -28,8 +28,10 @@ part_style() {
     rustfmt --check --edition 2024 edge-c/tests/size/baseline.rs
     git grep -lE --untracked '^#!.*[ /](ba)?sh$' -- ':!*.md' | xargs shellcheck -x
     ruff check -q --no-cache firmware/qemu
-    test -z "$(gofmt -l tools/conformance/tls)"
+    ruff check -q --no-cache --extend-select ANN tools/conformance/other-brokers
+    test -z "$(gofmt -l tools/conformance/{tls,other-brokers})"
     go vet tools/conformance/tls/front.go
+    go vet -C tools/conformance/other-brokers/kfake .
     find edge-c -regex '.*\.\(c\|cpp\|h\)' ! -name kafka_edge.h -exec clang-format --dry-run -Werror {} +
     cc -std=c99 -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror -fsyntax-only -Iedge-c/include \
         edge-c/transport/*.c edge-c/examples/*.c
@@ -232,6 +234,16 @@ part_oracle() {
 # The tests with real brokers of Kafka 3.9 and 4.4, and a fleet of 200 sensors.
 part_broker() {
     tools/conformance/broker
+}
+
+# A device with one connection and a host on franz-go's kfake, also with the deviations of tansu.
+part_kfake() {
+    tools/conformance/other-brokers/test kfake kfake-like-tansu
+}
+
+# The same, and also on librdkafka's mock cluster and Kafka 2.8.
+part_other-brokers() {
+    tools/conformance/other-brokers/test
 }
 
 # Devices and hosts accept real certificates, and name the cause for the others.
