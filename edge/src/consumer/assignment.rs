@@ -211,11 +211,13 @@ impl Consumer<'_> {
     }
 
     /// Reads from the broker that the only connection has reached, wherever that is known to be in sync.
+    // Inlining this takes more flash.
+    #[inline(never)]
     pub(crate) fn prefer_replica(&mut self, node: NodeId) {
-        for partition in self.partitions.values_mut().filter(|known| known.leader.is_some()) {
-            let may_follow =
-                partition.leader_requests == 0 && partition.followers.contains(&Some(node));
-            if partition.leader == Some(node) || may_follow {
+        let may_move =
+            |known: &AssignedPartition| known.leader.is_some() && known.leader_requests == 0;
+        for partition in self.partitions.values_mut().filter(|known| may_move(known)) {
+            if partition.leader == Some(node) || partition.followers.contains(&Some(node)) {
                 partition.read_replica = Some(node);
             }
         }
