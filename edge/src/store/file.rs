@@ -1,5 +1,6 @@
 //! A store in a file. `docs/file-format.md` specifies the formats.
 
+mod blank;
 mod cache;
 mod container;
 mod detect;
@@ -17,12 +18,13 @@ mod tests;
 
 use crate::base::bytes::copy;
 use crate::status::cause::Cause;
+use crate::store::file::blank::initialize;
 use crate::store::file::container::Container;
 use crate::store::file::detect::{Format, detect};
-use crate::store::file::disk::{Directory, DiskFile, LockedFile, Paths, is_full};
+use crate::store::file::disk::{Directory, DiskFile, LockedFile, Paths, describe, is_full};
 use crate::store::file::frame::{LONGEST, OVERHEAD};
 use crate::store::file::medium::Medium;
-use crate::store::file::migration::Migration;
+use crate::store::file::migration::{Migration, explain_rename};
 use crate::store::file::table::Entry;
 use crate::store::{Store, StoreError, StoreInfo};
 use std::fmt;
@@ -67,9 +69,10 @@ pub struct FileStore {
 }
 
 impl FileStore {
-    /// Opens the store in a file, and creates the file if it does not exist.
+    /// Opens the store in a file, and creates the file if it does not exist. A file that is empty or has only zeros becomes a new
+    /// store. The file can be a mount point, as in a container.
     ///
-    /// A file of an earlier format is migrated, after which earlier releases refuse it. Creation and migration use a second
+    /// A file of an earlier format is migrated, after which earlier releases refuse it. Migration replaces it with a second
     /// file, whose name ends with `.new`. If the disk has no room for a copy of the old entries, that file remains a part of the
     /// store until enough of them are forgotten.
     ///
@@ -77,6 +80,7 @@ impl FileStore {
     /// - [`ErrorKind::ResourceBusy`] if another store has opened the file.
     /// - [`ErrorKind::InvalidData`] if the file is something else, has a newer format, or has lost both of its headers. It is
     ///   left untouched.
+    /// - [`ErrorKind::Unsupported`] if the file has an earlier format and is a mount point, which cannot be replaced.
     /// - The errors of the file system.
     pub fn open(path: impl AsRef<Path>) -> io::Result<FileStore> {
         let path = path.as_ref();
@@ -134,6 +138,10 @@ impl FileStore {
         directory: Box<dyn Directory>,
     ) -> io::Result<Self> {
         let (migration, container) = match detect(Medium::new(file)?)? {
+            Format::Blank(mut medium) => {
+                let header = initialize(&mut medium)?;
+                (None, Container::open(medium, header)?)
+            }
             Format::Two(medium, header) => (None, Container::open(medium, header)?),
             Format::One { reader, is_draining } => {
                 let (migration, container) = Migration::begin(reader, &*directory, is_draining)?;
@@ -165,7 +173,7 @@ impl FileStore {
         if let Some(migration) = &mut self.migration
             && migration.copy_to(&mut self.container, size, is_needed)?
         {
-            self.directory.rename_new()?;
+            self.directory.rename_new().map_err(explain_rename)?;
             (self.migration, self.is_directory_synced) = (None, false);
         }
         if !self.is_directory_synced {
@@ -374,8 +382,4 @@ impl fmt::Debug for FileStore {
 /// Returns the lowest rank of an entry with `number`. Entries before the first numbered one have the number 0 too.
 fn lowest_rank(number: u64) -> u64 {
     if number == 0 { 0 } else { number.saturating_add(1) }
-}
-
-fn describe(path: &Path, error: &io::Error) -> io::Error {
-    io::Error::new(error.kind(), format!("{}: {error}", path.display()))
 }

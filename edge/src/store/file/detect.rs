@@ -1,5 +1,6 @@
 //! Recognizes the format of a file, even if its magic is damaged. Writes nothing.
 
+use crate::store::file::blank::is_blank;
 use crate::store::file::format1::{self, FIRST_FRAME, Reader};
 use crate::store::file::header::{self, Header};
 use crate::store::file::medium::Medium;
@@ -7,7 +8,8 @@ use crate::store::file::migration::DRAINING;
 use std::io::{self, ErrorKind};
 
 pub(super) enum Format {
-    /// Format 1, which includes an empty file.
+    /// A file without data.
+    Blank(Medium),
     One {
         reader: Reader,
         is_draining: bool,
@@ -26,11 +28,15 @@ pub(super) fn detect(mut medium: Medium) -> io::Result<Format> {
     let resembles =
         |other| (u64::from_le_bytes(magic) ^ u64::from_le_bytes(other)).count_ones() <= 1;
     let is_draining = resembles(DRAINING);
-    if is_draining || resembles(format1::MAGIC) || medium.len() == 0 {
+    if is_draining || resembles(format1::MAGIC) {
         return Ok(Format::One { reader: Reader::new(medium), is_draining });
     }
     if let Some(header) = Header::read(&mut medium)? {
         return Ok(Format::Two(medium, header));
+    }
+    let blank = is_blank(&medium);
+    if matches!(blank, Ok(true)) {
+        return Ok(Format::Blank(medium));
     } else if magic == header::MAGIC {
         return refuse(
             "both headers of the store are damaged: restore a copy, or erase the store with FileStore::erase",
@@ -41,6 +47,8 @@ pub(super) fn detect(mut medium: Medium) -> io::Result<Format> {
     if (magic == [0; 8] || version == Some(&[0])) && reader.has_valid_marker()? {
         return Ok(Format::One { reader, is_draining: false });
     }
+    // A read error comes last, since format 1 opens in spite of a bad sector.
+    blank?;
     refuse("this is not a store of kafka-edge, choose another file")
 }
 

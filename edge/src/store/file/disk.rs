@@ -44,6 +44,11 @@ pub(super) fn had_room(result: io::Result<()>) -> io::Result<bool> {
     }
 }
 
+/// Adds a path to the text of an error.
+pub(super) fn describe(path: &Path, error: &io::Error) -> io::Error {
+    io::Error::new(error.kind(), format!("{}: {error}", path.display()))
+}
+
 /// A file of the operating system.
 pub(super) struct LockedFile(File);
 
@@ -54,6 +59,11 @@ impl LockedFile {
         options.read(true).write(true).create(true).truncate(false);
         loop {
             let file = options.open(path)?;
+            // A device has the length 0, so it would be taken for an empty file.
+            if !file.metadata()?.is_file() {
+                let text = "this is not a regular file, choose another path";
+                return Err(io::Error::new(ErrorKind::InvalidData, text));
+            }
             let file = match file.try_lock() {
                 Ok(()) => Self(file),
                 Err(TryLockError::Error(error)) => return Err(error),
@@ -126,7 +136,8 @@ impl Paths {
 
     pub(super) fn remove_new(&self) -> io::Result<()> {
         match fs::remove_file(&self.new) {
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+            // A read-only file system refuses the call even if there is no such file.
+            Err(_) if !self.new.try_exists()? => Ok(()),
             result => result,
         }
     }
@@ -134,7 +145,7 @@ impl Paths {
 
 impl Directory for Paths {
     fn open_new(&self) -> io::Result<Box<dyn DiskFile>> {
-        let file = LockedFile::open(&self.new)?;
+        let file = LockedFile::open(&self.new).map_err(|error| describe(&self.new, &error))?;
         file.0.set_permissions(fs::metadata(&self.path)?.permissions())?;
         Ok(Box::new(file))
     }
@@ -148,10 +159,13 @@ impl Directory for Paths {
     }
 
     fn sync(&self) -> io::Result<()> {
-        match self.path.parent() {
-            // Only Unix can sync a directory.
-            Some(directory) if cfg!(unix) => File::open(directory)?.sync_all(),
-            _ => Ok(()),
+        use ErrorKind::{InvalidInput, ReadOnlyFilesystem};
+        // Only Unix can sync a directory.
+        let Some(directory) = self.path.parent().filter(|_| cfg!(unix)) else { return Ok(()) };
+        match File::open(directory).and_then(|directory| directory.sync_all()) {
+            // The file can be mounted into a read-only image, such as squashfs, which has nothing to sync.
+            Err(error) if matches!(error.kind(), InvalidInput | ReadOnlyFilesystem) => Ok(()),
+            result => result.map_err(|error| describe(directory, &error)),
         }
     }
 }

@@ -70,6 +70,10 @@ impl Header {
     }
 
     pub(super) fn write(&self, medium: &mut Medium) {
+        medium.write(self.sequence % 2 * PAGE, &self.encode());
+    }
+
+    pub(super) fn encode(&self) -> Vec<u8> {
         let mut bytes = encode_words(&[
             u64::from_le_bytes(MAGIC),
             self.sequence,
@@ -82,7 +86,7 @@ impl Header {
             self.has_lost_values.into(),
         ]);
         bytes.extend(crc(&bytes).to_le_bytes());
-        medium.write(self.sequence % 2 * PAGE, &bytes);
+        bytes
     }
 
     /// Returns the addresses of the journal's two copies.

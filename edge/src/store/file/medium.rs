@@ -122,7 +122,7 @@ impl Medium {
         }
     }
 
-    /// Marks bytes that were just read as unsynced. Unlike a queued write, this is not repeated after an error.
+    /// Writes bytes at once, which marks them as unsynced. Unlike a queued write, this is not repeated after an error.
     pub(super) fn rewrite(&mut self, at: u64, bytes: &[u8]) -> io::Result<()> {
         if !bytes.is_empty() {
             self.write_now(at, bytes)?;
@@ -160,6 +160,12 @@ impl Medium {
     pub(super) fn read_into(&mut self, at: u64, bytes: &mut [u8]) -> io::Result<()> {
         self.flush()?;
         self.read_now(at, bytes)
+    }
+
+    /// Reads a range of a file without queued writes. A bad sector is an error.
+    pub(super) fn read_intact(&self, range: Range<u64>) -> io::Result<Vec<u8>> {
+        let mut bytes = vec![0; range.end.saturating_sub(range.start) as usize];
+        self.file.read(range.start, &mut bytes).map(|()| bytes)
     }
 
     fn write_now(&self, at: u64, bytes: &[u8]) -> io::Result<()> {

@@ -1,4 +1,4 @@
-//! Replaces a file of format 1, or an empty one, with a container that is built in `PATH.new`.
+//! Replaces a file of format 1 with a container that is built in `PATH.new`.
 //!
 //! If the disk has no room for a copy of the entries, the old file *drains*: it supplies the entries while the container
 //! keeps the values, until the remaining entries fit.
@@ -10,7 +10,7 @@ use crate::store::file::header::Header;
 use crate::store::file::medium::Medium;
 use crate::store::file::table::Entry;
 use std::collections::BTreeMap;
-use std::io;
+use std::io::{self, ErrorKind};
 use std::ops::ControlFlow;
 
 /// The magic of a format 1 file whose current values are in `PATH.new`. Earlier releases refuse it.
@@ -54,7 +54,7 @@ impl Migration {
         let mut migration = Self { reader, front, end, backlog: 0 };
         migration.backlog = migration.measure(|_| true)?;
 
-        let mut medium = Medium::new(directory.open_new()?)?;
+        let mut medium = Medium::new(directory.open_new().map_err(explain)?)?;
         let container = match Header::read(&mut medium)? {
             Some(header) if is_draining => Container::open(medium, header)?,
             _ => Container::create(medium, &values, has_lost_values || is_draining)?,
@@ -136,4 +136,22 @@ impl Migration {
         }
         had_room(result.and_then(|()| container.commit()))
     }
+}
+
+/// Explains the failure to rename `PATH.new` to `PATH`.
+pub(super) fn explain_rename(error: io::Error) -> io::Error {
+    // Callers of `FileStore::open` take `ResourceBusy` for another process, and may wait for it.
+    explain(match error.kind() {
+        ErrorKind::ResourceBusy | ErrorKind::CrossesDevices => io::Error::new(
+            ErrorKind::Unsupported,
+            "a mount point cannot be replaced: mount its directory instead",
+        ),
+        _ => error,
+    })
+}
+
+fn explain(error: io::Error) -> io::Error {
+    let text =
+        format!("the store has an earlier format, and has to be replaced by a copy: {error}");
+    io::Error::new(error.kind(), text)
 }

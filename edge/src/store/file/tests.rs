@@ -2,6 +2,7 @@
 
 mod client;
 mod cost;
+mod creation;
 mod damage;
 mod faults;
 mod full;

@@ -94,6 +94,37 @@ fn migration_leaves_one_file_that_earlier_releases_refuse() {
 }
 
 #[test]
+fn a_file_of_zeros_opens_as_a_new_store() {
+    for len in [1, 8, 100, 4_096, 10_000, 64 << 10, (3 << 20) + 1] {
+        let (_directory, path) = place();
+        fs::File::create(&path).unwrap().set_len(len).unwrap();
+        push(&mut FileStore::open(&path).unwrap(), b"entry").unwrap();
+        assert_eq!(contents(&mut FileStore::open(&path).unwrap()).0, [b"entry"]);
+    }
+}
+
+/// Like a bind mount, a hard link keeps referring to a file that a rename has replaced.
+#[test]
+fn a_new_store_stays_in_its_file_and_needs_no_other() {
+    let ((_directory, path), (_other, link)) = (place(), place());
+    fs::write(&path, []).unwrap();
+    fs::hard_link(&path, &link).unwrap();
+    fs::create_dir(path.with_extension("new")).unwrap();
+    push(&mut FileStore::open(&path).unwrap(), b"entry").unwrap();
+    assert_eq!(contents(&mut FileStore::open(&link).unwrap()).0, [b"entry"]);
+}
+
+#[test]
+fn a_migration_that_cannot_create_its_second_file_names_it() {
+    let (_directory, path) = place();
+    fs::write(&path, FORMAT_1).unwrap();
+    fs::create_dir(path.with_extension("new")).unwrap();
+    let error = FileStore::open(&path).unwrap_err().to_string();
+    assert!(error.contains("earlier format") && error.contains("state.new"), "{error}");
+    assert!(fs::read(&path).unwrap() == FORMAT_1);
+}
+
+#[test]
 fn newer_and_foreign_files_are_kept_until_erased() {
     let (directory, path) = place();
     FileStore::erase(&path).unwrap();
@@ -103,7 +134,9 @@ fn newer_and_foreign_files_are_kept_until_erased() {
     for (bytes, cause) in [
         (b"a".to_vec(), "not a store"),
         (b"a line\nand another line\n".repeat(500), "not a store"),
-        (vec![0; 10_000], "not a store"),
+        (b"kafka".to_vec(), "not a store"),
+        ([vec![0; 3 << 20], vec![1]].concat(), "not a store"),
+        (vec![0xff; 10_000], "not a store"),
         ([b"kafkaed2", &FORMAT_1[8..]].concat(), "newer format"),
         ([b"kafkaed3", &format_2[8..]].concat(), "newer format"),
         (format_2[..50].to_vec(), "both headers"),

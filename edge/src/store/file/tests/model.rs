@@ -51,6 +51,8 @@ pub(super) struct State {
     pub(super) free: usize,
     /// `true` if other programs take all space that is released.
     pub(super) is_contested: bool,
+    /// `true` if `PATH` is mounted singly, so that it cannot be replaced.
+    pub(super) is_mount_point: bool,
     /// `RLIMIT_FSIZE`.
     pub(super) max_len: usize,
     /// A page of `PATH` that cannot be read, or written in part.
@@ -263,6 +265,9 @@ impl Directory for Disk {
 
     fn rename_new(&self) -> io::Result<()> {
         let mut state = self.operation()?;
+        if state.is_mount_point {
+            return Err(ErrorKind::ResourceBusy.into());
+        }
         state.free += state.files[state.names.path].cached.len() * usize::from(!state.is_contested);
         state.names.path = state.names.new.take().unwrap();
         Ok(())
