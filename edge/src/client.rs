@@ -14,6 +14,7 @@ pub(crate) mod membership;
 mod metadata;
 mod opening;
 pub(crate) mod options;
+mod refusal;
 mod rhythm;
 mod route;
 pub(crate) mod session;

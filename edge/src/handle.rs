@@ -1,6 +1,7 @@
 //! The handle that tasks use.
 
 pub(crate) mod follower;
+mod refusal;
 
 use crate::base::wakers::Interest;
 use crate::client::Client;

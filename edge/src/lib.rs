@@ -108,7 +108,7 @@ pub use producer::record::{Record, SendError, Ticket};
 pub use status::Status;
 pub use status::cause::{Cause, Limit, SelectionFault, StoreFault, TlsFault};
 pub use status::problem::{Activity, Problem};
-pub use status::report::{Fate, Outcome, Promise, Reason, Report, Trouble};
+pub use status::report::{Fate, Outcome, Promise, Reason, RefusalCause, Report, Trouble};
 #[cfg(feature = "std")]
 pub use store::file::FileStore;
 #[cfg(feature = "flash")]

@@ -7,6 +7,7 @@ mod dialer;
 mod follower;
 mod futures;
 mod limits;
+mod refusal;
 mod socket;
 mod storing;
 mod threads;

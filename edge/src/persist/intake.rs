@@ -2,7 +2,7 @@
 
 use crate::persist::entry;
 use crate::persist::journal::Journal;
-use crate::status::report::Reason;
+use crate::status::report::RefusalCause;
 
 impl Journal<'_, '_> {
     /// Returns the number of the next record to push, and `true` if an entry has room for it.
@@ -14,7 +14,7 @@ impl Journal<'_, '_> {
     pub(super) fn refuse_oversized(&mut self) -> bool {
         self.unpushed()
             .filter(|(_, fits)| !fits)
-            .map(|_| self.producer.refuse_unpushed(self.cx, Reason::TooLarge))
+            .map(|_| self.producer.refuse_unpushed(self.cx, RefusalCause::TooLarge))
             .is_some()
     }
 

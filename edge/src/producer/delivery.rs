@@ -10,7 +10,7 @@ use crate::producer::partition::{Partition, Pipeline};
 use crate::producer::record::{PartitionId, Place, Ticket};
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
-use crate::status::report::{Fate, Outcome, Reason};
+use crate::status::report::{Outcome, RefusalCause};
 use core::ops::Range;
 use kafka_codec::ErrorCode;
 
@@ -67,7 +67,7 @@ impl Producer<'_> {
                 if may_be_copy {
                     self.risk_duplicates(cx, tried.into());
                 }
-                self.complete_batch(cx, id, records, base_offset, Fate::Delivered);
+                self.complete_batch(cx, id, records, base_offset, Ok(()));
             }
             // The batches after one that failed fail too.
             Err(_) if partition.is_draining() => {}
@@ -120,7 +120,7 @@ impl Producer<'_> {
         id: PartitionId,
         end: u64,
         error: ErrorCode,
-        permanent_reason: Option<Reason>,
+        permanent_reason: Option<RefusalCause>,
     ) {
         let is_durable = self.is_durable();
         let Some(partition) = self.partitions.get_mut(id) else { return };
@@ -146,7 +146,7 @@ impl Producer<'_> {
             partition.schedule_retry(cx.now());
             match end.saturating_sub(partition.completed) {
                 1 => {
-                    self.complete(cx, id, end, Fate::Refused(reason));
+                    self.complete(cx, id, end, Err(reason));
                     // The store says that its sequence number stands for this record.
                     if is_durable {
                         self.bump_epoch(cx, id);
@@ -156,7 +156,7 @@ impl Producer<'_> {
                 count => {
                     let size = partition.queue.dissolve_batches(&mut self.buffer, count);
                     partition.batch_size =
-                        if reason == Reason::TooLarge { (size / 2).max(1) } else { 0 };
+                        if reason == RefusalCause::TooLarge { (size / 2).max(1) } else { 0 };
                 }
             }
             if may_be_copy {
@@ -194,13 +194,17 @@ impl Producer<'_> {
         id: PartitionId,
         records: &Range<u64>,
         error: ErrorCode,
-    ) -> Option<Reason> {
+    ) -> Option<RefusalCause> {
         match error {
-            ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge => Some(Reason::TooLarge),
-            ErrorCode::InvalidRecord | ErrorCode::InvalidTopicException => Some(Reason::Invalid),
+            ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge => {
+                Some(RefusalCause::TooLarge)
+            }
+            ErrorCode::InvalidRecord | ErrorCode::InvalidTopicException => {
+                Some(RefusalCause::Invalid)
+            }
             // Only a batch without such a record shows that the clock is wrong.
             ErrorCode::InvalidTimestamp if self.has_own_timestamp(id, records) => {
-                Some(Reason::Invalid)
+                Some(RefusalCause::Invalid)
             }
             _ => None,
         }
@@ -277,7 +281,13 @@ impl Producer<'_> {
     }
 
     /// Removes the queued records of a partition before the number `end`. A store saves their fate before it is reported.
-    pub(super) fn complete(&mut self, cx: &mut Context<'_>, id: PartitionId, end: u64, fate: Fate) {
+    pub(super) fn complete(
+        &mut self,
+        cx: &mut Context<'_>,
+        id: PartitionId,
+        end: u64,
+        fate: Result<(), RefusalCause>,
+    ) {
         self.complete_batch(cx, id, end..end, -1, fate);
     }
 
@@ -292,15 +302,15 @@ impl Producer<'_> {
         id: PartitionId,
         batch: Range<u64>,
         base_offset: i64,
-        fate: Fate,
+        fate: Result<(), RefusalCause>,
     ) {
-        let (is_delivered, is_durable) = (fate == Fate::Delivered, self.is_durable());
+        let (is_delivered, is_durable) = (fate.is_ok(), self.is_durable());
         while let Some(partition) =
             self.partitions.get_mut(id).filter(|known| known.completed < batch.end)
             && let Some(position) = partition.queue.first()
         {
             let number = self.buffer.number(position);
-            if let Fate::Refused(reason) = fate
+            if let Err(reason) = fate
                 && let Some(number) = number.or_else(|| self.buffer.index_of(position))
             {
                 self.refusals.add(number, reason);
@@ -361,6 +371,12 @@ impl Producer<'_> {
         let is_waiting =
             is_queued || self.topics.get(ticket.topic)?.outstanding > 0 && is_buffered();
         (!is_waiting).then(|| self.refusals.outcome(ticket.index))
+    }
+
+    /// Returns the cause for which a record was refused. Its outcome must say that it was.
+    pub(crate) fn refusal_cause(&self, ticket: Ticket) -> RefusalCause {
+        // Only the records that the store has lost are remembered elsewhere.
+        self.refusals.cause(self.spool.first + ticket.index).unwrap_or(RefusalCause::Lost)
     }
 
     /// Returns `true` if no loss of power can take a record away, since the store or the cluster has it, or if it was refused.

@@ -1,10 +1,10 @@
 //! Remembers which records were refused.
 
 use crate::base::managed::ManagedSlice;
-use crate::status::report::{Outcome, Reason};
+use crate::status::report::{Outcome, RefusalCause};
 
-/// The refused records of this run, as sorted ranges of their numbers. A host's table grows. If that of a device is full, the two
-/// oldest merge into one whose records have an unknown outcome.
+/// The refused records of this run, as sorted ranges of their numbers. A host's table grows. If that of a device is full, two
+/// ranges merge: if possible two that differ only in their cause, and otherwise the oldest, whose outcome becomes unknown.
 pub(super) struct Refusals<'d> {
     /// The last one is always free, for the next insertion.
     ranges: ManagedSlice<'d, Refusal>,
@@ -16,7 +16,7 @@ pub(super) struct Refusals<'d> {
 pub(crate) struct Refusal {
     start: u64,
     end: u64,
-    reason: Reason,
+    cause: RefusalCause,
     /// `true` if some of them may have been delivered.
     is_mixed: bool,
 }
@@ -24,11 +24,12 @@ pub(crate) struct Refusal {
 impl Refusal {
     /// An unused range. It is all zeros.
     pub(crate) const NONE: Self =
-        Self { start: 0, end: 0, reason: Reason::TooLarge, is_mixed: false };
+        Self { start: 0, end: 0, cause: RefusalCause::TooLarge, is_mixed: false };
 
     /// Returns `true` if no outcome is lost if this range merges with the next.
     fn adjoins(&self, next: &Self) -> bool {
-        self.end == next.start && (self.reason, self.is_mixed) == (next.reason, next.is_mixed)
+        self.end == next.start
+            && (self.cause.reason(), self.is_mixed) == (next.cause.reason(), next.is_mixed)
     }
 }
 
@@ -39,20 +40,26 @@ impl<'d> Refusals<'d> {
 
     /// Returns the outcome of a record that is complete.
     pub(super) fn outcome(&self, number: u64) -> Outcome {
-        match self.used().get(self.position(number)).filter(|range| range.start <= number) {
+        match self.find(number) {
             None => Outcome::Delivered,
             Some(range) if range.is_mixed => Outcome::Unknown,
-            Some(range) => Outcome::Refused(range.reason),
+            Some(range) => Outcome::Refused(range.cause.reason()),
         }
     }
 
-    pub(super) fn add(&mut self, number: u64, reason: Reason) {
-        self.insert(number, reason, false);
+    /// Returns the cause for which a record was refused, or `None` if no range has it.
+    pub(super) fn cause(&self, number: u64) -> Option<RefusalCause> {
+        self.find(number)
+            .map(|range| if range.is_mixed { RefusalCause::Unknown } else { range.cause })
+    }
+
+    pub(super) fn add(&mut self, number: u64, cause: RefusalCause) {
+        self.insert(number, cause, false);
     }
 
     /// Adds a record. Its outcome is unknown if it `may_be_written`.
-    pub(super) fn insert(&mut self, number: u64, reason: Reason, may_be_written: bool) {
-        if self.outcome(number) != Outcome::Delivered {
+    pub(super) fn insert(&mut self, number: u64, cause: RefusalCause, may_be_written: bool) {
+        if self.find(number).is_some() {
             return;
         }
         #[cfg(feature = "std")]
@@ -60,21 +67,30 @@ impl<'d> Refusals<'d> {
             ranges.resize(self.len + 2, Refusal::NONE);
         }
         let index = self.position(number);
-        let mut moved =
-            Refusal { start: number, end: number + 1, reason, is_mixed: may_be_written };
+        let mut moved = Refusal { start: number, end: number + 1, cause, is_mixed: may_be_written };
         self.len += 1;
         for range in self.ranges.get_mut(index..self.len).unwrap_or_default() {
             core::mem::swap(range, &mut moved);
         }
         for first in [index, index.saturating_sub(1)] {
-            if matches!(self.used().get(first..), Some([range, next, ..]) if range.adjoins(next)) {
+            if self.adjoining(first).is_some_and(|(range, next)| range.cause == next.cause) {
                 self.merge(first);
             }
         }
         if self.len == self.ranges.len() {
             // Programs ask about recent records.
-            self.merge(0);
+            self.merge((0..self.len).find(|first| self.adjoining(*first).is_some()).unwrap_or(0));
         }
+    }
+
+    fn find(&self, number: u64) -> Option<&Refusal> {
+        self.used().get(self.position(number)).filter(|range| range.start <= number)
+    }
+
+    /// Returns the range at the index `first` and the next, if they can merge without the loss of an outcome.
+    fn adjoining(&self, first: usize) -> Option<(&Refusal, &Refusal)> {
+        let [range, next] = self.used().get(first..)?.first_chunk()?;
+        range.adjoins(next).then_some((range, next))
     }
 
     fn used(&self) -> &[Refusal] {
@@ -92,6 +108,9 @@ impl<'d> Refusals<'d> {
         let mut next = Refusal::NONE;
         later.iter_mut().rev().for_each(|range| core::mem::swap(range, &mut next));
         range.is_mixed |= !range.adjoins(&next);
+        if range.cause != next.cause {
+            range.cause = RefusalCause::Unknown;
+        }
         range.end = next.end;
         self.len -= 1;
     }
@@ -102,19 +121,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_outcome_is_right_or_on_a_full_device_unknown() {
+    fn an_outcome_and_a_cause_are_right_or_on_a_full_device_unknown() {
         for seed in 0..300 {
             let (mut random, mut memory) = (fastrand::Rng::with_seed(seed), [Refusal::NONE; 5]);
             let (mut device, mut host) =
                 (Refusals::new(memory.as_mut_slice().into()), Refusals::new(vec![].into()));
             let (mut truth, mut numbers, mut has_overflowed) =
                 ([Outcome::Delivered; 30], Vec::from_iter(0..30), false);
+            let mut causes = [None; 30];
             random.shuffle(&mut numbers);
             for number in numbers {
-                let reason = if random.u8(..8) == 0 { Reason::Invalid } else { Reason::TooLarge };
-                truth[number] = Outcome::Refused(reason);
-                device.add(number as u64, reason);
-                host.add(number as u64, reason);
+                let cause = match random.u8(..8) {
+                    0 => RefusalCause::TooLarge,
+                    1 => RefusalCause::Invalid,
+                    _ => RefusalCause::Dropped,
+                };
+                (truth[number], causes[number]) = (Outcome::Refused(cause.reason()), Some(cause));
+                device.add(number as u64, cause);
+                host.add(number as u64, cause);
                 has_overflowed |= truth
                     .chunk_by(PartialEq::eq)
                     .filter(|run| run[0] != Outcome::Delivered)
@@ -122,6 +146,9 @@ mod tests {
                     > 4;
                 for (number, expected) in (0..).zip(truth) {
                     assert_eq!(host.outcome(number), expected, "seed {seed}");
+                    let cause = causes[number as usize];
+                    assert_eq!(host.cause(number), cause, "seed {seed}");
+                    assert!([cause, Some(RefusalCause::Unknown)].contains(&device.cause(number)));
                     let outcome = device.outcome(number);
                     assert!(
                         outcome == expected || has_overflowed && outcome == Outcome::Unknown,

@@ -9,7 +9,7 @@ use crate::producer::entry::{Entry, State};
 use crate::producer::partition::Partition;
 use crate::producer::record::{SendError, Target};
 use crate::producer::{Mode, Producer};
-use crate::status::report::{Fate, Reason};
+use crate::status::report::RefusalCause;
 
 /// The number of rejections after which a topic is not just being created. The default backoffs add up to about 20 seconds.
 pub(super) const PATIENCE: u8 = 10;
@@ -118,7 +118,7 @@ impl Producer<'_> {
             Entry { state: State::Queued { partition: id, .. }, .. } => {
                 let end =
                     self.partitions.get(id).filter(|known| known.is_unwritten())?.completed + 1;
-                self.complete(cx, id, end, Fate::Refused(Reason::Invalid));
+                self.complete(cx, id, end, Err(RefusalCause::TopicUnavailable));
             }
             Entry { state: State::Unpartitioned { topic, target }, len, .. }
                 if self.rejections_of(cx, topic, target) >= PATIENCE =>
@@ -128,7 +128,7 @@ impl Producer<'_> {
                 topic.outstanding -= 1;
                 let index =
                     self.buffer.number(position).or_else(|| self.buffer.index_of(position))?;
-                self.refusals.add(index, Reason::Invalid);
+                self.refusals.add(index, RefusalCause::TopicUnavailable);
                 self.buffer.remove(position);
                 self.ledger.refused += 1;
                 cx.wake(Interest::Progress);

@@ -48,8 +48,36 @@ pub enum Reason {
     /// It is larger than the topic accepts.
     TooLarge,
     /// The topic does not accept it. For example, compacted topics need a key. Also the reason for a record that the store has lost
-    /// or dropped, or that has made room since its topic is missing or forbidden.
+    /// or dropped, or that has made room since its topic is missing or forbidden. A [`RefusalCause`] tells these apart.
     Invalid,
+}
+
+/// The cause for which a record was refused, in more detail than its [`Reason`].
+/// [`Kafka::refusal_cause`](crate::Kafka::refusal_cause) returns it.
+///
+/// There is none for discarded records, since those are from earlier runs and have no tickets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+#[non_exhaustive]
+pub enum RefusalCause {
+    /// The record is larger than the topic or the store accepts.
+    TooLarge,
+    /// The broker has rejected the record as invalid, for example for its timestamp, or since a compacted topic needs a key.
+    Invalid,
+    /// The record's topic or partition is missing or forbidden, and other topics needed the room.
+    TopicUnavailable,
+    /// The record was [dropped](crate::Options::drop_oldest) from a full store.
+    Dropped,
+    /// The store has lost the record.
+    Lost,
+    /// The client no longer knows the cause. If the [`Outcome`] is unknown too, the record may have been delivered.
+    Unknown,
+}
+
+impl RefusalCause {
+    pub(crate) fn reason(self) -> Reason {
+        if self == Self::TooLarge { Reason::TooLarge } else { Reason::Invalid }
+    }
 }
 
 /// The work of a client so far, and its delivery guarantee: a summary of its [`Status`](crate::Status).

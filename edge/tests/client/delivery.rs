@@ -8,6 +8,7 @@ mod site;
 mod stores;
 
 mod capacity;
+mod causes;
 mod clones;
 mod crowded;
 mod firmware;

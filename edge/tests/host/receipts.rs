@@ -3,7 +3,7 @@
 use crate::broker::{Broker, wait_until};
 use kafka_codec::ApiKey;
 use kafka_edge::host::Client;
-use kafka_edge::{Fate, FileStore, Options, Reason, Record};
+use kafka_edge::{Fate, FileStore, Options, Reason, Record, RefusalCause};
 use kafka_sim::{Cluster, Effect, Fault, Settings};
 
 fn logs(cluster: &Cluster) -> Vec<Vec<Vec<u8>>> {
@@ -65,6 +65,8 @@ fn a_record_that_waits_is_refused_or_is_too_old_has_no_receipt() {
         (kafka.fate(refused), kafka.fate(last)),
         (Fate::Refused(Reason::TooLarge), Fate::Delivered)
     );
+    let causes = [refused, last].map(|ticket| kafka.refusal_cause(ticket));
+    assert_eq!(causes, [Some(RefusalCause::TooLarge), None]);
 
     broker.hold_responses(true);
     let waiting = send(1);

@@ -12,7 +12,7 @@ use crate::producer::durable::census::Numbering;
 use crate::producer::durable::whereabouts::Owner;
 use crate::producer::record::PartitionId;
 use crate::producer::spool::StoredRecord;
-use crate::status::report::Reason;
+use crate::status::report::RefusalCause;
 use core::ops::ControlFlow::{self, Break, Continue};
 
 /// A pass drops one of this number of parts of the waiting records. That bounds how often the store is compacted.
@@ -162,7 +162,7 @@ impl Producer<'_> {
         (pass.left, pass.unsaved) = (pass.left - 1, pass.unsaved.or(Some(id).zip(backlog.key)));
         // Records of earlier runs have no tickets.
         if number >= self.spool.first {
-            self.refusals.insert(number, Reason::Invalid, may_be_written);
+            self.refusals.insert(number, RefusalCause::Dropped, may_be_written);
         }
         Some(())
     }

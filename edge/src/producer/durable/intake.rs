@@ -11,7 +11,7 @@ use crate::producer::record::Target;
 use crate::producer::spool::StoredRecord;
 use crate::status::cause::{Cause, Limit, StoreFault};
 use crate::status::problems::Scope;
-use crate::status::report::Reason;
+use crate::status::report::RefusalCause;
 
 impl Producer<'_> {
     pub(super) fn unpushed(&self) -> Option<(TopicId, Target, &[u8])> {
@@ -81,10 +81,12 @@ impl Producer<'_> {
         let lacked_backlog = core::mem::take(&mut self.spool.lacks_backlog);
         if self.own_backlog(topic).is_some() {
             cx.resolve(Scope::Intake);
-            return self.gives_way(cx).then(|| self.refuse_unpushed(cx, Reason::Invalid));
+            return self
+                .gives_way(cx)
+                .then(|| self.refuse_unpushed(cx, RefusalCause::TopicUnavailable));
         }
         if !self.can_store_name(cx.topic_name(topic)) {
-            self.refuse_unpushed(cx, Reason::TooLarge);
+            self.refuse_unpushed(cx, RefusalCause::TooLarge);
         } else if admits_backlog && self.add_backlog(cx, topic).is_some() {
             // The topics of later records share its sync.
             let others = self.topics.ids().filter_map(|other| self.add_backlog(cx, other));
@@ -142,8 +144,8 @@ impl Producer<'_> {
     }
 
     /// Refuses the next record to push. Earlier records must be synced.
-    pub(crate) fn refuse_unpushed(&mut self, cx: &mut Context<'_>, reason: Reason) {
-        self.refusals.add(self.spool.pushed_end, reason);
+    pub(crate) fn refuse_unpushed(&mut self, cx: &mut Context<'_>, cause: RefusalCause) {
+        self.refusals.add(self.spool.pushed_end, cause);
         self.remove_unpushed();
         self.spool.totals.stored = self.spool.pushed_end;
         self.spool.totals.refused += 1;

@@ -10,7 +10,6 @@ use crate::producer::identity::ProducerEpoch;
 use crate::producer::partition::Partition;
 use crate::producer::record::PartitionId;
 use crate::schedule::Schedule;
-use crate::status::report::Fate;
 
 impl Partition {
     /// Returns the leader, if it has to be asked which records it has.
@@ -205,7 +204,7 @@ impl Producer<'_> {
             self.distrust(cx, id, sure);
         }
         if loaded > 0 {
-            self.complete(cx, id, end, Fate::Delivered);
+            self.complete(cx, id, end, Ok(()));
         }
         Some(())
     }

@@ -1,0 +1,16 @@
+//! Looks up why a record was refused.
+
+use crate::client::Client;
+use crate::producer::record::Ticket;
+use crate::status::report::{Outcome, RefusalCause};
+
+impl Client<'_> {
+    /// Returns `None` if the record is delivered or still waits.
+    pub(crate) fn refusal_cause(&self, ticket: Ticket) -> Option<RefusalCause> {
+        match self.outcome(ticket)? {
+            Outcome::Delivered => None,
+            Outcome::Refused(_) => Some(self.producer.refusal_cause(ticket)),
+            Outcome::Unknown => Some(RefusalCause::Unknown),
+        }
+    }
+}
