@@ -67,9 +67,11 @@ pub(super) fn produce(state: &mut State, call: &Call) -> Handled {
                 return Ok(Outcome::Wait(Wait::Replication(results), until));
             }
         };
+        // A client that leaves records out or splits the batch does not repeat its request, so it needs no backoff.
+        let is_final = !record_errors.is_empty() && request.acks != 0;
         let mut answer = new!(PartitionProduceResponse {
             index: part.index,
-            error_code: call.code(error),
+            error_code: if is_final { error.code() } else { call.code(error) },
             base_offset: written.map_or(-1, |stored| stored.header.base_offset),
             log_append_time_ms: written.map_or(-1, |stored| stored.log_append_time),
             record_errors: call.list(record_errors.iter().copied())
@@ -245,7 +247,14 @@ fn check(batch: &RecordBatch, config: &TopicConfig, latest: i64, wrong: &mut Wro
     let read = for_each_record(batch, |record| {
         let lacks_key = config.is_compact && record.key.is_none();
         if lacks_key || record.timestamp > latest {
-            wrong.push(new!(BatchIndexAndErrorMessage { batch_index: index }));
+            let message = match lacks_key {
+                true => "A record in a compacted topic needs a key, and this one has none",
+                false => "The timestamp of this record is too far ahead of the broker's clock",
+            };
+            wrong.push(new!(BatchIndexAndErrorMessage {
+                batch_index: index,
+                batch_index_error_message: Some(message)
+            }));
             is_late |= !lacks_key;
         }
         index += 1;
