@@ -17,6 +17,7 @@ mod flights;
 mod hosted;
 pub(crate) mod identity;
 pub(crate) mod indexes;
+mod isolation;
 pub(crate) mod leaders;
 mod ledger;
 mod lookup;
@@ -28,6 +29,7 @@ mod queue;
 #[cfg(feature = "std")]
 pub(crate) mod receipts;
 pub(crate) mod record;
+mod record_errors;
 pub(crate) mod refusals;
 mod rejection;
 pub(crate) mod request;

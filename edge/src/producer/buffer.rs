@@ -4,7 +4,7 @@ use crate::base::bytes::shift;
 use crate::base::managed::ManagedSlice;
 #[cfg(feature = "std")]
 use crate::producer::entry::GAP;
-use crate::producer::entry::{Entry, Position, State};
+use crate::producer::entry::{Entry, Marks, Position, State};
 use crate::producer::record::split_timestamp;
 use core::ops::Range;
 
@@ -147,6 +147,15 @@ impl<'d> RecordBuffer<'d> {
         let bytes = self.bytes.get_mut(position.offset() as usize..);
         if let Some(bytes) = bytes.and_then(<[u8]>::first_chunk_mut) {
             *bytes = entry.pack();
+        }
+    }
+
+    /// Sets or clears the `marks` of an entry.
+    #[inline(never)]
+    pub(super) fn mark(&mut self, position: Position, marks: Marks, is_set: bool) {
+        let bytes = self.bytes.get_mut(position.offset() as usize..);
+        if let Some(bytes) = bytes.and_then(<[u8]>::first_chunk_mut) {
+            marks.apply(bytes, is_set);
         }
     }
 

@@ -22,7 +22,7 @@ pub(super) struct Checkpoint {
     pub(super) reported: u64,
     /// The records that have completed since the last save.
     pub(super) unsaved_delivered: u32,
-    pub(super) unsaved_refused: u8,
+    pub(super) unsaved_refused: u16,
     /// The records from this one on are not in memory.
     pub(super) next: u64,
     /// `true` while a pass through the store has loaded each of the partition's records that it has met.
@@ -207,7 +207,7 @@ impl Checkpoint {
         (self.reserved, self.cancelled) =
             (self.reserved.saturating_sub(1), self.cancelled.saturating_sub(1));
         self.unsaved_delivered += u32::from(is_delivered);
-        self.unsaved_refused += u8::from(!is_delivered);
+        self.unsaved_refused += u16::from(!is_delivered);
     }
 
     /// Moves past dropped records. The store knows them from the `floor` of the backlog, so this needs no save.

@@ -6,6 +6,8 @@ use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::checkpoint::{Check, Doubt, Saved};
 use crate::producer::compression::Compression;
+use crate::producer::entry::Marks;
+use crate::producer::isolation::Isolation;
 use crate::producer::partition::{Partition, Pipeline};
 use crate::producer::record::{PartitionId, Place, Ticket};
 use crate::status::cause::Cause;
@@ -15,13 +17,15 @@ use core::ops::Range;
 use kafka_codec::ErrorCode;
 
 impl Producer<'_> {
-    /// Acts on the response to the batch with these `records`. `result` has its base offset.
+    /// Acts on the response to the batch with these `records`. `result` has its base offset. If the response names invalid
+    /// records, the last of them ends the first `checked` records.
     pub(super) fn handle_batch_result(
         &mut self,
         cx: &mut Context<'_>,
         id: PartitionId,
         records: Range<u64>,
         result: Result<i64, ErrorCode>,
+        checked: u32,
     ) {
         let is_durable = self.is_durable();
         let reason = result.err().and_then(|error| self.permanent_reason(id, &records, error));
@@ -55,10 +59,7 @@ impl Producer<'_> {
                     partition.checkpoint.check = Check::Passed;
                 }
                 partition.remembered_until = partition.memory_end(cx.now());
-                if partition.batch_size == 0 && !partition.queue.is_retry() {
-                    // The search for an invalid record has found none. A timestamp can become valid.
-                    partition.batch_size = self.settings.batch_size;
-                }
+                partition.isolation.handle_accepted(count as u32);
                 partition.failures = 0;
                 if partition.pipeline == Pipeline::InDoubt {
                     partition.pipeline = Pipeline::Open;
@@ -68,6 +69,7 @@ impl Producer<'_> {
                     self.risk_duplicates(cx, tried.into());
                 }
                 self.complete_batch(cx, id, records, base_offset, Ok(()));
+                self.refuse_invalid(cx, id);
             }
             // The batches after one that failed fail too.
             Err(_) if partition.is_draining() => {}
@@ -88,7 +90,7 @@ impl Producer<'_> {
             {
                 (partition.checkpoint.reserved_at, partition.pipeline) = (0, Pipeline::Draining);
             }
-            Err(error) => self.handle_batch_error(cx, id, end, error, reason),
+            Err(error) => self.handle_batch_error(cx, id, end, error, reason, checked),
         }
     }
 
@@ -101,7 +103,9 @@ impl Producer<'_> {
         cx.wake(Interest::Status);
         let may_yield = partition.queue.is_empty() || partition.failures > 0;
         match partition.pipeline {
-            Pipeline::InDoubt if partition.queue.is_retry() => {}
+            // After an invalid batch, the others are no longer those that the broker may have.
+            Pipeline::InDoubt
+                if partition.queue.is_retry() && partition.isolation == Isolation::Off => {}
             // The broker expects none of the batches, so it has lost some that it had acknowledged.
             Pipeline::InDoubt | Pipeline::Restarting => {
                 partition.rewind();
@@ -121,18 +125,16 @@ impl Producer<'_> {
         end: u64,
         error: ErrorCode,
         permanent_reason: Option<RefusalCause>,
+        checked: u32,
     ) {
         let is_durable = self.is_durable();
         let Some(partition) = self.partitions.get_mut(id) else { return };
-        if permanent_reason.is_some() && end.saturating_sub(partition.completed) == 1 {
+        let count = end.saturating_sub(partition.completed) as u32;
+        if permanent_reason.is_some() && (count == 1 || checked > 0) {
             cx.resolve(partition.scope());
             cx.raise(Scope::Deliver(partition.topic, partition.index()), Cause::Refused(error));
         } else {
             cx.raise(partition.scope(), Cause::Refused(error));
-        }
-        if partition.batch_size == 0 {
-            // The search for an invalid record is over. A size that the topic's limit has lowered stays.
-            partition.batch_size = self.settings.batch_size;
         }
 
         if let Some(reason) = permanent_reason {
@@ -144,21 +146,19 @@ impl Producer<'_> {
 
             (partition.pipeline, partition.checkpoint.doubt) = (Pipeline::Renumbering, Doubt::None);
             partition.schedule_retry(cx.now());
-            match end.saturating_sub(partition.completed) {
-                1 => {
-                    self.complete(cx, id, end, Err(reason));
-                    // The store says that its sequence number stands for this record.
-                    if is_durable {
-                        self.bump_epoch(cx, id);
-                    }
-                }
+            if reason != RefusalCause::TooLarge {
+                partition.isolation.handle_rejected(count, checked);
+            }
+            if count == 1 {
+                self.refuse_first(cx, id, reason);
+            } else if checked == 0 {
                 // Smaller batches find the record at fault.
-                count => {
-                    let size = partition.queue.dissolve_batches(&mut self.buffer, count);
-                    partition.batch_size =
-                        if reason == RefusalCause::TooLarge { (size / 2).max(1) } else { 0 };
+                let size = partition.queue.unmark(&mut self.buffer, Marks::ALL, count);
+                if reason == RefusalCause::TooLarge {
+                    partition.batch_size = (size / 2).max(1);
                 }
             }
+            self.refuse_invalid(cx, id);
             if may_be_copy {
                 self.risk_duplicates(cx, tried.into());
                 self.bump_epoch(cx, id);
@@ -185,6 +185,27 @@ impl Producer<'_> {
             ErrorCode::TopicAuthorizationFailed => cx.wake(Interest::Room),
             ErrorCode::InvalidTimestamp => cx.clock.forget_unix_time(),
             _ => cx.topics.invalidate(partition.topic),
+        }
+    }
+
+    /// Refuses the oldest records of a partition, as far as a broker has named them as invalid.
+    fn refuse_invalid(&mut self, cx: &mut Context<'_>, id: PartitionId) {
+        while let Some(partition) = self.partitions.get(id)
+            && let Some(first) = partition.queue.first()
+            && self.buffer.get(first).is_some_and(|entry| entry.is_invalid)
+            && partition.checkpoint.unsaved_refused < u16::MAX
+        {
+            self.refuse_first(cx, id, RefusalCause::Invalid);
+        }
+    }
+
+    /// Gives up the oldest record of a partition, which a broker has rejected.
+    fn refuse_first(&mut self, cx: &mut Context<'_>, id: PartitionId, cause: RefusalCause) {
+        let Some(partition) = self.partitions.get(id) else { return };
+        self.complete(cx, id, partition.completed + 1, Err(cause));
+        // The store says that its sequence number stands for this record.
+        if self.is_durable() {
+            self.bump_epoch(cx, id);
         }
     }
 
@@ -300,16 +321,26 @@ impl Producer<'_> {
         &mut self,
         cx: &mut Context<'_>,
         id: PartitionId,
-        batch: Range<u64>,
+        mut batch: Range<u64>,
         base_offset: i64,
         fate: Result<(), RefusalCause>,
     ) {
-        let (is_delivered, is_durable) = (fate.is_ok(), self.is_durable());
+        let is_durable = self.is_durable();
         while let Some(partition) =
             self.partitions.get_mut(id).filter(|known| known.completed < batch.end)
             && let Some(position) = partition.queue.first()
         {
-            let number = self.buffer.number(position);
+            let mut fate = fate;
+            if !is_durable && self.buffer.get(position).is_some_and(|entry| entry.is_invalid) {
+                if fate.is_ok() {
+                    // The batch has left the record out, so it has no offset.
+                    batch.start += 1;
+                    partition.checkpoint.log_offset =
+                        partition.checkpoint.log_offset.saturating_sub(1);
+                }
+                fate = Err(RefusalCause::Invalid);
+            }
+            let (number, is_delivered) = (self.buffer.number(position), fate.is_ok());
             if let Err(reason) = fate
                 && let Some(number) = number.or_else(|| self.buffer.index_of(position))
             {
@@ -342,6 +373,9 @@ impl Producer<'_> {
         }
         let Some(partition) = self.partitions.get_mut(id) else { return };
         partition.may_be_written &= partition.queue.is_retry();
+        if partition.queue.tried() == 0 {
+            partition.isolation = Isolation::Off;
+        }
         self.spool.lacks_room = false;
         // Tasks that still wait for room, or for all records, flush again.
         self.is_flushing = false;

@@ -21,6 +21,8 @@ pub(super) struct Entry {
     pub(super) has_timestamp: bool,
     /// `true` if the entry has filled a gap, so that older ones can follow it.
     pub(super) is_inserted: bool,
+    /// `true` if a broker has named the record as invalid. It is refused once the records before it are complete.
+    pub(super) is_invalid: bool,
 }
 
 /// The stages of a record, in their order. It can skip the first.
@@ -56,6 +58,7 @@ const TOPIC_TICKET: u8 = 0b1000;
 const NUMBERED: u8 = 0b1_0000;
 const TIMESTAMP: u8 = 0b10_0000;
 const INSERTED: u8 = 0b100_0000;
+const INVALID: u8 = 0b1000_0000;
 
 impl Entry {
     /// The size of a packed entry. Unpacked, it takes 20 bytes, as much as a typical reading.
@@ -73,6 +76,7 @@ impl Entry {
             is_numbered: false,
             has_timestamp: false,
             is_inserted: false,
+            is_invalid: false,
         }
     }
 
@@ -115,7 +119,8 @@ impl Entry {
             | flag(self.has_topic_ticket, TOPIC_TICKET)
             | flag(self.is_numbered, NUMBERED)
             | flag(self.has_timestamp, TIMESTAMP)
-            | flag(self.is_inserted, INSERTED);
+            | flag(self.is_inserted, INSERTED)
+            | flag(self.is_invalid, INVALID);
         let ([a, b, c, d], [e, f, g, _]) = (value.to_le_bytes(), self.len.to_le_bytes());
         let [h, i] = slot.to_le_bytes();
         [a, b, c, d, e, f, g, flags, h, i]
@@ -139,7 +144,23 @@ impl Entry {
             is_numbered: flags & NUMBERED != 0,
             has_timestamp: flags & TIMESTAMP != 0,
             is_inserted: flags & INSERTED != 0,
+            is_invalid: flags & INVALID != 0,
         }
+    }
+}
+
+/// A set of the flags of an entry that its batches change. Setting them in place takes less code than packing the entry again.
+#[derive(Clone, Copy)]
+pub(super) struct Marks(u8);
+
+impl Marks {
+    pub(super) const ENDS_BATCH: Self = Self(ENDS_BATCH);
+    pub(super) const INVALID: Self = Self(INVALID);
+    pub(super) const ALL: Self = Self(ENDS_BATCH | INVALID);
+
+    /// Sets or clears these flags in a packed entry.
+    pub(super) fn apply(self, [.., flags, _, _]: &mut [u8; Entry::SIZE], is_set: bool) {
+        *flags = if is_set { *flags | self.0 } else { *flags & !self.0 };
     }
 }
 
@@ -185,6 +206,7 @@ mod tests {
                     is_numbered: ends_batch,
                     has_timestamp: !ends_batch,
                     is_inserted: ends_batch,
+                    is_invalid: !ends_batch,
                 };
                 assert_eq!(Entry::unpack(&entry.pack()), entry);
             }

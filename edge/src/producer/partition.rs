@@ -5,9 +5,11 @@ use crate::base::time::Time;
 use crate::producer::checkpoint::{Checkpoint, Doubt};
 use crate::producer::flights::Flights;
 use crate::producer::identity::{Identity, ProducerEpoch};
+use crate::producer::isolation::Isolation;
 use crate::producer::queue::Queue;
 use crate::producer::record::Target;
 use crate::status::problems::Scope;
+use core::num::NonZeroU32;
 use core::ops::Range;
 
 /// The time for which a broker surely remembers a producer, from the newest timestamp in its last batch.
@@ -43,9 +45,10 @@ pub(crate) struct Partition {
     pub(super) queue: Queue,
 
     pub(super) pipeline: Pipeline,
+    pub(super) isolation: Isolation,
     pub(super) flights: Flights,
     /// The number of sent records and the size of the others, while a request with the next batch is being written.
-    pub(super) chosen_at: Option<(u32, u32)>,
+    pub(super) chosen_at: Option<(u32, NonZeroU32)>,
     /// `true` if a batch was sent on the current connection to the leader.
     pub(super) has_had_turn: bool,
     /// The number of consecutive batches, and connections to the leader, that have failed.
@@ -100,6 +103,7 @@ impl Partition {
             appended: first,
             queue: Queue::default(),
             pipeline: Pipeline::Open,
+            isolation: Isolation::Off,
             flights: Flights::NONE,
             chosen_at: None,
             has_had_turn: false,
@@ -224,7 +228,7 @@ impl Partition {
             (0, true) => self.queue.tried(),
             (0, false) => self.queue.len(),
         };
-        end.saturating_sub(self.queue.sent())
+        end.saturating_sub(self.queue.sent()).min(self.isolation.limit())
     }
 
     /// Returns the numbers of the records in the oldest batch in flight.

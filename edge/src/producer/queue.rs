@@ -1,7 +1,7 @@
 //! The records of one partition that are in memory and may be sent.
 
 use crate::producer::buffer::RecordBuffer;
-use crate::producer::entry::{Entry, Position, State};
+use crate::producer::entry::{Entry, Marks, Position, State};
 use crate::producer::record::split_timestamp;
 
 /// A linked list through the record buffer, oldest record first, with a cursor at the next one to send.
@@ -10,6 +10,8 @@ pub(super) struct Queue {
     first: Option<Position>,
     last: Option<Position>,
     unsent: Option<Position>,
+    /// The next record of [`walk_batch`](Self::walk_batch).
+    walk: Option<Position>,
     len: u32,
     /// The number of records before `unsent`.
     sent: u32,
@@ -145,18 +147,26 @@ impl Queue {
         }
     }
 
-    /// Offers the unsent records and their timestamps to `append` until it declines one, and counts the others as sent. A retry ends where the
-    /// first attempt did.
+    /// Offers up to `limit` unsent records and their timestamps to `append` until it declines one, and counts the others as sent. A
+    /// retry ends where the first attempt did.
+    ///
+    /// The batch ends before a record that is marked as invalid. With `skips_invalid`, it leaves the record out instead.
     pub(super) fn take_batch(
         &mut self,
         buffer: &mut RecordBuffer<'_>,
+        limit: u32,
+        skips_invalid: bool,
         mut append: impl FnMut(Option<i64>, &[u8]) -> bool,
     ) {
-        let mut last = None;
-        while let Some(position) = self.unsent
+        if let Some(first) = self.unsent {
+            // An invalid record is usually refused before it comes first. If not, it is sent, since no batch may be empty.
+            buffer.mark(first, Marks::INVALID, false);
+        }
+        let (mut last, end) = (None, self.sent + limit);
+        while let Some(position) = self.unsent.filter(|_| self.sent < end)
             && let Some((entry, record)) = buffer.record(position)
             && let (timestamp, record) = split_timestamp(record, entry.has_timestamp)
-            && append(timestamp, record)
+            && if entry.is_invalid { skips_invalid } else { append(timestamp, record) }
         {
             last = Some(position);
             self.unsent = entry.next();
@@ -166,12 +176,27 @@ impl Queue {
                 break;
             }
         }
-        if let Some(position) = last
-            && let Some(entry) = buffer.get(position)
-        {
-            buffer.set(position, Entry { ends_batch: true, ..entry });
+        if let Some(last) = last {
+            buffer.mark(last, Marks::ENDS_BATCH, true);
         }
         self.tried = self.tried.max(self.sent);
+    }
+
+    /// Lets [`walk_batch`](Self::walk_batch) begin with the oldest record.
+    pub(super) fn begin_walk(&mut self) {
+        self.walk = self.first;
+    }
+
+    /// Returns the next record that was sent in the oldest batch, or `None` after its end.
+    pub(super) fn walk_batch(&mut self, buffer: &RecordBuffer<'_>) -> Option<Position> {
+        loop {
+            let position = self.walk?;
+            let entry = buffer.get(position)?;
+            self.walk = entry.next().filter(|_| !entry.ends_batch);
+            if !entry.is_invalid {
+                return Some(position);
+            }
+        }
     }
 
     /// Goes back to the oldest record, so that all are sent again.
@@ -179,24 +204,24 @@ impl Queue {
         (self.unsent, self.sent, self.sent_size) = (self.first, 0, 0);
     }
 
-    /// Forgets where batches ended, and returns the size of the first `count` records.
-    pub(super) fn dissolve_batches(&self, buffer: &mut RecordBuffer<'_>, mut count: u64) -> u32 {
-        let (mut next, mut size) = (self.first, 0);
-        while let Some(position) = next
+    /// Clears the `marks` of all records, and returns the size of the first `count`, which must have been sent.
+    #[inline(never)]
+    pub(super) fn unmark(&self, buffer: &mut RecordBuffer<'_>, marks: Marks, count: u32) -> u32 {
+        let (mut next, mut index, mut size) = (self.first, 0, 0);
+        // Only records that have been sent have marks, and a long queue can have many others.
+        while let Some(position) = next.filter(|_| index < self.tried)
             && let Some(entry) = buffer.get(position)
         {
-            if count > 0 {
-                (size, count) = (size + entry.len, count - 1);
-            }
-            buffer.set(position, Entry { ends_batch: false, ..entry });
-            next = entry.next();
+            size += if index < count { entry.len } else { 0 };
+            buffer.mark(position, marks, false);
+            (next, index) = (entry.next(), index + 1);
         }
         size
     }
 
     /// Forgets that any record has been sent.
     pub(super) fn forget_attempts(&mut self, buffer: &mut RecordBuffer<'_>) {
-        self.dissolve_batches(buffer, 0);
+        self.unmark(buffer, Marks::ALL, 0);
         self.tried = 0;
     }
 
@@ -208,6 +233,7 @@ impl Queue {
     pub(super) fn relocate(&mut self, buffer: &mut RecordBuffer<'_>, from: Position, to: Position) {
         from.forward(&mut self.first, to);
         from.forward(&mut self.unsent, to);
+        from.forward(&mut self.walk, to);
         self.link(buffer, to);
     }
 }

@@ -127,6 +127,13 @@ pub(crate) fn split_timestamp(bytes: &[u8], has_timestamp: bool) -> (Option<i64>
     }
 }
 
+/// Returns `true` if a record in the buffer has a key.
+pub(super) fn has_key(bytes: &[u8], has_timestamp: bool) -> bool {
+    /// The length -1 as a varint.
+    const NULL: u8 = 1;
+    !matches!(split_timestamp(bytes, has_timestamp), (_, [NULL, ..]))
+}
+
 /// Returns the hash by which Java's producer chooses the partition of a key. It is not negative.
 pub(crate) fn hash_key(key: &[u8]) -> i32 {
     murmur2(key, SEED) as i32 & i32::MAX

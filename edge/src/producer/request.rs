@@ -16,6 +16,7 @@ use crate::producer::sender::Batches;
 use crate::producer::timestamp::{MAX_RECORD_OVERHEAD, Stamper};
 use crate::producer::{Producer, REQUEST_OVERHEAD};
 use crate::status::cause::{Cause, Limit};
+use core::num::NonZeroU32;
 use kafka_codec::api::produce::{self, PartitionProduceData, ProduceResponse, TopicProduceData};
 use kafka_codec::compose;
 use kafka_codec::pinned::{self, Nullable, StrBytes};
@@ -132,7 +133,7 @@ impl Producer<'_> {
             }
             (last_topic, lane.next_slot) = (Some(topic), id.slot() + 1);
             let Partition { chosen_at, queue, .. } = self.partitions.get_mut(id)?;
-            *chosen_at = Some((queue.sent(), queue.unsent_size()));
+            *chosen_at = NonZeroU32::new(queue.unsent_size()).map(|size| (queue.sent(), size));
         }
         last_topic.map(drop)
     }
@@ -254,11 +255,13 @@ impl Producer<'_> {
     #[inline(never)]
     fn build_batch(&mut self, cx: &Context<'_>, id: PartitionId, room: &mut [u8]) -> Option<usize> {
         let batch_size = self.batch_size(self.partitions.get(id)?);
+        // In a store, consecutive sequence numbers stand for consecutive records.
+        let skips_invalid = !self.is_durable();
         let partition = self.partitions.get_mut(id)?;
         if !partition.producer.is_valid() {
             (partition.producer, partition.sequence) = (self.identity.current, 0);
         }
-        let mut allowed = 0..partition.batch_len();
+        let allowed = partition.batch_len();
         let compression = self.settings.compression;
         let limit = compression.limit(room.len()).min(batch_size as usize);
         let mut stamper = Stamper::new(cx.clock.unix_time(), limit);
@@ -267,9 +270,12 @@ impl Producer<'_> {
             ..BatchOptions::idempotent(partition.producer.id, partition.producer.epoch)
         };
         let mut batch = BatchBuilder::new(&mut *room, options).ok()?;
-        partition.queue.take_batch(&mut self.buffer, |timestamp, record| {
-            allowed.next().is_some() && stamper.append(&mut batch, timestamp, record)
-        });
+        partition.queue.take_batch(
+            &mut self.buffer,
+            allowed,
+            skips_invalid,
+            |timestamp, record| stamper.append(&mut batch, timestamp, record),
+        );
         partition.note_batch(cx, stamper.age());
         let len = batch.finish();
         Some(compression.apply(room, len))
@@ -293,6 +299,6 @@ impl Producer<'_> {
         partition.flights.push(request, count);
         partition.checkpoint.findings = Findings::default();
         (partition.has_had_turn, partition.linger_until) = (true, None);
-        Some(unsent_size - partition.queue.unsent_size())
+        Some(unsent_size.get() - partition.queue.unsent_size())
     }
 }

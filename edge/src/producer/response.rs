@@ -10,7 +10,10 @@ use crate::producer::checkpoint::{Doubt, Verdict};
 use crate::producer::delivery::precedes_append;
 use crate::producer::flights::RequestId;
 use crate::producer::record::{PartitionId, Target};
-use kafka_codec::api::produce::{PartitionProduceResponse, TopicProduceResponse};
+use crate::producer::record_errors::RecordErrors;
+use kafka_codec::api::produce::{
+    BatchIndexAndErrorMessage, PartitionProduceResponse, TopicProduceResponse,
+};
 use kafka_codec::{ErrorCode, EventKind};
 
 /// A Produce request in flight. The partitions know which of their batches it has.
@@ -43,6 +46,7 @@ struct Answer {
     base_offset: i64,
     /// The broker's timestamp of the batch, or -1.
     log_append_time: i64,
+    record_errors: RecordErrors,
 }
 
 impl ProduceRequest {
@@ -88,6 +92,7 @@ impl Answer {
             error: ErrorCode::UnknownServerError,
             base_offset: -1,
             log_append_time: -1,
+            record_errors: RecordErrors::default(),
         }
     }
 
@@ -118,7 +123,12 @@ impl Producer<'_> {
                 self.pace.bound(self.settings.request_size);
                 self.settle(cx, request);
             }
-            Response::Lost => self.pace.handle_loss(request.size),
+            Response::Lost => {
+                self.pace.handle_loss(request.size);
+                if let Some(answer) = &request.answer {
+                    self.review_record_errors(answer.partition, answer.record_errors);
+                }
+            }
         }
         let mut ids = self.partitions.ids();
         while request.unsettled > 0
@@ -178,6 +188,10 @@ impl Producer<'_> {
             (EventKind::I64(PartitionProduceResponse::log_append_time_ms, time), Some(answer)) => {
                 answer.log_append_time = time
             }
+            (EventKind::I32(BatchIndexAndErrorMessage::batch_index, index), Some(answer)) => {
+                let Answer { partition, record_errors, error, .. } = answer;
+                self.handle_record_error(*partition, record_errors, *error, index);
+            }
             _ => {}
         }
     }
@@ -186,7 +200,7 @@ impl Producer<'_> {
     #[inline(never)]
     fn settle(&mut self, cx: &mut Context<'_>, request: &mut ProduceRequest) {
         let Some(answer) = request.answer.take() else { return };
-        let Answer { partition: id, error, base_offset, log_append_time } = answer;
+        let Answer { partition: id, error, base_offset, log_append_time, record_errors } = answer;
         let Some(partition) = self.partitions.get(id) else { return };
         let (records, earlier_doubt) =
             (partition.oldest_batch(), partition.checkpoint.earlier_doubt);
@@ -202,7 +216,8 @@ impl Producer<'_> {
         let is_foreign = is_new && self.is_taken_for_copy(id, log_append_time, request.sent_at);
         let result =
             if is_foreign { Err(ErrorCode::DuplicateSequenceNumber) } else { answer.result() };
-        self.handle_batch_result(cx, id, records, result);
+        self.handle_batch_result(cx, id, records, result, record_errors.checked());
+        self.review_record_errors(id, record_errors);
         request.may_yield_slot |= self.resume_if_drained(cx, id);
         if is_foreign {
             self.handle_verdict(cx, id, Verdict::Foreign);

@@ -5,6 +5,7 @@ use crate::base::time::{NEVER, Time};
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::Producer;
+use crate::producer::isolation::Isolation;
 use crate::producer::partition::{Partition, Pipeline};
 use crate::schedule::Schedule;
 
@@ -150,9 +151,11 @@ impl Producer<'_> {
         } else {
             // A broker that does not know the producer accepts any batch as the first one, so the first must be acknowledged
             // before others follow. It can forget a producer whose records have no timestamp at any moment. After a failure, the
-            // next one is likely too, and would waste the batches behind it.
+            // next one is likely too, and would waste the batches behind it. A batch that leaves out invalid records has to begin
+            // with the oldest record, since its sequence numbers are not counted.
             partition.flights.is_empty()
                 || partition.failures == 0
+                    && partition.isolation == Isolation::Off
                     && cx.clock.unix_time().is_some()
                     && cx.now() < partition.remembered_until
         };

@@ -55,7 +55,7 @@ fn connections_are_woken_for_the_first_record_of_a_batch_and_for_the_last() {
         });
         assert_eq!(wakes, [true, false, false, false, true, false]);
         let partition = producer.partitions.values_mut().next().unwrap();
-        partition.queue.take_batch(&mut producer.buffer, |_, _| true);
+        partition.queue.take_batch(&mut producer.buffer, partition.batch_len(), true, |_, _| true);
     }
 }
 

@@ -12,6 +12,7 @@ mod causes;
 mod clones;
 mod crowded;
 mod firmware;
+mod invalid;
 mod keys;
 mod lost;
 mod migration;

@@ -52,6 +52,23 @@ fn each_receipt_names_the_place_of_its_record_also_after_a_lost_response() {
 }
 
 #[test]
+fn invalid_records_take_no_offsets() {
+    let broker = Broker::start();
+    broker.cluster(|it| {
+        it.create_topic("readings", 1);
+        it.configure_topic("readings", "cleanup.policy", "compact");
+    });
+    let kafka = Client::new(&broker.address);
+    let records = [Record::keyed(b"key", b"20.5"), Record::new(b"20.5")].repeat(1_000);
+    let tickets = Vec::from_iter(records.iter().map(|it| kafka.send("readings", *it).unwrap()));
+    kafka.flush();
+    for (offset, pair) in (0..).zip(tickets.chunks(2)) {
+        assert_eq!(kafka.receipt(pair[0]).unwrap().offset, Some(offset));
+        assert_eq!(kafka.refusal_cause(pair[1]), Some(RefusalCause::Invalid));
+    }
+}
+
+#[test]
 fn a_record_that_waits_is_refused_or_is_too_old_has_no_receipt() {
     let broker = Broker::start();
     broker.cluster(|it| {

@@ -138,6 +138,8 @@ fn a_wrong_clock_costs_no_record_with_a_good_timestamp() {
 #[test]
 fn batches_grow_again_if_a_rejected_timestamp_becomes_valid() {
     let cluster = cluster(1, 1);
+    // A later version names the record, which is then refused at once.
+    cluster.limit_api(ApiKey::PRODUCE, 3..=7);
     let (mut rig, now) = (Rig::start(&cluster, Ram, OPTIONS), cluster.timestamp());
     cluster.set_link(Link::default().round_trip(SECOND));
     [-1, -1, -1, -1, now + HOUR + 6_000]
@@ -145,7 +147,7 @@ fn batches_grow_again_if_a_rejected_timestamp_becomes_valid() {
         .for_each(|time| _ = rig.send_at("readings", "a", *time));
     rig.flush();
     let requests = cluster.requests(ApiKey::PRODUCE);
-    assert_eq!((rig.kafka.status().delivered, requests), (5, 6));
+    assert_eq!((rig.kafka.status().delivered, requests), (5, 3));
     (0..20).for_each(|_| _ = rig.send("readings", "b"));
     rig.flush();
     assert_eq!(cluster.requests(ApiKey::PRODUCE), requests + 1);
