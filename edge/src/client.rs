@@ -14,6 +14,7 @@ pub(crate) mod membership;
 mod metadata;
 mod opening;
 pub(crate) mod options;
+mod reading;
 mod refusal;
 mod rhythm;
 mod route;
@@ -64,8 +65,10 @@ pub(crate) struct Client<'d> {
     optional: OptionalParts,
     /// `true` if the driver has one connection for all brokers.
     has_single_connection: bool,
-    /// `true` if the program has corrected its credentials or its clock, so that the next attempt to connect need not wait.
-    skips_backoff: bool,
+    /// `true` if the group has a connection of its own.
+    has_group_connection: bool,
+    /// Counts how often the program has corrected its credentials or its clock. The next attempt to connect then need not wait.
+    corrections: u8,
     /// `false` if there was no room for the strings of the options.
     has_all_settings: bool,
 }
@@ -77,7 +80,7 @@ pub(crate) struct Client<'d> {
 struct OptionalParts {
     store: Option<&'static StoreHooks>,
     consumer: Option<&'static ConsumerHooks>,
-    group: Option<&'static Hooks<GroupRequest>>,
+    group: Option<&'static GroupHooks>,
 }
 
 /// The entry points of an optional part whose requests in flight are an `R`.
@@ -103,10 +106,16 @@ struct StoreHooks {
     first_request: fn(&mut Client<'_>, &Route, &RequestWriter<'_>) -> Option<FirstRequest>,
 }
 
+struct GroupHooks {
+    requests: Hooks<GroupRequest>,
+    /// Acts on the member's timers, and returns the time of the next one.
+    review_timers: fn(&mut Client<'_>) -> Time,
+}
+
 struct ConsumerHooks {
     requests: Hooks<ConsumerRequest>,
     /// Returns the number of bytes of a response that the consumer can take now.
-    poll_room: fn(&mut Client<'_>, &ConsumerRequest) -> usize,
+    poll_room: fn(&mut Client<'_>, &mut ConsumerRequest) -> usize,
     /// Returns the time at which a response that has waited `since` then has to give way to other topics.
     yield_at: fn(&Client<'_>, &ConsumerRequest, since: Time) -> Time,
     /// Assigns the partitions of a topic, given their number.
@@ -195,7 +204,7 @@ impl Client<'_> {
 
     /// Lets the next attempt to connect begin at once.
     pub(crate) fn skip_backoff(&mut self) {
-        self.skips_backoff = true;
+        self.corrections = self.corrections.wrapping_add(1);
         self.cx.wake(Interest::Network);
     }
 
@@ -289,13 +298,28 @@ impl Client<'_> {
         if let Some(hooks) = self.optional.consumer {
             (hooks.requests.schedule)(self, &mut schedule);
         }
-        if let Some(hooks) = self.optional.group {
-            (hooks.schedule)(self, &mut schedule);
+        self.complete_schedule(&mut schedule, !self.has_group_connection);
+        schedule
+    }
+
+    /// Returns the pending work for a connection.
+    fn schedule_of(&self, route: &Route) -> Schedule {
+        if !route.is_for_group() {
+            return self.schedule(route.node());
+        }
+        let mut schedule = Schedule::exclusive(&self.cx, route.broker());
+        self.complete_schedule(&mut schedule, true);
+        schedule
+    }
+
+    /// Adds the requests of the group if the connection `serves_group`, and the lookup of the next broker's address.
+    fn complete_schedule(&self, schedule: &mut Schedule, serves_group: bool) {
+        if let Some(hooks) = self.optional.group.filter(|_| serves_group) {
+            (hooks.requests.schedule)(self, schedule);
         }
         if schedule.unlocated(&self.cx).is_some() {
             schedule.add_priority(&self.cx, None, 0);
         }
-        schedule
     }
 
     /// Returns a number that changes whenever the program gives the connections new work.
@@ -341,7 +365,7 @@ impl Client<'_> {
         let parts = [
             store.map(|hooks| hooks.recovery.forget_cluster),
             consumer.map(|hooks| hooks.requests.forget_cluster),
-            group.map(|hooks| hooks.forget_cluster),
+            group.map(|hooks| hooks.requests.forget_cluster),
         ];
         parts.iter().flatten().for_each(|forget_cluster| forget_cluster(self));
         self.cx.raise(Scope::Cluster, Cause::ClusterReplaced);

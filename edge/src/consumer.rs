@@ -2,19 +2,23 @@
 //!
 //! This file has its state. [`assignment`] decides which partitions it reads, [`requests`] what it asks a broker for, and
 //! [`position`] where it continues. Records pass through [`fetch`], [`batches`] and [`poll`], in a buffer for which [`sharing`]
-//! and [`pace`] have the rules, and [`offsets`] tracks how far the program has processed them. [`selection`] and [`key`] narrow a
-//! subscription to some partitions, [`seeking`] moves and changes them, and [`ends`] tells when it is caught up.
+//! and [`pace`] have the rules. [`holds`] tracks those that the program works on, [`commit`] takes its commits, and [`offsets`]
+//! passes them on. [`selection`] and [`key`] narrow a subscription to some partitions, [`seeking`] moves and changes them,
+//! [`events`] tells the program which it has, and [`ends`] tells when it is caught up.
 
 mod assignment;
 mod batch;
 mod batches;
 mod buffer;
+pub(crate) mod commit;
 pub(crate) mod decompressor;
 mod ends;
+pub(crate) mod events;
 mod fetch;
 #[cfg(feature = "std")]
 mod fetch_session;
 pub(crate) mod handover;
+mod holds;
 mod key;
 pub(crate) mod lineage;
 pub(crate) mod offsets;
@@ -22,6 +26,7 @@ mod pace;
 pub(crate) mod partition;
 mod poll;
 mod position;
+pub(crate) mod reader;
 pub(crate) mod received;
 pub(crate) mod request;
 pub(crate) mod requests;
@@ -40,6 +45,7 @@ use crate::consumer::decompressor::Decompressor;
 #[cfg(feature = "std")]
 use crate::consumer::fetch_session::FetchSessions;
 use crate::consumer::partition::AssignedPartition;
+use crate::consumer::reader::EarlierHolds;
 use crate::consumer::subscription::Subscription;
 use crate::consumer::table::AssignedPartitions;
 use crate::context::Context;
@@ -74,6 +80,11 @@ pub(crate) struct Consumer<'d> {
     ends_asked_at: Time,
     /// Counts how often the program has moved a position or changed its partitions.
     changes: u8,
+    /// The time at which revoked partitions are given up, even if the program has not finished their records.
+    grace_ends_at: Time,
+    earlier_holds: EarlierHolds,
+    /// The number of the last hold.
+    hold_counter: u32,
     /// The rank of the partition whose offset the store has saved last, until it has synced.
     saved_rank: u16,
     /// `true` if the store may have offsets of partitions that their subscription has not chosen.
@@ -82,14 +93,16 @@ pub(crate) struct Consumer<'d> {
     key_reviewer: Option<fn(&mut Consumer<'_>, &mut Context<'_>, TopicId)>,
 }
 
-/// The settings of a consumer.
+/// The settings of a consumer. Times are in milliseconds.
 pub(crate) struct ConsumerSettings {
     /// The largest size of the fetch buffer.
     pub(crate) buffer_size: u32,
     /// The longest time for which a broker may wait for records.
-    pub(crate) max_wait: Time,
+    pub(crate) max_wait: u32,
     /// The time between two automatic commits to a store.
-    pub(crate) commit_interval: Time,
+    pub(crate) commit_interval: u32,
+    /// The time that the program has to finish its work in a rebalance.
+    pub(crate) max_poll_interval: u32,
     pub(crate) decompressor: Decompressor,
     /// The size of the largest batch that is decompressed.
     #[cfg(feature = "std")]
@@ -125,6 +138,9 @@ impl<'d> Consumer<'d> {
             is_quick: false,
             ends_asked_at: 0,
             changes: 0,
+            grace_ends_at: 0,
+            earlier_holds: EarlierHolds::new(),
+            hold_counter: 0,
             saved_rank: 0,
             has_unchosen_offsets: false,
             key_reviewer: None,
@@ -145,7 +161,11 @@ impl<'d> Consumer<'d> {
     }
 
     pub(crate) fn max_wait(&self) -> Time {
-        self.settings.max_wait
+        self.settings.max_wait.into()
+    }
+
+    pub(crate) fn max_poll_interval(&self) -> Time {
+        self.settings.max_poll_interval.into()
     }
 
     pub(crate) fn is_subscribed(&self, topic: TopicId) -> bool {
@@ -201,8 +221,14 @@ impl<'d> Consumer<'d> {
 
     /// Empties the fetch buffer, and reserves it as scratch memory for a connection. Returns `false` if it is not available.
     /// The consumer must have no partitions.
-    pub(crate) fn reserve_scratch(&mut self, connection: ConnectionId) -> bool {
+    pub(crate) fn reserve_scratch(
+        &mut self,
+        cx: &mut Context<'_>,
+        connection: ConnectionId,
+    ) -> bool {
         if self.buffer.capacity() == 0 || self.buffer_user.is_some_and(|user| user != connection) {
+            // The response that has the buffer may wait for room.
+            self.subscriptions.ids().for_each(|topic| self.drop_records(cx, topic));
             return false;
         }
         self.buffer.reset();

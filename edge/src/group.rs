@@ -6,6 +6,7 @@ pub(crate) mod assignor;
 mod classic;
 mod consumer_protocol;
 pub(crate) mod coordinator;
+mod liveness;
 mod member_id;
 mod offsets;
 mod stamp;
@@ -13,9 +14,10 @@ mod stamp;
 use crate::base::ids::{NodeId, TopicId};
 use crate::base::slots::SlotMemory;
 use crate::base::strings::{StringRef, Strings};
-use crate::base::time::Time;
+use crate::base::time::{NEVER, Time};
 use crate::base::wakers::Interest;
 use crate::consumer::Consumer;
+use crate::consumer::partition::Commits;
 use crate::context::Context;
 use crate::group::assignor::{RangeAssignor, Subscribers};
 use crate::group::member_id::MemberId;
@@ -24,10 +26,10 @@ use crate::status::problems::Scope;
 use kafka_codec::{ErrorCode, Remedy};
 
 /// The time between two heartbeats, unless the coordinator sets another one.
-const HEARTBEAT_INTERVAL: Time = 5_000;
+pub(crate) const HEARTBEAT_INTERVAL: Time = 5_000;
 
-/// The time in which members have to give up partitions, and to rejoin.
-const REBALANCE_TIMEOUT: i32 = 60_000;
+/// The default of `group.consumer.session.timeout.ms`, which is also its least value by default.
+const CONSUMER_SESSION_TIMEOUT: Time = 45_000;
 
 /// The default of `group.max.session.timeout.ms`.
 const MAX_SESSION_TIMEOUT: u32 = 30 * 60_000;
@@ -53,15 +55,45 @@ pub(crate) struct Member<'d> {
     coordinator: Option<NodeId>,
     heartbeat_at: Time,
     heartbeat_interval: Time,
+    /// The time at which the last heartbeat or JoinGroup request was sent.
+    asked_at: Time,
+    /// The time from which the coordinator may have given the member's partitions to others.
+    session_ends_at: Time,
+    poll_timer: PollTimer,
+    /// The end of the half of the poll interval that the timer is in.
+    half_ends_at: Time,
     /// The earliest time for the next request.
     paused_until: Time,
     /// The number of consecutive errors.
     failures: u8,
     /// `true` if the coordinator knows the member's current topics and partitions.
     is_reconciled: bool,
-    /// `true` if the program no longer wants to be a member.
-    wants_to_leave: bool,
+    /// `None` while the client wants to be a member.
+    departure: Option<Departure>,
     assignor: RangeAssignor<'d>,
+}
+
+/// Measures the time between the program's polls.
+///
+/// A poll that waits for records counts for as long as it waits. So after half of the interval, the timer wakes the program,
+/// which repeats such a poll.
+#[derive(Clone, Copy, PartialEq)]
+enum PollTimer {
+    /// The program has only followers, which need not poll.
+    Off,
+    /// The program has polled since the last review. Only drivers know the time.
+    Polled,
+    FirstHalf,
+    SecondHalf,
+}
+
+/// The reason to leave the group.
+#[derive(Clone, Copy, PartialEq)]
+enum Departure {
+    /// The next subscription joins again.
+    Requested,
+    /// The next poll joins again.
+    NotPolled,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -100,10 +132,14 @@ impl<'d> Member<'d> {
             coordinator: None,
             heartbeat_at: 0,
             heartbeat_interval: HEARTBEAT_INTERVAL,
+            asked_at: 0,
+            session_ends_at: NEVER,
+            poll_timer: PollTimer::Off,
+            half_ends_at: 0,
             paused_until: 0,
             failures: 0,
             is_reconciled: false,
-            wants_to_leave: false,
+            departure: None,
             assignor: RangeAssignor::new(subscribers),
         }
     }
@@ -119,33 +155,42 @@ impl<'d> Member<'d> {
     }
 
     /// Joins the group, or stays in it, after the program has subscribed to a topic.
-    pub(crate) fn handle_subscribe(&mut self, is_new_topic: bool) {
+    pub(crate) fn handle_subscribe(&mut self, is_new_topic: bool, commits: Commits) {
         self.is_reconciled &= !is_new_topic;
-        self.wants_to_leave = false;
+        self.departure = None;
+        if commits == Commits::Manual || self.poll_timer != PollTimer::Off {
+            self.poll_timer = PollTimer::Polled;
+        }
     }
 
     /// Commits the offsets, and leaves the group. Returns `true` once the coordinator knows that.
     pub(crate) fn poll_leave(&mut self, cx: &mut Context<'_>, consumer: &mut Consumer<'_>) -> bool {
-        if !core::mem::replace(&mut self.wants_to_leave, true) {
+        if self.departure != Some(Departure::Requested) {
             consumer.mark_all_processed();
-            consumer.revoke_all(cx);
-            cx.wake(Interest::Network);
+            self.abandon(cx, consumer);
         }
         self.has_left()
     }
 
     /// Begins to leave like [`poll_leave`](Self::poll_leave), but does not count the program's last records as processed.
-    #[cfg(feature = "std")]
     pub(crate) fn abandon(&mut self, cx: &mut Context<'_>, consumer: &mut Consumer<'_>) {
-        if !core::mem::replace(&mut self.wants_to_leave, true) {
-            consumer.revoke_all(cx);
-            consumer.end_grace();
-            cx.wake(Interest::Network);
-        }
+        self.depart(cx, consumer, Departure::Requested);
+    }
+
+    fn depart(&mut self, cx: &mut Context<'_>, consumer: &mut Consumer<'_>, reason: Departure) {
+        self.departure = Some(reason);
+        self.rejoin(cx, consumer);
+        consumer.end_grace();
+        cx.wake(Interest::Network);
     }
 
     fn has_left(&self) -> bool {
-        self.wants_to_leave && self.id.is_empty() && self.stage == Stage::Unjoined
+        self.departure.is_some() && self.id.is_empty() && self.stage == Stage::Unjoined
+    }
+
+    /// Returns `true` if the program has asked to leave, and the coordinator knows that.
+    pub(crate) fn has_left_for_good(&self) -> bool {
+        self.departure == Some(Departure::Requested) && self.has_left()
     }
 
     pub(crate) fn needs_broker(&self, node: NodeId) -> bool {
@@ -199,8 +244,9 @@ impl<'d> Member<'d> {
     pub(crate) fn forget_cluster(&mut self, cx: &mut Context<'_>, consumer: &mut Consumer<'_>) {
         self.abort_sync(consumer);
 
-        (self.coordinator, self.protocol) = (None, Protocol::Consumer);
-        self.handle_left(cx);
+        (self.coordinator, self.protocol, self.is_protocol_forced) =
+            (None, Protocol::Consumer, false);
+        self.handle_left(cx, consumer);
     }
 
     /// Restores the member id from before a restart, in order to leave with it. Otherwise, its partitions would wait until its
@@ -216,8 +262,24 @@ impl<'d> Member<'d> {
     fn renew(&mut self, cx: &mut Context<'_>, consumer: &mut Consumer<'_>) {
         self.stage = Stage::Stable;
         self.heartbeat_at = cx.now() + self.heartbeat_interval;
+        self.session_ends_at = self.asked_at + self.session();
         consumer.auto_commit_to_group();
         cx.wake(Interest::Network);
+    }
+
+    /// Returns the session timeout that the coordinator applies.
+    fn session(&self) -> Time {
+        match self.protocol {
+            Protocol::Classic => self.heartbeat_interval * Time::from(classic::HEARTBEATS),
+            // The broker does not tell its setting.
+            Protocol::Consumer => CONSUMER_SESSION_TIMEOUT.max(3 * self.heartbeat_interval),
+        }
+    }
+
+    /// Returns the time since which the member has been joining a classic group, if it is.
+    pub(crate) fn joining_since(&self) -> Option<Time> {
+        let is_joining = matches!(self.stage, Stage::Joining | Stage::Syncing { .. });
+        (is_joining && self.protocol == Protocol::Classic).then_some(self.asked_at)
     }
 
     /// Lets a join that is under way begin again.
@@ -235,18 +297,17 @@ impl<'d> Member<'d> {
         }
     }
 
-    /// Gives up all partitions in good order, to join again.
+    /// Gives up all partitions in good order, to join again. Heartbeats continue while the program finishes its work.
     fn rejoin(&mut self, cx: &mut Context<'_>, consumer: &mut Consumer<'_>) {
-        self.stage = Stage::Unjoined;
+        self.is_reconciled = false;
         consumer.revoke_all(cx);
     }
 
     /// Notes that the coordinator has let the member go.
-    fn handle_left(&mut self, cx: &mut Context<'_>) {
-        self.stage = Stage::Unjoined;
-        self.id.clear();
+    fn handle_left(&mut self, cx: &mut Context<'_>, consumer: &mut Consumer<'_>) {
+        self.handle_fenced(cx, consumer);
         self.id.mark_unsaved(cx);
-        if self.wants_to_leave {
+        if self.departure.is_some() {
             cx.resolve(Scope::Group);
             cx.resolve(Scope::GroupLeader);
         }
@@ -283,6 +344,8 @@ impl<'d> Member<'d> {
                 self.paused_until = 0;
                 return;
             }
+            // A member that leaves again after a restart may be unknown already.
+            ErrorCode::UnknownMemberId if self.stage == Stage::Leaving => return,
             ErrorCode::RebalanceInProgress => return self.rejoin(cx, consumer),
             // The response to a heartbeat contains the new epoch.
             ErrorCode::StaleMemberEpoch => self.heartbeat_at = cx.now(),
@@ -291,7 +354,6 @@ impl<'d> Member<'d> {
             ErrorCode::UnsupportedVersion
             | ErrorCode::GroupIdNotFound
             | ErrorCode::InconsistentGroupProtocol => {
-                self.is_protocol_forced = true;
                 self.protocol = match self.protocol {
                     Protocol::Consumer => Protocol::Classic,
                     Protocol::Classic => Protocol::Consumer,
@@ -299,6 +361,10 @@ impl<'d> Member<'d> {
                 // A restored member still has to leave, by its own protocol.
                 if self.stage != Stage::Leaving {
                     self.handle_fenced(cx, consumer);
+                }
+                // Finding the right protocol is a part of a healthy join.
+                if !core::mem::replace(&mut self.is_protocol_forced, true) {
+                    return cx.wake(Interest::Network);
                 }
             }
             _ => match error.remedy() {

@@ -1,6 +1,8 @@
 //! The handle that tasks use.
 
+pub(crate) mod consumer;
 pub(crate) mod follower;
+mod reading;
 mod refusal;
 
 use crate::base::wakers::Interest;
@@ -203,8 +205,9 @@ impl<'d> Kafka<'d> {
     /// Returns once the offsets are committed and the member has left. If the group keeps refusing that last commit,
     /// the client leaves without it after a few seconds, and reports the error. While there is no working coordinator, this waits.
     ///
-    /// The last record of each topic counts as processed. Call this before the device sleeps for longer than the
-    /// [session timeout](crate::Options::session_timeout). The next [`follow`](Self::follow) joins the group again.
+    /// The last record of each [`Follower`](crate::Follower) counts as processed. A [`Consumer`](crate::Consumer) has to commit first.
+    /// Call this before the device sleeps for longer than the [session timeout](crate::Options::session_timeout). The next
+    /// [`subscribe`](Self::subscribe) or [`follow`](Self::follow) joins the group again.
     #[doc(alias("LeaveGroup", "leave_group"))]
     pub async fn leave(&self) {
         self.wait(Client::poll_leave).await;

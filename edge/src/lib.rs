@@ -3,8 +3,9 @@
 //! It needs no operating system and no allocator. It is an idempotent producer with `acks=all`, and with a [`Store`] it stays one
 //! through losses of power. [`Status::promise`] is its delivery guarantee. It is also a consumer, alone or in a consumer group.
 //!
-//! - [`Kafka`] is the handle that tasks use to [produce](Kafka::send) records and to [subscribe](Kafka::follow) to topics.
-//! - [`Follower`] is the consumer of a topic: it [polls](Follower::next) for records, and [commits](Follower::done) their offsets.
+//! - [`Kafka`] is the handle that tasks use to [produce](Kafka::send) records and to [subscribe](Kafka::subscribe) to topics.
+//! - [`Consumer`] [polls](Consumer::poll) a topic for records, and [commits](Consumer::commit) their offsets. A [`Follower`] commits
+//!   automatically.
 //! - [`Runner`] does the work, on any executor and any network stack. [`Steps`] is for programs without an executor.
 //! - [`Memory`] is all the memory that the client uses, besides its future.
 //! - [`Options`] are its settings, such as [SASL](Login) and the [backoff](Options::retry_backoff), and [`Status`] says
@@ -90,7 +91,7 @@ pub use client::finish::PowerOff;
 pub use client::membership::Group;
 pub use client::options::Options;
 pub use connection::login::Login;
-pub use consumer::received::{Next, Received};
+pub use consumer::received::{Event, Next, Received};
 pub use consumer::selection::Selection;
 pub use consumer::subscription::{Start, StartAt};
 #[cfg(feature = "std")]
@@ -99,6 +100,7 @@ pub use driver::memory::{Memory, new, with_options};
 pub use driver::runner::Runner;
 pub use driver::steps::{Line, Step, Steps};
 pub use handle::Kafka;
+pub use handle::consumer::Consumer;
 pub use handle::follower::Follower;
 pub use kafka_codec::record::RecordHeader;
 pub use kafka_codec::session::sasl::OauthBearer;

@@ -8,6 +8,8 @@ use crate::context::Context;
 pub(crate) struct Schedule {
     /// The broker that the connection serves.
     current: Option<NodeId>,
+    /// `true` if no other connection can do the work, even one to the same broker.
+    is_exclusive: bool,
     /// The unserved broker whose work begins first, and that time.
     next: Option<(NodeId, Time)>,
     /// An unserved broker with a priority request that is due. It does not wait for its turn.
@@ -30,6 +32,7 @@ impl Schedule {
     pub(crate) fn new(cx: &Context<'_>, current: Option<NodeId>) -> Self {
         Self {
             current,
+            is_exclusive: false,
             next: None,
             urgent: None,
             here_at: NEVER,
@@ -40,6 +43,15 @@ impl Schedule {
             wake_at: NEVER,
             priority_at: NEVER,
         }
+    }
+
+    /// Returns a schedule for work that has a connection of its own.
+    pub(crate) fn exclusive(cx: &Context<'_>, current: Option<NodeId>) -> Self {
+        Self { is_exclusive: true, has_spare: false, ..Self::new(cx, current) }
+    }
+
+    fn is_served(&self, cx: &Context<'_>, node: NodeId) -> bool {
+        if self.is_exclusive { self.current == Some(node) } else { cx.brokers.is_served(node) }
     }
 
     /// Adds work for a broker, or for any broker if `node` is `None`. Its next request is due at `time`. [`NEVER`] stands for
@@ -56,7 +68,7 @@ impl Schedule {
             self.here_at = self.here_at.min(begins_at);
         }
         self.is_due_here |= is_due && (is_here || node.is_none());
-        let Some(node) = node.filter(|node| !cx.brokers.is_served(*node)) else { return };
+        let Some(node) = node.filter(|node| !self.is_served(cx, *node)) else { return };
         self.is_due_unserved |= is_due;
         if !is_here {
             self.elsewhere_at = self.elsewhere_at.min(begins_at);
@@ -73,7 +85,7 @@ impl Schedule {
             self.priority_at = self.priority_at.min(time);
         }
         self.urgent =
-            node.filter(|node| time <= cx.now() && !cx.brokers.is_served(*node)).or(self.urgent);
+            node.filter(|node| time <= cx.now() && !self.is_served(cx, *node)).or(self.urgent);
         self.add(cx, node, time);
     }
 
@@ -106,7 +118,7 @@ impl Schedule {
     pub(crate) fn needs_connection(&self, cx: &Context<'_>) -> bool {
         // Requests for any broker need only one connection.
         self.is_due_unserved && self.unlocated(cx).is_none()
-            || self.is_due_here && !cx.brokers.is_connected()
+            || self.is_due_here && (self.is_exclusive || !cx.brokers.is_connected())
     }
 
     /// Returns `true` if a request is due that the connection leaves to a spare one.

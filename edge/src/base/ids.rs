@@ -1,7 +1,7 @@
 //! Identifiers that the parts of the client share.
 
 use crate::base::slots::SlotId;
-use core::num::{NonZeroU16, NonZeroU32};
+use core::num::{NonZeroU8, NonZeroU16, NonZeroU32};
 
 /// A topic, by its slot in the client's memory. This is not the UUID that the cluster gives it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,19 +65,20 @@ impl NodeId {
 }
 
 /// One of the connections of a client, counted from 0.
+// Holds the index plus 1, so that an `Option` takes one byte.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct ConnectionId(u8);
+pub(crate) struct ConnectionId(NonZeroU8);
 
 impl ConnectionId {
     /// The number of connections that a client can have.
     pub(crate) const COUNT: usize = 8;
 
     pub(crate) const fn new(index: u8) -> Self {
-        Self(index)
+        Self(NonZeroU8::MIN.saturating_add(index))
     }
 
     pub(crate) fn index(self) -> usize {
-        self.0.into()
+        usize::from(self.0.get()) - 1
     }
 }
 

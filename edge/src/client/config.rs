@@ -30,7 +30,7 @@ pub struct Config<'d> {
     /// The size at which a batch is sent without waiting, in bytes. Defaults to what the client's memory allows.
     #[doc(alias = "batch.size")]
     pub batch: u32,
-    /// The size of the fetch buffer, in bytes. The first [subscription](crate::Kafka::follow) takes it from the
+    /// The size of the fetch buffer, in bytes. The first [subscription](crate::Kafka::subscribe) takes it from the
     /// memory for records to send. Defaults to, and is limited by, half of that.
     #[doc(alias = "fetch.max.bytes")]
     pub inbox: u32,

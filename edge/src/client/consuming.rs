@@ -10,13 +10,15 @@ use crate::client::{Client, ConsumerHooks, Hooks};
 use crate::cluster::topics::is_valid_name;
 use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
-use crate::consumer::received::Polled;
+use crate::consumer::partition::Commits;
+use crate::consumer::reader::Reader;
 use crate::consumer::request::{ConsumerRequest, MaxWait};
 use crate::consumer::selection::Selection;
-use crate::consumer::subscription::{Start, StartAt};
+use crate::consumer::subscription::Start;
+use crate::group::HEARTBEAT_INTERVAL;
 use crate::producer::record::hash_key;
 use crate::producer::sender::Batches;
-use crate::status::cause::{Cause, SelectionFault};
+use crate::status::cause::Cause;
 use crate::status::problems::Scope;
 use kafka_codec::EventKind;
 use kafka_codec::api::fetch::PartitionData;
@@ -26,8 +28,6 @@ const RELOAD_WAIT: Time = 10;
 
 /// The time after the start of the device in which the program is likely to send its first record.
 const STARTUP: Time = 60_000;
-
-const NOT_ASSIGNED: Cause = Cause::Selection(SelectionFault::NotAssigned);
 
 static HOOKS: ConsumerHooks = ConsumerHooks {
     requests: Hooks {
@@ -56,51 +56,91 @@ static HOOKS: ConsumerHooks = ConsumerHooks {
 };
 
 impl Client<'_> {
-    /// Subscribes to all partitions of a topic. A failure also becomes a problem.
-    pub(crate) fn subscribe(&mut self, name: &str, start: Start) -> Result<TopicId, Cause> {
-        let topic = self.begin_subscribe(name)?;
-        let result = self.consumer.subscribe(&mut self.cx, topic, start);
-        self.end_subscribe(topic, result)
+    /// Subscribes to all partitions of a topic, with automatic commits. A failure becomes a problem.
+    pub(crate) fn follow(&mut self, name: &str, start: Start) -> Result<TopicId, Cause> {
+        let topic = self
+            .begin_subscribe(name)
+            .inspect_err(|cause| self.cx.raise(Scope::Subscribe, *cause))?;
+        let result = self.consumer.follow(&mut self.cx, topic, start);
+        self.end_follow(topic, result)
     }
 
-    /// Subscribes to the chosen partitions of a topic. A failure also becomes a problem.
-    pub(crate) fn select(
+    /// Subscribes to the chosen partitions of a topic, with automatic commits. A failure becomes a problem.
+    pub(crate) fn follow_with(
         &mut self,
         name: &str,
         selection: &Selection<'_>,
     ) -> Result<TopicId, Cause> {
-        let (topic, is_member) = (self.begin_subscribe(name)?, self.optional.group.is_some());
-        let result = self.consumer.select(&mut self.cx, topic, selection, is_member, hash_key);
-        self.end_subscribe(topic, result)
+        let topic = self
+            .begin_subscribe(name)
+            .inspect_err(|cause| self.cx.raise(Scope::Subscribe, *cause))?;
+        let result = self.select(topic, selection, Commits::Automatic);
+        self.end_follow(topic, result)
+    }
+
+    /// Subscribes to the chosen partitions of a topic, with manual commits. [`detach`](Self::detach) ends the handle.
+    pub(crate) fn subscribe(
+        &mut self,
+        name: &str,
+        selection: &Selection<'_>,
+    ) -> Result<Reader, Cause> {
+        let topic = self.begin_subscribe(name)?;
+        let is_new = self.select(topic, selection, Commits::Manual)?;
+        self.consumer.attach(&mut self.cx, topic)?;
+        self.end_subscribe(topic, is_new, Commits::Manual);
+        Ok(Reader::new(Some(topic)))
+    }
+
+    pub(crate) fn detach(&mut self, reader: &Reader) {
+        if let Some(topic) = reader.topic() {
+            self.consumer.detach(&mut self.cx, topic);
+        }
+    }
+
+    pub(crate) fn drop_follower(&mut self, reader: &Reader) {
+        self.consumer.drop_follower(&mut self.cx, reader);
     }
 
     /// Returns the topic with this name, unless the name is invalid or there is no room for it.
     fn begin_subscribe(&mut self, name: &str) -> Result<TopicId, Cause> {
         if !is_valid_name(name.as_bytes()) {
-            self.cx.raise(Scope::Subscribe, Cause::InvalidTopicName);
             return Err(Cause::InvalidTopicName);
         }
         self.optional.consumer = Some(&HOOKS);
         if let Some(hooks) = self.optional.store {
             (hooks.reclaim_topic)(self, name, false);
         }
-        let topic = self.cx.intern_topic(name.as_bytes()).map_err(Cause::Limit);
-        topic.inspect_err(|cause| self.cx.raise(Scope::Subscribe, *cause))
+        self.cx.intern_topic(name.as_bytes()).map_err(Cause::Limit)
+    }
+
+    /// Returns `true` if the subscription is new.
+    fn select(
+        &mut self,
+        topic: TopicId,
+        selection: &Selection<'_>,
+        commits: Commits,
+    ) -> Result<bool, Cause> {
+        let is_member = self.has_group();
+        self.consumer.select(&mut self.cx, topic, selection, commits, is_member, hash_key)
     }
 
     /// Acts on the consumer's `result`, which is `true` if the subscription is new.
-    fn end_subscribe(
+    fn end_follow(
         &mut self,
         topic: TopicId,
         result: Result<bool, Cause>,
     ) -> Result<TopicId, Cause> {
         let is_new = result.inspect_err(|cause| self.cx.raise(Scope::Select(topic), *cause))?;
-        self.member.handle_subscribe(is_new);
+        self.end_subscribe(topic, is_new, Commits::Automatic);
+        Ok(topic)
+    }
+
+    fn end_subscribe(&mut self, topic: TopicId, is_new: bool, commits: Commits) {
+        self.member.handle_subscribe(is_new, commits);
         review_topic(self, topic);
         self.provide_fetch_buffer();
         self.cx.wake(Interest::Network);
         self.cx.wake(Interest::Store);
-        Ok(topic)
     }
 
     /// Returns the topic with this name, if the program has subscribed to it.
@@ -109,88 +149,13 @@ impl Client<'_> {
         topic.filter(|topic| self.consumer.is_subscribed(*topic))
     }
 
-    /// Copies the next record of a topic to `out`, if it has arrived.
-    pub(crate) fn poll_record(&mut self, topic: Option<TopicId>, out: &mut [u8]) -> Option<Polled> {
-        self.provide_fetch_buffer();
-        self.consumer.poll(&mut self.cx, topic?, out)
-    }
-
-    /// Does the same as [`poll_record`](Self::poll_record), but returns `Some(None)` if the topic is caught up.
-    pub(crate) fn poll_until_caught_up(
-        &mut self,
-        topic: Option<TopicId>,
-        out: &mut [u8],
-    ) -> Option<Option<Polled>> {
-        let polled = self.poll_record(topic, out);
-        (polled.is_some() || self.is_caught_up(topic)).then_some(polled)
-    }
-
-    pub(crate) fn is_caught_up(&self, topic: Option<TopicId>) -> bool {
-        topic.is_some_and(|topic| self.consumer.is_caught_up(&self.cx, topic))
-    }
-
     /// Notes that the driver has stopped, so that records can arrive unnoticed.
     pub(crate) fn handle_stop(&mut self) {
         self.consumer.forget_ends();
     }
 
-    /// Copies the next chunk of a long record to `out`, if it has arrived, and returns its size.
-    pub(crate) fn poll_chunk(&mut self, topic: Option<TopicId>, out: &mut [u8]) -> Option<usize> {
-        let Some(topic) = topic else { return Some(0) };
-        self.consumer.poll_chunk(&mut self.cx, topic, out)
-    }
-
-    /// Marks the last record of a topic as processed. Returns `Some` once that is committed.
-    pub(crate) fn poll_commit(&mut self, topic: Option<TopicId>) -> Option<()> {
-        let Some(topic) = topic else { return Some(()) };
-        self.consumer.mark_processed(&mut self.cx, topic);
-        self.consumer.poll_committed(&mut self.cx, topic).then_some(())
-    }
-
-    /// Continues at another record of a partition. Returns `None` until it is known whether the client reads that.
-    pub(crate) fn poll_seek(
-        &mut self,
-        topic: Option<TopicId>,
-        index: i32,
-        target: StartAt,
-    ) -> Option<Result<(), Cause>> {
-        let Some(topic) = topic else { return Some(Err(NOT_ASSIGNED)) };
-        self.provide_fetch_buffer();
-        self.consumer.poll_seek(&mut self.cx, topic, index, target)
-    }
-
-    /// Reads these partitions of a topic from now on. Returns `None` until a store is loaded.
-    pub(crate) fn poll_assign(
-        &mut self,
-        topic: Option<TopicId>,
-        indexes: &[i32],
-    ) -> Option<Result<(), Cause>> {
-        let Some(topic) = topic else { return Some(Err(NOT_ASSIGNED)) };
-        match Selection::new().partitions(indexes).check(self.optional.group.is_some()) {
-            Ok(()) => self.consumer.poll_assign(&mut self.cx, topic, indexes),
-            Err(fault) => Some(Err(Cause::Selection(fault))),
-        }
-    }
-
-    /// Returns the partition of a topic that the client reads after `last`, or the first one.
-    pub(crate) fn next_partition(&self, topic: Option<TopicId>, last: Option<i32>) -> Option<i32> {
-        self.consumer.next_partition(topic?, last.unwrap_or(-1).checked_add(1)?)
-    }
-
-    pub(crate) fn position(&self, topic: Option<TopicId>, index: i32) -> Option<i64> {
-        self.consumer.position(topic?, index)
-    }
-
-    pub(crate) fn partition_lag(&self, topic: Option<TopicId>, index: i32) -> Option<u64> {
-        self.consumer.partition_lag(topic?, index)
-    }
-
-    pub(crate) fn lag(&self, topic: Option<TopicId>) -> Option<u64> {
-        self.consumer.lag(&self.cx, topic?)
-    }
-
     /// Moves memory from the producer to the consumer, once no records are in it.
-    fn provide_fetch_buffer(&mut self) {
+    pub(super) fn provide_fetch_buffer(&mut self) {
         if let Some(memory) =
             self.consumer.wanted_memory().and_then(|len| self.producer.cede_memory(len))
         {
@@ -220,7 +185,7 @@ fn review_topic(client: &mut Client<'_>, topic: TopicId) {
     }
 }
 
-fn poll_room(client: &mut Client<'_>, request: &ConsumerRequest) -> usize {
+fn poll_room(client: &mut Client<'_>, request: &mut ConsumerRequest) -> usize {
     let (room, now) = (client.consumer.poll_room(&mut client.cx, request), client.cx.now());
     if let node @ Some(_) = client.consumer.paced_broker(now, request) {
         if client.producer.is_idle() && now < client.schedule(node).priority_at() {
@@ -271,6 +236,8 @@ fn max_wait(client: &Client<'_>, route: &Route, needed_at: Time) -> MaxWait {
     };
     // Until the broker has responded, it may be the wrong one.
     let limit = if route.cluster.is_some() { consumer.max_wait() } else { 0 };
+    // A member does not interrupt a request, so this is the longest that a record or a new partition waits.
+    let limit = if client.has_group_connection { limit.min(HEARTBEAT_INTERVAL) } else { limit };
     let longest = limit.min(needed_at.min(produce_at).saturating_sub(cx.now()));
     let shared = longest.min(SHARED_WAIT.max(producer.linger()));
     let is_shared = match producer.accepted_in_run() {

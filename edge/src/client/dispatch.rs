@@ -33,7 +33,7 @@ impl Request {
         is_idle: bool,
         out: &mut RequestWriter<'_>,
     ) -> Option<Self> {
-        let schedule = client.schedule(route.node());
+        let schedule = client.schedule_of(route);
         if route.opening != Opening::None {
             let request = Self::poll_first(client, route, &schedule, out);
             route.opening = match (&request, route.opening) {
@@ -55,8 +55,10 @@ impl Request {
         if let Some(request) = MetadataRequest::poll(client, route, &schedule, out) {
             return Some(Self::Metadata(request));
         }
-        if let Some(hooks) = client.optional.group.filter(|_| is_idle)
-            && let Some(request) = (hooks.poll_request)(client, route, out)
+        if let Some(hooks) = client.optional.group
+            && is_idle
+            && route.is_for_group() == client.has_group_connection
+            && let Some(request) = (hooks.requests.poll_request)(client, route, out)
         {
             return Some(Self::Group(request));
         }
@@ -151,7 +153,7 @@ impl Request {
             }
             Self::Group(request) => {
                 let Some(hooks) = client.optional.group else { return };
-                (hooks.handle_response)(client, route, request, response);
+                (hooks.requests.handle_response)(client, route, request, response);
             }
             Self::Recovery(request) => {
                 let Some(hooks) = client.optional.store else { return };
@@ -165,7 +167,7 @@ impl Request {
     }
 
     /// Returns the number of bytes of the response that can be handled now.
-    pub(super) fn poll_room(&self, client: &mut Client<'_>) -> usize {
+    pub(super) fn poll_room(&mut self, client: &mut Client<'_>) -> usize {
         match (self, client.optional.consumer) {
             (Self::Consumer(request), Some(hooks)) => (hooks.poll_room)(client, request),
             _ => usize::MAX,

@@ -29,9 +29,11 @@ impl Client<'_> {
             }
             false => !self.producer.is_idle(),
         };
+        // A member that has left has nothing to read.
+        let is_read = self.member.has_left_for_good() || self.consumer.is_settled(&self.cx);
         if is_at_risk {
             PowerOff::Unsafe
-        } else if is_flushed && is_committed && self.consumer.is_settled(&self.cx) {
+        } else if is_flushed && is_committed && is_read {
             PowerOff::Done
         } else {
             PowerOff::Safe

@@ -1,6 +1,7 @@
 //! Describes the client's problems, and decides when that of a connection is over.
 
 use crate::base::ids::{Endpoint, NodeId};
+use crate::base::time::Time;
 use crate::client::Client;
 use crate::producer::spool::Totals;
 use crate::status::Status;
@@ -41,6 +42,17 @@ impl Client<'_> {
     /// Adds the names to a problem.
     pub(crate) fn describe(&self, (scope, cause): (Scope, Cause)) -> Problem {
         self.cx.describe(scope, cause)
+    }
+
+    /// Reports that a broker has paused the only connection for longer than a turn, until the pause ends.
+    pub(super) fn review_quota(&mut self, paused_until: Time) {
+        match paused_until.saturating_sub(self.cx.now()) {
+            0 => self.cx.resolve(Scope::Quota),
+            pause if self.has_single_connection && pause > self.cx.timing.turn() => {
+                self.cx.raise(Scope::Quota, Cause::Throttled)
+            }
+            _ => {}
+        }
     }
 
     /// Ends the problems that a response to `api` disproves, and those that have expired.

@@ -21,6 +21,11 @@ impl Client<'_> {
         self.producer.allow_growth(capacity);
     }
 
+    /// Has the offsets of processed records committed, without waiting for the interval.
+    pub(crate) fn commit_processed(&mut self) {
+        self.consumer.poll_processed(&mut self.cx);
+    }
+
     pub(crate) fn keep_receipts(&mut self, count: usize) {
         self.producer.keep_receipts(count);
     }

@@ -1,7 +1,10 @@
 //! Connects the group member to the other parts. A program contains it only if it names a group.
 
-use crate::client::{Client, Hooks};
-use crate::group::coordinator::GroupRequest;
+use crate::base::time::{NEVER, Time};
+use crate::client::{Client, GroupHooks, Hooks};
+use crate::group::HEARTBEAT_INTERVAL;
+use crate::status::cause::Cause;
+use crate::status::problems::Scope;
 use core::fmt;
 
 /// A consumer group. Its members share the partitions of the topics to which they subscribe.
@@ -18,7 +21,7 @@ use core::fmt;
 #[derive(Clone, Copy)]
 pub struct Group<'c> {
     pub(super) id: &'c str,
-    pub(super) hooks: Option<&'static Hooks<GroupRequest>>,
+    pub(super) hooks: Option<&'static GroupHooks>,
 }
 
 impl<'c> Group<'c> {
@@ -37,23 +40,55 @@ impl fmt::Debug for Group<'_> {
     }
 }
 
-static HOOKS: Hooks<GroupRequest> = Hooks {
-    schedule: |client, schedule| client.member.schedule(&client.cx, &client.consumer, schedule),
-    poll_request: |client, route, out| {
-        let Client { cx, consumer, member, .. } = client;
-        member.poll_request(cx, consumer, route.id(), route.node(), out)
+static HOOKS: GroupHooks = GroupHooks {
+    requests: Hooks {
+        schedule: |client, schedule| client.member.schedule(&client.cx, &client.consumer, schedule),
+        poll_request: |client, route, out| {
+            let Client { cx, consumer, member, .. } = client;
+            member.poll_request(cx, consumer, route.id(), route.broker(), out)
+        },
+        forget_cluster: |client| client.member.forget_cluster(&mut client.cx, &mut client.consumer),
+        handle_response: |client, route, request, response| {
+            let Client { cx, consumer, member, .. } = client;
+            let found =
+                member.handle_response(cx, consumer, request, response, &mut route.advertised);
+            if let Some(coordinator) = found {
+                client.learn_broker(route, coordinator);
+            }
+        },
     },
-    forget_cluster: |client| client.member.forget_cluster(&mut client.cx, &mut client.consumer),
-    handle_response: |client, route, request, response| {
-        let Client { cx, consumer, member, .. } = client;
-        let found = member.handle_response(cx, consumer, request, response, &mut route.advertised);
-        if let Some(coordinator) = found {
-            client.learn_broker(route, coordinator);
-        }
-    },
+    review_timers,
 };
 
+fn review_timers(client: &mut Client<'_>) -> Time {
+    let Client { cx, consumer, member, producer, .. } = client;
+    let time = member.review_timers(cx, consumer);
+    // In a healthy rebalance, the other members join at their next heartbeat.
+    let since =
+        member.joining_since().filter(|_| !client.has_group_connection && !producer.is_idle());
+    let report_at = since.map_or(NEVER, |since| since + HEARTBEAT_INTERVAL);
+    if cx.now() < report_at {
+        cx.resolve(Scope::Rebalance);
+        return time.min(report_at);
+    }
+    cx.raise(Scope::Rebalance, Cause::Rebalancing);
+    time
+}
+
 impl Client<'_> {
+    pub(crate) fn has_group(&self) -> bool {
+        self.optional.group.is_some()
+    }
+
+    /// Acts on the member's timers, which also run while all connections wait. Returns the milliseconds until the next one.
+    ///
+    /// A driver calls this again at that time, and whenever there is work for the network.
+    pub(crate) fn poll_timers(&mut self, counter: u64) -> u32 {
+        let Some(hooks) = self.optional.group else { return u32::MAX };
+        let now = self.advance(counter);
+        (hooks.review_timers)(self).saturating_sub(now).try_into().unwrap_or(u32::MAX)
+    }
+
     /// Leaves the group, if there is one. Returns `Some` once the coordinator knows that.
     pub(crate) fn poll_leave(&mut self) -> Option<()> {
         let has_left = self.optional.group.is_none()

@@ -30,7 +30,7 @@ use core::time::Duration;
 /// The client copies the strings, so they need not outlive its start.
 ///
 /// These settings are fixed: `acks=all`, `enable.idempotence=true`, `isolation.level=read_committed` and
-/// `allow.auto.create.topics=true`. The client retries without a limit, and commits the offsets of processed records automatically.
+/// `allow.auto.create.topics=true`. The client retries without a limit.
 /// `docs/settings.md` in the repository has all settings of Java and librdkafka, including the fixed and the unsupported ones.
 #[doc(alias(
     "ProducerConfig",
@@ -61,6 +61,8 @@ pub struct Options<'o> {
     pub(super) fetch_max_bytes: u32,
     /// In milliseconds, or 0 for the platform's default.
     pub(super) fetch_max_wait: u32,
+    /// In milliseconds.
+    pub(super) max_poll_interval: u32,
     /// In seconds, or 0 if it is not known.
     pub(super) deduplication_window: u32,
     pub(super) timing: TimingSettings,
@@ -92,6 +94,7 @@ impl<'o> Options<'o> {
             group: Group::NONE,
             fetch_max_bytes: u32::MAX,
             fetch_max_wait: 0,
+            max_poll_interval: 5 * 60_000,
             deduplication_window: 0,
             timing: TimingSettings::DEFAULT,
             seed: DEFAULT_SEED,
@@ -181,7 +184,7 @@ impl<'o> Options<'o> {
         Self { group: Group::new(group_id), ..self }
     }
 
-    /// Sets `fetch.max.bytes`, the size of the buffer for fetched records. The first [subscription](crate::Kafka::follow) takes it
+    /// Sets `fetch.max.bytes`, the size of the buffer for fetched records. The first [subscription](crate::Kafka::subscribe) takes it
     /// from the memory for records to send. Defaults to, and is limited by, half of that.
     ///
     /// A size below 92 bytes counts as 92, which holds a batch header and the beginning of a record with a short key.
@@ -281,6 +284,15 @@ impl<'o> Options<'o> {
     pub const fn session_timeout(mut self, time: Duration) -> Self {
         self.timing.session_timeout = positive_millis(time);
         self
+    }
+
+    /// Sets `max.poll.interval.ms`, the time that the program has to finish its records in a rebalance. Defaults to 5 minutes.
+    ///
+    /// Once the program has [subscribed](crate::Kafka::subscribe), the client also leaves its group if no topic is polled for this
+    /// time, and joins again at the next poll. A poll that waits for records counts for as long as it waits.
+    #[doc(alias("max.poll.interval.ms", "rebalance.timeout.ms"))]
+    pub const fn max_poll_interval(self, time: Duration) -> Self {
+        Self { max_poll_interval: positive_millis(time), ..self }
     }
 
     /// Seeds the jitter of backoffs, and the choice of a partition for records without a key. Use a number that differs from

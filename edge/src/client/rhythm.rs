@@ -21,8 +21,8 @@ pub(super) struct Rhythm {
 }
 
 impl Rhythm {
-    pub(super) fn new(default_wait: Time) -> Self {
-        Self { default_wait: default_wait as u32, accepted: 0, last_at: None, expected_at: None }
+    pub(super) fn new(default_wait: u32) -> Self {
+        Self { default_wait, accepted: 0, last_at: None, expected_at: None }
     }
 
     /// Returns `true` if a Fetch request with this `wait` is too short to be worth a TLS handshake.

@@ -17,6 +17,9 @@ pub(super) struct Route {
     endpoint: Endpoint,
     address: Address,
     node: Option<NodeId>,
+    /// `true` if the connection is reserved for the coordinator. The other connections take no notice of it.
+    #[cfg(feature = "std")]
+    is_for_group: bool,
     /// The time at which the connection moves on, if other brokers wait for it. The turn begins once it is set up.
     turn_ends_at: Time,
     /// The time of the consumer's last response in this turn.
@@ -64,6 +67,8 @@ impl Route {
             endpoint: Endpoint::Bootstrap(0),
             address: Address::default(),
             node: None,
+            #[cfg(feature = "std")]
+            is_for_group: false,
             turn_ends_at: NEVER,
             fetched_at: None,
             work_counter: 0,
@@ -89,10 +94,26 @@ impl Route {
         &self.address
     }
 
-    /// Returns the broker that the connection serves. Without one, it only sends requests that any broker
-    /// can take.
+    /// Returns the broker whose partitions the connection serves. Without one, it sends neither Produce nor Fetch requests.
     pub(super) fn node(&self) -> Option<NodeId> {
+        self.node.filter(|_| !self.is_for_group())
+    }
+
+    /// Returns the broker at the other end, if it is known.
+    pub(super) fn broker(&self) -> Option<NodeId> {
         self.node
+    }
+
+    #[cfg(feature = "std")]
+    pub(super) fn reserve_for_group(&mut self) {
+        self.is_for_group = true;
+    }
+
+    pub(super) fn is_for_group(&self) -> bool {
+        #[cfg(feature = "std")]
+        return self.is_for_group;
+        #[cfg(not(feature = "std"))]
+        false
     }
 
     pub(super) fn turn_ends_at(&self) -> Time {
@@ -116,7 +137,7 @@ impl Route {
 
     /// Offers the connection, which is closed, for the next broker that needs one.
     pub(super) fn stand_by(&self, cx: &mut Context<'_>) {
-        cx.brokers.set_peer(self.id, Peer::Spare);
+        self.set_peer(cx, Peer::Spare);
     }
 
     pub(super) fn begin_turn(&mut self, cx: &mut Context<'_>) {
@@ -153,7 +174,7 @@ impl Route {
     pub(super) fn recognize(&mut self, cx: &mut Context<'_>, node: NodeId) {
         match (self.advertised == self.address, self.node) {
             // Batches over two connections would arrive in any order.
-            (true, None) if !cx.brokers.is_served(node) => {
+            (true, None) if self.is_for_group() || !cx.brokers.is_served(node) => {
                 self.endpoint = Endpoint::Broker(node);
                 self.serve(cx, Some(node));
             }
@@ -176,8 +197,14 @@ impl Route {
     }
 
     fn announce(&self, cx: &mut Context<'_>, peer: Peer) {
-        cx.brokers.set_peer(self.id, peer);
+        self.set_peer(cx, peer);
         // Other connections may have to refresh metadata now, or may serve this broker.
         cx.wake(Interest::Network);
+    }
+
+    fn set_peer(&self, cx: &mut Context<'_>, peer: Peer) {
+        if !self.is_for_group() {
+            cx.brokers.set_peer(self.id, peer);
+        }
     }
 }

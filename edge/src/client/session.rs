@@ -44,6 +44,8 @@ pub(crate) struct Session {
     dialled_at: Time,
     /// The number of consecutive connections that have failed.
     failures: u8,
+    /// The number of the program's corrections when the connection last skipped a backoff.
+    corrections: u8,
     backpressure: Backpressure,
     /// A request whose last acknowledgement is held until the Metadata response after it. Otherwise, a device could sleep before each refresh.
     acknowledged: Option<ProduceRequest>,
@@ -79,6 +81,7 @@ impl Session {
             is_encrypted: false,
             dialled_at: 0,
             failures: 0,
+            corrections: client.corrections,
             backpressure: Backpressure::default(),
             acknowledged: None,
         }
@@ -118,6 +121,7 @@ impl Session {
         }
         self.connection.erase_secret(buffer);
         let paused_until = self.connection.paused_until();
+        client.review_quota(paused_until);
         match self.socket {
             Socket::Closed { retry_at } => self.poll_connect(client, retry_at),
             Socket::Opening => Action::Open,
@@ -145,7 +149,9 @@ impl Session {
         }
         let is_redirected = self.route.has_old_bootstrap(&client.cx);
         let retry_at = if is_redirected { 0 } else { retry_at }.max(client.cx.brokers.retry_at());
-        if client.cx.now() < retry_at && !core::mem::take(&mut client.skips_backoff) {
+        if client.cx.now() < retry_at
+            && core::mem::replace(&mut self.corrections, client.corrections) == client.corrections
+        {
             return Action::Wait(until(client, retry_at));
         }
         client.producer.begin_linger(client.cx.now(), None);
@@ -353,7 +359,7 @@ impl Session {
     }
 
     fn schedule(&self, client: &Client<'_>) -> Schedule {
-        client.schedule(self.route.node())
+        client.schedule_of(&self.route)
     }
 }
 

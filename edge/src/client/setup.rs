@@ -3,7 +3,6 @@
 use crate::base::fingerprint::Fingerprint;
 use crate::base::managed::ManagedSlice;
 use crate::base::slots::SlotMemory;
-use crate::base::time::Time;
 use crate::client::options::Options;
 use crate::client::rhythm::Rhythm;
 use crate::client::{Client, OptionalParts};
@@ -32,8 +31,8 @@ pub(crate) struct Resources<'d> {
 
 /// The defaults that depend on the kind of machine.
 pub(crate) struct Platform {
-    fetch_max_wait: Time,
-    commit_interval: Time,
+    fetch_max_wait: u32,
+    commit_interval: u32,
     has_heap: bool,
 }
 
@@ -134,11 +133,12 @@ impl<'d> Client<'d> {
         let consumer = ConsumerSettings {
             buffer_size: options.fetch_max_bytes,
             max_wait: if options.fetch_max_wait > 0 {
-                options.fetch_max_wait.into()
+                options.fetch_max_wait
             } else {
                 platform.fetch_max_wait
             },
             commit_interval: platform.commit_interval,
+            max_poll_interval: options.max_poll_interval,
             decompressor: options.decompressor,
             #[cfg(feature = "std")]
             max_decompressed: options.max_decompressed_size,
@@ -154,7 +154,8 @@ impl<'d> Client<'d> {
             rhythm: Rhythm::new(platform.fetch_max_wait),
             optional: OptionalParts { group: options.group.hooks, ..Default::default() },
             has_single_connection: true,
-            skips_backoff: false,
+            has_group_connection: false,
+            corrections: 0,
             has_all_settings,
         }
     }

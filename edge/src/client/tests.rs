@@ -134,7 +134,7 @@ fn a_single_connection_fetches_from_a_follower_that_supports_it() {
     {
         let mut script = Script::new(CONFIG);
         script.client.set_connections(connections, 500);
-        script.client.subscribe("commands", Start::Oldest).unwrap();
+        script.client.follow("commands", Start::Oldest).unwrap();
         script.connect(&[(ApiKey::METADATA, 7), (ApiKey::FETCH, fetch_version)]);
         let brokers = [MetadataResponseBroker {
             node_id: 1,

@@ -4,32 +4,31 @@ use crate::base::ids::{NodeId, TopicId};
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::consumer::partition::{
-    AssignedPartition, EARLIEST, FetchState, Ownership, UNKNOWN_INDEX,
+    AssignedPartition, Commits, EARLIEST, FetchState, Notice, Ownership, UNKNOWN_INDEX,
 };
-use crate::consumer::subscription::{Choice, Start, StartAt, Subscription};
+use crate::consumer::subscription::{Choice, Loss, Start, StartAt, Subscription};
 use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
 use crate::status::cause::{Cause, Limit, SelectionFault};
 use crate::status::problems::Scope;
 use kafka_codec::ErrorCode;
 
-/// The time in which a program should process a record before another member gets its partition.
-const GRACE: Time = 10_000;
-
 impl Consumer<'_> {
-    /// Subscribes to all partitions of a topic. Returns `false` if the consumer is subscribed to them already.
-    pub(crate) fn subscribe(
+    /// Subscribes to all partitions of a topic, with automatic commits. Returns `false` if the consumer is subscribed to them already.
+    pub(crate) fn follow(
         &mut self,
         cx: &mut Context<'_>,
         topic: TopicId,
         start: Start,
     ) -> Result<bool, Cause> {
-        match self.subscriptions.get(topic).map(|known| known.choice) {
-            Some(Choice::All) => return Ok(false),
+        match self.subscriptions.get(topic).map(|known| (known.choice, known.commits)) {
+            Some((_, Commits::Manual)) => return Err(Cause::Selection(SelectionFault::InUse)),
+            Some((Choice::All, _)) => return Ok(false),
             Some(_) => return Err(Cause::Selection(SelectionFault::Conflict)),
             None => {}
         }
-        self.subscriptions.insert(topic, Subscription::new(Choice::All, StartAt::of(start)));
+        self.subscriptions
+            .insert(topic, Subscription::new(Choice::All, StartAt::of(start), Commits::Automatic));
         cx.topics.invalidate(topic);
         Ok(true)
     }
@@ -39,11 +38,13 @@ impl Consumer<'_> {
     /// If all are chosen and there are too few slots from the start, the program gets no records of the topic. If partitions are
     /// added later, it continues without those.
     pub(crate) fn assign_topic(&mut self, cx: &mut Context<'_>, topic: TopicId, count: i32) {
-        if self.contradicts_hint(cx, topic) {
+        let (may_assign, is_in_doubt) = (self.may_assign(topic), self.contradicts_hint(cx, topic));
+        let Some(subscription) = self.subscriptions.get_mut(topic) else { return };
+        // This runs before each Fetch request, so the program learns of a partition before its records.
+        subscription.events_from = 0;
+        if is_in_doubt {
             return;
         }
-        let may_assign = self.may_assign(topic);
-        let Some(subscription) = self.subscriptions.get_mut(topic) else { return };
         if let Choice::Key { count: known, .. } = &mut subscription.choice {
             if !cx.topics.is_recalled(topic) || may_assign && *known == 0 {
                 *known = count.max(*known);
@@ -78,9 +79,11 @@ impl Consumer<'_> {
         topic: TopicId,
         index: i32,
     ) -> Option<&mut AssignedPartition> {
-        let position =
-            self.subscriptions.get(topic).map_or(EARLIEST, |known| known.initial_position(index));
-        let Some(partition) = self.partitions.add(topic, index, position) else {
+        let subscription = self.subscriptions.get_mut(topic)?;
+        let position = subscription.initial_position(index);
+        let Some(partition) = self.partitions.add(topic, index, position, subscription.commits)
+        else {
+            subscription.lacks_slots |= !cx.problems.contains(Scope::Assign(topic));
             cx.raise(Scope::Assign(topic), Cause::Limit(Limit::ConsumerPartitions));
             return None;
         };
@@ -110,43 +113,75 @@ impl Consumer<'_> {
     }
 
     /// Revokes the partitions that the assignment has not named.
-    pub(crate) fn end_assignment(&mut self, now: Time) {
+    pub(crate) fn end_assignment(&mut self, cx: &mut Context<'_>) {
+        if !self.has_revoked() {
+            self.grace_ends_at = cx.now() + self.max_poll_interval();
+        }
         for partition in self.partitions.values_mut() {
             if partition.ownership == Ownership::Unconfirmed {
-                (partition.ownership, partition.grace_ends_at) = (Ownership::Revoked, now + GRACE);
+                partition.ownership = Ownership::Revoked;
                 (partition.commit_failures, partition.next_commit_at) = (0, 0);
+                partition.announce_revocation(cx);
             }
         }
+        self.subscriptions.values_mut().for_each(|subscription| subscription.events_from = 0);
     }
 
     pub(crate) fn revoke_all(&mut self, cx: &mut Context<'_>) {
         self.begin_assignment(cx);
-        self.end_assignment(cx.now());
+        self.end_assignment(cx);
     }
 
-    /// Stops waiting for the program to process its records of revoked partitions. Their next owners get these again.
-    #[cfg(feature = "std")]
+    /// Stops waiting for the program to finish its records of revoked partitions. Their next owners get these again.
     pub(crate) fn end_grace(&mut self) {
-        self.partitions.values_mut().for_each(|partition| partition.grace_ends_at = 0);
+        self.grace_ends_at = 0;
     }
 
     pub(crate) fn has_revoked(&self) -> bool {
         self.partitions().any(AssignedPartition::is_revoked)
     }
 
+    /// Returns the time at which a partition needs the coordinator: for a commit, or to be given up after its last one.
+    pub(crate) fn coordinator_due_at(&self, partition: &AssignedPartition) -> Option<Time> {
+        partition.group_commit_at().or(release_at(partition, self.grace_ends_at))
+    }
+
     /// Gives up the revoked partitions whose time has come.
     pub(crate) fn release_revoked(&mut self, cx: &mut Context<'_>) {
-        let now = cx.now();
-        self.partitions.remove_if(cx, |known| known.release_at().is_some_and(|time| time <= now));
+        let (now, grace_ends_at) = (cx.now(), self.grace_ends_at);
+        let is_due = |known: &AssignedPartition| {
+            release_at(known, grace_ends_at).is_some_and(|time| time <= now)
+        };
+        self.note_losses(&is_due);
+        self.partitions.remove_if(cx, is_due);
     }
 
     /// Gives up all partitions without a commit, since other members have them already.
     pub(crate) fn release_all(&mut self, cx: &mut Context<'_>) {
+        self.note_losses(&|_| true);
         self.partitions.remove_if(cx, |_| true);
+    }
+
+    /// Notes what the program loses with the partitions that match.
+    fn note_losses(&mut self, matches: &dyn Fn(&AssignedPartition) -> bool) {
+        let has_place = self.offset_store != Some(OffsetStore::Nowhere);
+        for partition in self.partitions.values().filter(|known| matches(known)) {
+            let Some(subscription) = self.subscriptions.get_mut(partition.topic()) else {
+                continue;
+            };
+            let has_moved =
+                partition.sought.is_some() || partition.committed >= 0 && partition.needs_commit();
+            if has_place && (has_moved || partition.has_uncommitted_records()) {
+                subscription.loss = Loss::Unreported;
+            }
+            subscription.has_lost_partitions |=
+                matches!(partition.notice, Some(Notice::Assigned | Notice::Revoking));
+        }
     }
 
     /// Gives up all positions, since the cluster was replaced.
     pub(crate) fn forget_cluster(&mut self, cx: &mut Context<'_>) {
+        self.note_losses(&|_| true);
         let choice_of =
             |topic| self.subscriptions.get(topic).map(|known| (known.choice, known.start));
         self.partitions.remove_if(cx, |known| {
@@ -274,4 +309,10 @@ impl Consumer<'_> {
         (self.partitions.of(topic))
             .any(|known| known.leader.is_none() && (is_named || known.index() < count))
     }
+}
+
+/// Returns the time at which a revoked partition is given up, once there is nothing to commit.
+fn release_at(partition: &AssignedPartition, grace_ends_at: Time) -> Option<Time> {
+    let time = if partition.is_in_use() { grace_ends_at } else { 0 };
+    (partition.is_revoked() && partition.group_commit_at().is_none()).then_some(time)
 }

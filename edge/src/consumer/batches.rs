@@ -261,7 +261,8 @@ impl Consumer<'_> {
 
     pub(super) fn add_missed(&mut self, cx: &mut Context<'_>, topic: TopicId, count: u64) {
         let Some(subscription) = self.subscriptions.get_mut(topic) else { return };
-        subscription.missed = Some(subscription.missed.unwrap_or(0).saturating_add(count));
+        (subscription.has_gap, subscription.missed) =
+            (true, subscription.missed.saturating_add(count));
         cx.wake(Interest::Progress);
     }
 }

@@ -48,8 +48,9 @@ impl Consumer<'_> {
 
     /// Returns `true` if all subscriptions are caught up, and the program has processed their records.
     pub(crate) fn is_settled(&self, cx: &Context<'_>) -> bool {
-        self.topics().all(|topic| self.is_caught_up(cx, topic))
-            && self.partitions().all(|known| known.unprocessed.is_none())
+        let has_place = self.offset_store != Some(OffsetStore::Nowhere);
+        self.topics().all(|topic| self.is_caught_up(cx, topic) && !self.has_holds(topic))
+            && !(has_place && self.partitions().any(AssignedPartition::has_uncommitted_records))
     }
 
     /// Stops relying on the ends of the partitions, since the client has stopped fetching.
@@ -111,6 +112,7 @@ mod tests {
     use crate::base::slots::Slot;
     use crate::connection::response::Response;
     use crate::consumer::ConsumerSettings;
+    use crate::consumer::reader::Reader;
     use crate::consumer::subscription::Start;
     use kafka_codec::api::fetch::{AbortedTransaction, PartitionData};
     use kafka_codec::record::{BatchBuilder, BatchOptions, ControlType, Record};
@@ -123,6 +125,7 @@ mod tests {
         cx: Context<'static>,
         consumer: Consumer<'static>,
         topic: TopicId,
+        reader: Reader,
     }
 
     impl Rig {
@@ -132,6 +135,7 @@ mod tests {
                 buffer_size: 500,
                 max_wait: 0,
                 commit_interval: 0,
+                max_poll_interval: 0,
                 decompressor: Default::default(),
                 max_decompressed: 0,
             };
@@ -140,11 +144,11 @@ mod tests {
             let topic = cx.intern_topic(b"commands").unwrap();
             consumer.set_memory(vec![0; 500].into());
             consumer.start(OffsetStore::Nowhere);
-            consumer.subscribe(&mut cx, topic, Start::Oldest).unwrap();
+            consumer.follow(&mut cx, topic, Start::Oldest).unwrap();
             consumer.assign_topic(&mut cx, topic, 1);
             consumer.partitions.find_mut(topic, 0).unwrap().seek(0);
             cx.topics.end_refresh(topic, 0, false, 0);
-            Self { cx, consumer, topic }
+            Self { cx, consumer, topic, reader: Reader::new(Some(topic)) }
         }
 
         /// Takes a Fetch response, and returns `true` if the topic is then caught up.
@@ -154,7 +158,7 @@ mod tests {
             last_stable_offset: i64,
             mut batches: &[u8],
         ) -> bool {
-            let Self { cx, consumer, topic } = self;
+            let Self { cx, consumer, topic, .. } = self;
             let partition = consumer.partitions.find_mut(*topic, 0).unwrap();
             partition.requested_by = Some(ConnectionId::new(0));
             let mut request = ConsumerRequest::new(ConnectionId::new(0), partition, 0);
@@ -170,7 +174,7 @@ mod tests {
             for is_first in (0..).map(|number| number == 0) {
                 let bytes;
                 (bytes, batches) =
-                    batches.split_at(consumer.poll_room(cx, &request).min(batches.len()));
+                    batches.split_at(consumer.poll_room(cx, &mut request).min(batches.len()));
                 let chunk = Chunk { bytes, is_first, left: batches.len() as u32 };
                 consumer.handle_fetch_field(
                     cx,
@@ -186,7 +190,7 @@ mod tests {
         }
 
         fn take(&mut self) -> bool {
-            self.consumer.poll(&mut self.cx, self.topic, &mut [0; 100]).is_some()
+            self.consumer.poll(&mut self.cx, &mut self.reader, &mut [0; 100]).is_some()
         }
     }
 

@@ -130,8 +130,15 @@ impl Consumer<'_> {
     }
 
     /// Returns the number of bytes of a response that the consumer can take now.
-    pub(crate) fn poll_room(&mut self, cx: &mut Context<'_>, request: &ConsumerRequest) -> usize {
-        if request.kind != Kind::Fetch {
+    pub(crate) fn poll_room(
+        &mut self,
+        cx: &mut Context<'_>,
+        request: &mut ConsumerRequest,
+    ) -> usize {
+        // After a rebalance has begun, the response need not wait for the buffer, and hold up the batches behind it.
+        request.is_void |= self.buffer_user.is_some_and(|user| user != request.connection)
+            && !self.partitions().any(|known| request.includes(known));
+        if request.kind != Kind::Fetch || request.is_void {
             return usize::MAX;
         }
         match self.buffer_user {
@@ -150,6 +157,7 @@ impl Consumer<'_> {
         field: &EventKind<'_>,
     ) {
         match *field {
+            _ if request.is_void => {}
             #[cfg(feature = "std")]
             EventKind::I32(FetchResponse::session_id, id) => {
                 self.sessions.set_id(request.connection, id)
@@ -257,6 +265,7 @@ mod tests {
     use crate::base::ids::ConnectionId;
     use crate::base::slots::Slot;
     use crate::consumer::ConsumerSettings;
+    use crate::consumer::partition::Commits;
     use kafka_codec::record::{BatchBuilder, BatchHeader, BatchOptions};
 
     #[test]
@@ -271,12 +280,16 @@ mod tests {
             buffer_size: 200,
             max_wait: 0,
             commit_interval: 0,
+            max_poll_interval: 0,
             decompressor: Default::default(),
             max_decompressed: 0,
         };
         let mut consumer = Consumer::new(settings, vec![].into(), vec![Slot::Free].into());
         consumer.set_memory(vec![0; 200].into());
-        let first = consumer.partitions.add(cx.intern_topic(b"readings").unwrap(), 0, 0).unwrap();
+        let first = consumer
+            .partitions
+            .add(cx.intern_topic(b"readings").unwrap(), 0, 0, Commits::Automatic)
+            .unwrap();
         let mut request = ConsumerRequest::new(ConnectionId::new(0), first, 0);
         for (field, is_aborted) in [
             (EventKind::I64(AbortedTransaction::producer_id, 7), false),

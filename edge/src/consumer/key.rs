@@ -9,7 +9,7 @@ use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::consumer::handover::Handover;
 use crate::consumer::lineage::Lineage;
-use crate::consumer::partition::{AssignedPartition, EARLIEST, UNKNOWN_INDEX};
+use crate::consumer::partition::{AssignedPartition, Commits, EARLIEST, Offset, UNKNOWN_INDEX};
 use crate::consumer::subscription::{Choice, Subscription};
 use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
@@ -80,8 +80,18 @@ impl Consumer<'_> {
         let handover = old.handover.filter(|_| subscription.awaits_swap(&old, cx.now()))?;
         // A topic that was recreated can lack the partition.
         let is_read = old.is_at_end() || old.index() >= count;
-        if !is_read || !subscription.is_drained() || old.unprocessed.is_some() {
+        if !is_read || !subscription.is_drained() || self.has_holds(topic) {
             return None;
+        }
+        if old.commits() == Commits::Manual {
+            let partition = self.partitions.get_mut(old.id())?;
+            partition.announce_revocation(cx);
+            let has_store = self.offset_store == Some(OffsetStore::Store);
+            if partition.is_in_use() || has_store && partition.has_uncommitted_records() {
+                return None;
+            }
+            // Only markers and missed records are between the last commit and the position.
+            partition.commit_limit = Offset::new(old.position).filter(|_| old.position >= 0);
         }
         // The store must not be saving the slot, and `done` can only wait for the partition that has it.
         let is_saved =

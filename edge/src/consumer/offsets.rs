@@ -8,7 +8,8 @@ use crate::consumer::handover::Handover;
 use crate::consumer::key::partition_of;
 use crate::consumer::lineage::Lineage;
 use crate::consumer::partition::{
-    AssignedPartition, AssignmentId, FetchState, Offset, REQUESTED, UNKNOWN_INDEX,
+    AssignedPartition, AssignmentId, Commits, EARLIEST, FetchState, Notice, Offset, REQUESTED,
+    UNKNOWN_INDEX,
 };
 use crate::consumer::subscription::Choice;
 use crate::consumer::{Consumer, OffsetStore};
@@ -16,6 +17,9 @@ use crate::context::Context;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
 use kafka_codec::ErrorCode;
+
+/// The number of refused commits after which a revoked partition is given up, so that the rebalance can end.
+const FINAL_COMMIT_ATTEMPTS: u8 = 6;
 
 /// A position that a store has kept.
 pub(crate) struct StoredOffset {
@@ -27,35 +31,13 @@ pub(crate) struct StoredOffset {
 }
 
 impl Consumer<'_> {
-    /// Has the positions in a topic committed. Returns `true` once they are.
-    pub(crate) fn poll_committed(&mut self, cx: &mut Context<'_>, topic: TopicId) -> bool {
-        if matches!(self.offset_store, None | Some(OffsetStore::Nowhere)) {
-            return true;
-        }
-        let mut is_committed = true;
-        self.partitions.update(topic, |partition| {
-            is_committed &= partition.sought.is_none();
-            if partition.position >= 0 && partition.committed != partition.position {
-                (partition.wants_commit, is_committed) = (true, false);
-            }
-        });
-        if !is_committed {
-            cx.wake(Interest::Store);
-            cx.wake(Interest::Network);
-        }
-        is_committed
-    }
-
     /// Has the offsets of all processed records committed. Returns `true` once they are.
     pub(crate) fn poll_processed(&mut self, cx: &mut Context<'_>) -> bool {
         self.subscriptions.ids().for_each(|topic| self.pass_skipped(topic));
         let has_place = !matches!(self.offset_store, None | Some(OffsetStore::Nowhere));
         let mut is_committed = true;
         for partition in self.partitions.values_mut() {
-            if has_place
-                && partition.processed() >= 0
-                && partition.committed != partition.processed()
-            {
+            if has_place && partition.needs_commit() {
                 is_committed = false;
                 if !core::mem::replace(&mut partition.wants_commit, true) {
                     cx.wake(Interest::Store);
@@ -75,7 +57,7 @@ impl Consumer<'_> {
             if cx.now() >= partition.next_commit_at && partition.committed != partition.processed()
             {
                 partition.wants_commit = true;
-                partition.next_commit_at = cx.now() + self.settings.commit_interval;
+                partition.next_commit_at = cx.now() + Time::from(self.settings.commit_interval);
                 cx.wake(Interest::Store);
             }
         }
@@ -175,7 +157,7 @@ impl Consumer<'_> {
         let Some(subscription) = self.subscriptions.get_mut(topic) else { return false };
         let partition = match &mut subscription.choice {
             Choice::All if self.partitions.find_mut(topic, index).is_some() => None,
-            Choice::All => self.partitions.add(topic, index, offset),
+            Choice::All => self.partitions.add(topic, index, offset, subscription.commits),
             Choice::Listed => {
                 self.partitions.find_mut(topic, index).filter(|known| known.key.is_none())
             }
@@ -246,7 +228,7 @@ impl Consumer<'_> {
     /// Has the group learn the offsets that have changed.
     pub(crate) fn auto_commit_to_group(&mut self) {
         for partition in self.partitions.values_mut() {
-            partition.wants_commit |= partition.position != partition.committed;
+            partition.wants_commit |= partition.needs_commit();
         }
     }
 
@@ -276,6 +258,12 @@ impl Consumer<'_> {
             // Without jitter, the partitions of a request stay together.
             partition.next_commit_at =
                 cx.now() + Time::from(cx.timing.backoff(partition.commit_failures));
+            // A rebalance ends with the commit, or with the loss of the partition.
+            if error != ErrorCode::RebalanceInProgress
+                && let Some(subscription) = self.subscriptions.get_mut(topic)
+            {
+                subscription.commit_error = error.code();
+            }
             return cx.raise(Scope::Commit(topic, index), Cause::Refused(error));
         }
         (partition.committed, partition.wants_commit) = (offset, false);
@@ -297,6 +285,55 @@ impl Consumer<'_> {
         if offset >= 0 {
             partition.seek(offset);
             (partition.committed, partition.lineage) = (offset, lineage);
+        }
+    }
+}
+
+impl AssignedPartition {
+    /// Returns the offset to commit. After a restart, the program gets a record again that it has not processed.
+    pub(super) fn processed(&self) -> i64 {
+        match self.commit_limit.map(Offset::get) {
+            Some(limit) if self.commits() == Commits::Manual => limit,
+            // The target is not stored. Until it is an offset, a restart goes back to the last commit, and skips nothing.
+            _ if self.sought.is_some() && self.committed >= 0 => self.committed,
+            _ if self.sought.is_some() => EARLIEST,
+            // After a corrupt batch, the position goes back.
+            limit => limit.map_or(self.position, |limit| limit.min(self.position)),
+        }
+    }
+
+    pub(super) fn lower_commit_limit(&mut self, offset: i64) {
+        self.commit_limit =
+            Offset::new(self.commit_limit.map_or(offset, |limit| limit.get().min(offset)));
+    }
+
+    /// Returns `true` if there is an offset to commit, and the store or the group may have another one.
+    pub(super) fn needs_commit(&self) -> bool {
+        let offset = self.processed();
+        offset >= 0
+            && (offset != self.committed || self.committing().is_some_and(|other| other != offset))
+    }
+
+    /// Returns `true` if the program has got a record that a restart would bring again.
+    pub(super) fn has_uncommitted_records(&self) -> bool {
+        self.last_polled.is_some_and(|last| last.get() >= self.committed)
+    }
+
+    /// Returns the time at which the offset is committed to the group, if it has to be.
+    pub(crate) fn group_commit_at(&self) -> Option<Time> {
+        let is_wanted = if self.is_revoked() {
+            self.commit_failures < FINAL_COMMIT_ATTEMPTS
+        } else {
+            self.wants_commit
+        };
+        (is_wanted && self.needs_commit()).then_some(self.next_commit_at)
+    }
+
+    /// Returns `true` if the program has to finish its work before the partition is given up.
+    pub(super) fn is_in_use(&self) -> bool {
+        match self.notice {
+            None => self.processed() != self.position && self.sought.is_none(),
+            Some(notice) => !matches!(notice, Notice::Unannounced | Notice::Released),
         }
     }
 }

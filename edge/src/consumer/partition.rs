@@ -24,9 +24,6 @@ pub(super) const REQUESTED: i64 = -3;
 /// The index of a key's partition, until the number of partitions is known.
 pub(super) const UNKNOWN_INDEX: i32 = -1;
 
-/// The number of refused commits after which a revoked partition is given up, so that the rebalance can end.
-const FINAL_COMMIT_ATTEMPTS: u8 = 6;
-
 /// The number of requests that go to the leader after a follower has refused one. Then followers get another try, since the
 /// error may have passed. Requests are counted instead of time, so that the leader gets its turn however slow the link is.
 const LEADER_REQUESTS: u8 = 64;
@@ -40,8 +37,8 @@ pub(crate) struct AssignedPartition {
     /// The entry of the table's sorted list that this slot holds. It is not about this partition.
     pub(super) list_entry: AssignmentSlot,
     pub(super) ownership: Ownership,
-    /// The time at which a revoked partition is given up, even if the program has not processed its last record.
-    pub(super) grace_ends_at: Time,
+    /// `None` with automatic commits, since followers get no events.
+    pub(super) notice: Option<Notice>,
     pub(super) leader: Option<NodeId>,
     /// The broker to fetch from: the leader, or an in-sync follower.
     pub(super) read_replica: Option<NodeId>,
@@ -82,8 +79,11 @@ pub(crate) struct AssignedPartition {
     /// The number of times that the next batch has arrived corrupt.
     pub(super) corruptions: u8,
 
-    /// The offset of a record that the program has, and has not processed yet.
-    pub(super) unprocessed: Option<Offset>,
+    /// The offset that no commit passes. With automatic commits, it is that of the oldest record that a follower holds. With manual
+    /// ones, it is the offset that the program has last committed, or else the one at which reading began.
+    pub(super) commit_limit: Option<Offset>,
+    /// The offset of the last record that the program got, or the one before the position if that has moved back.
+    pub(super) last_polled: Option<Offset>,
     /// The position after a restart. It is negative until an offset is committed.
     pub(super) committed: i64,
     /// The offset that is being committed.
@@ -106,8 +106,30 @@ pub(super) enum Ownership {
     Owned,
     /// An assignment is arriving, and has not named the partition yet.
     Unconfirmed,
-    /// Another member gets the partition once the program has processed its last record, or its time for that is over.
+    /// Another member gets the partition once the program has finished its records, or its time for that is over.
     Revoked,
+}
+
+/// The program's knowledge of a partition.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Notice {
+    Unannounced,
+    Assigned,
+    /// `Event::Revoked` is due.
+    Revoking,
+    /// The program has got that event, and may commit.
+    Revoked,
+    /// It has polled again, which gives the partition up.
+    Released,
+}
+
+/// The party that decides which offsets of a subscription are committed.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Commits {
+    /// The client commits the records that count as processed.
+    Automatic,
+    /// The program commits.
+    Manual,
 }
 
 /// The requests that a partition's broker gets.
@@ -134,14 +156,20 @@ pub(super) enum FetchState {
 }
 
 impl AssignedPartition {
-    pub(super) fn new(id: AssignmentId, topic: TopicId, index: i32, position: i64) -> Self {
+    pub(super) fn new(
+        id: AssignmentId,
+        topic: TopicId,
+        index: i32,
+        position: i64,
+        commits: Commits,
+    ) -> Self {
         Self {
             id,
             topic,
             index,
             list_entry: id.slot,
             ownership: Ownership::Owned,
-            grace_ends_at: 0,
+            notice: (commits == Commits::Manual).then_some(Notice::Unannounced),
             leader: None,
             read_replica: None,
             followers: [None; 2],
@@ -162,7 +190,9 @@ impl AssignedPartition {
             retry_at: 0,
             failures: 0,
             corruptions: 0,
-            unprocessed: None,
+            commit_limit: Offset::new(position)
+                .filter(|_| commits == Commits::Manual && position >= 0),
+            last_polled: None,
             committed: -1,
             committing: None,
             wants_commit: false,
@@ -183,6 +213,10 @@ impl AssignedPartition {
 
     pub(crate) fn index(&self) -> i32 {
         self.index
+    }
+
+    pub(super) fn commits(&self) -> Commits {
+        if self.notice.is_some() { Commits::Manual } else { Commits::Automatic }
     }
 
     pub(crate) fn is_revoked(&self) -> bool {
@@ -221,34 +255,6 @@ impl AssignedPartition {
             && self.has_current_end
             && self.end.is_some_and(|end| self.fetch_offset() >= end.get())
             && self.next_request() == Kind::Fetch
-    }
-
-    /// Returns the offset to commit. After a restart, the program gets a record again that it has not processed.
-    pub(super) fn processed(&self) -> i64 {
-        if self.sought.is_some() {
-            // The target is not stored. Until it is an offset, a restart goes back to the last commit, and skips nothing.
-            return if self.committed >= 0 { self.committed } else { EARLIEST };
-        }
-        // After a corrupt batch, the position goes back.
-        self.unprocessed.map_or(self.position, |offset| offset.get().min(self.position))
-    }
-
-    /// Returns the time at which the offset is committed to the group, if it has to be.
-    pub(crate) fn group_commit_at(&self) -> Option<Time> {
-        let is_wanted = if self.is_revoked() {
-            self.commit_failures < FINAL_COMMIT_ATTEMPTS
-        } else {
-            self.wants_commit
-        };
-        let offset = self.processed();
-        (is_wanted && offset >= 0 && offset != self.committed).then_some(self.next_commit_at)
-    }
-
-    /// Returns the time at which a revoked partition is given up, once there is nothing to commit.
-    pub(crate) fn release_at(&self) -> Option<Time> {
-        let is_processed = self.processed() == self.position || self.sought.is_some();
-        let time = if is_processed { 0 } else { self.grace_ends_at };
-        (self.is_revoked() && self.group_commit_at().is_none()).then_some(time)
     }
 
     /// Returns the broker for the next request.
@@ -308,6 +314,20 @@ impl AssignedPartition {
     pub(super) fn seek(&mut self, offset: i64) {
         (self.position, self.fetched, self.end) = (offset, offset, None);
         self.sought = self.sought.filter(|_| offset == REQUESTED);
+        if offset < 0 {
+            return;
+        }
+        self.last_polled =
+            self.last_polled.and_then(|last| Offset::new(last.get().min(offset - 1)));
+        if self.commits() == Commits::Manual {
+            self.commit_limit = self.commit_limit.or(Offset::new(offset));
+        }
+    }
+
+    /// Continues at an offset that was valid before. The caller drops the topic's buffered records.
+    pub(super) fn rewind(&mut self, offset: i64) {
+        self.seek(offset);
+        (self.state, self.requested_by) = (FetchState::Ready, None);
     }
 
     /// Notes that the batches before the offset `end` have arrived.
@@ -317,8 +337,10 @@ impl AssignedPartition {
 
     /// Goes back to an offset in the current leader's log. What was committed belongs to another one.
     pub(super) fn restart(&mut self, offset: i64) {
-        self.seek(offset);
-        (self.state, self.requested_by) = (FetchState::Ready, None);
+        if self.commits() == Commits::Manual {
+            self.commit_limit = self.commit_limit.filter(|limit| limit.get() < offset);
+        }
+        self.rewind(offset);
         (self.committed, self.committing, self.wants_commit) = (-1, None, true);
         self.lineage.leader_epoch = self.leader_epoch;
     }

@@ -6,9 +6,10 @@ use crate::base::wakers::Interest;
 use crate::consumer::Consumer;
 use crate::consumer::batch::{Batch, end_offset};
 use crate::consumer::buffer::Arrival;
-use crate::consumer::partition::{AssignmentId, Offset};
+use crate::consumer::partition::AssignmentId;
+use crate::consumer::reader::Reader;
 use crate::consumer::received::{Copied, Polled};
-use crate::consumer::subscription::{LongRecord, Subscription};
+use crate::consumer::subscription::{LongRecord, Loss, Subscription};
 use crate::context::Context;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
@@ -19,15 +20,35 @@ use kafka_codec::{Error, ErrorKind};
 const MAX_VALUE_LENGTH_LEN: usize = 5;
 
 impl Consumer<'_> {
-    /// Marks the last record as processed, and copies the next one of a topic to `out`, if it has arrived.
+    /// Marks the last record of a handle as processed, and copies the next one of its topic to `out`, if it has arrived.
     pub(crate) fn poll(
         &mut self,
         cx: &mut Context<'_>,
+        reader: &mut Reader,
+        out: &mut [u8],
+    ) -> Option<Polled> {
+        let topic = reader.topic()?;
+        self.begin_poll(cx, reader);
+        self.take_next(cx, reader, topic, out)
+    }
+
+    pub(super) fn begin_poll(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
+        self.mark_processed(cx, reader);
+        let subscription = self.subscriptions.get_mut(reader.topic()?)?;
+        (subscription.loss == Loss::Reported).then(|| subscription.loss = Loss::None)
+    }
+
+    pub(super) fn take_next(
+        &mut self,
+        cx: &mut Context<'_>,
+        reader: &mut Reader,
         topic: TopicId,
         out: &mut [u8],
     ) -> Option<Polled> {
-        self.mark_processed(cx, topic);
-        let polled = self.take_missed(topic).or_else(|| self.read_next(cx, topic, out));
+        if !self.admit(reader, topic) {
+            return None;
+        }
+        let polled = self.take_missed(topic).or_else(|| self.read_next(cx, reader, topic, out));
         if polled.is_none() {
             self.review_choice(cx, topic);
             self.ask_for_more(cx, topic);
@@ -36,7 +57,9 @@ impl Consumer<'_> {
     }
 
     fn take_missed(&mut self, topic: TopicId) -> Option<Polled> {
-        self.subscriptions.get_mut(topic)?.missed.take().map(Polled::Missed)
+        let subscription = self.subscriptions.get_mut(topic).filter(|known| known.has_gap)?;
+        subscription.has_gap = false;
+        Some(Polled::Missed(core::mem::take(&mut subscription.missed)))
     }
 
     fn cursor(&self, topic: TopicId) -> Option<usize> {
@@ -47,6 +70,7 @@ impl Consumer<'_> {
     fn read_next(
         &mut self,
         cx: &mut Context<'_>,
+        reader: &mut Reader,
         topic: TopicId,
         out: &mut [u8],
     ) -> Option<Polled> {
@@ -95,8 +119,8 @@ impl Consumer<'_> {
             let len = if is_whole { size } else { most.min(value_at + value_len) };
             copy(bytes.get(..len).unwrap_or_default(), out);
             let copied = Copied { partition: partition.index(), offset, timestamp, len };
+            self.hold(reader, id, offset);
             let subscription = self.subscriptions.get_mut(topic)?;
-            (partition.unprocessed, subscription.unprocessed) = (Offset::new(offset), Some(id));
             if !is_whole && let Some(given) = len.checked_sub(value_at) {
                 subscription.long_record = Some(LongRecord {
                     partition: id,
@@ -109,7 +133,8 @@ impl Consumer<'_> {
                 self.pass(cx, batch, len, 0);
                 return Some(Polled::Long(copied, value_len));
             }
-            (partition.position, subscription.evictions) = (offset.saturating_add(1), 0);
+            subscription.evictions = 0;
+            self.partitions.get_mut(id)?.position = offset.saturating_add(1);
             self.pass(cx, batch, size, 1);
             if is_whole {
                 return Some(Polled::Record(copied));
@@ -119,16 +144,6 @@ impl Consumer<'_> {
             cx.raise(Scope::Decode(topic, copied.partition), Cause::Unreadable(reason));
             return Some(Polled::Missed(1));
         }
-    }
-
-    /// Notes that the program has processed the last record that it got of a topic.
-    pub(crate) fn mark_processed(&mut self, cx: &mut Context<'_>, topic: TopicId) {
-        let last = self.subscriptions.get_mut(topic).and_then(|known| known.unprocessed.take());
-        if let Some(partition) = last.and_then(|id| self.partitions.get_mut(id)) {
-            partition.unprocessed = None;
-        }
-        self.end_long_record(cx, topic);
-        self.pass_skipped(topic);
     }
 
     /// Moves the positions in a topic past the batches that were skipped, once the program has taken all before them and knows
@@ -145,21 +160,24 @@ impl Consumer<'_> {
         });
     }
 
-    /// Notes that the program has processed all records that it has read to their end.
-    pub(crate) fn mark_all_processed(&mut self) {
-        self.partitions.values_mut().for_each(|partition| partition.unprocessed = None);
-    }
-
     /// Copies the next chunk of a long record to `out`, and returns its size. Returns 0 at the end.
     pub(crate) fn poll_chunk(
         &mut self,
         cx: &mut Context<'_>,
-        topic: TopicId,
+        reader: &Reader,
         out: &mut [u8],
     ) -> Option<usize> {
+        let has_newest = |topic: &TopicId| {
+            let newest = self.subscriptions.get(*topic).and_then(|known| known.hold);
+            newest.is_some_and(|hold| reader.owns(&hold))
+        };
+        let Some(topic) = reader.topic().filter(has_newest) else { return Some(0) };
         let len = self.read_chunk(cx, topic, out);
-        if len.is_none() {
-            self.ask_for_more(cx, topic);
+        match len {
+            None => self.ask_for_more(cx, topic),
+            // Other followers wait for the end.
+            Some(0) => cx.wake(Interest::Progress),
+            Some(_) => {}
         }
         len
     }
@@ -227,7 +245,7 @@ impl Consumer<'_> {
     }
 
     /// Continues after the long record of a topic, if there is one.
-    fn end_long_record(&mut self, cx: &mut Context<'_>, topic: TopicId) -> Option<()> {
+    pub(super) fn end_long_record(&mut self, cx: &mut Context<'_>, topic: TopicId) -> Option<()> {
         let subscription = self.subscriptions.get_mut(topic)?;
         let long = subscription.long_record.take()?;
         subscription.evictions = 0;

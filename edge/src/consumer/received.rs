@@ -1,6 +1,50 @@
 //! Records as the program receives them.
 
+use crate::status::cause::Cause;
 use kafka_codec::record::{BATCH_HEADER_LEN, BatchHeader, Headers, Record};
+
+/// The result of a [`Consumer`](crate::Consumer)'s poll: a record, a gap between records, or a change of its partitions.
+#[doc(alias("ConsumerRebalanceListener", "rebalance_cb"))]
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub enum Event<'b> {
+    /// A record.
+    Record(Received<'b>),
+    /// A record that is larger than the buffer or the client's memory. [`Consumer::rest`](crate::Consumer::rest) returns the rest of its value.
+    Long {
+        /// The record, with the beginning of its value and without its headers.
+        begin: Received<'b>,
+        /// The size of the complete value in bytes.
+        length: usize,
+    },
+    /// Records that cannot be read, as in [`Next::Missed`]. Most often, the topic has deleted them.
+    Missed {
+        /// The number of records, or more if the topic is compacted. 0 if it is not known.
+        records: u64,
+    },
+    /// The consumer reads this partition from now on. This comes before its first record, also without a group.
+    #[doc(alias = "onPartitionsAssigned")]
+    Assigned {
+        /// The partition.
+        partition: i32,
+    },
+    /// The consumer is about to lose this partition, and gets no more of its records. Finish the polled ones, and commit them.
+    ///
+    /// The first poll that finds no further change gives the partition up. The group waits for that, for up to
+    /// [`max_poll_interval`](crate::Options::max_poll_interval).
+    #[doc(alias = "onPartitionsRevoked")]
+    Revoked {
+        /// The partition.
+        partition: i32,
+    },
+    /// The consumer has lost its partitions without a chance to commit, as after its session has expired. Their next owners get the
+    /// uncommitted records again. [`Assigned`](Self::Assigned) follows for each partition that it keeps or gets.
+    #[doc(alias = "onPartitionsLost")]
+    Lost,
+    /// The consumer cannot read some or all of its partitions, and no retry changes that. The cause is
+    /// [`Limit::ConsumerPartitions`](crate::Limit::ConsumerPartitions) if the topic turns out to have more partitions than slots.
+    Error(Cause),
+}
 
 /// A record, or a gap between records, that a [`Follower`](crate::Follower) has read.
 // Not an error for long records. A loop with `?` would end at the same record after each restart.
@@ -23,6 +67,16 @@ pub enum Next<'b> {
         /// or a log was [truncated](crate::Cause::LogTruncated), so that their number is not known. Offsets can then repeat.
         records: u64,
     },
+}
+
+impl<'b> From<Next<'b>> for Event<'b> {
+    fn from(next: Next<'b>) -> Self {
+        match next {
+            Next::Record(record) => Self::Record(record),
+            Next::Long { begin, length } => Self::Long { begin, length },
+            Next::Missed { records } => Self::Missed { records },
+        }
+    }
 }
 
 /// A record that a consumer has read.

@@ -26,6 +26,8 @@ pub(crate) struct ConsumerRequest {
     pub(super) is_small: bool,
     /// `true` if the response has named an end that was not known.
     pub(super) has_first_end: bool,
+    /// `true` if the response is skipped, since no partition waits for it any more.
+    pub(super) is_void: bool,
 
     name: TopicName,
     pub(super) topic: TopicId,
@@ -77,6 +79,7 @@ impl ConsumerRequest {
             seeks_end: false,
             is_small: false,
             has_first_end: false,
+            is_void: false,
             name: TopicName::default(),
             topic: first.topic(),
             partition: None,

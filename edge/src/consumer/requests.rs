@@ -7,7 +7,7 @@ use crate::base::time::{NEVER, Time};
 use crate::base::wakers::Interest;
 use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
-use crate::consumer::partition::{AssignedPartition, Kind, LATEST};
+use crate::consumer::partition::{AssignedPartition, Commits, Kind, LATEST};
 use crate::consumer::request::{ConsumerRequest, MaxWait};
 use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
@@ -92,9 +92,9 @@ impl Consumer<'_> {
             _ => subscription.partition_count.is_some() && self.may_assign(partition.topic()),
         };
         // The initial position is committed before any record is read. Otherwise, a restart could choose a later one.
-        // A group that refuses commits is reported, and does not stop the reading.
+        // A group that refuses commits is reported, and does not stop a follower.
         let is_anchored = partition.committed >= 0
-            || partition.commit_failures > 0
+            || partition.commit_failures > 0 && partition.commits() == Commits::Automatic
             || self.offset_store == Some(OffsetStore::Nowhere);
         // A long poll would hold up the other partition of a key.
         let is_leaving = subscription.awaits_swap(partition, cx.now())

@@ -4,10 +4,13 @@ use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
 use crate::consumer::Consumer;
 use crate::consumer::partition::{AssignedPartition, FetchState, Offset, Ownership};
+use crate::consumer::reader::Reader;
 use crate::consumer::subscription::{Choice, StartAt};
 use crate::context::Context;
 use crate::status::cause::{Cause, Limit, SelectionFault};
 use crate::status::problems::Scope;
+
+const NOT_ASSIGNED: Cause = Cause::Selection(SelectionFault::NotAssigned);
 
 impl Consumer<'_> {
     /// Continues at another record of a partition. Returns `None` until it is known whether the consumer reads the partition, and
@@ -15,10 +18,11 @@ impl Consumer<'_> {
     pub(crate) fn poll_seek(
         &mut self,
         cx: &mut Context<'_>,
-        topic: TopicId,
+        reader: &Reader,
         index: i32,
         target: StartAt,
     ) -> Option<Result<(), Cause>> {
+        let Some(topic) = reader.topic() else { return Some(Err(NOT_ASSIGNED)) };
         if index < 0 || target.is_negative() {
             return Some(Err(Cause::Selection(SelectionFault::Negative)));
         }
@@ -27,13 +31,13 @@ impl Consumer<'_> {
                 Some(Err(Cause::Limit(Limit::ConsumerPartitions)))
             } else {
                 let is_known = self.is_assigned(cx, topic) && !cx.topics.expects_refresh(topic);
-                is_known.then_some(Err(Cause::Selection(SelectionFault::NotAssigned)))
+                is_known.then_some(Err(NOT_ASSIGNED))
             };
         };
         if partition.awaits_committed() || !self.uses_group() && !self.may_assign(topic) {
             return None;
         }
-        self.interrupt(cx, topic);
+        self.interrupt(cx, reader, topic);
         self.drop_records(cx, topic);
         // Records that are on their way could fill the buffer, and hold up the lookup of the offset.
         self.partitions.update(topic, |partition| partition.requested_by = None);
@@ -51,11 +55,12 @@ impl Consumer<'_> {
     pub(crate) fn poll_assign(
         &mut self,
         cx: &mut Context<'_>,
-        topic: TopicId,
+        reader: &Reader,
         indexes: &[i32],
     ) -> Option<Result<(), Cause>> {
+        let Some(topic) = reader.topic() else { return Some(Err(NOT_ASSIGNED)) };
         let subscription = self.subscriptions.get(topic)?;
-        let position = subscription.start.position();
+        let (position, commits) = (subscription.start.position(), subscription.commits);
         if matches!(subscription.choice, Choice::Key { .. }) {
             return Some(Err(Cause::Selection(SelectionFault::Conflict)));
         } else if indexes.len()
@@ -65,7 +70,7 @@ impl Consumer<'_> {
         } else if !self.may_assign(topic) {
             return None;
         }
-        self.interrupt(cx, topic);
+        self.interrupt(cx, reader, topic);
         self.partitions.update(topic, |partition| partition.ownership = Ownership::Unconfirmed);
         for &index in indexes {
             if let Some(kept) = self.partitions.find_mut(topic, index) {
@@ -78,7 +83,7 @@ impl Consumer<'_> {
         self.partitions.remove_if(cx, is_left);
         for &index in indexes {
             if self.partitions.find(topic, index).is_none()
-                && let Some(added) = self.partitions.add(topic, index, position)
+                && let Some(added) = self.partitions.add(topic, index, position, commits)
             {
                 added.wants_commit = true;
                 cx.topics.invalidate(topic);
@@ -91,8 +96,8 @@ impl Consumer<'_> {
     }
 
     /// Ends the program's last record of a topic, and a Fetch request that waits, since other records are wanted now.
-    fn interrupt(&mut self, cx: &mut Context<'_>, topic: TopicId) {
-        self.mark_processed(cx, topic);
+    fn interrupt(&mut self, cx: &mut Context<'_>, reader: &Reader, topic: TopicId) {
+        self.mark_processed(cx, reader);
         if let Some(subscription) = self.subscriptions.get_mut(topic) {
             subscription.is_paused = false;
         }

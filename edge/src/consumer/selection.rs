@@ -2,12 +2,12 @@
 
 use crate::base::ids::TopicId;
 use crate::consumer::Consumer;
-use crate::consumer::partition::UNKNOWN_INDEX;
+use crate::consumer::partition::{Commits, UNKNOWN_INDEX};
 use crate::consumer::subscription::{Choice, Start, StartAt, Subscription};
 use crate::context::Context;
 use crate::status::cause::{Cause, Limit, SelectionFault};
 
-/// The partitions of a topic to read, and the record to start at. [`Kafka::follow_with`](crate::Kafka::follow_with) takes it.
+/// The partitions of a topic to read, and the record to start at. [`Kafka::subscribe`](crate::Kafka::subscribe) takes it.
 ///
 /// It defaults to all partitions, from their oldest records on. A committed offset takes precedence over the start.
 ///
@@ -100,6 +100,13 @@ impl Default for Selection<'_> {
     }
 }
 
+/// Selects all partitions.
+impl From<Start> for Selection<'_> {
+    fn from(start: Start) -> Self {
+        Self::new().start(start)
+    }
+}
+
 impl Consumer<'_> {
     /// Subscribes to the chosen partitions of a topic, which take their slots at once. Returns `false` if the consumer is subscribed
     /// to them already. `hash_of` is the producer's hash of keys.
@@ -108,6 +115,7 @@ impl Consumer<'_> {
         cx: &mut Context<'_>,
         topic: TopicId,
         selection: &Selection<'_>,
+        commits: Commits,
         is_member: bool,
         hash_of: fn(&[u8]) -> i32,
     ) -> Result<bool, Cause> {
@@ -125,22 +133,30 @@ impl Consumer<'_> {
                 (Choice::Listed, Choice::Listed) => self.has_exactly(topic, indexes),
                 (old, new) => old == new,
             };
-            return if is_same {
+            return if known.commits != commits {
+                Err(Cause::Selection(SelectionFault::InUse))
+            } else if is_same {
                 Ok(false)
             } else {
                 Err(Cause::Selection(SelectionFault::Conflict))
             };
         }
+        // The other subscriptions of a member may give their slots up.
+        let slots =
+            if is_member { self.partitions.capacity() } else { self.partitions.vacancies() };
+        if commits == Commits::Manual && slots == 0 {
+            return Err(Cause::Limit(Limit::ConsumerPartitions));
+        }
         for &index in indexes {
             if self.partitions.find_mut(topic, index).is_none()
-                && self.partitions.add(topic, index, selection.start.position()).is_none()
+                && self.partitions.add(topic, index, selection.start.position(), commits).is_none()
             {
                 self.partitions.remove_if(cx, |known| known.topic() == topic);
                 return Err(Cause::Limit(Limit::ConsumerPartitions));
             }
         }
         self.key_reviewer = Some(|consumer, cx, topic| consumer.review_key(cx, topic));
-        self.subscriptions.insert(topic, Subscription::new(choice, selection.start));
+        self.subscriptions.insert(topic, Subscription::new(choice, selection.start, commits));
         cx.topics.invalidate(topic);
         Ok(true)
     }

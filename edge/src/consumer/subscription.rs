@@ -1,13 +1,15 @@
 //! A topic that the program subscribes to.
 
 use crate::base::time::Time;
-use crate::consumer::partition::{AssignmentId, EARLIEST, LATEST, REQUESTED};
+use crate::consumer::partition::{AssignmentId, Commits, EARLIEST, LATEST, REQUESTED};
+use crate::consumer::reader::Hold;
 
 /// A topic that the program subscribes to.
 #[derive(Clone, Copy)]
 pub(crate) struct Subscription {
     pub(super) choice: Choice,
     pub(super) start: StartAt,
+    pub(super) commits: Commits,
     /// `true` once the offsets that a store has in the topic are loaded.
     pub(super) is_restored: bool,
     /// The number of partitions when all of them last had a slot, or `None` before that. For a key, the number by which
@@ -15,10 +17,23 @@ pub(crate) struct Subscription {
     pub(super) partition_count: Option<i32>,
     /// The lowest number of partitions that metadata has shown, or `i32::MAX`. Those beyond it were added later.
     pub(super) fewest_partitions: i32,
-    /// The partition of the last record that the program got, until it has processed it.
-    pub(super) unprocessed: Option<AssignmentId>,
-    /// The number of records that were skipped, until the program is told.
-    pub(super) missed: Option<u64>,
+    /// The last record that the program got, until it has processed it.
+    pub(super) hold: Option<Hold>,
+    /// The number of the program's handles. A follower counts from its first poll on.
+    pub(super) handles: u16,
+    pub(super) loss: Loss,
+    /// The error code with which the group has last refused a commit, until the program is told. Otherwise 0.
+    pub(super) commit_error: i16,
+    /// The lowest partition for which an event may be due.
+    pub(super) events_from: i32,
+    /// `true` if a partition was given up before the program has learned of its revocation, until it is told.
+    pub(super) has_lost_partitions: bool,
+    /// `true` if a partition has found no slot, until the program is told.
+    pub(super) lacks_slots: bool,
+    /// `true` if records were skipped or replaced, until the program is told.
+    pub(super) has_gap: bool,
+    /// The number of records in that gap, as far as it is known.
+    pub(super) missed: u64,
     pub(super) long_record: Option<LongRecord>,
 
     /// The position in the fetch buffer of the topic's oldest batch with unread records.
@@ -29,6 +44,16 @@ pub(crate) struct Subscription {
     pub(super) is_paused: bool,
     /// The number of times that this has happened since the program last finished a record.
     pub(super) evictions: u8,
+}
+
+/// The loss of a partition that had something to commit.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Loss {
+    None,
+    /// The next commit fails.
+    Unreported,
+    /// A commit has failed. So do further ones until the next poll, since they would be for the same records.
+    Reported,
 }
 
 /// The partitions that a subscription reads.
@@ -45,7 +70,7 @@ pub(super) enum Choice {
     },
 }
 
-/// The record from which a partition is read. [`Follower::seek`](crate::Follower::seek) takes it.
+/// The record from which a partition is read. [`Consumer::seek`](crate::Consumer::seek) takes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
@@ -114,21 +139,35 @@ pub enum Start {
 }
 
 impl Subscription {
-    pub(super) const fn new(choice: Choice, start: StartAt) -> Self {
+    pub(super) const fn new(choice: Choice, start: StartAt, commits: Commits) -> Self {
         Self {
             choice,
             start,
+            commits,
             is_restored: false,
             partition_count: None,
             fewest_partitions: i32::MAX,
-            unprocessed: None,
-            missed: None,
+            hold: None,
+            handles: 0,
+            loss: Loss::None,
+            commit_error: 0,
+            events_from: 0,
+            has_lost_partitions: false,
+            lacks_slots: false,
+            has_gap: false,
+            missed: 0,
             long_record: None,
             cursor: None,
             arrived_at: 0,
             is_paused: false,
             evictions: 0,
         }
+    }
+
+    /// Returns the loss that a commit has to report, and notes that it has.
+    pub(super) fn report_loss(&mut self) -> Loss {
+        let next = if self.loss == Loss::None { Loss::None } else { Loss::Reported };
+        core::mem::replace(&mut self.loss, next)
     }
 
     /// Returns `true` if the program has read all that has arrived, and is expected to ask for more.
@@ -138,7 +177,7 @@ impl Subscription {
 
     /// Returns `true` if the program has taken all records that have arrived, and knows about those that it has missed.
     pub(super) fn is_drained(&self) -> bool {
-        self.cursor.is_none() && self.missed.is_none() && self.long_record.is_none()
+        self.cursor.is_none() && !self.has_gap && self.long_record.is_none()
     }
 
     /// Returns `true` if records of a partition may arrive next. A long record that broke off has to come first.

@@ -7,7 +7,7 @@
 use crate::base::ids::TopicId;
 use crate::base::slots::{SlotId, SlotMemory, Slots};
 use crate::base::wakers::Interest;
-use crate::consumer::partition::{AssignedPartition, AssignmentId, AssignmentSlot};
+use crate::consumer::partition::{AssignedPartition, AssignmentId, AssignmentSlot, Commits};
 use crate::context::Context;
 use core::ops::Range;
 
@@ -30,12 +30,13 @@ impl<'d> AssignedPartitions<'d> {
         topic: TopicId,
         index: i32,
         position: i64,
+        commits: Commits,
     ) -> Option<&mut AssignedPartition> {
         if self.vacancies() == 0 {
             return None;
         }
         let (slot, rank) = (self.slot_at(self.len), self.first_rank(topic, index));
-        self.insert(slot, topic, index, position);
+        self.insert(slot, topic, index, position, commits);
         for later in (rank..self.len).rev() {
             self.swap(later, later + 1);
         }
@@ -52,18 +53,25 @@ impl<'d> AssignedPartitions<'d> {
         position: i64,
     ) -> Option<&mut AssignedPartition> {
         let old = self.get(id)?;
-        let topic = old.topic();
+        let (topic, commits) = (old.topic(), old.commits());
         cx.resolve(old.scope());
         cx.topics.invalidate(topic);
         cx.wake(Interest::Network);
-        self.insert(id.slot, topic, index, position);
+        self.insert(id.slot, topic, index, position, commits);
         self.slots.get_mut(id.slot)
     }
 
-    fn insert(&mut self, slot: AssignmentSlot, topic: TopicId, index: i32, position: i64) {
+    fn insert(
+        &mut self,
+        slot: AssignmentSlot,
+        topic: TopicId,
+        index: i32,
+        position: i64,
+        commits: Commits,
+    ) {
         self.generation = self.generation.wrapping_add(1);
         let id = AssignmentId { slot, generation: self.generation };
-        let mut partition = AssignedPartition::new(id, topic, index, position);
+        let mut partition = AssignedPartition::new(id, topic, index, position, commits);
         partition.list_entry = self.slot_at(slot.slot());
         self.slots.insert(slot, partition);
     }
@@ -78,7 +86,7 @@ impl<'d> AssignedPartitions<'d> {
                 cx.resolve(partition.scope());
                 // Tasks may wait for its commit, or behind its records.
                 cx.wake(Interest::Progress);
-                self.insert(partition.id().slot, TopicId::NONE, 0, 0);
+                self.insert(partition.id().slot, TopicId::NONE, 0, 0, Commits::Automatic);
             } else {
                 self.swap(self.len, rank);
                 self.len += 1;
@@ -242,7 +250,7 @@ mod tests {
                     known % 3 != index % 3
                 });
             } else if !model.contains_key(&(slot, index)) {
-                let id = table.add(topic, index, 0).map(|known| known.id());
+                let id = table.add(topic, index, 0, Commits::Automatic).map(|known| known.id());
                 assert_eq!(id.is_some(), model.len() < CAPACITY);
                 model.extend(id.map(|id| ((slot, index), id)));
             }

@@ -3,10 +3,13 @@
 mod builder;
 mod client;
 mod connection;
+mod consumer;
 mod dialer;
 mod follower;
 mod futures;
+mod handle;
 mod limits;
+mod reading;
 mod refusal;
 mod socket;
 mod storing;
@@ -19,8 +22,8 @@ mod worker;
 
 pub use crate::driver::host::builder::Builder;
 pub use crate::driver::host::client::Client;
-pub use crate::driver::host::follower::Follower;
-pub use crate::driver::host::futures::AsyncFollower;
+pub use crate::driver::host::consumer::{AsyncConsumer, Consumer};
+pub use crate::driver::host::follower::{AsyncFollower, Follower};
 #[cfg(feature = "rustls")]
 pub use crate::driver::host::tls::{Tls, TlsStream};
 pub use crate::producer::receipts::Receipt;

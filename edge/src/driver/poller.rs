@@ -150,9 +150,10 @@ impl<'d> Poller<'d> {
         for _ in 0..MAX_STEPS {
             let store_wait = self.run_store(transport.now());
             let client = &mut *kafka.lock();
+            let other_wait = store_wait.min(client.poll_timers(transport.now()));
             match self.step(client, transport) {
                 Ok(Flow::Wait(time)) if !client.has_store_work() => {
-                    return if client.take_news() { 0 } else { time.min(store_wait) };
+                    return if client.take_news() { 0 } else { time.min(other_wait) };
                 }
                 Ok(Flow::Continue | Flow::Wait(_)) => {}
                 result @ (Ok(Flow::Close) | Err(_)) => self.close(client, transport, result.err()),

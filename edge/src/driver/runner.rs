@@ -18,7 +18,7 @@ use core::convert::Infallible;
 use core::future::{pending, poll_fn};
 use core::pin::pin;
 use core::task::Poll;
-use embassy_futures::join::{join, join_array};
+use embassy_futures::join::{join, join_array, join3};
 use embassy_futures::select::{Either, select};
 use embassy_time::{Duration, Instant, Timer, with_timeout};
 use embedded_io_async::{Read, Write};
@@ -60,7 +60,7 @@ impl<'d> Runner<'d> {
         self.use_one_connection();
         // Without an array, the futures take less of the stack than in `run_on`.
         let session = serve(self.kafka, 0, &mut network, self.buffer);
-        with_cloned_waker(pin!(join(session, store.serve(self.kafka)))).await.1
+        with_cloned_waker(pin!(join3(session, store.serve(self.kafka), timers(self.kafka)))).await.1
     }
 
     /// Does the same as [`run`](Self::run) until `stop` is ready, and returns its output.
@@ -111,7 +111,13 @@ impl<'d> Runner<'d> {
         mut store: impl Store,
     ) -> ! {
         let kafka = self.kafka;
-        with_cloned_waker(pin!(join(self.serve_all(&mut networks), store.serve(kafka)))).await.1
+        with_cloned_waker(pin!(join3(
+            self.serve_all(&mut networks),
+            store.serve(kafka),
+            timers(kafka)
+        )))
+        .await
+        .1
     }
 
     /// Does the same as [`run_on`](Self::run_on), and ends as [`run_until`](Self::run_until) does.
@@ -165,7 +171,7 @@ impl<'d> Runner<'d> {
     /// # Cancellation
     /// Dropping the future also drops the store's current call. [`hold_until`](Self::hold_until) lets it finish.
     pub async fn hold(&mut self, mut store: impl Store) -> ! {
-        with_cloned_waker(pin!(store.serve(self.kafka))).await
+        with_cloned_waker(pin!(join(store.serve(self.kafka), timers(self.kafka)))).await.0
     }
 
     /// Does the same as [`hold`](Self::hold), and ends as [`run_until`](Self::run_until) does.
@@ -187,7 +193,7 @@ async fn keep_until<S: Store, T>(
 ) -> T {
     let is_stopped = Cell::new(false);
     let network = async {
-        let Either::First(output) = select(stop, join(connections, pending::<Infallible>())).await;
+        let Either::First(output) = select(stop, join(connections, timers(kafka))).await;
         is_stopped.set(true);
         output
     };
@@ -208,6 +214,14 @@ async fn keep_until<S: Store, T>(
     };
     // In this order, the store notices the stop in the same poll.
     with_cloned_waker(pin!(join(network, rounds))).await.0
+}
+
+/// Runs the timers of a group's member. They must not wait for a connection, which can be blocked for minutes.
+async fn timers(kafka: Kafka<'_>) -> Infallible {
+    while kafka.with(|client| client.has_group()) {
+        pause(kafka, kafka.with(|client| client.poll_timers(now()))).await;
+    }
+    pending().await
 }
 
 /// Waits until a condition holds. It is checked before each step of the connections in the same task.

@@ -183,6 +183,7 @@ impl<'d> Steps<'d> {
             }
         });
         let (time, mut read) = (now.as_millis() as u64, 0);
+        let timer = self.kafka.with(|client| client.poll_timers(time));
         let result = self.step(time, received, &mut read);
         let action = result.unwrap_or(Action::Close);
         let pause = match action {
@@ -212,6 +213,7 @@ impl<'d> Steps<'d> {
             Action::Close => Line::Close,
             _ => Line::Keep,
         };
+        let pause = pause.min(timer);
         // An acknowledgement is reported only after the next call of `keep`.
         let pause =
             if self.kafka.with(|client| client.has_store_work()) { pause.min(1) } else { pause };

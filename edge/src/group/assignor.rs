@@ -1,8 +1,10 @@
 //! Assigns partitions as the leader of a classic group.
 
+use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::TopicId;
 use crate::base::slots::{SlotMemory, Slots};
 use crate::context::Context;
+use crate::status::cause::Limit;
 use core::ops::Range;
 
 /// The assignor that all clients know: each subscriber of a topic gets a range of its partitions.
@@ -14,6 +16,8 @@ pub(crate) struct Subscribers {
     count: u16,
     /// The number of those that have got their range.
     served: u16,
+    /// `true` if the topic has got its slot for this assignment.
+    is_new: bool,
 }
 
 impl<'d> RangeAssignor<'d> {
@@ -27,9 +31,22 @@ impl<'d> RangeAssignor<'d> {
         self.0.clear();
     }
 
-    pub(super) fn add_subscriber(&mut self, topic: TopicId) {
-        let count = self.0.get(topic).map_or(0, |subscribers| subscribers.count);
-        self.0.insert(topic, Subscribers { count: count.saturating_add(1), served: 0 });
+    /// Counts a subscriber of the topic with this name, unless there is no room for the topic.
+    pub(super) fn add_subscriber(&mut self, cx: &mut Context<'_>, name: &str) -> Result<(), Limit> {
+        let is_new = cx.topics.find(&cx.strings, Fingerprint::of(name.as_bytes())).is_none();
+        let topic = cx.intern_topic(name.as_bytes())?;
+        let before =
+            self.0.get(topic).copied().unwrap_or(Subscribers { is_new, ..Subscribers::default() });
+        self.0.insert(topic, Subscribers { count: before.count.saturating_add(1), ..before });
+        Ok(())
+    }
+
+    /// Forgets the subscribers that were just added, and leaves the slots of their topics to the program.
+    pub(super) fn undo(&mut self, cx: &mut Context<'_>) {
+        for (topic, _) in self.0.iter().filter(|(_, subscribers)| subscribers.is_new) {
+            cx.remove_topic(topic);
+        }
+        self.clear();
     }
 
     pub(super) fn has_subscribers(&self, topic: TopicId) -> bool {

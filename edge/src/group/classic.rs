@@ -12,7 +12,7 @@ use crate::connection::response::Response;
 use crate::consumer::Consumer;
 use crate::context::Context;
 use crate::group::assignor::RangeAssignor;
-use crate::group::{Member, REBALANCE_TIMEOUT, Stage};
+use crate::group::{Member, Stage};
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
 use kafka_codec::api::data::consumer_protocol_assignment::{
@@ -31,7 +31,7 @@ use kafka_codec::pinned::{self, Source, StrBytes};
 use kafka_codec::{Array, Chunk, ErrorCode, EventKind, Message, Mode, Pinned, compose};
 
 /// The number of heartbeats in a session timeout.
-const HEARTBEATS: u32 = 9;
+pub(super) const HEARTBEATS: u32 = 9;
 
 /// The number of turns for which the leader waits for the metadata of topics that only others subscribe to.
 const METADATA_TURNS: Time = 5;
@@ -73,12 +73,22 @@ impl Member<'_> {
         connection: ConnectionId,
         out: &mut RequestWriter<'_>,
     ) -> Option<ClassicRequest> {
+        if self.stage == Stage::Stable && !self.is_reconciled && !consumer.has_revoked() {
+            self.rejoin(cx, consumer);
+            if !consumer.has_revoked() {
+                self.stage = Stage::Unjoined;
+            }
+            cx.wake(Interest::Network);
+            return None;
+        }
+        if matches!(self.stage, Stage::Unjoined | Stage::Joining)
+            && consumer.reserve_scratch(cx, connection)
+        {
+            return Some(self.write_join(cx, consumer, out));
+        }
         let (group_id, member_id) =
             (StrBytes(cx.strings.get(self.group_id)), StrBytes(self.id.get(cx)));
         match self.stage {
-            Stage::Unjoined | Stage::Joining if consumer.reserve_scratch(connection) => {
-                Some(self.write_join(cx, consumer, out))
-            }
             Stage::Syncing { members_len, deadline }
                 if cx.now() >= deadline || !self.assignor.lacks_metadata(cx) =>
             {
@@ -88,15 +98,11 @@ impl Member<'_> {
                 self.paused_until = cx.now() + RECHECK;
                 None
             }
-            Stage::Stable if self.is_reconciled => {
+            Stage::Stable => {
                 let request =
                     compose!(HeartbeatRequest { group_id, generation_id: self.epoch, member_id });
                 out.write(cx, &HEARTBEAT, request);
                 Some(ClassicRequest::Heartbeat)
-            }
-            Stage::Stable => {
-                self.rejoin(cx, consumer);
-                None
             }
             Stage::Leaving => {
                 out.write(cx, &LEAVE, compose!(LeaveGroupRequest { group_id, member_id }));
@@ -109,8 +115,9 @@ impl Member<'_> {
         cx.timing.session_timeout().min(self.max_session_timeout)
     }
 
-    fn rebalance_timeout(&self, cx: &Context<'_>) -> u32 {
-        self.session_timeout(cx).max(REBALANCE_TIMEOUT as u32)
+    /// Returns the time in which the member rejoins. It learns of a rebalance only at a heartbeat, which can take a session.
+    fn rebalance_timeout(&self, cx: &Context<'_>, consumer: &Consumer<'_>) -> Time {
+        consumer.max_poll_interval().max(self.session_timeout(cx).into())
     }
 
     /// Writes JoinGroup. The response comes once all members have joined.
@@ -131,13 +138,13 @@ impl Member<'_> {
         let request = compose!(JoinGroupRequest {
             group_id: StrBytes(cx.strings.get(self.group_id)),
             session_timeout_ms: self.session_timeout(cx) as i32,
-            rebalance_timeout_ms: self.rebalance_timeout(cx) as i32,
+            rebalance_timeout_ms: self.rebalance_timeout(cx, consumer) as i32,
             member_id: StrBytes(self.id.get(cx)),
             protocol_type: "consumer",
             protocols: [compose!(JoinGroupRequestProtocol { name: RangeAssignor::NAME, metadata })],
         });
         out.write(cx, &JOIN, request);
-        out.allow_hold(self.rebalance_timeout(cx).into());
+        out.allow_hold(self.rebalance_timeout(cx, consumer));
         self.heartbeat_interval = (self.session_timeout(cx) / HEARTBEATS).into();
         (self.stage, self.is_reconciled) = (Stage::Joining, true);
         ClassicRequest::Join { generation: 0, members_len: 0 }
@@ -170,7 +177,8 @@ impl Member<'_> {
             assignments,
         });
         out.write(cx, &SYNC, request);
-        out.allow_hold(self.rebalance_timeout(cx).into());
+        // The leader has to respond within its session.
+        out.allow_hold(self.session_timeout(cx).into());
         if !out.fits() {
             self.resign(cx, consumer, Limit::RequestBuffer);
             return None;
@@ -221,11 +229,11 @@ impl Member<'_> {
             (Join { .. } | Sync { .. }, Response::Lost) => self.end_rebalance(cx, consumer),
             (Heartbeat, Response::Complete(error)) => {
                 self.handle_error_code(cx, consumer, error);
-                if error == ErrorCode::None {
+                if matches!(error, ErrorCode::None | ErrorCode::RebalanceInProgress) {
                     self.renew(cx, consumer);
                 }
             }
-            (Leave, Response::Complete(_)) => self.handle_left(cx),
+            (Leave, Response::Complete(_)) => self.handle_left(cx, consumer),
             (Heartbeat | Leave, Response::Field(_) | Response::Lost) => {}
         }
     }
@@ -245,13 +253,13 @@ impl Member<'_> {
         let Some(stashed) = consumer.scratch().get(..members_len) else {
             return self.resign(cx, consumer, Limit::FetchBuffer);
         };
-        for (_, topics) in members(stashed) {
-            for name in topics {
-                match cx.intern_topic(name.as_bytes()) {
-                    Ok(topic) => self.assignor.add_subscriber(topic),
-                    Err(limit) => cx.raise(Scope::GroupLeader, Cause::Limit(limit)),
-                }
-            }
+        let added = members(stashed).try_for_each(|(_, topics)| {
+            topics.iter().try_for_each(|name| self.assignor.add_subscriber(cx, name))
+        });
+        if let Err(limit) = added {
+            // Nobody would read the topics that are left out.
+            self.assignor.undo(cx);
+            self.resign(cx, consumer, limit);
         }
     }
 
@@ -274,7 +282,9 @@ impl Member<'_> {
                 }
             }
         });
-        consumer.end_assignment(cx.now());
+        consumer.end_assignment(cx);
+        // The session begins with the end of the rebalance.
+        self.asked_at = cx.now();
         self.renew(cx, consumer);
     }
 

@@ -6,7 +6,7 @@ use crate::connection::request::{Api, RequestWriter};
 use crate::connection::response::Response;
 use crate::consumer::Consumer;
 use crate::context::Context;
-use crate::group::{HEARTBEAT_INTERVAL, Member, Protocol, REBALANCE_TIMEOUT, Stage};
+use crate::group::{HEARTBEAT_INTERVAL, Member, Protocol, Stage};
 use kafka_codec::api::consumer_group_heartbeat::request::{
     ConsumerGroupHeartbeatRequest, TopicPartitions as OwnedPartitions,
 };
@@ -74,7 +74,7 @@ impl Member<'_> {
             group_id: StrBytes(cx.strings.get(self.group_id)),
             member_id: StrBytes(id),
             member_epoch: epoch,
-            rebalance_timeout_ms: if is_full { REBALANCE_TIMEOUT } else { -1 },
+            rebalance_timeout_ms: if is_full { consumer.max_poll_interval() as i32 } else { -1 },
             subscribed_topic_names: Nullable(is_full.then_some(pinned::from_iter(names))),
             topic_partitions: Nullable(is_full.then_some(pinned::from_iter(topics))),
         });
@@ -119,16 +119,16 @@ impl Member<'_> {
         }
         if self.stage == Stage::Leaving {
             // Whatever the coordinator has responded, it no longer knows the member.
-            return self.handle_left(cx);
+            return self.handle_left(cx, consumer);
         }
         if error != ErrorCode::None {
             return self.abort_join();
         }
-        self.is_reconciled |= request.is_full;
         if request.has_assignment {
-            consumer.end_assignment(cx.now());
-            self.is_reconciled &= !request.has_new_partitions && !consumer.has_revoked();
+            consumer.end_assignment(cx);
         }
+        self.is_reconciled |= request.is_full;
+        self.is_reconciled &= !request.has_new_partitions && !consumer.has_revoked();
         self.epoch = request.epoch;
         self.heartbeat_interval = match Time::try_from(request.interval) {
             Ok(interval @ 1..) => interval,

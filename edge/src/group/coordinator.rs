@@ -57,10 +57,12 @@ impl Member<'_> {
 
     /// Returns the time of the next request, for a connection to `node`.
     fn next_request_at(&self, consumer: &Consumer<'_>, node: Option<NodeId>) -> Time {
-        if consumer.topics().next().is_none() || !consumer.is_started() || self.has_left() {
+        let has_work = consumer.topics().next().is_some() || self.departure.is_some();
+        if !has_work || !consumer.is_started() || self.has_left() {
             return NEVER;
         }
-        let is_settled = self.stage == Stage::Stable && self.is_reconciled && !self.wants_to_leave;
+        let is_settled =
+            self.stage == Stage::Stable && self.is_reconciled && self.departure.is_none();
         let mut time = if self.coordinator.is_none() || !is_settled && !consumer.has_revoked() {
             0
         } else if node == self.coordinator {
@@ -72,8 +74,7 @@ impl Member<'_> {
             if partition.awaits_committed() {
                 time = 0;
             }
-            time =
-                time.min(partition.group_commit_at().or(partition.release_at()).unwrap_or(NEVER));
+            time = time.min(consumer.coordinator_due_at(partition).unwrap_or(NEVER));
         }
         time.max(self.paused_until)
     }
@@ -99,6 +100,12 @@ impl Member<'_> {
         if self.coordinator != node {
             return None;
         }
+        if let Some(reason) =
+            self.departure.filter(|_| consumer.partitions().any(|known| !known.is_revoked()))
+        {
+            // A response has brought partitions since the member began to leave.
+            self.depart(cx, consumer, reason);
+        }
         let is_heartbeat_due = self.stage == Stage::Stable && cx.now() >= self.heartbeat_at;
         if !is_heartbeat_due {
             if let Some(request) = self.poll_offset_commit(cx, consumer, out) {
@@ -111,9 +118,8 @@ impl Member<'_> {
             if consumer.has_revoked() {
                 return None;
             }
-            if self.wants_to_leave && !self.id.is_empty() {
+            if self.departure.is_some() && !self.id.is_empty() {
                 self.abort_sync(consumer);
-
                 self.stage = Stage::Leaving;
             }
         }
@@ -122,6 +128,9 @@ impl Member<'_> {
             && cx.timing.has_own_session_timeout()
         {
             self.protocol = Protocol::Classic;
+        }
+        if !matches!(self.stage, Stage::Syncing { .. }) {
+            self.asked_at = cx.now();
         }
         match self.protocol {
             Protocol::Consumer => {

@@ -56,13 +56,27 @@ pub enum Cause {
     /// The cluster has lost records that the program has read, as after an unclean election. The client continues with those
     /// that have replaced them.
     LogTruncated,
-    /// A [`Selection`](crate::Selection) is refused, for this reason. Its consumer gets no records.
+    /// A [`Selection`](crate::Selection), a seek or the offsets of a commit are refused, for this reason.
     Selection(SelectionFault),
     /// The broker has responded to a plaintext request with a TLS alert: its port needs a transport with TLS.
     TlsExpected,
     /// A response of this API is malformed at this field, so the client has closed the connection. [`FieldId::NONE`] stands for the
     /// header, as with a wrong correlation id. With the feature `names`, which hosts have, the text names the field.
     Undecodable(ApiKey, FieldId),
+    /// The consumer has lost a partition before its polled records were committed. The partition's next owner gets them again.
+    #[doc(alias = "CommitFailedException")]
+    PartitionLost,
+    /// The client has neither a group nor a store to commit offsets to.
+    NoOffsetStore,
+    /// The program has not polled within [`max_poll_interval`](crate::Options::max_poll_interval), so the client has left its
+    /// group. The next poll joins again.
+    PollIntervalExceeded,
+    /// The coordinator has not confirmed the membership for a session timeout, so the consumer has given its partitions up.
+    SessionExpired,
+    /// A broker's quota pauses the only connection. Records, Fetch requests and heartbeats wait.
+    Throttled,
+    /// Records wait, since the only connection waits for the other members of a classic group to join.
+    Rebalancing,
 }
 
 /// The reason why a [`Selection`](crate::Selection) is refused.
@@ -80,6 +94,10 @@ pub enum SelectionFault {
     Conflict,
     /// The consumer does not read the partition in which it is to [seek](crate::Follower::seek), or its subscription has failed.
     NotAssigned,
+    /// The topic already has a consumer, and one of the two would commit the records of the other. Only followers share a topic.
+    InUse,
+    /// An offset to commit is beyond the consumer's position, so a restart would skip records that it has not polled.
+    NotPolled,
 }
 
 /// The reason why a store cannot be used.
@@ -211,6 +229,14 @@ impl From<Cause> for Trouble {
             | Cause::Store(_)
             | Cause::InheritedRecords => Self::Store,
             Cause::ClusterReplaced => Self::Refused(ErrorCode::InconsistentClusterId),
+            Cause::PartitionLost | Cause::Rebalancing => {
+                Self::Refused(ErrorCode::RebalanceInProgress)
+            }
+            Cause::NoOffsetStore => Self::Refused(ErrorCode::InvalidGroupId),
+            Cause::PollIntervalExceeded | Cause::SessionExpired => {
+                Self::Refused(ErrorCode::UnknownMemberId)
+            }
+            Cause::Throttled => Self::Refused(ErrorCode::ThrottlingQuotaExceeded),
         }
     }
 }
@@ -256,6 +282,12 @@ impl fmt::Display for Cause {
             Self::InheritedRecords => {
                 f.write_str("the store has records of another device: send or discard them")
             }
+            Self::PartitionLost => f.write_str("a partition was lost before the commit, so its records come again"),
+            Self::NoOffsetStore => f.write_str("there is neither a group nor a store to commit to"),
+            Self::PollIntervalExceeded => f.write_str("the member has left, since no poll came within max.poll.interval.ms"),
+            Self::SessionExpired => f.write_str("the session has expired, and the partitions are lost"),
+            Self::Throttled => f.write_str("all requests wait, since the broker's quota throttles the connection"),
+            Self::Rebalancing => f.write_str("records wait for the group's rebalance, which blocks the connection"),
             Self::ClusterReplaced => {
                 f.write_str("the cluster was replaced: producer id and offsets begin anew")
             }
@@ -306,6 +338,8 @@ impl fmt::Display for SelectionFault {
             Self::InGroup => "a member of a group cannot choose its partitions",
             Self::Conflict => "the client already reads other partitions of the topic",
             Self::NotAssigned => "the client does not read this partition",
+            Self::InUse => "the topic already has a consumer",
+            Self::NotPolled => "the offset is beyond the records that were polled",
         })
     }
 }

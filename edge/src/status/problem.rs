@@ -63,18 +63,20 @@ impl Problem {
     /// Returns the activity that fails.
     pub fn activity(&self) -> Activity {
         match self.scope {
-            Scope::Connection(..) | Scope::Settings => Activity::Connection,
+            Scope::Connection(..) | Scope::Settings | Scope::Quota => Activity::Connection,
             Scope::Metadata(_) | Scope::Cluster => Activity::Metadata,
-            Scope::Send | Scope::ProducerId | Scope::Produce(..) | Scope::Deliver(..) => {
-                Activity::Produce
-            }
+            Scope::Send
+            | Scope::ProducerId
+            | Scope::Produce(..)
+            | Scope::Deliver(..)
+            | Scope::Rebalance => Activity::Produce,
             Scope::Subscribe
             | Scope::Select(_)
             | Scope::Assign(_)
             | Scope::Fetch(..)
             | Scope::Decode(..) => Activity::Consume,
-            Scope::Commit(..) => Activity::Commit,
-            Scope::Group | Scope::GroupLeader => Activity::Group,
+            Scope::Commit(..) | Scope::Done(_) => Activity::Commit,
+            Scope::Group | Scope::GroupLeader | Scope::Polling => Activity::Group,
             Scope::Store
             | Scope::Intake
             | Scope::StoredTopics

@@ -50,8 +50,16 @@ pub(crate) enum Scope {
     Decode(TopicId, i32),
     /// Committing the offset of a partition to the group.
     Commit(TopicId, i32),
+    /// Committing all records of a topic, as a follower has asked for.
+    Done(TopicId),
     /// Being a member of the group.
     Group,
+    /// Polling often enough to stay a member.
+    Polling,
+    /// Sending records during a rebalance.
+    Rebalance,
+    /// Using the only connection within the broker's quota.
+    Quota,
     /// Assigning partitions as the leader of a classic group.
     GroupLeader,
     /// Using the store.
@@ -73,7 +81,10 @@ pub(crate) enum Scope {
 impl Scope {
     pub(crate) fn topic(self) -> Option<TopicId> {
         match self {
-            Self::Metadata(topic) | Self::Select(topic) | Self::Assign(topic) => Some(topic),
+            Self::Metadata(topic)
+            | Self::Select(topic)
+            | Self::Assign(topic)
+            | Self::Done(topic) => Some(topic),
             _ => self.partition().map(|(topic, _)| topic),
         }
     }
@@ -101,6 +112,8 @@ impl Problems {
                 | Scope::Select(_)
                 | Scope::Assign(_)
                 | Scope::GroupLeader
+                | Scope::Rebalance
+                | Scope::Quota
                 | Scope::Intake
                 | Scope::StoredTopics
                 | Scope::StoredOffsets

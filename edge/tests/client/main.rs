@@ -31,6 +31,7 @@ mod selection;
 mod status;
 mod steps;
 mod stores;
+mod subscribe;
 mod subscriptions;
 mod traffic;
 mod waiting;

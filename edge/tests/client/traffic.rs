@@ -8,7 +8,7 @@ use crate::device::Device;
 use crate::disk::Disk;
 use embassy_futures::block_on;
 use kafka_codec::{ApiKey, ErrorCode};
-use kafka_edge::{Config, Follower, Group, Memory, Next, Record, Start, Trouble};
+use kafka_edge::{Config, Follower, Group, Memory, Next, Options, Record, Start, Trouble};
 use kafka_sim::{Cluster, Effect, Fault, Release, Settings};
 use std::fs;
 use std::time::Duration;
@@ -23,7 +23,7 @@ const UPTIME: Duration = Duration::from_secs(60);
 struct Run {
     cluster: Cluster,
     start: Duration,
-    config: Config<'static>,
+    config: Options<'static>,
     device: Device<'static>,
     store: Option<Disk>,
     followers: Vec<Follower<'static>>,
@@ -31,15 +31,16 @@ struct Run {
 }
 
 impl Run {
-    fn new(cluster: &Cluster, config: Config<'static>) -> Self {
+    fn new(cluster: &Cluster, config: impl Into<Options<'static>>) -> Self {
         Self::with_memory::<4096, 8, 8>(cluster, config)
     }
 
     /// Returns a device with this number of bytes, of places for partitions that get records, and of those that it follows.
     fn with_memory<const N: usize, const PARTITIONS: usize, const FOLLOWED: usize>(
         cluster: &Cluster,
-        config: Config<'static>,
+        config: impl Into<Options<'static>>,
     ) -> Self {
+        let config = config.into();
         let memory = Box::leak(Box::new(Memory::<N, PARTITIONS, FOLLOWED>::new()));
         let mut device = Device::new(cluster, memory, config);
         (device.uptime, device.traffic.is_wanted) = (UPTIME, true);

@@ -7,6 +7,7 @@ mod proxy;
 mod broker;
 #[cfg(all(feature = "rustls", target_os = "linux"))]
 mod certificates;
+mod consumers;
 mod examples;
 mod futures;
 mod limits;

@@ -158,7 +158,7 @@ impl Session {
         if is_set_up && self.failures == 1 {
             return 0;
         }
-        client.forget_broker(self.route.node());
+        client.forget_broker(self.route.broker());
         let mut retry_at = client.cx.retry_at(self.failures);
         if let Cause::Authentication(_)
         | Cause::Limit(Limit::Credentials | Limit::SaslMessage | Limit::SaslChallenge) = cause

@@ -19,6 +19,7 @@ impl Session {
     /// Returns `true` if this connection is in use, another broker has work, and no connection is ready for that.
     pub(crate) fn needs_another(&self, client: &Client<'_>) -> bool {
         !matches!(self.socket, Socket::Closed { .. })
+            && !self.route.is_for_group()
             && !client.cx.brokers.has_spare_connection()
             && self.schedule(client).next_broker().is_some()
     }
@@ -26,5 +27,11 @@ impl Session {
     /// Offers a new connection before its first poll, so that no other one leaves its broker meanwhile.
     pub(crate) fn stand_by(client: &mut Client<'_>, id: ConnectionId) {
         client.cx.brokers.set_peer(id, Peer::Spare);
+    }
+
+    /// Makes this the connection to the coordinator. Heartbeats then never wait for a quota, and records never for a rebalance.
+    pub(crate) fn reserve_for_group(&mut self, client: &mut Client<'_>) {
+        self.route.reserve_for_group();
+        client.has_group_connection = true;
     }
 }

@@ -62,8 +62,8 @@ impl<'o, S: Store + Send + 'static> Builder<'o, S> {
     /// topics or partitions than by default need. With a limit, the [slots for partitions](Self::max_partitions) do not grow.
     ///
     /// The limit covers waiting and fetched records, tables, threads, connections and a [`FileStore`](crate::FileStore). The first
-    /// [subscription](Client::follow) takes up to half of it for fetched records, which is also the size of the largest record that is
-    /// not [long](crate::Next::Long). Each consumer has its own copy of the record that it returns, which does not count.
+    /// [subscription](Client::subscribe) takes up to half of it for fetched records, which is also the size of the largest record that is
+    /// not [long](crate::Event::Long). Each consumer has its own copy of the record that it returns, which does not count.
     ///
     /// `docs/gateway.md` in the repository has the parts, and the least limit. Smaller [requests](Self::max_request_size) lower that.
     /// The client uses at most 2 GB each for waiting and for fetched records.

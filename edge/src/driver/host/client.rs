@@ -3,9 +3,6 @@
 use crate::base::wakers::Interest;
 use crate::client::Client as Core;
 use crate::connection::login::Login;
-use crate::consumer::selection::Selection;
-use crate::consumer::subscription::Start;
-use crate::driver::host::follower::Follower;
 use crate::driver::host::threads::Shared;
 use crate::producer::receipts::Receipt;
 use crate::producer::record::{Record, SendError, Ticket};
@@ -50,7 +47,7 @@ impl Client {
         Self(shared)
     }
 
-    pub(super) fn shared(&self) -> &Shared {
+    pub(super) fn shared(&self) -> &Arc<Shared> {
         &self.0
     }
 
@@ -121,52 +118,6 @@ impl Client {
             .unwrap_or(Err(SendError::Full))
     }
 
-    /// Subscribes to a topic, and returns its consumer. That begins at the offsets that are committed to the store or the group, and
-    /// otherwise at `start`.
-    ///
-    /// ```no_run
-    /// use kafka_edge::{Next, Start, host::Client};
-    ///
-    /// let kafka = Client::new("localhost:9092");
-    /// let mut lines = kafka.follow("lines", Start::Oldest);
-    /// loop {
-    ///     if let Next::Record(line) = lines.read() {
-    ///         println!("{}", String::from_utf8_lossy(line.value));
-    ///     }
-    /// }
-    /// ```
-    #[doc(alias("subscribe", "consume"))]
-    pub fn follow(&self, topic: &str, start: Start) -> Follower<'_> {
-        Follower::new(
-            &self.0,
-            self.0.with(|client| client.subscribe(topic, start)).ok(),
-            self.0.capacities().fetch(),
-        )
-    }
-
-    /// Does the same as [`follow`](Self::follow) for chosen partitions, or from an offset or a time on, like
-    /// [`Kafka::follow_with`](crate::Kafka::follow_with).
-    ///
-    /// ```no_run
-    /// use kafka_edge::{Next, Selection, host::Client};
-    ///
-    /// let kafka = Client::new("localhost:9092");
-    /// let mut lines = kafka.follow_with("lines", Selection::new().partitions(&[2]).start_offset(100));
-    /// while let Some(next) = lines.read_until_caught_up() {
-    ///     if let Next::Record(line) = next {
-    ///         println!("{}", String::from_utf8_lossy(line.value));
-    ///     }
-    /// }
-    /// ```
-    #[doc(alias("assign", "subscribe"))]
-    pub fn follow_with(&self, topic: &str, selection: Selection<'_>) -> Follower<'_> {
-        Follower::new(
-            &self.0,
-            self.0.with(|client| client.select(topic, &selection)).ok(),
-            self.0.capacities().fetch(),
-        )
-    }
-
     /// Waits for the delivery report of a record: until the cluster has acknowledged it, or refuses it for good.
     pub fn fate(&self, ticket: Ticket) -> Fate {
         self.outcome(ticket).into()
@@ -226,10 +177,11 @@ impl Client {
     }
 
     /// Leaves the [consumer group](crate::Options::group_id), so that its other members get the partitions at once. Returns
-    /// once the offsets are committed and the member has left. The last record of each topic counts as processed.
+    /// once the offsets are committed and the member has left. The last record of each [`Follower`](crate::host::Follower) counts as
+    /// processed. A [`Consumer`](crate::host::Consumer) has to commit first.
     ///
-    /// A client that is dropped leaves too, but waits for a second at most, and commits only the records before the last poll or
-    /// [`done`](Follower::done).
+    /// A client that is dropped leaves too, but waits for a second at most, and commits only the records before a follower's last
+    /// poll or [`done`](crate::host::Follower::done).
     #[doc(alias("LeaveGroup", "leave_group"))]
     pub fn leave(&self) {
         self.0.wait(Interest::Progress, Core::poll_leave);
@@ -237,8 +189,8 @@ impl Client {
 
     /// Delivers the records and [leaves](Self::leave) the group, but waits for `timeout` at most. Then ends the client's threads.
     ///
-    /// A store takes the records that it does not have yet, and is released. For that, this waits up to `timeout` again, and up to
-    /// a second in any case.
+    /// A store takes the records that it does not have yet, and the offsets of those that followers have processed. Then it is
+    /// released. For that, this waits up to `timeout` again, and up to a second in any case.
     ///
     /// Returns the last status. Of the records that it counts as [waiting](Status::waiting), the next start delivers those that
     /// are [stored](Status::stored). The cluster may have some of the others.
@@ -255,6 +207,7 @@ impl Client {
             let has_left = client.poll_leave();
             client.poll_flush().and(has_left)
         });
+        self.0.with(|client| client.commit_processed());
         self.0.close(timeout.max(DROP_TIMEOUT));
     }
 

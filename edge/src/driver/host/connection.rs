@@ -23,15 +23,29 @@ const MAX_SLEEP: u32 = 60_000;
 /// The milliseconds for which a thread ignores routine events once they come faster than that. It is one tick of the client's clock.
 const NAP: u32 = 1;
 
-/// Starts the thread of the first connection. It starts others as brokers need them.
+/// Starts the thread of the first connection, and that of the group's. The first starts others as brokers need them.
 pub(super) fn spawn_first(shared: &Arc<Shared>, security: Security) -> io::Result<()> {
-    shared.lock(|inner| spawn(shared, inner, Dialer::new(security)))
+    let dialer = Dialer::new(security);
+    shared.lock(|inner| {
+        if inner.client.has_group() {
+            spawn(shared, inner, dialer.clone(), true)?;
+        }
+        spawn(shared, inner, dialer, false)
+    })
 }
 
-fn spawn(shared: &Arc<Shared>, inner: &mut Inner, dialer: Dialer) -> io::Result<()> {
+fn spawn(
+    shared: &Arc<Shared>,
+    inner: &mut Inner,
+    dialer: Dialer,
+    is_for_group: bool,
+) -> io::Result<()> {
     let id = ConnectionId::new(inner.connections);
     let mut session = Session::new(&inner.client, id);
     session.set_encrypted(dialer.is_encrypted());
+    if is_for_group {
+        session.reserve_for_group(&mut inner.client);
+    }
     let connection = Connection {
         shared: shared.clone(),
         dialer,
@@ -43,7 +57,9 @@ fn spawn(shared: &Arc<Shared>, inner: &mut Inner, dialer: Dialer) -> io::Result<
         pace: Pace::default(),
     };
     thread::Builder::new().name(format!("kafka-{}", id.index())).spawn(|| connection.serve())?;
-    Session::stand_by(&mut inner.client, id);
+    if !is_for_group {
+        Session::stand_by(&mut inner.client, id);
+    }
     inner.connections += 1;
     Ok(())
 }
@@ -195,6 +211,7 @@ impl Connection {
                 return Step::End;
             }
             let now = shared.tick(&mut inner.client);
+            let timer = inner.client.poll_timers(now);
             self.add_connection(inner);
             let (time, timeout) = match self.poll_session(&mut inner.client, now) {
                 Action::Open => {
@@ -225,7 +242,7 @@ impl Connection {
                 false => (Urgency::Routine, MAX_SLEEP),
             };
             self.key = Some(inner.waiters.insert(Interest::Network, waker.clone(), threshold));
-            let sleep = time.min(longest);
+            let sleep = time.min(longest).min(timer);
             timeout.map_or(Step::Sleep(sleep), |timeout| Step::Read {
                 sleep,
                 is_overdue: timeout == 0,
@@ -255,7 +272,7 @@ impl Connection {
         if usize::from(inner.connections) < ConnectionId::COUNT
             && self.session.needs_another(&inner.client)
         {
-            let _ = spawn(&self.shared, inner, self.dialer.clone());
+            let _ = spawn(&self.shared, inner, self.dialer.clone(), false);
         }
     }
 }

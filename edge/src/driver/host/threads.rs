@@ -72,6 +72,11 @@ impl Shared {
         value
     }
 
+    /// Runs `f` on the client, under the lock.
+    pub(super) fn call<T>(&self, f: impl FnOnce(&mut Client<'static>) -> T) -> T {
+        self.lock(|inner| f(&mut inner.client))
+    }
+
     /// Returns the reading of the driver's millisecond counter. Under the lock, it never precedes the client's time.
     pub(super) fn now(&self) -> u64 {
         self.start.elapsed().as_millis() as u64

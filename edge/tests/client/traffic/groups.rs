@@ -202,7 +202,7 @@ fn a_member_that_works_on_a_record() {
         let mut sender = Run::new(&cluster, CONFIG);
         ["20.5", "20.6"].iter().for_each(|value| sender.send(value));
         sender.work(SECOND);
-        let mut run = Run::new(&cluster, MEMBER);
+        let mut run = Run::new(&cluster, Options::from(MEMBER).max_poll_interval(10 * SECOND));
         run.follow("readings");
         let mut follower = run.followers.pop().unwrap();
         while follower.try_next(&mut [0; 100]).is_none() {

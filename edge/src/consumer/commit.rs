@@ -1,0 +1,134 @@
+//! The commits that the program asks for, and their results.
+
+use crate::base::ids::TopicId;
+use crate::base::wakers::Interest;
+use crate::consumer::partition::Offset;
+use crate::consumer::reader::Reader;
+use crate::consumer::subscription::Loss;
+use crate::consumer::{Consumer, OffsetStore};
+use crate::context::Context;
+use crate::status::cause::{Cause, SelectionFault};
+use crate::status::problems::Scope;
+use kafka_codec::ErrorCode;
+
+/// The end of a follower's commit.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Done {
+    Committed,
+    /// A partition was lost before its commit.
+    Lost,
+    /// An earlier call has returned `Lost`, and the program has not polled since.
+    StillLost,
+}
+
+impl Consumer<'_> {
+    /// Marks the last record of a follower as processed, and commits. Returns `None` until that has ended.
+    pub(crate) fn poll_done(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<Done> {
+        let Some(topic) = reader.topic() else { return Some(Done::Committed) };
+        self.mark_processed(cx, reader);
+        let has_place = !matches!(self.offset_store, None | Some(OffsetStore::Nowhere));
+        if has_place && (!self.poll_committed(cx, topic) || self.has_earlier_hold(reader, topic)) {
+            return None;
+        }
+        Some(match self.subscriptions.get_mut(topic)?.report_loss() {
+            Loss::None => {
+                cx.resolve(Scope::Done(topic));
+                Done::Committed
+            }
+            Loss::Unreported => {
+                cx.raise(Scope::Done(topic), Cause::PartitionLost);
+                Done::Lost
+            }
+            Loss::Reported => Done::StillLost,
+        })
+    }
+
+    /// Commits the given offsets of partitions, or else all polled records. Returns `None` until that has ended.
+    pub(crate) fn poll_commit(
+        &mut self,
+        cx: &mut Context<'_>,
+        reader: &Reader,
+        offsets: Option<&[(i32, i64)]>,
+    ) -> Option<Result<(), Cause>> {
+        let topic = reader.topic()?;
+        if self.offset_store? == OffsetStore::Nowhere {
+            return Some(Err(Cause::NoOffsetStore));
+        } else if self.subscriptions.get_mut(topic)?.report_loss() != Loss::None {
+            return Some(Err(Cause::PartitionLost));
+        }
+        match offsets {
+            None => self.choose_positions(cx, reader, topic),
+            Some(offsets) => {
+                if let Err(fault) = self.choose_offsets(topic, offsets) {
+                    return Some(Err(Cause::Selection(fault)));
+                }
+            }
+        }
+        let refusal = core::mem::take(&mut self.subscriptions.get_mut(topic)?.commit_error);
+        if self.poll_committed(cx, topic) {
+            return Some(Ok(()));
+        }
+        if !self.uses_group() {
+            let mut problems = cx.problems.iter();
+            let failure =
+                problems.find(|(scope, _)| matches!(scope, Scope::Store | Scope::StoredOffsets));
+            return failure.map(|(_, cause)| Err(cause));
+        }
+        let is_failing = self.partitions.of(topic).any(|known| known.commit_failures > 0);
+        (is_failing && refusal != 0).then(|| Err(Cause::Refused(ErrorCode::from_code(refusal))))
+    }
+
+    /// Makes the positions in a topic the offsets to commit.
+    fn choose_positions(&mut self, cx: &mut Context<'_>, reader: &Reader, topic: TopicId) {
+        self.mark_processed(cx, reader);
+        self.partitions.update(topic, |partition| {
+            if partition.position >= 0 {
+                partition.commit_limit = Offset::new(partition.position);
+            }
+        });
+    }
+
+    /// Makes these the offsets to commit, unless one of them is invalid.
+    fn choose_offsets(
+        &mut self,
+        topic: TopicId,
+        offsets: &[(i32, i64)],
+    ) -> Result<(), SelectionFault> {
+        let long_record = self.subscriptions.get(topic).and_then(|known| known.long_record);
+        for &(index, offset) in offsets {
+            if index < 0 || offset < 0 {
+                return Err(SelectionFault::Negative);
+            }
+            let partition =
+                self.partitions.find(topic, index).ok_or(SelectionFault::NotAssigned)?;
+            // The position passes a long record only at its end.
+            let long_record = long_record.filter(|long| long.partition == partition.id());
+            if offset > long_record.map_or(partition.position, |long| long.offset.saturating_add(1))
+            {
+                return Err(SelectionFault::NotPolled);
+            }
+        }
+        for &(index, offset) in offsets {
+            if let Some(partition) = self.partitions.find_mut(topic, index) {
+                partition.commit_limit = Offset::new(offset);
+            }
+        }
+        Ok(())
+    }
+
+    /// Has the processed records of a topic committed. Returns `true` once they are.
+    fn poll_committed(&mut self, cx: &mut Context<'_>, topic: TopicId) -> bool {
+        let mut is_committed = true;
+        self.partitions.update(topic, |partition| {
+            is_committed &= partition.sought.is_none();
+            if partition.needs_commit() {
+                (partition.wants_commit, is_committed) = (true, false);
+            }
+        });
+        if !is_committed {
+            cx.wake(Interest::Store);
+            cx.wake(Interest::Network);
+        }
+        is_committed
+    }
+}

@@ -1,0 +1,145 @@
+//! Tells a program that commits by itself which partitions it has.
+//!
+//! It learns of a partition before the first record, and keeps a revoked one until it polls after that event, so that it can commit.
+
+use crate::base::ids::TopicId;
+use crate::base::wakers::Interest;
+use crate::consumer::partition::{AssignedPartition, Commits, Notice, UNKNOWN_INDEX};
+use crate::consumer::reader::Reader;
+use crate::consumer::received::{Event, Polled};
+use crate::consumer::subscription::Loss;
+use crate::consumer::{Consumer, OffsetStore};
+use crate::context::Context;
+use crate::status::cause::{Cause, Limit, SelectionFault};
+
+/// The value of [`Subscription::events_from`](crate::consumer::subscription::Subscription::events_from) while no event is due.
+pub(super) const NO_EVENTS: i32 = i32::MAX;
+
+/// An [`Event`] that does not borrow the program's buffer yet.
+pub(crate) enum PolledEvent {
+    Next(Polled),
+    Other(Event<'static>),
+}
+
+impl PolledEvent {
+    /// Returns the event, given the buffer.
+    pub(crate) fn view(self, buffer: &[u8]) -> Event<'_> {
+        match self {
+            Self::Other(event) => event,
+            Self::Next(polled) => polled.view(buffer).into(),
+        }
+    }
+}
+
+impl AssignedPartition {
+    /// Has the program told that it is about to lose the partition, if it knows of it.
+    pub(super) fn announce_revocation(&mut self, cx: &mut Context<'_>) {
+        if self.notice == Some(Notice::Assigned) {
+            self.notice = Some(Notice::Revoking);
+            cx.wake(Interest::Progress);
+        }
+    }
+}
+
+impl Consumer<'_> {
+    /// Gives a subscription to its only handle. If an earlier one has left records uncommitted, this one gets them again.
+    pub(crate) fn attach(&mut self, cx: &mut Context<'_>, topic: TopicId) -> Result<(), Cause> {
+        let subscription = self.subscriptions.get_mut(topic).filter(|known| known.handles == 0);
+        let subscription = subscription.ok_or(Cause::Selection(SelectionFault::InUse))?;
+        debug_assert!(subscription.commits == Commits::Manual);
+        (subscription.handles, subscription.loss, subscription.events_from) = (1, Loss::None, 0);
+        let mut has_moved = subscription.long_record.is_some();
+        self.partitions.update(topic, |partition| {
+            if let Some(limit) =
+                partition.commit_limit.filter(|limit| limit.get() != partition.position)
+            {
+                partition.rewind(limit.get());
+                has_moved = true;
+            }
+        });
+        if has_moved {
+            self.drop_records(cx, topic);
+        }
+        Ok(())
+    }
+
+    /// Notes that the handle of a subscription is gone, so that no rebalance waits for it.
+    pub(crate) fn detach(&mut self, cx: &mut Context<'_>, topic: TopicId) {
+        if let Some(subscription) = self.subscriptions.get_mut(topic) {
+            (subscription.handles, subscription.has_lost_partitions) = (0, false);
+            subscription.hold = None;
+        }
+        self.forget_notices(cx, topic);
+    }
+
+    /// Returns the next change of the assignment, or else copies the next record to `out`.
+    pub(crate) fn poll_event(
+        &mut self,
+        cx: &mut Context<'_>,
+        reader: &mut Reader,
+        out: &mut [u8],
+    ) -> Option<PolledEvent> {
+        let topic = reader.topic()?;
+        self.begin_poll(cx, reader);
+        if let Some(event) = self.next_change(cx, topic) {
+            return Some(PolledEvent::Other(event));
+        }
+        self.take_next(cx, reader, topic, out).map(PolledEvent::Next).or_else(|| {
+            // A key may have moved.
+            self.subscriptions.get_mut(topic)?.events_from = 0;
+            self.next_change(cx, topic).map(PolledEvent::Other)
+        })
+    }
+
+    /// Returns `true` if a key has moved, and its next partition waits until the program commits the records of the last one.
+    pub(crate) fn awaits_commit(&self, topic: TopicId) -> bool {
+        let is_left = |known: &AssignedPartition| {
+            known.notice == Some(Notice::Released) && known.has_uncommitted_records()
+        };
+        self.offset_store == Some(OffsetStore::Store) && self.partitions.of(topic).any(is_left)
+    }
+
+    fn next_change(&mut self, cx: &mut Context<'_>, topic: TopicId) -> Option<Event<'static>> {
+        let is_known = self.uses_group() || self.may_assign(topic);
+        let subscription = self.subscriptions.get_mut(topic)?;
+        if core::mem::take(&mut subscription.has_lost_partitions) {
+            self.forget_notices(cx, topic);
+            return Some(Event::Lost);
+        } else if core::mem::take(&mut subscription.lacks_slots) {
+            return Some(Event::Error(Cause::Limit(Limit::ConsumerPartitions)));
+        } else if subscription.events_from == NO_EVENTS || !is_known {
+            return None;
+        }
+        let first = self.partitions.first_rank(topic, subscription.events_from);
+        for rank in first..self.partitions.ranks_of(topic).end {
+            let partition = self.partitions.at_mut(rank)?;
+            let index = partition.index();
+            let (notice, event) = match partition.notice? {
+                Notice::Unannounced if !partition.is_revoked() && index != UNKNOWN_INDEX => {
+                    (Notice::Assigned, Event::Assigned { partition: index })
+                }
+                Notice::Revoking => (Notice::Revoked, Event::Revoked { partition: index }),
+                _ => continue,
+            };
+            (partition.notice, subscription.events_from) = (Some(notice), index);
+            return Some(event);
+        }
+        subscription.events_from = NO_EVENTS;
+        self.partitions.update(topic, |partition| {
+            if partition.notice == Some(Notice::Revoked) {
+                partition.notice = Some(Notice::Released);
+                cx.wake(Interest::Network);
+            }
+        });
+        None
+    }
+
+    /// Has the partitions of a topic announced anew.
+    fn forget_notices(&mut self, cx: &mut Context<'_>, topic: TopicId) {
+        self.partitions.update(topic, |partition| partition.notice = Some(Notice::Unannounced));
+        if let Some(subscription) = self.subscriptions.get_mut(topic) {
+            subscription.events_from = 0;
+        }
+        cx.wake(Interest::Network);
+    }
+}

@@ -1,0 +1,139 @@
+//! The records that the program has, and has not processed yet.
+//!
+//! Each handle holds the last record that it got, until it polls again or commits. No automatic commit passes a held record, so
+//! the followers of a topic can work at different speeds.
+
+use crate::base::ids::TopicId;
+use crate::base::wakers::Interest;
+use crate::consumer::Consumer;
+use crate::consumer::partition::{AssignmentId, Commits, Offset};
+use crate::consumer::reader::{ANY_HANDLE, Hold, Reader};
+use crate::context::Context;
+
+impl Consumer<'_> {
+    /// Returns `true` if a handle, which has no record now, may take the next one.
+    pub(super) fn admit(&mut self, reader: &mut Reader, topic: TopicId) -> bool {
+        #[cfg(feature = "std")]
+        let has_room = true;
+        #[cfg(not(feature = "std"))]
+        let has_room = !self.earlier_holds.is_full();
+        let Some(subscription) = self.subscriptions.get_mut(topic) else { return false };
+        if subscription.commits == Commits::Automatic && !reader.has_polled {
+            reader.has_polled = true;
+            subscription.handles = subscription.handles.saturating_add(1);
+        }
+        // The rest of another follower's long record comes first.
+        subscription.hold.is_none() || has_room && subscription.long_record.is_none()
+    }
+
+    /// Notes that a handle has got the record at `offset`.
+    pub(super) fn hold(
+        &mut self,
+        reader: &mut Reader,
+        id: AssignmentId,
+        offset: i64,
+    ) -> Option<()> {
+        let partition = self.partitions.get_mut(id)?;
+        let subscription = self.subscriptions.get_mut(partition.topic())?;
+        partition.last_polled = Offset::new(offset);
+        if subscription.commits == Commits::Automatic {
+            partition.lower_commit_limit(offset);
+            self.hold_counter = self.hold_counter.wrapping_add(1).max(ANY_HANDLE + 1);
+            reader.number = self.hold_counter;
+        }
+        let hold = Hold { offset: Offset::new(offset)?, partition: id, number: reader.number };
+        // `admit` has checked that there is room.
+        #[allow(clippy::let_unit_value, reason = "with a heap, `push` cannot fail")]
+        let _ = self.earlier_holds.push(subscription.hold.replace(hold)?);
+        Some(())
+    }
+
+    /// Notes that the program has processed the last record of a handle.
+    pub(crate) fn mark_processed(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
+        let topic = reader.topic()?;
+        if self.subscriptions.get(topic)?.hold.is_none_or(|newest| reader.owns(&newest)) {
+            self.end_long_record(cx, topic);
+        }
+        self.release_hold(cx, reader);
+        self.pass_skipped(topic);
+        Some(())
+    }
+
+    /// Ends the hold of a handle, and returns it.
+    fn release_hold(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<Hold> {
+        let subscription = self.subscriptions.get_mut(reader.topic()?)?;
+        let hold = subscription.hold.take_if(|newest| reader.owns(newest)).or_else(|| {
+            let position = self.earlier_holds.iter().position(|hold| reader.owns(hold))?;
+            // `swap_remove` would link a panic.
+            let last = self.earlier_holds.pop()?;
+            Some(
+                self.earlier_holds
+                    .get_mut(position)
+                    .map_or(last, |hold| core::mem::replace(hold, last)),
+            )
+        })?;
+        if subscription.handles > 1 {
+            // Another follower may wait for this record to end.
+            cx.wake(Interest::Progress);
+        }
+        if subscription.commits == Commits::Automatic
+            && let Some(partition) = self.partitions.get_mut(hold.partition)
+        {
+            partition.commit_limit = None;
+            for other in self.earlier_holds.iter().chain(&subscription.hold) {
+                if other.partition == hold.partition {
+                    partition.lower_commit_limit(other.offset.get());
+                }
+            }
+        }
+        Some(hold)
+    }
+
+    /// Notes that a follower is gone, perhaps after an error in the middle of its record.
+    ///
+    /// If others read the topic, one of them gets that record again. Otherwise, the next follower continues in its place.
+    pub(crate) fn drop_follower(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
+        let topic = reader.topic().filter(|_| reader.has_polled)?;
+        let hold = self.release_hold(cx, reader);
+        let subscription = self.subscriptions.get_mut(topic)?;
+        subscription.handles = subscription.handles.saturating_sub(1);
+        let Hold { offset, partition: id, .. } = hold?;
+        let partition = self.partitions.get_mut(id)?;
+        if subscription.handles == 0 {
+            subscription.hold = Some(Hold { offset, partition: id, number: ANY_HANDLE });
+            partition.lower_commit_limit(offset.get());
+        } else if offset.get() <= partition.position {
+            partition.rewind(offset.get());
+            self.drop_records(cx, topic);
+            cx.wake(Interest::Network);
+        }
+        Some(())
+    }
+
+    /// Notes that the followers have processed all records that they have read to their end.
+    pub(crate) fn mark_all_processed(&mut self) {
+        for partition in self.partitions.values_mut() {
+            if partition.commits() == Commits::Automatic {
+                partition.commit_limit = None;
+            }
+        }
+    }
+
+    /// Returns `true` if a handle has a record of a topic.
+    pub(super) fn has_holds(&self, topic: TopicId) -> bool {
+        self.holds(topic).next().is_some()
+    }
+
+    /// Returns `true` if another handle still has a record that came before the last one of this handle.
+    pub(super) fn has_earlier_hold(&self, reader: &Reader, topic: TopicId) -> bool {
+        let is_earlier = |hold: &Hold| (reader.number.wrapping_sub(hold.number) as i32) > 0;
+        reader.number != ANY_HANDLE && self.holds(topic).any(is_earlier)
+    }
+
+    /// Returns the holds in the partitions of a topic that the consumer still has.
+    fn holds(&self, topic: TopicId) -> impl Iterator<Item = &Hold> {
+        let newest = self.subscriptions.get(topic).and_then(|known| known.hold.as_ref());
+        let holds = self.earlier_holds.iter().chain(newest);
+        holds.filter(move |hold| self.topic_of(hold.partition) == Some(topic))
+    }
+}

@@ -1,0 +1,63 @@
+//! Ends the membership if the coordinator has not confirmed it for a session, or if the program has stopped polling.
+
+use crate::base::time::{NEVER, Time};
+use crate::base::wakers::Interest;
+use crate::consumer::Consumer;
+use crate::context::Context;
+use crate::group::{Departure, Member, PollTimer};
+use crate::status::cause::Cause;
+use crate::status::problems::Scope;
+
+/// The shortest time that a program gets to react to a wake.
+const MIN_REACTION: Time = 100;
+
+impl Member<'_> {
+    /// Notes that the program polls. A member that has left for lack of that joins again.
+    pub(crate) fn handle_poll(&mut self, cx: &mut Context<'_>) {
+        if self.poll_timer != PollTimer::Off {
+            self.poll_timer = PollTimer::Polled;
+        }
+        if self.departure.take_if(|reason| *reason == Departure::NotPolled).is_some() {
+            cx.wake(Interest::Network);
+        }
+    }
+
+    /// Acts on the timers that have expired, and returns the time of the next one.
+    pub(crate) fn review_timers(
+        &mut self,
+        cx: &mut Context<'_>,
+        consumer: &mut Consumer<'_>,
+    ) -> Time {
+        if cx.now() >= self.session_ends_at {
+            self.session_ends_at = NEVER;
+            if consumer.partitions().next().is_some() {
+                // The next request shows whether the coordinator still knows the member.
+                self.is_reconciled = false;
+                consumer.release_all(cx);
+                cx.raise(Scope::Group, Cause::SessionExpired);
+                cx.wake(Interest::Network);
+            }
+        }
+        self.review_polls(cx, consumer).min(self.session_ends_at)
+    }
+
+    fn review_polls(&mut self, cx: &mut Context<'_>, consumer: &mut Consumer<'_>) -> Time {
+        self.poll_timer = match self.poll_timer {
+            _ if self.departure.is_some() => return NEVER,
+            PollTimer::Off => return NEVER,
+            PollTimer::Polled => PollTimer::FirstHalf,
+            _ if cx.now() < self.half_ends_at => return self.half_ends_at,
+            PollTimer::FirstHalf => {
+                cx.wake(Interest::Progress);
+                PollTimer::SecondHalf
+            }
+            PollTimer::SecondHalf => {
+                cx.raise(Scope::Polling, Cause::PollIntervalExceeded);
+                self.depart(cx, consumer, Departure::NotPolled);
+                return NEVER;
+            }
+        };
+        self.half_ends_at = cx.now() + MIN_REACTION.max(consumer.max_poll_interval() / 2);
+        self.half_ends_at
+    }
+}

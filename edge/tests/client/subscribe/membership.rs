@@ -1,0 +1,152 @@
+//! The beginning and the end of a membership.
+
+use super::*;
+use crate::woken::Woken;
+use kafka_codec::ApiKey;
+use kafka_edge::{PowerOff, Record};
+use std::pin::pin;
+use std::sync::Arc;
+use std::task::{Context, Waker};
+
+const IMPATIENT: Options<'_> = MEMBER.max_poll_interval(Duration::from_secs(20));
+
+#[test]
+fn a_healthy_join_has_no_problem() {
+    let [new, refusing] = sites(1);
+    let old = Site::new(Release::V3_9, 1);
+    old.cluster.disable_api(ApiKey::CONSUMER_GROUP_HEARTBEAT);
+    for site in [new, refusing, old] {
+        site.append(1);
+        let kafka = site.start(MEMBER);
+        let jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
+        site.wait(|| {
+            assert_eq!(causes(kafka), []);
+            jobs.lag()
+        });
+    }
+}
+
+#[test]
+fn a_member_that_has_left_finishes_and_can_join_again() {
+    for site in sites(1) {
+        site.append(2);
+        let kafka = site.start_with(MEMBER, Some(Disk::default()));
+        let mut jobs = kafka.follow("jobs", Start::Oldest);
+        site.wait(|| jobs.try_next(&mut [0; 100]).map(drop));
+        site.wait(|| kafka.try_leave().then_some(()));
+        site.wait(|| (kafka.try_finish() == PowerOff::Done).then_some(()));
+        for _ in 0..2 {
+            kafka.follow("jobs", Start::Oldest);
+            assert_ne!(kafka.try_finish(), PowerOff::Done);
+            site.work(20);
+            assert!(jobs.partitions().eq([0]));
+            // The next subscription comes before the coordinator knows this.
+            assert!(!kafka.try_leave());
+        }
+    }
+}
+
+#[test]
+fn a_restart_with_the_id_of_a_member_that_has_left_has_no_problem() {
+    for site in sites(1) {
+        let kafka = site.start_with(MEMBER, Some(Disk::default()));
+        let jobs = kafka.follow("jobs", Start::Oldest);
+        site.wait(|| jobs.lag());
+        site.wait(|| kafka.try_leave().then_some(()));
+        let kafka = site.restart(MEMBER);
+        let jobs = kafka.follow("jobs", Start::Oldest);
+        site.wait(|| {
+            assert_eq!(causes(kafka), []);
+            jobs.lag()
+        });
+    }
+}
+
+#[test]
+fn a_member_that_stops_polling_leaves_until_it_polls_again() {
+    for site in sites(1) {
+        site.append(2);
+        let kafka = site.start(IMPATIENT);
+        let mut first = kafka.subscribe("jobs", Start::Oldest).unwrap();
+        assert_eq!(site.poll(&mut first, 2), "assigned 0, 0:0");
+        site.work(19);
+        assert!(first.partitions().eq([0]));
+        site.work(5);
+        assert_eq!(
+            (causes(kafka), first.partitions().count()),
+            (vec![Cause::PollIntervalExceeded], 0)
+        );
+
+        let other = site.start(MEMBER);
+        let mut second = other.subscribe("jobs", Start::Oldest).unwrap();
+        assert_eq!(site.within(10, || try_poll(&mut second)).unwrap(), "assigned 0");
+        assert_eq!(site.poll(&mut second, 1), "0:0");
+        site.commit(&mut second).unwrap();
+        site.wait(|| other.try_leave().then_some(()));
+
+        assert_eq!(site.commit(&mut first), Err(Cause::PartitionLost));
+        assert_eq!(site.poll(&mut first, 3), "Lost, assigned 0, 0:1");
+        assert_eq!((site.commit(&mut first), site.committed()), (Ok(()), vec![2]));
+    }
+}
+
+#[test]
+fn a_poll_that_waits_for_records_keeps_the_membership_and_so_does_a_follower() {
+    for site in sites(1) {
+        let kafka = site.start(IMPATIENT);
+        let mut jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
+        let follower = site.start(IMPATIENT.group_id("others")).follow("jobs", Start::Oldest);
+        assert_eq!(site.poll(&mut jobs, 1), "assigned 0");
+        let (woken, mut buffer) = (Arc::new(Woken::default()), [0; 100]);
+        let (mut poll, waker) = (pin!(jobs.poll(&mut buffer)), Waker::from(woken.clone()));
+        waker.wake_by_ref();
+        let is_ready = || {
+            (woken.take() && poll.as_mut().poll(&mut Context::from_waker(&waker)).is_ready())
+                .then_some(())
+        };
+        assert_eq!(site.within(100, is_ready), None);
+        assert_eq!((causes(kafka), follower.partitions().count()), (vec![], 1));
+    }
+}
+
+#[test]
+fn a_member_whose_session_has_expired_hands_out_no_records() {
+    for site in sites(1) {
+        site.append(3);
+        let kafka = site.start(MEMBER);
+        let mut jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
+        assert_eq!(site.poll(&mut jobs, 2), "assigned 0, 0:0");
+        site.work(1);
+        site.cluster.set_online(false);
+        site.work(30);
+        assert_eq!(try_poll(&mut jobs).unwrap(), "0:1");
+        site.wait(|| causes(kafka).contains(&Cause::SessionExpired).then_some(()));
+        assert!(site.cluster.now() < 47 * SECOND);
+        assert_eq!(
+            ([try_poll(&mut jobs), try_poll(&mut jobs)], jobs.partitions().count()),
+            ([Some("Lost".into()), None], 0)
+        );
+
+        site.cluster.set_online(true);
+        assert_eq!(site.poll(&mut jobs, 2), "assigned 0, 0:0");
+        assert_eq!(site.commit(&mut jobs), Err(Cause::PartitionLost));
+    }
+}
+
+#[test]
+fn a_record_that_waits_for_a_classic_rebalance_is_reported() {
+    let site = Site::new(Release::V3_9, 2);
+    let mut slow = site.join(MEMBER);
+    site.poll(&mut slow, 2);
+    let kafka = site.start(MEMBER);
+    let _jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
+    site.work(10);
+    assert_eq!(causes(kafka), []);
+    kafka.try_send("alarms", Record::new(b"hot")).unwrap();
+    site.work(1);
+    assert_eq!((kafka.status().waiting(), causes(kafka)), (1, vec![Cause::Rebalancing]));
+    drop(slow);
+    site.wait(|| kafka.try_flush());
+    site.work(1);
+    assert_eq!(causes(kafka), []);
+}
