@@ -54,6 +54,21 @@
 #define KAFKA_EDGE_MISSED 4
 
 /**
+ * The client reads a partition from now on. See kafka_edge_consume().
+ */
+#define KAFKA_EDGE_ASSIGNED 5
+
+/**
+ * The client is about to lose a partition, so commit now. See kafka_edge_consume().
+ */
+#define KAFKA_EDGE_REVOKED 6
+
+/**
+ * The client has lost its partitions without a chance to commit. See kafka_edge_consume().
+ */
+#define KAFKA_EDGE_LOST 7
+
+/**
  * A required pointer or callback is NULL.
  */
 #define KAFKA_EDGE_ERROR_NULL -201
@@ -309,6 +324,26 @@
 #define KAFKA_EDGE_ERROR_NOT_ASSIGNED -285
 
 /**
+ * A partition was lost before its commit, so its records come again.
+ */
+#define KAFKA_EDGE_ERROR_PARTITION_LOST -286
+
+/**
+ * The client has neither a group nor a store to commit to.
+ */
+#define KAFKA_EDGE_ERROR_NO_OFFSET_STORE -287
+
+/**
+ * The client is out of its group: its session has expired, or the program has not consumed within the poll interval.
+ */
+#define KAFKA_EDGE_ERROR_MEMBERSHIP_ENDED -288
+
+/**
+ * Requests wait, since a rebalance or a broker's quota blocks the connection.
+ */
+#define KAFKA_EDGE_ERROR_CONNECTION_BLOCKED -289
+
+/**
  * The flash fails. Records wait in memory meanwhile.
  */
 #define KAFKA_EDGE_ERROR_FLASH -290
@@ -440,6 +475,18 @@
  * serves for that.
  */
 #define KAFKA_EDGE_OPTION_SEED 15
+
+/**
+ * `enable.auto.commit`. With 0, only kafka_edge_commit() and kafka_edge_commit_offset() commit, and kafka_edge_consume() also tells
+ * of assigned and revoked partitions. With the default of 1, each kafka_edge_consume() marks the record before it as processed.
+ */
+#define KAFKA_EDGE_OPTION_ENABLE_AUTO_COMMIT 16
+
+/**
+ * `max.poll.interval.ms`: the time to finish records in a rebalance. Without automatic commits, the client also leaves its group if
+ * the program does not call kafka_edge_consume() for this time. Defaults to 300,000.
+ */
+#define KAFKA_EDGE_OPTION_MAX_POLL_INTERVAL_MS 17
 
 /**
  * The number of headers that a record to produce can have. Consumed records have no such limit.
@@ -1141,7 +1188,7 @@ int kafka_edge_flush(struct kafka_edge *kafka);
  * Reading continues at the offsets that the store or the group has. Without those, it begins at `start`: KAFKA_EDGE_OLDEST,
  * KAFKA_EDGE_NEWEST, or an offset. The topic counts against KAFKA_EDGE_OPTION_PRODUCER_SLOTS, and each partition needs one of the
  * KAFKA_EDGE_OPTION_CONSUMER_SLOTS. If the topic turns out to have more partitions, it is not read, and the status says so. A
- * subscription lasts as long as the client.
+ * subscription lasts as long as the client. Without automatic commits, subscribing again goes back to the last commit.
  *
  * Ownership: `topic` is copied.
  * Threads: One at a time.
@@ -1186,8 +1233,14 @@ int kafka_edge_subscribe_partitions(struct kafka_edge *kafka,
  * - KAFKA_EDGE_MISSED: `message->missed` records cannot be read, and the other fields are empty or -1. Most often, the topic
  *   has deleted them. Otherwise, the status has the reason, such as a compressed batch that is too large for the client's memory.
  *
- * Call it until it returns KAFKA_EDGE_PENDING. To ask for the next record is to be done with the last one, whose offset can then
- * be committed. After a restart, the program gets the records since the last commit again.
+ * Call it until it returns KAFKA_EDGE_PENDING. After a restart, the program gets the records since the last commit again. By
+ * default, each call marks the record before it as processed, and the client commits that by itself. With
+ * KAFKA_EDGE_OPTION_ENABLE_AUTO_COMMIT at 0, only the program commits, and there are further results:
+ *
+ * - KAFKA_EDGE_ASSIGNED: The client reads `message->partition` from now on.
+ * - KAFKA_EDGE_REVOKED: The client is about to lose `message->partition`. Commit before the next call, which can give it up.
+ * - KAFKA_EDGE_LOST: All partitions were lost without a chance to commit. KAFKA_EDGE_ASSIGNED follows for those that it has again.
+ * - KAFKA_EDGE_ERROR_CONSUMER_SLOTS: The topic has more partitions than there are slots.
  *
  * Ownership: All pointers are borrowed. `*message` is valid for as long as `buffer` is unchanged.
  * Threads: One at a time.
@@ -1225,13 +1278,31 @@ int kafka_edge_consume_rest(struct kafka_edge *kafka,
  * Commits the records that the program has consumed from a topic, including the last. Returns KAFKA_EDGE_OK once the store or the
  * group has the offsets, and KAFKA_EDGE_PENDING before.
  *
- * Without this call, a group gets them after some seconds, and a store after up to a minute, since flash wears out.
+ * Returns KAFKA_EDGE_ERROR_PARTITION_LOST if a partition with uncommitted records was lost. Those come again, so go on consuming.
+ *
+ * With automatic commits, a group also gets the offsets after some seconds, and a store after up to a minute, since flash wears
+ * out. Without them, this also fails if the group refuses the offsets, if the store fails, and if there is neither.
  *
  * Ownership: `topic` is borrowed.
  * Threads: One at a time.
  */
 int kafka_edge_commit(struct kafka_edge *kafka,
                       const char *topic);
+
+/**
+ * Commits the records of a partition before `offset`, which is that of the last processed record plus 1. It needs
+ * KAFKA_EDGE_OPTION_ENABLE_AUTO_COMMIT at 0. Otherwise like kafka_edge_commit().
+ *
+ * Returns KAFKA_EDGE_ERROR_ARGUMENT if the program has not consumed up to `offset`, and KAFKA_EDGE_ERROR_NOT_ASSIGNED if the client
+ * does not have the partition.
+ *
+ * Ownership: `topic` is borrowed.
+ * Threads: One at a time.
+ */
+int kafka_edge_commit_offset(struct kafka_edge *kafka,
+                             const char *topic,
+                             int32_t partition,
+                             int64_t offset);
 
 /**
  * Continues a partition at an offset, at KAFKA_EDGE_OLDEST or at KAFKA_EDGE_NEWEST.
@@ -1277,7 +1348,7 @@ int kafka_edge_get_lag(struct kafka_edge *kafka,
                        uint64_t *lag);
 
 /**
- * Commits, and leaves the group, so that its other members get the partitions at once. Call it before the device sleeps for more
+ * Leaves the group, after a last automatic commit, so that its other members get the partitions at once. Call it before the device sleeps for more
  * than half a minute. Returns KAFKA_EDGE_OK once the coordinator knows it, and KAFKA_EDGE_PENDING before. The next
  * kafka_edge_subscribe() joins again.
  *

@@ -27,6 +27,12 @@ pub const KAFKA_EDGE_SAFE: c_int = 2;
 pub const KAFKA_EDGE_PARTIAL: c_int = 3;
 /// Records cannot be read. See kafka_edge_consume().
 pub const KAFKA_EDGE_MISSED: c_int = 4;
+/// The client reads a partition from now on. See kafka_edge_consume().
+pub const KAFKA_EDGE_ASSIGNED: c_int = 5;
+/// The client is about to lose a partition, so commit now. See kafka_edge_consume().
+pub const KAFKA_EDGE_REVOKED: c_int = 6;
+/// The client has lost its partitions without a chance to commit. See kafka_edge_consume().
+pub const KAFKA_EDGE_LOST: c_int = 7;
 
 // Errors begin below the negated values of `errno`, which drivers return and callbacks pass on.
 
@@ -146,6 +152,14 @@ pub const KAFKA_EDGE_ERROR_IN_GROUP: c_int = -283;
 pub const KAFKA_EDGE_ERROR_OTHER_PARTITIONS: c_int = -284;
 /// The client does not read this partition.
 pub const KAFKA_EDGE_ERROR_NOT_ASSIGNED: c_int = -285;
+/// A partition was lost before its commit, so its records come again.
+pub const KAFKA_EDGE_ERROR_PARTITION_LOST: c_int = -286;
+/// The client has neither a group nor a store to commit to.
+pub const KAFKA_EDGE_ERROR_NO_OFFSET_STORE: c_int = -287;
+/// The client is out of its group: its session has expired, or the program has not consumed within the poll interval.
+pub const KAFKA_EDGE_ERROR_MEMBERSHIP_ENDED: c_int = -288;
+/// Requests wait, since a rebalance or a broker's quota blocks the connection.
+pub const KAFKA_EDGE_ERROR_CONNECTION_BLOCKED: c_int = -289;
 
 // The store.
 
@@ -197,6 +211,9 @@ texts! {
     KAFKA_EDGE_SAFE => "work is left, but the power can go",
     KAFKA_EDGE_PARTIAL => "the record is larger than the buffer",
     KAFKA_EDGE_MISSED => "records were missed",
+    KAFKA_EDGE_ASSIGNED => "a partition was assigned",
+    KAFKA_EDGE_REVOKED => "a partition is revoked",
+    KAFKA_EDGE_LOST => "the partitions were lost",
     KAFKA_EDGE_ERROR_NULL => "a required pointer or callback is NULL",
     KAFKA_EDGE_ERROR_MISALIGNED => "a pointer is misaligned; the client's memory needs 8 bytes",
     KAFKA_EDGE_ERROR_NOT_A_CLIENT => "the client was closed, moved or never initialized",
@@ -248,6 +265,10 @@ texts! {
     KAFKA_EDGE_ERROR_IN_GROUP => "a member of a group cannot choose its partitions",
     KAFKA_EDGE_ERROR_OTHER_PARTITIONS => "the client has already subscribed to other partitions of the topic",
     KAFKA_EDGE_ERROR_NOT_ASSIGNED => "the client does not read this partition",
+    KAFKA_EDGE_ERROR_PARTITION_LOST => "a partition was lost before the commit, so its records come again",
+    KAFKA_EDGE_ERROR_NO_OFFSET_STORE => "there is neither a group nor a store to commit to",
+    KAFKA_EDGE_ERROR_MEMBERSHIP_ENDED => "the session has expired, or no poll came within max.poll.interval.ms",
+    KAFKA_EDGE_ERROR_CONNECTION_BLOCKED => "requests wait for a rebalance or a broker's quota",
     KAFKA_EDGE_ERROR_FLASH => "the flash fails",
     KAFKA_EDGE_ERROR_RECORDS_LOST => "the store has lost records",
     KAFKA_EDGE_ERROR_STATE_LOST => "the store has lost a part of the client's state",

@@ -1,14 +1,17 @@
 //! Subscriptions, and their records.
 
 use crate::cause::code_of;
-use crate::client::{Client, started};
+use crate::client::{Client, enter, started};
 use crate::code::*;
 use crate::pointers::{self, array, input, nullable, output, text};
 use crate::produce::Header;
 use core::ffi::{c_char, c_int, c_void};
+use core::mem::{self, ManuallyDrop};
 use core::ptr;
 use kafka_edge::binding::headers_in;
-use kafka_edge::{Follower, Next, Received, Selection, Start, StartAt};
+use kafka_edge::{
+    Cause, Consumer, Event, Follower, Received, Selection, SelectionFault, Start, StartAt,
+};
 
 /// In place of an offset: the next record that is written, once the client has reached the leader.
 pub const KAFKA_EDGE_NEWEST: i64 = -1;
@@ -50,7 +53,7 @@ pub struct Message {
 /// Reading continues at the offsets that the store or the group has. Without those, it begins at `start`: KAFKA_EDGE_OLDEST,
 /// KAFKA_EDGE_NEWEST, or an offset. The topic counts against KAFKA_EDGE_OPTION_PRODUCER_SLOTS, and each partition needs one of the
 /// KAFKA_EDGE_OPTION_CONSUMER_SLOTS. If the topic turns out to have more partitions, it is not read, and the status says so. A
-/// subscription lasts as long as the client.
+/// subscription lasts as long as the client. Without automatic commits, subscribing again goes back to the last commit.
 ///
 /// Ownership: `topic` is copied.
 /// Threads: One at a time.
@@ -111,15 +114,45 @@ unsafe fn subscribe(
     start: i64,
 ) -> Result<c_int> {
     // SAFETY: The contract is the same.
-    let (kafka, topic) = unsafe { (started(kafka)?, text(topic)?) };
+    let (is_automatic, kafka, topic) =
+        unsafe { (commits_automatically(kafka)?, started(kafka)?, text(topic)?) };
     let selection = match start {
         KAFKA_EDGE_OLDEST => selection.start(Start::Oldest),
         KAFKA_EDGE_NEWEST => selection.start(Start::Newest),
         0.. => selection.start_offset(start),
         _ => return Err(KAFKA_EDGE_ERROR_ARGUMENT),
     };
-    kafka.subscribe(topic, selection).map_err(code_of)?;
+    if is_automatic {
+        kafka.try_follow(topic, selection).map_err(code_of)?;
+        return Ok(KAFKA_EDGE_OK);
+    }
+    let mut subscribed = kafka.subscribe(topic, selection);
+    if let Err(Cause::Selection(SelectionFault::InUse)) = subscribed {
+        drop(kafka.consumer(topic).map(ManuallyDrop::into_inner));
+        subscribed = kafka.subscribe(topic, selection);
+    }
+    // C names a consumer by its topic.
+    mem::forget(subscribed.map_err(code_of)?);
     Ok(KAFKA_EDGE_OK)
+}
+
+/// The pointer is as [`started`] requires.
+unsafe fn commits_automatically(kafka: *mut Client) -> Result<bool> {
+    // SAFETY: The contract is the same.
+    Ok(unsafe { enter(kafka)? }.running()?.0.commits_automatically)
+}
+
+/// Returns the consumer of a topic, or `None` if the client commits automatically. The pointers are as for [`follower`].
+#[inline(never)]
+unsafe fn consumer(
+    kafka: *mut Client,
+    topic: *const c_char,
+) -> Result<Option<ManuallyDrop<Consumer<'static>>>> {
+    // SAFETY: The contract is the same.
+    let (is_automatic, kafka, topic) =
+        unsafe { (commits_automatically(kafka)?, started(kafka)?, text(topic)?) };
+    let consumer = kafka.consumer(topic).ok_or(KAFKA_EDGE_ERROR_NOT_SUBSCRIBED)?;
+    Ok((!is_automatic).then_some(consumer))
 }
 
 /// The pointers are as [`started`] and [`text`] require.
@@ -139,8 +172,14 @@ unsafe fn follower(kafka: *mut Client, topic: *const c_char) -> Result<Follower<
 /// - KAFKA_EDGE_MISSED: `message->missed` records cannot be read, and the other fields are empty or -1. Most often, the topic
 ///   has deleted them. Otherwise, the status has the reason, such as a compressed batch that is too large for the client's memory.
 ///
-/// Call it until it returns KAFKA_EDGE_PENDING. To ask for the next record is to be done with the last one, whose offset can then
-/// be committed. After a restart, the program gets the records since the last commit again.
+/// Call it until it returns KAFKA_EDGE_PENDING. After a restart, the program gets the records since the last commit again. By
+/// default, each call marks the record before it as processed, and the client commits that by itself. With
+/// KAFKA_EDGE_OPTION_ENABLE_AUTO_COMMIT at 0, only the program commits, and there are further results:
+///
+/// - KAFKA_EDGE_ASSIGNED: The client reads `message->partition` from now on.
+/// - KAFKA_EDGE_REVOKED: The client is about to lose `message->partition`. Commit before the next call, which can give it up.
+/// - KAFKA_EDGE_LOST: All partitions were lost without a chance to commit. KAFKA_EDGE_ASSIGNED follows for those that it has again.
+/// - KAFKA_EDGE_ERROR_CONSUMER_SLOTS: The topic has more partitions than there are slots.
 ///
 /// Ownership: All pointers are borrowed. `*message` is valid for as long as `buffer` is unchanged.
 /// Threads: One at a time.
@@ -156,20 +195,34 @@ pub unsafe extern "C" fn kafka_edge_consume(
         // SAFETY: The caller lends the pointer for the call.
         let message = unsafe { output(message)? }.write(Message::NONE);
         // SAFETY: The caller passes a client, and lends the string and the buffer for the call.
-        let (mut follower, bytes) =
-            unsafe { (follower(kafka, topic)?, pointers::buffer(buffer, size)?) };
+        let (consumer, mut follower, bytes) = unsafe {
+            (consumer(kafka, topic)?, follower(kafka, topic)?, pointers::buffer(buffer, size)?)
+        };
+        let event = match consumer {
+            Some(mut consumer) => consumer.try_poll(bytes),
+            None => follower.try_next(bytes).map(Event::from),
+        };
         let code;
-        (code, *message) = match follower.try_next(bytes) {
+        (code, *message) = match event {
             None => (KAFKA_EDGE_PENDING, Message::NONE),
-            Some(Next::Record(record)) => {
+            Some(Event::Record(record)) => {
                 (KAFKA_EDGE_OK, Message { buffer, buffer_size: size, ..Message::of(&record) })
             }
-            Some(Next::Long { begin, length }) => {
+            Some(Event::Long { begin, length }) => {
                 (KAFKA_EDGE_PARTIAL, Message { total_value_size: length, ..Message::of(&begin) })
             }
-            Some(Next::Missed { records }) => {
+            Some(Event::Missed { records }) => {
                 (KAFKA_EDGE_MISSED, Message { missed: records, ..Message::NONE })
             }
+            Some(Event::Assigned { partition }) => {
+                (KAFKA_EDGE_ASSIGNED, Message { partition, ..Message::NONE })
+            }
+            Some(Event::Revoked { partition }) => {
+                (KAFKA_EDGE_REVOKED, Message { partition, ..Message::NONE })
+            }
+            Some(Event::Lost) => (KAFKA_EDGE_LOST, Message::NONE),
+            Some(Event::Error(cause)) => (code_of(cause), Message::NONE),
+            Some(_) => (KAFKA_EDGE_ERROR_OTHER, Message::NONE),
         };
         Ok(code)
     })
@@ -271,14 +324,48 @@ pub unsafe extern "C" fn kafka_edge_consume_rest(
 /// Commits the records that the program has consumed from a topic, including the last. Returns KAFKA_EDGE_OK once the store or the
 /// group has the offsets, and KAFKA_EDGE_PENDING before.
 ///
-/// Without this call, a group gets them after some seconds, and a store after up to a minute, since flash wears out.
+/// Returns KAFKA_EDGE_ERROR_PARTITION_LOST if a partition with uncommitted records was lost. Those come again, so go on consuming.
+///
+/// With automatic commits, a group also gets the offsets after some seconds, and a store after up to a minute, since flash wears
+/// out. Without them, this also fails if the group refuses the offsets, if the store fails, and if there is neither.
 ///
 /// Ownership: `topic` is borrowed.
 /// Threads: One at a time.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn kafka_edge_commit(kafka: *mut Client, topic: *const c_char) -> c_int {
     // SAFETY: The caller passes a client, and lends the string for the call.
-    respond(|| Ok(ok_if(unsafe { follower(kafka, topic)? }.try_done())))
+    respond(|| unsafe {
+        code_of_result(match consumer(kafka, topic)? {
+            Some(mut consumer) => consumer.try_commit(),
+            None => follower(kafka, topic)?.try_commit(),
+        })
+    })
+}
+
+/// Commits the records of a partition before `offset`, which is that of the last processed record plus 1. It needs
+/// KAFKA_EDGE_OPTION_ENABLE_AUTO_COMMIT at 0. Otherwise like kafka_edge_commit().
+///
+/// Returns KAFKA_EDGE_ERROR_ARGUMENT if the program has not consumed up to `offset`, and KAFKA_EDGE_ERROR_NOT_ASSIGNED if the client
+/// does not have the partition.
+///
+/// Ownership: `topic` is borrowed.
+/// Threads: One at a time.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_edge_commit_offset(
+    kafka: *mut Client,
+    topic: *const c_char,
+    partition: i32,
+    offset: i64,
+) -> c_int {
+    respond(|| {
+        // SAFETY: The caller passes a client, and lends the string for the call.
+        let mut consumer = unsafe { consumer(kafka, topic)? }.ok_or(KAFKA_EDGE_ERROR_CALL_ORDER)?;
+        code_of_result(consumer.try_commit_offsets(&[(partition, offset)]))
+    })
+}
+
+fn code_of_result(result: Option<core::result::Result<(), Cause>>) -> Result<c_int> {
+    Ok(ok_if(result.transpose().map_err(code_of)?.is_some()))
 }
 
 /// Continues a partition at an offset, at KAFKA_EDGE_OLDEST or at KAFKA_EDGE_NEWEST.
@@ -321,7 +408,7 @@ pub unsafe extern "C" fn kafka_edge_seek_time(
 }
 
 fn seek(mut follower: Follower<'_>, partition: i32, target: StartAt) -> Result<c_int> {
-    Ok(ok_if(follower.try_seek(partition, target).transpose().map_err(code_of)?.is_some()))
+    code_of_result(follower.try_seek(partition, target))
 }
 
 /// Returns KAFKA_EDGE_OK if the program has consumed all records that the brokers have lately had, and otherwise
@@ -358,7 +445,7 @@ pub unsafe extern "C" fn kafka_edge_get_lag(
     })
 }
 
-/// Commits, and leaves the group, so that its other members get the partitions at once. Call it before the device sleeps for more
+/// Leaves the group, after a last automatic commit, so that its other members get the partitions at once. Call it before the device sleeps for more
 /// than half a minute. Returns KAFKA_EDGE_OK once the coordinator knows it, and KAFKA_EDGE_PENDING before. The next
 /// kafka_edge_subscribe() joins again.
 ///

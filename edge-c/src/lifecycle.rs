@@ -64,6 +64,7 @@ pub unsafe extern "C" fn kafka_edge_init(
             block,
             producer_slots: DEFAULT_SLOTS,
             consumer_slots: DEFAULT_SLOTS,
+            commits_automatically: true,
             store: None,
         };
         let client = Client::place(room, State { callbacks, phase: Phase::Setup(setup) });
@@ -93,7 +94,7 @@ pub unsafe extern "C" fn kafka_edge_start(kafka: *mut Client) -> c_int {
 
 fn start(state: &mut State, address: usize) -> Result {
     let now = state.callbacks.now();
-    let Setup { block, options, producer_slots, consumer_slots, store } = state.setup()?;
+    let Setup { block, options, producer_slots, consumer_slots, store, .. } = state.setup()?;
     let runner = with_arena(block, *producer_slots, *consumer_slots, options);
     let (runner, store) = (runner.ok_or(KAFKA_EDGE_ERROR_MEMORY)?, store.take());
     run(&mut state.phase, runner, store, now << 32 ^ address as u64);
@@ -115,7 +116,8 @@ fn run(
     ticket_salt: u64,
 ) {
     let poller = runner.into_poller(store.map(|store| store as &mut dyn BlockingStore));
-    *phase = Phase::Running(Running { poller, ticket_salt });
+    let commits_automatically = matches!(phase, Phase::Setup(setup) if setup.commits_automatically);
+    *phase = Phase::Running(Running { poller, ticket_salt, commits_automatically });
 }
 
 /// Does the work that is due: it connects, sends, receives, and keeps the store up to date.

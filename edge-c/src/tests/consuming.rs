@@ -122,6 +122,46 @@ fn a_program_that_stops_reading_is_not_woken_and_misses_nothing() {
 }
 
 #[test]
+fn without_automatic_commits_only_the_program_commits() {
+    let cluster = cluster(1);
+    [b"0", b"1", b"2"].iter().for_each(|value| cluster.append("readings", 0, None, *value));
+    let device = Device::new(&Board::new(&cluster)).option(KAFKA_EDGE_OPTION_ENABLE_AUTO_COMMIT, 0);
+    ok(unsafe { kafka_edge_set_group_id(device.kafka, c"heaters".as_ptr()) });
+    let device = device.option(KAFKA_EDGE_OPTION_MAX_POLL_INTERVAL_MS, 60_000).start();
+    let committed = || cluster.committed_offset("heaters", "readings", 0);
+    let next = || {
+        let (code, message) = device.consume(&mut [0; 100]);
+        (code, message.partition, message.offset)
+    };
+    let commit_at = |offset| {
+        device.wait(|| unsafe { kafka_edge_commit_offset(device.kafka, TOPIC, 0, offset) })
+    };
+    device.subscribe(KAFKA_EDGE_OLDEST);
+    assert_eq!(
+        [next(), next(), next()],
+        [(KAFKA_EDGE_ASSIGNED, 0, -1), (KAFKA_EDGE_OK, 0, 0), (KAFKA_EDGE_OK, 0, 1)]
+    );
+    device.run(20);
+    assert_eq!(committed(), Some(0));
+    assert_eq!(
+        (commit_at(3), commit_at(1), committed()),
+        (KAFKA_EDGE_ERROR_ARGUMENT, KAFKA_EDGE_OK, Some(1))
+    );
+
+    device.subscribe(KAFKA_EDGE_OLDEST);
+    assert_eq!([next(), next()], [(KAFKA_EDGE_ASSIGNED, 0, -1), (KAFKA_EDGE_OK, 0, 1)]);
+    device.run(100);
+    assert_eq!(device.problem().0, KAFKA_EDGE_ERROR_MEMBERSHIP_ENDED);
+    assert_eq!(unsafe { kafka_edge_commit(device.kafka, TOPIC) }, KAFKA_EDGE_ERROR_PARTITION_LOST);
+    assert_eq!(
+        [next(), next(), next()],
+        [(KAFKA_EDGE_LOST, -1, -1), (KAFKA_EDGE_ASSIGNED, 0, -1), (KAFKA_EDGE_OK, 0, 1)]
+    );
+    device.commit();
+    assert_eq!(committed(), Some(2));
+}
+
+#[test]
 fn a_member_continues_where_another_has_left_the_group() {
     let cluster = cluster(1);
     let member = || {
