@@ -5,7 +5,7 @@ mod network;
 
 use embassy_executor::Spawner;
 use flash::Flash;
-use kafka_edge::{Config, FlashStore, Kafka, Memory, Next, Start, Tcp};
+use kafka_edge::{Config, Event, FlashStore, Kafka, Memory, Start, Tcp};
 use network::Network;
 use static_cell::ConstStaticCell;
 
@@ -21,17 +21,20 @@ async fn main(spawner: Spawner) {
 
 #[embassy_executor::task]
 async fn obey(kafka: Kafka<'static>) {
-    let mut commands = kafka.follow("commands", Start::Newest);
+    let mut commands = kafka.subscribe("commands", Start::Newest).unwrap();
     let mut buffer = [0; 256];
     loop {
-        match commands.next(&mut buffer).await {
-            Next::Record(command) if command.value == b"open" => println!("the gate opens"),
-            Next::Record(command) if command.value == b"close" => println!("the gate closes"),
-            Next::Record(command) => println!("what does {} mean?", command.value.escape_ascii()),
-            Next::Long { length, .. } => println!("no command has {length} bytes"),
-            Next::Missed { records } => println!("{records} commands are gone"),
+        match commands.poll(&mut buffer).await {
+            Event::Record(command) if command.value == b"open" => println!("the gate opens"),
+            Event::Record(command) if command.value == b"close" => println!("the gate closes"),
+            Event::Record(command) => println!("what does {} mean?", command.value.escape_ascii()),
+            Event::Long { length, .. } => println!("no command has {length} bytes"),
+            Event::Missed { records } => println!("{records} commands are gone"),
+            Event::Error(cause) => println!("commands cannot be read: {cause}"),
+            _ => continue,
         }
-        // Commits the offset to the store. Without this, the client commits once a minute.
-        commands.done().await;
+        if let Err(cause) = commands.commit().await {
+            println!("the command may come again: {cause}");
+        }
     }
 }

@@ -6,12 +6,14 @@
 //!
 //! `consume --bootstrap HOST:PORT[,..] --topic T [--group G] [--from-beginning] [--count N] [--state FILE]`
 
-use kafka_edge::host::Client;
-use kafka_edge::{Config, FileStore, Group, Next, Start};
+use kafka_edge::host::{Client, Consumer};
+use kafka_edge::{Cause, Config, Event, FileStore, Group, Start};
 use std::error::Error;
 use std::io::Write;
 use std::process::ExitCode;
-use std::time::Duration;
+use std::time::{Duration, Instant};
+
+const SECOND: Duration = Duration::from_secs(1);
 
 fn main() -> Result<ExitCode, Box<dyn Error>> {
     let mut arguments = pico_args::Arguments::from_env();
@@ -28,18 +30,23 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
         Some(path) => Client::with_store(config, FileStore::open(path)?),
         None => Client::with_config(config),
     };
-    let mut records = kafka.follow(&topic, start);
+    let mut records = kafka.subscribe(&topic, start)?;
+    let mut committed_at = Instant::now();
     let (mut line, mut problem, mut code) = (Vec::new(), None, ExitCode::SUCCESS);
     while count > 0 {
-        let Some(next) = records.read_timeout(Duration::from_secs(1)) else {
+        if committed_at.elapsed() >= SECOND {
+            commit(&mut records);
+            committed_at = Instant::now();
+        }
+        let Some(event) = records.poll_timeout(SECOND) else {
             let newest = kafka.problems().next();
             if newest != problem {
                 problem = newest.inspect(|problem| eprintln!("{problem}"));
             }
             continue;
         };
-        match next {
-            Next::Record(record) => {
+        match event {
+            Event::Record(record) => {
                 // In one write, so that a kill does not cut it.
                 line.clear();
                 line.extend_from_slice(record.value);
@@ -47,16 +54,26 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
                 std::io::stdout().write_all(&line)?;
                 count -= 1;
             }
-            Next::Long { begin, length } => {
+            Event::Long { begin, length } => {
                 eprintln!("offset {} is left out, since it has {length} bytes", begin.offset);
                 code = ExitCode::FAILURE;
             }
-            Next::Missed { records } => {
+            Event::Missed { records } => {
                 eprintln!("{records} records are missing");
                 code = ExitCode::FAILURE;
             }
+            Event::Revoked { .. } => commit(&mut records),
+            Event::Error(cause) => return Err(cause.into()),
+            _ => {}
         }
     }
-    records.done();
+    commit(&mut records);
     Ok(code)
+}
+
+fn commit(records: &mut Consumer<'_>) {
+    match records.commit_timeout(30 * SECOND) {
+        Ok(()) | Err(Cause::NoOffsetStore) => {}
+        Err(cause) => eprintln!("values may be printed again: {cause}"),
+    }
 }

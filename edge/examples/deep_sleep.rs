@@ -7,7 +7,7 @@ mod network;
 use embassy_executor::Spawner;
 use embassy_time::{Duration, WithTimeout};
 use flash::Flash;
-use kafka_edge::{FlashStore, Memory, Next, Options, Record, Selection, Tcp};
+use kafka_edge::{Cause, Event, FlashStore, Memory, Options, Record, Selection, Tcp};
 use network::Network;
 use static_cell::ConstStaticCell;
 use std::time::UNIX_EPOCH;
@@ -25,19 +25,21 @@ async fn main(_spawner: Spawner) {
 
     let work = async {
         kafka.send_at("readings", Record::keyed(ID, b"20.5"), now).await.unwrap();
-        let mut commands = kafka.follow_with("commands", Selection::new().key(ID));
+        let mut commands = kafka.subscribe("commands", Selection::new().key(ID))?;
         let mut buffer = [0; 128];
-        while let Some(next) = commands.next_until_caught_up(&mut buffer).await {
-            match next {
-                Next::Record(command) if command.key == Some(ID) => {
+        while let Some(event) = commands.poll_until_caught_up(&mut buffer).await {
+            match event {
+                Event::Record(command) if command.key == Some(ID) => {
                     println!("obeys {}", command.value.escape_ascii())
                 }
-                Next::Missed { .. } => println!("may have missed a command"),
-                Next::Long { begin, .. } if begin.key == Some(ID) => println!("command too long"),
+                Event::Missed { .. } => println!("may have missed a command"),
+                Event::Long { begin, .. } if begin.key == Some(ID) => println!("command too long"),
+                Event::Revoked { .. } => commands.commit().await?, // The topic has grown.
                 _ => {} // Other devices share the partition.
             }
         }
-        kafka.finish().await
+        commands.commit().await?;
+        Ok::<_, Cause>(kafka.finish().await)
     };
     // Without a network, the reading waits in flash for a later wake.
     let store = FlashStore::<_, 256>::new(Flash::open("deep_sleep.flash"), 0..0x10000);

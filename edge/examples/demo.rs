@@ -7,7 +7,7 @@ mod network;
 use embassy_executor::Spawner;
 use embassy_time::{Instant, Timer};
 use kafka_edge::host::Client;
-use kafka_edge::{Config, Kafka, Memory, Next, Ram, Record, Start, Tcp};
+use kafka_edge::{Config, Event, Kafka, Memory, Ram, Record, Start, Tcp};
 use kafka_sim::{Settings, serve};
 use network::Network;
 use static_cell::ConstStaticCell;
@@ -51,10 +51,10 @@ fn command(broker: &str) {
 
 #[embassy_executor::task]
 async fn obey(kafka: Kafka<'static>) {
-    let mut commands = kafka.follow("demo-commands", Start::Newest);
+    let mut commands = kafka.subscribe("demo-commands", Start::Newest).unwrap();
     let mut buffer = [0; 64];
     loop {
-        if let Next::Record(command) = commands.next(&mut buffer).await {
+        if let Event::Record(command) = commands.poll(&mut buffer).await {
             say(&format!("the device obeys \"{}\"", command.value.escape_ascii()));
         }
     }

@@ -3,7 +3,7 @@
 mod network;
 
 use embassy_executor::Spawner;
-use kafka_edge::{Kafka, Memory, Next, Options, Ram, Start, Tcp};
+use kafka_edge::{Event, Kafka, Memory, Options, Ram, Start, Tcp};
 use network::Network;
 use static_cell::ConstStaticCell;
 
@@ -19,17 +19,19 @@ async fn main(spawner: Spawner) {
 
 #[embassy_executor::task]
 async fn work(kafka: Kafka<'static>) {
-    let mut jobs = kafka.follow("jobs", Start::Oldest);
+    let mut jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
     let mut buffer = [0; 256];
     loop {
-        match jobs.next(&mut buffer).await {
-            Next::Record(job) => {
+        match jobs.poll(&mut buffer).await {
+            Event::Record(job) => {
                 println!("partition {}: {}", job.partition, job.value.escape_ascii())
             }
-            Next::Long { length, .. } => eprintln!("a job of {length} bytes is left out"),
-            Next::Missed { records } => eprintln!("{records} jobs are missing"),
+            Event::Long { length, .. } => eprintln!("a job of {length} bytes is left out"),
+            Event::Missed { records } => eprintln!("{records} jobs are missing"),
+            change => eprintln!("{change:?}"),
         }
-        // Commits the offset to the group. Without this, the client commits after the next heartbeat.
-        jobs.done().await;
+        if let Err(cause) = jobs.commit().await {
+            eprintln!("the job may run again: {cause}");
+        }
     }
 }
