@@ -1,0 +1,18 @@
+//! A device that sends readings, and polls and commits a topic as a member of a group.
+#![no_std]
+#![no_main]
+
+use core::hint::black_box;
+use kafka_edge::{Config, Group, Start};
+
+/// The entry point.
+#[unsafe(no_mangle)]
+pub extern "C" fn start() {
+    let config = Config { group: Group::new("devices"), ..Config::new("broker:9092") };
+    size::run(config, |kafka, _| {
+        size::send(kafka);
+        if let Ok(mut consumer) = kafka.subscribe("commands", Start::Newest) {
+            black_box((consumer.try_poll(&mut [0; 64]), consumer.try_commit()));
+        }
+    });
+}
