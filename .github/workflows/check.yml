@@ -15,7 +15,7 @@ jobs:
           - style docs package
           - api semver
           - drift oracle broker
-          - kfake other-brokers
+          - kfake other-brokers rebalances
           - torture sim tls
           - wide
           - site fuzz

@@ -236,6 +236,11 @@ part_broker() {
     tools/conformance/broker
 }
 
+# Consumers beside Java's on a real broker, and a service that is killed during rebalances.
+part_rebalances() {
+    tools/conformance/rebalances
+}
+
 # A device with one connection and a host on franz-go's kfake, also with the deviations of tansu.
 part_kfake() {
     tools/conformance/other-brokers/test kfake kfake-like-tansu

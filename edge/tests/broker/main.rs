@@ -4,6 +4,7 @@
 mod delivery;
 mod device;
 mod others;
+mod rebalances;
 
 use base64ct::{Base64UrlUnpadded, Encoding};
 use kafka_codec::ErrorCode;

@@ -5,7 +5,7 @@
 
 mod cluster;
 mod consuming;
-mod device;
+pub(crate) mod device;
 mod producing;
 
 use kafka_edge::Problem;

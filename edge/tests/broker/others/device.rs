@@ -8,15 +8,15 @@ use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
 use std::time::Instant;
 
-pub(super) type Flash = crate::delivery::flash::Flash<4, 4_096>;
+pub(crate) type Flash = crate::delivery::flash::Flash<4, 4_096>;
 
-pub(super) fn erased() -> Flash {
+pub(crate) fn erased() -> Flash {
     Flash::new(vec![0xff; 8 * 4_096])
 }
 
 /// A running device. Dropping it cuts its power.
-pub(super) struct Device<'f> {
-    pub(super) kafka: Kafka<'static>,
+pub(crate) struct Device<'f> {
+    pub(crate) kafka: Kafka<'static>,
     pub(super) problems: Problems,
     steps: Steps<'static>,
     store: FlashStore<&'f Flash, 256>,
@@ -28,7 +28,7 @@ pub(super) struct Device<'f> {
 }
 
 impl<'f> Device<'f> {
-    pub(super) fn boot(flash: &'f Flash, options: Options<'_>) -> Self {
+    pub(crate) fn boot(flash: &'f Flash, options: Options<'_>) -> Self {
         let memory = Box::leak(Box::new(Memory::<8_192>::new()));
         let (kafka, runner) = kafka_edge::with_options(memory, options);
         let (mut steps, start) = (runner.into_steps(), Instant::now());
@@ -38,7 +38,7 @@ impl<'f> Device<'f> {
     }
 
     #[track_caller]
-    pub(super) fn run_until(&mut self, event: &str, mut has_happened: impl FnMut(&Self) -> bool) {
+    pub(crate) fn run_until(&mut self, event: &str, mut has_happened: impl FnMut(&Self) -> bool) {
         retry(|| {
             self.step();
             has_happened(self)
