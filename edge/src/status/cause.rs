@@ -203,10 +203,10 @@ impl From<Cause> for Trouble {
             Cause::LogTruncated => Self::Refused(ErrorCode::OffsetOutOfRange),
             Cause::Selection(_) => Self::Refused(ErrorCode::InvalidRequest),
             Cause::TimedOut => Self::NoAnswer,
-            Cause::Disconnected | Cause::TlsExpected | Cause::Undecodable(..) => Self::Disconnected,
+            Cause::Disconnected | Cause::TlsExpected => Self::Disconnected,
             Cause::Refused(error) => Self::Refused(error),
             Cause::Authentication(error) => Self::Login(error),
-            Cause::UnsupportedApi => Self::Unsupported,
+            Cause::UnsupportedApi | Cause::Undecodable(..) => Self::Unsupported,
             Cause::Limit(
                 Limit::Topics
                 | Limit::TopicNames

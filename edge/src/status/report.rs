@@ -152,7 +152,7 @@ pub enum Trouble {
     Address,
     /// No broker has responded in time.
     NoAnswer,
-    /// A connection was closed, or a broker has sent something that is not a valid response. If this happens each time, the
+    /// A connection was closed, or a broker has sent something that is not a Kafka response. If this happens each time, the
     /// broker may expect TLS or SASL. [`Cause`](crate::Cause) tells more.
     Disconnected,
     /// A broker refuses requests with this error.
@@ -162,7 +162,8 @@ pub enum Trouble {
     /// `IllegalSaslState` means that this address expects no SASL.
     #[doc(alias = "SASL")]
     Login(ErrorCode),
-    /// A broker does not support a request that the client needs.
+    /// A broker does not support a request that the client needs, or its response to one
+    /// [cannot be decoded](crate::Cause::Undecodable).
     Unsupported,
     /// A topic has more partitions than there are slots for in the program's [`Memory`](crate::Memory). Or the store has
     /// records of more partitions, from a program with more memory: they and new records wait.

@@ -171,6 +171,7 @@ fn a_malformed_response_is_reported_with_its_api_and_field() {
             first_problem(options, Settings { users, ..Settings::default() }, rewrite);
         assert!(matches!(problem.cause(), Cause::Undecodable(of, _) if of == api), "{problem}");
         assert_eq!(problem.api(), Some(api));
+        assert_eq!(rig.kafka.report().trouble, Some(kafka_edge::Trouble::Unsupported));
         let text = format!(", API {api}: the {api} response cannot be decoded at {field}");
         assert!(problem.to_string().ends_with(&text), "{problem}");
 
