@@ -15,6 +15,8 @@ pub struct Negotiation {
     /// The version of the request.
     asked: i16,
     body_len: usize,
+    /// The number of bytes of the body that have yet to arrive.
+    left: usize,
     /// The bytes of the error code that have arrived. The error code determines the version of the response.
     front: [u8; FRONT],
     have: u8,
@@ -47,6 +49,7 @@ impl Negotiation {
         Self {
             asked,
             body_len,
+            left: body_len,
             front,
             have: 0,
             decoder: None,
@@ -58,6 +61,9 @@ impl Negotiation {
 
     /// Reads the next chunk of the body into `ranges`. Returns the outcome once the body is complete.
     ///
+    /// If the error code is UNSUPPORTED_VERSION and the rest is malformed, as with librdkafka's mock cluster, the
+    /// outcome is to ask again in version 0.
+    ///
     /// # Errors
     /// - The errors of [`Decoder::next`] if the body is malformed. The byte offset counts from the start of
     ///   the body.
@@ -65,6 +71,7 @@ impl Negotiation {
     ///   the request had version 0, since all brokers support that version.
     #[inline(never)]
     pub fn feed(&mut self, mut piece: &[u8], ranges: &mut ApiVersions) -> Result<Option<Outcome>> {
+        self.left = self.left.saturating_sub(piece.len());
         if self.decoder.is_none() {
             let wanted = self.body_len.min(FRONT);
             while usize::from(self.have) < wanted
@@ -82,14 +89,17 @@ impl Negotiation {
             let front = self.front;
             let version = answered_version(message.api_key, self.asked, &front);
             self.decoder = Some(Decoder::new(message, version, self.body_len)?);
-            if self.walk(front.get(..wanted).unwrap_or(&[]), ranges) {
-                return self.outcome(ranges).map(Some);
-            }
+            self.walk(front.get(..wanted).unwrap_or(&[]), ranges);
         }
         if self.walk(piece, ranges) {
             return self.outcome(ranges).map(Some);
         }
-        self.decoder.as_ref().and_then(Decoder::error).map_or(Ok(None), Err)
+        let is_unsupported = self.error == ErrorCode::UnsupportedVersion.code() && self.asked > 0;
+        match self.decoder.as_ref().and_then(Decoder::error) {
+            Some(error) if !is_unsupported => Err(error),
+            Some(_) if self.left == 0 => Ok(Some(Outcome::Again { version: 0 })),
+            _ => Ok(None),
+        }
     }
 
     /// Returns `true` at the end of the body. Otherwise more input is needed, or the decoder has an error.

@@ -379,6 +379,22 @@ fn old_brokers_are_asked_again() {
 }
 
 #[test]
+fn a_malformed_refusal_is_followed_by_version_0() {
+    let bodies: [&[u8]; 3] = [
+        // librdkafka's mock cluster writes the count in one byte.
+        b"\0\x23\x01\0\x12\0\0\0\x02\0\0\0\0",
+        b"\0\x23\0\0\0\x02\0\x12\0\0\0\x04\0",
+        b"\0\x23",
+    ];
+    for body in bodies {
+        for piece in 1..=body.len() {
+            assert_eq!(negotiate(5, body, piece).0, Ok(Some(Outcome::Again { version: 0 })));
+            assert!(negotiate(0, body, piece).0.is_err());
+        }
+    }
+}
+
+#[test]
 fn every_response_tells_its_throttling() {
     let responses = MESSAGES.iter().filter(|message| message.role == Role::Response);
     let with: usize = responses.map(throttling).sum();

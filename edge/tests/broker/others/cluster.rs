@@ -1,10 +1,9 @@
 //! The cluster of these tests, and its topics, which are written and read without the client under test.
 
-use super::{PATIENCE, PAUSE, retry};
+use super::{PAUSE, retry};
 use kafka_codec::api::alter_partition_reassignments::{
     AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic,
 };
-use kafka_codec::api::api_versions::ApiVersionsRequest;
 use kafka_codec::api::create_topics::{
     CreatableReplicaAssignment, CreatableTopic, CreateTopicsRequest,
 };
@@ -14,9 +13,8 @@ use kafka_codec::api::find_coordinator::FindCoordinatorRequest;
 use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic};
 use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use kafka_codec::record::{BatchOptions, Record, RecordBatch, encode_batch};
-use kafka_codec::session::ApiVersions;
 use kafka_codec::session::io::StdStream;
-use kafka_codec::{ApiKey, Connection, Records, Uuid};
+use kafka_codec::{Connection, Records, Uuid};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::process::{Child, ChildStdout, Command, Stdio};
@@ -262,17 +260,7 @@ type Admin<'b> = Connection<'b, StdStream<TcpStream>>;
 
 fn call<T>(address: &str, work: impl FnOnce(&mut Admin<'_>) -> T) -> T {
     let (mut incoming, mut outgoing) = (vec![0; 1 << 21], vec![0; 1 << 12]);
-    let stream = TcpStream::connect(address).unwrap();
-    stream.set_read_timeout(Some(PATIENCE)).unwrap();
-    let mut kafka = Connection::new(StdStream::new(stream), "admin", &mut incoming, &mut outgoing);
-    // `negotiate` begins with the newest version, which the mock refuses with a malformed response.
-    kafka.versions_mut().set(ApiKey::API_VERSIONS, 0, 0);
-    let mut versions = ApiVersions::NONE;
-    for api in kafka.call(&ApiVersionsRequest::default()).unwrap().api_keys {
-        versions.set(ApiKey(api.api_key), api.min_version, api.max_version);
-    }
-    *kafka.versions_mut() = versions;
-    work(&mut kafka)
+    work(&mut Connection::connect(address, "admin", &mut incoming, &mut outgoing).unwrap())
 }
 
 /// Ends an attempt of [`retry`] with a pause, unless `is_there`.
