@@ -196,6 +196,8 @@ impl Cluster {
     }
 
     /// Offers only those versions of an API that are also in `versions`. This replaces an earlier limit.
+    ///
+    /// If Produce ends below version 7, a compacted topic answers a record without a key with `CORRUPT_MESSAGE`, as old Kafka does.
     pub fn limit_api(&self, api: ApiKey, versions: RangeInclusive<i16>) {
         self.state_mut().apis.limit(api, versions);
     }

@@ -14,7 +14,7 @@ use kafka_codec::api::describe_producers::*;
 use kafka_codec::api::init_producer_id::*;
 use kafka_codec::api::produce::*;
 use kafka_codec::record::{Batch, BatchHeader, Batches, Compression, RecordBatch};
-use kafka_codec::{BatchFault, ErrorKind};
+use kafka_codec::{ApiKey, BatchFault, ErrorKind};
 use std::collections::BTreeSet;
 
 /// The records that are at fault.
@@ -130,7 +130,12 @@ fn write(
     ensure(!call.is_corrupt(), ErrorCode::CorruptMessage)?;
     let is_strict = state.settings().release == Release::V4_4 && !config.has_append_time;
     let latest = if is_strict { timestamp + HOUR_MS } else { i64::MAX };
-    check(&batch, &config, latest, wrong)?;
+    // Kafka before 2.4 calls a record without a key corrupt. Produce 7 is left out, since newer services also end there.
+    let is_old = !state.apis.accepts(ApiKey::PRODUCE, 7) && call.version() < 7;
+    check(&batch, &config, latest, wrong).map_err(|error| match error {
+        ErrorCode::InvalidRecord if is_old && !wrong.is_empty() => ErrorCode::CorruptMessage,
+        error => error,
+    })?;
     if let Some(known) = partition.producers().check(&batch.header())? {
         return Ok(Stored { header: known, log_append_time: known.max_timestamp, leader_epoch });
     }
