@@ -18,6 +18,7 @@ mod hosted;
 pub(crate) mod identity;
 pub(crate) mod indexes;
 mod isolation;
+mod keyless;
 pub(crate) mod leaders;
 mod ledger;
 mod lookup;

@@ -8,6 +8,7 @@ use crate::producer::checkpoint::{Check, Doubt, Saved};
 use crate::producer::compression::Compression;
 use crate::producer::entry::Marks;
 use crate::producer::isolation::Isolation;
+use crate::producer::keyless::CARRIED_OVER;
 use crate::producer::partition::{Partition, Pipeline};
 use crate::producer::record::{PartitionId, Place, Ticket};
 use crate::status::cause::Cause;
@@ -375,6 +376,7 @@ impl Producer<'_> {
         partition.may_be_written &= partition.queue.is_retry();
         if partition.queue.tried() == 0 {
             partition.isolation = Isolation::Off;
+            partition.keyless_errors = partition.keyless_errors.min(CARRIED_OVER);
         }
         self.spool.lacks_room = false;
         // Tasks that still wait for room, or for all records, flush again.
@@ -444,12 +446,13 @@ fn may_follow_append(error: ErrorCode) -> bool {
 /// Kafka names the offset if it loses the leadership afterwards. Only the versions with topic ids are trusted to do that.
 pub(super) fn precedes_append(error: ErrorCode, is_by_id: bool) -> bool {
     use ErrorCode::{
-        InconsistentTopicId, NotEnoughReplicas, NotLeaderOrFollower, TopicAuthorizationFailed,
-        UnknownTopicId, UnknownTopicOrPartition,
+        CorruptMessage, InconsistentTopicId, NotEnoughReplicas, NotLeaderOrFollower,
+        TopicAuthorizationFailed, UnknownTopicId, UnknownTopicOrPartition,
     };
     matches!(
         error,
-        InconsistentTopicId
+        CorruptMessage
+            | InconsistentTopicId
             | NotEnoughReplicas
             | TopicAuthorizationFailed
             | UnknownTopicId

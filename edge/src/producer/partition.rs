@@ -53,6 +53,8 @@ pub(crate) struct Partition {
     pub(super) has_had_turn: bool,
     /// The number of consecutive batches, and connections to the leader, that have failed.
     pub(super) failures: u8,
+    /// The number of times that an old broker has called a batch with a keyless record corrupt, since it last accepted one.
+    pub(super) keyless_errors: u8,
     /// The size at which a batch is full.
     pub(super) batch_size: u32,
     /// The time until which the next batch waits for more records, once it has begun to wait.
@@ -108,6 +110,7 @@ impl Partition {
             chosen_at: None,
             has_had_turn: false,
             failures: 0,
+            keyless_errors: 0,
             batch_size,
             linger_until: None,
             retry_at: 0,

@@ -134,6 +134,13 @@ pub(super) fn has_key(bytes: &[u8], has_timestamp: bool) -> bool {
     !matches!(split_timestamp(bytes, has_timestamp), (_, [NULL, ..]))
 }
 
+/// A property of a record for which a broker can reject its batch.
+#[derive(Clone, Copy)]
+pub(super) enum Property {
+    OwnTimestamp,
+    Keyless,
+}
+
 /// Returns the hash by which Java's producer chooses the partition of a key. It is not negative.
 pub(crate) fn hash_key(key: &[u8]) -> i32 {
     murmur2(key, SEED) as i32 & i32::MAX

@@ -6,7 +6,8 @@
 use crate::producer::Producer;
 use crate::producer::entry::Marks;
 use crate::producer::partition::{Partition, Pipeline};
-use crate::producer::record::{PartitionId, has_key};
+use crate::producer::record::{PartitionId, Property, has_key};
+use core::ops::Range;
 use kafka_codec::ErrorCode;
 
 /// The progress through the `record_errors` of a batch. The partition's queue has the position that belongs to it.
@@ -89,5 +90,26 @@ impl Producer<'_> {
         {
             queue.unmark(&mut self.buffer, Marks::INVALID, 0);
         }
+    }
+
+    /// Returns `true` if one of these queued `records` of a partition has a `property`.
+    #[inline(never)]
+    pub(super) fn has_record(
+        &self,
+        id: PartitionId,
+        records: &Range<u64>,
+        property: Property,
+    ) -> bool {
+        let has_property = |position| {
+            self.buffer.record(position).is_some_and(|(entry, bytes)| match property {
+                Property::OwnTimestamp => entry.has_timestamp,
+                Property::Keyless => !has_key(bytes, entry.has_timestamp),
+            })
+        };
+        self.partitions.get(id).is_some_and(|partition| {
+            (partition.completed..records.end)
+                .zip(partition.queue.positions(&self.buffer))
+                .any(|(number, position)| number >= records.start && has_property(position))
+        })
     }
 }

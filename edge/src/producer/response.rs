@@ -47,6 +47,8 @@ struct Answer {
     /// The broker's timestamp of the batch, or -1.
     log_append_time: i64,
     record_errors: RecordErrors,
+    /// `true` until the response shows that it has the field `record_errors`, which came with Produce v8.
+    is_old: bool,
 }
 
 impl ProduceRequest {
@@ -93,6 +95,7 @@ impl Answer {
             base_offset: -1,
             log_append_time: -1,
             record_errors: RecordErrors::default(),
+            is_old: true,
         }
     }
 
@@ -188,6 +191,11 @@ impl Producer<'_> {
             (EventKind::I64(PartitionProduceResponse::log_append_time_ms, time), Some(answer)) => {
                 answer.log_append_time = time
             }
+            (EventKind::Array(field, _), Some(answer))
+                if field == PartitionProduceResponse::record_errors =>
+            {
+                answer.is_old = false
+            }
             (EventKind::I32(BatchIndexAndErrorMessage::batch_index, index), Some(answer)) => {
                 let Answer { partition, record_errors, error, .. } = answer;
                 self.handle_record_error(*partition, record_errors, *error, index);
@@ -199,17 +207,20 @@ impl Producer<'_> {
     /// Acts on the newest result of a response.
     #[inline(never)]
     fn settle(&mut self, cx: &mut Context<'_>, request: &mut ProduceRequest) {
-        let Some(answer) = request.answer.take() else { return };
-        let Answer { partition: id, error, base_offset, log_append_time, record_errors } = answer;
+        let Some(mut answer) = request.answer.take() else { return };
+        let Answer { partition: id, base_offset, log_append_time, record_errors, .. } = answer;
         let Some(partition) = self.partitions.get(id) else { return };
         let (records, earlier_doubt) =
             (partition.oldest_batch(), partition.checkpoint.earlier_doubt);
         request.unsettled -= 1;
+        if answer.is_old && self.lacks_key(id, &records, answer.error) {
+            answer.error = ErrorCode::InvalidRecord;
+        }
         // For a retry, a broker returns the batch's own timestamp, which may be any time.
         if log_append_time > 0 && !self.has_own_timestamp(id, &records) {
             cx.clock.observe_unix_time(log_append_time);
         }
-        if self.is_durable() && base_offset < 0 && precedes_append(error, request.is_by_id) {
+        if self.is_durable() && base_offset < 0 && precedes_append(answer.error, request.is_by_id) {
             self.retract_attempt(id);
         }
         let is_new = answer.result().is_ok() && self.is_durable() && earlier_doubt == Doubt::None;

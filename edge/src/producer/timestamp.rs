@@ -4,7 +4,7 @@ use crate::base::time::Time;
 use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::partition::{PRODUCER_MEMORY, Partition};
-use crate::producer::record::PartitionId;
+use crate::producer::record::{PartitionId, Property};
 use core::ops::Range;
 use kafka_codec::record::{BATCH_HEADER_LEN, BatchBuilder};
 
@@ -88,12 +88,6 @@ impl Partition {
 impl Producer<'_> {
     /// Returns `true` if one of these queued `records` of a partition has its own timestamp.
     pub(super) fn has_own_timestamp(&self, id: PartitionId, records: &Range<u64>) -> bool {
-        self.partitions.get(id).is_some_and(|partition| {
-            (partition.completed..records.end).zip(partition.queue.positions(&self.buffer)).any(
-                |(number, position)| {
-                    number >= records.start && self.buffer.timestamp(position).is_some()
-                },
-            )
-        })
+        self.has_record(id, records, Property::OwnTimestamp)
     }
 }

@@ -20,7 +20,10 @@ use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProdu
 use kafka_codec::record::{self, BatchOptions, RecordBatch, encode_batch};
 use kafka_codec::session::io::StdStream;
 use kafka_codec::{Connection, ErrorCode, Records, Uuid};
-use kafka_edge::{Cause, Kafka, Login, Memory, Next, Options, Promise, Record, Start, Status, Tcp};
+use kafka_edge::host::Client;
+use kafka_edge::{
+    Cause, FileStore, Kafka, Login, Memory, Next, Options, Promise, Record, Start, Status, Tcp,
+};
 use network::Network;
 use std::net::TcpStream;
 use std::ops::Range;
@@ -121,6 +124,27 @@ fn acknowledged_records_are_not_resent_after_compaction() {
     assert_eq!((status.delivered, status.uncertain, status.promise), (6, 0, Promise::Once));
 }
 
+#[test]
+#[ignore = "needs a broker: tools/conformance/broker"]
+fn a_compacted_topic_refuses_only_the_record_without_a_key() {
+    let (directory, [address, _]) = (tempfile::tempdir().unwrap(), addresses());
+    let store = FileStore::open(directory.path().join("store")).unwrap();
+    let builder = || Client::builder(Options::new(&address));
+    let hosts = [("keyless", builder().start()), ("stored", builder().store(store).start())];
+    for (name, host) in hosts {
+        let topic = Topic::create(name, &[("cleanup.policy", "compact")]);
+        let mut values = numbered("a", 0..1_000);
+        for (index, value) in values.iter().enumerate() {
+            let key = (index != 617).then_some(value.as_bytes());
+            host.send(name, Record { key, ..Record::new(value.as_bytes()) }).unwrap();
+        }
+        let status = host.close(PATIENCE);
+        assert_eq!((status.delivered, status.refused, status.uncertain), (999, 1, 0), "{status}");
+        values.remove(617);
+        assert_eq!(topic.values(""), values);
+    }
+}
+
 fn erased() -> Flash {
     Flash::new(vec![0xff; 8 * 4_096])
 }
@@ -210,7 +234,12 @@ impl Topic {
             ..Default::default()
         };
         let configs: Vec<_> = settings.iter().map(config).collect();
-        let topics = [CreatableTopic { configs: configs[..].into(), ..CreatableTopic::new(name) }];
+        let topics = [CreatableTopic {
+            num_partitions: 1,
+            replication_factor: 1,
+            configs: configs[..].into(),
+            ..CreatableTopic::new(name)
+        }];
         let request = CreateTopicsRequest { topics: (&topics).into(), ..Default::default() };
         let topic = admin(|kafka| {
             let result = kafka.call(&request).unwrap().topics.get(0).unwrap();

@@ -55,6 +55,8 @@ struct Case {
     has_store: bool,
     /// `false` if the brokers support only Produce 7, which has no `record_errors`.
     names_records: bool,
+    /// `true` if the brokers support only Produce 6, and answer a missing key with CORRUPT_MESSAGE.
+    is_old: bool,
     options: Options<'static>,
     is_keyless: Pattern,
     /// The records whose own timestamp is too far ahead.
@@ -68,6 +70,7 @@ struct Case {
 const CASE: Case = Case {
     has_store: false,
     names_records: true,
+    is_old: false,
     options: OPTIONS,
     is_keyless: NONE,
     is_early: NONE,
@@ -80,8 +83,12 @@ impl Case {
     #[track_caller]
     fn run(self) -> (u64, usize) {
         let site = compacted_site();
-        if !self.names_records {
-            site.cluster.limit_api(ApiKey::PRODUCE, 3..=7);
+        if self.is_old || !self.names_records {
+            site.cluster.limit_api(ApiKey::PRODUCE, 3..=if self.is_old { 6 } else { 7 });
+        }
+        if self.is_old && self.fault.is_none() {
+            // Without it, a needless recovery makes records uncertain.
+            site.cluster.disable_api(ApiKey::DESCRIBE_PRODUCERS);
         }
         site.cluster.plan(
             self.fault.map(|(effect, skip)| Fault { skip, ..Fault::at(ApiKey::PRODUCE, effect) }),
@@ -150,6 +157,87 @@ fn without_names_a_rare_record_takes_few_requests_and_any_take_linear_bytes() {
         for is_keyless in FREQUENT {
             assert!(Case { is_keyless, ..case }.run().1 <= 6 * COUNT);
         }
+    }
+}
+
+#[test]
+fn an_old_broker_that_calls_a_missing_key_corrupt_stalls_no_partition() {
+    for has_store in [false, true] {
+        let case = Case { has_store, is_old: true, ..CASE };
+        for is_keyless in RARE {
+            assert!(Case { is_keyless, ..case }.run().0 <= 35);
+        }
+        for is_keyless in FREQUENT {
+            assert!(Case { is_keyless, ..case }.run().1 <= 14 * COUNT);
+        }
+        for effect in [Effect::Corrupt, REQUEST_LOST, RESPONSE_LOST] {
+            for skip in 0..20 {
+                Case { fault: Some((effect, skip)), is_keyless: RARE[1], ..case }.run();
+            }
+        }
+    }
+}
+
+/// Sends `count` records of 100 bytes through little memory, and waits for their outcomes. The first `corruptions` requests are
+/// damaged. Returns the number of records that were refused so far.
+fn send_damaged(
+    (site, rig): (&Site, &mut Rig<Disk>),
+    has_store: bool,
+    count: usize,
+    is_keyless: bool,
+    corruptions: u32,
+) -> u64 {
+    site.cluster
+        .plan([Fault { count: corruptions, ..Fault::at(ApiKey::PRODUCE, Effect::Corrupt) }]);
+    let (value, end) = ("v".repeat(100), site.cluster.now() + Duration::from_secs(300));
+    let mut left = count;
+    while left > 0 || !rig.is_flushed() {
+        while left > 0 && rig.kafka.try_send("t", record(&value, is_keyless)).is_ok() {
+            left -= 1;
+        }
+        if has_store {
+            rig.keep();
+        }
+        rig.poll();
+        assert!(site.cluster.now() < end, "{:?}", rig.status());
+    }
+    rig.status().refused
+}
+
+#[test]
+fn corruption_is_not_taken_for_a_missing_key() {
+    for (has_store, last_version) in [(false, 6), (true, 6), (false, 8), (true, 13)] {
+        let site = Site::new("a", &[("t", 1)]);
+        site.cluster.limit_api(ApiKey::PRODUCE, 3..=last_version);
+        let mut rig = Rig::unloaded::<4_096, 8, 8>(&site, Disk::default(), OPTIONS);
+        rig.device.steps.set_time(rig.device.uptime, site.cluster.timestamp());
+        let mut send = |is_keyless, corruptions| {
+            send_damaged((&site, &mut rig), has_store, 1, is_keyless, corruptions)
+        };
+        let tolerated = if last_version < 8 { 7 } else { 12 };
+        assert_eq!([send(true, tolerated), send(true, tolerated), send(false, 12)], [0; 3]);
+
+        site.cluster.configure_topic("t", "cleanup.policy", "compact");
+        assert_eq!([send(true, 0), send(false, 12)], [1; 2]);
+        site.cluster.configure_topic("t", "cleanup.policy", "delete");
+        assert_eq!([send(true, 1), send(true, tolerated)], [1; 2]);
+        assert_eq!(site.partition("t", 0).len(), 6);
+    }
+}
+
+#[test]
+fn an_old_broker_refuses_a_stream_of_keyless_records_for_several_partitions() {
+    for has_store in [false, true] {
+        let site = Site::new("a", &[("t", 3)]);
+        site.cluster.configure_topic("t", "cleanup.policy", "compact");
+        site.cluster.limit_api(ApiKey::PRODUCE, 3..=6);
+        let mut rig = Rig::unloaded::<4_096, 8, 8>(&site, Disk::with_room(2 * COUNT), OPTIONS);
+        rig.device.steps.set_time(rig.device.uptime, site.cluster.timestamp());
+        rig.device.chunk = 4_096;
+        assert_eq!(send_damaged((&site, &mut rig), has_store, COUNT, true, 0), COUNT as u64);
+        let requests = site.cluster.requests(ApiKey::PRODUCE);
+        println!("store: {has_store}, {requests} requests in {:?}", site.cluster.now());
+        assert!(requests <= 2 * COUNT as u64);
     }
 }
 
