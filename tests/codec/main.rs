@@ -18,6 +18,7 @@ mod inspect;
 mod io;
 mod layers;
 mod lengths;
+mod negotiation;
 mod partition_reader;
 mod patch;
 mod pinned;
