@@ -60,6 +60,7 @@ fn calls() -> Vec<(When, &'static str, &'static str, Call)> {
         Running kafka_edge_consume(text, pointer.cast(), 8, &mut zeroed());
         Running kafka_edge_consume_rest(text, pointer.cast(), 8, &mut 0);
         Running kafka_edge_commit(text);
+        Running kafka_edge_commit_offset(text, 0, 0);
         Running kafka_edge_seek(text, 0, 0);
         Running kafka_edge_seek_time(text, 0, 0);
         Running kafka_edge_check_caught_up(text);

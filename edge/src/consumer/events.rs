@@ -100,8 +100,10 @@ impl Consumer<'_> {
     }
 
     fn next_change(&mut self, cx: &mut Context<'_>, topic: TopicId) -> Option<Event<'static>> {
-        let is_known = self.uses_group() || self.may_assign(topic);
+        let (uses_group, may_assign) = (self.uses_group(), self.may_assign(topic));
         let subscription = self.subscriptions.get_mut(topic)?;
+        // Without a group, partitions have slots before it is certain that they are read.
+        let is_known = uses_group || may_assign && subscription.partition_count.is_some();
         if core::mem::take(&mut subscription.has_lost_partitions) {
             self.forget_notices(cx, topic);
             return Some(Event::Lost);

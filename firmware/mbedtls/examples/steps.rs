@@ -2,7 +2,7 @@
 
 mod host;
 
-use kafka_edge::{Cause, Config, Line, Memory, Next, Record, Start};
+use kafka_edge::{Cause, Config, Event, Line, Memory, Record, Start};
 use kafka_mbedtls::{Settings, Tunnel};
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::TcpStream;
@@ -20,7 +20,7 @@ fn main() -> host::Result<()> {
     steps.set_time(start.elapsed(), host::unix_ms());
     let value = host::unix_ms().to_string();
     kafka.try_send("readings", Record::new(value.as_bytes()))?;
-    let mut readings = kafka.follow("readings", Start::Oldest);
+    let mut readings = kafka.subscribe("readings", Start::Oldest)?;
 
     let mut link: Option<Link<'_>> = None;
     loop {
@@ -50,8 +50,8 @@ fn main() -> host::Result<()> {
             },
         }
 
-        while let Some(next) = readings.try_next(&mut [0; 64]) {
-            if matches!(next, Next::Record(record) if record.value == value.as_bytes()) {
+        while let Some(event) = readings.try_poll(&mut [0; 64]) {
+            if matches!(event, Event::Record(record) if record.value == value.as_bytes()) {
                 println!("{}, and read back", kafka.report());
                 return Ok(());
             }

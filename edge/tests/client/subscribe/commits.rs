@@ -150,6 +150,7 @@ fn a_subscription_that_cannot_work_is_an_error() {
     assert_eq!(subscribe("jobs"), Some(Cause::Selection(SelectionFault::InUse)));
     site.work(5);
     assert_eq!(site.poll(&mut jobs, 1), "Error(Limit(ConsumerPartitions))");
+    assert_eq!(try_poll(&mut jobs), None);
     assert_eq!(subscribe("other"), Some(Cause::Limit(Limit::ConsumerPartitions)));
 
     let kafka = site.start(ALONE);
