@@ -6,8 +6,8 @@
  * Only the look-up of a host name blocks. The transport allocates nothing itself, but getaddrinfo() and the network
  * stack may.
  *
- * If a name has several addresses, the transport tries them in turn. It also moves on to the next one after a connection
- * that has received nothing, or that the peer has ended.
+ * If a name has several addresses, the transport tries them in turn. It also moves on to the next one after a
+ * connection that has received nothing, or that the peer has ended.
  */
 
 #ifndef KAFKA_EDGE_SOCKET_H

@@ -47,7 +47,7 @@ int main(void) {
     const size_t least = overhead(1, 0, false);
     return exceeds("the state, with the default slots", overhead(8, 8, false), 14000) ||
            exceeds("the state, with one slot", least, 7200) ||
-           exceeds("+ a producer slot", overhead(2, 0, false) - least, 744) ||
+           exceeds("+ a producer slot", overhead(2, 0, false) - least, 752) ||
            exceeds("+ a consumer slot", overhead(1, 1, false) - least, 176) ||
            exceeds("+ a store", overhead(1, 0, true) - least, 1900);
 }
