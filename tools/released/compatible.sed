@@ -10,4 +10,4 @@ s/^impl kafka_edge::Follower<'_> (.*) kafka_edge::Follower<'_>::(rest|try_rest|i
 s/^impl<'c> (kafka_edge::host::(Async)?Follower)<'c> (.*)<'c>::((try_)?(read|done)\w*)\(/impl \1<'_> \3<'_>::\4(/
 
 # Two private fields take the padding after `events`, so the size and all offsets are the same.
-/^kafka_edge_socket.h: typedef struct kafka_edge_socket /s/short events; /&_Bool is_suspect; uint8_t misses; /
+/^kafka_edge_socket.h: typedef struct kafka_edge_socket /s/short events; /&bool is_suspect; uint8_t misses; /
