@@ -91,15 +91,19 @@ impl Consumer<'_> {
 
     /// Notes that a follower is gone, perhaps after an error in the middle of its record.
     ///
-    /// If others read the topic, one of them gets that record again. Otherwise, the next follower continues in its place.
+    /// If others read the topic, or after a panic, that record comes again. Otherwise, the next follower continues in its place.
     pub(crate) fn drop_follower(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
+        #[cfg(feature = "std")]
+        let has_failed = std::thread::panicking();
+        #[cfg(not(feature = "std"))]
+        let has_failed = false;
         let topic = reader.topic().filter(|_| reader.has_polled)?;
         let hold = self.release_hold(cx, reader);
         let subscription = self.subscriptions.get_mut(topic)?;
         subscription.handles = subscription.handles.saturating_sub(1);
         let Hold { offset, partition: id, .. } = hold?;
         let partition = self.partitions.get_mut(id)?;
-        if subscription.handles == 0 {
+        if subscription.handles == 0 && !has_failed {
             subscription.hold = Some(Hold { offset, partition: id, number: ANY_HANDLE });
             partition.lower_commit_limit(offset.get());
         } else if offset.get() <= partition.position {

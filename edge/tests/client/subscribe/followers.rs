@@ -2,6 +2,7 @@
 
 use super::*;
 use kafka_edge::{Follower, Next};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 /// Returns the offset of the next record.
 fn try_next(follower: &mut Follower<'_>) -> Option<i64> {
@@ -113,4 +114,21 @@ fn another_follower_neither_ends_nor_reads_a_long_record() {
         len += more;
     }
     assert_eq!((len, site.wait(|| try_next(&mut second))), (300, 1));
+}
+
+#[test]
+fn the_record_of_a_follower_that_panics_goes_to_the_next_one() {
+    let site = Site::new(Release::V4_4, 1);
+    site.append(2);
+    let kafka = site.start(MEMBER);
+    let next = || {
+        let mut worker = kafka.follow("jobs", Start::Oldest);
+        (site.wait(|| try_next(&mut worker)), worker)
+    };
+    let failure = catch_unwind(AssertUnwindSafe(|| {
+        let (offset, _worker) = next();
+        resume_unwind(Box::new(offset))
+    }));
+    assert_eq!(failure.unwrap_err().downcast_ref(), Some(&0_i64));
+    assert_eq!(next().0, 0);
 }
