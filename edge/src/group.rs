@@ -369,6 +369,13 @@ impl<'d> Member<'d> {
             }
             _ => match error.remedy() {
                 Remedy::Locate => self.coordinator = None,
+                // With a new id, the member's partitions could wait for the session of its old one.
+                Remedy::Rejoin
+                    if self.protocol == Protocol::Consumer && self.stage != Stage::Leaving =>
+                {
+                    self.stage = Stage::Unjoined;
+                    consumer.release_all(cx);
+                }
                 Remedy::Rejoin => self.handle_fenced(cx, consumer),
                 _ => {}
             },

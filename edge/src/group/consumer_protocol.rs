@@ -55,10 +55,10 @@ impl Member<'_> {
             self.handle_error_code(cx, consumer, ErrorCode::UnsupportedVersion);
             return None;
         }
-        let (id, epoch) = match self.stage {
-            Stage::Leaving => (self.id.get(cx), LEAVE_EPOCH),
-            Stage::Unjoined | Stage::Joining => (&[][..], JOIN_EPOCH),
-            Stage::Stable | Stage::Syncing { .. } => (self.id.get(cx), self.epoch),
+        let epoch = match self.stage {
+            Stage::Leaving => LEAVE_EPOCH,
+            Stage::Unjoined | Stage::Joining => JOIN_EPOCH,
+            Stage::Stable | Stage::Syncing { .. } => self.epoch,
         };
         // The coordinator expects the list of partitions only after the member has released the revoked ones.
         let is_full =
@@ -72,7 +72,7 @@ impl Member<'_> {
         // Null and -1 stand for values that have not changed.
         let request = compose!(ConsumerGroupHeartbeatRequest {
             group_id: StrBytes(cx.strings.get(self.group_id)),
-            member_id: StrBytes(id),
+            member_id: StrBytes(self.id.get(cx)),
             member_epoch: epoch,
             rebalance_timeout_ms: if is_full { consumer.max_poll_interval() as i32 } else { -1 },
             subscribed_topic_names: Nullable(is_full.then_some(pinned::from_iter(names))),

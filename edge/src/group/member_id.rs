@@ -34,11 +34,12 @@ impl MemberId {
     }
 
     pub(super) fn get<'c>(&self, cx: &'c Context<'_>) -> &'c [u8] {
-        cx.strings.get(self.text)
+        if self.is_empty() { &[] } else { cx.strings.get(self.text) }
     }
 
+    /// Returns `true` if the member has no id. A part of one does not count, since another member could have the same.
     pub(super) fn is_empty(&self) -> bool {
-        self.text.is_empty()
+        self.text.is_empty() || self.is_partial
     }
 
     pub(super) fn clear(&mut self) {
@@ -49,7 +50,7 @@ impl MemberId {
     pub(super) fn handle_chunk(&mut self, cx: &mut Context<'_>, chunk: Chunk<'_>) {
         if self.append(&mut cx.strings, chunk) {
             self.mark_unsaved(cx);
-        } else if self.is_empty() && !chunk.bytes.is_empty() {
+        } else if self.text.is_empty() && !chunk.bytes.is_empty() {
             cx.raise(Scope::GroupLeader, Cause::Limit(Limit::MemberId));
         }
     }
@@ -60,7 +61,7 @@ impl MemberId {
 
     /// Returns `true` if the chunk completes a new id.
     fn append(&mut self, strings: &mut Strings<'_>, chunk: Chunk<'_>) -> bool {
-        if chunk.is_first && (self.is_empty() || self.is_partial) {
+        if chunk.is_first && self.is_empty() {
             self.clear();
             let len = chunk.total() as usize;
             if len > self.text.capacity() {
@@ -107,6 +108,7 @@ mod tests {
         assert_eq!(append(id, &too_long, true, 0), b"");
         append(id, b"ab", true, 2);
         // The connection was lost.
+        assert!(id.is_empty());
         append(id, b"cd", true, 2);
         assert_eq!(append(id, b"ef", false, 0), b"cdef");
         // Responses repeat it.

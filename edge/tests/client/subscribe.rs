@@ -7,10 +7,14 @@ mod rebalances;
 
 use crate::device::Device;
 use crate::disk::Disk;
+use crate::woken::Woken;
 use embassy_futures::block_on;
 use kafka_edge::{Cause, Consumer, Event, Kafka, Memory, Options, Start};
 use kafka_sim::{Cluster, Release, Settings};
 use std::cell::RefCell;
+use std::pin::pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -87,6 +91,19 @@ impl Site {
             }
         }
         None
+    }
+
+    /// Lets the devices work until a future is ready. It is polled only when it has been woken.
+    fn run_within<T>(&self, seconds: u32, future: impl Future<Output = T>) -> Option<T> {
+        let woken = Arc::new(Woken::default());
+        let (mut future, waker) = (pin!(future), Waker::from(woken.clone()));
+        waker.wake_by_ref();
+        self.within(seconds, || {
+            match woken.take().then(|| future.as_mut().poll(&mut Context::from_waker(&waker)))? {
+                Poll::Ready(value) => Some(value),
+                Poll::Pending => None,
+            }
+        })
     }
 
     fn work(&self, seconds: u32) {

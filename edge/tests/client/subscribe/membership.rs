@@ -1,12 +1,9 @@
 //! The beginning and the end of a membership.
 
 use super::*;
-use crate::woken::Woken;
-use kafka_codec::ApiKey;
+use kafka_codec::{ApiKey, ErrorCode};
 use kafka_edge::{PowerOff, Record};
-use std::pin::pin;
-use std::sync::Arc;
-use std::task::{Context, Waker};
+use kafka_sim::{Effect, Fault};
 
 const IMPATIENT: Options<'_> = MEMBER.max_poll_interval(Duration::from_secs(20));
 
@@ -97,14 +94,7 @@ fn a_poll_that_waits_for_records_keeps_the_membership_and_so_does_a_follower() {
         let mut jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
         let follower = site.start(IMPATIENT.group_id("others")).follow("jobs", Start::Oldest);
         assert_eq!(site.poll(&mut jobs, 1), "assigned 0");
-        let (woken, mut buffer) = (Arc::new(Woken::default()), [0; 100]);
-        let (mut poll, waker) = (pin!(jobs.poll(&mut buffer)), Waker::from(woken.clone()));
-        waker.wake_by_ref();
-        let is_ready = || {
-            (woken.take() && poll.as_mut().poll(&mut Context::from_waker(&waker)).is_ready())
-                .then_some(())
-        };
-        assert_eq!(site.within(100, is_ready), None);
+        assert!(site.run_within(100, jobs.poll(&mut [0; 100])).is_none());
         assert_eq!((causes(kafka), follower.partitions().count()), (vec![], 1));
     }
 }
@@ -149,4 +139,19 @@ fn a_record_that_waits_for_a_classic_rebalance_is_reported() {
     site.wait(|| kafka.try_flush());
     site.work(1);
     assert_eq!(causes(kafka), []);
+}
+
+#[test]
+fn a_fenced_member_does_not_wait_for_the_session_of_its_former_self() {
+    let site = Site::new(Release::V4_4, 1);
+    let mut jobs = site.join(MEMBER);
+    assert_eq!(site.poll(&mut jobs, 1), "assigned 0");
+    let at_heartbeat = |effect| Fault::at(ApiKey::CONSUMER_GROUP_HEARTBEAT, effect);
+    site.cluster.plan([
+        at_heartbeat(Effect::Refuse(ErrorCode::FencedMemberEpoch)),
+        Fault { skip: 1, ..at_heartbeat(Effect::CutResponse(0)) },
+    ]);
+    assert_eq!(site.poll(&mut jobs, 1), "Lost");
+    assert_eq!(site.within(10, || try_poll(&mut jobs)).as_deref(), Some("assigned 0"));
+    assert_eq!(site.cluster.complaints(), []);
 }
