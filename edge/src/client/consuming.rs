@@ -186,7 +186,10 @@ fn review_topic(client: &mut Client<'_>, topic: TopicId) {
 }
 
 fn poll_room(client: &mut Client<'_>, request: &mut ConsumerRequest) -> usize {
-    let (room, now) = (client.consumer.poll_room(&mut client.cx, request), client.cx.now());
+    let (mut room, now) = (client.consumer.poll_room(&mut client.cx, request), client.cx.now());
+    if room == 0 && !client.has_group_connection && client.consumer.give_way_to_commit(request) {
+        room = client.consumer.poll_room(&mut client.cx, request);
+    }
     if let node @ Some(_) = client.consumer.paced_broker(now, request) {
         if client.producer.is_idle() && now < client.schedule(node).priority_at() {
             return 0;

@@ -169,9 +169,7 @@ impl Consumer<'_> {
             let Some(subscription) = self.subscriptions.get_mut(partition.topic()) else {
                 continue;
             };
-            let has_moved =
-                partition.sought.is_some() || partition.committed >= 0 && partition.needs_commit();
-            if has_place && (has_moved || partition.has_uncommitted_records()) {
+            if has_place && (partition.has_moved() || partition.has_uncommitted_records()) {
                 subscription.loss = Loss::Unreported;
             }
             subscription.has_lost_partitions |=

@@ -47,6 +47,7 @@ impl Consumer<'_> {
         };
         let handled = match self.buffer.arrival() {
             Arrival::Header => self.open_batch(cx, request, &header),
+            Arrival::Compressed if self.receiver(request).is_none() => None,
             Arrival::Compressed if self.make_room(cx, request.topic) => {
                 self.publish_batch(cx, request, &header)
             }

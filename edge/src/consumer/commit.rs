@@ -2,8 +2,10 @@
 
 use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
-use crate::consumer::partition::Offset;
+use crate::consumer::buffer::Arrival;
+use crate::consumer::partition::{AssignedPartition, Commits, Offset};
 use crate::consumer::reader::Reader;
+use crate::consumer::request::ConsumerRequest;
 use crate::consumer::subscription::Loss;
 use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
@@ -76,6 +78,22 @@ impl Consumer<'_> {
         }
         let is_failing = self.partitions.of(topic).any(|known| known.commit_failures > 0);
         (is_failing && refusal != 0).then(|| Err(Cause::Refused(ErrorCode::from_code(refusal))))
+    }
+
+    /// Lets the rest of a Fetch response be dropped if the program waits for a commit to the group. Returns `true` if it does.
+    ///
+    /// The response blocks the connection until the program reads on, and the program does not while it waits.
+    pub(crate) fn give_way_to_commit(&mut self, request: &ConsumerRequest) -> bool {
+        let is_awaited =
+            |known: &AssignedPartition| known.commits() == Commits::Manual && known.needs_commit();
+        let gives_way = self.uses_group()
+            // The program is in the middle of such a batch.
+            && self.buffer.arrival() != Arrival::Streaming
+            && self.partitions().any(is_awaited);
+        for partition in self.partitions.values_mut() {
+            partition.requested_by.take_if(|user| gives_way && *user == request.connection);
+        }
+        gives_way
     }
 
     /// Makes the positions in a topic the offsets to commit.

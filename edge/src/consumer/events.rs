@@ -101,6 +101,7 @@ impl Consumer<'_> {
 
     fn next_change(&mut self, cx: &mut Context<'_>, topic: TopicId) -> Option<Event<'static>> {
         let (uses_group, may_assign) = (self.uses_group(), self.may_assign(topic));
+        let has_place = self.offset_store != Some(OffsetStore::Nowhere);
         let subscription = self.subscriptions.get_mut(topic)?;
         // Without a group, partitions have slots before it is certain that they are read.
         let is_known = uses_group || may_assign && subscription.partition_count.is_some();
@@ -113,20 +114,26 @@ impl Consumer<'_> {
             return None;
         }
         let first = self.partitions.first_rank(topic, subscription.events_from);
+        let mut first_waiting = NO_EVENTS;
         for rank in first..self.partitions.ranks_of(topic).end {
             let partition = self.partitions.at_mut(rank)?;
             let index = partition.index();
             let (notice, event) = match partition.notice? {
                 Notice::Unannounced if !partition.is_revoked() && index != UNKNOWN_INDEX => {
+                    // From this event on, a crash skips no new record, and a seek is not taken for the start.
+                    if (if has_place { partition.committed } else { partition.position }) < 0 {
+                        first_waiting = first_waiting.min(index);
+                        continue;
+                    }
                     (Notice::Assigned, Event::Assigned { partition: index })
                 }
                 Notice::Revoking => (Notice::Revoked, Event::Revoked { partition: index }),
                 _ => continue,
             };
-            (partition.notice, subscription.events_from) = (Some(notice), index);
+            (partition.notice, subscription.events_from) = (Some(notice), first_waiting.min(index));
             return Some(event);
         }
-        subscription.events_from = NO_EVENTS;
+        subscription.events_from = first_waiting;
         self.partitions.update(topic, |partition| {
             if partition.notice == Some(Notice::Revoked) {
                 partition.notice = Some(Notice::Released);

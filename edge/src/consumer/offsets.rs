@@ -319,6 +319,14 @@ impl AssignedPartition {
         self.last_polled.is_some_and(|last| last.get() >= self.committed)
     }
 
+    /// Returns `true` if a seek or a commit has not taken effect in the store or the group yet.
+    pub(super) fn has_moved(&self) -> bool {
+        // The position stays at a long record until its end, and a commit can include that record.
+        let is_before_commit = (0..self.committed).contains(&self.position)
+            && self.last_polled.is_some_and(|last| last.get() < self.position);
+        self.sought.is_some() || is_before_commit || self.committed >= 0 && self.needs_commit()
+    }
+
     /// Returns the time at which the offset is committed to the group, if it has to be.
     pub(crate) fn group_commit_at(&self) -> Option<Time> {
         let is_wanted = if self.is_revoked() {

@@ -82,7 +82,7 @@ pub(crate) struct AssignedPartition {
     /// The offset that no commit passes. With automatic commits, it is that of the oldest record that a follower holds. With manual
     /// ones, it is the offset that the program has last committed, or else the one at which reading began.
     pub(super) commit_limit: Option<Offset>,
-    /// The offset of the last record that the program got, or the one before the position if that has moved back.
+    /// The offset of the last record that the program got, or the one before the position after a seek or a step back.
     pub(super) last_polled: Option<Offset>,
     /// The position after a restart. It is negative until an offset is committed.
     pub(super) committed: i64,
@@ -313,12 +313,13 @@ impl AssignedPartition {
 
     pub(super) fn seek(&mut self, offset: i64) {
         (self.position, self.fetched, self.end) = (offset, offset, None);
-        self.sought = self.sought.filter(|_| offset == REQUESTED);
+        let was_sought = self.sought.take_if(|_| offset != REQUESTED).is_some();
         if offset < 0 {
             return;
         }
-        self.last_polled =
-            self.last_polled.and_then(|last| Offset::new(last.get().min(offset - 1)));
+        if was_sought || self.last_polled.is_some_and(|last| last.get() >= offset) {
+            self.last_polled = Offset::new(offset - 1);
+        }
         if self.commits() == Commits::Manual {
             self.commit_limit = self.commit_limit.or(Offset::new(offset));
         }

@@ -208,10 +208,8 @@ impl Consumer<'_> {
             }
         };
         (partition.state, partition.wants_commit) = (FetchState::Ready, true);
-        if partition.sought.is_some() {
-            cx.wake(Interest::Progress);
-        }
         partition.seek(position);
+        cx.wake(Interest::Progress);
         cx.wake(Interest::Store);
         self.add_missed(cx, topic, missed?);
         self.forget_long_record(topic, id)

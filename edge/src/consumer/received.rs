@@ -22,7 +22,8 @@ pub enum Event<'b> {
         /// The number of records, or more if the topic is compacted. 0 if it is not known.
         records: u64,
     },
-    /// The consumer reads this partition from now on. This comes before its first record, also without a group.
+    /// The consumer reads this partition from now on. This comes before its first record, also without a group, and after the
+    /// commit of its start, if it had no offset.
     #[doc(alias = "onPartitionsAssigned")]
     Assigned {
         /// The partition.

@@ -218,6 +218,7 @@ impl OffsetsRequest {
                 match ErrorCode::from_code(code) {
                     ErrorCode::None => {
                         let topic = self.stamp.topic(cx).unwrap_or(cx.topics.tag(self.topic));
+                        cx.wake(Interest::Progress);
                         consumer.set_committed(
                             self.topic,
                             self.index,

@@ -150,7 +150,7 @@ impl Consumer<'_> {
     /// # Errors
     /// - The errors of [`commit`](Self::commit).
     /// - [`Cause::Selection`] if the consumer does not have a partition, or an offset is negative or beyond the
-    ///   [position](Self::position). Nothing is committed then.
+    ///   [position](Self::position). Nothing is committed then. A [long](Event::Long) record can be committed before its end.
     ///
     /// # Cancellation
     /// The future can be dropped at any time. The commit goes on.

@@ -338,7 +338,7 @@ impl fmt::Display for SelectionFault {
             Self::InGroup => "a member of a group cannot choose its partitions",
             Self::Conflict => "the client already reads other partitions of the topic",
             Self::NotAssigned => "the client does not read this partition",
-            Self::InUse => "the topic already has a consumer",
+            Self::InUse => "the topic already has a consumer, or is followed",
             Self::NotPolled => "the offset is beyond the records that were polled",
         })
     }

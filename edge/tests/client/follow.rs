@@ -27,7 +27,13 @@ use std::time::Duration;
 type Values = BTreeMap<i32, Vec<Vec<u8>>>;
 
 /// Sends a batch to a cluster with one broker.
-fn produce(cluster: &Cluster, partition: i32, values: &[Vec<u8>], compression: Compression) {
+pub(crate) fn produce(
+    cluster: &Cluster,
+    topic: &str,
+    partition: i32,
+    values: &[Vec<u8>],
+    compression: Compression,
+) {
     let records = values
         .iter()
         .map(|value| kafka_codec::record::Record { value: Some(value), ..Default::default() });
@@ -48,7 +54,7 @@ fn produce(cluster: &Cluster, partition: i32, values: &[Vec<u8>], compression: C
         ..Default::default()
     }];
     let partition_data = Array::Items(&partitions);
-    let topics = [TopicProduceData { name: "commands", partition_data, ..Default::default() }];
+    let topics = [TopicProduceData { name: topic, partition_data, ..Default::default() }];
     let request = ProduceRequest::new(Array::Items(&topics));
     let mut frame = vec![0; 1 << 20];
     let sent = Session::new(1_000).encode(8, None, &request, &mut frame).unwrap();
@@ -57,7 +63,7 @@ fn produce(cluster: &Cluster, partition: i32, values: &[Vec<u8>], compression: C
     let mut answer = [0; 100];
     let len = stream.read(&mut answer).unwrap();
     // The error code follows the correlation id, the names and the partition.
-    assert_eq!(answer[30..32], [0, 0], "{:?}", &answer[..len]);
+    assert_eq!(answer[22 + topic.len()..][..2], [0, 0], "{:?}", &answer[..len]);
 }
 
 fn device<const N: usize>(cluster: &Cluster, config: Config<'_>) -> Device<'static> {
@@ -161,7 +167,7 @@ fn batches_of_all_sizes_are_read_with_all_buffers() {
             let value = |_| (0..random.usize(..=longest)).map(|index| index as u8).collect();
             let count = fastrand::Rng::with_seed(longest as u64).usize(1..20);
             let values: Vec<Vec<u8>> = (0..count).map(value).collect();
-            produce(&cluster, partition, &values, Compression::None);
+            produce(&cluster, "commands", partition, &values, Compression::None);
             sent.entry(partition).or_default().extend(values);
         }
         let mut device = device::<2048>(&cluster, Config::new("localhost:9092"));
@@ -186,7 +192,7 @@ fn batches_of_all_sizes_are_read_with_all_buffers() {
 fn a_program_that_waits_is_woken_for_each_part_of_a_long_record() {
     let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
     cluster.create_topic("commands", 1);
-    produce(&cluster, 0, &[4, 5_000, 5].map(|len| vec![b'x'; len]), Compression::None);
+    produce(&cluster, "commands", 0, &[4, 5_000, 5].map(|len| vec![b'x'; len]), Compression::None);
     let mut device = device::<4096>(&cluster, Config::new("localhost:9092"));
     let mut commands = device.kafka.follow("commands", Start::Oldest);
     let mut program = pin!(async {
@@ -222,7 +228,7 @@ fn a_program_that_waits_is_woken_for_each_part_of_a_long_record() {
 fn a_follower_of_new_records_gets_no_old_ones() {
     let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
     cluster.create_topic("commands", 2);
-    produce(&cluster, 0, &[b"old".to_vec()], Compression::None);
+    produce(&cluster, "commands", 0, &[b"old".to_vec()], Compression::None);
     let mut device = device::<2048>(&cluster, Config::new("localhost:9092"));
     let mut reader = Reader::new(&device, 100, Start::Newest);
     while cluster.now() < Duration::from_secs(3) {
@@ -230,8 +236,8 @@ fn a_follower_of_new_records_gets_no_old_ones() {
         device.step(Duration::from_secs(1));
     }
     let end = cluster.now() + Duration::from_millis(100);
-    produce(&cluster, 0, &[b"new".to_vec()], Compression::None);
-    produce(&cluster, 1, &[b"newer".to_vec()], Compression::None);
+    produce(&cluster, "commands", 0, &[b"new".to_vec()], Compression::None);
+    produce(&cluster, "commands", 1, &[b"newer".to_vec()], Compression::None);
     while reader.count() < 2 {
         if !reader.read() {
             device.step(Duration::from_millis(10));
@@ -274,7 +280,7 @@ fn the_number_of_deleted_records_is_told() {
     let mut device = device::<2048>(&cluster, Config::new("localhost:9092"));
     let mut reader = Reader::new(&device, 100, Start::Oldest);
     for number in 0..10 {
-        produce(&cluster, 0, &[vec![number]], Compression::None);
+        produce(&cluster, "commands", 0, &[vec![number]], Compression::None);
     }
     while reader.count() < 3 {
         device.step(Duration::from_secs(1));
@@ -284,7 +290,7 @@ fn the_number_of_deleted_records_is_told() {
     cluster.delete_records("commands", 0, 10);
     while reader.read() {}
     let left = reader.count() as i64;
-    produce(&cluster, 0, &[vec![10], vec![11]], Compression::None);
+    produce(&cluster, "commands", 0, &[vec![10], vec![11]], Compression::None);
     cluster.delete_records("commands", 0, 11);
     while reader.values[&0].last() != Some(&vec![11]) {
         device.step(Duration::from_secs(1));
@@ -304,7 +310,7 @@ fn compressed_batches_are_read_if_there_is_room() {
         // Two that fit together, one that waits for room, one that does not fit, and another one.
         let batches = [values(10), values(20), values(150), values(2_000), values(30)];
         for values in &batches {
-            produce(&cluster, 0, values, compression);
+            produce(&cluster, "commands", 0, values, compression);
         }
         let mut device = device::<4096>(&cluster, Config::new("localhost:9092"));
         let mut reader = Reader::new(&device, 300, Start::Oldest);
@@ -343,7 +349,7 @@ fn a_batch_that_is_damaged_ten_times_is_left_out() {
     for (count, expected) in [(9, (2, 0)), (10, (0, 2))] {
         let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
         cluster.create_topic("commands", 1);
-        produce(&cluster, 0, &[b"on".to_vec(), b"off".to_vec()], Compression::None);
+        produce(&cluster, "commands", 0, &[b"on".to_vec(), b"off".to_vec()], Compression::None);
         cluster.plan([Fault { count, ..Fault::at(ApiKey::FETCH, Effect::Corrupt) }]);
         let mut device = device::<2048>(&cluster, Config::new("localhost:9092"));
         let mut reader = Reader::new(&device, 100, Start::Oldest);

@@ -57,7 +57,9 @@ fn clusters() -> [Cluster; 2] {
 
 /// Sends a value to each partition.
 fn send(cluster: &Cluster, value: u8) {
-    (0..4).for_each(|partition| produce(cluster, partition, &[vec![value]], Compression::None));
+    (0..4).for_each(|partition| {
+        produce(cluster, "commands", partition, &[vec![value]], Compression::None)
+    });
 }
 
 /// Lets the members work until they have read `count` values.

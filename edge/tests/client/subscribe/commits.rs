@@ -1,6 +1,8 @@
 //! Only the program commits, and it learns the result.
 
 use super::*;
+use crate::follow::produce;
+use kafka_codec::record::Compression;
 use kafka_codec::{ApiKey, ErrorCode};
 use kafka_edge::{Limit, PowerOff, Selection, SelectionFault, StartAt};
 use kafka_sim::{Effect, Fault};
@@ -212,4 +214,78 @@ fn a_key_moves_only_after_the_records_of_its_old_partition_are_committed() {
     assert_eq!(site.poll(&mut jobs, 4), "assigned 0, 0:0, 0:1, revoked 0");
     site.commit(&mut jobs).unwrap();
     assert_eq!(site.poll(&mut jobs, 2), "assigned 2, 2:0");
+}
+
+#[test]
+fn a_partition_is_announced_once_its_start_is_committed() {
+    for (site, options) in sites(1)
+        .into_iter()
+        .map(|site| (site, MEMBER))
+        .chain([(Site::new(Release::V4_4, 1), ALONE)])
+    {
+        site.append(3);
+        let kafka = site.start_with(options, Some(Disk::default()));
+        let mut jobs = kafka.subscribe("jobs", Start::Newest).unwrap();
+        assert_eq!(site.poll(&mut jobs, 1), "assigned 0");
+        site.append(1);
+        let mut jobs = site.restart(options).subscribe("jobs", Start::Newest).unwrap();
+        assert_eq!(site.poll(&mut jobs, 2), "assigned 0, 0:3");
+    }
+}
+
+#[test]
+fn a_waiting_poll_is_woken_for_a_partition_without_records() {
+    let site = Site::new(Release::V4_4, 1);
+    site.append(1);
+    // The second member finds the offset that the first has committed.
+    for (options, disk) in
+        [(ALONE, None), (ALONE, Some(Disk::default())), (MEMBER, None), (MEMBER, None)]
+    {
+        let kafka = site.start_with(options, disk);
+        let mut jobs = kafka.subscribe("jobs", Start::Newest).unwrap();
+        let mut buffer = [0; 100];
+        let event = site.run_within(1, jobs.poll(&mut buffer));
+        assert!(matches!(event, Some(Event::Assigned { partition: 0 })), "{event:?}");
+        site.wait(|| kafka.try_leave().then_some(()));
+        site.devices.borrow_mut().clear();
+    }
+}
+
+#[test]
+fn a_commit_fails_if_the_partition_of_a_seek_was_lost() {
+    for (target, offset) in [(StartAt::Oldest, 0), (StartAt::Newest, 4)] {
+        let site = Site::new(Release::V4_4, 1);
+        site.append(4);
+        let kafka = site.start(MEMBER);
+        let mut jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
+        site.poll(&mut jobs, 3);
+        site.commit(&mut jobs).unwrap();
+        site.wait(|| jobs.try_seek(0, target)).unwrap();
+        assert_eq!(site.wait(|| jobs.position(0)), offset);
+        site.wait(|| kafka.try_leave().then_some(()));
+        assert_eq!(
+            (site.commit(&mut jobs), site.committed()),
+            (Err(Cause::PartitionLost), vec![2])
+        );
+    }
+}
+
+#[test]
+fn a_commit_does_not_wait_behind_batches_that_have_no_room() {
+    let site = Site::new(Release::V4_4, 1);
+    let values = vec![vec![7; 200]; 4];
+    (0..20).for_each(|_| produce(&site.cluster, "jobs", 0, &values, Compression::Lz4));
+    let mut jobs = site.join(MEMBER);
+    site.poll(&mut jobs, 1);
+    let connections = site.cluster.traffic().connections;
+    for offset in 0..80 {
+        let record = site.wait(|| {
+            jobs.try_poll(&mut [0; 300]).map(|event| match event {
+                Event::Record(record) => record.offset,
+                other => panic!("{other:?}"),
+            })
+        });
+        assert_eq!((record, site.commit(&mut jobs)), (offset, Ok(())));
+    }
+    assert_eq!((site.committed(), site.cluster.traffic().connections), (vec![80], connections));
 }
