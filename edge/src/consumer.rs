@@ -2,8 +2,8 @@
 //!
 //! This file has its state. [`assignment`] decides which partitions it reads, [`requests`] what it asks a broker for, and
 //! [`position`] where it continues. Records pass through [`fetch`], [`batches`] and [`poll`], in a buffer for which [`sharing`]
-//! and [`pace`] have the rules. [`holds`] tracks those that the program works on, [`commit`] takes its commits, and [`offsets`]
-//! passes them on. [`selection`] and [`key`] narrow a subscription to some partitions, [`seeking`] moves and changes them,
+//! and [`pace`] have the rules. [`holds`] and [`seat`] track those that the program works on, [`commit`] takes its commits, and
+//! [`offsets`] passes them on. [`selection`] and [`key`] narrow a subscription to some partitions, [`seeking`] moves and changes them,
 //! [`events`] tells the program which it has, and [`ends`] tells when it is caught up.
 
 mod assignment;
@@ -30,6 +30,7 @@ pub(crate) mod reader;
 pub(crate) mod received;
 pub(crate) mod request;
 pub(crate) mod requests;
+pub(crate) mod seat;
 mod seeking;
 pub(crate) mod selection;
 mod sharing;
@@ -83,8 +84,6 @@ pub(crate) struct Consumer<'d> {
     /// The time at which revoked partitions are given up, even if the program has not finished their records.
     grace_ends_at: Time,
     earlier_holds: EarlierHolds,
-    /// The number of the last hold.
-    hold_counter: u32,
     /// The rank of the partition whose offset the store has saved last, until it has synced.
     saved_rank: u16,
     /// `true` if the store may have offsets of partitions that their subscription has not chosen.
@@ -140,7 +139,6 @@ impl<'d> Consumer<'d> {
             changes: 0,
             grace_ends_at: 0,
             earlier_holds: EarlierHolds::new(),
-            hold_counter: 0,
             saved_rank: 0,
             has_unchosen_offsets: false,
             key_reviewer: None,

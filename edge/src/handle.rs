@@ -17,7 +17,7 @@ use crate::status::problem::Problem;
 use crate::status::report::{Fate, Outcome, Report};
 use core::cell::{RefCell, RefMut};
 use core::future::poll_fn;
-use core::task::Poll;
+use core::task::{Poll, Waker};
 use embassy_time::{Duration, Instant};
 
 /// A handle to a client, which is both producer and consumer. Each task can have a copy.
@@ -362,11 +362,15 @@ impl<'d> Kafka<'d> {
             }
             if !client.register(interest, task.waker()) {
                 // Too many tasks wait, so this one polls. `MultiWakerRegistration` of embassy-sync would wake all of them
-                // instead, without end. `with_cloned_waker` explains the clone.
-                let soon = Instant::now() + Duration::from_millis(50);
-                embassy_time_driver::schedule_wake(soon.as_ticks(), &task.waker().clone());
+                // instead, without end.
+                wake_after(Duration::from_millis(50), task.waker());
             }
             Poll::Pending
         })
     }
+}
+
+fn wake_after(delay: Duration, waker: &Waker) {
+    // `with_cloned_waker` explains the clone.
+    embassy_time_driver::schedule_wake((Instant::now() + delay).as_ticks(), &waker.clone());
 }

@@ -97,8 +97,17 @@ impl Client<'_> {
         }
     }
 
+    #[cfg(feature = "std")]
     pub(crate) fn drop_follower(&mut self, reader: &Reader) {
         self.consumer.drop_follower(&mut self.cx, reader);
+    }
+
+    pub(crate) fn collect_dropped(&mut self, reader: &Reader) {
+        self.consumer.collect_dropped(&mut self.cx, reader);
+    }
+
+    pub(crate) fn has_other_holds(&self, reader: &Reader) -> bool {
+        self.consumer.has_other_holds(reader)
     }
 
     /// Returns the topic with this name, unless the name is invalid or there is no room for it.

@@ -8,6 +8,7 @@ use crate::base::wakers::Interest;
 use crate::consumer::Consumer;
 use crate::consumer::partition::{AssignmentId, Commits, Offset};
 use crate::consumer::reader::{ANY_HANDLE, Hold, Reader};
+use crate::consumer::seat;
 use crate::context::Context;
 
 impl Consumer<'_> {
@@ -38,8 +39,7 @@ impl Consumer<'_> {
         partition.last_polled = Offset::new(offset);
         if subscription.commits == Commits::Automatic {
             partition.lower_commit_limit(offset);
-            self.hold_counter = self.hold_counter.wrapping_add(1).max(ANY_HANDLE + 1);
-            reader.number = self.hold_counter;
+            reader.renew();
         }
         let hold = Hold { offset: Offset::new(offset)?, partition: id, number: reader.number };
         // `admit` has checked that there is room.
@@ -54,7 +54,8 @@ impl Consumer<'_> {
         if self.subscriptions.get(topic)?.hold.is_none_or(|newest| reader.owns(&newest)) {
             self.end_long_record(cx, topic);
         }
-        self.release_hold(cx, reader);
+        // Besides its own, a handle can own the hold of an anonymous one.
+        while self.release_hold(cx, reader).is_some() {}
         self.pass_skipped(topic);
         Some(())
     }
@@ -89,22 +90,49 @@ impl Consumer<'_> {
         Some(hold)
     }
 
-    /// Notes that a follower is gone, perhaps after an error in the middle of its record.
-    ///
-    /// If others read the topic, or after a panic, that record comes again. Otherwise, the next follower continues in its place.
+    /// Notes that a follower on a host is gone. Its record comes again if others read the topic, or after a panic.
+    #[cfg(feature = "std")]
     pub(crate) fn drop_follower(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
-        #[cfg(feature = "std")]
-        let has_failed = std::thread::panicking();
-        #[cfg(not(feature = "std"))]
-        let has_failed = false;
         let topic = reader.topic().filter(|_| reader.has_polled)?;
-        let hold = self.release_hold(cx, reader);
-        let subscription = self.subscriptions.get_mut(topic)?;
-        subscription.handles = subscription.handles.saturating_sub(1);
-        let Hold { offset, partition: id, .. } = hold?;
+        let handles = self.subscriptions.get(topic)?.handles.saturating_sub(1);
+        self.abandon_hold(cx, reader, handles == 0 && !std::thread::panicking());
+        self.subscriptions.get_mut(topic)?.handles = handles;
+        Some(())
+    }
+
+    /// Ends the holds of the followers on a device that are gone. Their records come again, unless `reader` is a new follower that
+    /// replaces the only one with a record.
+    pub(crate) fn collect_dropped(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
+        let topic = reader.topic()?;
+        loop {
+            let is_dropped = |hold: &&Hold| !reader.owns(hold) && !seat::is_shown(hold.number);
+            // The earlier holds of other topics count too, since they take room.
+            let earlier = self.earlier_holds.iter().find(is_dropped);
+            let hold =
+                earlier.or(self.subscriptions.get(topic)?.hold.as_ref().filter(is_dropped))?;
+            let mut dropped = Reader::new(self.topic_of(hold.partition).or(Some(topic)));
+            dropped.number = hold.number;
+            let is_replaced =
+                !reader.has_polled && earlier.is_none() && !self.has_earlier_hold(&dropped, topic);
+            self.abandon_hold(cx, &dropped, is_replaced);
+        }
+    }
+
+    /// Ends the hold of a follower that is gone, perhaps after an error in the middle of its record.
+    ///
+    /// If it `is_replaced`, the next follower continues in its place. Otherwise, the record comes again.
+    fn abandon_hold(
+        &mut self,
+        cx: &mut Context<'_>,
+        reader: &Reader,
+        is_replaced: bool,
+    ) -> Option<()> {
+        let topic = reader.topic()?;
+        let Hold { offset, partition: id, .. } = self.release_hold(cx, reader)?;
         let partition = self.partitions.get_mut(id)?;
-        if subscription.handles == 0 && !has_failed {
-            subscription.hold = Some(Hold { offset, partition: id, number: ANY_HANDLE });
+        if is_replaced {
+            let hold = Hold { offset, partition: id, number: ANY_HANDLE };
+            self.subscriptions.get_mut(topic)?.hold = Some(hold);
             partition.lower_commit_limit(offset.get());
         } else if offset.get() <= partition.position {
             partition.rewind(offset.get());
@@ -112,6 +140,13 @@ impl Consumer<'_> {
             cx.wake(Interest::Network);
         }
         Some(())
+    }
+
+    /// Returns `true` if a follower may be waiting for the record of another one.
+    pub(crate) fn has_other_holds(&self, reader: &Reader) -> bool {
+        let subscription = reader.topic().and_then(|topic| self.subscriptions.get(topic));
+        let newest = subscription.and_then(|known| known.hold.as_ref());
+        self.earlier_holds.iter().chain(newest).any(|hold| !reader.owns(hold))
     }
 
     /// Notes that the followers have processed all records that they have read to their end.

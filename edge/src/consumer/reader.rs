@@ -2,9 +2,10 @@
 
 use crate::base::ids::TopicId;
 use crate::consumer::partition::{AssignmentId, Offset};
+use crate::consumer::seat::{self, SeatId};
 
 /// The number of a hold that the topic's next poll or commit ends, from any handle.
-pub(super) const ANY_HANDLE: u32 = 0;
+pub(super) const ANY_HANDLE: u32 = seat::FREE;
 
 /// The state of one of the program's handles to a subscription.
 #[derive(Clone, Copy)]
@@ -15,15 +16,42 @@ pub(crate) struct Reader {
     pub(super) number: u32,
     /// `true` once it counts among the followers of its topic.
     pub(super) has_polled: bool,
+    pub(super) identity: Identity,
+}
+
+/// How the client tells a follower from the others, and learns that it is gone.
+#[derive(Clone, Copy)]
+pub(crate) enum Identity {
+    /// It does not. Any handle ends the holds of this one.
+    Anonymous,
+    /// The handle frees this seat when it is dropped.
+    Seated(SeatId),
+    /// The handle calls the client when it is dropped.
+    #[cfg(feature = "std")]
+    Attached,
 }
 
 impl Reader {
     pub(crate) fn new(topic: Option<TopicId>) -> Self {
-        Self { topic, number: ANY_HANDLE, has_polled: false }
+        Self::with_identity(topic, Identity::Anonymous)
+    }
+
+    pub(crate) fn with_identity(topic: Option<TopicId>, identity: Identity) -> Self {
+        Self { topic, number: ANY_HANDLE, has_polled: false, identity }
     }
 
     pub(crate) fn topic(&self) -> Option<TopicId> {
         self.topic
+    }
+
+    /// Takes the number for a new hold.
+    pub(super) fn renew(&mut self) {
+        if !matches!(self.identity, Identity::Anonymous) {
+            self.number = seat::next_number();
+        }
+        if let Identity::Seated(seat) = self.identity {
+            seat.show(self.number);
+        }
     }
 
     pub(super) fn owns(&self, hold: &Hold) -> bool {
@@ -42,6 +70,6 @@ pub(super) type EarlierHolds = heapless::Vec<Hold, 3, u8>;
 pub(super) struct Hold {
     pub(super) offset: Offset,
     pub(super) partition: AssignmentId,
-    /// Counts the records that followers have got. It wraps around.
+    /// A [number](seat::next_number) that orders the records of followers, or [`ANY_HANDLE`].
     pub(super) number: u32,
 }

@@ -19,7 +19,7 @@ pub(crate) struct Subscription {
     pub(super) fewest_partitions: i32,
     /// The last record that the program got, until it has processed it.
     pub(super) hold: Option<Hold>,
-    /// The number of the program's handles. A follower counts from its first poll on.
+    /// The number of the program's handles. A follower counts from its first poll on, and on a device also after it is dropped.
     pub(super) handles: u16,
     pub(super) loss: Loss,
     /// The error code with which the group has last refused a commit, until the program is told. Otherwise 0.

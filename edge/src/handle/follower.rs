@@ -1,12 +1,21 @@
 //! The handle of a subscription that commits automatically.
 
+use crate::base::ids::TopicId;
+use crate::client::Client;
 use crate::consumer::commit::Done;
-use crate::consumer::reader::Reader;
+use crate::consumer::reader::{Identity, Reader};
 use crate::consumer::received::Next;
+use crate::consumer::seat::Seat;
 use crate::consumer::selection::Selection;
 use crate::consumer::subscription::Start;
-use crate::handle::Kafka;
+use crate::handle::{Kafka, wake_after};
 use crate::status::cause::Cause;
+use core::future::poll_fn;
+use core::pin::pin;
+use embassy_time::Duration;
+
+/// The time between two checks whether a follower that has a record is gone.
+const DROP_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A consumer that commits automatically. [`Kafka::follow`] returns it.
 ///
@@ -16,6 +25,8 @@ use crate::status::cause::Cause;
 pub struct Follower<'d> {
     pub(super) kafka: Kafka<'d>,
     pub(super) reader: Reader,
+    // A follower must not have a destructor of its own. The module of `Seat` has the reason.
+    _seat: Option<Seat>,
 }
 
 impl<'d> Kafka<'d> {
@@ -38,12 +49,11 @@ impl<'d> Kafka<'d> {
     /// If the subscription fails, the follower gets no records, and the client reports the [problem](Self::problems).
     ///
     /// Several followers of a topic share its records and positions. No commit passes a record that one of them still works on.
-    /// If that one is dropped, the others continue at its record. Without the feature `std`, three followers can work on a record
-    /// besides the latest of each topic, and further ones wait.
+    /// If that one is dropped, the others continue at its record, but a new follower that replaces it continues after it.
+    /// `docs/limits.md` in the repository says how many followers can share topics.
     #[doc(alias = "consume")]
     pub fn follow(&self, topic: &str, start: Start) -> Follower<'d> {
-        let topic = self.with(|client| client.follow(topic, start)).ok();
-        Follower { kafka: *self, reader: Reader::new(topic) }
+        Follower::new(*self, self.with(|client| client.follow(topic, start)).ok())
     }
 
     /// Subscribes like [`follow`](Self::follow), to chosen partitions, or from an offset or a time on.
@@ -51,8 +61,7 @@ impl<'d> Kafka<'d> {
     /// The follower gets no records if there are too few slots, or if the selection is [refused](crate::SelectionFault), as in a
     /// group. The client reports that.
     pub fn follow_with(&self, topic: &str, selection: Selection<'_>) -> Follower<'d> {
-        let topic = self.with(|client| client.follow_with(topic, &selection)).ok();
-        Follower { kafka: *self, reader: Reader::new(topic) }
+        Follower::new(*self, self.with(|client| client.follow_with(topic, &selection)).ok())
     }
 
     /// Subscribes like [`follow_with`](Self::follow_with), and returns the reason if the follower would get no records.
@@ -65,7 +74,44 @@ impl<'d> Kafka<'d> {
     #[doc(hidden)]
     pub fn follower(&self, topic: &str) -> Option<Follower<'d>> {
         let topic = self.with(|client| client.subscribed_topic(topic))?;
-        Some(Follower { kafka: *self, reader: Reader::new(Some(topic)) })
+        Some(Follower { kafka: *self, reader: Reader::new(Some(topic)), _seat: None })
+    }
+}
+
+impl<'d> Follower<'d> {
+    fn new(kafka: Kafka<'d>, topic: Option<TopicId>) -> Self {
+        let seat = Seat::take();
+        let identity =
+            seat.as_ref().map_or(Identity::Anonymous, |seat| Identity::Seated(seat.id()));
+        Self { kafka, reader: Reader::with_identity(topic, identity), _seat: seat }
+    }
+
+    /// Calls the client, after it has learned which followers are gone.
+    pub(super) fn with<T>(&mut self, call: impl FnOnce(&mut Client<'d>, &mut Reader) -> T) -> T {
+        self.kafka.with(|client| {
+            client.collect_dropped(&self.reader);
+            call(client, &mut self.reader)
+        })
+    }
+
+    /// Waits until `poll` returns a value.
+    pub(super) fn wait<T>(
+        &mut self,
+        mut poll: impl FnMut(&mut Client<'d>, &mut Reader) -> Option<T>,
+    ) -> impl Future<Output = T> {
+        poll_fn(move |task| {
+            let Self { kafka, reader, .. } = self;
+            let result = pin!(kafka.wait(|client| {
+                client.collect_dropped(reader);
+                poll(client, reader)
+            }))
+            .poll(task);
+            // Nothing wakes this task when another follower is dropped.
+            if result.is_pending() && kafka.with(|client| client.has_other_holds(reader)) {
+                wake_after(DROP_CHECK_INTERVAL, task.waker());
+            }
+            result
+        })
     }
 }
 
@@ -80,13 +126,13 @@ impl Follower<'_> {
     /// # Cancellation
     /// The future can be dropped at any time. No record is lost.
     pub async fn next<'b>(&mut self, buffer: &'b mut [u8]) -> Next<'b> {
-        let polled = self.kafka.wait(|client| client.poll_record(&mut self.reader, buffer)).await;
+        let polled = self.wait(|client, reader| client.poll_record(reader, buffer)).await;
         polled.view(buffer)
     }
 
     /// Returns the next record, or `None` if it has not arrived yet.
     pub fn try_next<'b>(&mut self, buffer: &'b mut [u8]) -> Option<Next<'b>> {
-        let polled = self.kafka.with(|client| client.poll_record(&mut self.reader, buffer))?;
+        let polled = self.with(|client, reader| client.poll_record(reader, buffer))?;
         Some(polled.view(buffer))
     }
 
@@ -99,7 +145,7 @@ impl Follower<'_> {
     /// The future can be dropped at any time. No record is lost.
     pub async fn next_until_caught_up<'b>(&mut self, buffer: &'b mut [u8]) -> Option<Next<'b>> {
         let polled =
-            self.kafka.wait(|client| client.poll_until_caught_up(&mut self.reader, buffer)).await?;
+            self.wait(|client, reader| client.poll_until_caught_up(reader, buffer)).await?;
         Some(polled.view(buffer))
     }
 
@@ -114,7 +160,7 @@ impl Follower<'_> {
     /// # Cancellation
     /// The future can be dropped at any time.
     pub async fn done(&mut self) {
-        self.kafka.wait(|client| client.poll_done(&self.reader)).await;
+        self.wait(|client, reader| client.poll_done(reader)).await;
     }
 
     /// Commits like [`done`](Self::done), without waiting. Returns `true` once the offsets are committed.
@@ -122,21 +168,13 @@ impl Follower<'_> {
     /// If a partition was lost before its commit, this returns `false` and reports [`Cause::PartitionLost`]. The next call is about the
     /// remaining partitions, so that a loop ends.
     pub fn try_done(&mut self) -> bool {
-        self.kafka
-            .with(|client| client.poll_done(&self.reader))
-            .is_some_and(|done| done != Done::Lost)
+        self.with(|client, reader| client.poll_done(reader)).is_some_and(|done| done != Done::Lost)
     }
 
     /// Commits like [`try_done`](Self::try_done), and returns an error for a lost partition until the next poll.
     #[doc(hidden)]
     pub fn try_commit(&mut self) -> Option<Result<(), Cause>> {
-        let done = self.kafka.with(|client| client.poll_done(&self.reader))?;
+        let done = self.with(|client, reader| client.poll_done(reader))?;
         Some(if done == Done::Committed { Ok(()) } else { Err(Cause::PartitionLost) })
-    }
-}
-
-impl Drop for Follower<'_> {
-    fn drop(&mut self) {
-        self.kafka.with(|client| client.drop_follower(&self.reader));
     }
 }

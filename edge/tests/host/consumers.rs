@@ -4,6 +4,7 @@ use crate::broker::{Broker, PATIENCE, wait_until};
 use kafka_edge::host::{Client, Consumer, Follower};
 use kafka_edge::{Cause, Event, FileStore, Next, Options, Record, Start};
 use kafka_sim::{Release, Settings};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::time::Duration;
 
 fn broker(release: Release) -> Broker {
@@ -45,6 +46,18 @@ fn close_commits_the_records_that_a_follower_has_processed_to_the_store() {
         offsets.for_each(|offset| assert_eq!(read(&mut jobs), offset));
         kafka.close(PATIENCE);
     }
+}
+
+#[test]
+fn the_record_of_a_follower_that_panics_goes_to_the_next_one() {
+    let broker = broker(Release::V4_4);
+    let kafka = Client::new(&broker.address);
+    let failure = catch_unwind(AssertUnwindSafe(|| {
+        let mut worker = kafka.follow("jobs", Start::Oldest);
+        resume_unwind(Box::new(read(&mut worker)))
+    }));
+    assert_eq!(failure.unwrap_err().downcast_ref(), Some(&0_i64));
+    assert_eq!([0, 1].map(|_| read(&mut kafka.follow("jobs", Start::Oldest))), [0, 1]);
 }
 
 #[test]

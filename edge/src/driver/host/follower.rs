@@ -4,7 +4,7 @@ use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
 use crate::client::Client as Core;
 use crate::consumer::commit::Done;
-use crate::consumer::reader::Reader;
+use crate::consumer::reader::{Identity, Reader};
 use crate::consumer::received::Next;
 use crate::consumer::selection::Selection;
 use crate::consumer::subscription::Start;
@@ -70,7 +70,7 @@ impl Client {
         &self,
         subscribe: impl FnOnce(&mut Core<'_>) -> Result<TopicId, Cause>,
     ) -> Handle<'_> {
-        let reader = Reader::new(self.shared().with(subscribe).ok());
+        let reader = Reader::with_identity(self.shared().with(subscribe).ok(), Identity::Attached);
         Handle::new(self.shared(), reader, |client, reader| client.drop_follower(reader))
     }
 }

@@ -2,7 +2,6 @@
 
 use super::*;
 use kafka_edge::{Follower, Next};
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 /// Returns the offset of the next record.
 fn try_next(follower: &mut Follower<'_>) -> Option<i64> {
@@ -117,18 +116,82 @@ fn another_follower_neither_ends_nor_reads_a_long_record() {
 }
 
 #[test]
-fn the_record_of_a_follower_that_panics_goes_to_the_next_one() {
+fn a_waiting_follower_notices_that_another_one_was_dropped() {
     let site = Site::new(Release::V4_4, 1);
-    site.append(2);
+    site.append(1);
     let kafka = site.start(MEMBER);
-    let next = || {
-        let mut worker = kafka.follow("jobs", Start::Oldest);
-        (site.wait(|| try_next(&mut worker)), worker)
-    };
-    let failure = catch_unwind(AssertUnwindSafe(|| {
-        let (offset, _worker) = next();
-        resume_unwind(Box::new(offset))
+    let [mut failing, mut other] = [0, 1].map(|_| kafka.follow("jobs", Start::Oldest));
+    assert!(site.wait(|| try_next(&mut other)) == 0 && done(&site, &mut other));
+    site.append(1);
+    assert_eq!(site.wait(|| try_next(&mut failing)), 1);
+    let (woken, mut buffer) = (Arc::new(Woken::default()), [0; 100]);
+    let waker = Waker::from(woken.clone());
+    let mut next = pin!(other.next(&mut buffer));
+    assert!(next.as_mut().poll(&mut Context::from_waker(&waker)).is_pending());
+    drop(failing);
+    // The client does no work meanwhile, so only the follower's own timer can wake it.
+    assert!((0..600).any(|_| {
+        std::thread::sleep(SECOND / 10);
+        woken.take()
     }));
-    assert_eq!(failure.unwrap_err().downcast_ref(), Some(&0_i64));
-    assert_eq!(next().0, 0);
+    assert!(matches!(site.run_within(20, next), Some(Next::Record(job)) if job.offset == 1));
+}
+
+#[test]
+fn dropped_followers_leave_room_for_those_of_other_topics() {
+    let site = Site::new(Release::V4_4, 1);
+    site.append(5);
+    site.cluster.create_topic("alarms", 1);
+    site.cluster.append("alarms", 0, None, b"alarm");
+    let kafka = site.start(MEMBER);
+    let mut workers = [0; 4].map(|_| kafka.follow("jobs", Start::Oldest));
+    assert_eq!(workers.each_mut().map(|worker| site.wait(|| try_next(worker))), [0, 1, 2, 3]);
+    drop(workers);
+    let mut alarms = kafka.follow("alarms", Start::Oldest);
+    assert_eq!(site.wait(|| try_next(&mut alarms)), 0);
+    let mut worker = kafka.follow("jobs", Start::Oldest);
+    assert_eq!([0; 5].map(|_| site.wait(|| try_next(&mut worker))), [0, 1, 2, 3, 4]);
+}
+
+#[test]
+fn followers_that_come_and_go_neither_lose_a_record_nor_stall() {
+    for seed in 0..40 {
+        let (site, mut random) = (Site::new(Release::V4_4, 1), fastrand::Rng::with_seed(seed));
+        site.append(100);
+        let kafka = site.start(MEMBER);
+        let start = || (kafka.follow("jobs", Start::Oldest), None);
+        let mut workers = [0; 4].map(|_| start());
+        let mut seen = [false; 100];
+        site.wait(|| {
+            let (worker, job) = &mut workers[random.usize(..4)];
+            match random.u8(..10) {
+                0 => (*worker, *job) = start(),
+                1 => (_, *job) = (worker.try_done(), None),
+                _ => *job = try_next(worker).inspect(|offset| seen[*offset as usize] = true),
+            }
+            let jobs = workers.iter().filter_map(|(_, job)| *job);
+            let committed = site.committed()[0];
+            assert!(jobs.min().is_none_or(|oldest| committed <= oldest), "seed {seed}");
+            (committed == 100).then_some(())
+        });
+        assert_eq!(seen, [true; 100], "seed {seed}");
+    }
+}
+
+/// The releases allow this, so dropping a follower must not borrow the memory of its client.
+#[test]
+fn a_follower_can_stay_in_scope_after_its_memory_is_gone() {
+    let site = Site::new(Release::V4_4, 1);
+    site.append(1);
+    let mut jobs;
+    for _ in 0..2 {
+        let mut memory = Memory::<4096>::new();
+        let mut device = Device::new(&site.cluster, &mut memory, ALONE);
+        jobs = device.kafka.follow("jobs", Start::Oldest);
+        let first = site.wait(|| {
+            device.step(SECOND / 10);
+            try_next(&mut jobs)
+        });
+        assert_eq!(first, 0);
+    }
 }
