@@ -7,8 +7,7 @@ use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
 use crate::consumer::Consumer;
 use crate::consumer::partition::{AssignmentId, Commits, Offset};
-use crate::consumer::reader::{ANY_HANDLE, Hold, Reader};
-use crate::consumer::seat;
+use crate::consumer::reader::{ANY_HANDLE, Hold, Identity, Reader};
 use crate::context::Context;
 
 impl Consumer<'_> {
@@ -103,9 +102,10 @@ impl Consumer<'_> {
     /// Ends the holds of the followers on a device that are gone. Their records come again, unless `reader` is a new follower that
     /// replaces the only one with a record.
     pub(crate) fn collect_dropped(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
+        let Identity::Seated(seat) = reader.identity else { return None };
         let topic = reader.topic()?;
         loop {
-            let is_dropped = |hold: &&Hold| !reader.owns(hold) && !seat::is_shown(hold.number);
+            let is_dropped = |hold: &&Hold| !reader.owns(hold) && !seat.table.shows(hold.number);
             // The earlier holds of other topics count too, since they take room.
             let earlier = self.earlier_holds.iter().find(is_dropped);
             let hold =

@@ -46,12 +46,12 @@ impl Reader {
 
     /// Takes the number for a new hold.
     pub(super) fn renew(&mut self) {
-        if !matches!(self.identity, Identity::Anonymous) {
-            self.number = seat::next_number();
-        }
-        if let Identity::Seated(seat) = self.identity {
-            seat.show(self.number);
-        }
+        self.number = match self.identity {
+            Identity::Anonymous => ANY_HANDLE,
+            Identity::Seated(seat) => seat.renew().unwrap_or(ANY_HANDLE),
+            #[cfg(feature = "std")]
+            Identity::Attached => seat::TABLE.next_number(),
+        };
     }
 
     pub(super) fn owns(&self, hold: &Hold) -> bool {
@@ -70,6 +70,6 @@ pub(super) type EarlierHolds = heapless::Vec<Hold, 3, u8>;
 pub(super) struct Hold {
     pub(super) offset: Offset,
     pub(super) partition: AssignmentId,
-    /// A [number](seat::next_number) that orders the records of followers, or [`ANY_HANDLE`].
+    /// A [number](seat::Table::next_number) that orders the records of followers, or [`ANY_HANDLE`].
     pub(super) number: u32,
 }

@@ -9,27 +9,37 @@ use core::sync::atomic::Ordering::Relaxed;
 /// The number of followers that a program's clients tell apart.
 const SEAT_COUNT: usize = if cfg!(feature = "std") { 1_024 } else { 16 };
 
-/// The value of a seat without a follower. [`next_number`] skips it.
+/// The value of a seat without a follower. No hold gets this number from the table.
 pub(super) const FREE: u32 = 0;
 
-static SEATS: [AtomicU32; SEAT_COUNT] = [const { AtomicU32::new(FREE) }; _];
-
-/// The last result of [`next_number`]. All clients share it, since they share the seats.
-static LAST_NUMBER: AtomicU32 = AtomicU32::new(FREE);
+// On a device, only `Seat::take` names this, so that the C library links no static variable.
+pub(super) static TABLE: Table =
+    Table { seats: [const { AtomicU32::new(FREE) }; _], last_number: AtomicU32::new(FREE) };
 
 /// The seat of a follower. Dropping it frees the seat.
 pub(crate) struct Seat(SeatId);
 
-/// The position of a seat in the table.
+/// The position of a seat.
 #[derive(Clone, Copy)]
-pub(crate) struct SeatId(u16);
+pub(crate) struct SeatId {
+    pub(super) table: &'static Table,
+    /// [`SEAT_COUNT`] if no seat was free.
+    index: usize,
+}
+
+/// The seats, and the source of the numbers in them, which have to differ among all clients.
+pub(super) struct Table {
+    seats: [AtomicU32; SEAT_COUNT],
+    last_number: AtomicU32,
+}
 
 impl Seat {
-    /// Takes a free seat, if there is one.
-    pub(crate) fn take() -> Option<Self> {
-        let number = next_number();
+    /// Takes a free seat. If there is none, the follower is not told apart from others.
+    pub(crate) fn take() -> Self {
+        let number = TABLE.next_number();
         let claim = |seat| update(seat, |shown| (shown == FREE).then_some(number)).is_some();
-        SEATS.iter().position(claim).map(|index| Self(SeatId(index as u16)))
+        let index = TABLE.seats.iter().position(claim).unwrap_or(SEAT_COUNT);
+        Self(SeatId { table: &TABLE, index })
     }
 
     pub(crate) fn id(&self) -> SeatId {
@@ -39,27 +49,32 @@ impl Seat {
 
 impl Drop for Seat {
     fn drop(&mut self) {
-        self.0.show(FREE);
-    }
-}
-
-impl SeatId {
-    pub(super) fn show(self, number: u32) {
-        if let Some(seat) = SEATS.get(usize::from(self.0)) {
-            seat.store(number, Relaxed);
+        if let Some(seat) = self.0.table.seats.get(self.0.index) {
+            seat.store(FREE, Relaxed);
         }
     }
 }
 
-/// Returns `true` if the follower that has the hold with this number still exists.
-pub(super) fn is_shown(number: u32) -> bool {
-    SEATS.iter().any(|seat| seat.load(Relaxed) == number)
+impl SeatId {
+    /// Shows the number for a new hold, and returns it. Returns `None` if no seat was free.
+    pub(super) fn renew(self) -> Option<u32> {
+        let (seat, number) = (self.table.seats.get(self.index)?, self.table.next_number());
+        seat.store(number, Relaxed);
+        Some(number)
+    }
 }
 
-/// Returns the number for a new hold. Numbers ascend, and wrap around.
-pub(super) fn next_number() -> u32 {
-    let after = |last: u32| last.wrapping_add(1).max(FREE + 1);
-    after(update(&LAST_NUMBER, |last| Some(after(last))).unwrap_or_default())
+impl Table {
+    /// Returns `true` if the follower that has the hold with this number still exists.
+    pub(super) fn shows(&self, number: u32) -> bool {
+        self.seats.iter().any(|seat| seat.load(Relaxed) == number)
+    }
+
+    /// Returns the number for a new hold. Numbers ascend, and wrap around.
+    pub(super) fn next_number(&self) -> u32 {
+        let after = |last: u32| last.wrapping_add(1).max(FREE + 1);
+        after(update(&self.last_number, |last| Some(after(last))).unwrap_or_default())
+    }
 }
 
 /// Replaces a value with the result of `change`, unless that is `None`. Returns the value that was replaced.

@@ -81,9 +81,8 @@ impl<'d> Kafka<'d> {
 impl<'d> Follower<'d> {
     fn new(kafka: Kafka<'d>, topic: Option<TopicId>) -> Self {
         let seat = Seat::take();
-        let identity =
-            seat.as_ref().map_or(Identity::Anonymous, |seat| Identity::Seated(seat.id()));
-        Self { kafka, reader: Reader::with_identity(topic, identity), _seat: seat }
+        let reader = Reader::with_identity(topic, Identity::Seated(seat.id()));
+        Self { kafka, reader, _seat: Some(seat) }
     }
 
     /// Calls the client, after it has learned which followers are gone.
