@@ -102,10 +102,6 @@ impl Client<'_> {
         self.consumer.drop_follower(&mut self.cx, reader);
     }
 
-    pub(crate) fn collect_dropped(&mut self, reader: &Reader) {
-        self.consumer.collect_dropped(&mut self.cx, reader);
-    }
-
     pub(crate) fn has_other_holds(&self, reader: &Reader) -> bool {
         self.consumer.has_other_holds(reader)
     }

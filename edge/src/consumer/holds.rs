@@ -50,10 +50,11 @@ impl Consumer<'_> {
     /// Notes that the program has processed the last record of a handle.
     pub(crate) fn mark_processed(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
         let topic = reader.topic()?;
+        self.collect_dropped(cx, reader);
         if self.subscriptions.get(topic)?.hold.is_none_or(|newest| reader.owns(&newest)) {
             self.end_long_record(cx, topic);
         }
-        // Besides its own, a handle can own the hold of an anonymous one.
+        // A handle can own two holds: its own, and one with the number `ANY_HANDLE`.
         while self.release_hold(cx, reader).is_some() {}
         self.pass_skipped(topic);
         Some(())
@@ -99,9 +100,9 @@ impl Consumer<'_> {
         Some(())
     }
 
-    /// Ends the holds of the followers on a device that are gone. Their records come again, unless `reader` is a new follower that
-    /// replaces the only one with a record.
-    pub(crate) fn collect_dropped(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
+    /// Ends the holds of the followers on a device that are gone. Their records come again, unless `reader` has never polled
+    /// and no other follower has a record of the topic. Then `reader` counts as the replacement.
+    pub(super) fn collect_dropped(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
         let Identity::Seated(seat) = reader.identity else { return None };
         let topic = reader.topic()?;
         loop {

@@ -167,6 +167,7 @@ impl Consumer<'_> {
         reader: &Reader,
         out: &mut [u8],
     ) -> Option<usize> {
+        self.collect_dropped(cx, reader);
         let has_newest = |topic: &TopicId| {
             let newest = self.subscriptions.get(*topic).and_then(|known| known.hold);
             newest.is_some_and(|hold| reader.owns(&hold))

@@ -19,10 +19,10 @@ pub(crate) struct Reader {
     pub(super) identity: Identity,
 }
 
-/// How the client tells a follower from the others, and learns that it is gone.
+/// The means by which the client tells a handle from the others of its topic, and learns that it is dropped.
 #[derive(Clone, Copy)]
 pub(crate) enum Identity {
-    /// It does not. Any handle ends the holds of this one.
+    /// The client cannot tell this handle from others, so any handle ends its holds.
     Anonymous,
     /// The handle frees this seat when it is dropped.
     Seated(SeatId),

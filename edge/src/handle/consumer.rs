@@ -1,6 +1,5 @@
 //! The handle of a subscription whose program commits.
 
-use crate::client::Client;
 use crate::consumer::reader::Reader;
 use crate::consumer::received::Event;
 use crate::consumer::selection::Selection;
@@ -162,20 +161,6 @@ impl Consumer<'_> {
     /// Commits [these offsets](Self::commit_offsets) without waiting. Returns `None` while the commit is under way.
     pub fn try_commit_offsets(&mut self, offsets: &[(i32, i64)]) -> Option<Result<(), Cause>> {
         self.kafka.with(|client| client.poll_commit(&self.reader, Some(offsets)))
-    }
-}
-
-// The calls that a consumer has in common with a follower reach the client through these.
-impl<'d> Consumer<'d> {
-    pub(super) fn with<T>(&self, call: impl FnOnce(&mut Client<'d>, &Reader) -> T) -> T {
-        self.kafka.with(|client| call(client, &self.reader))
-    }
-
-    pub(super) fn wait<T>(
-        &self,
-        mut poll: impl FnMut(&mut Client<'d>, &Reader) -> Option<T>,
-    ) -> impl Future<Output = T> {
-        self.kafka.wait(move |client| poll(client, &self.reader))
     }
 }
 

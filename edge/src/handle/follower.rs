@@ -49,7 +49,9 @@ impl<'d> Kafka<'d> {
     /// If the subscription fails, the follower gets no records, and the client reports the [problem](Self::problems).
     ///
     /// Several followers of a topic share its records and positions. No commit passes a record that one of them still works on.
-    /// If that one is dropped, the others continue at its record, but a new follower that replaces it continues after it.
+    /// If that one is dropped, the others continue at its record. A follower that has never polled can count as its replacement
+    /// instead, and then continues after that record.
+    ///
     /// `docs/limits.md` in the repository says how many followers can share topics.
     #[doc(alias = "consume")]
     pub fn follow(&self, topic: &str, start: Start) -> Follower<'d> {
@@ -85,26 +87,14 @@ impl<'d> Follower<'d> {
         Self { kafka, reader, _seat: Some(seat) }
     }
 
-    /// Calls the client, after it has learned which followers are gone.
-    pub(super) fn with<T>(&mut self, call: impl FnOnce(&mut Client<'d>, &mut Reader) -> T) -> T {
-        self.kafka.with(|client| {
-            client.collect_dropped(&self.reader);
-            call(client, &mut self.reader)
-        })
-    }
-
-    /// Waits until `poll` returns a value.
-    pub(super) fn wait<T>(
+    /// Waits until `poll` returns a value, which may depend on the record of another follower.
+    fn wait<T>(
         &mut self,
         mut poll: impl FnMut(&mut Client<'d>, &mut Reader) -> Option<T>,
     ) -> impl Future<Output = T> {
         poll_fn(move |task| {
             let Self { kafka, reader, .. } = self;
-            let result = pin!(kafka.wait(|client| {
-                client.collect_dropped(reader);
-                poll(client, reader)
-            }))
-            .poll(task);
+            let result = pin!(kafka.wait(|client| poll(client, reader))).poll(task);
             // Nothing wakes this task when another follower is dropped.
             if result.is_pending() && kafka.with(|client| client.has_other_holds(reader)) {
                 wake_after(DROP_CHECK_INTERVAL, task.waker());
@@ -131,7 +121,7 @@ impl Follower<'_> {
 
     /// Returns the next record, or `None` if it has not arrived yet.
     pub fn try_next<'b>(&mut self, buffer: &'b mut [u8]) -> Option<Next<'b>> {
-        let polled = self.with(|client, reader| client.poll_record(reader, buffer))?;
+        let polled = self.kafka.with(|client| client.poll_record(&mut self.reader, buffer))?;
         Some(polled.view(buffer))
     }
 
@@ -167,13 +157,15 @@ impl Follower<'_> {
     /// If a partition was lost before its commit, this returns `false` and reports [`Cause::PartitionLost`]. The next call is about the
     /// remaining partitions, so that a loop ends.
     pub fn try_done(&mut self) -> bool {
-        self.with(|client, reader| client.poll_done(reader)).is_some_and(|done| done != Done::Lost)
+        self.kafka
+            .with(|client| client.poll_done(&self.reader))
+            .is_some_and(|done| done != Done::Lost)
     }
 
     /// Commits like [`try_done`](Self::try_done), and returns an error for a lost partition until the next poll.
     #[doc(hidden)]
     pub fn try_commit(&mut self) -> Option<Result<(), Cause>> {
-        let done = self.with(|client, reader| client.poll_done(reader))?;
+        let done = self.kafka.with(|client| client.poll_done(&self.reader))?;
         Some(if done == Done::Committed { Ok(()) } else { Err(Cause::PartitionLost) })
     }
 }

@@ -18,12 +18,12 @@ macro_rules! reading_calls {
             /// # Cancellation
             /// The future can be dropped at any time. No chunk is lost.
             pub async fn rest(&mut self, buffer: &mut [u8]) -> usize {
-                self.wait(|client, reader| client.poll_chunk(reader, buffer)).await
+                self.kafka.wait(|client| client.poll_chunk(&self.reader, buffer)).await
             }
 
             /// Copies a chunk like [`rest`](Self::rest), without waiting. Returns `None` if the next chunk has not arrived yet.
             pub fn try_rest(&mut self, buffer: &mut [u8]) -> Option<usize> {
-                self.with(|client, reader| client.poll_chunk(reader, buffer))
+                self.kafka.with(|client| client.poll_chunk(&self.reader, buffer))
             }
 
             /// Returns `true` if the program has taken all committed records that the brokers have lately had in the chosen partitions.
@@ -66,12 +66,12 @@ macro_rules! reading_calls {
             /// # Cancellation
             /// The future can be dropped at any time. Nothing changes then.
             pub async fn seek(&mut self, partition: i32, to: StartAt) -> Result<(), Cause> {
-                self.wait(|client, reader| client.poll_seek(reader, partition, to)).await
+                self.kafka.wait(|client| client.poll_seek(&self.reader, partition, to)).await
             }
 
             /// Seeks like [`seek`](Self::seek), without waiting. Returns `None`, and changes nothing, if it is too early.
             pub fn try_seek(&mut self, partition: i32, to: StartAt) -> Option<Result<(), Cause>> {
-                self.with(|client, reader| client.poll_seek(reader, partition, to))
+                self.kafka.with(|client| client.poll_seek(&self.reader, partition, to))
             }
 
             /// Reads these partitions from now on, and no others, as if they had been [selected](crate::Selection::partitions). A follower's
@@ -90,12 +90,12 @@ macro_rules! reading_calls {
             /// # Cancellation
             /// The future can be dropped at any time. Nothing changes then.
             pub async fn assign(&mut self, partitions: &[i32]) -> Result<(), Cause> {
-                self.wait(|client, reader| client.poll_assign(reader, partitions)).await
+                self.kafka.wait(|client| client.poll_assign(&self.reader, partitions)).await
             }
 
             /// Changes the partitions like [`assign`](Self::assign), without waiting. Returns `None`, and changes nothing, if it is too early.
             pub fn try_assign(&mut self, partitions: &[i32]) -> Option<Result<(), Cause>> {
-                self.with(|client, reader| client.poll_assign(reader, partitions))
+                self.kafka.with(|client| client.poll_assign(&self.reader, partitions))
             }
 
             /// Returns the partitions that the consumer reads, in ascending order. Unless the program has listed them, there are none until

@@ -84,7 +84,7 @@ fn the_record_of_a_dropped_follower_goes_to_another_one() {
     let site = Site::new(Release::V4_4, 1);
     site.append(4);
     let kafka = site.start(MEMBER);
-    // Without another one, each follower continues after the last.
+    // Each of these followers replaces the previous one, so it continues after that one's record.
     let first = [0, 1].map(|_| site.wait(|| try_next(&mut kafka.follow("jobs", Start::Oldest))));
     let [mut failing, mut other] = [0, 1].map(|_| kafka.follow("jobs", Start::Oldest));
     let next = [&mut failing, &mut other].map(|worker| site.wait(|| try_next(worker)));
