@@ -47,6 +47,7 @@ use crate::consumer::decompressor::Decompressor;
 use crate::consumer::fetch_session::FetchSessions;
 use crate::consumer::partition::AssignedPartition;
 use crate::consumer::reader::EarlierHolds;
+use crate::consumer::seat::Table;
 use crate::consumer::subscription::Subscription;
 use crate::consumer::table::AssignedPartitions;
 use crate::context::Context;
@@ -84,6 +85,8 @@ pub(crate) struct Consumer<'d> {
     /// The time at which revoked partitions are given up, even if the program has not finished their records.
     grace_ends_at: Time,
     earlier_holds: EarlierHolds,
+    /// The table of seats, once a follower on a device has had a record.
+    seats: Option<&'static Table>,
     /// The rank of the partition whose offset the store has saved last, until it has synced.
     saved_rank: u16,
     /// `true` if the store may have offsets of partitions that their subscription has not chosen.
@@ -139,6 +142,7 @@ impl<'d> Consumer<'d> {
             changes: 0,
             grace_ends_at: 0,
             earlier_holds: EarlierHolds::new(),
+            seats: None,
             saved_rank: 0,
             has_unchosen_offsets: false,
             key_reviewer: None,

@@ -166,7 +166,7 @@ impl<'d> Member<'d> {
     /// Commits the offsets, and leaves the group. Returns `true` once the coordinator knows that.
     pub(crate) fn poll_leave(&mut self, cx: &mut Context<'_>, consumer: &mut Consumer<'_>) -> bool {
         if self.departure != Some(Departure::Requested) {
-            consumer.mark_all_processed();
+            consumer.mark_all_processed(cx);
             self.abandon(cx, consumer);
         }
         self.has_left()

@@ -7,7 +7,7 @@ use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
 use crate::consumer::Consumer;
 use crate::consumer::partition::{AssignmentId, Commits, Offset};
-use crate::consumer::reader::{ANY_HANDLE, Hold, Identity, Reader};
+use crate::consumer::reader::{ANY_HANDLE, Hold, Identity, MAX_EARLIER_HOLDS, Reader};
 use crate::context::Context;
 
 impl Consumer<'_> {
@@ -39,8 +39,11 @@ impl Consumer<'_> {
         if subscription.commits == Commits::Automatic {
             partition.lower_commit_limit(offset);
             reader.renew();
+            if let Identity::Seated(seat) = reader.identity {
+                self.seats = Some(seat.table);
+            }
         }
-        let hold = Hold { offset: Offset::new(offset)?, partition: id, number: reader.number };
+        let hold = Hold::new(Offset::new(offset)?, id, reader.number);
         // `admit` has checked that there is room.
         #[allow(clippy::let_unit_value, reason = "with a heap, `push` cannot fail")]
         let _ = self.earlier_holds.push(subscription.hold.replace(hold)?);
@@ -50,21 +53,22 @@ impl Consumer<'_> {
     /// Notes that the program has processed the last record of a handle.
     pub(crate) fn mark_processed(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
         let topic = reader.topic()?;
-        self.collect_dropped(cx, reader);
+        self.collect_dropped(cx, topic, !reader.has_polled);
         if self.subscriptions.get(topic)?.hold.is_none_or(|newest| reader.owns(&newest)) {
             self.end_long_record(cx, topic);
         }
-        // A handle can own two holds: its own, and one with the number `ANY_HANDLE`.
-        while self.release_hold(cx, reader).is_some() {}
+        for number in [reader.number, ANY_HANDLE] {
+            self.release_hold(cx, topic, number);
+        }
         self.pass_skipped(topic);
         Some(())
     }
 
-    /// Ends the hold of a handle, and returns it.
-    fn release_hold(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<Hold> {
-        let subscription = self.subscriptions.get_mut(reader.topic()?)?;
-        let hold = subscription.hold.take_if(|newest| reader.owns(newest)).or_else(|| {
-            let position = self.earlier_holds.iter().position(|hold| reader.owns(hold))?;
+    /// Ends the hold with this number, and returns it.
+    fn release_hold(&mut self, cx: &mut Context<'_>, topic: TopicId, number: u32) -> Option<Hold> {
+        let subscription = self.subscriptions.get_mut(topic)?;
+        let hold = subscription.hold.take_if(|newest| newest.number == number).or_else(|| {
+            let position = self.earlier_holds.iter().position(|hold| hold.number == number)?;
             // `swap_remove` would link a panic.
             let last = self.earlier_holds.pop()?;
             Some(
@@ -90,32 +94,39 @@ impl Consumer<'_> {
         Some(hold)
     }
 
-    /// Notes that a follower on a host is gone. Its record comes again if others read the topic, or after a panic.
+    /// Notes that a follower on a host is dropped. After a panic, its record comes again, whoever polls next.
     #[cfg(feature = "std")]
     pub(crate) fn drop_follower(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
         let topic = reader.topic().filter(|_| reader.has_polled)?;
-        let handles = self.subscriptions.get(topic)?.handles.saturating_sub(1);
-        self.abandon_hold(cx, reader, handles == 0 && !std::thread::panicking());
-        self.subscriptions.get_mut(topic)?.handles = handles;
+        if std::thread::panicking() {
+            self.abandon_hold(cx, topic, reader.number, false);
+        }
+        let subscription = self.subscriptions.get_mut(topic)?;
+        subscription.handles = subscription.handles.saturating_sub(1);
+        let mut holds = self.earlier_holds.iter_mut().chain(&mut subscription.hold);
+        holds.find(|hold| hold.number == reader.number && hold.number != ANY_HANDLE)?.is_dropped =
+            true;
+        cx.wake(Interest::Progress);
         Some(())
     }
 
-    /// Ends the holds of the followers on a device that are gone. Their records come again, unless `reader` has never polled
-    /// and no other follower has a record of the topic. Then `reader` counts as the replacement.
-    pub(super) fn collect_dropped(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
-        let Identity::Seated(seat) = reader.identity else { return None };
-        let topic = reader.topic()?;
+    /// Ends the holds of a topic's dropped followers. Their records come again, unless the followers `are_replaced`.
+    pub(super) fn collect_dropped(
+        &mut self,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+        are_replaced: bool,
+    ) -> Option<()> {
         loop {
-            let is_dropped = |hold: &&Hold| !reader.owns(hold) && !seat.table.shows(hold.number);
-            // The earlier holds of other topics count too, since they take room.
-            let earlier = self.earlier_holds.iter().find(is_dropped);
-            let hold =
-                earlier.or(self.subscriptions.get(topic)?.hold.as_ref().filter(is_dropped))?;
-            let mut dropped = Reader::new(self.topic_of(hold.partition).or(Some(topic)));
-            dropped.number = hold.number;
-            let is_replaced =
-                !reader.has_polled && earlier.is_none() && !self.has_earlier_hold(&dropped, topic);
-            self.abandon_hold(cx, &dropped, is_replaced);
+            // The holds of another topic wait for its next poll, unless a device needs their room.
+            let needs_room = self.seats.is_some() && self.earlier_holds.len() >= MAX_EARLIER_HOLDS;
+            let topic_of = |hold: &Hold| self.topic_of(hold.partition).unwrap_or(topic);
+            let mut holds = self.earlier_holds.iter().chain(&self.subscriptions.get(topic)?.hold);
+            let hold = holds.find(|hold| {
+                hold.is_orphan(self.seats) && (needs_room || topic_of(hold) == topic)
+            })?;
+            let its_topic = topic_of(hold);
+            self.abandon_hold(cx, its_topic, hold.number, are_replaced && its_topic == topic);
         }
     }
 
@@ -125,16 +136,18 @@ impl Consumer<'_> {
     fn abandon_hold(
         &mut self,
         cx: &mut Context<'_>,
-        reader: &Reader,
+        topic: TopicId,
+        number: u32,
         is_replaced: bool,
     ) -> Option<()> {
-        let topic = reader.topic()?;
-        let Hold { offset, partition: id, .. } = self.release_hold(cx, reader)?;
+        let Hold { offset, partition: id, .. } = self.release_hold(cx, topic, number)?;
         let partition = self.partitions.get_mut(id)?;
         if is_replaced {
-            let hold = Hold { offset, partition: id, number: ANY_HANDLE };
-            self.subscriptions.get_mut(topic)?.hold = Some(hold);
-            partition.lower_commit_limit(offset.get());
+            // The replacement may read the rest of a long record, which is always the newest.
+            if let newest @ None = &mut self.subscriptions.get_mut(topic)?.hold {
+                *newest = Some(Hold::new(offset, id, ANY_HANDLE));
+                partition.lower_commit_limit(offset.get());
+            }
         } else if offset.get() <= partition.position {
             partition.rewind(offset.get());
             self.drop_records(cx, topic);
@@ -150,8 +163,14 @@ impl Consumer<'_> {
         self.earlier_holds.iter().chain(newest).any(|hold| !reader.owns(hold))
     }
 
-    /// Notes that the followers have processed all records that they have read to their end.
-    pub(crate) fn mark_all_processed(&mut self) {
+    /// Notes that the followers have processed all records that they have read to their end, except dropped ones that shared a topic.
+    pub(crate) fn mark_all_processed(&mut self, cx: &mut Context<'_>) {
+        for topic in cx.topics.ids() {
+            // Only a host knows whether there are followers without a record.
+            let has_peers = self.seats.is_none()
+                && self.subscriptions.get(topic).is_some_and(|known| known.handles > 0);
+            self.collect_dropped(cx, topic, !has_peers && self.holds(topic).nth(1).is_none());
+        }
         for partition in self.partitions.values_mut() {
             if partition.commits() == Commits::Automatic {
                 partition.commit_limit = None;

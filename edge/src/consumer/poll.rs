@@ -167,7 +167,9 @@ impl Consumer<'_> {
         reader: &Reader,
         out: &mut [u8],
     ) -> Option<usize> {
-        self.collect_dropped(cx, reader);
+        if let Some(topic) = reader.topic() {
+            self.collect_dropped(cx, topic, !reader.has_polled);
+        }
         let has_newest = |topic: &TopicId| {
             let newest = self.subscriptions.get(*topic).and_then(|known| known.hold);
             newest.is_some_and(|hold| reader.owns(&hold))

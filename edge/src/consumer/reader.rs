@@ -59,11 +59,14 @@ impl Reader {
     }
 }
 
+/// The capacity of [`EarlierHolds`] without a heap.
+pub(super) const MAX_EARLIER_HOLDS: usize = 3;
+
 /// The holds that are not the newest of their topic.
 #[cfg(feature = "std")]
 pub(super) type EarlierHolds = Vec<Hold>;
 #[cfg(not(feature = "std"))]
-pub(super) type EarlierHolds = heapless::Vec<Hold, 3, u8>;
+pub(super) type EarlierHolds = heapless::Vec<Hold, MAX_EARLIER_HOLDS, u8>;
 
 /// A record that a handle has.
 #[derive(Clone, Copy)]
@@ -72,4 +75,28 @@ pub(super) struct Hold {
     pub(super) partition: AssignmentId,
     /// A [number](seat::Table::next_number) that orders the records of followers, or [`ANY_HANDLE`].
     pub(super) number: u32,
+    /// `true` once the destructor of a follower on a host has run.
+    #[cfg(feature = "std")]
+    pub(super) is_dropped: bool,
+}
+
+impl Hold {
+    pub(super) fn new(offset: Offset, partition: AssignmentId, number: u32) -> Self {
+        Self {
+            offset,
+            partition,
+            number,
+            #[cfg(feature = "std")]
+            is_dropped: false,
+        }
+    }
+
+    /// Returns `true` if the follower that got the record no longer exists.
+    pub(super) fn is_orphan(&self, seats: Option<&seat::Table>) -> bool {
+        #[cfg(feature = "std")]
+        if self.is_dropped {
+            return true;
+        }
+        self.number != ANY_HANDLE && seats.is_some_and(|seats| !seats.shows(self.number))
+    }
 }

@@ -49,8 +49,8 @@ impl<'d> Kafka<'d> {
     /// If the subscription fails, the follower gets no records, and the client reports the [problem](Self::problems).
     ///
     /// Several followers of a topic share its records and positions. No commit passes a record that one of them still works on.
-    /// If that one is dropped, the others continue at its record. A follower that has never polled can count as its replacement
-    /// instead, and then continues after that record.
+    /// If that one is dropped, the topic's next poll decides: a follower that has never polled replaces it and continues after its
+    /// record, and any other one goes back to that record.
     ///
     /// `docs/limits.md` in the repository says how many followers can share topics.
     #[doc(alias = "consume")]
@@ -152,7 +152,8 @@ impl Follower<'_> {
         self.wait(|client, reader| client.poll_done(reader)).await;
     }
 
-    /// Commits like [`done`](Self::done), without waiting. Returns `true` once the offsets are committed.
+    /// Commits like [`done`](Self::done), without waiting. Returns `true` once the offsets are committed. If another
+    /// follower was dropped with a record, they end before that record, and those after it come again.
     ///
     /// If a partition was lost before its commit, this returns `false` and reports [`Cause::PartitionLost`]. The next call is about the
     /// remaining partitions, so that a loop ends.

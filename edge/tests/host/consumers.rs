@@ -61,6 +61,32 @@ fn the_record_of_a_follower_that_panics_goes_to_the_next_one() {
 }
 
 #[test]
+fn overlapping_threads_with_a_new_follower_for_each_record_get_each_once() {
+    let broker = broker(Release::V4_4);
+    let kafka = Client::new(&broker.address);
+    let mut threads = [None, None, None, None, None];
+    for offset in 0..30 {
+        let thread = &mut threads[offset as usize % 5];
+        *thread = None;
+        assert_eq!(read(thread.insert(kafka.follow("jobs", Start::Oldest))), offset);
+    }
+}
+
+#[test]
+fn the_record_of_a_dropped_follower_goes_to_another_one_or_stays_uncommitted() {
+    let broker = broker(Release::V4_4);
+    let kafka = Client::builder(Options::new(&broker.address).group_id("workers")).start();
+    let [mut first, mut second, mut third] = [0; 3].map(|_| kafka.follow("jobs", Start::Oldest));
+    assert_eq!([&mut first, &mut second].map(read), [0, 1]);
+    drop(second);
+    assert_eq!([&mut first, &mut third].map(read), [1, 2]);
+    first.done();
+    drop(third);
+    kafka.close(PATIENCE);
+    assert_eq!(committed(&broker), Some(2));
+}
+
+#[test]
 fn neither_close_nor_a_drop_commits_the_records_of_a_consumer() {
     let (broker, directory) = (broker(Release::V4_4), tempfile::tempdir().unwrap());
     let alone = Options::new(&broker.address);

@@ -178,6 +178,38 @@ fn followers_that_come_and_go_neither_lose_a_record_nor_stall() {
     }
 }
 
+#[test]
+fn leave_does_not_commit_the_record_of_a_dropped_follower_that_shared_its_topic() {
+    for failing in 0..2 {
+        let site = Site::new(Release::V4_4, 1);
+        site.append(4);
+        let kafka = site.start(MEMBER);
+        let mut workers =
+            vec![kafka.follow("jobs", Start::Oldest), kafka.follow("jobs", Start::Oldest)];
+        workers.iter_mut().for_each(|worker| _ = site.wait(|| try_next(worker)));
+        workers.remove(failing);
+        site.wait(|| kafka.try_leave().then_some(()));
+        assert_eq!(site.committed(), [failing as i64]);
+    }
+}
+
+#[test]
+fn overlapping_tasks_with_a_new_follower_for_each_record_get_each_once() {
+    let site = Site::new(Release::V4_4, 1);
+    site.append(30);
+    site.cluster.create_topic("alarms", 1);
+    let kafka = site.start(MEMBER);
+    let mut alarms = kafka.follow("alarms", Start::Oldest);
+    let mut tasks = [None, None, None];
+    for offset in 0..30 {
+        let task = &mut tasks[offset as usize % 3];
+        *task = None;
+        assert_eq!(try_next(&mut alarms), None);
+        let worker = task.insert(kafka.follow("jobs", Start::Oldest));
+        assert_eq!(site.wait(|| try_next(worker)), offset);
+    }
+}
+
 /// The releases allow this, so dropping a follower must not borrow the memory of its client.
 #[test]
 fn a_follower_can_stay_in_scope_after_its_memory_is_gone() {
