@@ -1,4 +1,6 @@
 //! Every message of Kafka 3.9 and 4.4: one module for each API, the headers, and the data messages.
+//!
+//! [`constants`] names the numbers in fields such as `resource_type` and `isolation_level`.
 
 pub mod add_offsets_to_txn;
 pub mod add_partitions_to_txn;
@@ -18,6 +20,7 @@ pub mod broker_heartbeat;
 pub mod broker_registration;
 #[cfg(feature = "cluster-metadata")]
 pub mod cluster_metadata;
+pub mod constants;
 pub mod consumer_group_describe;
 pub mod consumer_group_heartbeat;
 pub mod controlled_shutdown;

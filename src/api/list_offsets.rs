@@ -4,6 +4,7 @@ pub use request::*;
 pub use response::*;
 
 mod request {
+    use crate::api::constants::{IsolationLevel, ListOffsetsTimestamp, ReplicaId};
     use crate::define::prelude::*;
 
     message! {
@@ -59,8 +60,8 @@ mod request {
         #[inline]
         pub fn new(topics: Array<'a, ListOffsetsTopic<'a>>) -> Self {
             Self {
-                replica_id: -1,
-                isolation_level: 1,
+                replica_id: ReplicaId::CONSUMER,
+                isolation_level: IsolationLevel::READ_COMMITTED,
                 topics,
                 timeout_ms: 30_000,
                 ..Self::default()
@@ -72,13 +73,13 @@ mod request {
         /// Asks for the offset of the first record that the partition still has.
         #[inline]
         pub fn earliest(partition_index: i32) -> Self {
-            Self { partition_index, timestamp: -2, ..Self::default() }
+            Self { partition_index, timestamp: ListOffsetsTimestamp::EARLIEST, ..Self::default() }
         }
 
         /// Asks for the offset after the last record that consumers can read.
         #[inline]
         pub fn latest(partition_index: i32) -> Self {
-            Self { partition_index, timestamp: -1, ..Self::default() }
+            Self { partition_index, timestamp: ListOffsetsTimestamp::LATEST, ..Self::default() }
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Produce requests: writes those that send one batch, and checks the batches of others.
 
 use super::RecordBatch;
+use crate::api::constants::Acks;
 use crate::api::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use crate::error::{BatchFault, ErrorCode, ErrorKind, Result};
 use crate::message::Uuid;
@@ -69,7 +70,7 @@ pub fn write_produce(
     partition: i32,
     build: impl FnOnce(&mut [u8]) -> Result<usize>,
 ) -> Result<()> {
-    request.put(ProduceRequest::acks, -1)?;
+    request.put(ProduceRequest::acks, Acks::ALL)?;
     request.put(ProduceRequest::timeout_ms, 30_000)?;
     request.begin_array(ProduceRequest::topic_data)?;
     request.begin_struct(ProduceRequest::topic_data)?;

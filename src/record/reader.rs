@@ -64,9 +64,10 @@ use core::ops::Range;
 /// # }
 /// ```
 ///
-/// Brokers list aborted transactions only if the request has `isolation_level` 1, as
-/// [`FetchRequest::new`](crate::api::fetch::FetchRequest::new) sets it. With 0, records of aborted
-/// transactions are returned like all others.
+/// Brokers list aborted transactions only if the request has the isolation level
+/// [`READ_COMMITTED`](crate::api::constants::IsolationLevel::READ_COMMITTED), as
+/// [`FetchRequest::new`](crate::api::fetch::FetchRequest::new) sets it. With `READ_UNCOMMITTED`, records of
+/// aborted transactions are returned like all others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[doc(alias("consumer", "read_committed", "isolation.level"))]
@@ -193,7 +194,7 @@ impl PartitionReader {
     ///   `Unpacker`. Either read the response with [`read`](Self::read), or [skip the
     ///   batch](StreamedRecords::skip_batch).
     /// - The checksum of a batch is compared after its records have been returned.
-    /// - At most 8 aborted transactions may overlap. There is no limit with `isolation_level` 0, which also
+    /// - At most 8 aborted transactions may overlap. There is no limit with `READ_UNCOMMITTED`, which also
     ///   returns the records of aborted transactions.
     ///
     /// If the connection fails in the middle of a response, [`next_offset`](Self::next_offset) is after the last

@@ -7,6 +7,7 @@ mod bad_input;
 mod capture;
 mod codec_rooms;
 mod compressed_size;
+mod constants;
 mod constructors;
 mod defined;
 mod definitions;

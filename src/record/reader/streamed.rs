@@ -147,7 +147,7 @@ impl<'r> StreamedRecords<'r> {
     /// - [`ErrorKind::BufferTooSmall`] if the window of the unpacker is too small for a batch.
     /// - [`BatchFault::Compressed`] if compressed records are malformed.
     /// - [`BatchFault::Transactions`] if more than 8 aborted transactions overlap. Fetch with
-    ///   `isolation_level` 0 to read their records too.
+    ///   the isolation level `READ_UNCOMMITTED` to read their records too.
     /// - [`BatchFault::Crc`] if the checksum of a batch does not match. Since it is compared at the end of the
     ///   batch, records with wrong contents may have been returned.
     /// - [`ErrorKind::Truncated`] if the response contains only the start of one batch. Fetch it again with a
