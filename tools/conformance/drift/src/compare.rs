@@ -1,12 +1,14 @@
 //! Compares a release with our definitions, and reports each difference.
 //!
 //! A message is compared in all versions that are valid in the release. If some of them are not
-//! defined here, the ranges of our fields are extended to them. Uses `release`, `kafka`, `set`, and
-//! the schemas of kafka-codec.
+//! defined here, the ranges of our fields are extended to them. Uses `release`, `kafka`, `set`,
+//! `constants`, and the schemas of kafka-codec.
 
+mod constants;
 mod errors;
 mod fields;
 
+use crate::constants::{CLASSES, Constants};
 use crate::intended::Renamed;
 use crate::kafka::Schema;
 use crate::release::Release;
@@ -25,7 +27,7 @@ pub(crate) const NEWEST: (u32, u32) = (4, 4);
 /// A fact that differs between the release and our definitions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Difference {
-    /// A message, a field or an error code, such as `MetadataResponse.topics.name`.
+    /// A message, a field, an error code or a constant, such as `MetadataResponse.topics.name`.
     pub(crate) place: String,
     /// The name of the fact, such as `nullable`.
     pub(crate) what: &'static str,
@@ -33,8 +35,8 @@ pub(crate) struct Difference {
     pub(crate) theirs: String,
     /// Our value.
     pub(crate) ours: String,
-    /// The text to add to our definitions, if a message, version, field or error code is not
-    /// defined here.
+    /// The text to add to our definitions, if a message, version, field, error code or constant
+    /// is not defined here.
     pub(crate) new: Option<String>,
 }
 
@@ -59,12 +61,18 @@ pub(crate) struct Comparison {
     pub(crate) fields: usize,
     /// The number of error codes.
     pub(crate) errors: usize,
+    /// The number of our constants that a class of the release defines.
+    pub(crate) constants: usize,
     /// The indices of the renames that were found.
     pub(crate) renamed: Vec<usize>,
 }
 
-/// Compares all definitions with a release.
-pub(crate) fn compare(release: &Release, renames: &'static [Renamed]) -> Comparison {
+/// Compares all definitions, and our `constants`, with a release.
+pub(crate) fn compare(
+    release: &Release,
+    constants: &Constants,
+    renames: &'static [Renamed],
+) -> Comparison {
     let mut check = Check { release, renames, result: Comparison::default() };
     for schema in release.schemas.values() {
         let name = check.name(&schema.name);
@@ -77,6 +85,7 @@ pub(crate) fn compare(release: &Release, renames: &'static [Renamed]) -> Compari
         check.removed(message);
     }
     check.errors();
+    check.constants(constants, CLASSES);
     check.result
 }
 

@@ -4,6 +4,7 @@
 //! any. With `--intended`, also prints the intended differences with their reasons.
 
 mod compare;
+mod constants;
 mod intended;
 mod kafka;
 mod release;
@@ -15,7 +16,7 @@ use anyhow::{Context, Result};
 use compare::{Comparison, NEWEST, series};
 use intended::{INTENDED, RENAMED, Sorted};
 use release::Release;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::{env, iter};
 
@@ -43,10 +44,9 @@ fn run() -> Result<bool> {
     };
     series(version).context(USAGE)?;
     let release = Release::fetch(version)?;
-    let comparison = compare::compare(&release, RENAMED);
+    let comparison = compare::compare(&release, &constants::read(&sources())?, RENAMED);
     let sorted = intended::sort(&comparison, version, INTENDED, RENAMED);
-    let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../src");
-    let shared = texts::shared(&sources, &release.texts)?;
+    let shared = texts::shared(&sources(), &release.texts)?;
 
     if shows_intended {
         for (difference, reason) in &sorted.intended {
@@ -64,7 +64,12 @@ fn run() -> Result<bool> {
     Ok(sorted.unintended.is_empty() && sorted.stale.is_empty() && shared.is_empty())
 }
 
-/// Prints new messages, fields and error codes first, each with the text to add to our definitions.
+/// Returns the directory `src` of kafka-codec.
+fn sources() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../src")
+}
+
+/// Prints new messages, fields, error codes and constants first, each with the text to add to our definitions.
 fn print_unintended(sorted: &Sorted, version: &str) {
     let (new, other): (Vec<_>, Vec<_>) = sorted.unintended.iter().partition(|d| d.new.is_some());
     let is_unknown = series(version) > Some(NEWEST);
@@ -86,12 +91,13 @@ fn print_unintended(sorted: &Sorted, version: &str) {
 }
 
 fn summary(version: &str, comparison: &Comparison, sorted: &Sorted, shared: usize) -> String {
-    let Comparison { messages, versions, fields, errors, renamed, .. } = comparison;
+    let Comparison { messages, versions, fields, errors, constants, renamed, .. } = comparison;
     let counts = [
         (*messages, "messages"),
         (*versions, "versions of messages"),
         (*fields, "fields"),
         (*errors, "error codes"),
+        (*constants, "constants"),
     ];
     let compared: Vec<String> = counts.iter().map(|(n, of)| format!("{n} {of}")).collect();
     let faults = [

@@ -1,9 +1,10 @@
-//! Reads the schema files, error codes and header versions of a Kafka release.
+//! Reads the schema files, error codes, header versions and constants of a Kafka release.
 //!
-//! Maven fetches kafka-clients, kafka-metadata, the coordinators of groups and transactions, and their dependencies.
-//! A small Java program then reads the jars and calls their classes. Nothing else is downloaded.
-//! Uses `kafka`.
+//! Maven fetches kafka-clients, kafka-metadata, kafka-server, the coordinators of groups and transactions, and their
+//! dependencies. A small Java program then reads the jars and calls their classes. Nothing else is downloaded.
+//! Uses `constants` and `kafka`.
 
+use crate::constants::{CLASSES, Number};
 use crate::kafka::Schema;
 use anyhow::{Context, Result, bail, ensure};
 use std::collections::BTreeMap;
@@ -22,6 +23,8 @@ pub(crate) struct Release {
     pub(crate) errors: BTreeMap<i16, KafkaError>,
     /// The header versions of request and response, by API key and version.
     pub(crate) headers: BTreeMap<(i16, i16), (i16, i16)>,
+    /// The numbers that the classes in `CLASSES` define, by class and member.
+    pub(crate) constants: BTreeMap<String, BTreeMap<String, Number>>,
     /// The comments, descriptions and error messages, each with its file.
     pub(crate) texts: Vec<(String, String)>,
 }
@@ -73,6 +76,11 @@ impl Release {
             let headers = (request.parse()?, response.parse()?);
             release.headers.insert((key.parse()?, version.parse()?), headers);
         }
+        for line in fs::read_to_string(directory.join("constants.tsv"))?.lines() {
+            let [class, member, bits, value] = columns(line)?;
+            let number = Number { value: value.parse()?, bits: bits.parse()? };
+            release.constants.entry(class.into()).or_default().insert(member.into(), number);
+        }
         ensure!(!release.schemas.is_empty(), "the jar of {version} holds no schema files");
         Ok(release)
     }
@@ -103,8 +111,13 @@ fn export(version: &str, directory: &Path) -> Result<()> {
         .arg(format!("-Dmdep.outputFile={}", class_path.display())))
     .with_context(|| format!("no kafka-clients {version} through Maven"))?;
     let class_path = fs::read_to_string(class_path)?;
-    run(Command::new("java").args(["-cp", class_path.trim()]).arg(&java).arg(directory))
-        .with_context(|| format!("kafka-clients {version} could not be read"))
+    let classes = CLASSES.iter().map(|class| class.name);
+    run(Command::new("java")
+        .args(["-cp", class_path.trim()])
+        .arg(&java)
+        .arg(directory)
+        .args(classes))
+    .with_context(|| format!("kafka-clients {version} could not be read"))
 }
 
 fn run(command: &mut Command) -> Result<()> {

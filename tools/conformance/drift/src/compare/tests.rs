@@ -35,7 +35,7 @@ fn differences(version: &str, schema: &str) -> Vec<Difference> {
     let (schema, _) = Schema::parse(schema).expect("a schema");
     release.schemas.insert(schema.name.clone(), schema);
     release.headers = (0..=3).map(|version| ((60, version), (2, 1))).collect();
-    let mut found = compare(&release, &[]).differences;
+    let mut found = compare(&release, &Constants::new(), &[]).differences;
     found.retain(|difference| difference.place.starts_with("DescribeClusterResponse"));
     found
 }
@@ -191,7 +191,7 @@ fn headers_and_errors_are_compared() {
     release.errors.insert(1, error("OFFSET_OUT_OF_RANGE", true));
     release.errors.insert(2, error("BROKEN", true));
     release.errors.insert(1000, error("COLOUR", true));
-    let result = compare(&release, &[]);
+    let result = compare(&release, &Constants::new(), &[]);
     let found: Vec<_> = result.differences.iter().map(|d| d.show("4.4.0").to_string()).collect();
     for line in [
         "DescribeClusterResponse v0: header version 0 in 4.4.0, 1 here",
