@@ -40,6 +40,7 @@
 //! |---|---|
 //! | a batch | [`encode_batch`], or [`BatchBuilder`] for one record at a time. To build it inside a request, use [`Encoder::fill_payload`](crate::stream::Encoder::fill_payload) |
 //! | a batch of records that were queued before | [`Record::pack`], then [`BatchBuilder::append_packed`] |
+//! | a fetched batch again, with fewer or changed records | [`BatchRebuilder`] |
 //! | a compressed batch | [`RecordBatch::compress_into`], which writes a compressed copy of a batch to another buffer |
 //! | messages of magic 0 and 1 | [`LegacyBuilder`], [`LegacyMessage::compress_messages`] |
 
@@ -67,7 +68,7 @@ mod reader;
 
 pub use batch::{RecordBatch, RecordBatchMut};
 pub use batches::{Batch, Batches, Incomplete};
-pub use builder::{BatchBuilder, BatchOptions, encode_batch};
+pub use builder::{BatchBuilder, BatchOptions, BatchRebuilder, encode_batch};
 #[cfg(feature = "lz4")]
 pub use codec::Lz4;
 #[cfg(feature = "snappy")]

@@ -4,6 +4,10 @@
 //! header, which [`finish`](BatchBuilder::finish) writes. A record that does not fit leaves the batch
 //! unchanged.
 
+mod rebuild;
+
+pub use rebuild::BatchRebuilder;
+
 use super::batch::MAGIC;
 use super::crc::Crc32c;
 use super::field::{self, BATCH_HEADER_LEN};
@@ -93,9 +97,10 @@ impl BatchOptions {
         Self { producer_id, producer_epoch, base_sequence: 0, ..Self::DEFAULT }
     }
 
-    /// Returns the options to rebuild a batch that has this header. The result has the same bytes if the
-    /// records are appended with the offsets and timestamps that they have in the batch: see
-    /// [`RecordIter::with_own_timestamps`](super::RecordIter::with_own_timestamps).
+    /// Returns the options for a new batch with the base offset, producer and attributes of `header`.
+    ///
+    /// The new batch ends at its last record, but a compacted batch may end later. To rebuild a batch of a log
+    /// or a Fetch response, use [`BatchRebuilder`], which keeps the end.
     pub const fn of(header: &BatchHeader) -> Self {
         let attributes = header.attributes;
         Self {

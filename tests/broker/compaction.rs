@@ -1,10 +1,14 @@
 //! The log of a compacted topic has batches with gaps and batches without records. `read_records` reads it
-//! like Kafka's own consumer.
+//! like Kafka's own consumer, and `BatchRebuilder` writes the same batches again.
 
 use super::brokers;
 use super::clients::{example, java};
 use super::topic::{Topic, Transaction, batch, producer};
-use kafka_codec::record::{BatchHeader, BatchOptions, Compression, Record};
+use kafka_codec::Array;
+use kafka_codec::api::fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic};
+use kafka_codec::record::{
+    BatchHeader, BatchOptions, BatchRebuilder, Compression, Record, RecordBatch,
+};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// The writer of a batch.
@@ -58,23 +62,7 @@ const NEW: [(By, &str); 4] = [
 #[test]
 #[ignore = "needs a broker: tools/conformance/broker"]
 fn consume_reads_a_compacted_log_like_java() {
-    let settings = [
-        ("cleanup.policy", "compact"),
-        // Compacts segments even if only a small part of them can be removed.
-        ("min.cleanable.dirty.ratio", "0"),
-        // Only compacts records that are older than 1 ms, which excludes those from the future and all
-        // after them.
-        ("min.compaction.lag.ms", "1"),
-        // Limits the index of a segment to one entry, so that each batch gets its own segment. A
-        // response contains records of only one segment, so `read_records` gets the batches one by one.
-        ("segment.index.bytes", "12"),
-    ];
-    let mut topic = Topic::create("compacted", &[1], &settings);
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("is later").as_millis() as i64;
-    write(&mut topic, now, &OLD);
-    write(&mut topic, now + 1_800_000, &NEW);
-    wait_for_compaction(&mut topic);
-
+    compacted_topic("compacted");
     let printed = java(&["compacted", "consume"]);
     let committed: Vec<_> = printed
         .split_inclusive('\n')
@@ -87,6 +75,69 @@ fn consume_reads_a_compacted_log_like_java() {
         let arguments = ["compacted", &from.to_string(), &expected.len().to_string()];
         assert_eq!(example("read_records", &brokers()[0], &arguments, ""), expected.concat());
     }
+}
+
+#[test]
+#[ignore = "needs a broker: tools/conformance/broker"]
+fn compacted_batches_are_rebuilt_to_the_same_bytes() {
+    let mut topic = compacted_topic("compacted-rebuilt");
+    let (mut plain, mut rebuilt) = ([0; 4_096], [0; 4_096]);
+    let mut seen = vec![];
+    for (header, _) in topic.batches() {
+        let fetched = fetch(&mut topic, header.base_offset);
+        let (batch, _) = RecordBatch::decode_prefix(&fetched).expect("is a batch");
+        // Compressors differ in their output, so the batches are compared without compression.
+        let len = batch.decompress_into(&mut plain).expect("has room");
+        let expected = RecordBatch::decode(&plain[..len]).expect("is a batch");
+
+        let mut builder = BatchRebuilder::new(&mut rebuilt, &batch.header()).expect("has room");
+        let mut offsets = vec![];
+        for record in expected.records().expect("is right").with_own_timestamps() {
+            let record = record.expect("is right");
+            builder.append(&record).expect("has room");
+            offsets.push(record.offset);
+        }
+        let len = builder.finish();
+        assert_eq!(&rebuilt[..len], expected.bytes(), "{batch}");
+        seen.push(describe(&(batch.header(), offsets)));
+    }
+    assert!(COMPACTED.iter().all(|&batch| seen.iter().any(|other| other == batch)), "{seen:#?}");
+}
+
+/// Creates a topic with the batches of `OLD` and `NEW`, and waits until the broker has compacted it.
+fn compacted_topic(name: &str) -> Topic {
+    let settings = [
+        ("cleanup.policy", "compact"),
+        // Compacts segments even if only a small part of them can be removed.
+        ("min.cleanable.dirty.ratio", "0"),
+        // Only compacts records that are older than 1 ms, which excludes those from the future and all
+        // after them.
+        ("min.compaction.lag.ms", "1"),
+        // Limits the index of a segment to one entry, so that each batch gets its own segment. A
+        // response contains records of only one segment, so `read_records` gets the batches one by one.
+        ("segment.index.bytes", "12"),
+    ];
+    let mut topic = Topic::create(name, &[1], &settings);
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("is later").as_millis() as i64;
+    write(&mut topic, now, &OLD);
+    write(&mut topic, now + 1_800_000, &NEW);
+    wait_for_compaction(&mut topic);
+    topic
+}
+
+/// Returns the bytes of the batches from `offset` on.
+fn fetch(topic: &mut Topic, offset: i64) -> Vec<u8> {
+    let partitions = [FetchPartition::new(0, offset)];
+    let topics = [FetchTopic {
+        topic: &topic.name,
+        topic_id: topic.id,
+        partitions: Array::Items(&partitions),
+        ..Default::default()
+    }];
+    let request = FetchRequest { topics: Array::Items(&topics), ..Default::default() };
+    let response: FetchResponse<'_> = topic.leader.call(&request).expect("is answered");
+    let partition = response.responses.get(0).and_then(|topic| topic.partitions.get(0));
+    partition.and_then(|partition| partition.records).expect("has records").0.to_vec()
 }
 
 /// Writes batches with one record for each key. Each value is the key and the offset.

@@ -30,6 +30,7 @@ mod record_hostile;
 mod record_in_place;
 mod record_numbers;
 mod record_properties;
+mod record_rebuild;
 mod record_shapes;
 mod refuse;
 mod request_decoder;
