@@ -42,6 +42,8 @@ const _: () = assert!(size_of::<Error>() <= 24);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
+// With a tag of one byte, a Cortex-M copies each error in bytes and halves of words, which takes 3 % more flash.
+#[repr(u32)]
 pub enum ErrorKind {
     /// The input ends inside a value.
     Truncated {
@@ -158,7 +160,8 @@ pub enum ErrorKind {
         /// The size in bytes that the buffer should have.
         need: u32,
     },
-    /// A captured field is larger than the bound in its [`capture!`](crate::capture!) declaration.
+    /// A field is larger than the container in which [`capture!`](crate::capture!) or
+    /// [`Event::append`](crate::Event::append) keeps it.
     CaptureOverflow {
         /// The bound: bytes or elements.
         bound: u32,
@@ -256,6 +259,12 @@ pub enum SessionFault {
     Refused(ErrorCode),
     /// The connection is closed.
     Closed,
+    /// No version that the broker supports can identify all topics of the request. Newer versions need the id of each
+    /// topic, and older ones its name. The error contains the field that is empty.
+    UnidentifiedTopic,
+    /// The request is defined without an API key, and the program has
+    /// [assigned](crate::session::BufferedSession::assign_key) none to it.
+    NoApiKey,
 }
 
 impl Error {

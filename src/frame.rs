@@ -122,7 +122,7 @@ impl RequestIds {
     /// Returns the version of the request's header.
     fn header_version(self, api: ApiSchema) -> Result<i16> {
         let Self { api_key, api_version: version, .. } = self;
-        if api.request.api_key != api_key {
+        if !api.request.accepts(api_key) {
             let field = RequestHeader::request_api_key.id();
             return Err(Error { kind: ErrorKind::WrongMessage { api_key }, offset: 0, field });
         }
@@ -167,8 +167,8 @@ impl<'a, H> Frame<'a, H> {
     /// - [`ErrorKind::WrongMessage`] if the body is not a `B`.
     /// - The errors of [`Message::decode`]. The byte offset counts from the start of the frame.
     pub fn decode<B: Message<'a>>(&self) -> Result<B> {
-        let MessageSchema { api_key, role, .. } = *self.schema;
-        if (api_key, role) != (B::SCHEMA.api_key, B::SCHEMA.role) {
+        if !self.schema.is(&B::SCHEMA) {
+            let api_key = self.schema.api_key;
             return Err(Error::new(ErrorKind::WrongMessage { api_key }, 0));
         }
         B::decode(self.version, self.body).map_err(|error| error.at(self.body_offset))
@@ -187,7 +187,7 @@ pub fn decode_request(frame: &[u8]) -> Result<Frame<'_, RequestHeader<'_>>> {
 }
 
 /// Splits the frame of a request into header and body. `find` gets the API key in the header, and returns the
-/// schemas of this API.
+/// schemas of this API. For a message that is defined without an API key, any key is right.
 ///
 /// Use this to keep a program small: it links only the schemas that `find` can return.
 ///
@@ -270,5 +270,9 @@ fn split<'a, H: Message<'a>>(
 #[doc(alias = "response_version")]
 pub fn answered_version(api_key: ApiKey, version: i16, body: &[u8]) -> i16 {
     const UNSUPPORTED: [u8; 2] = crate::ErrorCode::UnsupportedVersion.code().to_be_bytes();
-    if api_key == ApiKey::API_VERSIONS && body.starts_with(&UNSUPPORTED) { 0 } else { version }
+    if api_key == ApiKey::API_VERSIONS && matches!(body.first_chunk(), Some(&UNSUPPORTED)) {
+        0
+    } else {
+        version
+    }
 }

@@ -1,7 +1,44 @@
 //! Encodes and decodes the messages of the Apache Kafka protocol, without `std`, an allocator or `unsafe`.
 //!
-//! Every request and response of Kafka 3.9 and 4.4 is a struct in [`api`]. [`Message`] encodes it into a
-//! buffer of yours, and decodes it to a struct that borrows the buffer:
+//! This firmware replaces the settings of a topic, and reads a response of any size through 64 bytes. It needs the
+//! features `embedded-io` and `defmt`:
+//!
+//! ```
+//! # #[cfg(all(feature = "embedded-io", feature = "defmt"))]
+//! # mod firmware {
+//! use embedded_io::{Read, Write};
+//! use kafka_codec::api::{alter_configs::*, constants::ConfigResource};
+//! use kafka_codec::capture::{TruncatedString, heapless::String};
+//! use kafka_codec::{Connection, ErrorCode, Pinned, compose, pinned::from_iter, session::io::Result};
+//!
+//! const ALTER_CONFIGS: Pinned<AlterConfigsRequest<'_>, 2> = Pinned::NEWEST;
+//!
+//! fn configure<T: Read + Write>(socket: T, settings: &[(String<32>, String<32>)]) -> Result<(), T::Error> {
+//!     let (mut incoming, mut outgoing) = ([0; 64], [0; 256]);
+//!     let mut kafka = Connection::new(socket, "gateway", &mut incoming, &mut outgoing);
+//!     let configs = settings.iter().map(|(name, value)| {
+//!         compose!(AlterableConfig { name: name.as_str(), value: Some(value.as_str()) })
+//!     });
+//!     let topic = compose!(AlterConfigsResource {
+//!         resource_type: ConfigResource::TOPIC,
+//!         resource_name: "readings",
+//!         configs: from_iter(configs),
+//!     });
+//!     let sent = kafka.send_pinned(ALTER_CONFIGS, compose!(AlterConfigsRequest { resources: [topic] }))?;
+//!
+//!     let (mut code, mut reason) = (-1, TruncatedString::<48>::default());
+//!     kafka.walk(sent, |event| {
+//!         code = event.get(AlterConfigsResourceResponse::error_code).unwrap_or(code);
+//!         event.append(AlterConfigsResourceResponse::error_message, &mut reason)?;
+//!         Ok(())
+//!     })?;
+//!     Ok(ErrorCode::check(code).inspect_err(|code| defmt::warn!("{}: {}", code, reason))?)
+//! }
+//! # }
+//! ```
+//!
+//! Every request and response of Kafka 3.9 and 4.4 is a struct in [`api`]. Without a connection, [`Message`] encodes it
+//! into a buffer of yours, and decodes it to a struct that borrows the buffer:
 //!
 //! ```
 //! use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic};
@@ -32,7 +69,9 @@
 //! |---|---|
 //! | Talk to a broker | `Connection`, with the feature `std` or `embedded-io`; [`session`] does the same without I/O |
 //! | Write messages, and read those that fit into memory | [`Message`] |
-//! | The same in versions that are known at compile time | [`Pinned`], [`compose!`] |
+//! | Write messages from iterators and containers of your own | [`compose!`], [`capture!`] |
+//! | Link only the versions that are known at compile time | [`Pinned`]; `Connection::send_pinned` |
+//! | Name the numbers of Kafka's enumerations | [`api::constants`] |
 //! | Read messages of any size, in chunks of any size | [`Decoder`], one [`Event`] at a time |
 //! | Read only a few fields of a message of any size | [`capture!`] |
 //! | Change messages on their way, as proxies do | [`transcode`], [`Transcoder`]; [`patch`] to replace only numbers |
@@ -68,7 +107,7 @@
 //!
 //! | Feature | Adds | Needs |
 //! |---|---|---|
-//! | `std` | connections over TCP sockets | `std` |
+//! | `std` | connections over TCP sockets, `OwnedMessage`, `encode_to_vec`, and capturing into `String` and `Vec` | `std` |
 //! | `embedded-io`, `embedded-io-async` | connections over any transport with these traits | |
 //! | `scram` | SASL with SCRAM-SHA-256 and -512 | |
 //! | `gzip`, `snappy`, `lz4`, `zstd` | compressed records | |
@@ -80,7 +119,7 @@
 //! | `descriptions` | the meaning of messages, fields and error codes as text, also in what `inspect` prints | |
 //! | `cluster-metadata` | `api::cluster_metadata`: the records of KRaft's metadata log and its snapshots | |
 //! | `proptest` | [`arbitrary`] messages as a strategy for property tests | `std` |
-//! | `defmt` | `defmt::Format` for errors, events and ids | |
+//! | `defmt` | `defmt::Format` for errors, events, ids, arrays, records and captured values. For the struct of a message, use `defmt::Debug2Format` | |
 #![cfg_attr(docsrs, feature(doc_cfg))]
 #![no_std]
 #![deny(clippy::indexing_slicing, clippy::unwrap_used, clippy::expect_used, clippy::panic)]
@@ -113,6 +152,8 @@ pub mod frame;
 pub mod inspect;
 #[cfg(test)]
 mod linear;
+#[cfg(feature = "defmt")]
+mod logging;
 mod message;
 pub mod pinned;
 pub mod record;
@@ -123,7 +164,12 @@ mod stream;
 mod wire;
 
 pub use error::{BatchFault, Error, ErrorCode, ErrorKind, Remedy, Result, SessionFault};
-pub use message::{Array, ArrayIter, Message, Records, Request, TaggedField, TaggedFields, Uuid};
+pub use message::{
+    Array, ArrayIter, AsMessage, Message, ParseUuidError, Records, Request, TaggedField,
+    TaggedFields, Uuid,
+};
+#[cfg(feature = "std")]
+pub use message::{OwnedMessage, encode_to_vec};
 pub use pinned::Pinned;
 pub use schema::{ApiKey, Field, FieldId};
 #[cfg(feature = "embedded-io-async")]

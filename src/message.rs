@@ -2,22 +2,28 @@
 //! encode.
 //!
 //! [`Message::decode`] checks the whole message once. Arrays are decoded again while the caller iterates
-//! over them, which cannot fail. Nothing here allocates.
+//! over them, which cannot fail. Only the module `owned` allocates.
 
 mod array;
 mod fields;
 mod option;
+#[cfg(feature = "std")]
+mod owned;
 mod reading;
 mod tags;
+mod uuid;
 mod values;
 mod writing;
 
 pub use array::{Array, ArrayIter};
+#[cfg(feature = "std")]
+pub use owned::{OwnedMessage, encode_to_vec};
 #[doc(hidden)]
 pub use reading::Reading;
 #[doc(hidden)]
 pub use tags::{TagReader, TagWriter};
 pub use tags::{TaggedField, TaggedFields};
+pub use uuid::ParseUuidError;
 pub(crate) use values::write_bytes;
 pub use values::{Records, Uuid};
 #[doc(hidden)]
@@ -238,6 +244,15 @@ pub trait Message<'a>: FieldType<'a> + core::fmt::Debug + Default {
         writer.finish()
     }
 
+    /// Encodes the message in this version into a new vector.
+    ///
+    /// # Errors
+    /// The errors of [`encode`](Self::encode), except for [`ErrorKind::BufferTooSmall`].
+    #[cfg(feature = "std")]
+    fn encode_to_vec(&self, version: i16) -> Result<std::vec::Vec<u8>> {
+        encode_to_vec(|buffer| self.encode(version, buffer))
+    }
+
     /// Returns the number of bytes that [`encode`](Self::encode) writes.
     ///
     /// # Errors
@@ -262,6 +277,39 @@ pub trait Request<'a>: Message<'a> {
     const API: ApiSchema =
         ApiSchema::new(&Self::SCHEMA, &<Self::Response<'static> as Message<'static>>::SCHEMA);
 }
+
+/// A value that can be encoded as a whole message, in a version that is chosen at run time.
+///
+/// Connections, sessions and the functions in [`frame`](crate::frame) take a reference to any of these:
+/// - the struct of a message
+/// - a struct that [`capture!`](crate::capture!) has declared for a message
+/// - the result of [`compose!`](crate::compose!), if its iterators and closures are `Clone`. A connection may encode it
+///   more than once to choose the version, and each time runs a clone.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` cannot be encoded as a message",
+    note = "pass a reference to the struct of a message, to a `capture!` struct for it, or to a `compose!` value"
+)]
+pub trait AsMessage<'a> {
+    /// The message that the value is encoded as.
+    type Message: Message<'a>;
+
+    /// Writes the fields of the message.
+    #[doc(hidden)]
+    fn write_body(&self, writer: &mut Writer<'_>, cx: Context);
+}
+
+impl<'a, M: Message<'a>> AsMessage<'a> for M {
+    type Message = M;
+
+    #[inline(always)]
+    fn write_body(&self, writer: &mut Writer<'_>, cx: Context) {
+        self.write::<AllVersions>(writer, cx, FieldId::NONE);
+    }
+}
+
+/// The response to the request `Q`, which borrows bytes for `'r`.
+pub(crate) type ResponseTo<'a, 'r, Q> =
+    <<Q as AsMessage<'a>>::Message as Request<'a>>::Response<'r>;
 
 /// Decodes a message with the code for the versions `V`.
 #[inline(always)]

@@ -10,16 +10,21 @@
 //! flight. When its response arrives late, the session skips it, and each later call still gets the response to
 //! its own request.
 
+mod buffer;
 mod buffered;
+mod choice;
 mod in_flight;
 pub mod io;
 mod login;
 mod negotiation;
+mod own;
 mod ranges;
 pub mod sasl;
 mod sent;
+mod submit;
 mod tasks;
 mod throttle;
+mod topics;
 mod window;
 
 pub use buffered::BufferedSession;
@@ -30,16 +35,15 @@ pub use sent::Sent;
 pub use tasks::{Captured, Progress, Task, Walk};
 pub use throttle::{throttle_field, throttle_time_ms};
 
-use crate::api::api_versions::ApiVersionsResponse;
 use crate::error::{Error, ErrorKind, Result, SessionFault};
 use crate::frame::{
     FrameDecoder, RequestHeader, ResponseHeader, SIZE, WriteFields, Written, fill_any, is_answered,
     request_message, write_request,
 };
-use crate::message::Message;
-use crate::schema::{ApiKey, FieldId, MessageSchema, Role, Versions};
+use crate::message::AsMessage;
+use crate::schema::{ApiKey, MessageSchema, Role};
 use crate::stream::Encoder;
-use crate::wire::{AllVersions, Writer};
+use crate::wire::Writer;
 use in_flight::{InFlight, Slot};
 
 /// The client's side of one connection, with at most `N` requests in flight.
@@ -141,33 +145,6 @@ impl<const N: usize> Session<N> {
         &mut self.versions
     }
 
-    /// Returns the newest stable version of a request that both this crate and the broker support.
-    ///
-    /// # Errors
-    /// - [`SessionFault::NoVersion`] if there is no such version.
-    /// - [`SessionFault::NotNegotiated`] if it is not known yet which versions the broker supports.
-    pub fn version(&self, message: &MessageSchema) -> Result<i16> {
-        let last = u8::try_from(message.latest_stable()).unwrap_or(0);
-        self.version_in(message, Versions { first: message.versions.first, last })
-    }
-
-    /// Returns the newest version of a request within `bounds` that both this crate and the broker support.
-    ///
-    /// # Errors
-    /// - [`SessionFault::NoVersion`] if there is no such version.
-    /// - [`SessionFault::NotNegotiated`] if it is not known yet which versions the broker supports.
-    pub fn version_in(&self, message: &MessageSchema, bounds: Versions) -> Result<i16> {
-        let theirs = self.versions.get(message.api_key);
-        let common = theirs.and(message.versions).and(bounds);
-        if !common.is_empty() {
-            return Ok(common.last.into());
-        }
-        Err(fault(match self.versions.is_complete {
-            true => SessionFault::NoVersion(message.api_key),
-            false => SessionFault::NotNegotiated,
-        }))
-    }
-
     /// Encodes a request into the start of `buffer`, and counts it as in flight.
     ///
     /// Write each frame to the broker completely, and in the order of these calls, since the broker responds
@@ -178,16 +155,15 @@ impl<const N: usize> Session<N> {
     /// - [`SessionFault::Full`] if `N` requests are already in flight.
     ///
     /// After an error, the request is not in flight.
-    pub fn encode<'a, 'b, B: Message<'a>>(
+    pub fn encode<'a, 'b, B: AsMessage<'a>>(
         &mut self,
         version: i16,
         client_id: Option<&str>,
         request: &B,
         buffer: &'b mut [u8],
     ) -> Result<Outgoing<'b>> {
-        let fields =
-            |writer: &mut Writer<'_>, cx| request.write::<AllVersions>(writer, cx, FieldId::NONE);
-        self.encode_any(request_message::<B>(), version, client_id, &fields, buffer)
+        let fields = |writer: &mut Writer<'_>, cx| request.write_body(writer, cx);
+        self.encode_any(request_message::<B::Message>(), version, client_id, &fields, buffer)
     }
 
     fn encode_any<'b>(
@@ -296,18 +272,19 @@ impl<const N: usize> Session<N> {
     ) -> Result<()> {
         let version = header.request_api_version;
         let unknown = Error::new(ErrorKind::UnsupportedVersion { version }, 0);
-        let (Some(request), Role::Request) = (message.version(version), message.role) else {
+        let (Some(_), Role::Request) = (message.version(version), message.role) else {
             return Err(unknown);
         };
+        self.count(Slot::of(message, header), is_answered)
+    }
+
+    /// Marks the correlation id of a request as used, and counts the request as in flight if it is answered.
+    #[inline]
+    fn count(&mut self, request: Slot, is_answered: bool) -> Result<()> {
         if is_answered {
-            self.waiting.push(Slot {
-                correlation_id: header.correlation_id,
-                api_key: ApiKey(header.request_api_key),
-                version: request,
-                header_version: response_header_version(message, version),
-            })?;
+            self.waiting.push(request)?;
         }
-        self.next_id = header.correlation_id.checked_add(1).unwrap_or(0);
+        self.next_id = request.correlation_id.checked_add(1).unwrap_or(0);
         Ok(())
     }
 
@@ -353,9 +330,11 @@ impl<const N: usize> Session<N> {
         self.incoming.body(input)
     }
 
-    /// Returns the error that has ended the connection, if there is one.
-    fn check(&self) -> Result<()> {
-        self.incoming.error().map_or(Ok(()), Err)
+    tuned! {
+        /// Returns the error that has ended the connection, if there is one.
+        fn check(&self) -> Result<()> {
+            self.incoming.error().map_or(Ok(()), Err)
+        }
     }
 
     /// Ends the connection with an error, which each later call returns. If it has already ended, returns the
@@ -401,38 +380,6 @@ impl<const N: usize> Session<N> {
     }
 }
 
-/// Returns the header version of the response to a request in version `version`.
-///
-/// If a request is flexible, the header of its response is flexible too. The only exception is ApiVersions,
-/// whose response schema lists the header versions.
-const fn response_header_version(request: &MessageSchema, version: i16) -> u8 {
-    if matches!(request.api_key, ApiKey::API_VERSIONS)
-        && let Some(exception) = ApiVersionsResponse::SCHEMA.header_version(version)
-    {
-        return exception as u8;
-    }
-    request.is_flexible(version) as u8
-}
-
 const fn fault(fault: SessionFault) -> Error {
     Error::new(ErrorKind::Session(fault), 0)
-}
-
-#[cfg(all(test, feature = "registry"))]
-mod tests {
-    use super::*;
-    use crate::api::find;
-
-    #[test]
-    fn response_headers_follow_from_requests() {
-        for key in 0..=94 {
-            let request = find(ApiKey(key), Role::Request).expect("a request");
-            let response = find(ApiKey(key), Role::Response).expect("a response");
-            assert_eq!(request.versions, response.versions);
-            for version in request.versions.iter() {
-                let expected = response.header_version(version);
-                assert_eq!(Some(response_header_version(request, version).into()), expected);
-            }
-        }
-    }
 }

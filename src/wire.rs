@@ -21,8 +21,8 @@ mod writer;
 pub(crate) use context::At;
 pub use context::{Context, Mode};
 pub use reader::Reader;
-pub(crate) use version_set::AllVersions;
 pub use version_set::VersionSet;
+pub(crate) use version_set::{AllVersions, AnyVersion};
 pub(crate) use writer::WriteStatus;
 pub use writer::Writer;
 

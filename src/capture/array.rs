@@ -6,6 +6,7 @@ use crate::error::Result;
 use crate::message::{Array, FieldType, Records};
 use crate::schema::FieldId;
 use crate::stream::{Encoder, EventKind, Value};
+use core::ops::DerefMut;
 use heapless::{LenType, Vec, VecView};
 
 /// Keeps all elements, or fails if there are too many.
@@ -43,6 +44,7 @@ where
 ///
 /// Only the kept elements are encoded.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct TruncatedVec<T, const N: usize> {
     /// The first elements.
     pub kept: Vec<T, N>,
@@ -130,19 +132,18 @@ fn count(cursor: &Cursor<'_, '_>, level: u8) -> Option<u32> {
 
 /// Captures elements until `kept` is full, and skips the others. Returns `true` at the end of the
 /// array. Arrays of all capacities share this function, which saves flash.
-fn take_elements<F: FieldType<'static>, T: CaptureField<F>, LenT: LenType>(
-    kept: &mut VecView<T, LenT>,
+pub(super) fn take_elements<F: FieldType<'static>, T: CaptureField<F>>(
+    kept: &mut (impl Elements<F, T> + ?Sized),
     cursor: &mut Cursor<'_, '_>,
     level: u8,
 ) -> bool {
     loop {
         let part = cursor.part(level);
         match part {
-            Part::Begin => kept.clear(),
+            Part::Begin => kept.begin(),
             Part::NewElement | Part::Element => {
                 if matches!(part, Part::NewElement) {
-                    // Never fails, since `next_part` skips all elements once `kept` is full.
-                    _ = kept.push(T::absent(F::DEFAULT));
+                    kept.add(T::absent(F::DEFAULT));
                 }
                 if let Some(element) = kept.last_mut()
                     && !element.take(cursor, level)
@@ -153,12 +154,39 @@ fn take_elements<F: FieldType<'static>, T: CaptureField<F>, LenT: LenType>(
             Part::End => return true,
             Part::Stop => return false,
         }
-        T::take_many(kept, cursor);
-        cursor.next_part(kept.is_full());
+        let is_full = kept.fill(cursor);
+        cursor.next_part(is_full);
     }
 }
 
-fn put_elements<F, T: CaptureField<F>>(
+/// A vector that keeps the elements of an array of `F`.
+pub(super) trait Elements<F, T>: DerefMut<Target = [T]> {
+    /// Removes all elements.
+    fn begin(&mut self);
+
+    /// Adds an element. The vector is not full.
+    fn add(&mut self, element: T);
+
+    /// Adds the next elements if they can be read in one step. Returns `true` if the vector is full.
+    fn fill(&mut self, cursor: &mut Cursor<'_, '_>) -> bool;
+}
+
+impl<F, T: CaptureField<F>, LenT: LenType> Elements<F, T> for VecView<T, LenT> {
+    fn begin(&mut self) {
+        self.clear();
+    }
+
+    fn add(&mut self, element: T) {
+        _ = self.push(element);
+    }
+
+    fn fill(&mut self, cursor: &mut Cursor<'_, '_>) -> bool {
+        T::take_many(self, cursor);
+        self.is_full()
+    }
+}
+
+pub(super) fn put_elements<F, T: CaptureField<F>>(
     kept: &[T],
     encoder: &mut Encoder<'_>,
     field: FieldId,

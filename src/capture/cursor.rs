@@ -1,9 +1,9 @@
 //! The [`Cursor`] with which captures read the events of a message.
 
+use super::Text;
 use crate::error::ErrorKind;
 use crate::schema::FieldId;
 use crate::stream::{Chunk, Decoder, EventKind};
-use crate::wire::Utf8;
 
 /// The current event of a capture, and access to the next ones.
 ///
@@ -11,7 +11,6 @@ use crate::wire::Utf8;
 pub struct Cursor<'c, 'i> {
     decoder: &'c mut Decoder,
     input: &'c mut &'i [u8],
-    pub(super) cut: &'c mut Cut,
     kind: Option<EventKind<'i>>,
 }
 
@@ -25,43 +24,6 @@ pub(super) enum Part {
     End,
     /// The input is used up, or there is an error.
     Stop,
-}
-
-/// The start of a character whose other bytes are in the next chunk.
-#[derive(Clone, Copy)]
-pub(super) struct Cut {
-    bytes: Utf8,
-    /// The bits of the code point so far.
-    code: u32,
-}
-
-impl Cut {
-    pub(super) const EMPTY: Self = Self { bytes: Utf8::NONE, code: 0 };
-
-    /// Returns the number of bytes of the character so far, or 0 between characters.
-    pub(super) const fn len(&self) -> u8 {
-        self.bytes.len
-    }
-
-    /// Adds a byte, and returns the character if it is complete.
-    ///
-    /// # Errors
-    /// An error if `byte` cannot follow the earlier bytes of the character.
-    pub(super) fn push(&mut self, byte: u8) -> Result<Option<char>, ()> {
-        let is_first = self.len() == 0;
-        if !self.bytes.push(byte) {
-            return Err(());
-        }
-        self.code = if is_first {
-            // The first byte of a longer character starts with as many ones as the character has
-            // bytes, and a zero.
-            let marks = if self.bytes.left == 0 { 0 } else { self.bytes.left + 1 };
-            u32::from(byte & 0x7f >> marks)
-        } else {
-            self.code << 6 | u32::from(byte & 0x3f)
-        };
-        Ok(if self.bytes.left == 0 { char::from_u32(self.code) } else { None })
-    }
 }
 
 /// Returned instead of a field index at the end of the structure.
@@ -89,8 +51,8 @@ pub(super) const fn bit_of(index: u8) -> u64 {
 }
 
 impl<'c, 'i> Cursor<'c, 'i> {
-    pub(super) fn new(decoder: &'c mut Decoder, input: &'c mut &'i [u8], cut: &'c mut Cut) -> Self {
-        let mut this = Self { decoder, input, cut, kind: None };
+    pub(super) fn new(decoder: &'c mut Decoder, input: &'c mut &'i [u8]) -> Self {
+        let mut this = Self { decoder, input, kind: None };
         this.advance();
         this
     }
@@ -246,14 +208,17 @@ impl<'c, 'i> Cursor<'c, 'i> {
         false
     }
 
-    /// Fails with [`ErrorKind::InvalidUtf8`] at the character that starts `begun` bytes before byte `valid`
-    /// of the chunk. Always returns `false`.
-    #[cold]
-    pub(super) fn not_utf8(&mut self, chunk: Chunk<'_>, valid: usize, begun: u8) -> bool {
-        let into = chunk.bytes.len() as u32 - valid as u32 + u32::from(begun);
-        let offset = self.decoder.offset().saturating_sub(into);
-        self.decoder.refuse(ErrorKind::InvalidUtf8, offset);
-        self.kind = None;
-        false
+    /// Appends the chunk of the event to `text`. Returns `true` after the last chunk, and `false` after other chunks and
+    /// after an error.
+    #[inline(always)]
+    pub(super) fn append(&mut self, text: &mut (impl Text + ?Sized), chunk: Chunk<'_>) -> bool {
+        match text.append_chunk(chunk, self.decoder) {
+            Ok(()) => chunk.is_last(),
+            Err((kind, offset)) => {
+                self.decoder.refuse(kind, offset);
+                self.kind = None;
+                false
+            }
+        }
     }
 }

@@ -1,12 +1,13 @@
 //! The functions that [`capture!`](crate::capture!) calls for the fields of a declaration.
 
 use super::cursor::bit_of;
-use super::{CaptureField, Cursor};
+use super::{Capture, CaptureField, Cursor};
 use crate::define::support::body;
 use crate::error::{Error, ErrorKind, Result};
 use crate::message::FieldType;
 use crate::schema::{FieldId, StructSchema};
 use crate::stream::Encoder;
+use crate::wire::{Context, Writer};
 
 /// Returns the schema of a structure.
 pub const fn structure<T: FieldType<'static>>() -> &'static StructSchema {
@@ -33,6 +34,15 @@ pub fn take_next(set: &mut u64, of: &'static StructSchema) -> Option<u8> {
     let index = in_line.find(|index| *set & bit_of(*index) != 0).unwrap_or_else(lowest);
     *set &= !bit_of(index);
     Some(index)
+}
+
+/// Writes the structure that `kept` has fields of, as a part of a typed message or a frame.
+pub fn write<C: Capture<Of: FieldType<'static>>>(kept: &C, writer: &mut Writer<'_>, cx: Context) {
+    writer.nested(|buffer| {
+        let mut encoder = Encoder::of_structure(structure::<C::Of>(), cx.element(), buffer);
+        kept.put_fields(&mut encoder)?;
+        encoder.finish()
+    });
 }
 
 /// Functions of [`CaptureField`], called on the default of a field. The type of the default selects

@@ -1,13 +1,84 @@
 //! Keeps strings, complete or truncated. Chunks of a string may end inside a character.
 
-use super::cursor::Cut;
 use super::{CaptureField, Cursor};
-use crate::error::Result;
-use crate::schema::FieldId;
-use crate::stream::{Chunk, Encoder, Value};
-use core::str;
+use crate::error::{Error, ErrorKind, Result};
+use crate::schema::{Field, FieldId};
+use crate::stream::{Chunk, Decoder, Encoder, Event, Value};
+use crate::wire::Utf8;
+use core::{fmt, str};
 use heapless::string::StringView;
 use heapless::{LenType, String};
+
+/// A string to which [`Event::append`] can append: a [`heapless::String`], a [`TruncatedString`] or, with the feature
+/// `std`, the standard library's `String`.
+pub trait Text {
+    /// Appends the chunk of a string that `decoder` has just returned.
+    #[doc(hidden)]
+    fn append_chunk(&mut self, chunk: Chunk<'_>, decoder: &Decoder) -> Appended;
+}
+
+/// The result of appending a chunk. An error is its kind and its byte offset.
+pub(super) type Appended = core::result::Result<(), (ErrorKind, u32)>;
+
+impl Event<'_, '_> {
+    /// Appends the text of the event to `text`, if the event belongs to `field`. Returns `true` if it was the end of the
+    /// string. A null string appends nothing, and returns `false`.
+    ///
+    /// Call this for every event. A string can come in several chunks, and a chunk can end within a character. To keep
+    /// the strings of an array apart, clear or replace `text` after each.
+    ///
+    /// ```
+    /// use kafka_codec::api::find_coordinator::FindCoordinatorResponse;
+    /// use kafka_codec::capture::heapless::String;
+    /// use kafka_codec::{Decoder, Message};
+    ///
+    /// let body = b"\0\0\0\0\0\x01\0\x05k\xc3\xb6ln\0\0\x23\x84";
+    /// let mut decoder = Decoder::new(&FindCoordinatorResponse::SCHEMA, 0, body.len())?;
+    /// let mut host = String::<32>::new();
+    /// for mut chunk in body.chunks(5) {
+    ///     while let Some(event) = decoder.next(&mut chunk)? {
+    ///         event.append(FindCoordinatorResponse::host, &mut host)?;
+    ///     }
+    /// }
+    /// assert_eq!(host, "köln");
+    /// # Ok::<(), kafka_codec::Error>(())
+    /// ```
+    ///
+    /// # Errors
+    /// - [`ErrorKind::CaptureOverflow`] if the string does not fit into a [`heapless::String`]. None of it is appended. A
+    ///   [`TruncatedString`] instead keeps the characters that fit.
+    /// - [`ErrorKind::InvalidUtf8`] if the text to keep is not UTF-8.
+    pub fn append(
+        &self,
+        field: Field<&'static str>,
+        text: &mut (impl Text + ?Sized),
+    ) -> Result<bool> {
+        let Some(chunk) = self.get(field) else { return Ok(false) };
+        match text.append_chunk(chunk, self.decoder) {
+            Ok(()) => Ok(chunk.is_last()),
+            Err((kind, offset)) => Err(Error { kind, offset, field: field.id() }),
+        }
+    }
+}
+
+impl<const N: usize, LenT: LenType> Text for String<N, LenT> {
+    #[inline(always)]
+    fn append_chunk(&mut self, chunk: Chunk<'_>, decoder: &Decoder) -> Appended {
+        self.as_mut_view().append_chunk(chunk, decoder)
+    }
+}
+
+// Strings of all capacities share this function, which saves flash.
+impl<LenT: LenType> Text for StringView<LenT> {
+    fn append_chunk(&mut self, chunk: Chunk<'_>, decoder: &Decoder) -> Appended {
+        let (bound, need) =
+            (self.capacity() as u32, chunk.total().saturating_add(self.len() as u32));
+        if chunk.is_first && need > bound {
+            return Err((ErrorKind::CaptureOverflow { bound, need }, decoder.span().start));
+        }
+        push(self, chunk, Cut::before(chunk, decoder), decoder)
+    }
+}
 
 /// Keeps a complete string, or fails if it is too long.
 impl<const N: usize, LenT: LenType> CaptureField<&'static str> for String<N, LenT> {
@@ -17,11 +88,7 @@ impl<const N: usize, LenT: LenType> CaptureField<&'static str> for String<N, Len
     }
 
     fn take(&mut self, cursor: &mut Cursor<'_, '_>, _: u8) -> bool {
-        let Some(chunk) = cursor.chunk() else { return true };
-        if chunk.is_first && chunk.total() as usize > N {
-            return cursor.overflow(N, chunk.total());
-        }
-        take_text(self.as_mut_view(), chunk, cursor)
+        take_text(self.as_mut_view(), cursor)
     }
 
     fn is_absent(&self, _: &'static str) -> bool {
@@ -33,10 +100,19 @@ impl<const N: usize, LenT: LenType> CaptureField<&'static str> for String<N, Len
     }
 }
 
+fn take_text<LenT: LenType>(kept: &mut StringView<LenT>, cursor: &mut Cursor<'_, '_>) -> bool {
+    let Some(chunk) = cursor.chunk() else { return true };
+    if chunk.is_first {
+        kept.clear();
+    }
+    cursor.append(kept, chunk)
+}
+
 /// The start of a string, as many complete characters as fit in `N` bytes, and the length of the string.
 ///
 /// Only the kept characters are encoded.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct TruncatedString<const N: usize> {
     /// The start of the string.
     pub kept: String<N>,
@@ -51,6 +127,21 @@ impl<const N: usize> TruncatedString<N> {
     }
 }
 
+impl<const N: usize> Text for TruncatedString<N> {
+    fn append_chunk(&mut self, chunk: Chunk<'_>, decoder: &Decoder) -> Appended {
+        if chunk.is_first {
+            // A program may have filled in `kept` without counting it.
+            self.total = self.total.max(self.kept.len() as u32).saturating_add(chunk.total());
+        }
+        // After a character that did not fit, later characters must not be kept either.
+        let (before, cut) = (self.total.saturating_sub(chunk.total()), Cut::before(chunk, decoder));
+        if before as usize != self.kept.len() + usize::from(cut.len()) {
+            return Ok(());
+        }
+        push(self.kept.as_mut_view(), chunk, cut, decoder)
+    }
+}
+
 impl<const N: usize> CaptureField<&'static str> for TruncatedString<N> {
     fn absent(_: &'static str) -> Self {
         Self { kept: String::new(), total: 0 }
@@ -59,14 +150,10 @@ impl<const N: usize> CaptureField<&'static str> for TruncatedString<N> {
     fn take(&mut self, cursor: &mut Cursor<'_, '_>, _: u8) -> bool {
         let Some(chunk) = cursor.chunk() else { return true };
         if chunk.is_first {
-            self.total = chunk.total();
+            self.kept.clear();
+            self.total = 0;
         }
-        // After a character that did not fit, later characters must not be kept either.
-        let before = self.total.saturating_sub(chunk.total()) as usize;
-        if chunk.is_first || before == self.kept.len() + usize::from(cursor.cut.len()) {
-            return take_text(self.kept.as_mut_view(), chunk, cursor);
-        }
-        chunk.is_last()
+        cursor.append(self, chunk)
     }
 
     fn is_absent(&self, _: &'static str) -> bool {
@@ -78,41 +165,81 @@ impl<const N: usize> CaptureField<&'static str> for TruncatedString<N> {
     }
 }
 
-/// Appends the characters of a chunk as far as they fit. Returns `true` after the last chunk, and `false`
-/// after other chunks and after an error. Strings of all capacities share this function, which saves flash.
-fn take_text<LenT: LenType>(
-    kept: &mut StringView<LenT>,
+/// Appends the characters that end in a chunk, as far as they fit. `cut` is the start of the first one.
+pub(super) fn push(
+    kept: &mut (impl fmt::Write + ?Sized),
     chunk: Chunk<'_>,
-    cursor: &mut Cursor<'_, '_>,
-) -> bool {
-    if chunk.is_first {
-        kept.clear();
-        *cursor.cut = Cut::EMPTY;
+    mut cut: Cut,
+    decoder: &Decoder,
+) -> Appended {
+    if cut.len() == 0 && shortcut!(push_all(kept, chunk.bytes)).is_some() {
+        return Ok(());
     }
-    if cursor.cut.len() == 0 && shortcut!(push_all(kept, chunk.bytes)).is_some() {
-        return chunk.is_last();
-    }
+    // The character begins `begun` bytes before the last `left` bytes of the chunk.
+    let invalid = |begun: u8, left: usize| {
+        let offset = decoder.offset().saturating_sub(left as u32 + u32::from(begun));
+        Err((ErrorKind::InvalidUtf8, offset))
+    };
     // Byte by byte, since a chunk can end inside a character. Small code then does not link `str::from_utf8`.
     for (at, byte) in chunk.bytes.iter().enumerate() {
-        let begun = cursor.cut.len();
-        match cursor.cut.push(*byte) {
-            Ok(None) => {}
-            Ok(Some(character)) => {
-                if kept.push(character).is_err() {
-                    return chunk.is_last();
-                }
-            }
-            Err(()) => return cursor.not_utf8(chunk, at, begun),
+        let begun = cut.len();
+        match cut.push(*byte) {
+            Ok(Some(character)) if kept.write_char(character).is_err() => return Ok(()),
+            Ok(_) => {}
+            Err(()) => return invalid(begun, chunk.bytes.len() - at),
         }
     }
-    let begun = cursor.cut.len();
-    if chunk.is_last() && begun > 0 {
-        return cursor.not_utf8(chunk, chunk.bytes.len(), begun);
-    }
-    chunk.is_last()
+    if chunk.is_last() && cut.len() > 0 { invalid(cut.len(), 0) } else { Ok(()) }
 }
 
 /// Appends `text`, or returns `None` if it does not fit or is not UTF-8.
-fn push_all<LenT: LenType>(kept: &mut StringView<LenT>, text: &[u8]) -> Option<()> {
-    kept.push_str(str::from_utf8(text).ok()?).ok()
+fn push_all(kept: &mut (impl fmt::Write + ?Sized), text: &[u8]) -> Option<()> {
+    kept.write_str(str::from_utf8(text).ok()?).ok()
+}
+
+/// The start of a character whose other bytes are in the next chunk.
+#[derive(Clone, Copy)]
+pub(super) struct Cut {
+    bytes: Utf8,
+    /// The bits of the code point so far.
+    code: u32,
+}
+
+impl Cut {
+    const EMPTY: Self = Self { bytes: Utf8::NONE, code: 0 };
+
+    /// Returns the start of the character that a chunk continues, if it continues one.
+    pub(super) fn before(chunk: Chunk<'_>, decoder: &Decoder) -> Self {
+        let mut cut = Self::EMPTY;
+        if !chunk.is_first {
+            // Bytes at the end of an earlier character are refused, and leave `cut` empty.
+            decoder.before_chunk().into_iter().for_each(|byte| _ = cut.push(byte));
+        }
+        cut
+    }
+
+    /// Returns the number of bytes of the character so far, or 0 between characters.
+    const fn len(&self) -> u8 {
+        self.bytes.len
+    }
+
+    /// Adds a byte, and returns the character if it is complete.
+    ///
+    /// # Errors
+    /// An error if `byte` cannot follow the earlier bytes of the character.
+    fn push(&mut self, byte: u8) -> core::result::Result<Option<char>, ()> {
+        let is_first = self.len() == 0;
+        if !self.bytes.push(byte) {
+            return Err(());
+        }
+        self.code = if is_first {
+            // The first byte of a longer character starts with as many ones as the character has
+            // bytes, and a zero.
+            let marks = if self.bytes.left == 0 { 0 } else { self.bytes.left + 1 };
+            u32::from(byte & 0x7f >> marks)
+        } else {
+            self.code << 6 | u32::from(byte & 0x3f)
+        };
+        Ok(if self.bytes.left == 0 { char::from_u32(self.code) } else { None })
+    }
 }

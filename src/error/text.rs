@@ -175,6 +175,11 @@ impl fmt::Display for SessionFault {
                 "the connection is closed; if this happens at the first response, the port may \
                  expect TLS or a login"
             }
+            Self::UnidentifiedTopic => {
+                "no version of the broker can identify all topics of this request: give each topic \
+                 both its name and its id"
+            }
+            Self::NoApiKey => "this request has no API key: choose one with assign_key",
         })
     }
 }

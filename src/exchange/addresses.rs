@@ -46,6 +46,7 @@ pub struct Addresses {
 
 /// A part of a broker's address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum AddressPart {
     /// The name or IP address: a string, which can come in chunks.
     Host,

@@ -2,7 +2,7 @@
 
 use super::{RequestHeader, ResponseHeader, SIZE};
 use crate::error::{Error, ErrorKind, Result};
-use crate::message::{FieldType, Message, Request};
+use crate::message::{AsMessage, FieldType, Message, Request};
 use crate::pinned::{Pinned, Source};
 use crate::schema::{ApiKey, FieldId, MessageSchema, Role};
 use crate::stream::Encoder;
@@ -36,13 +36,13 @@ impl<'a> RequestHeader<'a> {
 /// # Errors
 /// - The errors of [`Message::encode`]. The byte offset counts from the start of `buffer`.
 /// - [`ErrorKind::WrongMessage`] if `header` has the API key of another request.
-pub fn encode_request<'a, 'b, B: Message<'a>>(
+pub fn encode_request<'a, 'b, B: AsMessage<'a>>(
     header: &RequestHeader<'_>,
     body: &B,
     buffer: &'b mut [u8],
 ) -> Result<&'b [u8]> {
-    let fields = |writer: &mut Writer<'_>, cx| body.write::<AllVersions>(writer, cx, FieldId::NONE);
-    let written = write_request(request_message::<B>(), header, &fields, buffer)?;
+    let fields = |writer: &mut Writer<'_>, cx| body.write_body(writer, cx);
+    let written = write_request(request_message::<B::Message>(), header, &fields, buffer)?;
     Ok(buffer.get(..written.len).unwrap_or_default())
 }
 
@@ -57,18 +57,35 @@ impl<M: Request<'static>, const FIRST: u8, const LAST: u8> Pinned<M, FIRST, LAST
         self,
         correlation_id: i32,
         client_id: Option<&str>,
-        mut body: impl Source<M::With<'a>, Self>,
+        body: impl Source<M::With<'a>, Self>,
         buffer: &'b mut [u8],
     ) -> Result<&'b [u8]> {
+        let header = RequestHeader::of(&M::SCHEMA, self.version(), correlation_id, client_id);
+        let written = self.write_request(&header, body, buffer)?;
+        Ok(buffer.get(..written.len).unwrap_or_default())
+    }
+
+    /// Writes the frame of a request whose header has this version.
+    #[inline(always)]
+    pub(crate) fn write_request<'a>(
+        self,
+        header: &RequestHeader<'_>,
+        mut body: impl Source<M::With<'a>, Self>,
+        buffer: &mut [u8],
+    ) -> Result<Written> {
         let room = WriteStatus::of(buffer);
         let mut writer = Writer::new(buffer, &room);
-        let header = RequestHeader::of(&M::SCHEMA, self.version(), correlation_id, client_id);
-        let header_version = M::SCHEMA.header_version(self.version()).unwrap_or(-1);
-        begin_request(&header, Pinned::new(header_version)?, &mut writer);
+        // A call at run time would link the schema of the request.
+        let header_version = match FIRST == LAST {
+            true => const { M::SCHEMA.header_version(FIRST as i16) },
+            false => M::SCHEMA.header_version(self.version()),
+        };
+        begin_request(header, Pinned::new(header_version.unwrap_or(-1))?, &mut writer);
+        let body_at = writer.position();
         body.write_value(&mut writer, self.context(Mode::Strict), FieldId::NONE);
         let len = writer.finish()?;
         put_size(len, buffer)?;
-        Ok(buffer.get(..len).unwrap_or_default())
+        Ok(Written { len, body_at })
     }
 }
 
@@ -90,7 +107,7 @@ tuned! {
 ///
 /// # Errors
 /// The errors of [`encode_request`], except for [`ErrorKind::BufferTooSmall`].
-pub fn request_len<'a, B: Message<'a>>(header: &RequestHeader<'_>, body: &B) -> Result<usize> {
+pub fn request_len<'a, B: AsMessage<'a>>(header: &RequestHeader<'_>, body: &B) -> Result<usize> {
     needed(encode_request(header, body, &mut []))
 }
 
@@ -108,17 +125,20 @@ pub(super) fn needed(encoded: Result<&[u8]>) -> Result<usize> {
 ///
 /// # Errors
 /// The errors of [`Message::encode`]. The byte offset counts from the start of `buffer`.
-pub fn encode_response<'a, 'b, B: Message<'a>>(
+pub fn encode_response<'a, 'b, B: AsMessage<'a>>(
     version: i16,
     header: &ResponseHeader<'_>,
     body: &B,
     buffer: &'b mut [u8],
 ) -> Result<&'b [u8]> {
-    const { assert!(matches!(B::SCHEMA.role, Role::Response), "this needs a response, not a request") };
+    const {
+        let is_response = matches!(B::Message::SCHEMA.role, Role::Response);
+        assert!(is_response, "this needs a response, not a request");
+    }
     let header =
         |writer: &mut Writer<'_>, cx| header.write::<AllVersions>(writer, cx, FieldId::NONE);
-    let fields = |writer: &mut Writer<'_>, cx| body.write::<AllVersions>(writer, cx, FieldId::NONE);
-    let message = const { &B::SCHEMA };
+    let fields = |writer: &mut Writer<'_>, cx| body.write_body(writer, cx);
+    let message = const { &B::Message::SCHEMA };
     let written = write(message, version, &header, &ResponseHeader::SCHEMA, &fields, buffer)?;
     Ok(buffer.get(..written.len).unwrap_or_default())
 }
@@ -134,10 +154,18 @@ pub(crate) const fn request_message<'a, B: Message<'a>>() -> &'static MessageSch
 pub(crate) type WriteFields<'w> = dyn Fn(&mut Writer<'_>, Context) + 'w;
 
 /// The layout of a frame that was written to the start of a buffer.
+#[derive(Clone, Copy)]
 pub(crate) struct Written {
     pub(crate) len: usize,
     /// The byte offset of the body in the buffer, after size and header.
     pub(crate) body_at: usize,
+}
+
+impl Written {
+    /// Returns the body of the frame in `buffer`.
+    pub(crate) fn body(self, buffer: &[u8]) -> &[u8] {
+        buffer.get(self.body_at..self.len).unwrap_or_default()
+    }
 }
 
 /// Writes the frame of any request. [`encode_request`] calls this.
@@ -148,7 +176,7 @@ pub(crate) fn write_request(
     buffer: &mut [u8],
 ) -> Result<Written> {
     let api_key = ApiKey(header.request_api_key);
-    if message.api_key != api_key && message.api_key != ApiKey::NONE {
+    if !message.accepts(api_key) {
         let (kind, field) =
             (ErrorKind::WrongMessage { api_key }, RequestHeader::request_api_key.id());
         return Err(Error { kind, offset: SIZE.end as u32, field });

@@ -5,7 +5,7 @@ use super::{Frame, RequestHeader, RequestIds, ResponseHeader, encode_response};
 use crate::api::api_versions::{ApiVersion, ApiVersionsResponse};
 use crate::api::produce::ProduceRequest;
 use crate::error::{Error, ErrorCode, ErrorKind, Result};
-use crate::message::{Array, Message};
+use crate::message::{Array, AsMessage, Message};
 use crate::schema::{ApiKey, MessageSchema};
 use crate::stream::Encoder;
 use crate::wire::{Context, Mode, Reader};
@@ -38,13 +38,13 @@ impl Frame<'_, RequestHeader<'_>> {
     /// # Errors
     /// - [`ErrorKind::WrongMessage`] if the response belongs to another API.
     /// - The errors of [`Message::encode`]. The byte offset counts from the start of `buffer`.
-    pub fn respond<'r, 'b, R: Message<'r>>(
+    pub fn respond<'r, 'b, R: AsMessage<'r>>(
         &self,
         response: &R,
         buffer: &'b mut [u8],
     ) -> Result<&'b [u8]> {
-        let api_key = const { R::SCHEMA.api_key };
-        if api_key != self.schema.api_key {
+        if !self.response.is(const { &R::Message::SCHEMA }) {
+            let api_key = const { R::Message::SCHEMA.api_key };
             return Err(Error::new(ErrorKind::WrongMessage { api_key }, 0));
         }
         if !self.is_answered() {
@@ -57,7 +57,7 @@ impl Frame<'_, RequestHeader<'_>> {
     ///
     /// # Errors
     /// The errors of [`respond`](Self::respond), except for [`ErrorKind::BufferTooSmall`].
-    pub fn response_len<'r, R: Message<'r>>(&self, response: &R) -> Result<usize> {
+    pub fn response_len<'r, R: AsMessage<'r>>(&self, response: &R) -> Result<usize> {
         needed(self.respond(response, &mut []))
     }
 

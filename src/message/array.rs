@@ -9,6 +9,7 @@ use super::FieldType;
 use crate::error::ErrorKind;
 use crate::wire::{Context, CopyOne, Elements};
 use core::fmt;
+use heapless::LenType;
 
 /// An array in a message.
 ///
@@ -93,6 +94,19 @@ impl<'a, T> From<&'a [T]> for Array<'a, T> {
 
 impl<'a, T, const N: usize> From<&'a [T; N]> for Array<'a, T> {
     fn from(items: &'a [T; N]) -> Self {
+        Self::Items(items)
+    }
+}
+
+impl<'a, T, const N: usize, LenT: LenType> From<&'a heapless::Vec<T, N, LenT>> for Array<'a, T> {
+    fn from(items: &'a heapless::Vec<T, N, LenT>) -> Self {
+        Self::Items(items)
+    }
+}
+
+#[cfg(feature = "std")]
+impl<'a, T> From<&'a std::vec::Vec<T>> for Array<'a, T> {
+    fn from(items: &'a std::vec::Vec<T>) -> Self {
         Self::Items(items)
     }
 }

@@ -8,6 +8,7 @@ use core::fmt;
 
 /// A tagged field that is not in the definition of its structure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[doc(alias = "RawTaggedField")]
 pub struct TaggedField<'a> {
     /// The number that identifies the field in its structure.

@@ -1,12 +1,13 @@
 //! Structures that consist only of the fields that a program names.
 
 use super::Source;
-use crate::message::{FieldType, Overrides, Writing};
+use crate::message::{AsMessage, FieldType, Message, Overrides, Writing};
 use crate::schema::FieldId;
-use crate::wire::{Context, VersionSet, Writer};
+use crate::wire::{AnyVersion, Context, VersionSet, Writer};
 use core::marker::PhantomData;
 
-/// Composes a message or structure for [`Pinned::encode`](crate::Pinned::encode).
+/// Composes a message or structure from the fields that a program names, for [`Pinned`](crate::Pinned) or for a
+/// [connection](crate::AsMessage).
 ///
 /// The syntax is that of a struct expression, with the fields in any order. Each takes a
 /// [`Source`](crate::pinned::Source) of its type. The fields that are not named have their defaults, and take
@@ -70,6 +71,7 @@ macro_rules! compose {
 }
 
 /// The structure `S` with only some of its fields. [`compose!`](crate::compose!) creates it.
+#[derive(Clone)]
 #[must_use]
 pub struct Composed<S, O> {
     overrides: O,
@@ -112,8 +114,17 @@ impl<'a, S: FieldType<'a>, O: Overrides<V>, V: VersionSet> Source<S, V> for Comp
     }
 }
 
+impl<'a, M: Message<'a>, O: Overrides<AnyVersion> + Clone> AsMessage<'a> for Composed<M, O> {
+    type Message = M;
+
+    fn write_body(&self, writer: &mut Writer<'_>, cx: Context) {
+        Source::<M, AnyVersion>::write_value(&mut self.clone(), writer, cx, FieldId::NONE);
+    }
+}
+
 /// A list of fields: the one at `INDEX`, which has the type `T` and the source `X`, and the others in `O`.
 #[doc(hidden)]
+#[derive(Clone)]
 pub struct Override<const INDEX: u8, T, X, O> {
     source: X,
     others: O,

@@ -10,7 +10,7 @@ use core::marker::PhantomData;
 ///
 /// | `T` | Sources besides `T` and `&T` |
 /// |---|---|
-/// | a message or structure | [`compose!`](crate::compose!) |
+/// | a message or structure | [`compose!`](crate::compose!), or a reference to a struct of [`capture!`](crate::capture!) |
 /// | [`Array`] | `[a, b, c]`, [`from_iter`] and [`from_fn`], whose elements are sources again |
 /// | `&[u8]`, [`Records`] | [`in_place`] |
 /// | `&str` | [`StrBytes`] |
@@ -66,13 +66,14 @@ impl<T, X: Source<T, V>, V: VersionSet, const N: usize> Source<Array<'_, T>, V> 
     }
 }
 
-/// Returns an array whose elements come from an iterator. The iterator runs once, and need not know its length.
+/// Returns an array whose elements come from an iterator. The iterator need not know its length.
 #[inline(always)]
 pub fn from_iter<I: IntoIterator>(elements: I) -> FromIter<I::IntoIter> {
     FromIter(elements.into_iter())
 }
 
 /// The array that [`from_iter`] returns.
+#[derive(Clone)]
 #[must_use]
 pub struct FromIter<I>(I);
 
@@ -113,6 +114,7 @@ pub fn from_fn<T, V, F: FnMut(&mut ArrayWriter<'_, '_, T, V>)>(fill: F) -> FromF
 }
 
 /// The array that [`from_fn`] returns.
+#[derive(Clone)]
 #[must_use]
 pub struct FromFn<F>(F);
 
@@ -177,6 +179,7 @@ pub fn in_place<F: FnMut(&mut [u8]) -> Result<usize>>(fill: F) -> InPlace<F> {
 }
 
 /// The bytes or records that [`in_place`] returns.
+#[derive(Clone)]
 #[must_use]
 pub struct InPlace<F>(F);
 

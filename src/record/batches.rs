@@ -9,6 +9,7 @@ use crate::error::{BatchFault, Error, ErrorKind, Result};
 
 /// One entry of a `records` field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
 pub enum Batch<'a> {
     /// A batch of magic 2.

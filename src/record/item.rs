@@ -11,6 +11,7 @@ use core::{fmt, slice};
 ///
 /// The default has no key, no value, no headers and no [`timestamp`](Self::timestamp).
 #[derive(Clone, Copy, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[doc(alias("ProducerRecord", "ConsumerRecord"))]
 pub struct Record<'a> {
     /// Attributes, of which Kafka has not defined any. They are written unchanged.
@@ -43,6 +44,7 @@ pub struct Record<'a> {
 
 /// A header of a record (KIP-82).
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct RecordHeader<'a> {
     /// The key. Java writes UTF-8, but that is not checked.
     pub key: &'a [u8],

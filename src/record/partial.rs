@@ -9,6 +9,7 @@ use crate::wire::varint;
 
 /// The beginning of a record, from [`BatchHeader::begin_record`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct RecordStart<'a> {
     /// The record without headers. Its value contains only the bytes that are in memory.
     pub record: Record<'a>,

@@ -13,6 +13,7 @@ use crate::stream::Encoder;
 /// The broker responds when all in-sync replicas have stored the batch, or with an error after 30 seconds. Up
 /// to version 12, the request contains the name of the topic, `topic`. Later versions contain `topic_id`
 /// instead, which [`MetadataResponse::leader`](crate::api::metadata::MetadataResponse::leader) returns.
+/// Without the id, pass [`Uuid::ZERO`], and send the request with `send_up_to(12, ..)` instead of `send_with`.
 ///
 /// ```
 /// use kafka_codec::api::produce::ProduceRequest;

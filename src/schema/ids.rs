@@ -6,6 +6,7 @@ use core::marker::PhantomData;
 /// The id of a structure: a hash in the upper 24 bits. The lowest byte is 0. In the [`FieldId`]s of
 /// the structure, it is the index of the field.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct StructId(u32);
 
 impl StructId {
@@ -124,4 +125,5 @@ impl<T> PartialEq<Field<T>> for FieldId {
 
 /// The `T` in the [`Field<T>`](Field) of fields that are structures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Nested;

@@ -4,6 +4,7 @@ use super::StructSchema;
 
 /// The kind of a field's value, or of an array's elements.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[repr(u8)]
 pub enum Kind {
     /// One byte, 0 or 1.

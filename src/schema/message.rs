@@ -5,6 +5,7 @@ use core::fmt;
 
 /// The purpose of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Role {
     /// The body of a request.
     Request,
@@ -46,6 +47,7 @@ pub struct MessageSchema {
 // The schema of a request does not refer to that of the response. A client would link both then, also for
 // responses that it never reads.
 #[derive(Clone, Copy, Debug)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
 pub struct ApiSchema {
     /// The schema of the request.
@@ -79,6 +81,17 @@ impl MessageSchema {
             return None;
         }
         Some(version as u8)
+    }
+
+    /// Returns `true` if a frame of this message can have `api_key`. For a message without a key, programs choose one.
+    pub(crate) fn accepts(&self, api_key: ApiKey) -> bool {
+        self.api_key == api_key || self.api_key == ApiKey::NONE
+    }
+
+    /// Returns `true` if both schemas define the same message. Two definitions with the same API key and role do.
+    pub(crate) fn is(&self, other: &Self) -> bool {
+        (self.api_key, self.role) == (other.api_key, other.role)
+            && (self.api_key != ApiKey::NONE || self.body.id() == other.body.id())
     }
 
     /// Returns `true` if this version has compact lengths and tagged fields.

@@ -4,6 +4,7 @@ use core::fmt;
 
 /// An inclusive range of versions. It is empty if `first > last`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Versions {
     /// The lowest version of the range.
     pub first: u8,

@@ -1,12 +1,13 @@
 //! A session with a buffer for each direction.
 
+use super::buffer::Buffer;
+use super::own::{OwnKeys, OwnVersions};
 use super::window::Window;
 use super::{Refusal, Response, Sent, Session, throttle_time_ms};
 use crate::error::{Error, ErrorKind, Result, SessionFault};
 use crate::frame::answered_version;
-use crate::message::{Message, Request};
-use crate::schema::{ApiKey, Role};
-use crate::stream::Encoder;
+use crate::message::Message;
+use crate::schema::{MessageSchema, Role};
 use core::fmt;
 
 /// A [`Session`] with a buffer for each direction. It does no I/O: callers write the [`unsent`](Self::unsent)
@@ -56,7 +57,9 @@ pub struct BufferedSession<'b, const N: usize = 4> {
     pub(super) client_id: Option<&'b str>,
     pub(super) arrived: Buffer<'b>,
     pub(super) unsent: Buffer<'b>,
-    window: Window<N>,
+    pub(super) window: Window<N>,
+    pub(super) own_keys: OwnKeys,
+    pub(super) own_versions: OwnVersions,
     /// The response whose body is being read.
     pub(super) response: Option<Response>,
     /// The correlation id of the last response, of which some may still have to arrive.
@@ -83,6 +86,8 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
             arrived,
             unsent,
             window: Window::new(),
+            own_keys: OwnKeys::new(),
+            own_versions: OwnVersions::new(),
             response: None,
             last_id: 0,
             wanted: 0,
@@ -105,97 +110,22 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
     pub fn restart(&mut self) {
         self.wipe();
         self.session.restart();
-        (self.arrived.start, self.arrived.end) = (0, 0);
-        (self.unsent.start, self.unsent.end) = (0, 0);
+        self.arrived.clear();
+        self.unsent.clear();
+        self.own_versions = OwnVersions::new();
         (self.window, self.response) = (Window::new(), None);
     }
 
     /// Returns the buffers for incoming and outgoing bytes.
     pub fn into_buffers(mut self) -> (&'b mut [u8], &'b mut [u8]) {
         self.wipe();
-        (self.arrived.buffer, self.unsent.buffer)
+        (self.arrived.into_inner(), self.unsent.into_inner())
     }
 
     /// Returns `true` if the connection can still be used. If not, each call that reads or sends returns the
     /// error that ended the connection. Connect again then, and [`restart`](Self::restart) the session.
     pub fn is_open(&self) -> bool {
-        self.session.check().is_ok()
-    }
-
-    /// Adds a request to the unsent bytes, in the newest stable version that both sides support.
-    ///
-    /// # Errors
-    /// - The errors of [`Session::version`] and [`Session::encode`]. If the buffer is too small, the error
-    ///   contains the size of this request. It may fit once the unsent bytes have been written.
-    /// - The error that ended the connection, if it is not [open](Self::is_open).
-    pub fn submit<'a, Q: Request<'a>>(
-        &mut self,
-        request: &Q,
-    ) -> Result<Sent<Q::Response<'static>>> {
-        self.session.check()?;
-        self.submit_as(self.session.version(const { &Q::SCHEMA })?, request)
-    }
-
-    /// Adds a request in this version to the unsent bytes.
-    fn submit_as<'a, Q: Request<'a>>(
-        &mut self,
-        version: i16,
-        request: &Q,
-    ) -> Result<Sent<Q::Response<'static>>> {
-        self.free_slot()?;
-        let room = self.unsent.space();
-        let outgoing = self.session.encode(version, self.client_id, request, room)?;
-        let sent = (Sent::of(&outgoing), outgoing.frame.len());
-        Ok(self.submitted(sent))
-    }
-
-    /// If the maximum number of requests is in flight, begins to read the next response, provided that it has
-    /// arrived. This request no longer counts as in flight then.
-    fn free_slot(&mut self) -> Result<()> {
-        match self.session.in_flight() {
-            len if len >= N => self.response().map(drop),
-            _ => self.session.check(),
-        }
-    }
-
-    /// Submits a request whose caller waits for the response. If there is no room, returns `None`, and the caller
-    /// has to do I/O first. Skips the responses to earlier requests to make room.
-    #[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
-    pub(super) fn submit_soon<'a, Q: Request<'a>>(
-        &mut self,
-        request: &Q,
-    ) -> Result<Option<Sent<Q::Response<'static>>>> {
-        self.session.check()?;
-        self.submit_soon_as(self.session.version(const { &Q::SCHEMA })?, request)
-    }
-
-    /// Does the same as `submit_soon` for a request in this version.
-    pub(super) fn submit_soon_as<'a, Q: Request<'a>>(
-        &mut self,
-        version: i16,
-        request: &Q,
-    ) -> Result<Option<Sent<Q::Response<'static>>>> {
-        loop {
-            let before = self.unsent.len();
-            match self.submit_as(version, request) {
-                Ok(sent) if sent.is_answered => return Ok(Some(sent)),
-                Ok(_) => {
-                    self.unsent.end = self.unsent.start + before;
-                    return Err(super::fault(SessionFault::Unanswered));
-                }
-                Err(error) if !self.may_have_room_later(error) => return Err(error),
-                // Responses have to be read first, either to free a slot or since the unsent bytes are held back.
-                Err(_) if self.unsent().is_empty() && self.response()?.is_some() => self.skip(),
-                Err(_) => return Ok(None),
-            }
-        }
-    }
-
-    /// Returns `true` if there will be room for a request after some I/O. `error` is the reason why there is none.
-    #[cold]
-    fn may_have_room_later(&self, error: Error) -> bool {
-        let is_full = error.kind == ErrorKind::Session(SessionFault::Full);
-        is_full || error.needed().is_some_and(|need| need <= self.unsent.buffer.len())
+        self.session.incoming.error().is_none()
     }
 
     /// Gives up waiting for the responses to all requests in flight. They are skipped when they arrive.
@@ -207,6 +137,16 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
         self.wanted = self.session.next_id;
     }
 
+    /// Returns `true` if the program can still receive the response to a request other than ApiVersions.
+    #[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
+    pub(super) fn expects_response(&self) -> bool {
+        let in_flight = self.session.waiting.iter().map(|slot| (slot.correlation_id, slot.api_key));
+        let begun = self.response.map(|response| (response.correlation_id, response.api_key));
+        in_flight
+            .chain(begun)
+            .any(|(id, api_key)| id >= self.wanted && api_key != crate::ApiKey::API_VERSIONS)
+    }
+
     /// Returns `true` if there is no room for a request until the response to one that was given up arrives.
     #[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
     pub(super) fn waits_for_given_up(&mut self) -> Result<bool> {
@@ -215,40 +155,6 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
         Ok(self.session.in_flight() >= N
             && self.response.is_none()
             && oldest.is_some_and(|oldest| oldest.correlation_id < self.wanted))
-    }
-
-    /// Adds a request to the unsent bytes, in the newest stable version that both sides support. `fill`
-    /// writes its fields, so record batches can be built in the buffer, without a copy. [`Session::fill`] has
-    /// an example.
-    ///
-    /// # Errors
-    /// The errors of [`submit`](Self::submit) and [`Session::fill`].
-    pub fn fill<'a, Q: Request<'a>>(
-        &mut self,
-        fill: impl FnOnce(&mut Encoder<'_>) -> Result<()>,
-    ) -> Result<Sent<Q::Response<'static>>> {
-        self.session.check()?;
-        let schema = const { &Q::SCHEMA };
-        let version = self.session.version(schema)?;
-        self.free_slot()?;
-        let room = self.unsent.space();
-        let outgoing = self.session.fill(schema, version, self.client_id, room, fill)?;
-        let sent = (Sent::of(&outgoing), outgoing.frame.len());
-        Ok(self.submitted(sent))
-    }
-
-    /// Adds a request to the unsent bytes. It has been encoded into the free part of the buffer, and takes `len`
-    /// bytes there.
-    pub(super) fn submitted<R: Message<'static>>(
-        &mut self,
-        (sent, len): (Sent<R>, usize),
-    ) -> Sent<R> {
-        self.unsent.fill(len);
-        // Responses to Produce requests are small.
-        if sent.is_answered && const { !matches!(R::SCHEMA.api_key, ApiKey::PRODUCE) } {
-            self.window.add(sent.correlation_id, self.unsent.len());
-        }
-        sent
     }
 
     /// Returns the bytes to write to the broker next. After writing, call [`sent`](Self::sent).
@@ -274,7 +180,7 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
     /// Overwrites the outgoing buffer if it may contain a password.
     pub(super) fn wipe(&mut self) {
         if self.has_secret {
-            self.unsent.buffer.fill(0);
+            self.unsent.wipe();
             self.has_secret = false;
         }
     }
@@ -307,7 +213,7 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
         R::With<'r>: Message<'r>,
     {
         match self.has_arrived(sent.correlation_id)? {
-            true => self.take().map(Some),
+            true => self.take(const { &R::SCHEMA })?.decode().map(Some),
             false => Ok(None),
         }
     }
@@ -320,7 +226,7 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
         if need as usize != response.body_len {
             return Err(super::fault(SessionFault::PartlyRead));
         }
-        if need as usize > self.arrived.buffer.len() {
+        if need as usize > self.arrived.capacity() {
             return Err(Error::new(ErrorKind::ResponseTooLarge { need }, 0));
         }
         Ok(self.arrived.len() >= need as usize)
@@ -366,12 +272,10 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
         Ok(self.response)
     }
 
-    /// Decodes the response's body, which has arrived. Sets the session's throttle time.
-    pub(super) fn take<'r, R: Message<'r>>(&'r mut self) -> Result<R> {
-        const { assert!(matches!(R::SCHEMA.role, Role::Response)) };
-        let message = const { &R::SCHEMA };
+    /// Removes the response's body, which has arrived and is a `message`. Sets the session's throttle time.
+    pub(super) fn take(&mut self, message: &MessageSchema) -> Result<Received<'_>> {
         let Some(Response { version, body_offset, .. }) =
-            self.response.take_if(|response| response.api_key == message.api_key)
+            self.response.take_if(|response| message.accepts(response.api_key))
         else {
             // The caller waits for a request that was sent on another connection.
             return Err(super::fault(SessionFault::Unanswered));
@@ -379,7 +283,7 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
         let body = take_body(&mut self.session, &mut self.arrived);
         let version = answered_version(message.api_key, version, body);
         self.session.throttle(throttle_time_ms(message, version, body));
-        R::decode(version, body).map_err(|error| error.at(body_offset))
+        Ok(Received { version, body, body_offset })
     }
 
     /// Returns the next chunk of the response's body: all bytes of the body that have arrived. The chunk is
@@ -423,7 +327,7 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
     /// Tells the session that the transport has failed or the broker has closed it. Returns the error that each
     /// later call returns until the session [starts again](Self::restart).
     pub fn close(&mut self) -> Error {
-        (self.unsent.start, self.unsent.end) = (0, 0);
+        self.unsent.clear();
         self.wipe();
         self.session.close()
     }
@@ -442,6 +346,20 @@ impl<const N: usize> fmt::Debug for BufferedSession<'_, N> {
     }
 }
 
+/// The complete body of a response.
+pub(super) struct Received<'r> {
+    version: i16,
+    body: &'r [u8],
+    body_offset: u32,
+}
+
+impl<'r> Received<'r> {
+    pub(super) fn decode<R: Message<'r>>(self) -> Result<R> {
+        const { assert!(matches!(R::SCHEMA.role, Role::Response)) };
+        R::decode(self.version, self.body).map_err(|error| error.at(self.body_offset))
+    }
+}
+
 /// Returns the bytes of the body that have arrived, and removes them from the buffer.
 fn take_body<'r, const N: usize>(
     session: &mut Session<N>,
@@ -450,53 +368,4 @@ fn take_body<'r, const N: usize>(
     let mut input = arrived.bytes();
     let len = session.body(&mut input).len();
     arrived.take_front(len)
-}
-
-/// A buffer whose bytes from `start` to `end` are in use.
-pub(super) struct Buffer<'b> {
-    buffer: &'b mut [u8],
-    start: usize,
-    end: usize,
-}
-
-impl<'b> Buffer<'b> {
-    const fn new(buffer: &'b mut [u8]) -> Self {
-        Self { buffer, start: 0, end: 0 }
-    }
-
-    const fn len(&self) -> usize {
-        self.end - self.start
-    }
-
-    pub(super) fn bytes(&self) -> &[u8] {
-        self.buffer.get(self.start..self.end).unwrap_or(&[])
-    }
-
-    /// Moves the bytes in use to the start of the buffer, and returns the free part after them.
-    pub(super) fn space(&mut self) -> &mut [u8] {
-        if self.start > 0 {
-            crate::wire::move_within(self.buffer, self.start..self.end, 0);
-            (self.start, self.end) = (0, self.len());
-        }
-        self.buffer.get_mut(self.end..).unwrap_or_default()
-    }
-
-    fn fill(&mut self, len: usize) {
-        self.end = self.buffer.len().min(self.end.saturating_add(len));
-    }
-
-    fn take_front(&mut self, len: usize) -> &[u8] {
-        let start = self.start;
-        self.start = self.end.min(start.saturating_add(len));
-        self.buffer.get(start..self.start).unwrap_or(&[])
-    }
-
-    fn drop_front(&mut self, len: usize) {
-        self.take_front(len);
-    }
-
-    /// Drops all but the last `len` bytes.
-    fn keep(&mut self, len: usize) {
-        self.start = self.end - len.min(self.len());
-    }
 }

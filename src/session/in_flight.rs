@@ -1,7 +1,10 @@
 //! The requests in flight, in the order in which they were sent.
 
+use crate::api::api_versions::ApiVersionsResponse;
 use crate::error::{Result, SessionFault};
-use crate::schema::ApiKey;
+use crate::frame::RequestHeader;
+use crate::message::Message;
+use crate::schema::{ApiKey, MessageSchema};
 use heapless::Deque;
 
 /// At most `N` requests in flight.
@@ -16,6 +19,19 @@ pub(super) struct Slot {
     pub(super) version: u8,
     /// The version of the response's header.
     pub(super) header_version: u8,
+}
+
+impl Slot {
+    /// Returns the slot for a request. The version in `header` is one that the request has.
+    #[inline(always)]
+    pub(super) const fn of(request: &MessageSchema, header: &RequestHeader<'_>) -> Self {
+        Self {
+            correlation_id: header.correlation_id,
+            api_key: ApiKey(header.request_api_key),
+            version: header.request_api_version as u8,
+            header_version: response_header_version(request, header.request_api_version),
+        }
+    }
 }
 
 impl<const N: usize> InFlight<N> {
@@ -39,8 +55,19 @@ impl<const N: usize> InFlight<N> {
         self.0.pop_front();
     }
 
+    #[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Slot> {
+        self.0.iter()
+    }
+
     pub(super) fn contains(&self, correlation_id: i32) -> bool {
-        self.0.iter().any(|slot| slot.correlation_id == correlation_id)
+        self.position(correlation_id).is_some()
+    }
+
+    fn position(&self, correlation_id: i32) -> Option<usize> {
+        (0..self.len()).find(|index| {
+            self.0.get(*index).is_some_and(|slot| slot.correlation_id == correlation_id)
+        })
     }
 
     /// Checks that a response with this correlation id belongs to the oldest request. `next_id` is the first id
@@ -50,12 +77,45 @@ impl<const N: usize> InFlight<N> {
         correlation_id: i32,
         next_id: i32,
     ) -> core::result::Result<(), SessionFault> {
-        let place = self.0.iter().position(|slot| slot.correlation_id == correlation_id);
-        match place {
+        match self.position(correlation_id) {
             Some(0) => Ok(()),
             Some(_) => Err(SessionFault::OutOfOrder),
             None if (0..next_id).contains(&correlation_id) => Err(SessionFault::Repeated),
             None => Err(SessionFault::Unexpected),
+        }
+    }
+}
+
+/// Returns the header version of the response to a request in version `version`.
+///
+/// If a request is flexible, the header of its response is flexible too. The only exception is ApiVersions,
+/// whose response schema lists the header versions.
+#[inline(always)]
+const fn response_header_version(request: &MessageSchema, version: i16) -> u8 {
+    if matches!(request.api_key, ApiKey::API_VERSIONS)
+        && let Some(exception) = ApiVersionsResponse::SCHEMA.header_version(version)
+    {
+        return exception as u8;
+    }
+    request.is_flexible(version) as u8
+}
+
+#[cfg(all(test, feature = "registry"))]
+mod tests {
+    use super::*;
+    use crate::api::find;
+    use crate::schema::Role;
+
+    #[test]
+    fn response_headers_follow_from_requests() {
+        for key in 0..=94 {
+            let request = find(ApiKey(key), Role::Request).expect("a request");
+            let response = find(ApiKey(key), Role::Response).expect("a response");
+            assert_eq!(request.versions, response.versions);
+            for version in request.versions.iter() {
+                let expected = response.header_version(version);
+                assert_eq!(Some(response_header_version(request, version).into()), expected);
+            }
         }
     }
 }

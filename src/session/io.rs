@@ -46,7 +46,13 @@
 #[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
 mod connection;
 #[cfg(feature = "std")]
+mod keep;
+#[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
+mod requests;
+#[cfg(feature = "std")]
 mod tcp;
+#[cfg(feature = "embedded-io-async")]
+mod typed;
 
 #[cfg(feature = "embedded-io-async")]
 pub use connection::AsyncConnection;
@@ -54,6 +60,8 @@ pub use connection::AsyncConnection;
 pub use connection::Connection;
 #[cfg(feature = "std")]
 pub use tcp::StdStream;
+#[cfg(feature = "embedded-io-async")]
+pub use typed::Typed;
 
 use core::fmt;
 

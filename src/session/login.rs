@@ -23,7 +23,7 @@ pub struct Login<'m> {
 
 /// The next step. The numbers are the correlation ids of the requests whose responses it needs.
 #[derive(Clone, Copy)]
-enum State {
+pub(super) enum State {
     Propose,
     Handshake(i32),
     Authenticate(i32),
@@ -41,6 +41,7 @@ pub struct Accepted {
 
 /// The reasons why a broker has refused SASL authentication. [`BufferedSession::refusal`] returns them.
 #[derive(Clone, Copy, Debug, PartialEq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Refusal<'r> {
     /// The text of the broker, such as "Authentication failed: Invalid username or password".
     pub message: Option<&'r str>,
@@ -96,18 +97,29 @@ impl Task for Login<'_> {
         &mut self,
         kafka: &mut BufferedSession<'_, N>,
     ) -> Result<Progress<Accepted>> {
-        let (State::Handshake(correlation_id) | State::Authenticate(correlation_id)) = self.state
-        else {
+        self.state.step(self.mechanism, kafka)
+    }
+}
+
+impl State {
+    /// Continues as far as possible without I/O.
+    // The mechanism keeps its type, so that the future of `AsyncConnection::login` can be `Send`.
+    pub(super) fn step<const N: usize>(
+        &mut self,
+        mechanism: &mut (impl Mechanism + ?Sized),
+        kafka: &mut BufferedSession<'_, N>,
+    ) -> Result<Progress<Accepted>> {
+        let (Self::Handshake(correlation_id) | Self::Authenticate(correlation_id)) = *self else {
             // After version 0 of the handshake, tokens are sent without Kafka's headers. This crate does not
             // support that.
             kafka.session.check()?;
             let bounds = Versions { first: 1, last: u8::MAX };
             let message = const { &SaslHandshakeRequest::SCHEMA };
             let version = kafka.session.version_in(message, bounds)?;
-            let mechanism = self.mechanism.name();
+            let mechanism = mechanism.name();
             let request = SaslHandshakeRequest { mechanism, ..Default::default() };
             if let Some(sent) = kafka.submit_soon_as(version, &request)? {
-                self.state = State::Handshake(sent.correlation_id);
+                *self = Self::Handshake(sent.correlation_id);
             }
             return Ok(Progress::Waiting);
         };
@@ -115,18 +127,17 @@ impl Task for Login<'_> {
             return Ok(Progress::Waiting);
         }
         // Brokers close the connection after a failed authentication.
-        self.answer(kafka).map_err(|error| {
+        self.answer(mechanism, kafka).map_err(|error| {
             kafka.wipe();
             kafka.session.fail(error)
         })
     }
-}
 
-impl Login<'_> {
     /// Replies to the response that has arrived. The response stays in the buffer until the reply is written, so
     /// that the mechanism can take several steps, and callers can read why the broker refuses the authentication.
     fn answer<const N: usize>(
         &mut self,
+        mechanism: &mut (impl Mechanism + ?Sized),
         kafka: &mut BufferedSession<'_, N>,
     ) -> Result<Progress<Accepted>> {
         let BufferedSession { session, client_id, arrived, unsent, response, .. } = &mut *kafka;
@@ -134,8 +145,8 @@ impl Login<'_> {
             return Ok(Progress::Waiting);
         };
         let body = arrived.bytes().get(..body_len).unwrap_or_default();
-        let (code, field, challenge, session_lifetime_ms) = match self.state {
-            State::Authenticate(_) => {
+        let (code, field, challenge, session_lifetime_ms) = match *self {
+            Self::Authenticate(_) => {
                 let response = SaslAuthenticateResponse::decode(version, body)
                     .map_err(|error| error.at(body_offset))?;
                 let field = SaslAuthenticateResponse::error_code.id();
@@ -158,14 +169,15 @@ impl Login<'_> {
         let mut step = None;
         let sent = session.fill(message, version, *client_id, unsent.space(), |request| {
             request.fill_payload(SaslAuthenticateRequest::auth_bytes, |out| {
-                match *step.insert(self.mechanism.respond(challenge, out)?) {
+                match *step.insert(mechanism.respond(challenge, out)?) {
                     Step::Send(len) => Ok(len),
                     // There is nothing to send, so this abandons the request.
                     Step::Done | Step::Busy => Err(super::fault(SessionFault::Authentication)),
                 }
             })
         });
-        let sent = sent.map(|outgoing| (Sent::of(&outgoing), outgoing.frame.len()));
+        let sent =
+            sent.map(|outgoing| (Sent::new(outgoing.correlation_id, true), outgoing.frame.len()));
         kafka.has_secret = true;
         match step {
             Some(Step::Busy) => return Ok(Progress::Busy),
@@ -175,8 +187,9 @@ impl Login<'_> {
             }
             Some(Step::Send(_)) | None => {}
         }
-        let sent: Sent<SaslAuthenticateResponse<'_>> = kafka.submitted(sent?);
-        self.state = State::Authenticate(sent.correlation_id);
+        let (sent, len) = sent?;
+        kafka.submitted(message.api_key, sent, len);
+        *self = Self::Authenticate(sent.correlation_id);
         kafka.skip();
         Ok(Progress::Waiting)
     }

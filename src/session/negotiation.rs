@@ -1,5 +1,7 @@
 //! Asks a broker which versions it supports (KIP-35, KIP-511).
 
+use super::own::OwnVersions;
+use super::ranges::clamped;
 use super::{ApiVersions, BufferedSession, Progress, Task};
 use crate::ErrorCode;
 use crate::api::api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse};
@@ -70,7 +72,18 @@ impl Negotiation {
     /// - [`SessionFault::Refused`] if the response has an error code. UNSUPPORTED_VERSION is an error only if
     ///   the request had version 0, since all brokers support that version.
     #[inline(never)]
-    pub fn feed(&mut self, mut piece: &[u8], ranges: &mut ApiVersions) -> Result<Option<Outcome>> {
+    pub fn feed(&mut self, piece: &[u8], ranges: &mut ApiVersions) -> Result<Option<Outcome>> {
+        self.feed_with(piece, ranges, &mut |_, _| {})
+    }
+
+    /// Reads the next chunk as [`feed`](Self::feed) does, and also calls `on_api` with each API.
+    #[inline(always)]
+    fn feed_with(
+        &mut self,
+        mut piece: &[u8],
+        ranges: &mut ApiVersions,
+        on_api: &mut impl FnMut(ApiKey, Versions),
+    ) -> Result<Option<Outcome>> {
         self.left = self.left.saturating_sub(piece.len());
         if self.decoder.is_none() {
             let wanted = self.body_len.min(FRONT);
@@ -89,9 +102,9 @@ impl Negotiation {
             let front = self.front;
             let version = answered_version(message.api_key, self.asked, &front);
             self.decoder = Some(Decoder::new(message, version, self.body_len)?);
-            self.walk(front.get(..wanted).unwrap_or(&[]), ranges);
+            self.walk(front.get(..wanted).unwrap_or(&[]), ranges, on_api);
         }
-        if self.walk(piece, ranges) {
+        if self.walk(piece, ranges, on_api) {
             return self.outcome(ranges).map(Some);
         }
         let is_unsupported = self.error == ErrorCode::UnsupportedVersion.code() && self.asked > 0;
@@ -103,7 +116,12 @@ impl Negotiation {
     }
 
     /// Returns `true` at the end of the body. Otherwise more input is needed, or the decoder has an error.
-    fn walk(&mut self, mut piece: &[u8], ranges: &mut ApiVersions) -> bool {
+    fn walk(
+        &mut self,
+        mut piece: &[u8],
+        ranges: &mut ApiVersions,
+        on_api: &mut impl FnMut(ApiKey, Versions),
+    ) -> bool {
         let Some(decoder) = &mut self.decoder else { return false };
         while let Some(kind) = decoder.next_kind(&mut piece) {
             match kind {
@@ -112,6 +130,7 @@ impl Negotiation {
                 EventKind::I16(ApiVersion::min_version, first) => self.first = first,
                 EventKind::I16(ApiVersion::max_version, last) => {
                     ranges.set(self.api_key, self.first, last);
+                    on_api(self.api_key, clamped(self.first, last));
                 }
                 _ => {}
             }
@@ -150,6 +169,10 @@ impl Negotiation {
 pub struct Negotiate<'n> {
     software_name: &'n str,
     software_version: &'n str,
+    /// The API that the task asks for, if it leaves the versions of all others as they are.
+    only: Option<ApiKey>,
+    /// The APIs in the response that Kafka does not have.
+    own: OwnVersions,
     state: State,
 }
 
@@ -169,6 +192,12 @@ impl Negotiate<'_> {
     pub const fn new() -> Self {
         Self::named(env!("CARGO_PKG_NAME"), env!("CARGO_PKG_VERSION"))
     }
+
+    /// Returns a task that asks only for the versions of one API that Kafka does not have.
+    #[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
+    pub(super) fn only(api_key: ApiKey) -> Self {
+        Self { only: Some(api_key), ..Self::new() }
+    }
 }
 
 impl<'n> Negotiate<'n> {
@@ -177,7 +206,7 @@ impl<'n> Negotiate<'n> {
     /// letter or digit.
     pub const fn named(software_name: &'n str, software_version: &'n str) -> Self {
         let state = State::Ask(ApiVersionsRequest::SCHEMA.latest_stable());
-        Self { software_name, software_version, state }
+        Self { software_name, software_version, only: None, own: OwnVersions::new(), state }
     }
 }
 
@@ -207,6 +236,7 @@ impl Task for Negotiate<'_> {
                     };
                     let reading = Negotiation::new(response.version, response.body_len);
                     self.state = State::Read(*id, reading, response.body_offset);
+                    self.own = OwnVersions::new();
                 }
                 State::Read(id, reading, body_offset) => {
                     // If another call has skipped the rest of the response, this fails.
@@ -214,16 +244,30 @@ impl Task for Negotiate<'_> {
                     let Some((piece, session)) = kafka.piece_and_session() else {
                         return Ok(Progress::Waiting);
                     };
-                    match reading
-                        .feed(piece, session.versions_mut())
-                        .map_err(|error| error.at(*body_offset))?
-                    {
+                    let mut unused = ApiVersions::NONE;
+                    let ranges =
+                        if self.only.is_some() { &mut unused } else { session.versions_mut() };
+                    let outcome = reading.feed_with(piece, ranges, &mut |api_key, versions| {
+                        if !ApiVersions::holds(api_key)
+                            && self.only.is_none_or(|only| only == api_key)
+                        {
+                            self.own.offer(api_key, versions);
+                        }
+                    });
+                    match outcome.map_err(|error| error.at(*body_offset))? {
                         None => {}
-                        Some(Outcome::Agreed) => return Ok(Progress::Done(())),
+                        Some(Outcome::Agreed) => break,
                         Some(Outcome::Again { version }) => self.state = State::Ask(version),
                     }
                 }
             }
         }
+        match self.only {
+            Some(only) => {
+                kafka.own_versions.insert(only, self.own.get(only).unwrap_or(Versions::NONE))
+            }
+            None => kafka.own_versions = self.own.clone(),
+        }
+        Ok(Progress::Done(()))
     }
 }

@@ -4,7 +4,9 @@ use crate::api::api_versions::ApiVersionsResponse;
 use crate::schema::{ApiKey, Versions};
 use core::fmt;
 
-/// The versions of each API that one broker supports. Takes two bytes for each API.
+/// The versions of each of Kafka's APIs that one broker supports. Takes two bytes for each API.
+///
+/// [`BufferedSession::versions_of`](super::BufferedSession::versions_of) also knows APIs that Kafka does not have.
 #[derive(Clone)]
 pub struct ApiVersions {
     ranges: [Range; APIS],
@@ -58,12 +60,7 @@ impl ApiVersions {
     /// and versions outside of 0 to 254.
     pub fn set(&mut self, api_key: ApiKey, first: i16, last: i16) {
         if let Some(place) = self.place(api_key) {
-            *place = match (first.clamp(0, LAST + 1), last.clamp(-1, LAST)) {
-                (first, last) if first <= last => {
-                    Range::of(Versions { first: first as u8, last: last as u8 })
-                }
-                _ => Range::NONE,
-            };
+            *place = Range::of(clamped(first, last));
         }
     }
 
@@ -81,8 +78,22 @@ impl ApiVersions {
         all.filter(|(_, versions)| !versions.is_empty())
     }
 
+    /// Returns `true` if the table has a place for this API.
+    pub(super) fn holds(api_key: ApiKey) -> bool {
+        usize::try_from(api_key.0).is_ok_and(|key| key < APIS)
+    }
+
     fn place(&mut self, api_key: ApiKey) -> Option<&mut Range> {
         self.ranges.get_mut(usize::try_from(api_key.0).ok()?)
+    }
+}
+
+/// Returns the versions from `first` to `last` that a [`Range`] can hold.
+#[inline(always)]
+pub(super) fn clamped(first: i16, last: i16) -> Versions {
+    match (first.clamp(0, LAST + 1), last.clamp(-1, LAST)) {
+        (first, last) if first <= last => Versions { first: first as u8, last: last as u8 },
+        _ => Versions::NONE,
     }
 }
 

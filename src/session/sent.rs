@@ -1,13 +1,11 @@
 //! Identifies a request until its response arrives.
 
-use super::Outgoing;
 use core::marker::PhantomData;
 
 /// A request that was passed to a connection or session. Its response is an `R`.
 ///
 /// Pass it to a method such as [`receive`](super::BufferedSession::receive) to get the response.
 #[derive(Clone, Copy, Debug, PartialEq)]
-#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Sent<R> {
     /// The correlation id, which the response will repeat.
     pub correlation_id: i32,
@@ -16,9 +14,14 @@ pub struct Sent<R> {
     response: PhantomData<R>,
 }
 
-impl<R> Sent<R> {
-    pub(super) const fn of(outgoing: &Outgoing<'_>) -> Self {
-        let Outgoing { correlation_id, is_answered, .. } = *outgoing;
+impl Sent<()> {
+    pub(super) const fn new(correlation_id: i32, is_answered: bool) -> Self {
         Self { correlation_id, is_answered, response: PhantomData }
+    }
+
+    /// Adds the type of the response.
+    pub(super) const fn typed<R>(self) -> Sent<R> {
+        let Self { correlation_id, is_answered, .. } = self;
+        Sent { correlation_id, is_answered, response: PhantomData }
     }
 }

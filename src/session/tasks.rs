@@ -5,6 +5,7 @@ use crate::capture::{Capture, CaptureDecoder};
 use crate::error::{Result, SessionFault};
 use crate::frame::answered_version;
 use crate::message::Message;
+use crate::schema::{Field, MessageSchema};
 use crate::stream::{Decoder, Event};
 
 /// An operation on a [`BufferedSession`] that has to wait for the broker, such as
@@ -55,6 +56,13 @@ pub struct Captured<C: Capture> {
     body: Option<Body<CaptureDecoder<C>>>,
 }
 
+/// The response that a task waits for.
+#[derive(Clone, Copy)]
+struct Awaited {
+    message: &'static MessageSchema,
+    correlation_id: i32,
+}
+
 /// The body of a response that is being read in chunks.
 struct Body<D> {
     decoder: D,
@@ -78,25 +86,44 @@ impl<C: Capture> Captured<C> {
     }
 }
 
-impl<R: Message<'static>, F: FnMut(&Event<'_, '_>) -> Result<()>> Task for Walk<R, F> {
+// For `'static` only, a future that runs this task would not be `Send`: see `io::Typed`.
+impl<'a, R: Message<'a>, F: FnMut(&Event<'_, '_>) -> Result<()>> Task for Walk<R, F> {
     type Output = ();
 
     fn step<const N: usize>(&mut self, kafka: &mut BufferedSession<'_, N>) -> Result<Progress<()>> {
-        let message = const { &R::SCHEMA };
-        let begin = |version, len| Decoder::new(message, version, len);
-        let Some(Body { decoder, offset }) = begun(&mut self.body, self.sent, kafka, begin)? else {
+        let (message, throttle) = const { (&R::SCHEMA, throttle_field(R::SCHEMA.api_key)) };
+        let awaited = Awaited { message, correlation_id: self.sent.correlation_id };
+        walk(&mut self.body, awaited, throttle, kafka, &mut self.on_event)
+    }
+}
+
+tuned! {
+    /// Does a step of [`Walk`]. On small targets, all responses share this function.
+    fn walk<const N: usize>(
+        body: &mut Option<Body<Decoder>>,
+        awaited: Awaited,
+        throttle: Option<Field<i32>>,
+        kafka: &mut BufferedSession<'_, N>,
+        on_event: &mut dyn FnMut(&Event<'_, '_>) -> Result<()>,
+    ) -> Result<Progress<()>> {
+        let begin = |version, len| Decoder::new(awaited.message, version, len);
+        let Some(Body { decoder, offset }) = begun(body, awaited, kafka, begin)? else {
             return Ok(Progress::Waiting);
         };
         if decoder.remaining() != kafka.session.body_left() {
             return Err(super::fault(SessionFault::PartlyRead));
         }
-        let throttle = throttle_field(message.api_key);
         while let Some((mut piece, session)) = kafka.piece_and_session() {
-            while let Some(event) = decoder.next(&mut piece).map_err(|error| error.at(*offset))? {
+            // `Decoder::next` returns the same events, but copies a `Result` for each, which takes more flash.
+            while let Some(kind) = decoder.next_quick(&mut piece).or_else(|| decoder.next_kind(&mut piece)) {
+                let event = Event { kind, decoder };
                 if let Some(time_ms) = throttle.and_then(|field| event.get(field)) {
                     session.throttle(time_ms);
                 }
-                (self.on_event)(&event)?;
+                on_event(&event)?;
+            }
+            if let Some(error) = decoder.error() {
+                return Err(error.at(*offset));
             }
             if decoder.is_done() {
                 return Ok(Progress::Done(()));
@@ -110,7 +137,9 @@ impl<C: Capture<Of: Message<'static>>> Task for Captured<C> {
     type Output = C;
 
     fn step<const N: usize>(&mut self, kafka: &mut BufferedSession<'_, N>) -> Result<Progress<C>> {
-        let Some(Body { decoder, offset }) = begun(&mut self.body, self.sent, kafka, C::decoder)?
+        let awaited =
+            Awaited { message: const { &C::Of::SCHEMA }, correlation_id: self.sent.correlation_id };
+        let Some(Body { decoder, offset }) = begun(&mut self.body, awaited, kafka, C::decoder)?
         else {
             return Ok(Progress::Waiting);
         };
@@ -127,17 +156,17 @@ impl<C: Capture<Of: Message<'static>>> Task for Captured<C> {
     }
 }
 
-/// Returns the decoder of the response to `sent`. If there is none yet, waits for the response, and calls
+/// Returns the decoder of the awaited response. If there is none yet, waits for the response, and calls
 /// `begin` with the version and length of its body.
-fn begun<'t, R: Message<'static>, D, const N: usize>(
+fn begun<'t, D, const N: usize>(
     body: &'t mut Option<Body<D>>,
-    sent: Sent<R>,
+    Awaited { message, correlation_id }: Awaited,
     kafka: &mut BufferedSession<'_, N>,
     begin: impl FnOnce(i16, usize) -> Result<D>,
 ) -> Result<Option<&'t mut Body<D>>> {
     // If another call has skipped the rest of the response, this fails.
-    let Some(response) = kafka.response_to(sent.correlation_id)? else { return Ok(None) };
-    if response.api_key != const { R::SCHEMA.api_key } {
+    let Some(response) = kafka.response_to(correlation_id)? else { return Ok(None) };
+    if !message.accepts(response.api_key) {
         // The request was sent on another connection.
         return Err(super::fault(SessionFault::Unanswered));
     }
@@ -147,7 +176,7 @@ fn begun<'t, R: Message<'static>, D, const N: usize>(
         }
         // The first two bytes decide the version of an ApiVersions response.
         let Some(front) = kafka.peek(2) else { return Ok(None) };
-        let version = answered_version(response.api_key, response.version, front);
+        let version = answered_version(message.api_key, response.version, front);
         let decoder = begin(version, response.body_len)?;
         *body = Some(Body { decoder, offset: response.body_offset });
     }

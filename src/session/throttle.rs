@@ -6,7 +6,7 @@ use crate::wire::{AllVersions, Context, Mode, Reader};
 
 /// Returns the field with the throttle time in responses of this API, if they have one.
 /// [`Event::get`](crate::stream::Event::get) reads it from an event.
-pub fn throttle_field(api_key: ApiKey) -> Option<Field<i32>> {
+pub const fn throttle_field(api_key: ApiKey) -> Option<Field<i32>> {
     /// Gives all types a constant `throttle_time_ms`. The type of a response with this field also has a
     /// constant of its own with this name, which Rust prefers.
     trait Absent {
@@ -23,7 +23,7 @@ pub fn throttle_field(api_key: ApiKey) -> Option<Field<i32>> {
     } }
     #[allow(unreachable_patterns, reason = "headers and data share a key")]
     let field = crate::for_each_message!(fields);
-    (field.id() != FieldId::NONE).then_some(field)
+    if field.id().bits() == FieldId::NONE.bits() { None } else { Some(field) }
 }
 
 /// Returns the throttle time in the body of a response, in milliseconds. Returns 0 if this version does not

@@ -50,13 +50,13 @@ impl<const N: usize> Window<N> {
     /// body has not been read completely.
     pub(super) fn len(&self, session: &Session<N>, reading: Option<i32>) -> usize {
         let owed = |id| session.is_in_flight(id) || reading == Some(id);
-        match self.before.iter().chain(&self.requests).find(|request| owed(request.correlation_id))
-        {
-            Some(request) => {
+        let (older, newer) = self.requests.as_slices();
+        for requests in [self.before.as_slice(), older, newer] {
+            if let Some(request) = requests.iter().find(|request| owed(request.correlation_id)) {
                 let ahead = request.end.wrapping_add(AHEAD).wrapping_sub(self.written);
-                (ahead as i32).max(0) as usize
+                return (ahead as i32).max(0) as usize;
             }
-            None => usize::MAX,
         }
+        usize::MAX
     }
 }

@@ -146,21 +146,32 @@ impl<'b> Encoder<'b> {
     /// # Errors
     /// [`ErrorKind::UnsupportedVersion`] if this crate does not support the version.
     pub fn new(message: &MessageSchema, version: i16, buffer: &'b mut [u8]) -> Result<Self> {
-        let at = Level::new(message.body, 0);
-        Ok(Self {
+        let cx = Context::of_message(message, Mode::Strict, version)?;
+        Ok(Self::of_structure(message.body, cx, buffer))
+    }
+
+    /// Begins a structure at the start of `buffer`, as if it were a message.
+    #[inline(always)]
+    pub(crate) fn of_structure(
+        of: &'static StructSchema,
+        cx: Context,
+        buffer: &'b mut [u8],
+    ) -> Self {
+        let at = Level::new(of, 0);
+        Self {
             buffer,
             position: 0,
             at,
             parents: [at; MAX_DEPTH],
             level: 0,
-            cx: Context::of_message(message, Mode::Strict, version)?,
+            cx,
             payload: 0,
             payload_at: 0,
             character: None,
             lost_from: usize::MAX,
             need: 0,
             failed: None,
-        })
+        }
     }
 
     /// Writes a field, or the next element if the field is an array that has begun.

@@ -30,26 +30,7 @@ impl<'i> Event<'_, 'i> {
     /// bytes. For unknown tagged fields and the number of tagged fields, the id has the index
     /// [`FieldId::UNKNOWN`].
     pub fn field(&self) -> FieldId {
-        match self.kind {
-            EventKind::Struct(f) | EventKind::StructEnd(f) => f.id(),
-            EventKind::Array(f, _) | EventKind::ArrayEnd(f) | EventKind::Null(f) => f,
-            EventKind::Bool(f, _) => f.id(),
-            EventKind::I8(f, _) => f.id(),
-            EventKind::I16(f, _) => f.id(),
-            EventKind::U16(f, _) => f.id(),
-            EventKind::I32(f, _) => f.id(),
-            EventKind::U32(f, _) => f.id(),
-            EventKind::I64(f, _) => f.id(),
-            EventKind::F64(f, _) => f.id(),
-            EventKind::Uuid(f, _) => f.id(),
-            EventKind::Str(f, _) => f.id(),
-            EventKind::Bytes(f, _) => f.id(),
-            EventKind::Records(f, _) => f.id(),
-            EventKind::TaggedFields(_) | EventKind::UnknownTaggedField(..) => {
-                self.decoder.section()
-            }
-            EventKind::Trailing(_) => FieldId::NONE,
-        }
+        self.kind.field().unwrap_or_else(|| self.decoder.section())
     }
 
     /// Returns the name of the field that the event belongs to, such as `leader_id`, or the name of the
@@ -174,6 +155,29 @@ pub enum EventKind<'i> {
 }
 
 impl EventKind<'_> {
+    /// Returns the field, or `None` for the tagged fields of a structure, which only the decoder knows.
+    #[inline(always)]
+    pub(crate) const fn field(&self) -> Option<FieldId> {
+        Some(match *self {
+            Self::Struct(f) | Self::StructEnd(f) => f.id(),
+            Self::Array(f, _) | Self::ArrayEnd(f) | Self::Null(f) => f,
+            Self::Bool(f, _) => f.id(),
+            Self::I8(f, _) => f.id(),
+            Self::I16(f, _) => f.id(),
+            Self::U16(f, _) => f.id(),
+            Self::I32(f, _) => f.id(),
+            Self::U32(f, _) => f.id(),
+            Self::I64(f, _) => f.id(),
+            Self::F64(f, _) => f.id(),
+            Self::Uuid(f, _) => f.id(),
+            Self::Str(f, _) => f.id(),
+            Self::Bytes(f, _) => f.id(),
+            Self::Records(f, _) => f.id(),
+            Self::TaggedFields(_) | Self::UnknownTaggedField(..) => return None,
+            Self::Trailing(_) => FieldId::NONE,
+        })
+    }
+
     /// Returns the kind of the value if all values of this kind have the same size.
     pub(crate) const fn fixed_kind(&self) -> Option<Kind> {
         Some(match self {

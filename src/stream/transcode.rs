@@ -8,13 +8,17 @@ use crate::error::{ErrorKind, Result};
 use crate::schema::{FieldId, MessageSchema};
 use crate::stream::{Decoder, Encoder, Event, EventKind, Value};
 use crate::wire::Mode;
+use core::mem;
 
 /// A change to a message, chosen for an event.
 ///
 /// An edit of the beginning of a structure or array applies to all of it. At the end of an array, only
 /// [`Keep`](Self::Keep) is possible. At the end of a structure, [`DropElement`](Self::DropElement) is
 /// possible too, if the structure is an array element. Trailing bytes can only be kept or dropped.
+///
+/// To add elements or fields, use [`Transcoder::push_with`].
 #[derive(Clone, Copy, Debug, PartialEq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Edit<'e> {
     /// Copies the event unchanged.
     Keep,
@@ -167,6 +171,55 @@ impl<'b> Transcoder<'b> {
         }
     }
 
+    /// Copies the next chunk as [`push`](Self::push) does, and lets `edit` add to the copy.
+    ///
+    /// `edit` also gets the encoder of the copy, at the place before the event. So at the end of an array, it can append
+    /// elements. This is slower than `push`, which copies unchanged events in bulk.
+    ///
+    /// ```
+    /// use kafka_codec::api::metadata::{MetadataResponse, MetadataResponseBroker};
+    /// use kafka_codec::{Edit, EventKind, Message, Transcoder};
+    ///
+    /// let body = [0, 0, 0, 0, 2, 0, 0, 0, 7, 2, b'h', 0, 0, 0x23, 0x84, 0, 0, 0, 0, 0, 0, 7, 1, 0];
+    /// let mut copy = [0; 256];
+    /// let mut transcoder = Transcoder::new(&MetadataResponse::SCHEMA, 12, body.len(), &mut copy)?;
+    /// transcoder.push_with(&body, |event, copy| {
+    ///     if event.kind == EventKind::ArrayEnd(MetadataResponse::brokers.id()) {
+    ///         copy.begin_struct(MetadataResponse::brokers)?;
+    ///         copy.put(MetadataResponseBroker::node_id, 100)?;
+    ///         copy.put(MetadataResponseBroker::host, "proxy.example")?;
+    ///         copy.end_struct()?;
+    ///     }
+    ///     Ok(Edit::Keep)
+    /// })?;
+    /// let len = transcoder.finish()?;
+    /// assert_eq!(MetadataResponse::decode(12, &copy[..len])?.brokers.len(), 2);
+    /// # Ok::<(), kafka_codec::Error>(())
+    /// ```
+    ///
+    /// # Errors
+    /// The errors of [`push`](Self::push) and of `edit`. Each later call fails too.
+    pub fn push_with<'e>(
+        &mut self,
+        mut piece: &[u8],
+        mut edit: impl FnMut(&Event<'_, '_>, &mut Encoder<'_>) -> Result<Edit<'e>>,
+    ) -> Result<()> {
+        if let Some(error) = self.encoder.error() {
+            return Err(error);
+        }
+        while let Some(event) = self.decoder.next_kind(&mut piece) {
+            if self.ends_dropped(event) {
+                continue;
+            }
+            match edit(&Event { kind: event, decoder: &self.decoder }, &mut self.encoder) {
+                Ok(choice) => self.apply(event, choice)?,
+                // The copy lacks this event, so it must not be finished.
+                Err(error) => return self.encoder.refuse(error.kind, error.field),
+            }
+        }
+        self.end_of_piece(piece)
+    }
+
     /// Returns `true` if the message is complete, and `false` if more input is needed.
     pub fn is_done(&self) -> bool {
         self.decoder.is_done()
@@ -205,12 +258,17 @@ impl<'b> Transcoder<'b> {
         event: EventKind<'_>,
         edit: &mut impl FnMut(&Event<'_, '_>) -> Edit<'e>,
     ) -> Result<()> {
-        if self.drop_end && matches!(event, EventKind::StructEnd(_) | EventKind::ArrayEnd(_)) {
-            self.drop_end = false;
+        if self.ends_dropped(event) {
             return Ok(());
         }
         let choice = edit(&Event { kind: event, decoder: &self.decoder });
         self.apply(event, choice)
+    }
+
+    /// Returns `true` if the event ends a dropped structure or array, which is complete then.
+    fn ends_dropped(&mut self, event: EventKind<'_>) -> bool {
+        matches!(event, EventKind::StructEnd(_) | EventKind::ArrayEnd(_))
+            && mem::take(&mut self.drop_end)
     }
 
     fn apply(&mut self, event: EventKind<'_>, choice: Edit<'_>) -> Result<()> {

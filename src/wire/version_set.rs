@@ -54,6 +54,16 @@ pub trait VersionSet {
     }
 }
 
+/// The set for composed messages whose version is chosen at run time. Unlike the code for `AllVersions`, its code
+/// lets [`compose!`](crate::compose!) replace fields.
+pub struct AnyVersion;
+
+impl VersionSet for AnyVersion {
+    const IS_PINNED: bool = true;
+    const VERSIONS: Versions = AllVersions::VERSIONS;
+    const FLEXIBLE: Option<bool> = None;
+}
+
 /// The set for code that learns the version at run time.
 #[derive(Clone, Copy)]
 pub(crate) struct AllVersions;

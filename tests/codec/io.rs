@@ -10,11 +10,21 @@
 
 mod client;
 mod conversation;
+#[cfg(feature = "std")]
+mod forms;
 mod giving_up;
 mod login;
+#[cfg(feature = "std")]
+mod own;
 mod peer;
 #[cfg(feature = "std")]
+mod server;
+#[cfg(feature = "std")]
+mod spawn;
+#[cfg(feature = "std")]
 mod tcp;
+#[cfg(feature = "std")]
+mod topics;
 
 use client::{Client, with_clients};
 use kafka_codec::session::io::Error;

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 /// The modules from the lowest layer to the highest. ARCHITECTURE.md describes them.
-const LAYERS: [&str; 17] = [
+const LAYERS: [&str; 18] = [
     "tuning",
     "steps",
     "schema",
@@ -21,6 +21,7 @@ const LAYERS: [&str; 17] = [
     "frame",
     "session",
     "exchange",
+    "logging",
     "inspect",
     "arbitrary",
 ];

@@ -2,6 +2,7 @@
 
 mod alloc;
 mod alloc_records;
+mod append;
 mod arbitrary;
 mod bad_input;
 mod capture;
@@ -41,6 +42,7 @@ mod skip;
 mod texts;
 mod trailing;
 mod transcode;
+mod transcode_append;
 mod typed;
 mod window;
 mod zstd;

@@ -53,6 +53,7 @@ pub struct StreamedRecords<'r> {
 
 /// A record from a response that is read in chunks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum StreamedRecord<'b> {
     /// A record that fits into the buffer.
     Whole(Record<'b>),

@@ -1,17 +1,8 @@
-//! `Connection` and `AsyncConnection`, which have the same methods.
+//! `Connection` and `AsyncConnection`, and how they move bytes. Their methods for requests are in `requests`.
 
 use super::{Error, Result};
-use crate::api::sasl_handshake::SaslHandshakeRequest;
-use crate::capture::Capture;
-use crate::error::{ErrorKind, SessionFault};
-use crate::message::{Message, Request};
-use crate::schema::MessageSchema;
-use crate::session::sasl::Mechanism;
-use crate::session::{
-    Accepted, ApiVersions, BufferedSession, Captured, Login, Negotiate, Progress, Sent, Session,
-    Task, Walk,
-};
-use crate::stream::{Encoder, Event};
+use crate::error::ErrorKind;
+use crate::session::{ApiVersions, BufferedSession, Progress, Session, Task};
 
 /// Defines a type of connection. `[async]` and `[.await]` are empty for the type that blocks. `pause` lets other
 /// tasks run.
@@ -24,7 +15,9 @@ macro_rules! connection {
         #[derive(Debug)]
         pub struct $name<'b, T, const N: usize = 4> {
             io: T,
-            session: BufferedSession<'b, N>,
+            pub(super) session: BufferedSession<'b, N>,
+            /// `true` if a request has been sent without negotiation.
+            pub(super) has_pinned: bool,
             /// `true` if bytes were written since the transport was last flushed.
             is_dirty: bool,
         }
@@ -50,7 +43,7 @@ macro_rules! connection {
             /// Returns a connection over a transport that has just been opened, with this session. Use this to
             /// limit the size of responses, or to choose `N`.
             pub const fn with_session(io: T, session: BufferedSession<'b, N>) -> Self {
-                Self { io, session, is_dirty: false }
+                Self { io, session, has_pinned: false, is_dirty: false }
             }
 
             /// Goes on with another transport that has just been opened, and returns the last one. Drops all
@@ -67,8 +60,8 @@ macro_rules! connection {
                 self.session.is_open()
             }
 
-            /// Returns the versions that the broker supports. Before [`negotiate`](Self::negotiate), none are
-            /// known.
+            /// Returns the versions of Kafka's APIs that the broker supports. Before [`negotiate`](Self::negotiate),
+            /// none are known. For other APIs, see [`BufferedSession::versions_of`].
             pub const fn versions(&self) -> &ApiVersions {
                 self.session.session().versions()
             }
@@ -84,7 +77,8 @@ macro_rules! connection {
             }
 
             /// Returns the session with its buffers, to [submit](BufferedSession::submit) requests without
-            /// writing them, or to [give up](BufferedSession::give_up) waiting for responses.
+            /// writing them, to [give up](BufferedSession::give_up) waiting for responses, or to
+            /// [assign a key](BufferedSession::assign_key) to a request that has none.
             pub const fn session_mut(&mut self) -> &mut BufferedSession<'b, N> {
                 &mut self.session
             }
@@ -101,181 +95,34 @@ macro_rules! connection {
         }
 
         impl<T: $io::Read + $io::Write, const N: usize> $name<'_, T, N> {
-            /// Asks the broker which versions it supports. Methods that send a request do this themselves if it has
-            /// not been done.
-            ///
-            /// # Errors
-            /// - [`SessionFault::Refused`](crate::SessionFault::Refused) if the broker responds with an error code.
-            /// - The errors of [`Negotiation::feed`](crate::session::Negotiation::feed) if the response is
-            ///   malformed.
-            #[doc(alias = "ApiVersions")]
-            pub $($async)? fn negotiate(&mut self) -> Result<(), T::Error> {
-                self.run(&mut Negotiate::new())$($await)*
-            }
-
-            /// Authenticates with SASL. Call it first on each connection if the broker requires SASL.
-            ///
-            /// If the broker limits the [lifetime](Accepted::session_lifetime_ms) of SASL sessions, call it again before
-            /// that time is over. Receive all responses first, since this skips them.
-            ///
-            /// # Errors
-            /// - [`SessionFault::Refused`](crate::SessionFault::Refused) if the broker refuses the authentication, for
-            ///   example because of a wrong password. [`BufferedSession::refusal`] returns what it says.
-            /// - [`SessionFault::Authentication`](crate::SessionFault::Authentication) if the broker cannot prove
-            ///   that it knows the password, or breaks the rules of the mechanism.
-            /// - The errors of [`receive`](Self::receive) if a response is malformed.
-            ///
-            /// An error closes the connection, even a timeout. To go on after a timeout, [`run`](Self::run) the
-            /// task [`Login`] instead.
-            #[doc(alias("SASL", "authenticate"))]
-            pub $($async)? fn login(
-                &mut self,
-                mechanism: &mut dyn Mechanism,
-            ) -> Result<Accepted, T::Error> {
-                self.negotiate_for(const { &SaslHandshakeRequest::SCHEMA })$($await)*?;
-                let accepted = self.run(&mut Login::new(mechanism))$($await)*;
-                if accepted.is_err() {
-                    self.session.close();
-                }
-                accepted
-            }
-
-            /// Negotiates if it is not known which versions of this request the broker supports.
-            $($async)? fn negotiate_for(&mut self, request: &MessageSchema) -> Result<(), T::Error> {
-                match self.session.session().version(request) {
-                    Err(error) if error.kind == ErrorKind::Session(SessionFault::NotNegotiated) => {
-                        self.negotiate()$($await)*
-                    }
-                    _ => Ok(()),
-                }
-            }
-
-            /// Sends a request and waits for its response.
-            ///
-            /// If the response does not fit into the buffer for incoming bytes, the error is
-            /// [`ErrorKind::ResponseTooLarge`]. Read such responses with [`walk`](Self::walk) or
-            /// [`capture`](Self::capture).
-            ///
-            /// # Errors
-            /// - The errors of [`BufferedSession::submit`] and [`receive`](Self::receive).
-            /// - [`SessionFault::Unanswered`](crate::SessionFault::Unanswered) for a Produce request with acks 0,
-            ///   to which brokers do not respond. Nothing is sent then. Use [`send`](Self::send) for such requests.
-            pub $($async)? fn call<'a, 'r, Q: Request<'a>>(
-                &'r mut self,
-                request: &Q,
-            ) -> Result<Q::Response<'r>, T::Error> {
-                self.negotiate_for(const { &Q::SCHEMA })$($await)*?;
-                self.run(&mut Call { request, sent: None })$($await)*?;
-                Ok(self.session.take()?)
-            }
-
-            /// Sends a request in the newest stable version that both sides support. Several requests can be
-            /// sent before their responses are received. Read the responses in the order of the requests.
-            ///
-            /// After a timeout, it is not known if the request will be sent. To be sure, use
-            /// [`BufferedSession::submit`], which does not wait, and then [`flush`](Self::flush).
-            ///
-            /// # Errors
-            /// The errors of [`BufferedSession::submit`] and of the transport.
-            pub $($async)? fn send<'a, Q: Request<'a>>(
-                &mut self,
-                request: &Q,
-            ) -> Result<Sent<Q::Response<'static>>, T::Error> {
-                self.make_room(const { &Q::SCHEMA })$($await)*?;
-                let sent = self.session.submit(request)?;
-                self.flush()$($await)*?;
-                Ok(sent)
-            }
-
-            /// Prepares the session for another request.
-            $($async)? fn make_room(&mut self, request: &MessageSchema) -> Result<(), T::Error> {
-                self.negotiate_for(request)$($await)*?;
-                self.flush()$($await)*?;
-                while self.session.waits_for_given_up()? {
-                    self.fill()$($await)*?;
-                }
-                Ok(())
-            }
-
-            /// Sends a request whose fields `fill` writes, so record batches can be built without a copy.
-            /// [`Session::fill`] has an example.
-            ///
-            /// # Errors
-            /// The errors of [`BufferedSession::fill`] and of the transport.
-            pub $($async)? fn send_with<'a, Q: Request<'a>>(
-                &mut self,
-                fill: impl FnOnce(&mut Encoder<'_>) -> crate::Result<()>,
-            ) -> Result<Sent<Q::Response<'static>>, T::Error> {
-                self.make_room(const { &Q::SCHEMA })$($await)*?;
-                let sent = self.session.fill::<Q>(fill)?;
-                self.flush()$($await)*?;
-                Ok(sent)
-            }
-
-            /// Waits for the response to this request, and decodes it. Skips the responses to earlier requests.
-            ///
-            /// # Errors
-            /// The errors of [`BufferedSession::receive`] and of the transport. After a timeout, call it again
-            /// to wait longer.
-            pub $($async)? fn receive<'r, R>(
-                &'r mut self,
-                sent: Sent<R>,
-            ) -> Result<R::With<'r>, T::Error>
-            where
-                R: Message<'static>,
-                R::With<'r>: Message<'r>,
-            {
-                self.run(&mut Arrival(sent.correlation_id))$($await)*?;
-                Ok(self.session.take()?)
-            }
-
-            /// Waits for the response to this request, and calls `on_event` with each of its events. The
-            /// response may be larger than any buffer.
-            ///
-            /// If this fails after some of the response has been read, the rest is skipped. Send the request
-            /// again then. To go on after a timeout, [`run`](Self::run) the task [`Walk`] instead.
-            ///
-            /// # Errors
-            /// - The errors of [`receive`](Self::receive) and of `on_event`.
-            /// - The errors of [`Decoder::next`](crate::Decoder::next) if the body is malformed.
-            pub $($async)? fn walk<R: Message<'static>>(
-                &mut self,
-                sent: Sent<R>,
-                on_event: impl FnMut(&Event<'_, '_>) -> crate::Result<()>,
-            ) -> Result<(), T::Error> {
-                self.run(&mut Walk::new(sent, on_event))$($await)*
-            }
-
-            /// Waits for the response to this request, and keeps the fields that `C` declares. See
-            /// [`capture!`](crate::capture!). The response may be larger than any buffer.
-            ///
-            /// If this fails after some of the response has been read, the rest is skipped. Send the request
-            /// again then. To go on after a timeout, [`run`](Self::run) the task [`Captured`] instead.
-            ///
-            /// # Errors
-            /// - The errors of [`receive`](Self::receive).
-            /// - The errors of [`Capture::decode`] if a field is too large or the body is malformed.
-            pub $($async)? fn capture<C>(&mut self, sent: Sent<C::Of>) -> Result<C, T::Error>
-            where
-                C: Capture<Of: Message<'static>>,
-            {
-                self.run(&mut Captured::new(sent))$($await)*
-            }
-
             /// Runs a task until it returns a result.
             ///
             /// # Errors
             /// The errors of the task and of the transport. After a timeout, run the same task again to continue.
             pub $($async)? fn run<K: Task>(&mut self, task: &mut K) -> Result<K::Output, T::Error> {
+                self.until(|session| task.step(session))$($await)*
+            }
+
+            /// Calls `step` as [`run`](Self::run) does for a task.
+            pub(super) $($async)? fn until<X>(
+                &mut self,
+                mut step: impl FnMut(&mut BufferedSession<'_, N>) -> crate::Result<Progress<X>>,
+            ) -> Result<X, T::Error> {
                 loop {
-                    match task.step(&mut self.session)? {
+                    match step(&mut self.session)? {
                         Progress::Done(output) => return Ok(output),
                         Progress::Busy => $pause,
-                        Progress::Waiting if self.is_dirty || !self.session.unsent().is_empty() => {
-                            self.flush()$($await)*?;
-                        }
-                        Progress::Waiting => self.fill()$($await)*?,
+                        Progress::Waiting => self.transfer()$($await)*?,
                     }
+                }
+            }
+
+            /// Writes the unsent bytes or, if there are none, reads some.
+            $($async)? fn transfer(&mut self) -> Result<(), T::Error> {
+                if self.is_dirty || !self.session.unsent().is_empty() {
+                    self.flush()$($await)*
+                } else {
+                    self.fill()$($await)*
                 }
             }
 
@@ -304,7 +151,7 @@ macro_rules! connection {
             }
 
             /// Reads some bytes from the transport.
-            $($async)? fn fill(&mut self) -> Result<(), T::Error> {
+            pub(super) $($async)? fn fill(&mut self) -> Result<(), T::Error> {
                 if self.session.space().is_empty() {
                     // Reading 0 bytes would look like the end of the stream.
                     let need = self.session.arrived.bytes().len() as u32 + 1;
@@ -385,6 +232,8 @@ connection! {
     /// no bytes when they are dropped. Otherwise, or if the call was [`login`](Self::login),
     /// [`restart`](Self::restart) the connection.
     ///
+    /// The futures are `Send` if the transport and the arguments are, so `tokio::spawn` accepts them. Neither has to be.
+    ///
     /// A request that was submitted before its future was dropped will still be sent, once. To know which ones
     /// these are, submit them with [`BufferedSession::submit`], which does not wait. Then call
     /// [`receive`](Self::receive) as often as you like.
@@ -413,45 +262,6 @@ connection! {
     /// # }
     /// ```
     AsyncConnection over embedded_io_async, [async], [.await], pause = pause().await
-}
-
-/// Sends a request, and waits until the complete response has arrived.
-struct Call<'q, Q> {
-    request: &'q Q,
-    /// The correlation id, once the request has been submitted.
-    sent: Option<i32>,
-}
-
-impl<'a, Q: Request<'a>> Task for Call<'_, Q> {
-    type Output = ();
-
-    fn step<const N: usize>(
-        &mut self,
-        kafka: &mut BufferedSession<'_, N>,
-    ) -> crate::Result<Progress<()>> {
-        let correlation_id = match self.sent {
-            Some(correlation_id) => correlation_id,
-            None => match kafka.submit_soon(self.request)? {
-                Some(sent) => *self.sent.insert(sent.correlation_id),
-                None => return Ok(Progress::Waiting),
-            },
-        };
-        Arrival(correlation_id).step(kafka)
-    }
-}
-
-/// Waits until the complete response to the request with this correlation id has arrived.
-struct Arrival(i32);
-
-impl Task for Arrival {
-    type Output = ();
-
-    fn step<const N: usize>(
-        &mut self,
-        kafka: &mut BufferedSession<'_, N>,
-    ) -> crate::Result<Progress<()>> {
-        Ok(if kafka.has_arrived(self.0)? { Progress::Done(()) } else { Progress::Waiting })
-    }
 }
 
 /// Lets other tasks run once.

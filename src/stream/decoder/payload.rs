@@ -36,6 +36,7 @@ impl Decoder {
         if kind == Some(Kind::Str) && !self.cx.is_lenient() {
             self.check_utf8(bytes, left == 0)?;
         }
+        self.keep_tail(bytes, is_first);
         *input = rest;
         self.left -= bytes.len() as u32;
         self.payload = left;
@@ -53,6 +54,29 @@ impl Decoder {
             }
             None => EventKind::UnknownTaggedField(self.at.count, chunk),
         })
+    }
+
+    /// Returns the four bytes of the current value before its last chunk, with zeros for those that it lacks. A character
+    /// that this chunk continues begins in them.
+    pub(crate) fn before_chunk(&self) -> [u8; 4] {
+        match self.scratch {
+            Scratch::Bytes([.., a, b, c, d, _, _, _, _]) => {
+                u32::from_ne_bytes([a, b, c, d]).to_be_bytes()
+            }
+            Scratch::Failed(_) => [0; 4],
+        }
+    }
+
+    /// Keeps the four bytes before a chunk and the four before its end, at the end of `scratch`.
+    fn keep_tail(&mut self, chunk: &[u8], is_first: bool) {
+        let Scratch::Bytes(kept) = &mut self.scratch else { return };
+        let (_, [.., before, end]) = kept.as_rchunks_mut() else { return };
+        let mut tail = if is_first { 0 } else { u32::from_ne_bytes(*end) };
+        *before = tail.to_ne_bytes();
+        for byte in chunk.get(chunk.len().saturating_sub(4)..).unwrap_or_default() {
+            tail = tail << 8 | u32::from(*byte);
+        }
+        *end = tail.to_ne_bytes();
     }
 
     /// Checks a chunk of a string. If the chunk ends within a character, the first bytes of this

@@ -8,6 +8,7 @@ use crate::wire::is_default_number;
 
 /// A value that is not null, a structure or an array.
 #[derive(Clone, Copy, Debug, PartialEq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Value<'v> {
     /// A `bool`.
     Bool(bool),

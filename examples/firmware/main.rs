@@ -1,0 +1,66 @@
+//! Runs the firmware in `gateway.rs` on this computer. It replaces the settings of a topic with one setting:
+//!
+//!     cargo run --example firmware --all-features -- BROKER TOPIC retention.ms=60000
+//!
+//! With further arguments, it then acts as the leader of partition 0, and tells the controller that the ISR contains only
+//! the leader. The controller refuses that unless all epochs are current. Try this only on a cluster for tests:
+//!
+//!     ... CONTROLLER TOPIC_ID LEADER_ID BROKER_EPOCH LEADER_EPOCH PARTITION_EPOCH
+//!
+//! `tools/benchmarks/size/src/bin/firmware.rs` runs the same code over a UART of a Cortex-M4.
+
+mod gateway;
+
+use gateway::{Broker, Gateway, Partition, Topic};
+use kafka_codec::session::io::StdStream;
+use kafka_codec::{Connection, ErrorCode};
+use std::error::Error;
+use std::net::TcpStream;
+use std::time::Duration;
+
+const USAGE: &str = "usage: firmware BROKER TOPIC NAME=VALUE [CONTROLLER TOPIC_ID LEADER_ID BROKER_EPOCH LEADER_EPOCH PARTITION_EPOCH]";
+
+fn main() -> Result<(), Box<dyn Error>> {
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    let [broker, name, config, rest @ ..] = arguments.as_slice() else { return Err(USAGE.into()) };
+    let (key, value) = config.split_once('=').ok_or(USAGE)?;
+    let text = |text: &str| text.try_into().map_err(|_| format!("{text} has more than 32 bytes"));
+    let mut topic = Topic {
+        name: text(name)?,
+        configs: [(text(key)?, text(value)?)].into(),
+        ..Default::default()
+    };
+    let (controller, leader) = match rest {
+        [] => (None, Broker::default()),
+        [controller, topic_id, id, broker_epoch, leader_epoch, epoch] => {
+            let leader = Broker { id: id.parse()?, epoch: broker_epoch.parse()? };
+            let (leader_epoch, epoch) = (leader_epoch.parse()?, epoch.parse()?);
+            topic.id = topic_id.parse()?;
+            topic.partitions =
+                [Partition { index: 0, leader_epoch, epoch, isr: [leader].into() }].into();
+            (Some(controller), leader)
+        }
+        _ => return Err(USAGE.into()),
+    };
+    let gateway = Gateway { leader, topics: [topic].into() };
+
+    let (mut incoming, mut outgoing) = ([0; 64], [0; 256]);
+    let mut kafka = Connection::new(open(broker)?, "gateway", &mut incoming, &mut outgoing);
+    gateway.alter_configs(&mut kafka, |verdict| match ErrorCode::check(verdict.error_code) {
+        Ok(()) => println!("{}: set", verdict.topic),
+        Err(code) => println!("{}: {code}: {}", verdict.topic, verdict.reason.kept),
+    })?;
+    if let Some(controller) = controller {
+        kafka.restart(open(controller)?);
+        gateway.alter_partitions(&mut kafka, |_, partition, broker| {
+            println!("partition {partition}: broker {broker} is in sync");
+        })?;
+    }
+    Ok(())
+}
+
+fn open(address: &str) -> std::io::Result<StdStream<TcpStream>> {
+    let stream = TcpStream::connect(address)?;
+    stream.set_read_timeout(Some(Duration::from_secs(30)))?;
+    Ok(StdStream::new(stream))
+}

@@ -1,0 +1,232 @@
+//! The macro [`capture!`](crate::capture!).
+
+/// Declares structures that keep chosen fields of a message and of the structures in it.
+///
+/// Each declared structure names the original structure after the colon. Its fields have the names of the
+/// original fields, and types that [can keep](mod@crate::capture) them. The trait
+/// [`Capture`](crate::capture::Capture) captures and encodes messages, and connections [send](crate::AsMessage) them.
+/// A field that does not exist or has another type does not compile.
+///
+/// ```
+/// use kafka_codec::api::metadata::*;
+/// use kafka_codec::capture::heapless::String;
+/// use kafka_codec::capture::{Capture, TruncatedVec};
+/// use kafka_codec::Message;
+///
+/// kafka_codec::capture! {
+///     /// The brokers of a cluster.
+///     #[derive(Debug)]
+///     pub struct Cluster: MetadataResponse {
+///         /// The first four brokers.
+///         pub brokers: TruncatedVec<Node, 4>,
+///         pub cluster_id: Option<String<36>>,
+///     }
+///     #[derive(Debug)]
+///     pub struct Node: MetadataResponseBroker {
+///         pub host: String<64>,
+///         pub port: i32,
+///     }
+/// }
+///
+/// # fn main() -> kafka_codec::Result<()> {
+/// let brokers = [MetadataResponseBroker { host: "kafka-1", port: 9092, ..Default::default() }];
+/// let response = MetadataResponse { brokers: (&brokers).into(), ..Default::default() };
+/// let mut body = [0; 64];
+/// let len = response.encode(12, &mut body)?;
+///
+/// let mut capturing = Cluster::decoder(12, len)?;
+/// for chunk in body[..len].chunks(5) {
+///     capturing.push(chunk)?;
+/// }
+/// let cluster = capturing.finish()?;
+/// assert_eq!(cluster.brokers.kept[0].host, "kafka-1");
+/// assert_eq!(cluster.brokers.total, 1);
+/// # Ok(())
+/// # }
+/// ```
+///
+/// A field that does not exist is an error:
+///
+/// ```compile_fail,E0599
+/// # use kafka_codec::api::metadata::*;
+/// kafka_codec::capture! {
+///     pub struct Cluster: MetadataResponse {
+///         pub controler_id: i32,
+///     }
+/// }
+/// # fn main() {}
+/// ```
+///
+/// So is a type that does not fit. Fields that may be null need an `Option`:
+///
+/// ```compile_fail,E0277
+/// # use kafka_codec::api::metadata::*;
+/// kafka_codec::capture! {
+///     pub struct Cluster: MetadataResponse {
+///         pub controller_id: i64,
+///     }
+/// }
+/// # fn main() {}
+/// ```
+/// ```compile_fail,E0277
+/// # use kafka_codec::api::metadata::*;
+/// kafka_codec::capture! {
+///     pub struct Cluster: MetadataResponse {
+///         pub cluster_id: heapless::String<36>,
+///     }
+/// }
+/// # fn main() {}
+/// ```
+///
+/// A structure can only be kept in a structure that is declared for it:
+///
+/// ```compile_fail,E0277
+/// # use kafka_codec::api::metadata::*;
+/// kafka_codec::capture! {
+///     pub struct Cluster: MetadataResponse {
+///         pub brokers: heapless::Vec<Topic, 4>,
+///     }
+///     pub struct Topic: MetadataResponseTopic {
+///         pub error_code: i16,
+///     }
+/// }
+/// # fn main() {}
+/// ```
+#[macro_export]
+macro_rules! capture {
+    ($(
+        $(#[$attr:meta])*
+        $vis:vis struct $name:ident: $($of:ident)::+ {
+            $( $(#[$field_attr:meta])* $field_vis:vis $field:ident: $ty:ty ),* $(,)?
+        }
+    )+) => { $(
+        $(#[$attr])*
+        $vis struct $name {
+            $( $(#[$field_attr])* $field_vis $field: $ty, )*
+        }
+
+        const _: () = {
+            use $crate::capture::macro_support::{self as __support, Keeping as _};
+
+            type __Of = $($of)::+<'static>;
+            const __DEFAULT: __Of = <__Of as $crate::define::FieldType<'static>>::DEFAULT;
+            /// A set of the fields that are kept, with one bit for each field.
+            const __WANTED: u64 = 0 $( | __support::bit($crate::__captured!(__Of, $field).index()) )*;
+
+            // Binds each field's default to the name that the user wrote, so that the compiler reports a
+            // wrong type at that name, and only once for all four functions.
+            #[allow(unused_variables, unused_mut, reason = "not every declaration has fields")]
+            impl $crate::capture::CaptureField<__Of> for $name {
+                fn absent(default: __Of) -> Self {
+                    let __Of { $( $field, )* .. } = default;
+                    Self { $( $field: $field.__absent::<$ty>(), )* }
+                }
+
+                fn take(
+                    &mut self,
+                    cursor: &mut $crate::capture::Cursor<'_, '_>,
+                    level: u8,
+                ) -> bool {
+                    if cursor.begins_again(level) {
+                        *self = Self::absent(__DEFAULT);
+                    }
+                    let __Of { $( $field, )* .. } = __DEFAULT;
+                    let mut index = cursor.field(level, __WANTED);
+                    loop {
+                        let is_whole = $(
+                            if index == const { $crate::__captured!(__Of, $field).index() } {
+                                $field.__take::<$ty>(&mut self.$field, cursor, level + 1)
+                            } else
+                        )* {
+                            false
+                        };
+                        if !is_whole {
+                            return index == __support::END;
+                        }
+                        index = cursor.next_field(level, __WANTED);
+                    }
+                }
+
+                fn is_absent(&self, default: __Of) -> bool {
+                    let __Of { $( $field, )* .. } = default;
+                    true $( && $field.__is_absent::<$ty>(&self.$field) )*
+                }
+
+                fn put(
+                    &self,
+                    encoder: &mut $crate::Encoder<'_>,
+                    field: $crate::schema::FieldId,
+                ) -> $crate::Result<()> {
+                    encoder.begin_struct(field)?;
+                    <Self as $crate::capture::Capture>::put_fields(self, encoder)?;
+                    encoder.end_struct()
+                }
+            }
+
+            #[allow(unused_variables, unused_mut, reason = "not every declaration has fields")]
+            impl $crate::capture::Capture for $name {
+                type Of = __Of;
+
+                fn put_fields(
+                    &self,
+                    encoder: &mut $crate::Encoder<'_>,
+                ) -> $crate::Result<()> {
+                    let __Of { $( $field, )* .. } = __DEFAULT;
+                    let of = __support::structure::<__Of>();
+                    // Fields are written in the order of the message, not of the declaration.
+                    let mut left = __WANTED;
+                    while let Some(index) = __support::take_next(&mut left, of) {
+                        $(
+                            if index == const { $crate::__captured!(__Of, $field).index() } {
+                                let id = $crate::__captured!(__Of, $field);
+                                $field.__put::<$ty>(&self.$field, encoder, of, id)?;
+                            } else
+                        )* {}
+                    }
+                    Ok(())
+                }
+            }
+
+            // Without `for`, the compiler would refuse the bound for a structure that is no message.
+            impl $crate::AsMessage<'static> for $name
+            where
+                for<'a> $($of)::+<'a>: $crate::Message<'a>,
+            {
+                type Message = __Of;
+
+                fn write_body(&self, writer: &mut __support::Writer<'_>, cx: __support::Context) {
+                    __support::write(self, writer, cx);
+                }
+            }
+
+            impl<'a, __V: __support::VersionSet> $crate::pinned::Source<$($of)::+<'a>, __V> for &$name {
+                fn write_value(
+                    &mut self,
+                    writer: &mut __support::Writer<'_>,
+                    cx: __support::Context,
+                    _: $crate::schema::FieldId,
+                ) {
+                    __support::write(*self, writer, cx);
+                }
+            }
+        };
+    )+ };
+    ($($other:tt)*) => {
+        compile_error!(
+            "expected `struct Name: Message { field: Type }`, where `Message` is the type of a message or \
+             structure without its lifetime"
+        );
+    };
+}
+
+/// Returns the id of a field. `unknown_tagged_fields` is not in the schema, so it is a special case.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __captured {
+    ($of:ident, unknown_tagged_fields) => {
+        $crate::capture::macro_support::unknown_tagged_fields::<$of>()
+    };
+    ($of:ident, $field:ident) => {
+        <$of>::$field.id()
+    };
+}

@@ -1,0 +1,74 @@
+//! The buffers of a session.
+
+/// A buffer whose bytes from `start` to `end` are in use.
+pub(super) struct Buffer<'b> {
+    buffer: &'b mut [u8],
+    start: usize,
+    end: usize,
+}
+
+impl<'b> Buffer<'b> {
+    pub(super) const fn new(buffer: &'b mut [u8]) -> Self {
+        Self { buffer, start: 0, end: 0 }
+    }
+
+    pub(super) const fn len(&self) -> usize {
+        self.end - self.start
+    }
+
+    pub(super) const fn capacity(&self) -> usize {
+        self.buffer.len()
+    }
+
+    pub(super) fn into_inner(self) -> &'b mut [u8] {
+        self.buffer
+    }
+
+    /// Drops all but the first `len` bytes.
+    pub(super) fn truncate(&mut self, len: usize) {
+        self.end = self.start + len.min(self.len());
+    }
+
+    pub(super) fn clear(&mut self) {
+        (self.start, self.end) = (0, 0);
+    }
+
+    /// Overwrites the whole buffer with zeros.
+    pub(super) fn wipe(&mut self) {
+        self.buffer.fill(0);
+    }
+
+    tuned! {
+        pub(super) fn bytes(&self) -> &[u8] {
+            self.buffer.get(self.start..self.end).unwrap_or(&[])
+        }
+    }
+
+    /// Moves the bytes in use to the start of the buffer, and returns the free part after them.
+    pub(super) fn space(&mut self) -> &mut [u8] {
+        if self.start > 0 {
+            crate::wire::move_within(self.buffer, self.start..self.end, 0);
+            (self.start, self.end) = (0, self.len());
+        }
+        self.buffer.get_mut(self.end..).unwrap_or_default()
+    }
+
+    pub(super) fn fill(&mut self, len: usize) {
+        self.end = self.buffer.len().min(self.end.saturating_add(len));
+    }
+
+    pub(super) fn take_front(&mut self, len: usize) -> &[u8] {
+        let start = self.start;
+        self.start = self.end.min(start.saturating_add(len));
+        self.buffer.get(start..self.start).unwrap_or(&[])
+    }
+
+    pub(super) fn drop_front(&mut self, len: usize) {
+        self.take_front(len);
+    }
+
+    /// Drops all but the last `len` bytes.
+    pub(super) fn keep(&mut self, len: usize) {
+        self.start = self.end - len.min(self.len());
+    }
+}

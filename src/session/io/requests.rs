@@ -1,0 +1,383 @@
+//! The methods with which both types of connections send requests and receive responses.
+
+use super::Result;
+#[cfg(feature = "std")]
+use super::keep::{Keep, Kept};
+use crate::api::sasl_handshake::SaslHandshakeRequest;
+use crate::capture::Capture;
+use crate::error::SessionFault;
+#[cfg(feature = "std")]
+use crate::message::OwnedMessage;
+use crate::message::{AsMessage, Message, Request, ResponseTo};
+use crate::pinned::{Pinned, Source};
+use crate::schema::MessageSchema;
+use crate::session::buffered::Received;
+use crate::session::sasl::Mechanism;
+use crate::session::{
+    Accepted, BufferedSession, Captured, Negotiate, Progress, Sent, Task, Walk, fault, login,
+};
+use crate::stream::{Encoder, Event};
+
+/// Defines the methods. `[async]` and `[.await]` are empty for the type that blocks.
+///
+/// A method whose result depends on the type of a message has a part without that type, and `typed(part, finish)` adds
+/// it. `Typed` has the reason. `returns!` is the type of such a method.
+macro_rules! requests {
+    (
+        $name:ident over $io:ident, [$($async:ident)?], [$($await:tt)*],
+        typed = $typed:path, returns = $returns:ident, mechanism = $mechanism:ty
+    ) => {
+        impl<T: $io::Read + $io::Write, const N: usize> crate::$name<'_, T, N> {
+            /// Asks the broker which versions it supports. Methods that choose the version of a request do this themselves
+            /// if it has not been done.
+            ///
+            /// # Errors
+            /// - [`SessionFault::Refused`] if the broker responds with an error code.
+            /// - The errors of [`Negotiation::feed`](crate::session::Negotiation::feed) if the response is
+            ///   malformed.
+            #[doc(alias = "ApiVersions")]
+            pub $($async)? fn negotiate(&mut self) -> Result<(), T::Error> {
+                self.run(&mut Negotiate::new())$($await)*
+            }
+
+            /// Authenticates with SASL. Call it first on each connection if the broker requires SASL.
+            ///
+            /// If the broker limits the [lifetime](Accepted::session_lifetime_ms) of SASL sessions, call it again before
+            /// that time is over. Receive all responses first, since this skips them.
+            ///
+            /// # Errors
+            /// - [`SessionFault::Refused`] if the broker refuses the authentication, for
+            ///   example because of a wrong password. [`BufferedSession::refusal`] returns what it says.
+            /// - [`SessionFault::Authentication`] if the broker cannot prove
+            ///   that it knows the password, or breaks the rules of the mechanism.
+            /// - The errors of [`receive`](Self::receive) if a response is malformed.
+            ///
+            /// An error closes the connection, even a timeout. To go on after a timeout, [`run`](Self::run) the
+            /// task [`Login`](crate::session::Login) instead.
+            #[doc(alias("SASL", "authenticate"))]
+            pub $($async)? fn login(&mut self, mechanism: $mechanism) -> Result<Accepted, T::Error> {
+                self.negotiate_for(const { &SaslHandshakeRequest::SCHEMA }, Earlier::Skip)$($await)*?;
+                let mut state = login::State::Propose;
+                let accepted = self.until(|session| state.step(mechanism, session))$($await)*;
+                if accepted.is_err() {
+                    self.session.close();
+                }
+                accepted
+            }
+
+            /// Sends a request as [`send`](Self::send) does, and waits for its response.
+            ///
+            /// If the response does not fit into the buffer for incoming bytes, the error is
+            /// [`ResponseTooLarge`](crate::ErrorKind::ResponseTooLarge). Read such responses with [`walk`](Self::walk) or
+            /// [`capture`](Self::capture).
+            ///
+            /// # Errors
+            /// - The errors of [`BufferedSession::submit`] and [`receive`](Self::receive).
+            /// - [`SessionFault::Unanswered`] for a Produce request with acks 0,
+            ///   to which brokers do not respond. Nothing is sent then. Use [`send`](Self::send) for such requests.
+            pub fn call<'a, 'r, Q: AsMessage<'a, Message: Request<'a>>>(
+                &'r mut self,
+                request: &Q,
+            ) -> $returns!(Result<ResponseTo<'a, 'r, Q>, T::Error>) {
+                let (message, response) = const { (&Q::Message::SCHEMA, &ResponseTo::<Q>::SCHEMA) };
+                let received = self.call_untyped(message, response, |session| session.submit_untyped(request));
+                $typed(received, |received| Ok(received?.decode()?))
+            }
+
+            /// Sends a request as [`send`](Self::send) does, and returns its response as
+            /// [`receive_owned`](Self::receive_owned) does.
+            ///
+            /// # Errors
+            /// The errors of [`call`](Self::call), but the response may be larger than the buffer.
+            #[cfg(feature = "std")]
+            pub fn call_owned<'a, Q: AsMessage<'a, Message: Request<'a>>>(
+                &mut self,
+                request: &Q,
+            ) -> $returns!(Result<OwnedMessage<ResponseTo<'a, 'static, Q>>, T::Error>) {
+                let (message, response) = const { (&Q::Message::SCHEMA, &ResponseTo::<Q>::SCHEMA) };
+                let kept = self.call_and_keep(message, response, |session| session.submit_untyped(request));
+                $typed(kept, |kept| Ok(kept?.check()?))
+            }
+
+            /// Sends a request: the struct of a message, a struct of [`capture!`](crate::capture!), or the result of
+            /// [`compose!`](crate::compose!). Several requests can be sent before their responses are received. Read the
+            /// responses in the order of the requests.
+            ///
+            /// The version is the newest stable one that both sides support, and that can
+            /// [carry](crate::session::Session::version_for) the request. So a topic needs only its name, or only its id.
+            ///
+            /// After a timeout, it is not known if the request will be sent. To be sure, use
+            /// [`BufferedSession::submit`], which does not wait, and then [`flush`](Self::flush).
+            ///
+            /// # Errors
+            /// - The errors of [`BufferedSession::submit`] and of the transport.
+            /// - [`SessionFault::NotNegotiated`] if the broker has to be asked for its versions, which would skip the
+            ///   response to an earlier request. Receive that response first.
+            pub fn send<'a, Q: AsMessage<'a, Message: Request<'a>>>(
+                &mut self,
+                request: &Q,
+            ) -> $returns!(Result<Sent<ResponseTo<'a, 'static, Q>>, T::Error>) {
+                let sent = self.send_untyped(const { &Q::Message::SCHEMA }, |session| session.submit_untyped(request));
+                $typed(sent, |sent| sent.map(Sent::typed))
+            }
+
+            /// Sends a request in a [`Pinned`] version, without asking the broker for its versions. A program that sends
+            /// all requests so links no code for negotiation or for other versions.
+            ///
+            /// `request` is the result of [`compose!`](crate::compose!), or a reference to the struct of the message or to
+            /// one of [`capture!`](crate::capture!). The last takes more flash, since it links the [`Encoder`].
+            /// The [crate's first example](crate) uses this method.
+            ///
+            /// The request is sent even if the version cannot identify its topics. A broker that lacks the version closes
+            /// the connection.
+            ///
+            /// # Errors
+            /// The errors of [`BufferedSession::submit_pinned`] and of the transport.
+            pub fn send_pinned<'a, M: Request<'static>, const FIRST: u8, const LAST: u8>(
+                &mut self,
+                pinned: Pinned<M, FIRST, LAST>,
+                request: impl Source<M::With<'a>, Pinned<M, FIRST, LAST>>,
+            ) -> $returns!(Result<Sent<M::Response<'static>>, T::Error>) {
+                self.has_pinned = true;
+                let sent = self.write_request(move |session| session.submit_pinned_untyped(pinned, request));
+                $typed(sent, |sent| sent.map(Sent::typed))
+            }
+
+            /// Sends a request whose fields `fill` writes, so record batches can be built without a copy.
+            /// [`Session::fill`](crate::session::Session::fill) has an example.
+            ///
+            /// The version is the newest stable one that both sides support. It may have the ids of topics instead of
+            /// their names, so if you know only the names, use [`send_up_to`](Self::send_up_to).
+            ///
+            /// # Errors
+            /// The errors of [`send`](Self::send) and [`BufferedSession::fill`].
+            pub fn send_with<'a, Q: Request<'a>>(
+                &mut self,
+                fill: impl FnOnce(&mut Encoder<'_>) -> crate::Result<()>,
+            ) -> $returns!(Result<Sent<Q::Response<'static>>, T::Error>) {
+                let message = const { &Q::SCHEMA };
+                let sent = self.send_untyped(message, move |session| session.fill_untyped(message, u8::MAX, fill));
+                $typed(sent, |sent| sent.map(Sent::typed))
+            }
+
+            /// Sends a request as [`send_with`](Self::send_with) does, but in no version above `max_version`.
+            ///
+            /// The last versions with the names of topics are 12 for Produce and Fetch, 9 for OffsetCommit and OffsetFetch,
+            /// 5 for TxnOffsetCommit, and 1 for AlterPartition.
+            ///
+            /// # Errors
+            /// The errors of [`send_with`](Self::send_with).
+            pub fn send_up_to<'a, Q: Request<'a>>(
+                &mut self,
+                max_version: u8,
+                fill: impl FnOnce(&mut Encoder<'_>) -> crate::Result<()>,
+            ) -> $returns!(Result<Sent<Q::Response<'static>>, T::Error>) {
+                let message = const { &Q::SCHEMA };
+                let sent = self.send_untyped(message, move |session| session.fill_untyped(message, max_version, fill));
+                $typed(sent, |sent| sent.map(Sent::typed))
+            }
+
+            /// Waits for the response to this request, and decodes it. Skips the responses to earlier requests.
+            ///
+            /// # Errors
+            /// The errors of [`BufferedSession::receive`] and of the transport. After a timeout, call it again
+            /// to wait longer.
+            pub fn receive<'r, R>(&'r mut self, sent: Sent<R>) -> $returns!(Result<R::With<'r>, T::Error>)
+            where
+                R: Message<'static>,
+                R::With<'r>: Message<'r>,
+            {
+                let received = self.receive_untyped(const { &R::SCHEMA }, sent.correlation_id);
+                $typed(received, |received| Ok(received?.decode()?))
+            }
+
+            /// Waits for the response to this request, and copies it into a vector. So it does not borrow the connection,
+            /// and may be larger than the buffer. The session [limits](crate::session::Session::new) its size.
+            ///
+            /// # Errors
+            /// The errors of [`receive`](Self::receive). After a timeout within a response that is larger than the buffer,
+            /// send the request again.
+            #[cfg(feature = "std")]
+            pub $($async)? fn receive_owned<R: Message<'static>>(
+                &mut self,
+                sent: Sent<R>,
+            ) -> Result<OwnedMessage<R>, T::Error> {
+                Ok(self.run(&mut Keep::new(const { &R::SCHEMA }, sent.correlation_id))$($await)*?.check()?)
+            }
+
+            /// Waits for the response to this request, and calls `on_event` with each of its events. The
+            /// response may be larger than any buffer.
+            ///
+            /// If this fails after some of the response has been read, the rest is skipped. Send the request
+            /// again then. To go on after a timeout, [`run`](Self::run) the task [`Walk`] instead.
+            ///
+            /// # Errors
+            /// - The errors of [`receive`](Self::receive) and of `on_event`.
+            /// - The errors of [`Decoder::next`](crate::Decoder::next) if the body is malformed.
+            pub $($async)? fn walk<R: Message<'static>>(
+                &mut self,
+                sent: Sent<R>,
+                on_event: impl FnMut(&Event<'_, '_>) -> crate::Result<()>,
+            ) -> Result<(), T::Error> {
+                let mut walk = Walk::new(sent, on_event);
+                self.until(|session| walk.step(session))$($await)*
+            }
+
+            /// Waits for the response to this request, and keeps the fields that `C` declares. See
+            /// [`capture!`](crate::capture!). The response may be larger than any buffer.
+            ///
+            /// If this fails after some of the response has been read, the rest is skipped. Send the request
+            /// again then. To go on after a timeout, [`run`](Self::run) the task [`Captured`] instead.
+            ///
+            /// # Errors
+            /// - The errors of [`receive`](Self::receive).
+            /// - The errors of [`Capture::decode`] if a field is too large or the body is malformed.
+            pub $($async)? fn capture<C>(&mut self, sent: Sent<C::Of>) -> Result<C, T::Error>
+            where
+                C: Capture<Of: Message<'static>>,
+            {
+                self.run(&mut Captured::new(sent))$($await)*
+            }
+
+            /// Negotiates if it is not known which versions of this request the broker supports.
+            $($async)? fn negotiate_for(&mut self, request: &MessageSchema, earlier: Earlier) -> Result<(), T::Error> {
+                let api_key = self.session.own_keys.of(request)?;
+                // The first round asks for all APIs. If this one has found no room, a second asks only for it.
+                while self.session.versions_of(api_key).is_none() {
+                    let has_negotiated = self.versions().is_complete;
+                    // A program that sets the versions by hand has to set all that it needs before it sends.
+                    let may_skip = matches!(earlier, Earlier::Skip) || !(has_negotiated || self.has_pinned);
+                    if !may_skip && self.session.expects_response() {
+                        return Err(fault(SessionFault::NotNegotiated).into());
+                    }
+                    let mut task = if has_negotiated { Negotiate::only(api_key) } else { Negotiate::new() };
+                    self.run(&mut task)$($await)*?;
+                }
+                Ok(())
+            }
+
+            /// Negotiates for `message` if necessary, and writes the request that `submit` adds to the session.
+            $($async)? fn send_untyped(
+                &mut self,
+                message: &MessageSchema,
+                submit: impl FnOnce(&mut BufferedSession<'_, N>) -> crate::Result<Sent<()>>,
+            ) -> Result<Sent<()>, T::Error> {
+                self.negotiate_for(message, Earlier::Keep)$($await)*?;
+                self.write_request(submit)$($await)*
+            }
+
+            /// Writes the request that `submit` adds to the session.
+            $($async)? fn write_request(
+                &mut self,
+                submit: impl FnOnce(&mut BufferedSession<'_, N>) -> crate::Result<Sent<()>>,
+            ) -> Result<Sent<()>, T::Error> {
+                self.make_room()$($await)*?;
+                let sent = submit(&mut self.session);
+                self.flush_if_submitted(sent)$($await)*
+            }
+
+            // Not generic, so that all requests share the code that passes errors on.
+            $($async)? fn flush_if_submitted(&mut self, sent: crate::Result<Sent<()>>) -> Result<Sent<()>, T::Error> {
+                let sent = sent?;
+                self.flush()$($await)*?;
+                Ok(sent)
+            }
+
+            /// Prepares the session for another request.
+            $($async)? fn make_room(&mut self) -> Result<(), T::Error> {
+                self.flush()$($await)*?;
+                while self.session.waits_for_given_up()? {
+                    self.fill()$($await)*?;
+                }
+                Ok(())
+            }
+
+            /// Submits a request whose response the caller waits for next, and returns its correlation id.
+            $($async)? fn begin_call(
+                &mut self,
+                message: &MessageSchema,
+                mut submit: impl FnMut(&mut BufferedSession<'_, N>) -> crate::Result<Sent<()>>,
+            ) -> Result<i32, T::Error> {
+                self.negotiate_for(message, Earlier::Skip)$($await)*?;
+                self.until(|session| {
+                    let sent = session.submit_soon(&mut |session| submit(session))?;
+                    Ok(sent.map_or(Progress::Waiting, |sent| Progress::Done(sent.correlation_id)))
+                })$($await)*
+            }
+
+            $($async)? fn call_untyped(
+                &mut self,
+                message: &MessageSchema,
+                response: &MessageSchema,
+                submit: impl FnMut(&mut BufferedSession<'_, N>) -> crate::Result<Sent<()>>,
+            ) -> Result<Received<'_>, T::Error> {
+                let correlation_id = self.begin_call(message, submit)$($await)*?;
+                self.receive_untyped(response, correlation_id)$($await)*
+            }
+
+            #[cfg(feature = "std")]
+            $($async)? fn call_and_keep(
+                &mut self,
+                message: &MessageSchema,
+                response: &'static MessageSchema,
+                submit: impl FnMut(&mut BufferedSession<'_, N>) -> crate::Result<Sent<()>>,
+            ) -> Result<Kept, T::Error> {
+                let correlation_id = self.begin_call(message, submit)$($await)*?;
+                self.run(&mut Keep::new(response, correlation_id))$($await)*
+            }
+
+            $($async)? fn receive_untyped(
+                &mut self,
+                response: &MessageSchema,
+                correlation_id: i32,
+            ) -> Result<Received<'_>, T::Error> {
+                self.until(|session| match session.has_arrived(correlation_id)? {
+                    true => Ok(Progress::Done(())),
+                    false => Ok(Progress::Waiting),
+                })$($await)*?;
+                Ok(self.session.take(response)?)
+            }
+        }
+    };
+}
+
+/// What a method does with the responses to earlier requests.
+#[derive(Clone, Copy)]
+enum Earlier {
+    Keep,
+    Skip,
+}
+
+#[cfg(feature = "embedded-io")]
+mod blocking {
+    use super::*;
+
+    macro_rules! result {
+        ($result:ty) => {
+            $result
+        };
+    }
+
+    #[inline(always)]
+    fn finish<X, Y>(untyped: X, finish: impl FnOnce(X) -> Y) -> Y {
+        finish(untyped)
+    }
+
+    requests! {
+        Connection over embedded_io, [], [],
+        typed = finish, returns = result, mechanism = &mut dyn Mechanism
+    }
+}
+
+#[cfg(feature = "embedded-io-async")]
+mod asynchronous {
+    use super::*;
+    use crate::session::io::Typed;
+
+    macro_rules! future { ($result:ty) => { Typed<impl Future, $result> }; }
+
+    requests! {
+        AsyncConnection over embedded_io_async, [async], [.await],
+        typed = Typed::new, returns = future, mechanism = &mut (impl Mechanism + ?Sized)
+    }
+}
