@@ -10,7 +10,7 @@ use kafka_codec::schema::{MessageSchema, Versions};
 use kafka_codec::session::io::{Error, StdStream};
 use kafka_codec::session::sasl::{Mechanism, OauthBearer, Plain, Scram, Sha256, Sha512};
 use kafka_codec::session::{BufferedSession, Progress, Response, Task};
-use kafka_codec::{ApiKey, Connection, Message as _};
+use kafka_codec::{ApiKey, Connection, Encoder, ErrorKind, Message as _};
 use kafka_codec_cli::value::Object;
 use kafka_codec_cli::write;
 use std::io::{self, Read, Write};
@@ -163,6 +163,33 @@ impl Broker {
             (ApiKey(api.api_key), Versions { first, last })
         });
         Ok(versions.collect())
+    }
+
+    /// Returns the newest stable version that the broker supports too, and that can carry a request. `parse` returns the
+    /// body of the request in a version.
+    pub(crate) fn version_for(
+        &self,
+        message: &MessageSchema,
+        parse: impl Fn(i16) -> Result<Object>,
+    ) -> Result<i16> {
+        let (session, mut chosen) = (self.kafka.session().session(), 0);
+        let encode = |version, buffer: &mut [u8]| {
+            let body =
+                parse(version).map_err(|_| kafka_codec::Error::new(ErrorKind::NotInVersion, 0))?;
+            let mut encoder = Encoder::new(message, version, buffer)?;
+            write::fields(&mut encoder, message.body, &body)?;
+            encoder.finish()
+        };
+        let result = write::to_vec(1 << 12, |buffer| {
+            chosen = session.version_for(message, buffer, encode)?;
+            Ok(0)
+        });
+        match result.map_err(|error| error.kind) {
+            Ok(_) => Ok(chosen),
+            Err(kind @ ErrorKind::Session(_)) => bail!("{}: {kind}", message.name()),
+            // The caller meets the same error in the newest version, and can name the field.
+            Err(_) => self.version(message),
+        }
     }
 
     /// Returns the newest stable version of a request that the broker supports too.

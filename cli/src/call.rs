@@ -26,7 +26,7 @@ pub(crate) struct Args {
     /// Body of the request, or `-` to read it from standard input
     #[arg(value_name = "JSON")]
     body: Option<String>,
-    /// Version of the request [default: the newest that both sides support]
+    /// Version of the request [default: the newest that both sides support and that has the fields of the body]
     #[arg(long, value_name = "N")]
     version: Option<i16>,
     #[command(flatten)]
@@ -49,10 +49,13 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
         None => None,
     };
     let mut broker = Broker::connect(&args.address, &args.broker)?;
-    let version = args.version.map_or_else(|| broker.version(request), Ok)?;
-    let mut body = body.unwrap_or_else(|| useful(request.api_key, version));
-    ask_for_all(request.api_key, version, &mut body);
-    let body = json::parse(request, version, &body)?;
+    let parse = |version| {
+        let mut body = body.clone().unwrap_or_else(|| useful(request.api_key, version));
+        ask_for_all(request.api_key, version, &mut body);
+        json::parse(request, version, &body)
+    };
+    let version = args.version.map_or_else(|| broker.version_for(request, parse), Ok)?;
+    let body = parse(version)?;
     let Some((version, bytes)) = broker.call(request, version, &body)? else {
         eprintln!("sent; brokers do not answer this request");
         return Ok(ExitCode::SUCCESS);

@@ -62,6 +62,32 @@ fn records_go_to_a_broker_and_come_back() {
 }
 
 #[test]
+fn the_version_is_the_newest_that_has_the_name_of_the_topic() {
+    let address = broker(&[]);
+    let topics = json!({ "topics": [{ "name": "t", "numPartitions": 1, "replicationFactor": 1 }] });
+    call(&address, "CreateTopics", "5", &topics);
+    let call = |api, body: Json| run(&["call", &address, api, "-"], body.to_string().as_bytes());
+
+    let topic =
+        json!({ "name": "t", "partitionData": [{ "records": [{ "value": "x".repeat(9_000) }] }] });
+    let shown = call("Produce", json!({ "acks": -1, "timeoutMs": 1000, "topicData": [topic] }));
+    assert_eq!((shown.code, &*shown.err), (Some(0), ""));
+    let topic = json!({ "topic": "t", "partitions": [{ "partitionMaxBytes": 10_000 }] });
+    let shown = call("Fetch", json!({ "topics": [topic] }));
+    assert!(shown.out.contains("xxx") && shown.err.is_empty(), "{}", shown.err);
+
+    let shown =
+        call("Fetch", json!({ "topics": [topic, { "topicId": "AAAAAAAAAAAAAAAAAAAAAQ" }] }));
+    assert!(
+        shown.code != Some(0) && shown.err.contains("both its name and its id"),
+        "{}",
+        shown.err
+    );
+    let shown = call("Fetch", json!({ "topic": [] }));
+    assert!(shown.err.contains("has no field of this name"), "{}", shown.err);
+}
+
+#[test]
 fn missing_lists_ask_for_everything() {
     let address = broker(&[]);
     let topics = json!({ "topics": [{ "name": "t", "numPartitions": 1, "replicationFactor": 1 }] });
