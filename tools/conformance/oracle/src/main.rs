@@ -7,9 +7,9 @@
 mod refusals;
 
 use kafka_codec::record::{
-    Batch, BatchBuilder, BatchOptions, Batches, Compress, Compression, ControlType, Headers,
-    LegacyBuilder, LegacyMessage, LegacyOptions, Lz4, Record, RecordBatch, RecordHeader, Snappy,
-    TimestampType,
+    Batch, BatchBuilder, BatchOptions, BatchRebuilder, Batches, Compress, Compression, ControlType,
+    Headers, LegacyBuilder, LegacyMessage, LegacyOptions, Lz4, Record, RecordBatch, RecordHeader,
+    Snappy, TimestampType,
 };
 use std::error::Error;
 use std::fmt::Write as _;
@@ -82,9 +82,9 @@ fn same_again(bytes: &[u8]) -> Result<()> {
         if batch.compression() != Compression::None {
             continue;
         }
-        let mut builder = BatchBuilder::new(&mut out, BatchOptions::of(&batch.header()))?;
+        let mut builder = BatchRebuilder::new(&mut out, &batch.header())?;
         for record in batch.records()?.with_own_timestamps() {
-            builder.append_with_offset(&record?)?;
+            builder.append(&record?)?;
         }
         let len = builder.finish();
         if out.get(..len) != Some(batch.bytes()) {

@@ -5,8 +5,8 @@ use crate::body::same_bytes;
 use kafka_codec::Error;
 use kafka_codec::inspect::{Framing, Subject};
 use kafka_codec::record::{
-    Batch, BatchBuilder, BatchOptions, Batches, Compression, ControlRecord, LegacyBuilder,
-    LegacyMessage, LegacyOptions, RecordBatch, RecordDecoder, RecordEvent, TimestampType,
+    Batch, BatchRebuilder, Batches, Compression, ControlRecord, LegacyBuilder, LegacyMessage,
+    LegacyOptions, RecordBatch, RecordDecoder, RecordEvent, TimestampType,
 };
 use kafka_codec::schema::{MessageSchema, Role};
 use kafka_codec_cli::records::{decompress, fields};
@@ -114,9 +114,9 @@ fn check_batch(batch: &RecordBatch<'_>) -> Result<(), String> {
 
 fn build(batch: &RecordBatch<'_>) -> Result<Vec<u8>, Error> {
     let mut out = vec![0xa5; batch.bytes().len()];
-    let mut builder = BatchBuilder::new(&mut out, BatchOptions::of(&batch.header()))?;
+    let mut builder = BatchRebuilder::new(&mut out, &batch.header())?;
     for record in batch.records()?.with_own_timestamps() {
-        builder.append_with_offset(&record?)?;
+        builder.append(&record?)?;
     }
     let len = builder.finish();
     out.truncate(len);
