@@ -2,6 +2,7 @@
 //!
 //! - `KAFKA_CODEC_BROKERS` to the addresses of the brokers 1 and 2,
 //! - `KAFKA_CODEC_SASL` to the address of broker 1 for clients that log in,
+//! - `KAFKA_CODEC_CONTROLLER` to the address of the controller,
 //! - `KAFKA_CODEC_VERSION` to the version of Kafka and `KAFKA_CODEC_CLASSPATH` to its classes,
 //! - `KAFKA_CODEC_DIR` to an empty directory for a cluster that a test starts itself.
 #![cfg(all(
@@ -19,9 +20,11 @@ mod clients;
 mod compaction;
 mod constructors;
 mod defaults;
+mod firmware;
 mod group;
 mod leaders;
 mod logins;
+mod names;
 mod offsets;
 mod retention;
 mod sweep;

@@ -1,0 +1,46 @@
+//! The example `firmware` changes a setting and an ISR.
+
+use super::clients::example;
+use super::topic::{Topic, wait_until};
+use super::{brokers, connect, environment};
+use kafka_codec::api::alter_partition::AlterPartitionRequest;
+use kafka_codec::api::constants::ConfigResource;
+use kafka_codec::api::describe_configs::{DescribeConfigsRequest, DescribeConfigsResource};
+use kafka_codec::compose;
+use kafka_codec::pinned::Nullable;
+
+#[test]
+#[ignore = "needs a broker: tools/conformance/broker"]
+fn firmware_alters_configs_and_partitions() {
+    let (name, controller) = ("firmware", environment("KAFKA_CODEC_CONTROLLER"));
+    let mut topic = Topic::create(name, &[1], &[]);
+    // The epoch of a broker is the offset of its registration in the metadata log, which has only just begun.
+    let mut kafka = connect(&controller);
+    let is_current = |&broker_epoch: &i64| {
+        kafka
+            .call(&compose!(AlterPartitionRequest { broker_id: 1, broker_epoch }))
+            .unwrap()
+            .error_code
+            == 0
+    };
+    let epoch = (0..1_000).find(is_current).expect("broker 1 is registered").to_string();
+
+    let id = topic.id.to_string();
+    let arguments = [name, "retention.ms=61000", &controller, &id, "1", &epoch, "0", "0"];
+    let printed = example("firmware", &brokers()[0], &arguments, "");
+    assert_eq!(printed, "firmware: set\npartition 0: broker 1 is in sync\n");
+    let resource = compose!(DescribeConfigsResource {
+        resource_type: ConfigResource::TOPIC,
+        resource_name: name,
+        configuration_keys: Nullable(Some(["retention.ms"])),
+    });
+    let describe = compose!(DescribeConfigsRequest { resources: [resource] });
+    wait_until(|| {
+        let described = topic.leader.call(&describe).unwrap();
+        described.results.get(0).unwrap().configs.get(0).unwrap().value == Some("61000")
+    });
+
+    // The reason is longer than the incoming buffer, and its 48th byte begins a character of two.
+    let printed = example("firmware", &brokers()[0], &[name, "xxääääääääääääää=1"], "");
+    assert_eq!(printed, "firmware: INVALID_CONFIG: Unknown topic config name: xxäääääääää\n");
+}
