@@ -41,7 +41,7 @@
 #![allow(async_fn_in_trait, reason = "drivers of devices run on one thread")]
 
 /// Compiles the examples of the project's README.
-#[cfg(all(doctest, feature = "std"))]
+#[cfg(all(doctest, feature = "std", feature = "defmt"))]
 #[doc = include_str!("../../README.md")]
 mod readme {}
 

@@ -133,6 +133,9 @@ part_docs() {
     # Without features, a link to something that a feature adds is broken.
     RUSTDOCFLAGS="-D warnings" cargo doc -p kafka-codec --no-deps
     RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --all-features
+    # The command in docs/codec.md says which feature an item needs.
+    RUSTDOCFLAGS="--cfg docsrs -D warnings" cargo +nightly doc --all-features --no-deps --target-dir "$CARGO_TARGET_DIR/reference"
+    grep -q 'crate feature <code>std</code>' "$CARGO_TARGET_DIR/reference/doc/kafka_codec/struct.OwnedMessage.html"
 }
 
 # Nothing needs an operating system, or atomics that a target lacks. With these features there are also all
