@@ -18,6 +18,8 @@ mod login;
 mod own;
 mod peer;
 #[cfg(feature = "std")]
+mod released;
+#[cfg(feature = "std")]
 mod server;
 #[cfg(feature = "std")]
 mod spawn;

@@ -67,6 +67,8 @@ impl Consumer<'_> {
     }
 
     /// Copies the oldest unread record of a topic to `out`.
+    // Within a caller, the compiler may copy the first round of the loop, which takes 250 bytes of flash.
+    #[inline(never)]
     fn read_next(
         &mut self,
         cx: &mut Context<'_>,
