@@ -20,9 +20,13 @@ fn main() -> kafka_codec::Result<()> {
             (RecordBatch::decode(&buffer[..len])?, samples::crc_covered(&buffer[..len]));
         assert_eq!(batch.computed_crc(), crc32c::crc32c(bytes));
 
-        let ours = time::nanoseconds(&mut || black_box(&batch).computed_crc().into());
-        let crc_fast = time::nanoseconds(&mut || crc_fast::checksum(Crc32Iscsi, black_box(bytes)));
-        let crc32c = time::nanoseconds(&mut || crc32c::crc32c(black_box(bytes)).into());
+        let runs: [time::Run<'_>; 3] = [
+            &mut || black_box(&batch).computed_crc().into(),
+            &mut || crc_fast::checksum(Crc32Iscsi, black_box(bytes)),
+            &mut || crc32c::crc32c(black_box(bytes)).into(),
+        ];
+        let times = time::nanoseconds(runs);
+        let (ours, crc_fast, crc32c) = (times[0], times[1], times[2]);
         let ratio = ours / crc_fast.min(crc32c);
         println!("| {} | {ours:.0} | {crc_fast:.0} | {crc32c:.0} | {ratio:.2} |", bytes.len());
     }

@@ -70,11 +70,17 @@ pub fn main(peers: fn(&[Sample]) -> Vec<Case>) -> ExitCode {
         }
     };
     let has_time = !has("--instructions") && !has("--check") && !has("--write-budgets");
-    let results: Vec<_> = cases()
+    let mut results: Vec<_> = cases()
         .into_iter()
         .zip(counts)
-        .map(|(case, instructions)| Measured::new(case, instructions, has_time))
+        .map(|(case, instructions)| Measured::new(case, instructions))
         .collect();
+    if has_time {
+        let times = time::nanoseconds(results.iter_mut().map(|one| &mut *one.case.run as _));
+        for (one, time) in results.iter_mut().zip(times) {
+            one.nanoseconds = Some(time);
+        }
+    }
     let passed = if has("--growth") {
         table::growth(&results)
     } else if has("--check") {
@@ -100,10 +106,9 @@ pub(crate) struct Measured {
 }
 
 impl Measured {
-    fn new(mut case: Case, instructions: u64, has_time: bool) -> Self {
+    fn new(mut case: Case, instructions: u64) -> Self {
         let allocations = allocations::count(&mut *case.run);
-        let nanoseconds = has_time.then(|| time::nanoseconds(&mut *case.run));
         let result = (case.run)();
-        Self { case, result, instructions, allocations, nanoseconds }
+        Self { case, result, instructions, allocations, nanoseconds: None }
     }
 }

@@ -3,21 +3,38 @@
 
 use std::time::{Duration, Instant};
 
-const SAMPLES: usize = 100;
+const ROUNDS: usize = 40;
+/// The number of samples in a row. The first one also refills the caches.
+const SAMPLES: usize = 3;
 const SAMPLE: Duration = Duration::from_millis(1);
 
-/// Returns the nanoseconds of a call.
-pub fn nanoseconds(run: &mut dyn FnMut() -> u64) -> f64 {
-    let mut calls = 1_u32;
+/// A call to measure.
+pub type Run<'a> = &'a mut dyn FnMut() -> u64;
+
+/// Returns the nanoseconds of each call. The calls take turns, so that a slow period of the machine
+/// affects all of them alike.
+pub fn nanoseconds<'a>(runs: impl IntoIterator<Item = Run<'a>>) -> Vec<f64> {
+    let mut runs: Vec<_> = runs.into_iter().map(|run| (calls_per_sample(run), run)).collect();
+    let mut fastest = vec![f64::INFINITY; runs.len()];
+    for _ in 0..ROUNDS {
+        for ((calls, run), fastest) in runs.iter_mut().zip(&mut fastest) {
+            for _ in 0..SAMPLES {
+                *fastest = fastest.min(lasts(run, *calls).as_secs_f64() * 1e9 / f64::from(*calls));
+            }
+        }
+    }
+    fastest
+}
+
+fn calls_per_sample(run: Run<'_>) -> u32 {
+    let mut calls = 1;
     while lasts(run, calls) < SAMPLE {
         calls *= 2;
     }
-    let samples = (0..SAMPLES).map(|_| lasts(run, calls));
-    let fastest = samples.min().unwrap_or_default();
-    fastest.as_secs_f64() * 1e9 / f64::from(calls)
+    calls
 }
 
-fn lasts(run: &mut dyn FnMut() -> u64, calls: u32) -> Duration {
+fn lasts(run: Run<'_>, calls: u32) -> Duration {
     let start = Instant::now();
     for _ in 0..calls {
         std::hint::black_box(run());

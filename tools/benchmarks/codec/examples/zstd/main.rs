@@ -86,13 +86,14 @@ fn print(cases: &mut [Case], counts: &[u64]) {
         "| Content | Bytes | Compressed | Instructions to compress | µs | to decompress | µs |"
     );
     println!("|---|--:|--:|--:|--:|--:|--:|");
-    for (cases, counts) in cases.chunks_mut(4).zip(counts.chunks(4)) {
+    let times = time::nanoseconds(cases.iter_mut().map(|case| &mut *case.run as _));
+    for ((cases, counts), times) in cases.chunks_mut(4).zip(counts.chunks(4)).zip(times.chunks(4)) {
         let cell = |ours: u64, theirs: u64| format!("{ours} ({:.2})", ours as f64 / theirs as f64);
         let size = cell((cases[0].run)(), (cases[2].run)());
         print!("| {} | {} | {size} |", cases[0].message, cases[0].size);
         for (ours, theirs) in [(0, 2), (1, 3)] {
             print!(" {} |", cell(counts[ours], counts[theirs]));
-            let [ours, theirs] = [ours, theirs].map(|case| time::nanoseconds(&mut cases[case].run));
+            let [ours, theirs] = [times[ours], times[theirs]];
             print!(" {:.2} ({:.2}) |", ours / 1e3, ours / theirs);
         }
         println!();
