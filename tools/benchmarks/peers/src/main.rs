@@ -22,6 +22,7 @@ macro_rules! visit_own { ($($t:ty: |$sum:ident, $value:ident| $add:expr;)*) => {
 
 mod codecs;
 mod crc;
+mod kacrab;
 mod kafka_protocol;
 mod kafka_wire;
 mod krabka_borrowed;
@@ -43,6 +44,7 @@ fn cases(batches: &[Sample]) -> Vec<Case> {
     krabka_borrowed::add(&mut cases, batches);
     kafka_wire::add(&mut cases);
     odradek::add(&mut cases, batches);
+    kacrab::add(&mut cases, batches);
     crc::add(&mut cases);
     codecs::add(&mut cases);
     cases
