@@ -2,7 +2,7 @@
 
 use super::{FieldType, Reading, Writing};
 use crate::schema::{FieldId, FieldSchema, Kind, Type};
-use crate::wire::{AllVersions, Context, Extent, Reader, VersionSet, What, Writer};
+use crate::wire::{AllVersions, Context, Extent, Reader, VersionSet, What, Writer, is_utf8};
 use core::{fmt, str};
 
 const fn single(kind: Kind) -> Type {
@@ -207,7 +207,7 @@ tuned! {
         let start = *reader;
         let bytes = reader.payload(Kind::Str, cx, field)?;
         // Skipped text has to be UTF-8 too, unless it was checked before.
-        if cx.is_passing() && (cx.is_trusted() || bytes.is_ascii()) {
+        if cx.is_passing() && (cx.is_trusted() || shortcut!(is_utf8(bytes).then_some(())).is_some()) {
             return Some("");
         }
         // Text in an array is checked again when its element is read: safe code has no other way to get a `&str`.

@@ -3,10 +3,32 @@
 use crate::steps;
 use core::str;
 
+#[inline]
 pub(crate) fn is_utf8(bytes: &[u8]) -> bool {
     steps::count(bytes.len());
     // Most strings are ASCII, which is faster to check.
-    bytes.is_ascii() || str::from_utf8(bytes).is_ok()
+    let is_ascii = shortcut!(is_short_ascii(bytes)).unwrap_or_else(|| bytes.is_ascii());
+    is_ascii || str::from_utf8(bytes).is_ok()
+}
+
+/// Fast path for the usual length of names, which the standard library checks byte by byte. Returns `None` unless
+/// there are 8 to 32 bytes.
+#[inline(always)]
+fn is_short_ascii(bytes: &[u8]) -> Option<bool> {
+    // The first and the last bytes may overlap.
+    match bytes.len() {
+        8..=16 => {
+            let ends = u64::from_ne_bytes(*bytes.first_chunk()?)
+                | u64::from_ne_bytes(*bytes.last_chunk()?);
+            Some(ends & u64::from_ne_bytes([0x80; 8]) == 0)
+        }
+        17..=32 => {
+            let ends = u128::from_ne_bytes(*bytes.first_chunk()?)
+                | u128::from_ne_bytes(*bytes.last_chunk()?);
+            Some(ends & u128::from_ne_bytes([0x80; 16]) == 0)
+        }
+        _ => None,
+    }
 }
 
 /// The state of a check byte by byte: the current character, of which some bytes may be missing.
@@ -58,6 +80,18 @@ impl Utf8 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_invalid_byte_is_found_at_each_position_of_each_length() {
+        for len in 0..=40 {
+            assert!(is_utf8(&[0x7f; 40][..len]), "{len}");
+            for at in 0..len {
+                let mut bytes = [0; 40];
+                bytes[at] = 0x80;
+                assert!(!is_utf8(&bytes[..len]), "{at} of {len}");
+            }
+        }
+    }
 
     #[test]
     fn bytes_are_accepted_as_by_the_standard_library() {
