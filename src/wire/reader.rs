@@ -358,12 +358,15 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// Fast path: reads a compact count of one byte, and then that number of elements of `size` bytes each.
+    /// Fast path: reads a count that fits in one byte, and then that number of elements of `size` bytes each.
     /// Returns the count and the bytes of the elements.
     #[inline(always)]
     fn short_run(&mut self, size: usize, cx: Context) -> Option<(u8, &'a [u8])> {
         if !cx.is_flexible() {
-            return None;
+            let [0, 0, 0, count, rest @ ..] = self.rest else { return None };
+            let (run, rest) = rest.split_at_checked(usize::from(*count) * size)?;
+            self.rest = rest;
+            return Some((*count, run));
         }
         let [byte @ 1..=0x7f, rest @ ..] = self.rest else { return None };
         let (run, rest) = rest.split_at_checked((usize::from(*byte) - 1) * size)?;
@@ -403,7 +406,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Fast path: reads an array with elements of `size` bytes if its count is compact and takes one byte.
+    /// Fast path: reads an array with elements of `size` bytes if its count fits in one byte.
     /// Returns `None` otherwise.
     #[inline(always)]
     pub(crate) fn short_array(&mut self, size: usize, cx: Context) -> Option<Elements<'a>> {
