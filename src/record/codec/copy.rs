@@ -31,16 +31,8 @@ pub(super) fn literals<'a>(
 #[inline]
 pub(super) fn repeat(output: &mut [u8], at: usize, length: usize, distance: usize) -> Option<()> {
     let from = at.checked_sub(distance)?;
-    let done = match length {
-        0..=CHUNK if distance >= length.max(1) => shortcut!(repeat_chunk(output, from, at)),
-        0..=TWO_CHUNKS if distance >= CHUNK => shortcut!(repeat_chunk(output, from, at))
-            .and_then(|()| shortcut!(repeat_chunk(output, from + CHUNK, at + CHUNK))),
-        _ => None,
-    };
-    if done.is_some() {
-        return Some(());
-    }
-    repeat_any(output, at, length, from)
+    shortcut!(repeat_short(output, at, length, from))
+        .or_else(|| repeat_any(output, at, length, from))
 }
 
 /// Copies the first [`CHUNK`] bytes of `input`. Returns `None` if either slice is shorter.
@@ -50,11 +42,30 @@ fn copy_chunk(input: &[u8], output: &mut [u8]) -> Option<()> {
     Some(())
 }
 
+/// Fast path: copies `length` bytes from `from` to `at` as one or two chunks. Returns `None` without writing if they
+/// are longer, if `from` is not far enough before `at`, or if the end of `output` is near.
+#[inline(always)]
+pub(super) fn repeat_short(output: &mut [u8], at: usize, length: usize, from: usize) -> Option<()> {
+    // After this check, the compiler can remove the bounds checks of the chunks.
+    if at > output.len().checked_sub(TWO_CHUNKS)? || from >= at {
+        return None;
+    }
+    let distance = at - from;
+    match length {
+        0..=CHUNK if distance >= length => repeat_chunk(output, from, at),
+        0..=TWO_CHUNKS if distance >= CHUNK => {
+            repeat_chunk(output, from, at)?;
+            repeat_chunk(output, from + CHUNK, at + CHUNK)
+        }
+        _ => None,
+    }
+}
+
 /// Copies [`CHUNK`] bytes from `from` to `at`. Returns `None` if they do not fit.
 #[inline(always)]
 fn repeat_chunk(output: &mut [u8], from: usize, at: usize) -> Option<()> {
-    let chunk: [u8; CHUNK] = *output.get(from..)?.first_chunk()?;
-    *output.get_mut(at..)?.first_chunk_mut()? = chunk;
+    let chunk: [u8; CHUNK] = *output.get(from..from + CHUNK)?.first_chunk()?;
+    *output.get_mut(at..at + CHUNK)?.first_chunk_mut()? = chunk;
     Some(())
 }
 
@@ -71,4 +82,27 @@ fn repeat_any(output: &mut [u8], mut at: usize, mut length: usize, from: usize) 
         (at, length) = (at + chunk, length - chunk);
     }
     Some(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_match_equals_a_copy_byte_by_byte() {
+        const AT: usize = 70;
+        let before: [u8; 2 * AT] = core::array::from_fn(|index| index as u8);
+        for (length, distance) in (0..=AT).flat_map(|a| (0..=AT + 1).map(move |b| (a, b))) {
+            // The fast path needs room for two chunks.
+            for room in [length, length.max(TWO_CHUNKS - 1), length.max(TWO_CHUNKS)] {
+                let (mut output, mut expected) = (before, before);
+                let result = repeat(&mut output[..AT + room], AT, length, distance);
+                assert_eq!(result.is_some(), (1..=AT).contains(&distance), "{distance}");
+                if result.is_some() {
+                    (AT..AT + length).for_each(|at| expected[at] = expected[at - distance]);
+                    assert_eq!(output[..AT + length], expected[..AT + length], "{distance}");
+                }
+            }
+        }
+    }
 }

@@ -18,14 +18,37 @@ pub(super) fn compress(input: &[u8], out: &mut [u8]) -> Option<usize> {
     let mut out = out;
     let mut table = TABLE;
     let mut repeats = Repeats::new(input, u16::MAX, &mut table);
-    for Repeat { literals, length, distance } in &mut repeats {
-        let length = length - MIN_MATCH;
+    for repeat in &mut repeats {
+        if let Some(len) = shortcut!(put_short(out, &repeat)) {
+            out = out.get_mut(len..)?;
+            continue;
+        }
+        let Repeat { input, literals, length, distance } = repeat;
+        let (literals, length) = (input.get(..literals)?, length - MIN_MATCH);
         let (offset, rest) = put_literals(out, literals, length)?.split_first_chunk_mut()?;
         *offset = distance.to_le_bytes();
         out = put_length(rest, length)?;
     }
     let out = put_literals(out, repeats.rest(), 0)?;
     Some(room - out.len())
+}
+
+/// Fast path: writes a sequence whose number of literals fits in the token, and whose match needs at most one more
+/// byte for its length. Returns the size of the sequence. May overwrite bytes after it.
+#[inline(always)]
+fn put_short(out: &mut [u8], repeat: &Repeat<'_>) -> Option<usize> {
+    let Repeat { input, literals, length, distance } = *repeat;
+    let length = length - MIN_MATCH;
+    if literals >= LONG || length >= LONG + 255 {
+        return None;
+    }
+    let (token, out) = out.first_chunk_mut::<{ 3 + LONG }>()?.split_first_mut()?;
+    *token = (literals << 4 | length.min(LONG)) as u8;
+    *out.first_chunk_mut::<{ LONG + 1 }>()? = *input.first_chunk()?;
+    // The last byte is always written, since processors cannot predict whether it is needed.
+    let [low, high] = distance.to_le_bytes();
+    *out.get_mut(literals..)?.first_chunk_mut()? = [low, high, length.wrapping_sub(LONG) as u8];
+    Some(3 + literals + usize::from(length >= LONG))
 }
 
 /// Writes a token with the number of literals and the encoded `length` of the match, and then the

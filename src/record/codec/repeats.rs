@@ -11,6 +11,11 @@ use crate::tuning::MATCH_TABLE_BITS;
 /// this. In the other formats, the output gets a few bytes longer by it.
 const LAST_START: usize = 12;
 const LAST_LITERALS: usize = 5;
+/// The number of equal bytes that make a candidate a match.
+const COMPARED: usize = size_of::<u32>();
+/// The step of the search starts at one byte, and grows by one after this number of positions without a match. This
+/// saves time on input that cannot be compressed.
+const TRIES_PER_STEP: usize = 32;
 
 /// The position in the input at which each hash occurred last. The low 16 bits are enough, since no format
 /// allows distances above 64 KB, and the bytes are compared before a match is used.
@@ -31,7 +36,11 @@ pub(super) struct Repeats<'a, 't> {
 
 /// A match, and the literals before it.
 pub(super) struct Repeat<'a> {
-    pub(super) literals: &'a [u8],
+    /// The input from the first literal to its end, so that short literals can be copied as a chunk of fixed size.
+    #[cfg_attr(not(any(feature = "snappy", feature = "lz4")), expect(dead_code))]
+    pub(super) input: &'a [u8],
+    /// The number of literals.
+    pub(super) literals: usize,
     /// The length of the match, which is at least 4.
     pub(super) length: usize,
     /// The distance in bytes back to the earlier copy, which may overlap the match.
@@ -53,42 +62,56 @@ impl<'a, 't> Repeats<'a, 't> {
 impl<'a> Iterator for Repeats<'a, '_> {
     type Item = Repeat<'a>;
 
-    fn next(&mut self) -> Option<Repeat<'a>> {
-        let input = self.input;
-        let last_start = input.len().checked_sub(LAST_START)?;
-        let (mut position, mut misses) = (self.position, 0);
-        let (distance, earlier) = loop {
-            if position > last_start {
-                return None;
+    foldable! {
+        fn next(&mut self) -> Option<Repeat<'a>> {
+            let input = self.input;
+            let last_start = input.len().checked_sub(LAST_START)?;
+            let (mut position, mut tries) = (self.position, TRIES_PER_STEP);
+            let (distance, earlier) = loop {
+                if position > last_start {
+                    return None;
+                }
+                let first = word(input, position)?;
+                let entry = self.table.get_mut(hash(first))?;
+                let distance = (position as u16).wrapping_sub(*entry);
+                *entry = position as u16;
+                if let Some(earlier) = position.checked_sub(usize::from(distance))
+                    && word(input, earlier).is_some_and(|word| word as u32 == first as u32)
+                    && (1..=self.max_distance).contains(&distance)
+                {
+                    break (distance, earlier);
+                }
+                position += tries / TRIES_PER_STEP;
+                tries += 1;
+            };
+            let matchable = input.get(..input.len() - LAST_LITERALS)?;
+            let length = match shortcut!(short_length(matchable, position, earlier)) {
+                Some(length) => length,
+                None => common_length(matchable.get(position..)?, input.get(earlier..)?),
+            };
+            let rest = input.get(self.position..)?;
+            let literals = input.get(self.position..position)?;
+            // A step may have skipped the start of the match.
+            let before = literals.iter().rev().zip(input.get(..earlier)?.iter().rev());
+            let before = before.take_while(|(a, b)| a == b).count();
+            self.position = position + length;
+            let near_end = self.position - 3;
+            if let Some(entry) = word(input, near_end).and_then(|word| self.table.get_mut(hash(word))) {
+                *entry = near_end as u16;
             }
-            let first = word(input, position)?;
-            let entry = self.table.get_mut(hash(first))?;
-            let distance = (position as u16).wrapping_sub(*entry);
-            *entry = position as u16;
-            if let Some(earlier) = position.checked_sub(usize::from(distance))
-                && word(input, earlier).is_some_and(|word| word as u32 == first as u32)
-                && (1..=self.max_distance).contains(&distance)
-            {
-                break (distance, earlier);
-            }
-            // Growing steps save time on input that cannot be compressed.
-            position += 1 + (misses >> 5);
-            misses += 1;
-        };
-        let matchable = input.get(position..input.len() - LAST_LITERALS)?;
-        let length = common_length(matchable, input.get(earlier..)?);
-        let literals = input.get(self.position..position)?;
-        // A step may have skipped the start of the match.
-        let before = literals.iter().rev().zip(input.get(..earlier)?.iter().rev());
-        let before = before.take_while(|(a, b)| a == b).count();
-        let literals = literals.get(..literals.len() - before)?;
-        self.position = position + length;
-        let near_end = self.position - 3;
-        if let Some(entry) = word(input, near_end).and_then(|word| self.table.get_mut(hash(word))) {
-            *entry = near_end as u16;
+            Some(Repeat { input: rest, literals: literals.len() - before, length: before + length, distance })
         }
-        Some(Repeat { literals, length: before + length, distance })
     }
+}
+
+/// Fast path: returns the length of a match that ends within `SHORT` bytes after those that have been compared. For a
+/// fixed number of bytes, the compiler unrolls the loop.
+#[inline(always)]
+fn short_length(input: &[u8], position: usize, earlier: usize) -> Option<usize> {
+    const SHORT: usize = 32;
+    let next = |at: usize| input.get(at..at + COMPARED + SHORT)?.last_chunk::<SHORT>();
+    let length = common_length(next(position)?, next(earlier)?);
+    (length < SHORT).then_some(COMPARED + length)
 }
 
 #[inline(always)]

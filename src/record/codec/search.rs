@@ -106,11 +106,11 @@ impl<'a> Iterator for Search<'a, '_> {
                 found = self.longest(at)?;
             }
         }
-        let literals = self.input.get(self.position..at)?;
+        let (input, literals) = (self.input.get(self.position..)?, at - self.position);
         self.position = at + found.length;
         for position in at + 2..self.position {
             self.add(position);
         }
-        Some(Repeat { literals, length: found.length, distance: found.distance })
+        Some(Repeat { input, literals, length: found.length, distance: found.distance })
     }
 }

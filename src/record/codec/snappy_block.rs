@@ -13,6 +13,8 @@ use crate::wire::varint;
 /// bytes.
 const MAX_COPY: usize = 64;
 const COPY_LEN: usize = 3;
+/// The maximum length of a literal in the fast paths, which always copy this number of bytes.
+const SHORT_LITERAL: usize = 32;
 
 /// Returns the decompressed size of a block, and the bytes after this size. They contain elements:
 /// literals, and copies of earlier bytes.
@@ -34,8 +36,8 @@ pub(super) fn decompress(input: &[u8], output: &mut [u8]) -> Result<usize> {
     let Some(output) = output.get_mut(..size) else { return Err(too_small(size, room)) };
     let (mut rest, mut at) = (body, 0);
     while !rest.is_empty() {
-        let quick = shortcut!(quick_element(rest, output, at));
-        match quick.or_else(|| element(rest, output, at)) {
+        _ = shortcut!(quick_elements(&mut rest, output, &mut at));
+        match element(rest, output, at) {
             Some((after, written)) => (rest, at) = (after, at + written),
             None => return Err(malformed(input.len() - rest.len())),
         }
@@ -46,30 +48,52 @@ pub(super) fn decompress(input: &[u8], output: &mut [u8]) -> Result<usize> {
     Ok(size)
 }
 
-/// Fast path for a literal of up to 16 bytes, and for a copy of bytes that are less than 64 KB back. It checks the size of
-/// the input only once.
-#[inline(always)]
-fn quick_element<'a>(input: &'a [u8], output: &mut [u8], at: usize) -> Option<(&'a [u8], usize)> {
-    let [tag, bytes @ ..] = input.first_chunk::<17>()?;
-    let upper = usize::from(tag >> 2);
-    if tag & 3 == 0 && upper < 16 {
-        *output.get_mut(at..)?.first_chunk_mut()? = *bytes;
-        return Some((input.get(upper + 2..)?, upper + 1));
+/// Fast path: decompresses short literals and copies, and advances `input` and `at`. Returns `None` at the first
+/// element that it cannot handle. It never takes the last byte of the input.
+// Not inlined, so that the loop has all registers.
+#[inline(never)]
+fn quick_elements(input: &mut &[u8], output: &mut [u8], at: &mut usize) -> Option<()> {
+    loop {
+        let [tag, bytes @ .., _] = input.first_chunk::<{ 1 + SHORT_LITERAL + 1 }>()?;
+        let (upper, kind) = (usize::from(tag >> 2), usize::from(tag & 3));
+        let (taken, length) = if kind == 0 {
+            let length = Some(upper + 1).filter(|length| *length <= SHORT_LITERAL)?;
+            *output.get_mut(*at..*at + SHORT_LITERAL)?.first_chunk_mut()? = *bytes;
+            (1 + length, length)
+        } else {
+            let CopyTag { length, high, mask } = *COPY_TAGS.get(usize::from(*tag))?;
+            let distance = u16::from_le_bytes(*bytes.first_chunk()?) & mask | u16::from(high) << 8;
+            copy::repeat_short(output, *at, length.into(), at.checked_sub(distance.into())?)?;
+            (1 + kind, length.into())
+        };
+        (*input, *at) = (input.get(taken..)?, *at + length);
     }
-    if tag & 3 == 0 || tag & 3 == 3 {
-        return None;
-    }
-    // Kind 1 has 3 bits of a length from 4 on, and 11 bits of a distance. Kind 2 has 6 bits of a length from 1 on, and 16
-    // bits of a distance. This takes no branch, since processors cannot predict which of them comes next.
-    let is_short = usize::from(tag & 1);
-    let [low, high, ..] = *bytes;
-    let length = (upper & (0x3f >> (3 * is_short))) + 1 + 3 * is_short;
-    let upper_distance = (usize::from(*tag) << 3 & 0x700) * is_short;
-    let distance =
-        usize::from(u16::from_le_bytes([low, high])) & (0xffff >> (8 * is_short)) | upper_distance;
-    copy::repeat(output, at, length, distance)?;
-    Some((input.get(3 - is_short..)?, length))
 }
+
+/// The meaning of the tag of a copy.
+#[derive(Clone, Copy)]
+struct CopyTag {
+    length: u8,
+    /// The part of the distance's high byte that is in the tag.
+    high: u8,
+    /// Selects the bytes of the distance from the two after the tag.
+    mask: u16,
+}
+
+/// The tags of kinds 1 and 2, whose distances take 1 and 2 bytes. All other tags give the invalid distance 0.
+// A table, since processors cannot predict which kind comes next.
+#[allow(clippy::indexing_slicing, reason = "only computes constants")]
+const COPY_TAGS: [CopyTag; 256] = {
+    let mut tags = [CopyTag { length: 0, high: 0, mask: 0 }; 256];
+    let mut upper = 0;
+    while upper < 64 {
+        let tag = (upper as usize) << 2;
+        tags[tag | 1] = CopyTag { length: 4 + (upper & 7), high: upper >> 3, mask: 0xff };
+        tags[tag | 2] = CopyTag { length: 1 + upper, high: 0, mask: 0xffff };
+        upper += 1;
+    }
+    tags
+};
 
 /// Decompresses a literal or a copy to `output` at `at`. Returns the rest of the input and the number
 /// of bytes written, or `None` if the element is malformed.
@@ -122,12 +146,34 @@ pub(super) fn compress(input: &[u8], out: &mut [u8]) -> Option<usize> {
     let mut out = varint::put(out, u64::from(u32::try_from(input.len()).ok()?))?;
     let mut table = TABLE;
     let mut repeats = Repeats::new(input, u16::MAX, &mut table);
-    for Repeat { literals, length, distance } in &mut repeats {
-        out = put_literal(out, literals)?;
-        out = put_copies(out, length, distance)?;
+    for repeat in &mut repeats {
+        out = match shortcut!(put_short(out, &repeat)) {
+            Some(len) => out.get_mut(len..)?,
+            None => {
+                let out = put_literal(out, repeat.input.get(..repeat.literals)?)?;
+                put_copies(out, repeat.length, repeat.distance)?
+            }
+        };
     }
     let out = put_literal(out, repeats.rest())?;
     Some(room - out.len())
+}
+
+/// Fast path: writes a short literal and one copy, and returns their size. May overwrite bytes after them.
+#[inline(always)]
+fn put_short(out: &mut [u8], repeat: &Repeat<'_>) -> Option<usize> {
+    let Repeat { input, literals, length, distance } = *repeat;
+    if literals > SHORT_LITERAL || length > MAX_COPY {
+        return None;
+    }
+    let out = out.first_chunk_mut::<{ 1 + SHORT_LITERAL + COPY_LEN }>()?;
+    let [tag, bytes @ .., _, _, _] = out;
+    *bytes = *input.first_chunk()?;
+    *tag = (literals.wrapping_sub(1) << 2) as u8;
+    // Without literals, the copy overwrites their tag.
+    let at = literals + usize::from(literals > 0);
+    *out.get_mut(at..)?.first_chunk_mut()? = copy_element(length, distance);
+    Some(at + COPY_LEN)
 }
 
 const fn literal_header_len(length: usize) -> usize {
@@ -154,12 +200,41 @@ fn put_literal<'b>(out: &'b mut [u8], literal: &[u8]) -> Option<&'b mut [u8]> {
 }
 
 fn put_copies(mut out: &mut [u8], mut length: usize, distance: u16) -> Option<&mut [u8]> {
-    let [low, high] = distance.to_le_bytes();
     while length > 0 {
         let now = length.min(MAX_COPY);
         let (bytes, rest) = out.split_first_chunk_mut()?;
-        *bytes = [((now - 1) << 2) as u8 | 2, low, high];
+        *bytes = copy_element(now, distance);
         (out, length) = (rest, length - now);
     }
     Some(out)
+}
+
+const fn copy_element(length: usize, distance: u16) -> [u8; COPY_LEN] {
+    let [low, high] = distance.to_le_bytes();
+    [((length - 1) << 2) as u8 | 2, low, high]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_fast_path_reads_each_tag_like_the_general_code() {
+        const START: usize = 2048;
+        let before: [u8; START + MAX_COPY] = core::array::from_fn(|index| (index % 251) as u8);
+        for tag in 0..=u8::MAX {
+            // After one element, too few bytes are left for the fast path.
+            let mut input = [1; SHORT_LITERAL + 2];
+            (input[0], input[1]) = (tag, 200);
+            let (mut rest, mut output, mut end) = (&input[..], before, START);
+            quick_elements(&mut rest, &mut output, &mut end);
+            let is_quick = matches!(tag & 3, 1 | 2) || tag & 3 == 0 && tag < 128;
+            assert_eq!(end > START, is_quick, "{tag}");
+            if is_quick {
+                let mut expected = before;
+                assert_eq!(element(&input, &mut expected, START), Some((rest, end - START)));
+                assert_eq!(output[..end], expected[..end], "{tag}");
+            }
+        }
+    }
 }

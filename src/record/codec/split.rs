@@ -122,9 +122,8 @@ impl Iterator for Pieces<'_, '_> {
     fn next(&mut self) -> Option<Piece> {
         if self.literals == 0 && self.length == 0 {
             match self.repeats.next() {
-                Some(Repeat { literals, length, distance }) => {
-                    (self.literals, self.length, self.distance) =
-                        (literals.len(), length, distance);
+                Some(Repeat { literals, length, distance, .. }) => {
+                    (self.literals, self.length, self.distance) = (literals, length, distance);
                 }
                 None => self.literals = self.left,
             }
