@@ -19,12 +19,13 @@ impl<'a> BitReader<'a> {
         Self { input, position: 0, word: 0, count: 0 }
     }
 
-    /// Returns the next `count` bits, at most 32, and skips them.
-    #[inline(never)]
-    pub(super) fn read(&mut self, count: u32) -> u32 {
-        let value = self.peek(count);
-        self.skip(count);
-        value
+    tuned! {
+        /// Returns the next `count` bits, at most 32, and skips them.
+        pub(super) fn read(&mut self, count: u32) -> u32 {
+            let value = self.peek(count);
+            self.skip(count);
+            value
+        }
     }
 
     tuned! {
@@ -101,16 +102,23 @@ impl<'a> BitReader<'a> {
         Self { input, ..self }
     }
 
+    /// Fast path: fills the reader to at least 56 bits. Returns `None` if fewer than 8 bytes are left.
+    #[inline(always)]
+    pub(super) fn load_word(&mut self) -> Option<()> {
+        let next = self.input.get(self.position..self.position + size_of::<u64>())?;
+        self.word |= u64::from_le_bytes(*next.first_chunk()?) << self.count;
+        // Only whole bytes count, so the low three bits of the count stay the same.
+        self.position += (63 - self.count as u32) as usize / 8;
+        self.count |= 56;
+        Some(())
+    }
+
+    #[inline]
     fn refill(&mut self) {
-        let rest = self.input.get(self.position..).unwrap_or_default();
-        if let Some(next) = shortcut!(rest.first_chunk()) {
-            self.word |= u64::from_le_bytes(*next) << self.count;
-            let bytes = (63 - self.count) / 8;
-            self.position += bytes as usize;
-            self.count += 8 * bytes;
+        if shortcut!(self.load_word()).is_some() {
             return;
         }
-        for byte in rest {
+        for byte in self.input.get(self.position..).unwrap_or_default() {
             // `park` needs a free bit.
             if self.count >= 56 {
                 break;

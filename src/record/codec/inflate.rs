@@ -204,7 +204,10 @@ impl Inflater {
         // A copy, which can stay in registers.
         let mut reader = *bits;
         while output.room() >= MAX_MATCH {
-            *bits = reader;
+            // A match takes at most 48 bits. If they are loaded, the symbol is complete, so its start need not be saved.
+            if shortcut!(reader.load_word()).is_none() {
+                *bits = reader;
+            }
             // The bits after the end of the input are zeros. If they complete an invalid code, it is also invalid with
             // any other bits.
             let symbol = self.literals.next(&mut reader)?;
@@ -239,14 +242,10 @@ impl Inflater {
 
 /// Reads the extra bits of a length or distance, and returns the number for both. There are 2^`bits` symbols
 /// for each number of extra bits, and twice as many without extra bits.
+#[inline(always)]
 fn number(symbol: usize, bits: u32, reader: &mut BitReader<'_>) -> usize {
-    match (symbol >> bits).checked_sub(1) {
-        None | Some(0) => symbol,
-        Some(extra) => {
-            let start = (1 << bits | symbol & ((1 << bits) - 1)) << extra;
-            start + reader.read(extra as u32) as usize
-        }
-    }
+    let extra = (symbol >> bits).saturating_sub(1);
+    ((symbol - (extra << bits)) << extra) + reader.read(extra as u32) as usize
 }
 
 const LITERALS: usize = 288;
@@ -260,11 +259,18 @@ struct Codes {
     counts: [u16; MAX_BITS + 1],
     /// The symbols in the order of their codes.
     symbols: [u16; LITERALS],
+    /// The first code that is too long for `short`, and its index in `symbols`.
+    first_long: (u16, u16),
 }
 
 impl Codes {
     const fn new() -> Self {
-        Self { short: [0; 1 << SHORT_BITS], counts: [0; MAX_BITS + 1], symbols: [0; LITERALS] }
+        Self {
+            short: [0; 1 << SHORT_BITS],
+            counts: [0; MAX_BITS + 1],
+            symbols: [0; LITERALS],
+            first_long: (0, 0),
+        }
     }
 
     /// Assigns codes of the given lengths, and returns whether all possible codes are assigned. This may be false
@@ -288,15 +294,17 @@ impl Codes {
         if free > 0 && index > 1 {
             return None;
         }
+        self.first_long = *next.get(SHORT_BITS as usize + 1)?;
         self.short.fill(0);
         for (symbol, length) in (0u16..).zip(lengths).filter(|(_, length)| **length > 0) {
             let (code, index) = next.get_mut(usize::from(*length))?;
             *self.symbols.get_mut(usize::from(*index))? = symbol;
             let length = u32::from(*length);
             if length <= SHORT_BITS {
-                let first = usize::from(code.reverse_bits() >> (u16::BITS - length));
-                for slot in self.short.iter_mut().skip(first).step_by(1 << length) {
+                let mut at = usize::from(code.reverse_bits() >> (u16::BITS - length));
+                while let Some(slot) = self.short.get_mut(at) {
                     *slot = symbol << 4 | length as u16;
+                    at += 1 << length;
                 }
             }
             *code = code.wrapping_add(1);
@@ -308,29 +316,28 @@ impl Codes {
     tuned! {
         /// Decodes a symbol. Returns `None` if there is no such code.
         fn next(&self, bits: &mut BitReader<'_>) -> Option<usize> {
-            let next = bits.peek(MAX_BITS as u32) as usize;
-            let entry = self.short.get(next % self.short.len()).copied().unwrap_or_default();
-            if entry > 0 {
-                bits.skip((entry & 15).into());
-                return Some(usize::from(entry >> 4));
-            }
-            self.long(next, bits)
+            let next = bits.peek(MAX_BITS as u32) as u16;
+            let entry = match self.short.get(usize::from(next) % self.short.len()) {
+                Some(entry @ 1..) => *entry,
+                _ => self.long(next)?,
+            };
+            bits.skip((entry & 15).into());
+            Some(usize::from(entry >> 4))
         }
     }
 
-    fn long(&self, mut next: usize, bits: &mut BitReader<'_>) -> Option<usize> {
+    /// Finds a code that is not in `short`, and returns an entry of the same form.
+    fn long(&self, next: u16) -> Option<u16> {
         // The first code of each length follows the last one that is shorter.
-        let (mut code, mut first, mut index) = (0, 0, 0);
-        for (length, count) in (0..).zip(&self.counts).skip(1) {
-            let count = usize::from(*count);
-            code = code << 1 | next & 1;
-            next >>= 1;
-            first <<= 1;
-            if code < first + count {
-                bits.skip(length);
-                return self.symbols.get(index + code - first).map(|symbol| usize::from(*symbol));
+        let (mut first, mut index) = self.first_long;
+        let next = next.reverse_bits();
+        for length in SHORT_BITS as u16 + 1..self.counts.len() as u16 {
+            let count = self.counts.get(usize::from(length))?;
+            let rank = (next >> (u16::BITS as u16 - length)).wrapping_sub(first);
+            if rank < *count {
+                return Some(self.symbols.get(usize::from(index + rank))? << 4 | length);
             }
-            (first, index) = (first + count, index + count);
+            (first, index) = ((first + count) << 1, index + count);
         }
         None
     }
