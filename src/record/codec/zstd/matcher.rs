@@ -162,12 +162,31 @@ impl Match {
     /// Includes the equal bytes before the match, down to the position `from`.
     #[inline]
     fn extend_start(mut self, input: &[u8], from: usize) -> Self {
+        if let Some(start) = shortcut!(self.start_by_words(input, from)) {
+            return Self { start, ..self };
+        }
         while self.start > from.max(self.distance)
             && input.get(self.start - 1) == input.get(self.start - 1 - self.distance)
         {
             self.start -= 1;
         }
         self
+    }
+
+    /// Fast path for [`extend_start`](Self::extend_start): compares 8 bytes at a time. Returns `None` if that leads
+    /// out of the input.
+    #[inline(always)]
+    fn start_by_words(self, input: &[u8], from: usize) -> Option<usize> {
+        let mut start = self.start;
+        while start > from {
+            let at = start.checked_sub(8)?;
+            let difference = word(input, at)? ^ word(input, at.checked_sub(self.distance)?)?;
+            if difference != 0 {
+                return Some(from.max(start - difference.leading_zeros() as usize / 8));
+            }
+            start = at;
+        }
+        Some(from)
     }
 
     tuned! {
