@@ -11,6 +11,7 @@ pub mod visit;
 mod allocations;
 mod budgets;
 pub mod case;
+pub mod contents;
 pub mod instructions;
 pub mod ours;
 pub mod samples;

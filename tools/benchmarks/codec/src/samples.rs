@@ -1,6 +1,7 @@
 //! The messages to measure, as values of this codec and as bytes. Setup is not measured, so it may
 //! allocate and leak memory.
 
+use crate::contents;
 use crate::shapes::Shape;
 use kafka_codec::api::api_versions::{ApiVersion, ApiVersionsResponse};
 use kafka_codec::api::data::consumer_protocol_subscription::{
@@ -50,7 +51,7 @@ pub fn encoded(message: &str) -> (i16, &'static [u8]) {
 }
 
 /// The names of the contents to compress.
-pub const CONTENTS: [&str; 2] = ["json", "noise"];
+pub const CONTENTS: [&str; 4] = ["json", "log", "binary", "noise"];
 
 /// Returns 128 KB of content to compress.
 ///
@@ -70,6 +71,8 @@ pub fn content(name: &str) -> &'static [u8] {
                 let start = format!(r#"{{"sensor":"cellar-{sensor}","celsius":{value}e-1,"#);
                 bytes.extend(format!(r#"{start}"time":1700000{time:06}}}"#).into_bytes());
             }
+            "log" => bytes = contents::entries(contents::log, 1 << 17),
+            "binary" => bytes = contents::entries(contents::reading, 1 << 17),
             "noise" => bytes.push(random() as u8),
             _ => panic!("no content is called {name}"),
         }

@@ -6,19 +6,21 @@ use fastrand::Rng;
 type Append = fn(&mut Vec<u8>, u64, &mut Rng);
 
 /// Returns `len` bytes of each kind of content, with its name.
-pub(crate) fn generate(len: usize) -> Vec<(String, Vec<u8>)> {
+pub fn generate(len: usize) -> Vec<(String, Vec<u8>)> {
     let kinds: [(&str, Append); 4] =
         [("JSON", json), ("log text", log), ("binary readings", reading), ("random bytes", noise)];
-    let generate = |(name, append): (&str, Append)| {
-        let (mut bytes, mut time, mut random) = (Vec::new(), 1_700_000_000_000, Rng::with_seed(7));
-        while bytes.len() < len {
-            time += random.u64(..200);
-            append(&mut bytes, time, &mut random);
-        }
-        bytes.truncate(len);
-        (name.to_owned(), bytes)
-    };
-    kinds.map(generate).into()
+    kinds.map(|(name, append)| (name.to_owned(), entries(append, len))).into()
+}
+
+/// Returns `len` bytes of the entries that `append` writes.
+pub(crate) fn entries(append: Append, len: usize) -> Vec<u8> {
+    let (mut bytes, mut time, mut random) = (Vec::new(), 1_700_000_000_000, Rng::with_seed(7));
+    while bytes.len() < len {
+        time += random.u64(..200);
+        append(&mut bytes, time, &mut random);
+    }
+    bytes.truncate(len);
+    bytes
 }
 
 fn json(out: &mut Vec<u8>, time: u64, random: &mut Rng) {
@@ -29,7 +31,7 @@ fn json(out: &mut Vec<u8>, time: u64, random: &mut Rng) {
     out.extend(format!(r#""battery":{battery},"status":"{status}","time":{time}}}"#).bytes());
 }
 
-fn log(out: &mut Vec<u8>, time: u64, random: &mut Rng) {
+pub(crate) fn log(out: &mut Vec<u8>, time: u64, random: &mut Rng) {
     let (minute, second, milli) = (time / 60_000 % 60, time / 1_000 % 60, time % 1_000);
     let table = ["orders", "users", "invoices", "sessions", "products"][random.usize(..5)];
     let (id, took, host) = (random.u32(..100_000), random.u16(1..400), random.u8(..));
@@ -44,7 +46,7 @@ fn log(out: &mut Vec<u8>, time: u64, random: &mut Rng) {
 }
 
 /// Appends 20 bytes: the time, a sensor, its temperature, the pressure and flags.
-fn reading(out: &mut Vec<u8>, time: u64, random: &mut Rng) {
+pub(crate) fn reading(out: &mut Vec<u8>, time: u64, random: &mut Rng) {
     let sensor = random.u16(..16);
     out.extend(time.to_le_bytes());
     out.extend(sensor.to_le_bytes());

@@ -5,11 +5,9 @@
 //! Measures the first 1 KB, 16 KB and 1 MB of each file, or of generated content. `--fast` selects
 //! `ZstdEncoder::fast`. Both codecs reuse their working memory, and both decompress the output of the C library.
 
-mod contents;
-
 use kafka_codec::record::{Compress, Decompress, ZstdDecoder, ZstdEncoder};
 use kafka_codec_benches::case::{COMPRESS, Case, Cases, DECOMPRESS};
-use kafka_codec_benches::{instructions, time};
+use kafka_codec_benches::{contents, instructions, time};
 use std::cell::RefCell;
 use std::hint::black_box;
 use std::{env, fs, io};
