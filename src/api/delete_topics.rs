@@ -14,7 +14,7 @@ mod request {
         pub struct DeleteTopicsRequest<'a> {
             /// Topics to delete, each given by name or by id.
             pub topics: Array<'a, DeleteTopicState<'a>> = since(6),
-            /// Topics to delete, by name, in versions 0 to 5.
+            /// Topics to delete, by name, in versions 0 to 5. Later versions have only `topics`.
             pub topic_names: Array<'a, &'a str> = versions(0, 5).ignorable(),
             /// Time to wait until the topics are deleted, in milliseconds. With 0, the default,
             /// nothing is deleted.

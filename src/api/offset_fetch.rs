@@ -62,7 +62,8 @@ mod request {
     }
 
     impl<'a> OffsetFetchRequestGroup<'a> {
-        /// Asks for all offsets that a group has committed.
+        /// Asks for all offsets that a group has committed. From version 10 on, the response has the ids of topics instead
+        /// of their names.
         #[inline]
         pub fn all(group_id: &'a str) -> Self {
             Self { group_id, topics: None, ..Self::default() }

@@ -1,7 +1,7 @@
 //! Produce (key 0): writes records to partitions.
 //!
-//! Topics have a name up to version 12, and an id since then. Set both, since the version decides
-//! which one is sent.
+//! Topics have a name up to version 12, and an id since then. A connection's `call` and `send` choose a version for the
+//! one that is set. Wherever the version is chosen without a look at the request, set both.
 
 pub use request::*;
 pub use response::*;

@@ -1,6 +1,7 @@
 //! Keeps arrays: all of their elements, or the first ones.
 
 use super::cursor::Part;
+use super::keep::check_whole;
 use super::{CaptureField, Cursor};
 use crate::error::Result;
 use crate::message::{Array, FieldType, Records};
@@ -42,7 +43,8 @@ where
 /// The first `N` elements of an array, and the number of all elements. For a field of bytes or
 /// records, the first `N` bytes and the number of all bytes.
 ///
-/// Only the kept elements are encoded.
+/// [`Capture::encode`](super::Capture::encode) writes only the kept elements. Connections and frames refuse a value that
+/// has lost some, with [`CaptureOverflow`](crate::ErrorKind::CaptureOverflow).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct TruncatedVec<T, const N: usize> {
@@ -80,6 +82,7 @@ impl<F: FieldType<'static>, T: CaptureField<F>, const N: usize> CaptureField<Arr
     }
 
     fn put(&self, encoder: &mut Encoder<'_>, field: FieldId) -> Result<()> {
+        check_whole(encoder, field, self.kept.len(), self.total)?;
         put_elements(&self.kept, encoder, field)
     }
 }
@@ -99,6 +102,7 @@ macro_rules! first_bytes { ($($t:ty: $variant:ident;)*) => { $(
         }
 
         fn put(&self, encoder: &mut Encoder<'_>, field: FieldId) -> Result<()> {
+            check_whole(encoder, field, self.kept.len(), self.total)?;
             encoder.put_value(field, Value::$variant(&self.kept))
         }
     }

@@ -40,9 +40,24 @@ pub fn take_next(set: &mut u64, of: &'static StructSchema) -> Option<u8> {
 pub fn write<C: Capture<Of: FieldType<'static>>>(kept: &C, writer: &mut Writer<'_>, cx: Context) {
     writer.nested(|buffer| {
         let mut encoder = Encoder::of_structure(structure::<C::Of>(), cx.element(), buffer);
+        encoder.refuses_truncated = true;
         kept.put_fields(&mut encoder)?;
         encoder.finish()
     });
+}
+
+/// Fails if only `kept` of `total` bytes or elements are left of a value that has to be complete.
+pub(super) fn check_whole(
+    encoder: &mut Encoder<'_>,
+    field: FieldId,
+    kept: usize,
+    total: u32,
+) -> Result<()> {
+    if encoder.refuses_truncated && total as usize > kept {
+        return encoder
+            .refuse(ErrorKind::CaptureOverflow { bound: kept as u32, need: total }, field);
+    }
+    Ok(())
 }
 
 /// Functions of [`CaptureField`], called on the default of a field. The type of the default selects

@@ -1,5 +1,6 @@
 //! Keeps strings, complete or truncated. Chunks of a string may end inside a character.
 
+use super::keep::check_whole;
 use super::{CaptureField, Cursor};
 use crate::error::{Error, ErrorKind, Result};
 use crate::schema::{Field, FieldId};
@@ -110,7 +111,8 @@ fn take_text<LenT: LenType>(kept: &mut StringView<LenT>, cursor: &mut Cursor<'_,
 
 /// The start of a string, as many complete characters as fit in `N` bytes, and the length of the string.
 ///
-/// Only the kept characters are encoded.
+/// [`Capture::encode`](super::Capture::encode) writes only the kept characters. Connections and frames refuse a string that
+/// has lost some, with [`ErrorKind::CaptureOverflow`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct TruncatedString<const N: usize> {
@@ -161,6 +163,7 @@ impl<const N: usize> CaptureField<&'static str> for TruncatedString<N> {
     }
 
     fn put(&self, encoder: &mut Encoder<'_>, field: FieldId) -> Result<()> {
+        check_whole(encoder, field, self.kept.len(), self.total)?;
         encoder.put_value(field, Value::Str(&self.kept))
     }
 }

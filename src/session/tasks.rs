@@ -5,7 +5,7 @@ use crate::capture::{Capture, CaptureDecoder};
 use crate::error::{Result, SessionFault};
 use crate::frame::answered_version;
 use crate::message::Message;
-use crate::schema::{Field, MessageSchema};
+use crate::schema::{ApiKey, Field, MessageSchema};
 use crate::stream::{Decoder, Event};
 
 /// An operation on a [`BufferedSession`] that has to wait for the broker, such as
@@ -175,7 +175,8 @@ fn begun<'t, D, const N: usize>(
             return Err(super::fault(SessionFault::PartlyRead));
         }
         // The first two bytes decide the version of an ApiVersions response.
-        let Some(front) = kafka.peek(2) else { return Ok(None) };
+        let len = if message.api_key == ApiKey::API_VERSIONS { 2 } else { 0 };
+        let Some(front) = kafka.peek(len) else { return Ok(None) };
         let version = answered_version(message.api_key, response.version, front);
         let decoder = begin(version, response.body_len)?;
         *body = Some(Body { decoder, offset: response.body_offset });

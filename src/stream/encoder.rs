@@ -61,6 +61,8 @@ pub struct Encoder<'b> {
     lost_from: usize,
     /// The size to return in [`ErrorKind::BufferTooSmall`], or 0 while all bytes have fit.
     need: usize,
+    /// `true` if a captured value that has been truncated is an error.
+    pub(crate) refuses_truncated: bool,
     failed: Option<Error>,
 }
 
@@ -170,6 +172,7 @@ impl<'b> Encoder<'b> {
             character: None,
             lost_from: usize::MAX,
             need: 0,
+            refuses_truncated: false,
             failed: None,
         }
     }

@@ -187,3 +187,50 @@ fn an_owned_response_outlives_the_connection_and_may_exceed_its_buffer() {
     };
     std::thread::spawn(check).join().unwrap();
 }
+
+#[test]
+fn a_truncated_value_is_not_sent() {
+    use kafka_codec::api::sasl_authenticate::SaslAuthenticateRequest;
+    use kafka_codec::capture::{Capture, TruncatedString, TruncatedVec};
+
+    kafka_codec::capture! {
+        struct NoResources: AlterConfigsRequest { resources: TruncatedVec<Short, 0> }
+        struct ShortNames: AlterConfigsRequest { resources: TruncatedVec<Short, 1> }
+        struct Short: AlterConfigsResource { resource_name: TruncatedString<3> }
+        struct ShortToken: SaslAuthenticateRequest { auth_bytes: TruncatedVec<u8, 1> }
+    }
+    let mut kafka =
+        Server::new([(ApiKey::ALTER_CONFIGS, 0..=2), (ApiKey::SASL_AUTHENTICATE, 0..=2)]).connect();
+    let (_, version, body) = expected(2);
+    let mut names = ShortNames::decode(version, &body).unwrap();
+    let errors = [
+        kind(kafka.send(&NoResources::decode(version, &body).unwrap())),
+        kind(kafka.send_pinned(ALTER_CONFIGS, &names)),
+        kind(kafka.send(&ShortToken::decode(0, b"\0\0\0\x02ab").unwrap())),
+    ];
+    assert_eq!(
+        errors,
+        [(0, 1), (3, 5), (1, 2)]
+            .map(|(bound, need)| Some(ErrorKind::CaptureOverflow { bound, need }))
+    );
+    assert!(kafka.io_mut().requests.is_empty());
+
+    // `encode` writes what is kept, as it always has.
+    names.encode(version, &mut [0; 64]).unwrap();
+    names.resources.kept[0].resource_name.total = 3;
+    kafka.call(&names).unwrap();
+}
+
+#[test]
+fn a_response_can_be_walked_through_one_byte() {
+    let (mut incoming, mut outgoing) = ([0; 1], [0; 64]);
+    let mut kafka =
+        kafka_codec::Connection::new(Server::new([]), "test", &mut incoming, &mut outgoing);
+    let sent = kafka.send_pinned(ALTER_CONFIGS, &settings()).unwrap();
+    let mut events = 0;
+    let walked = kafka.walk(sent, |_| {
+        events += 1;
+        Ok(())
+    });
+    assert_eq!((walked, events), (Ok(()), 5));
+}
