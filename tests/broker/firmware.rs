@@ -3,7 +3,7 @@
 use super::clients::example;
 use super::topic::{Topic, wait_until};
 use super::{brokers, connect, environment};
-use kafka_codec::api::alter_partition::AlterPartitionRequest;
+use kafka_codec::api::alter_partition::request::{AlterPartitionRequest, TopicData};
 use kafka_codec::api::constants::ConfigResource;
 use kafka_codec::api::describe_configs::{DescribeConfigsRequest, DescribeConfigsResource};
 use kafka_codec::compose;
@@ -17,8 +17,10 @@ fn firmware_alters_configs_and_partitions() {
     // The epoch of a broker is the offset of its registration in the metadata log, which has only just begun.
     let mut kafka = connect(&controller);
     let is_current = |&broker_epoch: &i64| {
+        // The controller does not check the epoch of a request without topics.
+        let topics = [compose!(TopicData { topic_id: topic.id })];
         kafka
-            .call(&compose!(AlterPartitionRequest { broker_id: 1, broker_epoch }))
+            .call(&compose!(AlterPartitionRequest { broker_id: 1, broker_epoch, topics }))
             .unwrap()
             .error_code
             == 0
@@ -42,5 +44,5 @@ fn firmware_alters_configs_and_partitions() {
 
     // The reason is longer than the incoming buffer, and its 48th byte begins a character of two.
     let printed = example("firmware", &brokers()[0], &[name, "xxääääääääääääää=1"], "");
-    assert_eq!(printed, "firmware: INVALID_CONFIG: Unknown topic config name: xxäääääääää\n");
+    assert_eq!(printed, "firmware: INVALID_CONFIG (40): Unknown topic config name: xxäääääääää\n");
 }
