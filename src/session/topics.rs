@@ -15,7 +15,7 @@ use crate::message::Uuid;
 use crate::schema::{ApiKey, FieldId, MessageSchema};
 use crate::stream::{Decoder, EventKind};
 
-/// How an encoded request identifies its topics.
+/// The names or ids with which an encoded request identifies its topics.
 #[derive(Default)]
 pub(super) struct Topics {
     /// The first name or id that is empty.

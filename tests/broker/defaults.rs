@@ -20,9 +20,10 @@ use kafka_codec::api::offset_commit::{
 use kafka_codec::api::offset_fetch::{
     OffsetFetchRequest, OffsetFetchRequestGroup, OffsetFetchResponse,
 };
-use kafka_codec::api::produce::ProduceRequest;
+use kafka_codec::api::produce::{ProduceRequest, TopicProduceData};
 use kafka_codec::record::{BatchOptions, Compression, Record};
-use kafka_codec::{ErrorCode, Message};
+use kafka_codec::session::io::Error;
+use kafka_codec::{ErrorCode, ErrorKind, Message, SessionFault, compose};
 use std::time::{Duration, Instant};
 
 fn one_record() -> Vec<u8> {
@@ -73,13 +74,15 @@ fn produce_with_timeout_0_reports_an_error_for_stored_records() {
 fn produce_needs_the_name_or_the_id_of_a_topic() {
     let mut topic = Topic::create("name-and-id", &[1], &[]);
     let id = std::mem::take(&mut topic.id);
-    let by_name = topic.produce(None, 5_000, &one_record());
+    assert_eq!(topic.produce(None, 5_000, &one_record()), Ok(()));
     (topic.id, topic.name) = (id, String::new());
-    let by_id = topic.produce(None, 5_000, &one_record());
     if topic.leader.session().session().version(&ProduceRequest::SCHEMA).expect("is known") >= 13 {
-        assert_eq!((by_name, by_id), (Err(ErrorCode::UnknownTopicId), Ok(())));
+        assert_eq!(topic.produce(None, 5_000, &one_record()), Ok(()));
     } else {
-        assert_eq!((by_name, by_id), (Ok(()), Err(ErrorCode::UnknownTopicOrPartition)));
+        let request =
+            compose!(ProduceRequest { topic_data: [compose!(TopicProduceData { topic_id: id })] });
+        let Err(Error::Kafka(error)) = topic.leader.send(&request) else { panic!("is refused") };
+        assert_eq!(error.kind, ErrorKind::Session(SessionFault::UnidentifiedTopic));
     }
 }
 

@@ -341,7 +341,7 @@ macro_rules! requests {
     };
 }
 
-/// What a method does with the responses to earlier requests.
+/// The way in which a method treats the responses to earlier requests.
 #[derive(Clone, Copy)]
 enum Earlier {
     Keep,
