@@ -153,7 +153,7 @@ enum Step {
 
 #[derive(Clone, Copy)]
 enum Scratch {
-    /// The first bytes of a value or character, if the input has ended within it. Between the chunks of a value, the last
+    /// The first bytes of a value or character, if the input has ended within it. Between the chunks of a string, the last
     /// eight bytes are those of [`Decoder::keep_tail`].
     Bytes([u8; 15]),
     /// The kind of the error. [`Decoder::failure`] adds the field and the byte offset.

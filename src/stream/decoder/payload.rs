@@ -36,7 +36,9 @@ impl Decoder {
         if kind == Some(Kind::Str) && !self.cx.is_lenient() {
             self.check_utf8(bytes, left == 0)?;
         }
-        self.keep_tail(bytes, is_first);
+        if kind == Some(Kind::Str) && (left != 0 || !is_first) {
+            self.keep_tail(bytes, is_first);
+        }
         *input = rest;
         self.left -= bytes.len() as u32;
         self.payload = left;
@@ -56,7 +58,7 @@ impl Decoder {
         })
     }
 
-    /// Returns the four bytes of the current value before its last chunk, with zeros for those that it lacks. A character
+    /// Returns the four bytes of the current string before its last chunk, with zeros for those that it lacks. A character
     /// that this chunk continues begins in them.
     pub(crate) fn before_chunk(&self) -> [u8; 4] {
         match self.scratch {
