@@ -84,8 +84,8 @@ impl<'b> BatchRebuilder<'b> {
     /// Writes the header, and returns the size of the batch in bytes.
     pub fn finish(self) -> usize {
         let Self { builder, original } = self;
-        // As in Kafka's log cleaner. Brokers expire a producer by the max timestamp of its last batch, which may be
-        // empty.
+        // Brokers expire a producer by the max timestamp of its last batch, which may be empty. Kafka's log cleaner
+        // keeps the timestamp in the same cases.
         let keeps_max = builder.is_empty() || original.log_append_time().is_some();
         let header = BatchHeader {
             magic: MAGIC,
