@@ -10,16 +10,34 @@ use std::time::Duration;
 
 /// Starts a broker, and returns its address.
 pub(super) fn broker(users: &[(&str, &str)]) -> String {
-    let free = TcpListener::bind("127.0.0.1:0").expect("a port");
-    let port = free.local_addr().expect("an address").port();
-    drop(free);
-    let users = users.iter().map(|(name, password)| ((*name).into(), (*password).into())).collect();
-    thread::spawn(move || serve(Settings { brokers: 1, port, users, ..Settings::default() }));
-    let address = format!("127.0.0.1:{port}");
-    while TcpStream::connect(&address).is_err() {
-        thread::sleep(Duration::from_millis(10));
+    // A child process of another test can hold the port for a moment after its listener is dropped. The broker then fails
+    // to bind, although a connection is accepted.
+    for _ in 0..10 {
+        let free = TcpListener::bind("127.0.0.1:0").expect("a port");
+        let port = free.local_addr().expect("an address").port();
+        drop(free);
+        let users =
+            users.iter().map(|(name, password)| ((*name).into(), (*password).into())).collect();
+        let broker = thread::spawn(move || {
+            serve(Settings { brokers: 1, port, users, ..Settings::default() })
+        });
+        let address = format!("127.0.0.1:{port}");
+        while !broker.is_finished() {
+            if ask_for_versions(&address).is_ok() {
+                return address;
+            }
+            thread::sleep(Duration::from_millis(10));
+        }
     }
-    address
+    panic!("the broker does not start");
+}
+
+/// Sends an ApiVersions request, and waits for the start of its response.
+fn ask_for_versions(address: &str) -> io::Result<()> {
+    let mut stream = TcpStream::connect(address)?;
+    stream.set_read_timeout(Some(Duration::from_secs(5)))?;
+    stream.write_all(b"\0\0\0\x0a\0\x12\0\0\0\0\0\0\xff\xff")?;
+    io::Read::read_exact(&mut stream, &mut [0; 4])
 }
 
 /// Calls an API, and returns the body of the response.
