@@ -33,6 +33,7 @@
 //! | the records of a batch | [`RecordBatch::records`], or [`RecordBatch::records_with`] if it may be compressed |
 //! | compressed records, with a codec of another library or with working memory of your own | [`RecordBatch::records_using`], [`Decompress`] |
 //! | batches that arrive in chunks, or records that are larger than memory | [`RecordDecoder`] |
+//! | only the headers of batches that arrive in chunks | [`BatchScanner`] |
 //! | records of a batch of which only a part is in memory | [`BatchHeader::split_record`], [`BatchHeader::begin_record`], [`BatchCrc`] |
 //! | control records, such as the markers that end transactions | [`ControlRecord`], [`ControlValue`] |
 //!
@@ -40,6 +41,7 @@
 //! |---|---|
 //! | a batch | [`encode_batch`], or [`BatchBuilder`] for one record at a time. To build it inside a request, use [`Encoder::fill_payload`](crate::stream::Encoder::fill_payload) |
 //! | a batch of records that were queued before | [`Record::pack`], then [`BatchBuilder::append_packed`] |
+//! | values directly from flash or a file | [`BatchBuilder::append_in_place`] |
 //! | a fetched batch again, with fewer or changed records | [`BatchRebuilder`] |
 //! | a compressed batch | [`RecordBatch::compress_into`], which writes a compressed copy of a batch to another buffer |
 //! | messages of magic 0 and 1 | [`LegacyBuilder`], [`LegacyMessage::compress_messages`] |
@@ -58,6 +60,7 @@ mod field;
 mod header;
 mod item;
 mod iter;
+mod key;
 mod legacy;
 mod legacy_builder;
 mod packed;
@@ -65,6 +68,7 @@ mod partial;
 mod plain;
 mod produce;
 mod reader;
+mod scanner;
 
 pub use batch::{RecordBatch, RecordBatchMut};
 pub use batches::{Batch, Batches, Incomplete};
@@ -88,8 +92,10 @@ pub use field::BATCH_HEADER_LEN;
 pub use header::{Attributes, BatchHeader, Compression, TimestampType};
 pub use item::{HeaderIter, Headers, Record, RecordHeader};
 pub use iter::RecordIter;
+pub use key::hash_key;
 pub use legacy::{LegacyMessage, LegacyMessages};
 pub use legacy_builder::{LegacyBuilder, LegacyOptions};
 pub use partial::{BatchCrc, RecordStart};
 pub use produce::write_produce;
 pub use reader::{FetchedRecords, PartitionReader, StreamedRecord, StreamedRecords};
+pub use scanner::BatchScanner;

@@ -10,6 +10,7 @@
 //! flight. When its response arrives late, the session skips it, and each later call still gets the response to
 //! its own request.
 
+pub mod bootstrap;
 mod buffer;
 mod buffered;
 mod choice;

@@ -1,7 +1,6 @@
 //! The client's view of the cluster. Producer and consumer cache the leaders of their own partitions.
 
 pub(crate) mod address;
-pub(crate) mod bootstrap;
 pub(crate) mod brokers;
 pub(crate) mod directory;
 pub(crate) mod identity;

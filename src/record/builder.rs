@@ -4,6 +4,7 @@
 //! header, which [`finish`](BatchBuilder::finish) writes. A record that does not fit leaves the batch
 //! unchanged.
 
+mod in_place;
 mod rebuild;
 
 pub use rebuild::BatchRebuilder;

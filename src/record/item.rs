@@ -34,7 +34,7 @@ pub struct Record<'a> {
     /// The key.
     ///
     /// This crate does not choose a partition for the key: your program does. To choose the same
-    /// partitions as Java's producer, use `(murmur2(key) & 0x7fff_ffff) % partition_count`.
+    /// partitions as Java's producer, use [`hash_key`](super::hash_key).
     pub key: Option<&'a [u8]>,
     /// The value. In compacted topics, null is a tombstone.
     pub value: Option<&'a [u8]>,

@@ -16,12 +16,12 @@ use crate::consumer::request::{ConsumerRequest, MaxWait};
 use crate::consumer::selection::Selection;
 use crate::consumer::subscription::Start;
 use crate::group::HEARTBEAT_INTERVAL;
-use crate::producer::record::hash_key;
 use crate::producer::sender::Batches;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
 use kafka_codec::EventKind;
 use kafka_codec::api::fetch::PartitionData;
+use kafka_codec::record::hash_key;
 
 /// The time for which a Fetch request may wait if the store is about to provide records to send.
 const RELOAD_WAIT: Time = 10;

@@ -15,7 +15,6 @@ use crate::client::dispatch::Request;
 use crate::client::route::{Opening, Route};
 use crate::client::session::backpressure::Backpressure;
 use crate::cluster::address::Address;
-use crate::cluster::bootstrap::asks_for_tls;
 use crate::connection::response::{ProtocolError, Response};
 use crate::connection::{Completion, Connection};
 use crate::producer::response::ProduceRequest;
@@ -24,6 +23,7 @@ use crate::schedule::Schedule;
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
 use kafka_codec::ErrorCode;
+use kafka_codec::session::bootstrap::asks_for_tls;
 
 /// The longest time after which a connection checks again whether a due request can be sent, as once the store has saved a value.
 const RECHECK: Time = 1_000;

@@ -5,10 +5,10 @@ use crate::base::managed::ManagedSlice;
 use crate::base::strings::{StringRef, Strings};
 use crate::base::time::Time;
 use crate::cluster::address::Address;
-use crate::cluster::bootstrap;
 use crate::cluster::directory::Directory;
 use crate::cluster::profile::{Profile, Profiles};
 use crate::status::cause::{Cause, Limit};
+use kafka_codec::session::bootstrap;
 
 /// The brokers of the cluster. If not all addresses fit, it keeps those whose turn comes next, and the others are looked up.
 pub(crate) struct Brokers<'d> {
@@ -149,8 +149,7 @@ impl<'d> Brokers<'d> {
         if strings.get(self.bootstrap) == list {
             return Ok(false);
         }
-        let default_port =
-            Some(bootstrap::DEFAULT_PORT).filter(|_| !bootstrap::may_have_secret(list));
+        let default_port = Some(bootstrap::DEFAULT_PORT).filter(|_| !may_have_secret(list));
         bootstrap::entries(list)
             .find_map(|entry| bootstrap::parse(entry, default_port))
             .ok_or(Cause::InvalidAddress)?;
@@ -250,7 +249,7 @@ impl<'d> Brokers<'d> {
 
     /// Returns `true` if a word of the bootstrap list that is no address can be a password.
     pub(crate) fn may_have_secret(&self, strings: &Strings<'_>) -> bool {
-        bootstrap::may_have_secret(strings.get(self.bootstrap))
+        may_have_secret(strings.get(self.bootstrap))
     }
 
     pub(crate) fn set_peer(&mut self, connection: ConnectionId, peer: Peer) {
@@ -277,4 +276,9 @@ impl<'d> Brokers<'d> {
 /// Returns the number of ids from `first` up to that of a broker, wrapping around. It has 31 bits.
 fn distance(first: i32, node: NodeId) -> u32 {
     (node.get().wrapping_sub(first) & i32::MAX) as u32
+}
+
+/// Returns `true` if a list looks like a URL or a connection string, so that any of its words can be a password.
+fn may_have_secret(list: &[u8]) -> bool {
+    list.iter().any(|byte| matches!(byte, b'@' | b'='))
 }

@@ -6,7 +6,7 @@ use crate::producer::Producer;
 use crate::producer::checkpoint::{Doubt, Verdict};
 use crate::producer::record::PartitionId;
 use core::ops::Range;
-use kafka_codec::record::{BATCH_HEADER_LEN, BatchHeader, Compression, Decompress};
+use kafka_codec::record::{BATCH_HEADER_LEN, BatchHeader, BatchScanner, Compression, Decompress};
 
 /// The number of bytes of a batch header that the batch's length counts.
 const COUNTED_HEADER_LEN: u32 = BATCH_HEADER_LEN as u32 - 12;
@@ -22,9 +22,7 @@ pub(super) struct Scanner {
     found: Range<u32>,
     /// Their digest, if they are of store format 1.
     digest: Fingerprint,
-    header: heapless::Vec<u8, BATCH_HEADER_LEN>,
-    /// The number of bytes before the next header.
-    left: u32,
+    batches: BatchScanner,
     /// The digest with the batch that is arriving, if its records have to be compared.
     arriving: Option<RecordDigest>,
 }
@@ -32,7 +30,7 @@ pub(super) struct Scanner {
 impl Scanner {
     /// Prepares for the next response. A batch that the last one has cut comes again, if it is needed.
     pub(super) fn end_response(&mut self, producer: &mut Producer<'_>, id: PartitionId) {
-        self.header.clear();
+        self.batches = BatchScanner::new();
         if self.arriving.take().is_some() {
             producer.release_scratch(id);
         }
@@ -53,42 +51,27 @@ impl Scanner {
         }
     }
 
-    pub(super) fn scan(
-        &mut self,
-        producer: &mut Producer<'_>,
-        id: PartitionId,
-        mut bytes: &[u8],
-    ) -> Option<()> {
-        while !bytes.is_empty() {
-            let missing = BATCH_HEADER_LEN - self.header.len();
-            self.header.extend_from_slice(bytes.split_off(..bytes.len().min(missing))?).ok()?;
-            let header = BatchHeader::read(self.header.first_chunk()?);
-            if missing > 0 {
+    pub(super) fn scan(&mut self, producer: &mut Producer<'_>, id: PartitionId, mut bytes: &[u8]) {
+        while let Some(body) = self.batches.next(&mut bytes) {
+            let header = BatchHeader::read(self.batches.header());
+            if body.is_first {
                 self.begin_batch(producer, id, &header);
             }
-            let body = bytes.split_off(..bytes.len().min(self.left as usize))?;
             if let Some(digest) = &mut self.arriving {
                 if header.attributes.compression() == Compression::None {
-                    digest.add(body);
+                    digest.add(body.bytes);
                 } else if let Some(scratch) = producer.scratch(id) {
-                    copy(
-                        body,
-                        scratch
-                            .get_mut((body_len(&header) - self.left) as usize..)
-                            .unwrap_or_default(),
-                    );
+                    let start = (body_len(&header) - body.total()) as usize;
+                    copy(body.bytes, scratch.get_mut(start..).unwrap_or_default());
                 }
             }
-            self.left -= body.len() as u32;
-            if self.left == 0 {
+            if body.is_last() {
                 self.end_batch(producer, id, &header);
             }
         }
-        Some(())
     }
 
     fn begin_batch(&mut self, producer: &mut Producer<'_>, id: PartitionId, header: &BatchHeader) {
-        self.left = body_len(header);
         self.has_hole |= header.base_offset > self.offset;
         if let Some(records) = own_records(producer, id, header) {
             if producer.partitions().get(id).is_some_and(|known| known.doubt() == Doubt::Migrated) {

@@ -3,11 +3,7 @@
 use crate::base::ids::TopicId;
 use crate::base::slots::SlotId;
 use core::fmt;
-use kafka_codec::record::RecordHeader;
-use murmur2::murmur2;
-
-/// The seed that Kafka's Java client uses for the hashes of keys.
-const SEED: u32 = 0x9747_b28c;
+use kafka_codec::record::{RecordHeader, hash_key};
 
 /// The size of a record's own timestamp. In memory and in a store, it comes before the key, as a little-endian `i64`.
 pub(crate) const TIMESTAMP_LEN: usize = size_of::<i64>();
@@ -139,11 +135,6 @@ pub(super) fn has_key(bytes: &[u8], has_timestamp: bool) -> bool {
 pub(super) enum Property {
     OwnTimestamp,
     Keyless,
-}
-
-/// Returns the hash by which Java's producer chooses the partition of a key. It is not negative.
-pub(crate) fn hash_key(key: &[u8]) -> i32 {
-    murmur2(key, SEED) as i32 & i32::MAX
 }
 
 /// The partition that a record asks for.

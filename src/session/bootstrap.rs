@@ -1,21 +1,24 @@
 //! The syntax of `bootstrap.servers`, as Java's clients and librdkafka accept it.
+//!
+//! ```
+//! use kafka_codec::session::bootstrap::{DEFAULT_PORT, entries, parse};
+//!
+//! let list = b"PLAINTEXT://kafka-1:9093, [::1]";
+//! let addresses = entries(list).map(|entry| parse(entry, Some(DEFAULT_PORT)));
+//! assert!(addresses.eq([Some((&b"kafka-1"[..], 9093)), Some((b"::1", 9092))]));
+//! ```
 
 /// The port of an entry that names none.
-pub(super) const DEFAULT_PORT: u16 = 9092;
+pub const DEFAULT_PORT: u16 = 9092;
 
 /// Returns the entries of a list. Commas and white space separate them.
-pub(crate) fn entries(list: &[u8]) -> impl Iterator<Item = &[u8]> {
+pub fn entries(list: &[u8]) -> impl Iterator<Item = &[u8]> {
     let list = list.strip_prefix("\u{feff}".as_bytes()).unwrap_or(list);
     list.split(|byte| *byte == b',' || byte.is_ascii_whitespace()).filter(|entry| !entry.is_empty())
 }
 
-/// Returns `true` if a list looks like a URL or a connection string, so that any of its words can be a password.
-pub(super) fn may_have_secret(list: &[u8]) -> bool {
-    list.iter().any(|byte| matches!(byte, b'@' | b'='))
-}
-
 /// Returns the host and the port of an entry, unless it is malformed. Without `default_port`, it has to name one.
-pub(super) fn parse(entry: &[u8], default_port: Option<u16>) -> Option<(&[u8], u16)> {
+pub fn parse(entry: &[u8], default_port: Option<u16>) -> Option<(&[u8], u16)> {
     let address = strip_scheme(entry);
     let address = address.strip_suffix(b"/").unwrap_or(address);
     let colon = address.iter().rposition(|byte| matches!(byte, b':' | b']'));
@@ -38,7 +41,7 @@ pub(super) fn parse(entry: &[u8], default_port: Option<u16>) -> Option<(&[u8], u
 }
 
 /// Returns `true` if the scheme of an entry asks for TLS, as `SSL://` and `SASL_SSL://` do.
-pub(crate) fn asks_for_tls(entry: &[u8]) -> bool {
+pub fn asks_for_tls(entry: &[u8]) -> bool {
     // A missing slash must not lead to plaintext.
     let colon = entry.windows(2).position(|pair| pair == b":/");
     let mut scheme = colon.and_then(|colon| entry.get(..colon)).unwrap_or_default();

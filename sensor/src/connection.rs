@@ -1,0 +1,301 @@
+//! The conversation on one connection: which request is next, and what follows from its response.
+//!
+//! A usual wake sends only Produce, to the stored leader. It names the topic by its id, which a recreated topic or
+//! another cluster rejects. Any other wake first asks for what [`Connection::next_step`] finds missing.
+
+mod request;
+mod response;
+
+use crate::outbox::{Log, Outbox};
+use crate::status::{Cause, Doubt};
+use crate::store::Unsaved;
+use crate::time::Time;
+use core::ops::Range;
+use embedded_storage::nor_flash::NorFlash;
+use kafka_codec::ErrorCode;
+use kafka_codec::session::sasl::Mechanism;
+use request::{Api, Versions};
+use response::Response;
+
+/// The first version of Produce that names a topic by its id.
+const PRODUCE_BY_ID: u8 = 13;
+
+/// The purpose of a request.
+#[derive(Clone, Copy, PartialEq)]
+enum Step {
+    Versions,
+    Handshake,
+    Authenticate,
+    Metadata,
+    /// ListOffsets, for the start of the next search.
+    HighWatermark,
+    ProducerId,
+    /// ListOffsets, for the end of a search.
+    LogEnd,
+    /// ListOffsets, if retention has overtaken a search.
+    LogStart,
+    Fetch,
+    Produce,
+}
+
+/// The progress of SASL.
+#[derive(Clone, Copy, PartialEq)]
+enum Login {
+    Handshake,
+    /// The mechanism is next. It has the length of the broker's challenge, which is at the start of the buffer.
+    Respond(Option<usize>),
+    Done,
+}
+
+/// What is known on this connection about the log. Each state includes those before it.
+#[derive(Clone, Copy, PartialEq)]
+enum Knowledge {
+    Nothing,
+    /// Metadata has confirmed the cluster, the topic and the leader.
+    Leader,
+    HighWatermark,
+    /// A search runs up to this offset.
+    LogEnd(i64),
+    /// The search is outside of the log.
+    Gap,
+}
+
+/// What the sensor has to do after [`Connection::write`].
+pub(crate) enum Output {
+    /// Send these bytes of the buffer.
+    Request(Range<usize>),
+    /// Decide again, since the state has changed.
+    Nothing,
+    /// Let the program run, since the mechanism needs more processor time.
+    Busy,
+}
+
+/// What the sensor has to do after [`Connection::read`].
+pub(crate) enum Input {
+    /// Wait for more bytes.
+    Incomplete,
+    /// Send the next request after this number of milliseconds.
+    Complete { throttle_ms: u32 },
+    /// Close the connection, and open the next one at once.
+    Leave,
+}
+
+pub(crate) struct Connection {
+    versions: Versions,
+    /// `true` if the versions are those of an earlier connection that has worked.
+    is_familiar: bool,
+    login: Login,
+    knowledge: Knowledge,
+    /// The requests whose responses are due, the oldest first.
+    due: [Option<Step>; 3],
+    /// The numbers of requests and responses so far, which are also the next correlation ids.
+    sent: i32,
+    received: i32,
+    /// The number of Metadata responses that have named an unexpected leader.
+    surprises: u8,
+    response: Response,
+}
+
+impl Connection {
+    /// Returns the state of a new connection. `versions` are all zeros if they have to be negotiated.
+    pub(crate) fn new(versions: [u8; 5]) -> Self {
+        Self {
+            versions: Versions(versions),
+            is_familiar: versions != [0; 5],
+            login: Login::Handshake,
+            knowledge: Knowledge::Nothing,
+            due: [None; 3],
+            sent: 0,
+            received: 0,
+            surprises: 0,
+            response: Response::new(),
+        }
+    }
+
+    pub(crate) const fn is_waiting(&self) -> bool {
+        matches!(self.due, [Some(_), ..])
+    }
+
+    /// Returns `true` if the broker has completed a response.
+    pub(crate) const fn has_responded(&self) -> bool {
+        self.received != 0
+    }
+
+    fn next_step<F: NorFlash>(
+        &self,
+        outbox: &mut Outbox<'_, F>,
+        now: Time,
+        has_sasl: bool,
+    ) -> Step {
+        if outbox.needs_search(now) && outbox.fetch_bytes() == 0 {
+            outbox.end_search(Doubt::SearchLimit);
+        }
+        // The other requests name the topic, so Metadata has to confirm that it is still the same.
+        let (needs_search, has_producer) = (outbox.needs_search(now), outbox.has_producer());
+        let is_usual = has_producer
+            && !needs_search
+            && self.produce_version(outbox) == PRODUCE_BY_ID
+            && (self.is_familiar || self.knowledge != Knowledge::Nothing);
+        match (self.login, self.knowledge) {
+            _ if self.versions.0 == [0; 5] => Step::Versions,
+            (Login::Handshake, _) if has_sasl => Step::Handshake,
+            (Login::Respond(_), _) => Step::Authenticate,
+            _ if is_usual => Step::Produce,
+            (_, Knowledge::Nothing) => Step::Metadata,
+            (_, Knowledge::Leader) => Step::HighWatermark,
+            _ if !has_producer => Step::ProducerId,
+            _ if !needs_search => Step::Produce,
+            (_, Knowledge::HighWatermark) => Step::LogEnd,
+            (_, Knowledge::LogEnd(_)) => Step::Fetch,
+            (_, Knowledge::Gap) => Step::LogStart,
+        }
+    }
+
+    fn produce_version<F: NorFlash>(&self, outbox: &Outbox<'_, F>) -> u8 {
+        match self.versions.of(Api::Produce) {
+            PRODUCE_BY_ID if outbox.store.progress().topic_id == [0; 16] => PRODUCE_BY_ID - 1,
+            version => version,
+        }
+    }
+
+    /// Writes the next request to `buffer`. After an earlier connection has worked, PLAIN goes in the same write.
+    pub(crate) fn write<F: NorFlash>(
+        &mut self,
+        outbox: &mut Outbox<'_, F>,
+        now: Time,
+        buffer: &mut [u8],
+        mut sasl: Option<&mut (dyn Mechanism + '_)>,
+    ) -> Result<Output, Cause> {
+        let is_pipelined =
+            self.is_familiar && sasl.as_ref().is_some_and(|sasl| sasl.name() == "PLAIN");
+        let max_batch_len = outbox.config.max_batch_len(buffer.len());
+        let start = if let Login::Respond(Some(len)) = self.login { len } else { 0 };
+        let (challenge, out) = buffer.split_at_mut_checked(start).ok_or(Cause::BufferTooSmall)?;
+        let mut len = 0;
+        for slot in 0..self.due.len() {
+            let step = self.next_step(outbox, now, sasl.is_some());
+            let out = out.get_mut(len..).unwrap_or_default();
+            let written = match (step, sasl.as_deref_mut()) {
+                (Step::Handshake, Some(sasl)) => self.write_handshake(sasl, out),
+                (Step::Authenticate, Some(sasl)) => self.write_authenticate(sasl, challenge, out),
+                (Step::Produce, _) => self.write_produce(outbox, now, max_batch_len, out),
+                _ => self.write_question(step, outbox, out),
+            };
+            match written {
+                Ok(Output::Request(frame)) => len += frame.end,
+                // The request follows on its own.
+                Ok(_) | Err(Cause::BufferTooSmall) if len > 0 => break,
+                other => return other,
+            }
+            self.sent = self.sent.wrapping_add(1);
+            if let Some(due) = self.due.get_mut(slot) {
+                *due = Some(step);
+            }
+            self.login = match step {
+                Step::Handshake => Login::Respond(None),
+                Step::Authenticate if is_pipelined => Login::Done,
+                _ => break,
+            };
+            if !is_pipelined {
+                break;
+            }
+        }
+        Ok(Output::Request(start..start + len))
+    }
+
+    /// Reads responses from `input`. Host names and challenges are collected in `buffer`.
+    pub(crate) fn read<F: NorFlash>(
+        &mut self,
+        outbox: &mut Outbox<'_, F>,
+        mut input: &[u8],
+        buffer: &mut [u8],
+    ) -> Result<Input, Cause> {
+        let mut throttle_ms = 0;
+        while let [Some(step), second, third] = self.due {
+            if let Some(unfinished) = self.decode(step, outbox, &mut input, buffer)? {
+                return Ok(unfinished);
+            }
+            (self.due, self.received) = ([second, third, None], self.received.wrapping_add(1));
+            if !self.conclude(step, outbox, buffer)? {
+                return Ok(Input::Leave);
+            }
+            throttle_ms = self.response.throttle_ms.max(0) as u32;
+            self.response = Response::new();
+        }
+        Ok(Input::Complete { throttle_ms })
+    }
+
+    /// Acts on a complete response. Returns `false` if the leader is another broker.
+    fn conclude<F: NorFlash>(
+        &mut self,
+        step: Step,
+        outbox: &mut Outbox<'_, F>,
+        buffer: &[u8],
+    ) -> Result<bool, Cause> {
+        let Response { number, epoch, text_len, .. } = self.response;
+        let code = ErrorCode::from_code(self.response.error);
+        match (step, self.knowledge) {
+            (Step::Produce, _) => outbox.handle_produce(code, number)?,
+            (Step::Fetch, Knowledge::LogEnd(end)) => {
+                outbox.handle_fetch(code, end)?;
+                outbox.store.save(Unsaved::Progress)?;
+                if code == ErrorCode::OffsetOutOfRange {
+                    self.knowledge = Knowledge::Gap;
+                }
+            }
+            _ if code.is_error() => {
+                // A broker reads nothing after a failed authentication, so it has not got a batch that was pipelined.
+                outbox.end_attempt(code != ErrorCode::SaslAuthenticationFailed);
+                return Err(Cause::Broker(code));
+            }
+            (Step::Versions, _) => self.versions = self.response.versions,
+            (Step::Authenticate, _) if self.login != Login::Done => {
+                self.login = Login::Respond(Some(text_len))
+            }
+            (Step::Handshake | Step::Authenticate | Step::Fetch, _) => {}
+            (Step::Metadata, _) => {
+                return self.follow_leader(outbox, buffer.get(..text_len).unwrap_or_default());
+            }
+            _ if number < 0 => return Err(Cause::Malformed),
+            (Step::ProducerId, _) => outbox.set_producer(number, epoch),
+            (Step::HighWatermark, _) => {
+                outbox.set_high_watermark(number);
+                self.knowledge = Knowledge::HighWatermark;
+            }
+            (Step::LogEnd, _) => self.knowledge = Knowledge::LogEnd(number),
+            (Step::LogStart, _) => {
+                outbox.skip_gap(number);
+                self.knowledge = Knowledge::HighWatermark;
+            }
+        }
+        Ok(true)
+    }
+
+    /// Acts on metadata. `host` belongs to the broker that was the leader before.
+    fn follow_leader<F: NorFlash>(
+        &mut self,
+        outbox: &mut Outbox<'_, F>,
+        host: &[u8],
+    ) -> Result<bool, Cause> {
+        const NO_LEADER: Cause = Cause::Broker(ErrorCode::LeaderNotAvailable);
+        let Response { cluster, topic_id, partition, leader, port, .. } = self.response;
+        let (partition, leader) =
+            partition.zip(leader).ok_or(Cause::Broker(ErrorCode::UnknownTopicOrPartition))?;
+        outbox.set_log(&Log { cluster, topic_id, partition });
+        let (config, route) = (outbox.config, outbox.store.route_mut());
+        if leader < 0 || self.surprises > 2 {
+            return Err(NO_LEADER);
+        } else if leader != route.node_id {
+            // The brokers come before the leader's id in the response. Asking again spares a table of them.
+            (route.node_id, self.surprises) = (leader, self.surprises + 1);
+            return Ok(true);
+        } else if host.is_empty() {
+            return Err(NO_LEADER);
+        }
+        let is_leader = route.set_leader(config, host, port)?;
+        if is_leader {
+            (route.versions, self.knowledge) = (self.versions.0, Knowledge::Leader);
+        }
+        Ok(is_leader)
+    }
+}

@@ -1,0 +1,237 @@
+//! Reads responses of any size as field events, and keeps the few fields that matter.
+
+use super::request::{API_VERSIONS, AUTHENTICATE, Api, HANDSHAKE, Versions};
+use super::{Connection, Input, Step};
+use crate::outbox::{Outbox, Search};
+use crate::status::Cause;
+use crate::store::fingerprint;
+use embedded_storage::nor_flash::NorFlash;
+use kafka_codec::api::api_versions::{ApiVersion, ApiVersionsResponse};
+use kafka_codec::api::fetch::{FetchResponse, PartitionData};
+use kafka_codec::api::init_producer_id::InitProducerIdResponse;
+use kafka_codec::api::list_offsets::{ListOffsetsPartitionResponse, ListOffsetsResponse};
+use kafka_codec::api::metadata::{
+    MetadataResponse, MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
+};
+use kafka_codec::api::produce::{PartitionProduceResponse, ProduceResponse};
+use kafka_codec::api::sasl_authenticate::SaslAuthenticateResponse;
+use kafka_codec::api::sasl_handshake::SaslHandshakeResponse;
+use kafka_codec::frame::FrameDecoder;
+use kafka_codec::record::hash_key;
+use kafka_codec::schema::MessageSchema;
+use kafka_codec::{ApiKey, Decoder, ErrorCode, EventKind, Message};
+
+/// The size above which a frame is taken for another protocol. An alert of TLS or a reply of HTTP is far above it.
+const MAX_FRAME_LEN: u32 = 100 << 20;
+
+/// A response as far as it has arrived.
+pub(super) struct Response {
+    frame: FrameDecoder,
+    has_correlation_id: bool,
+    body: Option<Decoder>,
+    search: Search,
+    /// The API key, the broker or the partition that the next fields belong to.
+    subject: i32,
+    min_version: i16,
+
+    pub(super) error: i16,
+    pub(super) throttle_ms: i32,
+    pub(super) versions: Versions,
+    /// An offset or a producer id.
+    pub(super) number: i64,
+    pub(super) epoch: i16,
+    pub(super) cluster: u32,
+    pub(super) topic_id: [u8; 16],
+    /// The device's partition, and its leader if the topic has it.
+    pub(super) partition: Option<u32>,
+    pub(super) leader: Option<i32>,
+    pub(super) port: u16,
+    /// The length of the host name or the challenge in the buffer.
+    pub(super) text_len: usize,
+}
+
+impl Response {
+    pub(super) fn new() -> Self {
+        Self {
+            frame: FrameDecoder::new(MAX_FRAME_LEN),
+            has_correlation_id: false,
+            body: None,
+            search: Search::new(),
+            subject: -1,
+            min_version: 0,
+            // A response without the partition is no acknowledgement.
+            error: ErrorCode::UnknownServerError.code(),
+            throttle_ms: 0,
+            versions: Versions::UNSUPPORTED,
+            number: -1,
+            epoch: 0,
+            cluster: 0,
+            topic_id: [0; 16],
+            partition: None,
+            leader: None,
+            port: 0,
+            text_len: 0,
+        }
+    }
+}
+
+impl Connection {
+    /// Reads a part of the response to `step`. Returns `None` at its end, or else what to do instead.
+    pub(super) fn decode<F: NorFlash>(
+        &mut self,
+        step: Step,
+        outbox: &mut Outbox<'_, F>,
+        input: &mut &[u8],
+        buffer: &mut [u8],
+    ) -> Result<Option<Input>, Cause> {
+        let (schema, version) = self.schema(step, outbox);
+        let response = &mut self.response;
+        let malformed = |_| Cause::Malformed;
+        if !response.has_correlation_id {
+            match response.frame.front(input).map_err(malformed)? {
+                None => return Ok(Some(Input::Incomplete)),
+                Some(id) if id == self.received => response.has_correlation_id = true,
+                Some(_) => return Err(Cause::Malformed),
+            }
+        }
+        let decoder = match &mut response.body {
+            Some(decoder) => decoder,
+            None => {
+                let header_version = schema.header_version(version).ok_or(Cause::Malformed)?;
+                let Some(len) = response.frame.header(input, header_version).map_err(malformed)?
+                else {
+                    return Ok(Some(Input::Incomplete));
+                };
+                response.body.insert(Decoder::new(schema, version, len).map_err(malformed)?)
+            }
+        };
+        let old_leader = outbox.store.route().node_id;
+        while let Some(event) = decoder.next(input).map_err(malformed)? {
+            use EventKind::*;
+            // A field is a number that is unique only within its message.
+            match (step, event.kind) {
+                (Step::Versions, I16(ApiVersion::api_key, key)) => response.subject = key.into(),
+                (Step::Versions, I16(ApiVersion::min_version, min)) => response.min_version = min,
+                (Step::Versions, I16(ApiVersion::max_version, max)) => {
+                    response.versions.offer(
+                        ApiKey(response.subject as i16),
+                        response.min_version,
+                        max,
+                    );
+                }
+
+                (
+                    Step::Metadata,
+                    I32(
+                        MetadataResponseBroker::node_id
+                        | MetadataResponsePartition::partition_index,
+                        id,
+                    ),
+                ) => {
+                    response.subject = id;
+                }
+                (
+                    Step::Metadata,
+                    Str(MetadataResponseBroker::host, _) | I32(MetadataResponseBroker::port, _),
+                ) if response.subject != old_leader => {}
+                (Step::Metadata, Str(MetadataResponseBroker::host, chunk))
+                | (Step::Authenticate, Bytes(SaslAuthenticateResponse::auth_bytes, chunk)) => {
+                    let start = if chunk.is_first { 0 } else { response.text_len };
+                    response.text_len = start + chunk.bytes.len();
+                    let text =
+                        buffer.get_mut(start..response.text_len).ok_or(Cause::BufferTooSmall)?;
+                    text.iter_mut().zip(chunk.bytes).for_each(|(to, from)| *to = *from);
+                }
+                (Step::Metadata, I32(MetadataResponseBroker::port, port)) => {
+                    response.port = port as u16
+                }
+                (Step::Metadata, Str(MetadataResponse::cluster_id, chunk)) => {
+                    response.cluster = fingerprint(response.cluster, chunk.bytes);
+                }
+                (Step::Metadata, Uuid(MetadataResponseTopic::topic_id, id)) => {
+                    response.topic_id = id.0
+                }
+                (Step::Metadata, Array(field, count))
+                    if field == MetadataResponseTopic::partitions =>
+                {
+                    let kept = outbox
+                        .partition_in(response.cluster, &response.topic_id)
+                        .filter(|index| *index < count);
+                    let hashed = (hash_key(outbox.config.key) as u32).checked_rem(count);
+                    response.partition =
+                        outbox.config.partition.or(kept).or(hashed).filter(|index| *index < count);
+                }
+                (Step::Metadata, I32(MetadataResponsePartition::leader_id, leader))
+                    if response.partition == Some(response.subject as u32) =>
+                {
+                    response.leader = Some(leader)
+                }
+
+                (Step::Fetch, Records(PartitionData::records, chunk)) => {
+                    if !outbox.scan(&mut response.search, chunk.bytes) && !chunk.is_last() {
+                        return Ok(Some(Input::Leave));
+                    }
+                }
+
+                (Step::ProducerId, I16(InitProducerIdResponse::producer_epoch, epoch)) => {
+                    response.epoch = epoch
+                }
+                (Step::ProducerId, I64(InitProducerIdResponse::producer_id, number))
+                | (
+                    Step::HighWatermark | Step::LogEnd | Step::LogStart,
+                    I64(ListOffsetsPartitionResponse::offset, number),
+                )
+                | (Step::Produce, I64(PartitionProduceResponse::base_offset, number)) => {
+                    response.number = number
+                }
+
+                (Step::Versions, I16(ApiVersionsResponse::error_code, code))
+                | (Step::Handshake, I16(SaslHandshakeResponse::error_code, code))
+                | (Step::Authenticate, I16(SaslAuthenticateResponse::error_code, code))
+                | (Step::Metadata, I16(MetadataResponseTopic::error_code, code))
+                | (Step::ProducerId, I16(InitProducerIdResponse::error_code, code))
+                | (
+                    Step::HighWatermark | Step::LogEnd | Step::LogStart,
+                    I16(ListOffsetsPartitionResponse::error_code, code),
+                )
+                | (Step::Fetch, I16(PartitionData::error_code, code))
+                | (Step::Produce, I16(PartitionProduceResponse::error_code, code)) => {
+                    response.error = code
+                }
+
+                (Step::Metadata, I32(MetadataResponse::throttle_time_ms, millis))
+                | (Step::ProducerId, I32(InitProducerIdResponse::throttle_time_ms, millis))
+                | (
+                    Step::HighWatermark | Step::LogEnd | Step::LogStart,
+                    I32(ListOffsetsResponse::throttle_time_ms, millis),
+                )
+                | (Step::Fetch, I32(FetchResponse::throttle_time_ms, millis))
+                | (Step::Produce, I32(ProduceResponse::throttle_time_ms, millis)) => {
+                    response.throttle_ms = millis
+                }
+                _ => {}
+            }
+        }
+        Ok((!decoder.is_done()).then_some(Input::Incomplete))
+    }
+
+    fn schema<F: NorFlash>(
+        &self,
+        step: Step,
+        outbox: &Outbox<'_, F>,
+    ) -> (&'static MessageSchema, i16) {
+        let version = |api| self.versions.of(api).into();
+        match step {
+            Step::Versions => (&ApiVersionsResponse::SCHEMA, API_VERSIONS.version()),
+            Step::Handshake => (&SaslHandshakeResponse::SCHEMA, HANDSHAKE.version()),
+            Step::Authenticate => (&SaslAuthenticateResponse::SCHEMA, AUTHENTICATE.version()),
+            Step::Metadata => (&MetadataResponse::SCHEMA, version(Api::Metadata)),
+            Step::ProducerId => (&InitProducerIdResponse::SCHEMA, version(Api::InitProducerId)),
+            Step::HighWatermark | Step::LogEnd | Step::LogStart => {
+                (&ListOffsetsResponse::SCHEMA, version(Api::ListOffsets))
+            }
+            Step::Fetch => (&FetchResponse::SCHEMA, version(Api::Fetch)),
+            Step::Produce => (&ProduceResponse::SCHEMA, self.produce_version(outbox).into()),
+        }
+    }
+}

@@ -1,0 +1,130 @@
+//! The blocking loop around [`Sensor::poll`].
+
+use crate::sensor::{Action, Sensor};
+use crate::status::Cause;
+use crate::time::{Time, Timer, millis};
+use core::time::Duration;
+use embedded_io::{Error, ErrorKind, Read, Write};
+use embedded_storage::nor_flash::NorFlash;
+use kafka_codec::session::sasl::Mechanism;
+
+/// The number of bytes that are read at once, into the stack.
+const CHUNK_LEN: usize = 128;
+
+/// A link that has one connection at a time, and tells the time. TLS is its job too.
+///
+/// `read` returns 0 once the peer has closed the connection. If no bytes arrive, it fails with the kind
+/// [`TimedOut`](ErrorKind::TimedOut), at the timeout or earlier, and is then called again.
+pub trait Modem: Read + Write {
+    /// Returns the current time.
+    fn now(&mut self) -> Time;
+
+    /// Waits for `millis` milliseconds.
+    fn sleep(&mut self, millis: u32);
+
+    /// Limits the time for which the following calls of `connect`, `read`, `write` and `flush` block. It is never 0.
+    fn set_timeout(&mut self, millis: u32);
+
+    /// Opens a connection. `host` is a name or an IP address, without brackets.
+    ///
+    /// # Errors
+    /// Any error of the driver. The sensor reports it as [`Cause::Unreachable`].
+    fn connect(&mut self, host: &str, port: u16) -> Result<(), Self::Error>;
+
+    /// Closes the connection. It is called once after each `connect`, also if that has failed.
+    fn close(&mut self);
+}
+
+impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
+    /// Connects, delivers the waiting records, and closes the connection. The power may go afterwards, also after an error.
+    ///
+    /// `Ok` means that no record waits. The [`status`](Self::status) shows whether some were refused or lost.
+    ///
+    /// # Errors
+    /// The reason why records still wait after `timeout`. They stay in flash for the next call.
+    pub fn flush(&mut self, modem: &mut impl Modem, timeout: Duration) -> Result<(), Cause> {
+        self.run(modem, timeout, None::<fn() -> kafka_codec::session::sasl::Plain<'static>>)
+    }
+
+    /// Flushes with SASL. `mechanism` is called for each connection, since SCRAM needs a new nonce each time.
+    ///
+    /// # Errors
+    /// Those of [`flush`](Self::flush).
+    pub fn flush_with_sasl<M: Mechanism>(
+        &mut self,
+        modem: &mut impl Modem,
+        timeout: Duration,
+        mechanism: impl FnMut() -> M,
+    ) -> Result<(), Cause> {
+        self.run(modem, timeout, Some(mechanism))
+    }
+
+    fn run<M: Mechanism>(
+        &mut self,
+        modem: &mut impl Modem,
+        timeout: Duration,
+        mut new_mechanism: Option<impl FnMut() -> M>,
+    ) -> Result<(), Cause> {
+        let timer = Timer::start(modem.now(), millis(timeout));
+        let (mut chunk, mut len, mut mechanism, mut is_open) =
+            ([0; CHUNK_LEN], 0, None::<M>, false);
+        loop {
+            let now = modem.now();
+            // Bytes that have arrived in time may be the acknowledgement.
+            let left = timer.left(now);
+            if left.is_none() && len == 0 {
+                self.stop(now);
+                if is_open {
+                    modem.close();
+                }
+                return self.status().cause.map_or(Ok(()), Err);
+            }
+            let left = left.unwrap_or(1);
+            let input = chunk.get(..core::mem::take(&mut len)).unwrap_or_default();
+            let works =
+                match self.poll(now, input, mechanism.as_mut().map(|mechanism| mechanism as _)) {
+                    Action::Connect { host, port, timeout_ms } => {
+                        (mechanism, is_open) = (new_mechanism.as_mut().map(|new| new()), true);
+                        modem.set_timeout(timeout_ms.clamp(1, left));
+                        modem.connect(host, port).is_ok()
+                    }
+                    Action::Write { bytes, timeout_ms } => {
+                        modem.set_timeout(timeout_ms.clamp(1, left));
+                        write_all(modem, bytes).is_some()
+                    }
+                    Action::Read { timeout_ms } => {
+                        modem.set_timeout(timeout_ms.min(left));
+                        match modem.read(&mut chunk) {
+                            Ok(count) => {
+                                len = count;
+                                count > 0
+                            }
+                            Err(error) => {
+                                matches!(error.kind(), ErrorKind::TimedOut | ErrorKind::Interrupted)
+                            }
+                        }
+                    }
+                    Action::Close => false,
+                    Action::Sleep { millis } => {
+                        modem.sleep(millis.min(left));
+                        true
+                    }
+                    Action::Done => return Ok(()),
+                };
+            if !works {
+                self.disconnected(modem.now());
+                modem.close();
+                is_open = false;
+            }
+        }
+    }
+}
+
+/// Unlike `Write::write_all`, this does not panic if the driver takes no bytes.
+fn write_all(modem: &mut impl Write, mut bytes: &[u8]) -> Option<()> {
+    while !bytes.is_empty() {
+        let len = modem.write(bytes).ok().filter(|len| *len > 0)?;
+        bytes = bytes.get(len..)?;
+    }
+    modem.flush().ok()
+}

@@ -1,0 +1,334 @@
+//! The guarantee: which records wait, which have sequence numbers, and what is counted.
+//!
+//! There is at most one batch, and it has the oldest waiting records. Its sequence numbers are saved before it is sent.
+//! They never get other records: a batch that ends without an acknowledgement raises the epoch.
+
+mod build;
+mod search;
+
+pub(crate) use search::Search;
+
+use crate::config::Config;
+use crate::status::{Cause, Doubt, Status};
+use crate::store::{Progress, Store, Unsaved, WRITE_ATTEMPTS, fingerprint};
+use crate::time::{Time, ticks};
+use embedded_storage::nor_flash::NorFlash;
+use kafka_codec::{ErrorCode, Remedy};
+
+/// The states of the batch.
+///
+/// ```text
+///          build          send             acknowledgement
+///   None ────────> Absent ────> InFlight ──────────────────> None
+///                   ^  ^           │ │                        ^
+///                   │  └───────────┘ │ no clear response,     │ acknowledgement of a resend,
+///                   │    rejection   v or a restart           │ or the search finds it
+///                   └──────────── InDoubt ────────────────────┘
+///              the search does not find it
+/// ```
+#[derive(Clone, Copy, PartialEq)]
+enum Batch {
+    /// No waiting record has a sequence number.
+    None,
+    /// The log does not have the batch.
+    Absent,
+    /// The log can only have the batch from the request that is in flight.
+    InFlight,
+    /// The log may have the batch from an earlier request.
+    InDoubt,
+}
+
+pub(crate) struct Outbox<'a, F> {
+    pub(crate) config: &'a Config<'a>,
+    pub(crate) store: Store<F>,
+    batch: Batch,
+    /// The records before this number are sent one at a time, to find those that the broker refuses.
+    single_until: u32,
+    /// `true` if the batch has the timestamps of its records, and not the time of sending.
+    has_own_timestamps: bool,
+    /// `true` if the broker has rejected the time of sending. Records then go without one, until the outbox is empty.
+    distrusts_clock: bool,
+}
+
+/// The log of a partition, as Metadata identifies it.
+pub(crate) struct Log {
+    pub(crate) cluster: u32,
+    pub(crate) topic_id: [u8; 16],
+    pub(crate) partition: u32,
+}
+
+impl<'a, F: NorFlash> Outbox<'a, F> {
+    /// Returns an outbox on which [`resume`](Self::resume) has to follow.
+    pub(crate) const fn new(config: &'a Config<'a>, store: Store<F>) -> Self {
+        Self {
+            config,
+            store,
+            batch: Batch::None,
+            single_until: 0,
+            has_own_timestamps: false,
+            distrusts_clock: false,
+        }
+    }
+
+    /// Loads the state, and adapts it to this device and its settings.
+    pub(crate) fn resume(&mut self) -> Result<(), Cause> {
+        let Config { device_id, topic, key, partition, .. } = *self.config;
+        let device = fingerprint(0, device_id);
+        let partition = partition.unwrap_or(u32::MAX).to_le_bytes();
+        let target = [topic.as_bytes(), &partition, key].into_iter().fold(0, fingerprint);
+
+        let has_state = self.store.load()?;
+        if !has_state {
+            let mut cursor = self.store.oldest()?;
+            let first =
+                self.store.read(&mut cursor)?.map_or(self.store.next(), |record| record.number());
+            self.store.progress_mut().first = first;
+        }
+        let Progress { first, batch_end, .. } = *self.store.progress();
+        // If delivered records are gone without a trace, an erase was interrupted, and the state may be an old one.
+        let is_outdated = self.store.next() < first;
+        self.store.skip_to(first.max(batch_end));
+        self.batch = if batch_end > first { Batch::InDoubt } else { Batch::None };
+
+        let saved = self.store.progress();
+        let (is_clone, is_moved) = (!has_state || saved.device != device, saved.target != target);
+        if is_clone {
+            self.count_uncertain(
+                self.store.next(),
+                if has_state { Doubt::Inherited } else { Doubt::StateLost },
+            );
+        }
+        if is_clone || is_moved || is_outdated {
+            self.leave_log();
+            let progress = self.store.progress_mut();
+            (progress.device, progress.target, progress.partition) = (device, target, 0);
+        }
+        Ok(())
+    }
+
+    pub(crate) fn waiting(&self) -> u32 {
+        self.store.next() - self.store.progress().first
+    }
+
+    pub(crate) fn status(&self, cause: Option<Cause>) -> Status {
+        let Progress { delivered, refused, dropped, lost, uncertain, refusal, doubt, .. } =
+            *self.store.progress();
+        let (refusal, doubt) = (ErrorCode::check(refusal).err(), Doubt::from_number(doubt));
+        Status {
+            waiting: self.waiting(),
+            delivered,
+            refused,
+            dropped,
+            lost,
+            uncertain,
+            cause,
+            refusal,
+            doubt,
+        }
+    }
+
+    /// Stores a record. `timestamp` has its eight bytes, or none.
+    pub(crate) fn push(&mut self, timestamp: &[u8], value: &[u8]) -> Result<(), Cause> {
+        for _ in 0..WRITE_ATTEMPTS {
+            let end = self.store.overwritten_by(timestamp.len() + value.len())?;
+            if end > self.store.progress().first {
+                if !self.config.drops_oldest {
+                    return Err(Cause::Full);
+                }
+                self.give_up(Doubt::BatchBroken);
+                self.complete(end, |progress| &mut progress.dropped);
+            }
+            // The records that are about to be erased must not be waiting after a restart.
+            self.store.save(Unsaved::Progress)?;
+            match self.store.append(timestamp, value) {
+                Err(Cause::Flash) => {}
+                result => return result,
+            }
+        }
+        Err(Cause::Flash)
+    }
+
+    /// Returns the partition, unless `cluster` and `topic_id` show that it belongs to another topic.
+    pub(crate) fn partition_in(&self, cluster: u32, topic_id: &[u8; 16]) -> Option<u32> {
+        let saved = self.store.progress();
+        let is_same_topic =
+            saved.topic_id == *topic_id || saved.topic_id == [0; 16] || *topic_id == [0; 16];
+        saved.partition.checked_sub(1).filter(|_| saved.cluster == cluster && is_same_topic)
+    }
+
+    /// Takes the log that the records go to from now on.
+    pub(crate) fn set_log(&mut self, log: &Log) {
+        let is_same = self.partition_in(log.cluster, &log.topic_id) == Some(log.partition);
+        if !is_same {
+            self.leave_log();
+        }
+        if !is_same || self.store.progress().topic_id != log.topic_id {
+            let progress = self.store.progress_mut();
+            (progress.cluster, progress.topic_id, progress.partition) =
+                (log.cluster, log.topic_id, log.partition + 1);
+        }
+    }
+
+    /// Forgets the producer id, which another cluster may have given to somebody else, and the place in the log.
+    fn leave_log(&mut self) {
+        self.give_up(Doubt::TargetChanged);
+        let progress = self.store.progress_mut();
+        (progress.producer_id, progress.offset) = (0, 0);
+    }
+
+    /// Takes the high watermark, from which a search for the next batch can start.
+    pub(crate) fn set_high_watermark(&mut self, offset: i64) {
+        if self.batch == Batch::None {
+            self.store.progress_mut().offset = offset;
+        } else if offset < self.store.progress().offset {
+            // The topic was recreated on a cluster without topic ids, or truncated. The batch can be anywhere.
+            self.skip_gap(0);
+        }
+    }
+
+    pub(crate) fn has_producer(&self) -> bool {
+        self.store.progress().producer_id > 0
+    }
+
+    pub(crate) fn set_producer(&mut self, id: i64, epoch: i16) {
+        let progress = self.store.progress_mut();
+        (progress.producer_id, progress.epoch, progress.sequence) =
+            (id.saturating_add(1), epoch, 0);
+    }
+
+    /// Returns `true` if the batch could be written twice, were it resent now, without being counted.
+    pub(crate) fn needs_search(&self, now: Time) -> bool {
+        let time = self.store.progress().batch_time;
+        let age = ticks(now.timestamp()).checked_sub(time).filter(|_| time > 0);
+        let is_remembered =
+            age.is_some_and(|age| age < ticks((self.config.expiration_ms / 2).into()));
+        self.is_doubt_uncounted() && !is_remembered
+    }
+
+    fn is_doubt_uncounted(&self) -> bool {
+        let progress = self.store.progress();
+        self.batch == Batch::InDoubt && progress.batch_end > progress.uncertain_end
+    }
+
+    /// Saves the sequence numbers of the batch that has been built. It may leave once this has succeeded.
+    pub(crate) fn release(&mut self) -> Result<(), Cause> {
+        self.store.save(Unsaved::Progress)?;
+        if self.batch == Batch::Absent {
+            self.batch = Batch::InFlight;
+        }
+        Ok(())
+    }
+
+    /// Ends an attempt without an acknowledgement. `may_be_written` is `false` only if the broker has said so.
+    pub(crate) fn end_attempt(&mut self, may_be_written: bool) {
+        if self.batch == Batch::InFlight {
+            self.batch = if may_be_written { Batch::InDoubt } else { Batch::Absent };
+        }
+    }
+
+    /// Takes the response to the batch. After an error, the connection has to be given up.
+    pub(crate) fn handle_produce(
+        &mut self,
+        code: ErrorCode,
+        base_offset: i64,
+    ) -> Result<(), Cause> {
+        use ErrorCode::*;
+        let remedy = code.remedy();
+        let is_final = matches!(remedy, Remedy::Split | Remedy::Settle)
+            || matches!(code, InvalidRecord | InvalidTimestamp);
+        // Other errors, such as NOT_LEADER_OR_FOLLOWER, can also come after the batch was written.
+        let is_rejected = is_final
+            || matches!(
+                code,
+                CorruptMessage
+                    | TopicAuthorizationFailed
+                    | ClusterAuthorizationFailed
+                    | UnknownTopicId
+            );
+        self.end_attempt(!is_rejected);
+
+        let Progress { first, batch_end, .. } = *self.store.progress();
+        if self.batch == Batch::None {
+            // The batch was dropped meanwhile, and is counted already.
+        } else if remedy == Remedy::Nothing {
+            self.acknowledge(base_offset);
+        } else if !is_final {
+            return Err(Cause::Broker(code));
+        } else if self.is_doubt_uncounted() {
+            // No resend will settle the earlier attempts, so the search has to.
+            self.store.progress_mut().batch_time = 0;
+        } else if remedy == Remedy::Settle {
+            // Brokers before 2.5 say UNKNOWN_PRODUCER_ID whenever they have forgotten a producer.
+            if code != UnknownProducerId {
+                self.count_uncertain(batch_end, Doubt::OutOfSequence);
+            }
+            self.give_up(Doubt::OutOfSequence);
+            self.store.progress_mut().producer_id = 0;
+            return Err(Cause::Broker(code));
+        } else if code == InvalidTimestamp && !self.has_own_timestamps {
+            // The clock is at fault, and not the records.
+            if core::mem::replace(&mut self.distrusts_clock, true) {
+                return Err(Cause::Broker(code));
+            }
+        } else {
+            self.give_up(Doubt::BatchBroken);
+            self.single_until = self.single_until.max(batch_end);
+            if batch_end - first == 1 {
+                self.refuse(code);
+            }
+        }
+        Ok(())
+    }
+
+    /// Completes the batch, which the log has at `base_offset`. That is negative if the broker does not tell.
+    fn acknowledge(&mut self, base_offset: i64) {
+        let progress = self.store.progress_mut();
+        let (end, count) = (progress.batch_end, progress.batch_end - progress.first);
+        progress.sequence = progress.sequence.wrapping_add_unsigned(count) & i32::MAX;
+        if base_offset >= 0 {
+            progress.offset = base_offset.saturating_add(count.into());
+        }
+        self.batch = Batch::None;
+        self.complete(end, |progress| &mut progress.delivered);
+    }
+
+    fn refuse(&mut self, code: ErrorCode) {
+        self.store.progress_mut().refusal = code.code();
+        self.complete(self.store.progress().first + 1, |progress| &mut progress.refused);
+    }
+
+    /// Removes the records before `end` from the queue, and adds them to a count.
+    fn complete(&mut self, end: u32, count: fn(&mut Progress) -> &mut u32) {
+        let progress = self.store.progress_mut();
+        let added = end - core::mem::replace(&mut progress.first, end);
+        let count = count(progress);
+        *count = count.wrapping_add(added);
+        self.distrusts_clock &= self.waiting() > 0;
+    }
+
+    /// Ends the batch without an acknowledgement. Its records wait for new sequence numbers, in a new epoch.
+    fn give_up(&mut self, doubt: Doubt) {
+        match core::mem::replace(&mut self.batch, Batch::None) {
+            Batch::None => return,
+            Batch::Absent => {}
+            Batch::InFlight | Batch::InDoubt => {
+                self.count_uncertain(self.store.progress().batch_end, doubt)
+            }
+        }
+        let progress = self.store.progress_mut();
+        (progress.batch_end, progress.sequence) = (progress.first, 0);
+        match progress.epoch.checked_add(1) {
+            Some(epoch) => progress.epoch = epoch,
+            None => progress.producer_id = 0,
+        }
+    }
+
+    /// Counts the waiting records before `end` as uncertain, each at most once.
+    fn count_uncertain(&mut self, end: u32, doubt: Doubt) {
+        let progress = self.store.progress_mut();
+        if let added @ 1.. = end.saturating_sub(progress.first.max(progress.uncertain_end)) {
+            progress.uncertain = progress.uncertain.wrapping_add(added);
+            (progress.uncertain_end, progress.doubt) = (end, doubt as u8);
+        }
+    }
+}

@@ -1,0 +1,100 @@
+//! Searches the log for a batch in doubt, from the last acknowledgement to the end of the leader's log.
+//!
+//! The store keeps the progress, so that short wakes complete a search too.
+
+use super::{Batch, Outbox};
+use crate::status::{Cause, Doubt};
+use embedded_storage::nor_flash::NorFlash;
+use kafka_codec::ErrorCode;
+use kafka_codec::record::{BATCH_HEADER_LEN, BatchCrc, BatchHeader, BatchScanner};
+
+/// The number of bytes that one Fetch asks for.
+const FETCH_BYTES: u32 = 16 * 1024;
+/// The bytes with which a response counts besides its records, so that the limit also ends a search that makes no progress.
+const RESPONSE_BYTES: u32 = 64;
+
+/// The search in one Fetch response.
+pub(crate) struct Search {
+    batches: BatchScanner,
+    crc: BatchCrc,
+    /// `true` after a corrupt batch, which has to be fetched again.
+    is_spoiled: bool,
+}
+
+impl Search {
+    pub(crate) fn new() -> Self {
+        Self {
+            batches: BatchScanner::new(),
+            crc: BatchCrc::new(&[0; BATCH_HEADER_LEN]),
+            is_spoiled: false,
+        }
+    }
+}
+
+impl<F: NorFlash> Outbox<'_, F> {
+    /// Returns the number of bytes for the next Fetch, which is 0 at the limit of the search.
+    pub(crate) fn fetch_bytes(&self) -> u32 {
+        self.config.max_search_bytes.saturating_sub(self.store.progress().searched).min(FETCH_BYTES)
+    }
+
+    /// Reads a chunk of the fetched records. Returns `false` if the rest of the response is not worth its download.
+    pub(crate) fn scan(&mut self, search: &mut Search, mut input: &[u8]) -> bool {
+        self.spend(input.len() as u32);
+        while let Some(body) = search.batches.next(&mut input) {
+            if body.is_first {
+                search.crc = BatchCrc::new(search.batches.header());
+            }
+            search.crc.update(body.bytes);
+            if body.is_last() {
+                search.is_spoiled |= search.crc.verdict().check().is_err();
+                if !search.is_spoiled && self.batch == Batch::InDoubt {
+                    self.pass(&BatchHeader::read(search.batches.header()));
+                }
+            }
+        }
+        // Brokers send the first batch whole, whatever the request allows.
+        self.fetch_bytes() > 0
+    }
+
+    fn pass(&mut self, header: &BatchHeader) {
+        let progress = self.store.progress_mut();
+        let own = (progress.producer_id - 1, progress.epoch, progress.sequence);
+        if (header.producer_id, header.producer_epoch, header.base_sequence) == own {
+            // Consumers get only replicated records, so this is as good as an acknowledgement.
+            return self.acknowledge(header.base_offset);
+        }
+        progress.has_gap |= u8::from(header.base_offset > progress.offset);
+        progress.offset = progress.offset.max(header.last_offset().saturating_add(1));
+    }
+
+    /// Takes the end of a Fetch response. `log_end` includes the records that are not replicated yet.
+    pub(crate) fn handle_fetch(&mut self, code: ErrorCode, log_end: i64) -> Result<(), Cause> {
+        self.spend(RESPONSE_BYTES);
+        let progress = self.store.progress();
+        match code {
+            ErrorCode::None if self.batch != Batch::InDoubt || progress.offset < log_end => {}
+            ErrorCode::None if progress.has_gap == 0 => self.batch = Batch::Absent,
+            ErrorCode::None => self.end_search(Doubt::LogGap),
+            ErrorCode::TopicAuthorizationFailed => self.end_search(Doubt::Unreadable),
+            ErrorCode::OffsetOutOfRange => {}
+            _ => return Err(Cause::Broker(code)),
+        }
+        Ok(())
+    }
+
+    /// Continues the search at `offset`, since the log no longer has the place where it was.
+    pub(crate) fn skip_gap(&mut self, offset: i64) {
+        let progress = self.store.progress_mut();
+        (progress.offset, progress.has_gap) = (offset, 1);
+    }
+
+    /// Gives up the search. The batch is counted, and then resent as it is, since the broker may still drop the copy.
+    pub(crate) fn end_search(&mut self, doubt: Doubt) {
+        self.count_uncertain(self.store.progress().batch_end, doubt);
+    }
+
+    fn spend(&mut self, bytes: u32) {
+        let progress = self.store.progress_mut();
+        progress.searched = progress.searched.saturating_add(bytes);
+    }
+}

@@ -1,0 +1,66 @@
+//! Chooses the address to connect to: the stored leader, then each entry of the bootstrap list, and then again.
+
+use crate::config::Config;
+use crate::status::Cause;
+use crate::store::{Route, fingerprint};
+
+impl Route {
+    /// Returns the fingerprint of the settings that a route depends on.
+    pub(crate) fn fingerprint(config: &Config<'_>) -> u32 {
+        fingerprint(0, config.bootstrap.as_bytes())
+    }
+
+    /// Forgets the leader, since the bootstrap list may name another cluster now.
+    pub(crate) fn restart(&mut self, config: &Config<'_>) {
+        self.bootstrap = Self::fingerprint(config);
+        self.host.clear();
+        (self.tries_leader, self.node_id) = (0, -1);
+        // The devices of a fleet begin at different entries.
+        self.turn = fingerprint(0, config.device_id) as u8;
+    }
+
+    /// Returns the host and the port to connect to.
+    pub(crate) fn address<'a>(&'a self, config: &Config<'a>) -> (&'a [u8], u16) {
+        let entry = config.address(self.entry(config)).filter(|_| self.tries_leader == 0);
+        entry.unwrap_or((&self.host, self.port))
+    }
+
+    fn entry(&self, config: &Config<'_>) -> usize {
+        usize::from(self.turn).checked_rem(config.address_count()).unwrap_or(0)
+    }
+
+    /// Moves on to the next address after a failure. What has failed may also be the stored versions.
+    pub(crate) fn skip(&mut self, config: &Config<'_>) {
+        self.versions = Default::default();
+        if core::mem::take(&mut self.tries_leader) == 0 {
+            self.turn = self.entry(config).wrapping_add(1) as u8;
+            self.tries_leader = u8::from(self.entry(config) == 0 && !self.host.is_empty());
+        }
+    }
+
+    /// Takes the leader's address from a Metadata response. Returns `true` if that is the address of this connection.
+    pub(crate) fn set_leader(
+        &mut self,
+        config: &Config<'_>,
+        host: &[u8],
+        port: u16,
+    ) -> Result<bool, Cause> {
+        // Drivers put the name into AT commands.
+        if !host.iter().all(|byte| byte.is_ascii_graphic() && *byte != b'"') {
+            return Err(Cause::Malformed);
+        }
+        let is_connected = self.address(config) == (host, port);
+        if !is_connected {
+            self.versions = Default::default();
+            if (&*self.host, self.port) == (host, port) {
+                // This leader has just failed. If it fails again, another broker may know better.
+                self.skip(config);
+            }
+        }
+        self.host.clear();
+        (self.tries_leader, self.port) = (0, port);
+        self.host.extend_from_slice(host).map_err(|_| Cause::Malformed)?;
+        self.tries_leader = 1;
+        Ok(is_connected)
+    }
+}

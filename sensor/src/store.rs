@@ -1,0 +1,282 @@
+//! The store in flash: two rings with a copy of the state each, and one with the records. See `FORMAT.md`.
+
+mod chip;
+mod frame;
+mod ring;
+mod state;
+
+pub(crate) use state::{Progress, Route};
+
+use crate::status::Cause;
+use chip::Chip;
+use core::ops::Range;
+use crc::{CRC_32_ISCSI, Crc, NoTable};
+use embedded_storage::nor_flash::NorFlash;
+use frame::{Scan, TIMESTAMP};
+use ring::{Entry, Ring};
+use state::Saved;
+
+static CRC: Crc<u32, NoTable> = Crc::<u32, NoTable>::new(&CRC_32_ISCSI);
+
+/// The number of attempts to write an entry. Each begins after the cells that have spoiled the one before.
+pub(crate) const WRITE_ATTEMPTS: u32 = 4;
+/// Each ring of the state takes this fraction of a large region, so that its wear falls as the region grows.
+const STATE_SHARE: u32 = 8;
+const MIN_RECORD_PAGES: u32 = 2;
+
+/// Continues a fingerprint with more bytes. The fingerprint of no bytes is 0, so chunks of any size have the same result.
+pub(crate) fn fingerprint(so_far: u32, bytes: &[u8]) -> u32 {
+    let mut crc = CRC.digest_with_initial((!so_far).reverse_bits());
+    crc.update(bytes);
+    crc.finalize()
+}
+
+/// Erases a region, whatever it holds. The next [`Sensor::open`](crate::Sensor::open) starts a new store there.
+///
+/// If the power fails meanwhile, call it again: a part of the old store may still open.
+///
+/// # Errors
+/// [`Cause::InvalidRegion`] or [`Cause::Flash`].
+pub fn erase<F: NorFlash>(flash: F, region: Range<u32>) -> Result<(), Cause> {
+    let mut chip = Chip::new(flash, region)?;
+    // The records go first, so that they are not sent again for lack of a state.
+    (0..chip.len / Chip::<F>::PAGE).rev().try_for_each(|page| chip.erase(page * Chip::<F>::PAGE))
+}
+
+pub(crate) struct Store<F> {
+    chip: Chip<F>,
+    /// The first ring is written first. It never has the only copy of the newest state.
+    states: [Ring<F>; 2],
+    /// The number of the next state.
+    generation: u32,
+    records: Ring<F>,
+    /// The number of the next record.
+    next: u32,
+    /// A position before the oldest waiting record, which spares the search for its page.
+    bookmark: Option<Scan>,
+    progress: Progress,
+    route: Route,
+    unsaved: Unsaved,
+}
+
+/// The changes that only RAM has.
+#[derive(Clone, Copy, PartialEq, PartialOrd)]
+pub(crate) enum Unsaved {
+    Nothing,
+    Route,
+    Progress,
+}
+
+/// A position in the records.
+pub(crate) struct Cursor(Scan);
+
+/// An intact record in flash.
+pub(crate) struct Record(Entry);
+
+impl Record {
+    pub(crate) const fn number(&self) -> u32 {
+        self.0.number
+    }
+
+    const fn timestamp_len(&self) -> u32 {
+        if self.0.flags & TIMESTAMP == 0 { 0 } else { size_of::<i64>() as u32 }
+    }
+
+    pub(crate) const fn value_len(&self) -> usize {
+        self.0.len.saturating_sub(self.timestamp_len()) as usize
+    }
+}
+
+impl<F: NorFlash> Store<F> {
+    /// Finds the rings. It writes nothing, and [`load`](Self::load) has to follow.
+    pub(crate) fn mount(flash: F, region: Range<u32>) -> Result<Self, Cause> {
+        let mut chip = Chip::new(flash, region)?;
+        let (len, pages) = (chip.len, chip.len / Chip::<F>::PAGE);
+        let state_pages = (pages / STATE_SHARE).max(Ring::<F>::span(state::MAX_LEN as u32));
+        if pages < 2 * state_pages + MIN_RECORD_PAGES {
+            return Err(Cause::InvalidRegion);
+        }
+        let state_len = state_pages * Chip::<F>::PAGE;
+        Self::check_owner(&mut chip, state_len)?;
+        let (a, a_next) = Ring::mount(&mut chip, 0, state_len)?;
+        let (b, b_next) = Ring::mount(&mut chip, state_len, 2 * state_len)?;
+        let (records, next) = Ring::mount(&mut chip, 2 * state_len, len)?;
+        Ok(Self {
+            chip,
+            states: [b, a],
+            generation: a_next.max(b_next),
+            records,
+            next,
+            bookmark: None,
+            progress: Progress::default(),
+            route: Route::default(),
+            unsaved: Unsaved::Nothing,
+        })
+    }
+
+    /// Accepts a region that has a frame or is blank. A new store first erases `first_page`, so a power cut can have left
+    /// anything there. Other data seldom begins in the middle of a region.
+    fn check_owner(chip: &mut Chip<F>, first_page: u32) -> Result<(), Cause> {
+        let mut is_blank = true;
+        for page in (0..chip.len / Chip::<F>::PAGE).map(|index| index * Chip::<F>::PAGE) {
+            let mut scan = Scan::new(page);
+            if chip.next_frame(&mut scan)?.is_some() {
+                return Ok(());
+            }
+            is_blank &= scan.used == page || page == first_page;
+        }
+        if is_blank { Ok(()) } else { Err(Cause::ForeignData) }
+    }
+
+    /// Loads the newest state, and returns `false` if there is none.
+    #[inline(never)] // Its buffer stays off the stack of the caller.
+    pub(crate) fn load(&mut self) -> Result<bool, Cause> {
+        let mut newest = [None; 2];
+        for (ring, newest) in self.states.iter().zip(&mut newest) {
+            // A ring is at most one state behind.
+            let mut scan = ring.seek(&mut self.chip, self.generation.saturating_sub(2))?;
+            while let Some(entry) = ring.next_entry(&mut self.chip, &mut scan)? {
+                *newest = newest.filter(|old: &Entry| old.number > entry.number).or(Some(entry));
+            }
+        }
+        let [first, second] = newest.map(|entry| entry.map(|entry| entry.number));
+        if first > second {
+            self.states.reverse();
+            newest.reverse();
+        }
+        // A single copy may be torn, and read differently the next time. Nothing may be sent on its word.
+        if first != second {
+            self.unsaved = Unsaved::Progress;
+        }
+        let ([_, ring], [_, Some(entry)]) = (&self.states, newest) else { return Ok(false) };
+        let mut bytes = [0; state::MAX_LEN];
+        ring.copy(&mut self.chip, &entry, 0, &mut bytes)?;
+        let mut bytes = bytes.iter();
+        self.exchange(&mut |field| {
+            field.iter_mut().zip(&mut bytes).for_each(|(to, from)| *to = *from)
+        });
+        Ok(true)
+    }
+
+    /// Saves the state in both rings, if it has changes of at least this importance.
+    #[inline(never)] // Its buffer stays off the stack of the caller.
+    pub(crate) fn save(&mut self, least: Unsaved) -> Result<(), Cause> {
+        if self.unsaved < least {
+            return Ok(());
+        }
+        let (mut bytes, mut len) = ([0; state::MAX_LEN], 0);
+        self.exchange(&mut |field| {
+            bytes.iter_mut().skip(len).zip(&*field).for_each(|(to, from)| *to = *from);
+            len += field.len();
+        });
+        let (number, parts) = (self.generation, [bytes.get(..len).unwrap_or_default(), &[]]);
+        for _ in 0..2 {
+            let [ring, _] = &mut self.states;
+            if !(0..WRITE_ATTEMPTS).any(|_| ring.append(&mut self.chip, number, 0, parts).is_ok()) {
+                return Err(Cause::Flash);
+            }
+            self.states.reverse();
+            self.generation = number.saturating_add(1);
+        }
+        self.unsaved = Unsaved::Nothing;
+        Ok(())
+    }
+
+    fn exchange(&mut self, exchange: &mut dyn FnMut(&mut [u8])) {
+        self.progress.exchange(exchange);
+        self.route.exchange(exchange);
+    }
+
+    pub(crate) const fn progress(&self) -> &Progress {
+        &self.progress
+    }
+
+    pub(crate) const fn progress_mut(&mut self) -> &mut Progress {
+        self.unsaved = Unsaved::Progress;
+        &mut self.progress
+    }
+
+    pub(crate) const fn route(&self) -> &Route {
+        &self.route
+    }
+
+    pub(crate) fn route_mut(&mut self) -> &mut Route {
+        if self.unsaved == Unsaved::Nothing {
+            self.unsaved = Unsaved::Route;
+        }
+        &mut self.route
+    }
+
+    /// Returns the number of the next record.
+    pub(crate) const fn next(&self) -> u32 {
+        self.next
+    }
+
+    /// Numbers the next record at least `number`, since the state knows of records that the ring has lost.
+    pub(crate) fn skip_to(&mut self, number: u32) {
+        self.next = self.next.max(number);
+    }
+
+    /// Returns the number after the newest record that appending `len` bytes would erase.
+    pub(crate) fn overwritten_by(&mut self, len: usize) -> Result<u32, Cause> {
+        let pages =
+            self.records.pages_for(&mut self.chip, u32::try_from(len).unwrap_or(u32::MAX))?;
+        if pages > self.records.pages() {
+            return Err(Cause::TooLarge);
+        }
+        Ok(self.records.end_of_oldest(&mut self.chip, pages)?.min(self.next))
+    }
+
+    /// Appends a record. `timestamp` has its eight bytes, or none.
+    pub(crate) fn append(&mut self, timestamp: &[u8], value: &[u8]) -> Result<(), Cause> {
+        let (number, flags) = (self.next, if timestamp.is_empty() { 0 } else { TIMESTAMP });
+        let next = number.checked_add(1).ok_or(Cause::Full)?;
+        self.bookmark = None;
+        self.records.append(&mut self.chip, number, flags, [timestamp, value])?;
+        self.next = next;
+        // The record is stored even if its mark is not.
+        _ = self.records.mark(&mut self.chip, number);
+        Ok(())
+    }
+
+    /// Returns the position of the oldest waiting record.
+    pub(crate) fn oldest(&mut self) -> Result<Cursor, Cause> {
+        let mut scan = match self.bookmark {
+            Some(scan) => scan,
+            None => self.records.seek(&mut self.chip, self.progress.first)?,
+        };
+        loop {
+            let before = *self.bookmark.insert(scan);
+            let entry = self.records.next_entry(&mut self.chip, &mut scan)?;
+            if entry.is_none_or(|entry| entry.number >= self.progress.first) {
+                return Ok(Cursor(before));
+            }
+        }
+    }
+
+    /// Returns the next intact record.
+    pub(crate) fn read(&mut self, cursor: &mut Cursor) -> Result<Option<Record>, Cause> {
+        // A write that has failed can still be readable, now or later. Then the next record has the same number, and counts.
+        let (mut found, mut scan) = (None::<Entry>, cursor.0);
+        while let Some(entry) = self.records.next_entry(&mut self.chip, &mut scan)?
+            && found.is_none_or(|found| found.number == entry.number)
+        {
+            (found, cursor.0) = (Some(entry), scan);
+        }
+        Ok(found.map(Record))
+    }
+
+    /// Returns the record's own timestamp, if it has one.
+    pub(crate) fn timestamp(&mut self, record: &Record) -> Result<Option<i64>, Cause> {
+        if record.timestamp_len() == 0 {
+            return Ok(None);
+        }
+        let mut bytes = [0; size_of::<i64>()];
+        self.records.copy(&mut self.chip, &record.0, 0, &mut bytes)?;
+        Ok(Some(i64::from_le_bytes(bytes).max(0)))
+    }
+
+    pub(crate) fn copy_value(&mut self, record: &Record, out: &mut [u8]) -> Result<(), Cause> {
+        self.records.copy(&mut self.chip, &record.0, record.timestamp_len(), out)
+    }
+}

@@ -1,0 +1,123 @@
+//! A region of flash that is read and written in units, and whose failures are told apart.
+
+use crate::status::Cause;
+use core::ops::Range;
+use embedded_storage::nor_flash::NorFlash;
+
+/// The largest unit.
+pub(super) const MAX_UNIT: usize = 32;
+const MIN_PAGE: u32 = 128;
+/// The number of successful reads elsewhere, between failed ones, after which a unit counts as unreadable.
+const WITNESSES: u32 = 8;
+
+/// A buffer for one unit. Some drivers need aligned buffers.
+#[derive(Clone, Copy, Default)]
+#[repr(align(4))]
+pub(super) struct Unit(pub(super) [u8; MAX_UNIT]);
+
+/// The region. Addresses count from its start.
+pub(super) struct Chip<F> {
+    flash: F,
+    start: u32,
+    pub(super) len: u32,
+    /// The value of erased bytes, once a frame or an erase has shown it. `NorFlash` does not tell.
+    pub(super) erased: Option<u8>,
+    /// The address that is read to find out whether the chip works.
+    witness: u32,
+}
+
+impl<F: NorFlash> Chip<F> {
+    pub(super) const PAGE: u32 = F::ERASE_SIZE as u32;
+    /// The size of each read and write: a word, but at least the header of a frame.
+    pub(super) const UNIT: u32 =
+        match if F::WRITE_SIZE > F::READ_SIZE { F::WRITE_SIZE } else { F::READ_SIZE } {
+            ..=8 => 8,
+            ..=16 => 16,
+            _ => MAX_UNIT as u32,
+        };
+
+    pub(super) fn new(flash: F, region: Range<u32>) -> Result<Self, Cause> {
+        let is_supported = Self::PAGE >= MIN_PAGE
+            && Self::PAGE.is_multiple_of(Self::UNIT)
+            && Self::UNIT.is_multiple_of(F::WRITE_SIZE as u32)
+            && Self::UNIT.is_multiple_of(F::READ_SIZE as u32);
+        let is_whole =
+            region.start.is_multiple_of(Self::PAGE) && region.end.is_multiple_of(Self::PAGE);
+        if !is_supported || !is_whole || region.is_empty() || region.end as usize > flash.capacity()
+        {
+            return Err(Cause::InvalidRegion);
+        }
+        Ok(Self {
+            flash,
+            start: region.start,
+            len: region.end - region.start,
+            erased: None,
+            witness: 0,
+        })
+    }
+
+    /// Returns a unit, or `None` if it is unreadable, as a torn word is on a chip with error correction.
+    ///
+    /// To take a passing failure of the chip for damage would lose records, so other units have to be readable meanwhile.
+    pub(super) fn read(&mut self, at: u32) -> Result<Option<Unit>, Cause> {
+        let (mut unit, mut witnesses) = (Unit::default(), 0);
+        for _ in 0..8 * WITNESSES {
+            if self.try_read(at, &mut unit) || self.try_read(at, &mut unit) {
+                return Ok(Some(unit));
+            } else if !self.try_read(self.witness, &mut unit) {
+                // The witness may be torn itself, and so may its whole page.
+                self.witness = self
+                    .witness
+                    .checked_sub(Self::PAGE + Self::UNIT)
+                    .unwrap_or(self.len - Self::UNIT);
+            } else if witnesses == WITNESSES {
+                return Ok(None);
+            } else {
+                witnesses += 1;
+            }
+        }
+        Err(Cause::Flash)
+    }
+
+    fn try_read(&mut self, at: u32, unit: &mut Unit) -> bool {
+        let bytes = unit.0.get_mut(..Self::UNIT as usize).unwrap_or_default();
+        self.flash.read(self.start + at, bytes).is_ok()
+    }
+
+    /// Writes a unit that has to be blank, and reads it back, since worn cells cause no error on many chips.
+    pub(super) fn write(&mut self, at: u32, unit: &Unit) -> Result<(), Cause> {
+        if !self.read(at)?.is_some_and(|old| self.is_blank(&old)) {
+            return Err(Cause::Flash);
+        }
+        // A unit that was written with blank bytes would later look unused.
+        if !self.is_blank(unit) {
+            self.flash.write(self.start + at, Self::bytes(unit)).map_err(|_| Cause::Flash)?;
+        }
+        self.read(at)?
+            .filter(|new| Self::bytes(new).iter().eq(Self::bytes(unit)))
+            .map(drop)
+            .ok_or(Cause::Flash)
+    }
+
+    pub(super) fn erase(&mut self, page: u32) -> Result<(), Cause> {
+        self.flash
+            .erase(self.start + page, self.start + page + Self::PAGE)
+            .map_err(|_| Cause::Flash)?;
+        if self.erased.is_none() {
+            let Unit([byte, ..]) = self.read(page)?.ok_or(Cause::Flash)?;
+            self.erased = Some(if byte.count_ones() < 4 { 0 } else { 0xff });
+        }
+        Ok(())
+    }
+
+    /// Returns `true` if a unit is erased. Until the erased value is known, both 0 and 0xff count.
+    pub(super) fn is_blank(&self, unit: &Unit) -> bool {
+        let Unit([first, ..]) = *unit;
+        let erased = self.erased.unwrap_or(if first == 0 { 0 } else { 0xff });
+        Self::bytes(unit).iter().all(|byte| *byte == erased)
+    }
+
+    pub(super) fn bytes(unit: &Unit) -> &[u8] {
+        unit.0.get(..Self::UNIT as usize).unwrap_or_default()
+    }
+}

@@ -1,0 +1,166 @@
+//! Frames: the only thing that is written to flash. Each has a checksum, and lies within a page.
+
+use super::CRC;
+use super::chip::{Chip, Unit};
+use crate::status::Cause;
+use crc::{Digest, NoTable};
+use embedded_storage::nor_flash::NorFlash;
+
+/// The upper half of a frame's first byte. The lower half is the version of the format.
+const MAGIC: u8 = 0xb0;
+const VERSION: u8 = 1;
+
+const HEADER_LEN: u32 = 8;
+const CRC_LEN: u32 = 4;
+pub(super) const OVERHEAD: u32 = HEADER_LEN + CRC_LEN;
+/// The number of blank bytes after a frame, or at the start of a page, at which a scan ends.
+const BLANK_RUN: u32 = 128;
+
+// The flags of a frame.
+pub(super) const FIRST: u8 = 1 << 0;
+pub(super) const LAST: u8 = 1 << 1;
+pub(super) const LAP: u8 = 1 << 2;
+const ERASES_TO_ZERO: u8 = 1 << 3;
+pub(super) const TIMESTAMP: u8 = 1 << 4;
+
+/// The header of a frame, and its address.
+#[derive(Clone, Copy)]
+pub(super) struct Frame {
+    pub(super) at: u32,
+    pub(super) flags: u8,
+    /// The size of the payload.
+    pub(super) len: u16,
+    pub(super) number: u32,
+}
+
+/// A position in a page, from which frames are read.
+#[derive(Clone, Copy)]
+pub(super) struct Scan {
+    pub(super) page: u32,
+    /// The address after the last frame or other unit that is not blank.
+    pub(super) used: u32,
+}
+
+impl Frame {
+    pub(super) const fn has(&self, flag: u8) -> bool {
+        self.flags & flag != 0
+    }
+}
+
+impl Scan {
+    pub(super) const fn new(page: u32) -> Self {
+        Self { page, used: page }
+    }
+}
+
+impl<F: NorFlash> Chip<F> {
+    /// Returns the size of a frame with a payload of `len` bytes.
+    pub(super) const fn frame_size(len: u32) -> u32 {
+        (len + OVERHEAD).next_multiple_of(Self::UNIT)
+    }
+
+    /// Returns the next valid frame of a page. It tries every unit, so a torn or damaged frame hides no other.
+    pub(super) fn next_frame(&mut self, scan: &mut Scan) -> Result<Option<Frame>, Cause> {
+        let (start, mut at) = (scan.used, scan.used);
+        while at < scan.page + Self::PAGE {
+            let unit = self.read(at)?;
+            if unit.is_some_and(|unit| self.is_blank(&unit)) {
+                // After a torn frame, blank units may be a part of its payload.
+                if scan.used == start
+                    && at - start + Self::UNIT >= BLANK_RUN
+                    && self.erased.is_some()
+                {
+                    break;
+                }
+            } else if let Some(frame) = self.read_frame(at, unit, &mut |_| {})? {
+                scan.used = at + Self::frame_size(frame.len.into());
+                return Ok(Some(frame));
+            } else {
+                scan.used = at + Self::UNIT;
+            }
+            at += Self::UNIT;
+        }
+        Ok(None)
+    }
+
+    /// Returns the frame whose first unit is `first`, if it is valid. `payload` gets its bytes before that is known.
+    pub(super) fn read_frame(
+        &mut self,
+        at: u32,
+        first: Option<Unit>,
+        payload: &mut dyn FnMut(u8),
+    ) -> Result<Option<Frame>, Cause> {
+        let Some(mut unit) = first else { return Ok(None) };
+        let Unit([magic, flags, l0, l1, n0, n1, n2, n3, ..]) = unit;
+        let (len, number) = (u16::from_le_bytes([l0, l1]), u32::from_le_bytes([n0, n1, n2, n3]));
+        let size = Self::frame_size(len.into());
+        if magic & 0xf0 != MAGIC || at % Self::PAGE + size > Self::PAGE {
+            return Ok(None);
+        }
+        let (mut crc, mut stored) = (self.checksum(at), 0);
+        for index in 0..size {
+            if index > 0 && index % Self::UNIT == 0 {
+                let Some(next) = self.read(at + index)? else { return Ok(None) };
+                unit = next;
+            }
+            let byte = unit.0.get((index % Self::UNIT) as usize).copied().unwrap_or_default();
+            if index >= size - CRC_LEN {
+                stored = stored >> 8 | u32::from(byte) << 24;
+            } else {
+                crc.update(&[byte]);
+            }
+            if index.wrapping_sub(HEADER_LEN) < len.into() {
+                payload(byte);
+            }
+        }
+        if crc.finalize() != stored {
+            return Ok(None);
+        } else if magic != MAGIC | VERSION {
+            return Err(Cause::NewerFormat);
+        }
+        self.erased = Some(if flags & ERASES_TO_ZERO == 0 { 0xff } else { 0 });
+        Ok(Some(Frame { at, flags, len, number }))
+    }
+
+    /// Writes a frame, with its `len` bytes from `payload`.
+    pub(super) fn write_frame(
+        &mut self,
+        frame: Frame,
+        payload: &mut dyn Iterator<Item = &u8>,
+    ) -> Result<(), Cause> {
+        let Frame { at, flags, len, number } = frame;
+        let flags = flags | if self.erased == Some(0) { ERASES_TO_ZERO } else { 0 };
+        let ([l0, l1], [n0, n1, n2, n3]) = (len.to_le_bytes(), number.to_le_bytes());
+        let header = [MAGIC | VERSION, flags, l0, l1, n0, n1, n2, n3];
+        let (size, mut crc, mut unit) =
+            (Self::frame_size(len.into()), self.checksum(at), Unit::default());
+        for index in 0..size {
+            let byte = if let Some(shift) = index.checked_sub(size - CRC_LEN) {
+                (crc.clone().finalize() >> (8 * shift)) as u8
+            } else {
+                let is_payload = index.wrapping_sub(HEADER_LEN) < len.into();
+                let byte = if is_payload { payload.next() } else { header.get(index as usize) };
+                let byte = byte.copied().unwrap_or_default();
+                crc.update(&[byte]);
+                byte
+            };
+            if let Some(slot) = unit.0.get_mut((index % Self::UNIT) as usize) {
+                *slot = byte;
+            }
+            if (index + 1) % Self::UNIT == 0 {
+                self.write(at + index + 1 - Self::UNIT, &unit)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Begins the checksum of a frame. It covers the address and the geometry, so that a frame is valid only where it was
+    /// written: not in a moved region, and not as a part of a record's value.
+    fn checksum(&self, at: u32) -> Digest<'static, u32, NoTable> {
+        let mut crc = CRC.digest();
+        for word in [at, self.len, Self::PAGE, Self::UNIT] {
+            crc.update(&word.to_le_bytes());
+        }
+        crc
+    }
+}

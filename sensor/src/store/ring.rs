@@ -1,0 +1,250 @@
+//! A ring of pages that holds numbered entries of any size. New entries overwrite the oldest page.
+
+use super::chip::Chip;
+use super::frame::{self, FIRST, Frame, LAP, LAST, Scan};
+use crate::status::Cause;
+use core::marker::PhantomData;
+use embedded_storage::nor_flash::NorFlash;
+
+pub(super) struct Ring<F> {
+    start: u32,
+    end: u32,
+    /// The newest page.
+    head: u32,
+    /// The flag `LAP` of the newest page, or 0. It flips whenever the ring wraps, which shows where the head is.
+    lap: u8,
+    /// The address of the next frame. After a failed write, it is unknown until the head is scanned again.
+    free: Option<u32>,
+    flash: PhantomData<F>,
+}
+
+/// An entry whose frames are all valid.
+#[derive(Clone, Copy)]
+pub(super) struct Entry {
+    /// The address of its first frame.
+    at: u32,
+    pub(super) flags: u8,
+    pub(super) len: u32,
+    pub(super) number: u32,
+}
+
+/// The contents of a page.
+pub(super) struct Survey {
+    /// The number after the newest entry that has a frame in the page.
+    pub(super) begun: u32,
+    /// The number after the newest entry that was written to its end.
+    pub(super) finished: u32,
+    pub(super) used: u32,
+}
+
+impl<F: NorFlash> Ring<F> {
+    const PAGE: u32 = Chip::<F>::PAGE;
+    const MARK: u32 = Chip::<F>::frame_size(0);
+    /// The largest payload of a frame. Each frame leaves room for a mark in its page.
+    const CAPACITY: u32 = match Self::PAGE.saturating_sub(Self::MARK + frame::OVERHEAD) {
+        0 => 1,
+        room @ ..0xffff => room,
+        _ => 0xffff,
+    };
+
+    /// Returns the number of empty pages that an entry of `len` bytes takes.
+    pub(super) const fn span(len: u32) -> u32 {
+        len.saturating_sub(1) / Self::CAPACITY + 1
+    }
+
+    /// Finds the head, and returns the ring with the number after its newest entry.
+    pub(super) fn mount(chip: &mut Chip<F>, start: u32, end: u32) -> Result<(Self, u32), Cause> {
+        // An empty ring begins as if its last page were full.
+        let mut ring = Self {
+            start,
+            end,
+            head: end - Self::PAGE,
+            lap: LAP,
+            free: Some(end),
+            flash: PhantomData,
+        };
+        let (mut page, mut first_lap) = (start, None);
+        while page < end {
+            if let Some(frame) = chip.next_frame(&mut Scan::new(page))?
+                && *first_lap.get_or_insert(frame.flags & LAP) == frame.flags & LAP
+            {
+                (ring.head, ring.lap) = (page, frame.flags & LAP);
+            }
+            page += Self::PAGE;
+        }
+        let survey = Self::survey(chip, ring.head)?;
+        ring.free = Some(if first_lap.is_some() { survey.used } else { end });
+        Ok((ring, survey.finished))
+    }
+
+    pub(super) fn survey(chip: &mut Chip<F>, page: u32) -> Result<Survey, Cause> {
+        let (mut scan, mut begun, mut finished) = (Scan::new(page), 0, 0);
+        while let Some(frame) = chip.next_frame(&mut scan)? {
+            let is_end = frame.has(LAST) || frame.len == 0;
+            begun = begun.max(frame.number.saturating_add(1));
+            finished = finished.max(frame.number.saturating_add(is_end.into()));
+        }
+        Ok(Survey { begun, finished, used: scan.used })
+    }
+
+    pub(super) const fn pages(&self) -> u32 {
+        (self.end - self.start) / Self::PAGE
+    }
+
+    const fn after(&self, page: u32) -> u32 {
+        if page + Self::PAGE == self.end { self.start } else { page + Self::PAGE }
+    }
+
+    const fn before(&self, page: u32) -> u32 {
+        (if page == self.start { self.end } else { page }) - Self::PAGE
+    }
+
+    /// Returns the number of pages that an entry of `len` bytes erases. One that does not fit the head begins a new page.
+    pub(super) fn pages_for(&mut self, chip: &mut Chip<F>, len: u32) -> Result<u32, Cause> {
+        let free = match self.free {
+            Some(free) => free,
+            None => *self.free.insert(Self::survey(chip, self.head)?.used),
+        };
+        let room = self.head + Self::PAGE - free;
+        let fits = len <= Self::CAPACITY && Chip::<F>::frame_size(len) + Self::MARK <= room;
+        Ok(if fits { 0 } else { Self::span(len) })
+    }
+
+    /// Returns the number after the newest entry in the `pages` oldest pages.
+    pub(super) fn end_of_oldest(&self, chip: &mut Chip<F>, pages: u32) -> Result<u32, Cause> {
+        let (mut page, mut end) = (self.head, 0);
+        for _ in 0..pages {
+            page = self.after(page);
+            end = end.max(Self::survey(chip, page)?.begun);
+        }
+        Ok(end)
+    }
+
+    /// Appends an entry that consists of `parts`.
+    pub(super) fn append(
+        &mut self,
+        chip: &mut Chip<F>,
+        number: u32,
+        flags: u8,
+        parts: [&[u8]; 2],
+    ) -> Result<(), Cause> {
+        let [front, back] = parts;
+        let (mut left, mut payload) = ((front.len() + back.len()) as u32, front.iter().chain(back));
+        let needs_pages = self.pages_for(chip, left)? > 0;
+        let mut flags = flags | FIRST;
+        loop {
+            if needs_pages {
+                self.advance(chip)?;
+            }
+            let len = left.min(Self::CAPACITY);
+            left -= len;
+            self.write(
+                chip,
+                number,
+                flags | if left == 0 { LAST } else { 0 },
+                len as u16,
+                &mut payload,
+            )?;
+            if left == 0 {
+                return Ok(());
+            }
+            flags &= !FIRST;
+        }
+    }
+
+    /// Appends a mark, which proves that the entry before it was complete. If that is damaged, it is then missed.
+    pub(super) fn mark(&mut self, chip: &mut Chip<F>, number: u32) -> Result<(), Cause> {
+        self.write(chip, number, 0, 0, &mut [].iter())
+    }
+
+    /// Erases the oldest page, and makes it the head.
+    fn advance(&mut self, chip: &mut Chip<F>) -> Result<(), Cause> {
+        let page = self.after(self.head);
+        self.free = Some(self.head + Self::PAGE);
+        chip.erase(page)?;
+        self.lap ^= if page == self.start { LAP } else { 0 };
+        (self.head, self.free) = (page, Some(page));
+        Ok(())
+    }
+
+    fn write(
+        &mut self,
+        chip: &mut Chip<F>,
+        number: u32,
+        flags: u8,
+        len: u16,
+        payload: &mut dyn Iterator<Item = &u8>,
+    ) -> Result<(), Cause> {
+        let at = self.free.take().ok_or(Cause::Flash)?;
+        chip.write_frame(Frame { at, flags: flags | self.lap, len, number }, payload)?;
+        self.free = Some(at + Chip::<F>::frame_size(len.into()));
+        Ok(())
+    }
+
+    /// Returns the start of the newest page that begins before the entry `number`, or else of the oldest page.
+    pub(super) fn seek(&self, chip: &mut Chip<F>, number: u32) -> Result<Scan, Cause> {
+        let mut page = self.head;
+        while self.before(page) != self.head {
+            if chip.next_frame(&mut Scan::new(page))?.is_some_and(|frame| frame.number < number) {
+                break;
+            }
+            page = self.before(page);
+        }
+        Ok(Scan::new(page))
+    }
+
+    /// Returns the next entry up to the end of the head. It skips those with a missing frame.
+    pub(super) fn next_entry(
+        &self,
+        chip: &mut Chip<F>,
+        scan: &mut Scan,
+    ) -> Result<Option<Entry>, Cause> {
+        // The entry so far, and the address at which it has to continue.
+        let mut partial: Option<(Entry, u32)> = None;
+        loop {
+            let Some(frame @ Frame { at, flags, len, number }) = chip.next_frame(scan)? else {
+                if scan.page == self.head {
+                    return Ok(None);
+                }
+                *scan = Scan::new(self.after(scan.page));
+                continue;
+            };
+            let entry = match partial.take() {
+                _ if frame.has(FIRST) => Entry { at, flags, len: len.into(), number },
+                Some((entry, next)) if (next, entry.number) == (at, number) => {
+                    Entry { len: entry.len + u32::from(len), ..entry }
+                }
+                _ => continue,
+            };
+            if frame.has(LAST) {
+                return Ok(Some(entry));
+            }
+            partial = Some((entry, self.after(scan.page)));
+        }
+    }
+
+    /// Fills `out` with the bytes of an entry that follow the first `skip`.
+    pub(super) fn copy(
+        &self,
+        chip: &mut Chip<F>,
+        entry: &Entry,
+        skip: u32,
+        out: &mut [u8],
+    ) -> Result<(), Cause> {
+        let (mut at, mut index) = (entry.at, 0u32.wrapping_sub(skip));
+        let mut payload = |byte| {
+            if let Some(slot) = out.get_mut(index as usize) {
+                *slot = byte;
+            }
+            index = index.wrapping_add(1);
+        };
+        for _ in 0..self.pages() {
+            let first = chip.read(at)?;
+            if chip.read_frame(at, first, &mut payload)?.ok_or(Cause::Flash)?.has(LAST) {
+                return Ok(());
+            }
+            at = self.after(at - at % Self::PAGE);
+        }
+        Err(Cause::Flash)
+    }
+}

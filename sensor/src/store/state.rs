@@ -1,0 +1,110 @@
+//! What a sensor remembers besides its records. `FORMAT.md` lists the same fields in the same order.
+
+use heapless::Vec;
+
+/// The longest name in the DNS.
+pub(crate) const MAX_HOST_LEN: usize = 253;
+/// The size for which the state's rings have room. Later versions may append fields up to it.
+pub(super) const MAX_LEN: usize = 448;
+
+/// A value that is saved as little-endian bytes.
+pub(super) trait Saved {
+    /// Passes each field to `exchange`, which copies the bytes out to save them, or in to load them.
+    fn exchange(&mut self, exchange: &mut dyn FnMut(&mut [u8]));
+}
+
+/// Defines structs whose fields are saved in the order of their declaration.
+macro_rules! saved { ($($(#[$meta:meta])* struct $name:ident { $($(#[$doc:meta])* $field:ident: $type:ty,)* })*) => { $(
+    $(#[$meta])*
+    #[derive(Default)]
+    pub(crate) struct $name { $($(#[$doc])* pub(crate) $field: $type,)* }
+
+    impl Saved for $name {
+        fn exchange(&mut self, exchange: &mut dyn FnMut(&mut [u8])) {
+            $(self.$field.exchange(exchange);)*
+        }
+    }
+)* } }
+
+saved! {
+    /// The progress of the delivery, which the outbox owns.
+    struct Progress {
+        /// Fingerprints of the device id, of the topic with the key and the given partition, and of the cluster id.
+        device: u32,
+        target: u32,
+        cluster: u32,
+        /// All zeros if the broker has no topic ids.
+        topic_id: [u8; 16],
+        /// The partition plus 1, or 0 until it is chosen.
+        partition: u32,
+        /// The producer id plus 1, or 0 for none.
+        producer_id: i64,
+        epoch: i16,
+        /// The sequence number of the oldest waiting record.
+        sequence: i32,
+        /// The number of the oldest waiting record. Records are numbered from 0 as they are stored.
+        first: u32,
+        /// The number after the last record that has a sequence number. Above `first`, there is a batch.
+        batch_end: u32,
+        /// The oldest time, in ticks, by which a broker may expire the producer if it has the batch. 0 if that is unknown.
+        batch_time: u32,
+        /// An offset before which the log does not have the batch, or the next one.
+        offset: i64,
+        /// The number of bytes that the search for the batch has downloaded.
+        searched: u32,
+        /// 1 if the search has passed records that were removed from the log.
+        has_gap: u8,
+        /// The records before this number are not counted as uncertain again.
+        uncertain_end: u32,
+        delivered: u32,
+        refused: u32,
+        dropped: u32,
+        lost: u32,
+        uncertain: u32,
+        /// The error code of the newest refused record, and the number of the newest doubt, or 0.
+        refusal: i16,
+        doubt: u8,
+    }
+
+    /// The way to the leader. It saves round trips, and no guarantee depends on it.
+    struct Route {
+        /// A fingerprint of the bootstrap list.
+        bootstrap: u32,
+        /// The entry of the bootstrap list that is tried next.
+        turn: u8,
+        /// 1 if the leader is tried before that entry.
+        tries_leader: u8,
+        /// The versions in which the leader gets each `Api`. All zeros if they have to be negotiated.
+        versions: [u8; 5],
+        node_id: i32,
+        port: u16,
+        host: Vec<u8, MAX_HOST_LEN>,
+    }
+}
+
+macro_rules! integers { ($($type:ty)*) => { $(
+    impl Saved for $type {
+        fn exchange(&mut self, exchange: &mut dyn FnMut(&mut [u8])) {
+            let mut bytes = self.to_le_bytes();
+            exchange(&mut bytes);
+            *self = Self::from_le_bytes(bytes);
+        }
+    }
+)* } }
+integers!(u8 u16 i16 u32 i32 i64);
+
+impl<const N: usize> Saved for [u8; N] {
+    fn exchange(&mut self, exchange: &mut dyn FnMut(&mut [u8])) {
+        exchange(self);
+    }
+}
+
+impl Saved for Vec<u8, MAX_HOST_LEN> {
+    fn exchange(&mut self, exchange: &mut dyn FnMut(&mut [u8])) {
+        let mut len = self.len() as u8;
+        len.exchange(exchange);
+        if self.resize_default(len.into()).is_ok() {
+            exchange(self);
+        }
+    }
+}

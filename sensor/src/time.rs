@@ -1,0 +1,55 @@
+//! The program's timer and clock.
+
+use core::time::Duration;
+
+/// The start of 2020. A clock that was never set counts from 1970 or 2000, and brokers would delete such records at once.
+const EARLIEST_UNIX_MILLIS: i64 = 1_577_836_800_000;
+
+/// The current time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+pub struct Time {
+    /// A count of milliseconds that may start anywhere and wrap, but never goes back.
+    pub millis: u32,
+    /// The milliseconds since 1970, or `None` without a clock. A time before 2020 counts as none.
+    pub unix_millis: Option<i64>,
+}
+
+impl Time {
+    /// Returns the time of day as Kafka's timestamp, which is -1 without a clock.
+    pub(crate) fn timestamp(self) -> i64 {
+        self.unix_millis.filter(|millis| *millis >= EARLIEST_UNIX_MILLIS).unwrap_or(-1)
+    }
+}
+
+/// A span of time that has begun. Unlike a deadline, it does not return from the future when the count wraps.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Timer {
+    start: u32,
+    millis: u32,
+}
+
+impl Timer {
+    pub(crate) const fn start(now: Time, millis: u32) -> Self {
+        Self { start: now.millis, millis }
+    }
+
+    /// Returns the milliseconds that are left, or `None` if the time is over.
+    pub(crate) fn left(self, now: Time) -> Option<u32> {
+        self.millis.checked_sub(now.millis.wrapping_sub(self.start)).filter(|left| *left > 0)
+    }
+}
+
+/// Returns the milliseconds of a duration, up to 24 days.
+pub(crate) const fn millis(duration: Duration) -> u32 {
+    const MAX_SECONDS: u64 = 24 * 86_400;
+    if duration.as_secs() >= MAX_SECONDS {
+        return MAX_SECONDS as u32 * 1_000;
+    }
+    duration.as_secs() as u32 * 1_000 + duration.subsec_millis()
+}
+
+/// Returns milliseconds in ticks of 1,024 ms, which need no division and fit 32 bits until 2109.
+pub(crate) fn ticks(millis: i64) -> u32 {
+    (millis >> 10).clamp(0, u32::MAX.into()) as u32
+}
