@@ -91,7 +91,7 @@ impl<'a> Config<'a> {
     /// Sets the time for connecting, and for which a broker may stay silent after a request. It defaults to 30 seconds.
     #[doc(alias = "request.timeout.ms")]
     pub const fn request_timeout(mut self, timeout: Duration) -> Self {
-        self.request_timeout_ms = millis(timeout);
+        self.request_timeout_ms = if millis(timeout) == 0 { 1 } else { millis(timeout) };
         self
     }
 
@@ -102,27 +102,33 @@ impl<'a> Config<'a> {
         if matches!(name, b"" | b"." | b"..") || name.len() > 249 || !name.iter().all(is_legal) {
             return Err(Cause::InvalidTopic);
         }
+        let count = self.address_count();
         // Ignoring a scheme that asks for TLS could send a password in clear text.
-        let is_valid = |entry| {
-            !bootstrap::asks_for_tls(entry) && bootstrap::parse(entry, Some(DEFAULT_PORT)).is_some()
+        let is_valid = |index| {
+            self.address(index).is_some() && !self.entry(index).is_some_and(bootstrap::asks_for_tls)
         };
-        if self.address_count() == 0 || !self.entries().all(is_valid) {
+        if count == 0 || !(0..count).all(is_valid) {
             return Err(Cause::InvalidBootstrap);
         }
         self.max_value_len(buffer_len).map(drop).ok_or(Cause::BufferTooSmall)
     }
 
-    fn entries(&self) -> impl Iterator<Item = &'a [u8]> + use<'a> {
+    #[inline(never)]
+    fn entry(&self, index: usize) -> Option<&'a [u8]> {
         bootstrap::entries(self.bootstrap.as_bytes())
+            .enumerate()
+            .find(|(at, _)| *at == index)
+            .map(|(_, entry)| entry)
     }
 
+    /// Returns the number of entries in the bootstrap list. Those after the 255th are not used.
     pub(crate) fn address_count(&self) -> usize {
-        self.entries().count()
+        (0..usize::from(u8::MAX)).take_while(|index| self.entry(*index).is_some()).count()
     }
 
     /// Returns the host and the port of an entry of the bootstrap list.
     pub(crate) fn address(&self, index: usize) -> Option<(&'a [u8], u16)> {
-        bootstrap::parse(self.entries().nth(index)?, Some(DEFAULT_PORT))
+        bootstrap::parse(self.entry(index)?, Some(DEFAULT_PORT))
     }
 
     /// Returns the size up to which a batch fits a request of any version, so that it can be resent to any broker.

@@ -8,7 +8,6 @@ mod response;
 
 use crate::outbox::{Log, Outbox};
 use crate::status::{Cause, Doubt};
-use crate::store::Unsaved;
 use crate::time::Time;
 use core::ops::Range;
 use embedded_storage::nor_flash::NorFlash;
@@ -116,6 +115,10 @@ impl Connection {
         matches!(self.due, [Some(_), ..])
     }
 
+    pub(crate) const fn has_sent(&self) -> bool {
+        self.sent != 0
+    }
+
     /// Returns `true` if the broker has completed a response.
     pub(crate) const fn has_responded(&self) -> bool {
         self.received != 0
@@ -159,6 +162,7 @@ impl Connection {
     }
 
     /// Writes the next request to `buffer`. After an earlier connection has worked, PLAIN goes in the same write.
+    #[inline(never)] // Its stack is free again while the store saves.
     pub(crate) fn write<F: NorFlash>(
         &mut self,
         outbox: &mut Outbox<'_, F>,
@@ -235,15 +239,14 @@ impl Connection {
         let Response { number, epoch, text_len, .. } = self.response;
         let code = ErrorCode::from_code(self.response.error);
         match (step, self.knowledge) {
-            (Step::Produce, _) => outbox.handle_produce(code, number)?,
+            (Step::Produce, _) => outbox.handle_produce(self.response.error, number)?,
             (Step::Fetch, Knowledge::LogEnd(end)) => {
                 outbox.handle_fetch(code, end)?;
-                outbox.store.save(Unsaved::Progress)?;
                 if code == ErrorCode::OffsetOutOfRange {
                     self.knowledge = Knowledge::Gap;
                 }
             }
-            _ if code.is_error() => {
+            _ if code != ErrorCode::None => {
                 // A broker reads nothing after a failed authentication, so it has not got a batch that was pipelined.
                 outbox.end_attempt(code != ErrorCode::SaslAuthenticationFailed);
                 return Err(Cause::Broker(code));

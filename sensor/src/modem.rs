@@ -85,11 +85,11 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
                 match self.poll(now, input, mechanism.as_mut().map(|mechanism| mechanism as _)) {
                     Action::Connect { host, port, timeout_ms } => {
                         (mechanism, is_open) = (new_mechanism.as_mut().map(|new| new()), true);
-                        modem.set_timeout(timeout_ms.clamp(1, left));
+                        modem.set_timeout(timeout_ms.min(left));
                         modem.connect(host, port).is_ok()
                     }
                     Action::Write { bytes, timeout_ms } => {
-                        modem.set_timeout(timeout_ms.clamp(1, left));
+                        modem.set_timeout(timeout_ms.min(left));
                         write_all(modem, bytes).is_some()
                     }
                     Action::Read { timeout_ms } => {

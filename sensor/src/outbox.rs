@@ -12,6 +12,7 @@ use crate::config::Config;
 use crate::status::{Cause, Doubt, Status};
 use crate::store::{Progress, Store, Unsaved, WRITE_ATTEMPTS, fingerprint};
 use crate::time::{Time, ticks};
+use core::ops::Range;
 use embedded_storage::nor_flash::NorFlash;
 use kafka_codec::{ErrorCode, Remedy};
 
@@ -58,20 +59,28 @@ pub(crate) struct Log {
 }
 
 impl<'a, F: NorFlash> Outbox<'a, F> {
-    /// Returns an outbox on which [`resume`](Self::resume) has to follow.
-    pub(crate) const fn new(config: &'a Config<'a>, store: Store<F>) -> Self {
-        Self {
+    /// Opens the store, and adapts its state to this device and its settings.
+    // Outside of its caller, this does not make the compiler build a whole sensor twice on the stack.
+    #[inline(never)]
+    pub(crate) fn open(
+        config: &'a Config<'a>,
+        flash: F,
+        region: Range<u32>,
+    ) -> Result<Self, Cause> {
+        let store = Store::mount(flash, region)?;
+        let mut outbox = Self {
             config,
             store,
             batch: Batch::None,
             single_until: 0,
             has_own_timestamps: false,
             distrusts_clock: false,
-        }
+        };
+        outbox.resume()?;
+        Ok(outbox)
     }
 
-    /// Loads the state, and adapts it to this device and its settings.
-    pub(crate) fn resume(&mut self) -> Result<(), Cause> {
+    fn resume(&mut self) -> Result<(), Cause> {
         let Config { device_id, topic, key, partition, .. } = *self.config;
         let device = fingerprint(0, device_id);
         let partition = partition.unwrap_or(u32::MAX).to_le_bytes();
@@ -113,7 +122,8 @@ impl<'a, F: NorFlash> Outbox<'a, F> {
     pub(crate) fn status(&self, cause: Option<Cause>) -> Status {
         let Progress { delivered, refused, dropped, lost, uncertain, refusal, doubt, .. } =
             *self.store.progress();
-        let (refusal, doubt) = (ErrorCode::check(refusal).err(), Doubt::from_number(doubt));
+        let (refusal, doubt) =
+            ((refusal != 0).then(|| ErrorCode::from_code(refusal)), Doubt::from_number(doubt));
         Status {
             waiting: self.waiting(),
             delivered,
@@ -210,16 +220,14 @@ impl<'a, F: NorFlash> Outbox<'a, F> {
         self.batch == Batch::InDoubt && progress.batch_end > progress.uncertain_end
     }
 
-    /// Saves the sequence numbers of the batch that has been built. It may leave once this has succeeded.
-    pub(crate) fn release(&mut self) -> Result<(), Cause> {
-        self.store.save(Unsaved::Progress)?;
+    /// Notes that the batch is in a request, which may leave once the store is saved.
+    pub(crate) fn begin_attempt(&mut self) {
         if self.batch == Batch::Absent {
             self.batch = Batch::InFlight;
         }
-        Ok(())
     }
 
-    /// Ends an attempt without an acknowledgement. `may_be_written` is `false` only if the broker has said so.
+    /// Ends an attempt without an acknowledgement. `may_be_written` is `false` only if that is certain.
     pub(crate) fn end_attempt(&mut self, may_be_written: bool) {
         if self.batch == Batch::InFlight {
             self.batch = if may_be_written { Batch::InDoubt } else { Batch::Absent };
@@ -227,12 +235,9 @@ impl<'a, F: NorFlash> Outbox<'a, F> {
     }
 
     /// Takes the response to the batch. After an error, the connection has to be given up.
-    pub(crate) fn handle_produce(
-        &mut self,
-        code: ErrorCode,
-        base_offset: i64,
-    ) -> Result<(), Cause> {
+    pub(crate) fn handle_produce(&mut self, error: i16, base_offset: i64) -> Result<(), Cause> {
         use ErrorCode::*;
+        let code = ErrorCode::from_code(error);
         let remedy = code.remedy();
         let is_final = matches!(remedy, Remedy::Split | Remedy::Settle)
             || matches!(code, InvalidRecord | InvalidTimestamp);
@@ -274,7 +279,7 @@ impl<'a, F: NorFlash> Outbox<'a, F> {
             self.give_up(Doubt::BatchBroken);
             self.single_until = self.single_until.max(batch_end);
             if batch_end - first == 1 {
-                self.refuse(code);
+                self.refuse(error);
             }
         }
         Ok(())
@@ -292,8 +297,8 @@ impl<'a, F: NorFlash> Outbox<'a, F> {
         self.complete(end, |progress| &mut progress.delivered);
     }
 
-    fn refuse(&mut self, code: ErrorCode) {
-        self.store.progress_mut().refusal = code.code();
+    fn refuse(&mut self, error: i16) {
+        self.store.progress_mut().refusal = error;
         self.complete(self.store.progress().first + 1, |progress| &mut progress.refused);
     }
 

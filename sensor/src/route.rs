@@ -14,7 +14,7 @@ impl Route {
     pub(crate) fn restart(&mut self, config: &Config<'_>) {
         self.bootstrap = Self::fingerprint(config);
         self.host.clear();
-        (self.tries_leader, self.node_id) = (0, -1);
+        (self.tries_leader, self.node_id, self.versions) = (0, -1, Default::default());
         // The devices of a fleet begin at different entries.
         self.turn = fingerprint(0, config.device_id) as u8;
     }

@@ -4,7 +4,7 @@ use crate::config::Config;
 use crate::connection::{Connection, Input, Output};
 use crate::outbox::Outbox;
 use crate::status::{Cause, Status};
-use crate::store::{Route, Store, Unsaved, fingerprint};
+use crate::store::{Route, Unsaved, fingerprint};
 use crate::time::{Time, Timer};
 use core::ops::Range;
 use embedded_storage::nor_flash::NorFlash;
@@ -23,28 +23,22 @@ const MAX_REDIRECTS: u8 = 3;
 ///
 /// [`send`](Self::send) stores records. [`flush`](Self::flush) delivers them through a blocking modem, and
 /// [`poll`](Self::poll) through any other. `B` is the buffer in which requests are built.
+// With a small field between any two large ones, the compiler builds the result of `open` in place. Otherwise, it needs
+// a second and a third copy on the stack.
+#[repr(C)]
 pub struct Sensor<'a, F, B = [u8; 512]> {
     outbox: Outbox<'a, F>,
-    buffer: B,
-    link: Link,
-    connection: Connection,
-    /// The backoff or the throttle time, before which nothing is sent.
-    pause: Timer,
-    /// The time for the next bytes of a response. It starts once the request is written.
-    silence: Option<Timer>,
     /// The number of failures since records were last completed, and of those in a row without any response.
     failures: u8,
     silent_failures: u8,
     redirects: u8,
     cause: Cause,
-}
-
-#[derive(Clone, Copy, PartialEq)]
-enum Link {
-    Closed,
-    /// The program is connecting. The next call of `poll` means that it has succeeded.
-    Connecting,
-    Open,
+    /// The time for the next bytes of a response. It starts once the request is written.
+    silence: Option<Timer>,
+    connection: Option<Connection>,
+    /// The backoff or the throttle time, before which nothing is sent.
+    pause: Timer,
+    buffer: B,
 }
 
 /// What the program has to do before it calls [`Sensor::poll`] again.
@@ -126,29 +120,17 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
         mut buffer: B,
     ) -> Result<Self, Cause> {
         config.check(buffer.as_mut().len())?;
-        let mut sensor = Self {
-            outbox: Outbox::new(config, Store::mount(flash, region)?),
+        Outbox::open(config, flash, region).map(|outbox| Self {
+            outbox,
             buffer,
-            link: Link::Closed,
-            connection: Connection::new(Default::default()),
+            connection: None,
             pause: Timer::default(),
             silence: None,
             failures: 0,
             silent_failures: 0,
             redirects: 0,
             cause: Cause::Pending,
-        };
-        sensor.resume()?;
-        Ok(sensor)
-    }
-
-    fn resume(&mut self) -> Result<(), Cause> {
-        self.outbox.resume()?;
-        let (config, store) = (self.outbox.config, &mut self.outbox.store);
-        if store.route().bootstrap != Route::fingerprint(config) {
-            store.route_mut().restart(config);
-        }
-        Ok(())
+        })
     }
 
     /// Stores a record, which gets the time of sending as its timestamp. It is in flash when this returns `Ok`.
@@ -192,9 +174,9 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
         sasl: Option<&mut (dyn Mechanism + '_)>,
     ) -> Action<'_> {
         let next = self.advance(now, input, sasl).unwrap_or_else(|cause| {
-            let was_closed = self.link == Link::Closed;
+            let next = if self.connection.is_some() { Next::Close } else { Next::Sleep(0) };
             self.fail(now, cause);
-            if was_closed { Next::Sleep(0) } else { Next::Close }
+            next
         });
         let (config, timeout_ms) = (self.outbox.config, self.outbox.config.request_timeout_ms);
         match next {
@@ -219,63 +201,70 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
         input: &[u8],
         mut sasl: Option<&mut (dyn Mechanism + '_)>,
     ) -> Result<Next, Cause> {
-        if self.link == Link::Closed {
-            return self.idle(now);
-        }
-        self.link = Link::Open;
-        if self.connection.is_waiting()
-            && let Some(next) = self.receive(now, input)?
-        {
+        if let Some(next) = self.receive(now, input)? {
             return Ok(next);
         }
+        let Some(connection) = &mut self.connection else { return self.idle(now) };
         while self.outbox.waiting() > 0 {
             if let Some(millis) = self.pause.left(now) {
                 self.outbox.store.save(Unsaved::Progress)?;
                 return Ok(Next::Sleep(millis));
             }
-            match self.connection.write(
+            match connection.write(
                 &mut self.outbox,
                 now,
                 self.buffer.as_mut(),
                 sasl.as_deref_mut(),
             )? {
-                Output::Request(range) => return Ok(Next::Write(range)),
+                Output::Request(range) => {
+                    // The guarantee rests on this: sequence numbers are in flash before they are sent.
+                    self.outbox
+                        .store
+                        .save(Unsaved::Progress)
+                        .inspect_err(|_| self.outbox.end_attempt(false))?;
+                    return Ok(Next::Write(range));
+                }
                 Output::Busy => return Ok(Next::Sleep(0)),
                 Output::Nothing => {}
             }
         }
         // Closing can take a modem seconds, in which a power cut would leave the batch in doubt.
         self.outbox.store.save(Unsaved::Progress)?;
-        self.link = Link::Closed;
+        self.connection = None;
         Ok(Next::Close)
     }
 
     /// Decides what to do without a connection.
+    #[inline(never)] // The new connection stays off the stack of the caller.
     fn idle(&mut self, now: Time) -> Result<Next, Cause> {
-        let is_empty = self.outbox.waiting() == 0;
+        let (is_empty, config, store) =
+            (self.outbox.waiting() == 0, self.outbox.config, &mut self.outbox.store);
         if let Some(millis) =
             self.pause.left(now).filter(|_| !is_empty || self.cause == Cause::Flash)
         {
             return Ok(Next::Sleep(millis));
         } else if is_empty {
-            self.outbox.store.save(Unsaved::Route)?;
+            store.save(Unsaved::Route)?;
             (self.cause, self.failures, self.redirects) = (Cause::Pending, 0, 0);
             return Ok(Next::Done);
         }
-        let route = self.outbox.store.route();
-        self.connection = Connection::new(if route.tries_leader == 0 {
-            Default::default()
-        } else {
-            route.versions
-        });
-        (self.link, self.silence) = (Link::Connecting, None);
+        if store.route().bootstrap != Route::fingerprint(config) {
+            store.route_mut().restart(config);
+        }
+        (self.connection, self.silence) = (Some(Connection::new(store.route().versions)), None);
         Ok(Next::Connect)
     }
 
-    /// Passes `input` to the connection. Returns `None` once all responses are complete.
+    /// Passes `input` to the connection. Returns `None` if no response is due.
+    #[inline(never)] // Reading and writing do not need the stack at the same time.
     fn receive(&mut self, now: Time, input: &[u8]) -> Result<Option<Next>, Cause> {
+        let Some(connection) =
+            self.connection.as_mut().filter(|connection| connection.is_waiting())
+        else {
+            return Ok(None);
+        };
         let waiting = self.outbox.waiting();
-        let result = self.connection.read(&mut self.outbox, input, self.buffer.as_mut());
+        let result = connection.read(&mut self.outbox, input, self.buffer.as_mut());
         if self.outbox.waiting() < waiting {
             (self.cause, self.failures, self.silent_failures, self.redirects) =
                 (Cause::Pending, 0, 0, 0);
@@ -301,7 +290,8 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
                 Err(Cause::Broker(ErrorCode::NotLeaderOrFollower))
             }
             Input::Leave => {
-                (self.link, self.redirects) = (Link::Closed, self.redirects + 1);
+                self.connection = None;
+                self.redirects += 1;
                 Ok(Some(Next::Close))
             }
         }
@@ -309,10 +299,11 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
 
     /// Tells the sensor that connecting, writing or reading has failed, or that the peer has closed the connection.
     pub fn disconnected(&mut self, now: Time) {
-        match self.link {
-            Link::Closed => {}
-            Link::Connecting => self.fail(now, Cause::Unreachable),
-            Link::Open => self.fail(now, Cause::Disconnected),
+        if let Some(connection) = &self.connection {
+            self.fail(
+                now,
+                if connection.has_sent() { Cause::Disconnected } else { Cause::Unreachable },
+            );
         }
     }
 
@@ -320,36 +311,39 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
     ///
     /// The sensor saves how far it has come, so that the next wake goes on from there. The power may go afterwards.
     pub fn stop(&mut self, now: Time) {
-        let (link, earlier) = (self.link, self.cause);
-        if link != Link::Closed {
-            if !self.connection.has_responded() {
-                // Otherwise, short wakes would never get past an address that is silent.
+        match &self.connection {
+            // Otherwise, short wakes would never get past an address that is silent.
+            Some(connection) if !connection.has_responded() => {
                 self.fail(
                     now,
-                    if link == Link::Connecting { Cause::Unreachable } else { Cause::TimedOut },
+                    if connection.has_sent() { Cause::TimedOut } else { Cause::Unreachable },
                 );
-            } else if earlier == Cause::Pending {
-                self.cause = Cause::TimedOut;
             }
-            self.outbox.end_attempt(true);
-            self.link = Link::Closed;
+            Some(_) if self.cause == Cause::Pending => self.cause = Cause::TimedOut,
+            _ => {}
         }
-        if let Err(cause) = self.outbox.store.save(Unsaved::Route) {
-            self.cause = cause;
+        self.connection = None;
+        self.outbox.end_attempt(true);
+        match self.outbox.store.save(Unsaved::Route) {
+            Err(cause) => self.cause = cause,
+            Ok(()) if self.outbox.waiting() == 0 => self.cause = Cause::Pending,
+            Ok(()) => {}
         }
     }
 
     /// Gives up the connection, and tries the next address after a backoff.
     fn fail(&mut self, now: Time, cause: Cause) {
         let config = self.outbox.config;
+        let has_responded = self.connection.as_ref().map(Connection::has_responded);
+        self.connection = None;
         self.outbox.end_attempt(true);
-        if core::mem::replace(&mut self.link, Link::Closed) != Link::Closed {
+        if has_responded.is_some() {
             self.outbox.store.route_mut().skip(config);
         }
 
         // One dead address must not hide what the live brokers say.
-        let is_silent = matches!(cause, Cause::Unreachable | Cause::TimedOut | Cause::Disconnected)
-            && !self.connection.has_responded();
+        let is_silent = has_responded == Some(false)
+            && matches!(cause, Cause::Unreachable | Cause::TimedOut | Cause::Disconnected);
         self.silent_failures = if is_silent { self.silent_failures.saturating_add(1) } else { 0 };
         let is_first = matches!(self.cause, Cause::Pending | Cause::Throttled);
         if !is_silent || is_first || usize::from(self.silent_failures) > config.address_count() {

@@ -14,7 +14,7 @@ use crc::{CRC_32_ISCSI, Crc, NoTable};
 use embedded_storage::nor_flash::NorFlash;
 use frame::{Scan, TIMESTAMP};
 use ring::{Entry, Ring};
-use state::Saved;
+use state::{Saved, Transfer};
 
 static CRC: Crc<u32, NoTable> = Crc::<u32, NoTable>::new(&CRC_32_ISCSI);
 
@@ -24,7 +24,8 @@ pub(crate) const WRITE_ATTEMPTS: u32 = 4;
 const STATE_SHARE: u32 = 8;
 const MIN_RECORD_PAGES: u32 = 2;
 
-/// Continues a fingerprint with more bytes. The fingerprint of no bytes is 0, so chunks of any size have the same result.
+/// Continues a CRC-32C with more bytes. That of no bytes is 0, so chunks of any size have the same result.
+#[inline(never)]
 pub(crate) fn fingerprint(so_far: u32, bytes: &[u8]) -> u32 {
     let mut crc = CRC.digest_with_initial((!so_far).reverse_bits());
     crc.update(bytes);
@@ -92,7 +93,7 @@ impl<F: NorFlash> Store<F> {
     pub(crate) fn mount(flash: F, region: Range<u32>) -> Result<Self, Cause> {
         let mut chip = Chip::new(flash, region)?;
         let (len, pages) = (chip.len, chip.len / Chip::<F>::PAGE);
-        let state_pages = (pages / STATE_SHARE).max(Ring::<F>::span(state::MAX_LEN as u32));
+        let state_pages = (pages / STATE_SHARE).max(Ring::<F>::span(state::RESERVED_LEN));
         if pages < 2 * state_pages + MIN_RECORD_PAGES {
             return Err(Cause::InvalidRegion);
         }
@@ -151,10 +152,7 @@ impl<F: NorFlash> Store<F> {
         let ([_, ring], [_, Some(entry)]) = (&self.states, newest) else { return Ok(false) };
         let mut bytes = [0; state::MAX_LEN];
         ring.copy(&mut self.chip, &entry, 0, &mut bytes)?;
-        let mut bytes = bytes.iter();
-        self.exchange(&mut |field| {
-            field.iter_mut().zip(&mut bytes).for_each(|(to, from)| *to = *from)
-        });
+        self.transfer(&mut bytes, true);
         Ok(true)
     }
 
@@ -164,11 +162,8 @@ impl<F: NorFlash> Store<F> {
         if self.unsaved < least {
             return Ok(());
         }
-        let (mut bytes, mut len) = ([0; state::MAX_LEN], 0);
-        self.exchange(&mut |field| {
-            bytes.iter_mut().skip(len).zip(&*field).for_each(|(to, from)| *to = *from);
-            len += field.len();
-        });
+        let mut bytes = [0; state::MAX_LEN];
+        let len = self.transfer(&mut bytes, false);
         let (number, parts) = (self.generation, [bytes.get(..len).unwrap_or_default(), &[]]);
         for _ in 0..2 {
             let [ring, _] = &mut self.states;
@@ -182,9 +177,13 @@ impl<F: NorFlash> Store<F> {
         Ok(())
     }
 
-    fn exchange(&mut self, exchange: &mut dyn FnMut(&mut [u8])) {
-        self.progress.exchange(exchange);
-        self.route.exchange(exchange);
+    /// Loads the state from `bytes` or saves it there, and returns its size.
+    #[inline(never)]
+    fn transfer(&mut self, bytes: &mut [u8; state::MAX_LEN], loads: bool) -> usize {
+        let mut transfer = Transfer { bytes: bytes.iter_mut(), loads };
+        self.progress.transfer(&mut transfer);
+        self.route.transfer(&mut transfer);
+        state::MAX_LEN - transfer.bytes.len()
     }
 
     pub(crate) const fn progress(&self) -> &Progress {

@@ -201,7 +201,7 @@ impl Connection {
         }
     }
 
-    /// Builds the batch directly in the request, and saves its sequence numbers.
+    /// Builds the batch directly in the request.
     pub(super) fn write_produce<F: NorFlash>(
         &mut self,
         outbox: &mut Outbox<'_, F>,
@@ -231,7 +231,7 @@ impl Connection {
             return Ok(Output::Nothing);
         }
         let frame = frame?;
-        outbox.release()?;
+        outbox.begin_attempt();
         // This attempt can land beyond the end of an earlier search.
         if let Knowledge::LogEnd(_) | Knowledge::Gap = self.knowledge {
             self.knowledge = Knowledge::HighWatermark;

@@ -60,7 +60,7 @@ impl Response {
             subject: -1,
             min_version: 0,
             // A response without the partition is no acknowledgement.
-            error: ErrorCode::UnknownServerError.code(),
+            error: const { ErrorCode::UnknownServerError.code() },
             throttle_ms: 0,
             versions: Versions::UNSUPPORTED,
             number: -1,

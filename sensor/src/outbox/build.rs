@@ -69,7 +69,7 @@ impl<F: NorFlash> Outbox<'_, F> {
         } else if intact > first {
             self.complete(intact, |progress| &mut progress.lost);
         } else {
-            self.refuse(ErrorCode::MessageTooLarge);
+            self.refuse(const { ErrorCode::MessageTooLarge.code() });
         }
         Ok(None)
     }

@@ -56,22 +56,22 @@ impl<F: NorFlash> Chip<F> {
         })
     }
 
-    /// Returns a unit, or `None` if it is unreadable, as a torn word is on a chip with error correction.
+    /// Reads a unit. Returns `false` if it is unreadable, as a torn word is on a chip with error correction.
     ///
     /// To take a passing failure of the chip for damage would lose records, so other units have to be readable meanwhile.
-    pub(super) fn read(&mut self, at: u32) -> Result<Option<Unit>, Cause> {
-        let (mut unit, mut witnesses) = (Unit::default(), 0);
+    pub(super) fn read(&mut self, at: u32, unit: &mut Unit) -> Result<bool, Cause> {
+        let mut witnesses = 0;
         for _ in 0..8 * WITNESSES {
-            if self.try_read(at, &mut unit) || self.try_read(at, &mut unit) {
-                return Ok(Some(unit));
-            } else if !self.try_read(self.witness, &mut unit) {
+            if self.try_read(at, unit) || self.try_read(at, unit) {
+                return Ok(true);
+            } else if !self.try_read(self.witness, unit) {
                 // The witness may be torn itself, and so may its whole page.
                 self.witness = self
                     .witness
                     .checked_sub(Self::PAGE + Self::UNIT)
                     .unwrap_or(self.len - Self::UNIT);
             } else if witnesses == WITNESSES {
-                return Ok(None);
+                return Ok(false);
             } else {
                 witnesses += 1;
             }
@@ -80,32 +80,33 @@ impl<F: NorFlash> Chip<F> {
     }
 
     fn try_read(&mut self, at: u32, unit: &mut Unit) -> bool {
-        let bytes = unit.0.get_mut(..Self::UNIT as usize).unwrap_or_default();
-        self.flash.read(self.start + at, bytes).is_ok()
+        self.flash.read(self.start + at, Self::bytes_mut(unit)).is_ok()
     }
 
     /// Writes a unit that has to be blank, and reads it back, since worn cells cause no error on many chips.
     pub(super) fn write(&mut self, at: u32, unit: &Unit) -> Result<(), Cause> {
-        if !self.read(at)?.is_some_and(|old| self.is_blank(&old)) {
+        let mut stored = Unit::default();
+        if !self.read(at, &mut stored)? || !self.is_blank(&stored) {
             return Err(Cause::Flash);
         }
         // A unit that was written with blank bytes would later look unused.
         if !self.is_blank(unit) {
             self.flash.write(self.start + at, Self::bytes(unit)).map_err(|_| Cause::Flash)?;
         }
-        self.read(at)?
-            .filter(|new| Self::bytes(new).iter().eq(Self::bytes(unit)))
-            .map(drop)
-            .ok_or(Cause::Flash)
+        let is_kept =
+            self.read(at, &mut stored)? && Self::bytes(&stored).iter().eq(Self::bytes(unit));
+        if is_kept { Ok(()) } else { Err(Cause::Flash) }
     }
 
     pub(super) fn erase(&mut self, page: u32) -> Result<(), Cause> {
         self.flash
             .erase(self.start + page, self.start + page + Self::PAGE)
             .map_err(|_| Cause::Flash)?;
-        if self.erased.is_none() {
-            let Unit([byte, ..]) = self.read(page)?.ok_or(Cause::Flash)?;
-            self.erased = Some(if byte.count_ones() < 4 { 0 } else { 0xff });
+        let mut unit = Unit::default();
+        if self.erased.is_none() && self.read(page, &mut unit)? {
+            // One stuck bit does not decide.
+            let Unit([byte, ..]) = unit;
+            self.erased = Some(if byte & byte.wrapping_sub(1) == 0 { 0 } else { 0xff });
         }
         Ok(())
     }
@@ -115,6 +116,10 @@ impl<F: NorFlash> Chip<F> {
         let Unit([first, ..]) = *unit;
         let erased = self.erased.unwrap_or(if first == 0 { 0 } else { 0xff });
         Self::bytes(unit).iter().all(|byte| *byte == erased)
+    }
+
+    pub(super) fn bytes_mut(unit: &mut Unit) -> &mut [u8] {
+        unit.0.get_mut(..Self::UNIT as usize).unwrap_or_default()
     }
 
     pub(super) fn bytes(unit: &Unit) -> &[u8] {

@@ -1,9 +1,8 @@
 //! Frames: the only thing that is written to flash. Each has a checksum, and lies within a page.
 
-use super::CRC;
 use super::chip::{Chip, Unit};
+use super::fingerprint;
 use crate::status::Cause;
-use crc::{Digest, NoTable};
 use embedded_storage::nor_flash::NorFlash;
 
 /// The upper half of a frame's first byte. The lower half is the version of the format.
@@ -61,10 +60,9 @@ impl<F: NorFlash> Chip<F> {
 
     /// Returns the next valid frame of a page. It tries every unit, so a torn or damaged frame hides no other.
     pub(super) fn next_frame(&mut self, scan: &mut Scan) -> Result<Option<Frame>, Cause> {
-        let (start, mut at) = (scan.used, scan.used);
+        let (start, mut at, mut unit) = (scan.used, scan.used, Unit::default());
         while at < scan.page + Self::PAGE {
-            let unit = self.read(at)?;
-            if unit.is_some_and(|unit| self.is_blank(&unit)) {
+            if self.read(at, &mut unit)? && self.is_blank(&unit) {
                 // After a torn frame, blank units may be a part of its payload.
                 if scan.used == start
                     && at - start + Self::UNIT >= BLANK_RUN
@@ -72,7 +70,7 @@ impl<F: NorFlash> Chip<F> {
                 {
                     break;
                 }
-            } else if let Some(frame) = self.read_frame(at, unit, &mut |_| {})? {
+            } else if let Some(frame) = self.read_frame(at, &mut |_| {})? {
                 scan.used = at + Self::frame_size(frame.len.into());
                 return Ok(Some(frame));
             } else {
@@ -83,37 +81,41 @@ impl<F: NorFlash> Chip<F> {
         Ok(None)
     }
 
-    /// Returns the frame whose first unit is `first`, if it is valid. `payload` gets its bytes before that is known.
+    /// Returns the frame at an address, if it is valid. `payload` gets its bytes before that is known.
     pub(super) fn read_frame(
         &mut self,
         at: u32,
-        first: Option<Unit>,
         payload: &mut dyn FnMut(u8),
     ) -> Result<Option<Frame>, Cause> {
-        let Some(mut unit) = first else { return Ok(None) };
+        let mut unit = Unit::default();
+        if !self.read(at, &mut unit)? {
+            return Ok(None);
+        }
         let Unit([magic, flags, l0, l1, n0, n1, n2, n3, ..]) = unit;
         let (len, number) = (u16::from_le_bytes([l0, l1]), u32::from_le_bytes([n0, n1, n2, n3]));
         let size = Self::frame_size(len.into());
         if magic & 0xf0 != MAGIC || at % Self::PAGE + size > Self::PAGE {
             return Ok(None);
         }
-        let (mut crc, mut stored) = (self.checksum(at), 0);
-        for index in 0..size {
-            if index > 0 && index % Self::UNIT == 0 {
-                let Some(next) = self.read(at + index)? else { return Ok(None) };
-                unit = next;
+        let (mut crc, mut stored) = (self.salt(at), None);
+        for offset in (0..size).step_by(Self::UNIT as usize) {
+            if offset > 0 && !self.read(at + offset, &mut unit)? {
+                return Ok(None);
             }
-            let byte = unit.0.get((index % Self::UNIT) as usize).copied().unwrap_or_default();
-            if index >= size - CRC_LEN {
-                stored = stored >> 8 | u32::from(byte) << 24;
-            } else {
-                crc.update(&[byte]);
+            let mut bytes = Self::bytes(&unit);
+            if offset + Self::UNIT == size
+                && let Some((before, last)) = bytes.split_last_chunk()
+            {
+                (bytes, stored) = (before, Some(u32::from_le_bytes(*last)));
             }
-            if index.wrapping_sub(HEADER_LEN) < len.into() {
-                payload(byte);
+            crc = fingerprint(crc, bytes);
+            for (index, byte) in (offset..).zip(bytes) {
+                if is_payload(index, len) {
+                    payload(*byte);
+                }
             }
         }
-        if crc.finalize() != stored {
+        if stored != Some(crc) {
             return Ok(None);
         } else if magic != MAGIC | VERSION {
             return Err(Cause::NewerFormat);
@@ -132,35 +134,37 @@ impl<F: NorFlash> Chip<F> {
         let flags = flags | if self.erased == Some(0) { ERASES_TO_ZERO } else { 0 };
         let ([l0, l1], [n0, n1, n2, n3]) = (len.to_le_bytes(), number.to_le_bytes());
         let header = [MAGIC | VERSION, flags, l0, l1, n0, n1, n2, n3];
-        let (size, mut crc, mut unit) =
-            (Self::frame_size(len.into()), self.checksum(at), Unit::default());
-        for index in 0..size {
-            let byte = if let Some(shift) = index.checked_sub(size - CRC_LEN) {
-                (crc.clone().finalize() >> (8 * shift)) as u8
-            } else {
-                let is_payload = index.wrapping_sub(HEADER_LEN) < len.into();
-                let byte = if is_payload { payload.next() } else { header.get(index as usize) };
-                let byte = byte.copied().unwrap_or_default();
-                crc.update(&[byte]);
-                byte
-            };
-            if let Some(slot) = unit.0.get_mut((index % Self::UNIT) as usize) {
-                *slot = byte;
+        let (size, mut crc) = (Self::frame_size(len.into()), self.salt(at));
+        for offset in (0..size).step_by(Self::UNIT as usize) {
+            let mut unit = Unit::default();
+            let bytes = Self::bytes_mut(&mut unit);
+            for (index, byte) in (offset..).zip(&mut *bytes) {
+                let source = if is_payload(index, len) {
+                    payload.next()
+                } else {
+                    header.get(index as usize)
+                };
+                *byte = source.copied().unwrap_or(0);
             }
-            if (index + 1) % Self::UNIT == 0 {
-                self.write(at + index + 1 - Self::UNIT, &unit)?;
+            match bytes.split_last_chunk_mut() {
+                Some((before, last)) if offset + Self::UNIT == size => {
+                    *last = fingerprint(crc, before).to_le_bytes()
+                }
+                _ => crc = fingerprint(crc, bytes),
             }
+            self.write(at + offset, &unit)?;
         }
         Ok(())
     }
 
     /// Begins the checksum of a frame. It covers the address and the geometry, so that a frame is valid only where it was
     /// written: not in a moved region, and not as a part of a record's value.
-    fn checksum(&self, at: u32) -> Digest<'static, u32, NoTable> {
-        let mut crc = CRC.digest();
-        for word in [at, self.len, Self::PAGE, Self::UNIT] {
-            crc.update(&word.to_le_bytes());
-        }
-        crc
+    fn salt(&self, at: u32) -> u32 {
+        fingerprint(0, [at, self.len, Self::PAGE, Self::UNIT].map(u32::to_le_bytes).as_flattened())
     }
+}
+
+/// Returns `true` if the byte at `index` of a frame belongs to its payload of `len` bytes.
+fn is_payload(index: u32, len: u16) -> bool {
+    (HEADER_LEN..HEADER_LEN + u32::from(len)).contains(&index)
 }

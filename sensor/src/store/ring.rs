@@ -239,8 +239,7 @@ impl<F: NorFlash> Ring<F> {
             index = index.wrapping_add(1);
         };
         for _ in 0..self.pages() {
-            let first = chip.read(at)?;
-            if chip.read_frame(at, first, &mut payload)?.ok_or(Cause::Flash)?.has(LAST) {
+            if chip.read_frame(at, &mut payload)?.ok_or(Cause::Flash)?.has(LAST) {
                 return Ok(());
             }
             at = self.after(at - at % Self::PAGE);

@@ -1,16 +1,24 @@
 //! What a sensor remembers besides its records. `FORMAT.md` lists the same fields in the same order.
 
+use core::slice::IterMut;
 use heapless::Vec;
 
 /// The longest name in the DNS.
 pub(crate) const MAX_HOST_LEN: usize = 253;
+/// The size of the state with the longest host.
+pub(super) const MAX_LEN: usize = 116 + MAX_HOST_LEN;
 /// The size for which the state's rings have room. Later versions may append fields up to it.
-pub(super) const MAX_LEN: usize = 448;
+pub(super) const RESERVED_LEN: u32 = 448;
+
+/// A pass over the fields that either loads or saves them, so that both have the same layout.
+pub(super) struct Transfer<'b> {
+    pub(super) bytes: IterMut<'b, u8>,
+    pub(super) loads: bool,
+}
 
 /// A value that is saved as little-endian bytes.
 pub(super) trait Saved {
-    /// Passes each field to `exchange`, which copies the bytes out to save them, or in to load them.
-    fn exchange(&mut self, exchange: &mut dyn FnMut(&mut [u8]));
+    fn transfer(&mut self, transfer: &mut Transfer<'_>);
 }
 
 /// Defines structs whose fields are saved in the order of their declaration.
@@ -20,8 +28,8 @@ macro_rules! saved { ($($(#[$meta:meta])* struct $name:ident { $($(#[$doc:meta])
     pub(crate) struct $name { $($(#[$doc])* pub(crate) $field: $type,)* }
 
     impl Saved for $name {
-        fn exchange(&mut self, exchange: &mut dyn FnMut(&mut [u8])) {
-            $(self.$field.exchange(exchange);)*
+        fn transfer(&mut self, transfer: &mut Transfer<'_>) {
+            $(self.$field.transfer(transfer);)*
         }
     }
 )* } }
@@ -84,27 +92,31 @@ saved! {
 
 macro_rules! integers { ($($type:ty)*) => { $(
     impl Saved for $type {
-        fn exchange(&mut self, exchange: &mut dyn FnMut(&mut [u8])) {
+        #[inline(never)]
+        fn transfer(&mut self, transfer: &mut Transfer<'_>) {
             let mut bytes = self.to_le_bytes();
-            exchange(&mut bytes);
+            bytes.transfer(transfer);
             *self = Self::from_le_bytes(bytes);
         }
     }
 )* } }
 integers!(u8 u16 i16 u32 i32 i64);
 
-impl<const N: usize> Saved for [u8; N] {
-    fn exchange(&mut self, exchange: &mut dyn FnMut(&mut [u8])) {
-        exchange(self);
+impl Saved for [u8] {
+    #[inline(never)]
+    fn transfer(&mut self, transfer: &mut Transfer<'_>) {
+        for (field, byte) in self.iter_mut().zip(&mut transfer.bytes) {
+            if transfer.loads { *field = *byte } else { *byte = *field }
+        }
     }
 }
 
 impl Saved for Vec<u8, MAX_HOST_LEN> {
-    fn exchange(&mut self, exchange: &mut dyn FnMut(&mut [u8])) {
+    fn transfer(&mut self, transfer: &mut Transfer<'_>) {
         let mut len = self.len() as u8;
-        len.exchange(exchange);
+        len.transfer(transfer);
         if self.resize_default(len.into()).is_ok() {
-            exchange(self);
+            self.as_mut_slice().transfer(transfer);
         }
     }
 }

@@ -1,0 +1,99 @@
+//! The traffic and the flash reads of a usual wake.
+
+use crate::rig::*;
+use kafka_sensor::sasl::Plain;
+use kafka_sim::{Cluster, Settings};
+
+fn bytes(cluster: &Cluster) -> u64 {
+    cluster.traffic().bytes_sent + cluster.traffic().bytes_received
+}
+
+#[test]
+fn a_usual_wake_is_one_write_among_many_producers() {
+    for (has_sasl, limit) in [(false, 230), (true, 400)] {
+        let users = Vec::from_iter(has_sasl.then(|| ("sensor".into(), "password".into())));
+        let (cluster, flash) = (cluster_with(Settings { users, ..Settings::default() }), chip());
+        for wake in 0..3 {
+            let (mut sensor, mut link, before) =
+                (boot(&CONFIG, &flash), Link::new(&cluster), bytes(&cluster));
+            sensor.send(&[b'x'; 20]).unwrap();
+            match has_sasl {
+                true => sensor.flush_with_sasl(&mut link, MINUTE, || Plain {
+                    username: "sensor",
+                    password: "password",
+                }),
+                false => sensor.flush(&mut link, MINUTE),
+            }
+            .unwrap();
+            let bytes = bytes(&cluster) - before;
+            assert!(
+                wake == 0 || link.writes == 1 && bytes <= limit,
+                "{} writes, {bytes} bytes",
+                link.writes
+            );
+            cluster.add_producers(TOPIC, 0, 5_000);
+            cluster.advance(7 * DAY);
+        }
+        assert_eq!((log(&cluster).len(), cluster.complaints()), (3, vec![]));
+    }
+}
+
+#[test]
+fn reads_grow_no_faster_than_the_pages() {
+    let most_read = |pages: usize| {
+        let (cluster, flash) = (cluster(), Chip::blank(pages, 0xff));
+        // Every page has been used, as on an old device.
+        for _ in 0..pages {
+            wake(&CONFIG, &flash, &cluster, &[&*"x".repeat(280); 13]);
+        }
+        let reads = (0..200).map(|_| {
+            flash.model.chip().bytes_read = 0;
+            wake(&CONFIG, &flash, &cluster, &["twenty bytes of data"]);
+            flash.model.chip().bytes_read
+        });
+        let reads: Vec<_> = reads.collect();
+        let (mean, most) =
+            (reads.iter().sum::<usize>() / reads.len(), *reads.iter().max().unwrap());
+        println!("{pages} pages: a wake reads {mean} bytes on average, and at most {most}");
+        most
+    };
+    let (small, large) = (most_read(16), most_read(160));
+    assert!(large <= small + (160 - 16) * 320, "{small} and {large}");
+}
+
+#[test]
+fn a_backlog_is_read_a_few_times_however_long_it_is() {
+    let read_per_record = |pages: usize| {
+        let (cluster, flash) = (cluster(), crate::flash::Blocking::<4, 256>::blank(pages, 0xff));
+        let mut sensor = boot(&CONFIG, &flash);
+        while sensor.send(&[b'x'; 20]).is_ok() {}
+        flash.model.chip().bytes_read = 0;
+        flush(&mut sensor, &cluster).unwrap();
+        flash.model.chip().bytes_read / log(&cluster).len()
+    };
+    assert!(read_per_record(1_000) <= read_per_record(100) * 11 / 10);
+}
+
+#[test]
+fn a_wake_without_records_neither_connects_nor_writes() {
+    let (cluster, flash) = (cluster(), chip());
+    wake(&CONFIG, &flash, &cluster, &["1"]);
+    let before = (cluster.traffic(), flash.model.chip().changes);
+    wake(&CONFIG, &flash, &cluster, &[]);
+    assert_eq!((cluster.traffic(), flash.model.chip().changes), before);
+}
+
+#[test]
+fn capacity_and_wear_are_as_documented() {
+    for (pages, capacity, wakes_per_erase) in [(4, 170, 13), (16, 1_020, 26)] {
+        let (cluster, flash) = (cluster(), Chip::blank(pages, 0xff));
+        let mut sensor = boot(&CONFIG, &flash);
+        while sensor.send(&[b'x'; 20]).is_ok() {}
+        assert_eq!(sensor.status().waiting, capacity);
+        flush(&mut sensor, &cluster).unwrap();
+        flash.model.chip().wear.fill(0);
+        (0..260).for_each(|_| _ = wake(&CONFIG, &flash, &cluster, &["twenty bytes of data"]));
+        let wear = *flash.model.chip().wear.iter().max().unwrap();
+        assert!(wear <= 260 / wakes_per_erase, "{wear} erases with {pages} pages");
+    }
+}

@@ -1,0 +1,107 @@
+//! Sizes, timestamps, refusals and a full store.
+
+use crate::flash::Blocking;
+use crate::rig::*;
+use kafka_sensor::{Cause, Config, ErrorCode, Sensor};
+
+#[test]
+fn the_buffer_limits_a_record_and_a_page_does_not() {
+    let (cluster, flash) = (cluster(), Blocking::<32, 128>::blank(160, 0));
+    let mut sensor = Sensor::open_with(&CONFIG, flash, 0..160 * 128, [0; 4_096]).unwrap();
+    let largest = 4_096 - 8 - 144 - 64;
+    assert_eq!(sensor.send(&vec![0; largest + 1]), Err(Cause::TooLarge));
+    let values = [vec![0; largest], vec![], vec![0xff; 1_000], (0..=255).collect()];
+    for _ in 0..5 {
+        values.iter().for_each(|value| sensor.send_at(value, cluster.timestamp()).unwrap());
+        flush(&mut sensor, &cluster).unwrap();
+        assert!(cluster.values(TOPIC, 0).ends_with(&values));
+    }
+}
+
+#[test]
+fn a_record_that_is_larger_than_the_store_drops_nothing() {
+    let config = CONFIG.drop_oldest(true);
+    let mut sensor = Sensor::open_with(&config, chip(), 0..0x4000, [0; 10_000]).unwrap();
+    sensor.send(b"1").unwrap();
+    assert_eq!((sensor.send(&[0; 9_000]), sensor.status().waiting), (Err(Cause::TooLarge), 1));
+}
+
+#[test]
+fn a_full_store_says_so_and_drains() {
+    let (cluster, flash, mut sent) = (cluster(), chip(), Vec::new());
+    for _ in 0..3 {
+        let mut sensor = boot(&CONFIG, &flash);
+        while sensor.send(sent.len().to_string().as_bytes()).is_ok() {
+            sent.push(sent.len().to_string());
+        }
+        assert_eq!(boot(&CONFIG, &flash).send(b"one more"), Err(Cause::Full));
+        wake(&CONFIG, &flash, &cluster, &[]);
+    }
+    assert!(sent.len() > 300 && log(&cluster) == sent);
+}
+
+#[test]
+fn records_have_their_own_time_or_that_of_sending() {
+    let (cluster, flash) = (cluster(), chip());
+    let (mut sensor, measured) = (boot(&CONFIG, &flash), cluster.timestamp());
+    sensor.send(b"1").unwrap();
+    sensor.send_at(b"2", measured).unwrap();
+    sensor.send_at(b"3", -5).unwrap();
+    cluster.advance(DAY);
+    flush(&mut sensor, &cluster).unwrap();
+    let days = cluster
+        .records(TOPIC, 0, 0)
+        .into_iter()
+        .map(|record| (record.timestamp - measured) / 86_400_000);
+    assert!(days.eq([1, 0, 1]));
+}
+
+#[test]
+fn a_wrong_clock_costs_no_record() {
+    for years in [-50, 1] {
+        let (cluster, flash) = (cluster(), chip());
+        let (mut sensor, mut link) = (boot(&CONFIG, &flash), Link::new(&cluster));
+        link.skew = Some(years * 365 * 86_400_000);
+        sensor.send(b"1").unwrap();
+        sensor.flush(&mut link, MINUTE).unwrap();
+        assert_eq!(cluster.records(TOPIC, 0, 0)[0].timestamp, -1);
+    }
+}
+
+#[test]
+fn only_the_records_at_fault_are_refused() {
+    let (cluster, flash) = (cluster(), chip());
+    cluster.configure_topic(TOPIC, "max.message.bytes", "200");
+    let status = wake(&CONFIG, &flash, &cluster, &["1", &"x".repeat(200), "3"]);
+    assert_eq!((status.refused, status.refusal), (1, Some(ErrorCode::MessageTooLarge)));
+
+    let mut sensor = boot(&CONFIG, &flash);
+    for (value, hours) in [(b"4", 0), (b"5", 2), (b"6", 0)] {
+        sensor.send_at(value, cluster.timestamp() + hours * 3_600_000).unwrap();
+    }
+    flush(&mut sensor, &cluster).unwrap();
+    let status = boot(&CONFIG, &flash).status();
+    assert_eq!(
+        (status.refused, status.uncertain, status.refusal),
+        (2, 0, Some(ErrorCode::InvalidTimestamp))
+    );
+    assert_eq!(log(&cluster), ["1", "3", "4", "6"]);
+    assert_eq!(cluster.complaints(), []);
+}
+
+#[test]
+fn settings_that_cannot_work_are_named() {
+    let long = "x".repeat(250);
+    for (bootstrap, topic, key, cause) in [
+        (" ,", TOPIC, "k", Cause::InvalidBootstrap),
+        ("a:1,b:x", TOPIC, "k", Cause::InvalidBootstrap),
+        ("SASL_SSL://a:1", TOPIC, "k", Cause::InvalidBootstrap),
+        ("a:1", "", "k", Cause::InvalidTopic),
+        ("a:1", "site/1", "k", Cause::InvalidTopic),
+        ("a:1", &long, "k", Cause::InvalidTopic),
+        ("a:1", &long[1..], &long, Cause::BufferTooSmall),
+    ] {
+        let config = Config::new(bootstrap, topic, key.as_bytes());
+        assert_eq!(Sensor::open(&config, chip(), 0..0x4000).err(), Some(cause));
+    }
+}

@@ -1,0 +1,151 @@
+//! A device on a simulated cluster.
+
+use crate::flash::Blocking;
+use embedded_io::{ErrorType, Read, Write};
+use embedded_storage::nor_flash::{NorFlash, ReadNorFlash};
+use kafka_codec::ApiKey;
+use kafka_sensor::{Cause, Config, Modem, Sensor, Status, Time};
+use kafka_sim::{Cluster, Effect, Fault, Settings, Stream};
+use std::io;
+use std::time::Duration;
+
+pub(crate) const TOPIC: &str = "readings";
+pub(crate) const CONFIG: Config<'_> = Config::new("localhost:9092", TOPIC, b"boiler-7");
+pub(crate) const MINUTE: Duration = Duration::from_secs(60);
+pub(crate) const DAY: Duration = Duration::from_secs(86_400);
+
+pub(crate) type Chip = Blocking<4, 4096>;
+
+pub(crate) fn chip() -> Chip {
+    Chip::blank(4, 0xff)
+}
+
+pub(crate) fn cluster() -> Cluster {
+    cluster_with(Settings::default())
+}
+
+pub(crate) fn cluster_with(settings: Settings) -> Cluster {
+    let cluster = Cluster::new(Settings { creates_topics: false, ..settings });
+    cluster.create_topic(TOPIC, 1);
+    cluster
+}
+
+/// Restores the power, and opens the whole chip.
+pub(crate) fn boot<'a, const W: usize, const P: usize>(
+    config: &'a Config<'a>,
+    flash: &Blocking<W, P>,
+) -> Sensor<'a, Blocking<W, P>> {
+    flash.model.chip().failing = 0;
+    Sensor::open(config, flash.clone(), 0..flash.capacity() as u32).unwrap()
+}
+
+/// Boots, stores `values` and delivers all records.
+pub(crate) fn wake(
+    config: &Config<'_>,
+    flash: &Chip,
+    cluster: &Cluster,
+    values: &[&str],
+) -> Status {
+    let mut sensor = boot(config, flash);
+    values.iter().for_each(|value| sensor.send(value.as_bytes()).unwrap());
+    flush(&mut sensor, cluster).unwrap();
+    sensor.status()
+}
+
+pub(crate) fn flush<F: NorFlash, B: AsMut<[u8]>>(
+    sensor: &mut Sensor<'_, F, B>,
+    cluster: &Cluster,
+) -> Result<(), Cause> {
+    sensor.flush(&mut Link::new(cluster), 5 * MINUTE)
+}
+
+/// Ends a wake after its batch has met `effect`, so that the batch is in doubt.
+pub(crate) fn leave_in_doubt<F: NorFlash>(
+    sensor: &mut Sensor<'_, F>,
+    cluster: &Cluster,
+    effect: Effect,
+) {
+    cluster.plan([Fault::at(ApiKey::PRODUCE, effect)]);
+    let before = cluster.requests(ApiKey::PRODUCE);
+    assert!(sensor.flush(&mut Link::new(cluster), Duration::from_millis(100)).is_err());
+    assert!(cluster.requests(ApiKey::PRODUCE) <= before + 1);
+}
+
+/// Returns the values in the first partition, without those of other producers.
+pub(crate) fn log(cluster: &Cluster) -> Vec<String> {
+    let own = cluster
+        .records(TOPIC, 0, 0)
+        .into_iter()
+        .filter(|record| record.key.as_deref() == Some(b"boiler-7"));
+    own.map(|record| String::from_utf8(record.value).unwrap()).collect()
+}
+
+pub(crate) struct Link<'c> {
+    cluster: &'c Cluster,
+    stream: Option<Stream>,
+    timeout: Duration,
+    /// The error of the clock in milliseconds, or `None` without a clock.
+    pub(crate) skew: Option<i64>,
+    pub(crate) writes: usize,
+    pub(crate) on_write: Option<Box<dyn FnMut() + 'c>>,
+}
+
+impl<'c> Link<'c> {
+    pub(crate) fn new(cluster: &'c Cluster) -> Self {
+        Self { cluster, stream: None, timeout: MINUTE, skew: Some(0), writes: 0, on_write: None }
+    }
+}
+
+impl ErrorType for Link<'_> {
+    type Error = io::Error;
+}
+
+impl Read for Link<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let stream = self.stream.as_mut().unwrap();
+        stream.set_read_timeout(self.timeout);
+        stream.read(buffer)
+    }
+}
+
+impl Write for Link<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.writes += 1;
+        self.on_write.iter_mut().for_each(|call| call());
+        self.stream.as_mut().unwrap().write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+impl Modem for Link<'_> {
+    fn now(&mut self) -> Time {
+        // The timer wraps within the first wake.
+        let millis = (self.cluster.now().as_millis() as u32).wrapping_sub(5);
+        Time { millis, unix_millis: self.skew.map(|skew| self.cluster.timestamp() + skew) }
+    }
+
+    fn sleep(&mut self, millis: u32) {
+        self.cluster.advance(Duration::from_millis(millis.into()));
+    }
+
+    fn set_timeout(&mut self, millis: u32) {
+        assert!(millis > 0);
+        self.timeout = Duration::from_millis(millis.into());
+    }
+
+    fn connect(&mut self, host: &str, port: u16) -> io::Result<()> {
+        assert!(self.stream.is_none(), "the last connection is still open");
+        if host == "blackhole" {
+            self.cluster.advance(self.timeout);
+        }
+        self.stream = Some(self.cluster.try_connect(&format!("{host}:{port}"))?);
+        Ok(())
+    }
+
+    fn close(&mut self) {
+        self.stream = None;
+    }
+}
