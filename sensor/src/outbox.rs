@@ -329,6 +329,7 @@ impl<'a, F: NorFlash> Outbox<'a, F> {
     }
 
     /// Counts the waiting records before `end` as uncertain, each at most once.
+    #[inline(never)]
     fn count_uncertain(&mut self, end: u32, doubt: Doubt) {
         let progress = self.store.progress_mut();
         if let added @ 1.. = end.saturating_sub(progress.first.max(progress.uncertain_end)) {
