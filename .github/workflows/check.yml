@@ -17,7 +17,7 @@ jobs:
           - drift oracle broker
           - kfake other-brokers rebalances
           - torture sim tls
-          - wide
+          - wide sensor
           - site fuzz
           - features small tests-32 big-endian
           - bare-metal size budgets

@@ -30,7 +30,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: SEEDS=100..20000 cargo test --release -p kafka-edge despite_faults
-      - run: .ci/run wide-all slow-cluster fleet-bench fleet-all
+      - run: .ci/run wide-all sensor-all slow-cluster fleet-bench fleet-all
       - run: TORTURE_SECONDS=7200 .ci/run torture
 
   benchmarks:

@@ -2,21 +2,14 @@
 #![no_std]
 #![deny(clippy::indexing_slicing, clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
-// From the top down. Each module uses only those after it.
-mod modem;
-
-mod sensor;
-
-mod connection;
-
-mod route;
-
-mod outbox;
-
-mod store;
-
 mod config;
+mod connection;
+mod modem;
+mod outbox;
+mod route;
+mod sensor;
 mod status;
+mod store;
 mod time;
 
 pub use config::Config;

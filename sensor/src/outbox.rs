@@ -189,7 +189,7 @@ impl<'a, F: NorFlash> Outbox<'a, F> {
     /// Takes the high watermark, from which a search for the next batch can start.
     pub(crate) fn set_high_watermark(&mut self, offset: i64) {
         if self.batch == Batch::None {
-            self.store.progress_mut().offset = offset;
+            self.store.set_offset(offset);
         } else if offset < self.store.progress().offset {
             // The topic was recreated on a cluster without topic ids, or truncated. The batch can be anywhere.
             self.skip_gap(0);

@@ -244,7 +244,7 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
         {
             return Ok(Next::Sleep(millis));
         } else if is_empty {
-            store.save(Unsaved::Route)?;
+            store.save(Unsaved::Hints)?;
             (self.cause, self.failures, self.redirects) = (Cause::Pending, 0, 0);
             return Ok(Next::Done);
         }
@@ -324,7 +324,7 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
         }
         self.connection = None;
         self.outbox.end_attempt(true);
-        match self.outbox.store.save(Unsaved::Route) {
+        match self.outbox.store.save(Unsaved::Hints) {
             Err(cause) => self.cause = cause,
             Ok(()) if self.outbox.waiting() == 0 => self.cause = Cause::Pending,
             Ok(()) => {}

@@ -64,7 +64,8 @@ pub(crate) struct Store<F> {
 #[derive(Clone, Copy, PartialEq, PartialOrd)]
 pub(crate) enum Unsaved {
     Nothing,
-    Route,
+    /// Changes that only save time. They are not worth a write at each retry.
+    Hints,
     Progress,
 }
 
@@ -201,9 +202,14 @@ impl<F: NorFlash> Store<F> {
 
     pub(crate) fn route_mut(&mut self) -> &mut Route {
         if self.unsaved == Unsaved::Nothing {
-            self.unsaved = Unsaved::Route;
+            self.unsaved = Unsaved::Hints;
         }
         &mut self.route
+    }
+
+    /// Sets the offset while there is no batch. It is saved with the next one.
+    pub(crate) const fn set_offset(&mut self, offset: i64) {
+        self.progress.offset = offset;
     }
 
     /// Returns the number of the next record.

@@ -3,7 +3,7 @@
 # of the repository. A new part also needs its tools in `install`, a row in check.sh, and a job in .github/workflows.
 
 # The crates that are published, as options for cargo.
-packages=(-p kafka-codec -p kafka-codec-cli -p kafka-edge -p kafka-sim)
+packages=(-p kafka-codec -p kafka-codec-cli -p kafka-edge -p kafka-sensor -p kafka-sim)
 
 # Prints all features of the crate in the current directory, except for those named.
 features() { # [FEATURE]...
@@ -84,7 +84,7 @@ part_coverage() {
 part_oldest() {
     local version
     version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
-    cargo "+$version" check --all-features -p kafka-codec -p kafka-codec-cli -p kafka-sim
+    cargo "+$version" check --all-features -p kafka-codec -p kafka-codec-cli -p kafka-sensor -p kafka-sim
     cargo "+$version" check -p kafka-edge-c --profile c
     # smoltcp needs a newer compiler.
     cargo "+$version" check -p kafka-edge --features "$(cd edge && features embassy-net | xargs)"
@@ -223,6 +223,19 @@ part_wide() {
 # The same in 100,000 worlds.
 part_wide-all() {
     run_wide 0..100000 --jobs "$(nproc)"
+}
+
+# The flash and RAM of kafka-sensor on a Cortex-M0, and 2,000 random worlds.
+part_sensor() {
+    tools/benchmarks/size/sensor/report
+    run_wide 0..2000 --sensor
+}
+
+# The sensor in 100,000 worlds, the cost of its wakes on real brokers, and 1,000 sensors with power cuts.
+part_sensor-all() {
+    run_wide 0..100000 --sensor --jobs "$(nproc)"
+    tools/simulation/fleet/run sensor-wakes
+    tools/simulation/fleet/run sensors
 }
 
 run_wide() { # ARGUMENT...

@@ -168,7 +168,8 @@ impl Connection {
                 }
 
                 (Step::Fetch, Records(PartitionData::records, chunk)) => {
-                    if !outbox.scan(&mut response.search, chunk.bytes) && !chunk.is_last() {
+                    let is_within_limit = outbox.scan(&mut response.search, chunk.bytes);
+                    if !is_within_limit && !chunk.is_last() {
                         return Ok(Some(Input::Leave));
                     }
                 }

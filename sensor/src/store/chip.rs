@@ -32,7 +32,7 @@ impl<F: NorFlash> Chip<F> {
     pub(super) const UNIT: u32 =
         match if F::WRITE_SIZE > F::READ_SIZE { F::WRITE_SIZE } else { F::READ_SIZE } {
             ..=8 => 8,
-            ..=16 => 16,
+            9..=16 => 16,
             _ => MAX_UNIT as u32,
         };
 

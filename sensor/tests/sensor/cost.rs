@@ -44,7 +44,7 @@ fn reads_grow_no_faster_than_the_pages() {
         let (cluster, flash) = (cluster(), Chip::blank(pages, 0xff));
         // Every page has been used, as on an old device.
         for _ in 0..pages {
-            wake(&CONFIG, &flash, &cluster, &[&*"x".repeat(280); 13]);
+            wake(&CONFIG, &flash, &cluster, &["twenty bytes of data"; 85]);
         }
         let reads = (0..200).map(|_| {
             flash.model.chip().bytes_read = 0;
@@ -58,7 +58,7 @@ fn reads_grow_no_faster_than_the_pages() {
         most
     };
     let (small, large) = (most_read(16), most_read(160));
-    assert!(large <= small + (160 - 16) * 320, "{small} and {large}");
+    assert!(large <= small + (160 - 16) * 64, "{small} and {large}");
 }
 
 #[test]
@@ -81,6 +81,16 @@ fn a_wake_without_records_neither_connects_nor_writes() {
     let before = (cluster.traffic(), flash.model.chip().changes);
     wake(&CONFIG, &flash, &cluster, &[]);
     assert_eq!((cluster.traffic(), flash.model.chip().changes), before);
+}
+
+#[test]
+fn retries_do_not_wear_the_flash() {
+    let (cluster, flash) = (cluster(), chip());
+    cluster.set_idempotence_allowed(false);
+    let mut sensor = boot(&CONFIG, &flash);
+    sensor.send(b"1").unwrap();
+    assert!(sensor.flush(&mut Link::new(&cluster), DAY).is_err());
+    assert_eq!(flash.model.chip().wear.iter().max(), Some(&1));
 }
 
 #[test]
