@@ -55,14 +55,8 @@ impl<F: NorFlash> Ring<F> {
     /// Finds the head, and returns the ring with the number after its newest entry.
     pub(super) fn mount(chip: &mut Chip<F>, start: u32, end: u32) -> Result<(Self, u32), Cause> {
         // An empty ring begins as if its last page were full.
-        let mut ring = Self {
-            start,
-            end,
-            head: end - Self::PAGE,
-            lap: LAP,
-            free: Some(end),
-            flash: PhantomData,
-        };
+        let mut ring =
+            Self { start, end, head: end - Self::PAGE, lap: LAP, free: None, flash: PhantomData };
         let (mut page, mut first_lap) = (start, None);
         while page < end {
             if let Some(frame) = chip.next_frame(&mut Scan::new(page))?
@@ -73,7 +67,11 @@ impl<F: NorFlash> Ring<F> {
             page += Self::PAGE;
         }
         let survey = Self::survey(chip, ring.head)?;
-        ring.free = Some(if first_lap.is_some() { survey.used } else { end });
+        // The next page may begin with a torn frame that reads as valid later. It has to be erased before its number is reused.
+        let mut next = Scan::new(ring.after(ring.head));
+        let is_torn = chip.next_frame(&mut next)?.is_none() && next.used != next.page;
+        ring.free =
+            Some(if first_lap.is_none() || is_torn { ring.head + Self::PAGE } else { survey.used });
         Ok((ring, survey.finished))
     }
 

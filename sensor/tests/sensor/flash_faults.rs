@@ -139,19 +139,24 @@ fn power_cuts_again_and_again_lose_nothing() {
 
 #[test]
 fn a_torn_record_that_becomes_readable_does_not_replace_the_next() {
-    let (cluster, flash) = (cluster(), chip());
-    wake(&CONFIG, &flash, &cluster, &["1"]);
-    boot(&CONFIG, &flash).send(b"weak").unwrap();
-    // The power failed in the record's last write, so it has no mark, and one of its bits reads wrong for now.
-    let at = flash.model.find(b"weak");
-    let mut bytes = flash.model.chip().bytes.clone();
-    bytes[at + 8..][..16].fill(0xff);
-    bytes[at] ^= 1;
-    let flash = Chip { model: crate::chip::Flash::with(bytes), erased: 0xff };
-    boot(&CONFIG, &flash).send(b"2").unwrap();
-    flash.model.chip().bytes[at] ^= 1;
-    wake(&CONFIG, &flash, &cluster, &[]);
-    assert_eq!(log(&cluster), ["1", "2"]);
+    // The longer one begins a page, although the next record would still fit the one before.
+    for len in [4, 284] {
+        let (cluster, flash) = (cluster(), Blocking::<4, 512>::blank(4, 0xff));
+        boot(&CONFIG, &flash).send(&[b'1'; 200]).unwrap();
+        boot(&CONFIG, &flash).send(&vec![b'w'; len]).unwrap();
+        // The power failed in the record's last write, so it has no mark, and one of its bits reads wrong for now.
+        let at = flash.model.find(b"wwww");
+        let mut bytes = flash.model.chip().bytes.clone();
+        bytes[at + 8..][..16].fill(0xff);
+        bytes[at] ^= 1;
+        let flash = Blocking::<4, 512> { model: crate::chip::Flash::with(bytes), erased: 0xff };
+        boot(&CONFIG, &flash).send(b"2").unwrap();
+        if flash.model.chip().bytes[at + 1] == b'w' {
+            flash.model.chip().bytes[at] ^= 1;
+        }
+        flush(&mut boot(&CONFIG, &flash), &cluster).unwrap();
+        assert_eq!(log(&cluster)[1..], ["2"]);
+    }
 }
 
 /// Returns a device that has delivered "0", has "1" and "2" in doubt, and has not sent "3" and "4".
