@@ -127,8 +127,11 @@ impl<'a> Config<'a> {
     }
 
     /// Returns the host and the port of an entry of the bootstrap list.
-    pub(crate) fn address(&self, index: usize) -> Option<(&'a [u8], u16)> {
-        bootstrap::parse(self.entry(index)?, Some(DEFAULT_PORT))
+    pub(crate) fn address(&self, index: usize) -> Option<(&'a str, u16)> {
+        let (host, port) = bootstrap::parse(self.entry(index)?, Some(DEFAULT_PORT))?;
+        // As a part of the list, the host is known to be UTF-8.
+        let start = host.as_ptr().addr() - self.bootstrap.as_ptr().addr();
+        Some((self.bootstrap.get(start..start + host.len())?, port))
     }
 
     /// Returns the size up to which a batch fits a request of any version, so that it can be resent to any broker.

@@ -2,7 +2,7 @@
 
 use crate::config::Config;
 use crate::status::Cause;
-use crate::store::{Route, fingerprint};
+use crate::store::{MAX_HOST_LEN, Route, fingerprint, push_ascii};
 
 impl Route {
     /// Returns the fingerprint of the settings that a route depends on.
@@ -20,7 +20,7 @@ impl Route {
     }
 
     /// Returns the host and the port to connect to.
-    pub(crate) fn address<'a>(&'a self, config: &Config<'a>) -> (&'a [u8], u16) {
+    pub(crate) fn address<'a>(&'a self, config: &Config<'a>) -> (&'a str, u16) {
         let entry = config.address(self.entry(config)).filter(|_| self.tries_leader == 0);
         entry.unwrap_or((&self.host, self.port))
     }
@@ -46,21 +46,23 @@ impl Route {
         port: u16,
     ) -> Result<bool, Cause> {
         // Drivers put the name into AT commands.
-        if !host.iter().all(|byte| byte.is_ascii_graphic() && *byte != b'"') {
+        if host.len() > MAX_HOST_LEN
+            || !host.iter().all(|byte| byte.is_ascii_graphic() && *byte != b'"')
+        {
             return Err(Cause::Malformed);
         }
-        let is_connected = self.address(config) == (host, port);
+        let is_leader = |address: (&str, u16)| (address.0.as_bytes(), address.1) == (host, port);
+        let is_connected = is_leader(self.address(config));
         if !is_connected {
             self.versions = Default::default();
-            if (&*self.host, self.port) == (host, port) {
+            if is_leader((&self.host, self.port)) {
                 // This leader has just failed. If it fails again, another broker may know better.
                 self.skip(config);
             }
         }
         self.host.clear();
-        (self.tries_leader, self.port) = (0, port);
-        self.host.extend_from_slice(host).map_err(|_| Cause::Malformed)?;
-        self.tries_leader = 1;
+        host.iter().for_each(|byte| push_ascii(&mut self.host, *byte));
+        (self.tries_leader, self.port) = (1, port);
         Ok(is_connected)
     }
 }

@@ -182,7 +182,7 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
         match next {
             Next::Connect => {
                 let (host, port) = self.outbox.store.route().address(config);
-                Action::Connect { host: str::from_utf8(host).unwrap_or_default(), port, timeout_ms }
+                Action::Connect { host, port, timeout_ms }
             }
             Next::Write(range) => Action::Write {
                 bytes: self.buffer.as_mut().get(range).unwrap_or_default(),

@@ -5,7 +5,7 @@ mod frame;
 mod ring;
 mod state;
 
-pub(crate) use state::{Progress, Route};
+pub(crate) use state::{MAX_HOST_LEN, Progress, Route, push_ascii};
 
 use crate::status::Cause;
 use chip::Chip;

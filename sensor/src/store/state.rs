@@ -1,7 +1,7 @@
 //! What a sensor remembers besides its records. `FORMAT.md` lists the same fields in the same order.
 
 use core::slice::IterMut;
-use heapless::Vec;
+use heapless::String;
 
 /// The longest name in the DNS.
 pub(crate) const MAX_HOST_LEN: usize = 253;
@@ -86,7 +86,7 @@ saved! {
         versions: [u8; 5],
         node_id: i32,
         port: u16,
-        host: Vec<u8, MAX_HOST_LEN>,
+        host: String<MAX_HOST_LEN>,
     }
 }
 
@@ -111,12 +111,20 @@ impl Saved for [u8] {
     }
 }
 
-impl Saved for Vec<u8, MAX_HOST_LEN> {
+impl Saved for String<MAX_HOST_LEN> {
     fn transfer(&mut self, transfer: &mut Transfer<'_>) {
         let mut len = self.len() as u8;
         len.transfer(transfer);
-        if self.resize_default(len.into()).is_ok() {
-            self.as_mut_slice().transfer(transfer);
+        let bytes = transfer.bytes.by_ref().take(len.into());
+        if transfer.loads {
+            bytes.for_each(|byte| push_ascii(self, *byte));
+        } else {
+            bytes.zip(self.bytes()).for_each(|(byte, own)| *byte = own);
         }
     }
+}
+
+/// Appends a byte of a host, if there is room. Hosts are ASCII, so no check of UTF-8 has to be linked.
+pub(crate) fn push_ascii(host: &mut String<MAX_HOST_LEN>, byte: u8) {
+    _ = host.push(char::from(byte & 0x7f));
 }
