@@ -1,6 +1,7 @@
 //! Keeps a copy of the cluster's logs, and compares the client's reports with it.
 
 pub mod cost;
+pub mod fates;
 pub mod ledger;
 pub mod problems;
 pub mod progress;
@@ -8,7 +9,8 @@ pub mod readings;
 
 use crate::failure::Verdict;
 use crate::feature::Feature;
-use crate::oracle::ledger::Ledger;
+use crate::oracle::fates::Fates;
+use crate::oracle::ledger::{Draft, Ledger};
 use crate::oracle::readings::Readings;
 use crate::program::Consumed;
 use crate::site::{Loss, Site};
@@ -21,6 +23,7 @@ pub struct Oracle<'w> {
     /// By topic and partition.
     logs: Vec<Vec<Log>>,
     pub ledger: Ledger<'w>,
+    pub fates: Fates<'w>,
     pub readings: Readings<'w>,
 }
 
@@ -54,12 +57,23 @@ impl<'w> Oracle<'w> {
     pub fn new(world: &'w World) -> Self {
         let logs =
             world.topics.iter().map(|topic| vec![Log::default(); topic.max_partitions]).collect();
-        Self { world, logs, ledger: Ledger::new(world), readings: Readings::new(world) }
+        Self {
+            world,
+            logs,
+            ledger: Ledger::new(world),
+            fates: Fates::new(world),
+            readings: Readings::new(world),
+        }
     }
 
     pub fn work(&self) -> Work {
         let (sent, read) = (self.ledger.work(), self.readings.work());
         Work { records: sent.records + read.records, bytes: sent.bytes + read.bytes }
+    }
+
+    /// Returns the records that `kafka-edge` still has to deliver or refuse.
+    pub fn waiting(&self) -> impl Iterator<Item = &Draft> {
+        self.fates.waiting(&self.ledger)
     }
 
     /// Copies the new records of all partitions.
@@ -87,11 +101,11 @@ impl<'w> Oracle<'w> {
         Ok(())
     }
 
-    /// Checks the client's fates and counts against the logs as they are now.
+    /// Checks the fates and counts of `kafka-edge` against the logs as they are now.
     pub fn audit(&mut self, site: &Site<'_>, kafka: Kafka<'_>) -> Verdict {
         self.sync(site)?;
-        self.ledger.check_fates(kafka)?;
-        self.ledger.check_counts(&kafka.status())
+        self.fates.check_fates(&mut self.ledger, kafka)?;
+        self.fates.check_counts(&self.ledger, &kafka.status())
     }
 
     pub fn consume(&mut self, site: &Site<'_>, topic: usize, record: &Consumed) -> Verdict {

@@ -6,6 +6,7 @@ use crate::dice::Dice;
 use crate::failure::{Verdict, ensure, fail};
 use crate::feature::Feature;
 use crate::oracle::Oracle;
+use crate::oracle::ledger::{Draft, Route};
 use crate::site::Site;
 use crate::task::Task;
 use crate::trace::{short, trace};
@@ -20,27 +21,6 @@ pub struct Outbox<'w> {
     dice: Dice,
     queues: Vec<VecDeque<Draft>>,
     next_id: usize,
-}
-
-/// A record of the program. Its value begins with `#`, the id and `-`.
-pub struct Draft {
-    pub id: usize,
-    pub topic: usize,
-    pub route: Route,
-    pub value: String,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Route {
-    Any,
-    Key(String),
-    Partition(usize),
-}
-
-impl Route {
-    pub fn key(&self) -> Option<&[u8]> {
-        if let Self::Key(key) = self { Some(key.as_bytes()) } else { None }
-    }
 }
 
 impl<'w> Outbox<'w> {
@@ -78,7 +58,13 @@ impl<'w> Outbox<'w> {
 
     pub fn add(&mut self, topic: usize, route: Route, len: usize) {
         let value = self.dice.pad(format!("#{}-", self.next_id), len);
-        self.queues[topic].push_back(Draft { id: self.next_id, topic, route, value });
+        self.queues[topic].push_back(Draft {
+            id: self.next_id,
+            topic,
+            route,
+            value,
+            timestamp: None,
+        });
         self.next_id += 1;
     }
 
@@ -124,7 +110,8 @@ impl<'w> Outbox<'w> {
                     short(&topic.name),
                     value.len()
                 );
-                oracle.ledger.take(queue.pop_front().expect("it has a front"), ticket)?;
+                let draft = queue.pop_front().expect("it has a front");
+                oracle.fates.take(&mut oracle.ledger, draft, ticket)?;
                 has_sent = true;
             }
         }

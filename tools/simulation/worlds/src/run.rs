@@ -121,7 +121,7 @@ impl Life<'_, '_, '_, '_> {
         for _ in 0..MAX_BUSY_POLLS {
             self.device.poll();
             if self.program.poll(self.kafka.resumed()).is_some() {
-                return self.oracle.ledger.resume(&self.kafka.status());
+                return self.oracle.fates.resume(&mut self.oracle.ledger, &self.kafka.status());
             }
         }
         failure::fail!("progress: the store is not loaded", "{}", problems::describe(self.kafka))
@@ -129,8 +129,8 @@ impl Life<'_, '_, '_, '_> {
 
     fn end(&mut self) -> Verdict {
         self.oracle.audit(self.site, self.kafka)?;
-        self.oracle.ledger.check_old_fates(self.kafka)?;
-        self.oracle.ledger.cut_power(self.kafka.status());
+        self.oracle.fates.check_old_fates(&self.oracle.ledger, self.kafka)?;
+        self.oracle.fates.cut_power(&mut self.oracle.ledger, self.kafka.status());
         self.oracle.readings.allow_restart();
         self.meter.disturb();
         trace!("story", "power off");
@@ -292,7 +292,7 @@ impl Life<'_, '_, '_, '_> {
         }
         let report = self.kafka.report();
         let before = std::mem::replace(&mut self.report, report);
-        self.oracle.ledger.note_promise(report.promise);
+        self.oracle.fates.note_promise(&mut self.oracle.ledger, report.promise);
         if (before.delivered, before.refused) != (report.delivered, report.refused) {
             self.oracle.audit(self.site, self.kafka)?;
         }

@@ -56,6 +56,11 @@ impl World {
         self.features.has(feature)
     }
 
+    /// Returns `true` if records and the producer's state survive a power cut.
+    pub fn has_store(&self) -> bool {
+        self.has(Feature::Store)
+    }
+
     /// Returns `true` if the cluster may destroy acknowledged records.
     pub fn destroys_records(&self) -> bool {
         self.features.any(&[

@@ -1,22 +1,16 @@
-//! Truth about produced records: tickets, fates, counts, loss, duplicates, order and partitions.
+//! Truth about produced records, for any client: what it has taken, and contents, duplicates, order and partitions in the log.
 
 use crate::clock::{self, HOUR, MINUTE};
-use crate::failure::{Verdict, ensure, fail};
-use crate::feature::Feature;
+use crate::failure::{Verdict, ensure};
 use crate::oracle::Work;
-use crate::program::{Draft, Route};
 use crate::trace::trace;
 use crate::world::World;
-use kafka_edge::{Fate, Kafka, Outcome, Promise, Reason, Status, Ticket};
 use kafka_sim::Record;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Java's `metadata.max.age.ms`.
 const METADATA_AGE: Duration = Duration::from_secs(300);
-
-/// The number of ranges of refused records that a device remembers.
-const REFUSED_RANGES: u64 = 8;
 
 pub struct Ledger<'w> {
     world: &'w World,
@@ -32,37 +26,47 @@ pub struct Ledger<'w> {
     merged_at: Vec<Option<Duration>>,
     /// Each topic's last number of partitions.
     last_sizes: Vec<usize>,
-    /// The status at the last power cut.
-    last_status: Option<Status>,
-    has_reported_at_least_once: bool,
-    /// `true` from a restart with a store until the first record is complete.
-    is_waking: bool,
+    /// `true` if the client has reported that a broker may have taken a batch out of turn.
+    may_reorder: bool,
     work: Work,
-    /// The number of refused records in the last status.
-    refused: u64,
 }
 
-struct Entry {
-    draft: Draft,
+/// A record that the client has taken.
+pub struct Entry {
+    pub draft: Draft,
     taken_at: Duration,
-    is_oversized: bool,
+    pub is_oversized: bool,
     /// `true` if the record may go ahead of the Metadata request, by the number of partitions in the store.
     may_go_ahead: bool,
-    state: State,
+    /// `true` if a power cut has taken the record from the client.
+    pub is_forgotten: bool,
     /// `true` if the log has ever had the record.
-    was_written: bool,
+    pub was_written: bool,
     /// The number of copies in the log now.
     copies: usize,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq)]
-enum State {
-    Waiting(Ticket),
-    Ended(Ticket, Outcome),
-    /// The store has it from before a power cut.
-    Restored,
-    /// A power cut has taken it from the client.
-    Forgotten,
+/// A record of the program. Its value begins with `#`, the id and `-`.
+pub struct Draft {
+    pub id: usize,
+    pub topic: usize,
+    pub route: Route,
+    pub value: String,
+    /// The timestamp, if the program sets it.
+    pub timestamp: Option<i64>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Route {
+    Any,
+    Key(String),
+    Partition(usize),
+}
+
+impl Route {
+    pub fn key(&self) -> Option<&[u8]> {
+        if let Self::Key(key) = self { Some(key.as_bytes()) } else { None }
+    }
 }
 
 impl<'w> Ledger<'w> {
@@ -75,12 +79,13 @@ impl<'w> Ledger<'w> {
             sizes: vec![BTreeMap::new(); world.topics.len()],
             merged_at: vec![None; world.topics.len()],
             last_sizes: vec![0; world.topics.len()],
-            last_status: None,
-            has_reported_at_least_once: false,
-            is_waking: false,
+            may_reorder: false,
             work: Work::default(),
-            refused: 0,
         }
+    }
+
+    pub fn entries(&self) -> &[Entry] {
+        &self.entries
     }
 
     pub fn work(&self) -> Work {
@@ -98,44 +103,37 @@ impl<'w> Ledger<'w> {
         }
     }
 
-    pub fn note_promise(&mut self, promise: Promise) {
-        self.has_reported_at_least_once |= promise == Promise::AtLeastOnce;
+    /// Notes a record that is complete without being in the log.
+    pub fn note_refusal(&mut self, bytes: usize) {
+        self.work.add(bytes);
     }
 
-    /// Returns the records that the client still has to deliver or refuse.
-    pub fn waiting(&self) -> impl Iterator<Item = &Draft> {
-        let is_waiting = |entry: &&Entry| match entry.state {
-            State::Waiting(_) => true,
-            State::Restored => !entry.was_written && !entry.is_oversized,
-            State::Ended(..) | State::Forgotten => false,
-        };
-        self.entries.iter().filter(is_waiting).map(|entry| &entry.draft)
+    pub fn allow_reordering(&mut self) {
+        self.may_reorder = true;
     }
 
     /// Notes that the client has taken a record.
-    pub fn take(&mut self, draft: Draft, ticket: Ticket) -> Verdict {
-        let has_ticket = |entry: &Entry| matches!(entry.state, State::Waiting(own) | State::Ended(own, _) if own == ticket);
-        ensure!(
-            !self.entries.iter().any(has_ticket),
-            "truth: two records have one ticket",
-            "#{}: {ticket:?}",
-            draft.id
-        );
+    pub fn take(&mut self, draft: Draft, may_go_ahead: bool) {
         let limit = self.world.topics[draft.topic].max_message_bytes;
         self.indexes.insert(draft.id, self.entries.len());
         self.entries.push(Entry {
             is_oversized: limit.is_some_and(|limit| draft.value.len() > limit),
             draft,
             taken_at: clock::now(),
-            may_go_ahead: self.is_waking || self.world.has(Feature::NoClock),
-            state: State::Waiting(ticket),
+            may_go_ahead,
+            is_forgotten: false,
             was_written: false,
             copies: 0,
         });
-        Ok(())
     }
 
-    fn index_of(&self, record: &Record) -> Option<usize> {
+    /// Notes that only the first `count` records that are not forgotten yet have survived a power cut.
+    pub fn keep(&mut self, count: usize) {
+        let kept = self.entries.iter_mut().filter(|entry| !entry.is_forgotten);
+        kept.skip(count).for_each(|entry| entry.is_forgotten = true);
+    }
+
+    pub fn index_of(&self, record: &Record) -> Option<usize> {
         let (id, _) = str::from_utf8(&record.value).ok()?.strip_prefix('#')?.split_once('-')?;
         self.indexes.get(&id.parse().ok()?).copied()
     }
@@ -152,16 +150,17 @@ impl<'w> Ledger<'w> {
         };
         self.check_partition(&self.entries[index], partition)?;
         let entry = &mut self.entries[index];
-        let Draft { id, route, value, .. } = &entry.draft;
+        let Draft { id, route, value, timestamp, .. } = &entry.draft;
         let is_same = topic == entry.draft.topic
             && record.value == value.as_bytes()
-            && record.key.as_deref() == route.key();
+            && record.key.as_deref() == route.key()
+            && timestamp.is_none_or(|own| own == record.timestamp);
         ensure!(is_same, "truth: a record has changed", "#{id} in topic {topic}: {record:?}");
         entry.copies += 1;
         if std::mem::replace(&mut entry.was_written, true) {
             trace!("oracle", "#{id} is written again, at {partition}@{}", record.offset);
             // Documented: without a store, a batch that stays in doubt until its producer expires may be written twice.
-            if !self.world.has(Feature::Store) && clock::now() > entry.taken_at + 24 * HOUR {
+            if !self.world.has_store() && clock::now() > entry.taken_at + 24 * HOUR {
                 entry.copies = 1;
             }
             return Ok(());
@@ -171,9 +170,9 @@ impl<'w> Ledger<'w> {
         // A request from before a power cut can arrive late. A broker that has lost the producer's records can take a batch out of
         // turn, which the client then reports and sends again.
         let is_ordered = *route != Route::Any
-            && entry.state != State::Forgotten
+            && !entry.is_forgotten
             && Some(entry.taken_at) > self.merged_at[topic]
-            && !(self.world.destroys_records() && self.has_reported_at_least_once);
+            && !(self.world.destroys_records() && self.may_reorder);
         ensure!(
             !is_ordered || *id >= *newest,
             "order: a record was overtaken",
@@ -218,169 +217,24 @@ impl<'w> Ledger<'w> {
         }
     }
 
-    pub fn check_fates(&mut self, kafka: Kafka<'_>) -> Verdict {
-        let has_overflowed = self.may_have_overflowed();
-        // A record from before a restart has no ticket, so only the count shows that it was refused.
-        let refused = kafka.report().refused;
-        if std::mem::replace(&mut self.refused, refused) < refused
-            && self.entries.iter().any(|entry| entry.state == State::Restored && entry.is_oversized)
-        {
-            self.work.add(0);
-        }
-        for entry in &mut self.entries {
-            if let State::Waiting(ticket) = entry.state
-                && let Some(outcome) = entry.check_outcome(kafka, ticket, has_overflowed)?
-            {
-                trace!("fate", "#{} {outcome:?}", entry.draft.id);
-                (entry.state, self.is_waking) = (State::Ended(ticket, outcome), false);
-                if !entry.was_written {
-                    self.work.add(entry.draft.value.len());
-                }
-            }
-        }
-        Ok(())
-    }
-
-    /// Returns `true` if the refused records can have been in more ranges than a device remembers.
-    fn may_have_overflowed(&self) -> bool {
-        self.count(|entry| entry.is_oversized) > REFUSED_RANGES
-    }
-
     /// Counts the records that are part of the client's counts.
-    fn count(&self, is_counted: fn(&Entry) -> bool) -> u64 {
-        self.entries
-            .iter()
-            .filter(|entry| entry.state != State::Forgotten && is_counted(entry))
-            .count() as u64
+    pub fn count(&self, is_counted: impl Fn(&Entry) -> bool) -> u64 {
+        self.entries.iter().filter(|entry| !entry.is_forgotten && is_counted(entry)).count() as u64
     }
 
-    pub fn check_counts(&self, status: &Status) -> Verdict {
-        let taken = self.count(|_| true);
-        ensure!(
-            status.taken == taken,
-            "truth: wrong count of taken records",
-            "{taken}, but {status}"
-        );
-        let delivered = self
-            .count(|entry| matches!(entry.state, State::Ended(_, Outcome::Delivered)))
-            ..=self.count(|entry| entry.was_written);
-        ensure!(
-            delivered.contains(&status.delivered),
-            "truth: wrong count of delivered records",
-            "{delivered:?}, but {status}"
-        );
-        let oversized = self.count(|entry| entry.is_oversized && !entry.was_written);
-        ensure!(
-            status.refused <= oversized,
-            "truth: wrong count of refused records",
-            "{oversized} are too large, but {status}"
-        );
-        let is_possible = status.stored <= taken
-            && status.in_flight <= status.waiting()
-            && status.lost + status.discarded + status.held == 0
-            && (status.cluster_changes == 0 || self.world.has(Feature::ClusterReplaced))
-            && (status.promise != Promise::Once || self.world.has(Feature::Store));
-        ensure!(is_possible, "truth: impossible status", "{status:?}");
-        Ok(())
+    /// Returns the ids of the records that the log has more than once.
+    pub fn duplicates(&self) -> Vec<usize> {
+        self.entries.iter().filter(|entry| entry.copies > 1).map(|entry| entry.draft.id).collect()
     }
 
-    /// Checks that each duplicate was reported.
-    pub fn check_duplicates(&self, status: &Status) -> Verdict {
-        let twice = self.entries.iter().filter(|entry| entry.copies > 1);
-        let ids: Vec<_> = twice.map(|entry| entry.draft.id).collect();
+    /// Checks that the client counts each duplicate as uncertain.
+    pub fn check_duplicates(&self, uncertain: u64) -> Verdict {
         ensure!(
-            ids.is_empty() || self.has_reported_at_least_once,
-            "duplicates: the promise was never AtLeastOnce",
-            "{ids:?}"
-        );
-        ensure!(
-            self.count(|entry| entry.copies > 1) <= status.uncertain,
+            self.count(|entry| entry.copies > 1) <= uncertain,
             "duplicates: more than are counted as uncertain",
-            "{} for {ids:?}",
-            status.uncertain
+            "{uncertain} for {:?}",
+            self.duplicates()
         );
-        let is_orphan = |entry: &&Entry| entry.state == State::Forgotten && entry.was_written;
-        if let Some(entry) =
-            self.entries.iter().find(is_orphan).filter(|_| self.world.has(Feature::Store))
-        {
-            fail!(
-                "duplicates: a written record does not count as taken after a restart",
-                "#{}",
-                entry.draft.id
-            );
-        }
         Ok(())
-    }
-
-    /// Asks for all fates again, since the client may have forgotten some.
-    pub fn check_old_fates(&self, kafka: Kafka<'_>) -> Verdict {
-        let has_overflowed = self.may_have_overflowed();
-        for entry in &self.entries {
-            if let State::Ended(ticket, _) = entry.state {
-                let outcome = entry.check_outcome(kafka, ticket, has_overflowed)?;
-                ensure!(outcome.is_some(), "truth: a fate is withdrawn", "#{}", entry.draft.id);
-            }
-        }
-        Ok(())
-    }
-
-    pub fn cut_power(&mut self, status: Status) {
-        self.last_status = Some(status);
-        let state = if self.world.has(Feature::Store) { State::Restored } else { State::Forgotten };
-        self.entries
-            .iter_mut()
-            .filter(|entry| entry.state != State::Forgotten)
-            .for_each(|entry| entry.state = state);
-    }
-
-    /// Checks what the store has kept over a power cut, and forgets the other records.
-    pub fn resume(&mut self, status: &Status) -> Verdict {
-        self.is_waking = true;
-        if let Some(last) = &self.last_status {
-            ensure!(
-                status.taken >= last.stored,
-                "loss: stored records are gone after a restart",
-                "{} were stored, now {status}",
-                last.stored
-            );
-            ensure!(
-                status.delivered >= last.delivered,
-                "truth: fewer are delivered after a restart",
-                "{last}, now {status}"
-            );
-        }
-        let restored = self.entries.iter_mut().filter(|entry| entry.state == State::Restored);
-        restored.skip(status.taken as usize).for_each(|entry| entry.state = State::Forgotten);
-        Ok(())
-    }
-}
-
-impl Entry {
-    /// Returns the outcome that the client reports, if that is true.
-    fn check_outcome(
-        &self,
-        kafka: Kafka<'_>,
-        ticket: Ticket,
-        has_overflowed: bool,
-    ) -> Verdict<Option<Outcome>> {
-        let Some(outcome) = kafka.try_outcome(ticket) else { return Ok(None) };
-        let is_delivered = kafka.try_fate(ticket) == Some(Fate::Delivered);
-        let kind = match outcome {
-            _ if is_delivered != (outcome == Outcome::Delivered) => {
-                "truth: fate and outcome differ"
-            }
-            Outcome::Delivered if self.was_written => return Ok(Some(outcome)),
-            Outcome::Delivered if self.is_oversized => {
-                "truth: an oversized record is called delivered"
-            }
-            Outcome::Delivered => "loss: a delivered record is not in the log",
-            Outcome::Refused(_) if self.was_written => "truth: a written record is called refused",
-            Outcome::Refused(Reason::TooLarge) if self.is_oversized => return Ok(Some(outcome)),
-            Outcome::Refused(_) => "truth: a record is refused for a false reason",
-            _ if !has_overflowed => "truth: an outcome is unknown without a reason",
-            _ if self.was_written || self.is_oversized => return Ok(Some(outcome)),
-            _ => "loss: a complete record is not in the log",
-        };
-        fail!(kind, "#{} is {outcome:?}, and was {:?}", self.draft.id, self.state)
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::failure::{Verdict, ensure};
 use crate::feature::Feature;
-use crate::oracle::ledger::Ledger;
+use crate::oracle::Oracle;
 use crate::site::Site;
 use crate::world::World;
 use crate::world::topic::Obstacle;
@@ -64,7 +64,7 @@ pub fn check_causes(world: &World, kafka: Kafka<'_>) -> Verdict {
 pub fn unnamed_obstacle(
     world: &World,
     site: &Site<'_>,
-    ledger: &Ledger<'_>,
+    oracle: &Oracle<'_>,
     kafka: Kafka<'_>,
 ) -> Option<String> {
     use Feature::*;
@@ -73,7 +73,7 @@ pub fn unnamed_obstacle(
             problem.cause() == cause && (topic.is_none() || problem.topic() == topic)
         })
     };
-    let (produces, consumes) = (ledger.waiting().next().is_some(), world.has(Consumer));
+    let (produces, consumes) = (oracle.waiting().next().is_some(), world.has(Consumer));
     let global = [
         (TlsScheme, produces || consumes, None),
         (
@@ -94,12 +94,12 @@ pub fn unnamed_obstacle(
     {
         let is_named = cause.map_or(kafka.problems().next().is_some(), |cause| names(cause, None));
         let may_be_hidden = feature == ForbiddenIdempotence
-            && ledger.waiting().all(|draft| site.obstacle(draft.topic).is_some());
+            && oracle.waiting().all(|draft| site.obstacle(draft.topic).is_some());
         return (!is_named && !may_be_hidden).then(|| format!("{feature:?}"));
     }
     world.topics.iter().enumerate().find_map(|(topic, spec)| {
         let obstacle = site.obstacle(topic)?;
-        let has_records = ledger.waiting().any(|draft| draft.topic == topic);
+        let has_records = oracle.waiting().any(|draft| draft.topic == topic);
         let error = match obstacle {
             Obstacle::Missing if has_records || spec.is_consumed => {
                 ErrorCode::UnknownTopicOrPartition

@@ -95,7 +95,7 @@ pub fn unwritten(
 ) -> Remainder {
     let mut topics = 0..world.topics.len();
     let name = |topic: usize| short(&world.topics[topic].name);
-    if let Some(draft) = oracle.ledger.waiting().find(|draft| site.can_write(draft.topic)) {
+    if let Some(draft) = oracle.waiting().find(|draft| site.can_write(draft.topic)) {
         Some((
             "a record is not delivered".into(),
             format!("#{} to {}, {:?}", draft.id, name(draft.topic), draft.route),

@@ -6,9 +6,9 @@ use crate::dice::Dice;
 use crate::failure::{Verdict, fail};
 use crate::feature::Feature;
 use crate::oracle::cost::Period;
+use crate::oracle::ledger::Route;
 use crate::oracle::problems;
 use crate::oracle::progress::{self, Deadline, Remainder};
-use crate::program::Route;
 use crate::run::Life;
 use std::time::Duration;
 
@@ -34,7 +34,7 @@ impl Life<'_, '_, '_, '_> {
                 .or_else(|| progress::unread(life.world, life.site, life.oracle))
         })?;
         self.oracle.audit(self.site, self.kafka)?;
-        self.oracle.ledger.check_duplicates(&self.kafka.status())
+        self.oracle.fates.check_duplicates(&self.oracle.ledger, &self.kafka.status())
     }
 
     /// Runs until nothing remains, or fails at the deadline.
@@ -124,7 +124,7 @@ impl Life<'_, '_, '_, '_> {
             self.wait(progress::MAX_CONNECT_TIMEOUT)?;
         }
         let unnamed = |life: &Self| {
-            problems::unnamed_obstacle(life.world, life.site, &life.oracle.ledger, life.kafka)
+            problems::unnamed_obstacle(life.world, life.site, life.oracle, life.kafka)
         };
         self.pursue(|life| {
             unnamed(life)
