@@ -95,6 +95,30 @@ features! {
     StatedExpiry 50 needs Store,
     NoClock 15 needs Store,
     LongPoll 15 needs Consumer excludes Nat | Outages | Faults,
+    // From here on, only `kafka-sensor`. Its program.
+    Flush 50,
+    ShortWakes 25,
+    FixedPartition 20,
+    DropOldest 25,
+    SmallSearch 10,
+    OwnTimestamps 15,
+    Backdated 15,
+    FutureTimestamps 8,
+    // Its flash.
+    Geometry 65,
+    ErasesToZero 20,
+    SmallFlash 20,
+    TornFlash 30,
+    FlashGlitches 10,
+    Damage 10,
+    // Its events.
+    Doubts 50,
+    Unreplicated 30 needs Brokers,
+    Compaction 12,
+    Retention 15,
+    BootstrapUpdates 10,
+    TopicUpdates 8,
+    Clones 8,
 }
 
 struct Rule {
@@ -103,6 +127,12 @@ struct Rule {
     /// The features of which one is needed.
     needs: &'static [Feature],
     excludes: &'static [Feature],
+}
+
+impl Rule {
+    fn has_needs(&self, drawn: Features, given: Features) -> bool {
+        self.needs.is_empty() || drawn.any(self.needs) || given.any(self.needs)
+    }
 }
 
 /// A set of features.
@@ -114,18 +144,24 @@ impl Features {
         RULES.iter().map(|rule| rule.feature).collect()
     }
 
-    pub fn draw(seed: u64, allowed: Self) -> Self {
+    /// Draws some of the `allowed` features. Those that are `given` satisfy needs without being drawn.
+    pub fn draw(seed: u64, allowed: Self, given: Self) -> Self {
         let mut dice = Dice::new(seed, "features");
         let scale = dice.pick(&[250, 100, 100, 70]);
         let mut drawn = Self::default();
         for rule in RULES {
-            let fits =
-                (rule.needs.is_empty() || drawn.any(rule.needs)) && !drawn.any(rule.excludes);
+            let fits = rule.has_needs(drawn, given) && !drawn.any(rule.excludes);
             if dice.below(scale) < rule.percent && fits && allowed.has(rule.feature) {
                 drawn.0 |= 1 << rule.feature as u8;
             }
         }
         drawn
+    }
+
+    /// Returns the features whose needs the others, or those that are `given`, can satisfy.
+    pub fn possible(self, given: Self) -> Self {
+        let rules = RULES.iter().filter(|rule| self.has(rule.feature));
+        rules.filter(|rule| rule.has_needs(self, given)).map(|rule| rule.feature).collect()
     }
 
     pub fn has(self, feature: Feature) -> bool {

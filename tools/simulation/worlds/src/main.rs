@@ -1,14 +1,21 @@
-//! Runs `kafka-edge` in random worlds, and checks truth, progress and cost. See `README.md`.
+//! Runs `kafka-edge` or `kafka-sensor` in random worlds, and checks truth, progress and cost. See `README.md`.
 
+#[allow(dead_code, reason = "the tests of `kafka-edge` use the rest")]
+#[path = "../../../../edge/tests/support/chip.rs"]
+mod chip;
+mod client;
 mod clock;
 mod device;
 mod dice;
 mod failure;
 mod feature;
+#[path = "../../../../sensor/tests/support/flash.rs"]
+mod flash;
 mod network;
 mod oracle;
 mod program;
 mod run;
+mod sensor;
 mod site;
 mod story;
 mod survey;
@@ -16,6 +23,7 @@ mod task;
 mod trace;
 mod world;
 
+use crate::client::Client;
 use crate::feature::Features;
 use std::error::Error;
 use std::ops::Range;
@@ -27,6 +35,7 @@ usage: wide FROM..TO [--jobs N]   runs these seeds, and groups the failures
        wide SEED --trace --full   does not shorten messages
        wide SEED --shrink         finds the features that a failure needs
 
+--sensor runs kafka-sensor instead of kafka-edge.
 --only A,B and --without A,B disable features in the seeds that have them.
 --ignore TEXT continues after failures whose kind contains TEXT, where that is possible.";
 
@@ -45,8 +54,10 @@ fn main() -> ExitCode {
 fn command() -> Result<bool, Box<dyn Error>> {
     let mut args = pico_args::Arguments::from_env();
     let jobs: usize = args.opt_value_from_str("--jobs")?.unwrap_or(1);
+    let client = if args.contains("--sensor") { Client::Sensor } else { Client::Edge };
     let only = args.opt_value_from_str("--only")?.unwrap_or_else(Features::all);
     let allowed = only.without(args.opt_value_from_str("--without")?.unwrap_or_default());
+    let allowed = allowed.without(Features::all().without(client.features()));
     let [traces, is_full, shrinks] =
         ["--trace", "--full", "--shrink"].map(|flag| args.contains(flag));
     failure::ignore(args.values_from_str("--ignore")?);
@@ -56,15 +67,15 @@ fn command() -> Result<bool, Box<dyn Error>> {
     }
     failure::capture_panics();
     if !traces && !shrinks {
-        return Ok(survey::survey(seeds, allowed, jobs.max(1)));
+        return Ok(survey::survey(client, seeds, allowed, jobs.max(1)));
     }
-    let allowed = if shrinks { survey::shrink(seeds.start, allowed) } else { allowed };
+    let allowed = if shrinks { survey::shrink(client, seeds.start, allowed) } else { allowed };
     if traces {
         trace::enable(is_full);
     }
-    let world = world::World::draw(seeds.start, allowed);
+    let world = world::World::draw(client, seeds.start, allowed);
     trace::print(format_args!("{world:#}"));
-    let verdict = run::run(&world);
+    let verdict = client::run(&world);
     match &verdict {
         Ok(()) => trace::print(format_args!("passed")),
         Err(failure) => trace::print(format_args!("FAILED {}: {}", failure.kind, failure.detail)),

@@ -7,6 +7,7 @@ use crate::trace::{short, trace};
 use crate::world::World;
 use crate::world::broker::address;
 use embedded_io_async::{ErrorKind, ErrorType};
+use kafka_codec::ApiKey;
 use kafka_sim::{Cluster, Stream};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -64,16 +65,21 @@ impl<'w> Network<'w> {
         !self.awaited.borrow().is_empty()
     }
 
-    /// Connects, which takes a round trip.
-    pub async fn dial(&self, address: String) -> Result<Socket<'_>, ErrorKind> {
+    /// Begins to connect. The device learns the result after a round trip.
+    pub fn open(&self, address: &str) -> io::Result<Socket<'_>> {
         self.usage.update(|usage| Usage { attempts: usage.attempts + 1, ..usage });
-        trace!("net", "dial {}", short(&address));
-        let socket = self.cluster.borrow().try_connect(&address).map(|mut stream| {
+        trace!("net", "dial {}", short(address));
+        self.cluster.borrow().try_connect(address).map(|mut stream| {
             let id = self.opened.replace(self.opened.get() + 1);
             stream.set_read_timeout(Duration::ZERO);
             self.streams.borrow_mut().insert(id, stream);
             Socket { network: self, id, tap: Tap::default() }
-        });
+        })
+    }
+
+    /// Connects, which takes a round trip.
+    pub async fn dial(&self, address: String) -> Result<Socket<'_>, ErrorKind> {
+        let socket = self.open(&address);
         clock::sleep(self.world.link.round_trip).await;
         match socket {
             Ok(socket) => {
@@ -117,6 +123,39 @@ pub struct Socket<'n> {
 }
 
 impl Socket<'_> {
+    /// Reads bytes that have arrived.
+    pub fn try_read(&mut self, buffer: &mut [u8]) -> Poll<Result<usize, ErrorKind>> {
+        let room = buffer.len().min(self.network.world.firmware.chunk);
+        let read = self.with_stream(|stream| stream.read(&mut buffer[..room]));
+        match read {
+            Err(ErrorKind::TimedOut) => return Poll::Pending,
+            Ok(len @ 1..) => {
+                self.tap.receive(self.id, &buffer[..len]);
+                self.network.count(0, len);
+            }
+            _ => trace!(format!("c{}", self.id), "closed by the peer: {read:?}"),
+        }
+        Poll::Ready(read)
+    }
+
+    /// Writes some of `bytes`, which never waits.
+    pub fn send(&mut self, bytes: &[u8]) -> Result<usize, ErrorKind> {
+        let room = bytes.len().min(self.network.world.firmware.chunk);
+        let len = self.with_stream(|stream| stream.write(&bytes[..room]))?;
+        self.network.count(self.tap.send(self.id, &bytes[..len]), len);
+        // A loop that never waits would not return to the oracle.
+        assert!(
+            self.network.usage.get().requests < 20_000,
+            "the client sends requests without end"
+        );
+        Ok(len)
+    }
+
+    /// Returns `true` if a Produce request has no response yet.
+    pub fn is_producing(&self) -> bool {
+        self.tap.awaits(ApiKey::PRODUCE)
+    }
+
     fn with_stream(
         &self,
         call: impl FnOnce(&mut Stream) -> io::Result<usize>,
@@ -133,36 +172,20 @@ impl ErrorType for Socket<'_> {
 
 impl embedded_io_async::Read for Socket<'_> {
     async fn read(&mut self, buffer: &mut [u8]) -> Result<usize, ErrorKind> {
-        let room = buffer.len().min(self.network.world.firmware.chunk);
-        let read = poll_fn(|_| match self.with_stream(|stream| stream.read(&mut buffer[..room])) {
-            Err(ErrorKind::TimedOut) => {
+        poll_fn(|_| {
+            let read = self.try_read(buffer);
+            if read.is_pending() {
                 self.network.awaited.borrow_mut().push(self.id);
-                Poll::Pending
             }
-            result => Poll::Ready(result),
+            read
         })
-        .await;
-        if let Ok(len @ 1..) = read {
-            self.tap.receive(self.id, &buffer[..len]);
-            self.network.count(0, len);
-        } else {
-            trace!(format!("c{}", self.id), "closed by the peer: {read:?}");
-        }
-        read
+        .await
     }
 }
 
 impl embedded_io_async::Write for Socket<'_> {
     async fn write(&mut self, bytes: &[u8]) -> Result<usize, ErrorKind> {
-        let room = bytes.len().min(self.network.world.firmware.chunk);
-        let len = self.with_stream(|stream| stream.write(&bytes[..room]))?;
-        self.network.count(self.tap.send(self.id, &bytes[..len]), len);
-        // A loop that never waits would not return to the oracle.
-        assert!(
-            self.network.usage.get().requests < 20_000,
-            "the client sends requests without end"
-        );
-        Ok(len)
+        self.send(bytes)
     }
 
     async fn flush(&mut self) -> Result<(), ErrorKind> {

@@ -1,6 +1,8 @@
 //! Keeps a copy of the cluster's logs, and compares the client's reports with it.
 
+pub mod causes;
 pub mod cost;
+pub mod counts;
 pub mod fates;
 pub mod ledger;
 pub mod problems;

@@ -1,4 +1,4 @@
-//! Plays the story of a world.
+//! Plays the story of a world with `kafka-edge`.
 
 mod ending;
 
@@ -27,19 +27,9 @@ const MAX_BUSY_POLLS: usize = 30_000;
 const COST_INTERVAL: usize = 4_096;
 
 /// The time for which the device is off.
-const BOOT_TIME: Duration = Duration::from_millis(50);
+pub const BOOT_TIME: Duration = Duration::from_millis(50);
 
-/// Runs a world, and returns its first failure.
-pub fn run(world: &World) -> Verdict {
-    clock::set(Duration::ZERO);
-    clock::take_alarm();
-    failure::catch(|| play(world)).map_err(|mut failure| {
-        failure.detail = format!("at {:.3}: {}", clock::now().as_secs_f64(), failure.detail);
-        failure
-    })
-}
-
-fn play(world: &World) -> Verdict {
+pub fn play(world: &World) -> Verdict {
     let (mut site, mut oracle, mut outbox) =
         (Site::new(world), Oracle::new(world), Outbox::new(world));
     oracle.sync(&site)?;
@@ -146,6 +136,7 @@ impl Life<'_, '_, '_, '_> {
             Event::Polls(count) => self.wait_for_polls(count),
             Event::Change(change) => self.change(change),
             Event::PowerCut | Event::Off(_) => unreachable!("it ends a life"),
+            Event::Sensor(_) => unreachable!("the world has no sensor"),
             Event::Calm => self.calm(),
             Event::Settle => self.settle(),
             Event::Sweep => self.sweep(),

@@ -1,5 +1,7 @@
 //! The cluster of a world, and its changes.
 
+mod logs;
+
 use crate::clock::{self, SECOND};
 use crate::dice::Dice;
 use crate::feature::Feature;
@@ -141,6 +143,10 @@ impl<'w> Site<'w> {
             Change::MoveBroker => self.move_broker(),
             Change::GrowTopic(topic) => self.grow_topic(topic),
             Change::AddProducers(topic) => self.add_producers(topic),
+            Change::StrikeLeader(topic, effect) => self.strike_leader(topic, effect),
+            Change::SpoilProduce => self.spoil_produce(),
+            Change::Compact(topic) => self.compact(topic),
+            Change::DeleteRecords(topic) => self.delete_records(topic),
             Change::Allow(topic, is_allowed) => self.set_topic_acls(topic, is_allowed),
             Change::CreateTopic(topic) => {
                 let count = self.draw_size(topic);
@@ -285,6 +291,9 @@ impl<'w> Site<'w> {
         self.cluster.create_topic(&spec.name, count as i32);
         self.partitions[topic] = count;
         self.set_topic_acls(topic, true);
+        if self.world.has(Feature::Compaction) {
+            self.cluster.configure_topic(&spec.name, "cleanup.policy", "compact,delete");
+        }
         if let Some(limit) = spec.max_message_bytes {
             self.cluster.configure_topic(&spec.name, "max.message.bytes", &limit.to_string());
         }
@@ -322,9 +331,11 @@ impl<'w> Site<'w> {
         Loss::Tail { topic, partition, from }
     }
 
-    /// Returns a partition that has records, if any has.
+    /// Returns a partition that has records, if any has. A sensor's own comes first.
     fn busy_partition(&mut self, topic: usize) -> usize {
         let (count, first) = (self.partitions[topic], self.dice.below(self.partitions[topic]));
+        let own = self.world.sensor.as_ref().and_then(|setup| setup.route().partition(count));
+        let first = own.unwrap_or(first);
         (first..count)
             .chain(0..first)
             .find(|partition| self.end_offset(topic, *partition) > 0)

@@ -1,15 +1,19 @@
 //! The events of a seed, in their order.
 
+pub mod sensor;
+
 use crate::clock::{HOUR, MINUTE, SECOND};
 use crate::dice::Dice;
 use crate::feature::Feature;
+use crate::story::sensor::Incident;
 use crate::world::World;
+use kafka_sim::Effect;
 use std::time::Duration;
 
 /// A step of a story. Topics are indexes into [`World::topics`].
 #[derive(Clone, Copy, Debug)]
 pub enum Event {
-    /// The program sends records to a topic, and other producers append some if it consumes the topic.
+    /// The program sends records to a topic, and other producers append some if it consumes the topic. A sensor uses its own topic.
     Records {
         topic: usize,
         count: usize,
@@ -26,6 +30,7 @@ pub enum Event {
     /// The power stays off for this time. It follows a power cut.
     Off(Duration),
     Change(Change),
+    Sensor(Incident),
     /// The faults end.
     Calm,
     /// All work without an obstacle has to complete.
@@ -53,10 +58,14 @@ pub enum Change {
     ElectUnclean(usize),
     AddProducers(usize),
     Allow(usize, bool),
+    StrikeLeader(usize, Effect),
+    SpoilProduce,
+    Compact(usize),
+    DeleteRecords(usize),
 }
 
 /// The features that are episodes of a story.
-const EPISODES: [Feature; 16] = {
+const EPISODES: [Feature; 26] = {
     use Feature::*;
     [
         InvalidNames,
@@ -75,6 +84,16 @@ const EPISODES: [Feature; 16] = {
         TopicRecreated,
         UncleanElections,
         Sleeps,
+        TornFlash,
+        FlashGlitches,
+        Damage,
+        Doubts,
+        Unreplicated,
+        Compaction,
+        Retention,
+        BootstrapUpdates,
+        TopicUpdates,
+        Clones,
     ]
 };
 
@@ -94,10 +113,11 @@ pub fn draw(world: &World) -> Vec<Event> {
     }
     for topic in (0..world.topics.len()).filter(|topic| world.topics[*topic].obstacle.is_some()) {
         let mut dice = Dice::new(world.seed, &world.topics[topic].name);
-        episodes.push((
-            dice.size(1..=1_000),
-            vec![Event::Records { topic, count: dice.size(1..=100) }],
-        ));
+        let position = dice.size(1..=1_000);
+        // A sensor has one topic at a time.
+        let update = world.sensor.as_ref().map(|_| Event::Sensor(Incident::NewTopic(topic)));
+        let records = Event::Records { topic, count: dice.size(1..=100) };
+        episodes.push((position, update.into_iter().chain([records]).collect()));
     }
     episodes.sort_by_key(|(position, _)| *position);
     episodes.into_iter().flat_map(|(_, events)| events).chain(ending(world)).collect()
@@ -157,6 +177,10 @@ impl Episode<'_> {
                 return self.interval(Change::DeleteTopic(topic), Change::CreateTopic(topic));
             }
             Feature::OtherProducers => Event::Change(Change::AddProducers(topic)),
+            Feature::Crashes if self.world.sensor.is_some() && self.dice.percent(70) => {
+                let effect = self.dice.pick(&[Effect::Crash, Effect::Restart, Effect::MoveLeaders]);
+                Event::Change(Change::StrikeLeader(topic, effect))
+            }
             Feature::Crashes => Event::Change(Change::Crash),
             Feature::ClusterGrows => Event::Change(Change::AddBroker),
             Feature::BrokersRetire => Event::Change(Change::RetireBroker),
@@ -164,7 +188,7 @@ impl Episode<'_> {
             Feature::ClusterReplaced => Event::Change(Change::ReplaceCluster),
             Feature::TopicGrows => Event::Change(Change::GrowTopic(topic)),
             Feature::UncleanElections => Event::Change(Change::ElectUnclean(topic)),
-            _ => unreachable!("{feature:?} is no episode"),
+            _ => return self.add_for_sensor(feature, topic),
         };
         self.events.push(event);
     }
@@ -176,7 +200,9 @@ impl Episode<'_> {
 
     /// Adds records, and some time for them.
     fn work(&mut self) {
-        let records = Event::Records { topic: self.topic(), count: self.dice.size(1..=30) };
+        // A sensor checks each record in flash several times, which takes real time.
+        let most = if self.world.sensor.is_some() { 16 } else { 30 };
+        let records = Event::Records { topic: self.topic(), count: self.dice.size(1..=most) };
         let time = (self.world.link.round_trip + SECOND / 10) * self.dice.size(1..=40) as u32;
         let pauses = [Event::Wait(time), Event::Polls(self.dice.size(1..=60))];
         self.events.extend([records, self.dice.pick(&pauses)]);

@@ -1,8 +1,8 @@
 //! Runs many seeds, and summarizes their failures.
 
+use crate::client::{Client, run};
 use crate::failure::Failure;
 use crate::feature::{Feature, Features};
-use crate::run::run;
 use crate::trace::print;
 use crate::world::World;
 use std::cmp::Reverse;
@@ -26,11 +26,11 @@ struct Outcome {
 }
 
 /// Runs seeds on `jobs` threads, prints a summary, and returns `true` if all pass.
-pub fn survey(seeds: Range<u64>, allowed: Features, jobs: usize) -> bool {
+pub fn survey(client: Client, seeds: Range<u64>, allowed: Features, jobs: usize) -> bool {
     let (seeds, outcomes) = (Mutex::new(seeds), Mutex::new(Vec::new()));
     let work = || {
         for seed in std::iter::from_fn(|| seeds.lock().unwrap().next()) {
-            let (start, world) = (Instant::now(), World::draw(seed, allowed));
+            let (start, world) = (Instant::now(), World::draw(client, seed, allowed));
             let failure = run(&world).err();
             let (features, size, took) = (world.features, world.size(), start.elapsed());
             outcomes.lock().unwrap().push(Outcome { seed, features, size, took, failure });
@@ -43,13 +43,13 @@ pub fn survey(seeds: Range<u64>, allowed: Features, jobs: usize) -> bool {
     });
     let mut outcomes = outcomes.into_inner().unwrap();
     outcomes.sort_by_key(|outcome| (outcome.size, outcome.seed));
-    print_failures(&outcomes, allowed);
+    print_failures(client, &outcomes, allowed);
     print_features(&outcomes, allowed);
     print_totals(&mut outcomes);
     outcomes.iter().all(|outcome| outcome.failure.is_none())
 }
 
-fn print_failures(outcomes: &[Outcome], allowed: Features) {
+fn print_failures(client: Client, outcomes: &[Outcome], allowed: Features) {
     let mut kinds = BTreeMap::<_, Vec<_>>::new();
     for outcome in outcomes {
         if let Some(failure) = &outcome.failure {
@@ -64,7 +64,7 @@ fn print_failures(outcomes: &[Outcome], allowed: Features) {
         for (outcome, detail) in failed.iter().take(EXAMPLES) {
             print(format_args!(
                 "    {}\n        {detail:.300}",
-                World::draw(outcome.seed, allowed)
+                World::draw(client, outcome.seed, allowed)
             ));
         }
     }
@@ -94,15 +94,16 @@ fn print_totals(outcomes: &mut [Outcome]) {
 }
 
 /// Disables features as long as the seed fails in the same way, and returns the others.
-pub fn shrink(seed: u64, allowed: Features) -> Features {
-    let kind = |features| run(&World::draw(seed, features)).err().map(|failure| failure.kind);
-    let mut needed = Features::draw(seed, allowed);
+pub fn shrink(client: Client, seed: u64, allowed: Features) -> Features {
+    let kind =
+        |features| run(&World::draw(client, seed, features)).err().map(|failure| failure.kind);
+    let mut needed = Features::draw(seed, allowed, client.given());
     let Some(wanted) = kind(needed) else { return needed };
     while let Some(fewer) = (needed.iter().rev())
         .map(|feature| needed.without(Features::from_iter([feature])))
         .find(|fewer| kind(*fewer).as_ref() == Some(&wanted))
     {
-        needed = Features::draw(seed, fewer);
+        needed = Features::draw(seed, fewer, client.given());
     }
     needed
 }

@@ -3,14 +3,17 @@
 pub mod broker;
 pub mod firmware;
 pub mod link;
+pub mod sensor;
 pub mod topic;
 
+use crate::client::Client;
 use crate::dice::Dice;
 use crate::feature::{Feature, Features};
 use crate::trace::short;
 use crate::world::broker::Broker;
 use crate::world::firmware::Firmware;
 use crate::world::link::Link;
+use crate::world::sensor::Setup;
 use crate::world::topic::Topic;
 use std::fmt;
 
@@ -27,11 +30,13 @@ pub struct World {
     pub metadata_size: usize,
     pub link: Link,
     pub firmware: Firmware,
+    /// The further settings, if the client is `kafka-sensor`.
+    pub sensor: Option<Setup>,
 }
 
 impl World {
-    pub fn draw(seed: u64, allowed: Features) -> Self {
-        let features = Features::draw(seed, allowed);
+    pub fn draw(client: Client, seed: u64, allowed: Features) -> Self {
+        let features = Features::draw(seed, allowed, client.given());
         let count = if features.has(Feature::Brokers) {
             Dice::new(seed, "brokers").size(1..=29) + 1
         } else {
@@ -49,7 +54,9 @@ impl World {
         let firmware = Firmware::draw(seed, features, &brokers, &topics);
         let largest_message = metadata_size + firmware.secret.len() + firmware.max_foreign_value;
         let link = Link::draw(seed, features, largest_message, max_brokers > firmware.connections);
-        Self { seed, features, brokers, max_brokers, topics, metadata_size, link, firmware }
+        let sensor = (client == Client::Sensor)
+            .then(|| Setup::draw(seed, features, &brokers, &topics, &firmware));
+        Self { seed, features, brokers, max_brokers, topics, metadata_size, link, firmware, sensor }
     }
 
     pub fn has(&self, feature: Feature) -> bool {
@@ -58,7 +65,7 @@ impl World {
 
     /// Returns `true` if records and the producer's state survive a power cut.
     pub fn has_store(&self) -> bool {
-        self.has(Feature::Store)
+        self.has(Feature::Store) || self.sensor.is_some()
     }
 
     /// Returns `true` if the cluster may destroy acknowledged records.
@@ -85,13 +92,20 @@ impl fmt::Display for World {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { seed, features, link, firmware, .. } = self;
         let (brokers, partitions) = (self.brokers.len(), self.partitions());
-        write!(f, "{seed} --only {features}: {brokers} brokers, {partitions} partitions, {link}")?;
+        let client = if self.sensor.is_some() { " --sensor" } else { "" };
+        write!(
+            f,
+            "{seed}{client} --only {features}: {brokers} brokers, {partitions} partitions, {link}"
+        )?;
         if f.alternate() {
             for broker in &self.brokers {
                 write!(f, "\n  broker {} at {}", broker.node, short(&broker.address()))?;
             }
             self.topics.iter().try_for_each(|topic| write!(f, "\n  {topic}"))?;
-            write!(f, "\n  {firmware}")?;
+            match &self.sensor {
+                Some(setup) => write!(f, "\n  {setup}")?,
+                None => write!(f, "\n  {firmware}")?,
+            }
         }
         Ok(())
     }

@@ -1,5 +1,7 @@
 //! Cost: traffic and wake-ups stay in proportion to work and time, and the cluster has no complaints.
 
+mod sensor;
+
 use crate::clock;
 use crate::failure::{Verdict, ensure};
 use crate::feature::Feature;
@@ -8,7 +10,7 @@ use crate::oracle::Work;
 use crate::trace::trace;
 use crate::world::World;
 use crate::world::firmware::MEMORIES;
-use kafka_edge::ErrorCode;
+use kafka_codec::{ApiKey, ErrorCode};
 use kafka_sim::{Cluster, Reason};
 use std::time::Duration;
 
@@ -36,13 +38,14 @@ pub struct Meter<'w> {
     period: Period,
     start: (Duration, Work),
     disturbances: usize,
+    wakes: usize,
     /// In the order of [`RESOURCES`].
     used: [u64; 4],
 }
 
 impl<'w> Meter<'w> {
     pub fn new(world: &'w World, period: Period, work: Work) -> Self {
-        Self { world, period, start: (clock::now(), work), disturbances: 1, used: [0; 4] }
+        Self { world, period, start: (clock::now(), work), disturbances: 1, wakes: 0, used: [0; 4] }
     }
 
     /// Notes an event after which the client may have to visit each broker and partition again.
@@ -58,7 +61,10 @@ impl<'w> Meter<'w> {
     pub fn check(&self, work: Work) -> Verdict {
         let (period, elapsed, work) =
             (self.period, clock::now() - self.start.0, work.since(self.start.1));
-        let limits = self.limits(elapsed.as_secs_f64(), work);
+        let limits = match &self.world.sensor {
+            Some(setup) => self.sensor_limits(setup, elapsed.as_secs_f64(), work),
+            None => self.edge_limits(elapsed.as_secs_f64(), work),
+        };
         trace!("oracle", "cost of {period:?}: {RESOURCES:?} {:?} of {limits:.0?}", self.used);
         ensure!(
             !self.world.has(Feature::TlsScheme) || self.used[2] == 0,
@@ -77,7 +83,16 @@ impl<'w> Meter<'w> {
         Ok(())
     }
 
-    fn limits(&self, seconds: f64, work: Work) -> [f64; 4] {
+    fn retries(&self, seconds: f64) -> f64 {
+        match self.period {
+            Period::Faults | Period::Outage | Period::Obstacle => {
+                10.0 * self.disturbances as f64 + seconds / RETRY_INTERVAL
+            }
+            Period::Health | Period::Idleness => seconds / 60.0,
+        }
+    }
+
+    fn edge_limits(&self, seconds: f64, work: Work) -> [f64; 4] {
         let (world, firmware) = (self.world, &self.world.firmware);
         let consumed: usize = world
             .topics
@@ -96,12 +111,7 @@ impl<'w> Meter<'w> {
             self.disturbances,
         ]
         .map(|count| count as f64);
-        let retries = match self.period {
-            Period::Faults | Period::Outage | Period::Obstacle => {
-                10.0 * disturbances + seconds / RETRY_INTERVAL
-            }
-            Period::Health | Period::Idleness => seconds / 60.0,
-        };
+        let retries = self.retries(seconds);
         // A consumer polls up to twice a second on each connection, and moves on after a second if it has too few.
         let polls = if consumed > 0 && self.period != Period::Outage {
             2.0 * seconds * connections
@@ -156,6 +166,12 @@ pub fn check_complaints(world: &World, cluster: &Cluster) -> Verdict {
             // Each of up to five batches in doubt asks whether the broker has it.
             Reason::NoBackoff(_, ErrorCode::OutOfOrderSequenceNumber)
                 if world.destroys_records() =>
+            {
+                continue;
+            }
+            // A sensor asks each broker twice for a leader that moves, and the response can have this error for another partition.
+            Reason::NoBackoff(ApiKey::METADATA, ErrorCode::LeaderNotAvailable)
+                if world.sensor.is_some() && world.partitions() > 1 =>
             {
                 continue;
             }

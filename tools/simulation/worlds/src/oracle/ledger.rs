@@ -26,6 +26,8 @@ pub struct Ledger<'w> {
     merged_at: Vec<Option<Duration>>,
     /// Each topic's last number of partitions.
     last_sizes: Vec<usize>,
+    /// For each topic, the number of entries at the last time that a sensor took its backlog there.
+    redirected: Vec<usize>,
     /// `true` if the client has reported that a broker may have taken a batch out of turn.
     may_reorder: bool,
     work: Work,
@@ -61,11 +63,24 @@ pub enum Route {
     Any,
     Key(String),
     Partition(usize),
+    /// A key, and a partition that need not be Java's.
+    Pinned(String, usize),
 }
 
 impl Route {
     pub fn key(&self) -> Option<&[u8]> {
-        if let Self::Key(key) = self { Some(key.as_bytes()) } else { None }
+        if let Self::Key(key) | Self::Pinned(key, _) = self { Some(key.as_bytes()) } else { None }
+    }
+
+    /// Returns the partition that Java chooses among `count`, unless any will do.
+    pub fn partition(&self, count: usize) -> Option<usize> {
+        match self {
+            Self::Any => None,
+            Self::Key(key) => {
+                Some((murmur2::murmur2(key.as_bytes(), 0x9747_b28c) as usize & 0x7fff_ffff) % count)
+            }
+            Self::Partition(index) | Self::Pinned(_, index) => Some(*index),
+        }
     }
 }
 
@@ -79,6 +94,7 @@ impl<'w> Ledger<'w> {
             sizes: vec![BTreeMap::new(); world.topics.len()],
             merged_at: vec![None; world.topics.len()],
             last_sizes: vec![0; world.topics.len()],
+            redirected: vec![0; world.topics.len()],
             may_reorder: false,
             work: Work::default(),
         }
@@ -127,6 +143,11 @@ impl<'w> Ledger<'w> {
         });
     }
 
+    /// Notes that the records so far may go to `topic`.
+    pub fn redirect(&mut self, topic: usize) {
+        self.redirected[topic] = self.entries.len();
+    }
+
     /// Notes that only the first `count` records that are not forgotten yet have survived a power cut.
     pub fn keep(&mut self, count: usize) {
         let kept = self.entries.iter_mut().filter(|entry| !entry.is_forgotten);
@@ -148,10 +169,11 @@ impl<'w> Ledger<'w> {
             );
             return Ok(());
         };
-        self.check_partition(&self.entries[index], partition)?;
+        self.check_partition(&self.entries[index], topic, partition)?;
         let entry = &mut self.entries[index];
         let Draft { id, route, value, timestamp, .. } = &entry.draft;
-        let is_same = topic == entry.draft.topic
+        let is_redirected = index < self.redirected[topic];
+        let is_same = (topic == entry.draft.topic || is_redirected)
             && record.value == value.as_bytes()
             && record.key.as_deref() == route.key()
             && timestamp.is_none_or(|own| own == record.timestamp);
@@ -182,22 +204,21 @@ impl<'w> Ledger<'w> {
         Ok(())
     }
 
-    fn check_partition(&self, entry: &Entry, partition: usize) -> Verdict {
-        let Draft { id, topic, route, .. } = &entry.draft;
+    fn check_partition(&self, entry: &Entry, topic: usize, partition: usize) -> Verdict {
+        let Draft { id, route, .. } = &entry.draft;
         let is_right = match route {
             Route::Any => true,
-            Route::Partition(index) => *index == partition,
-            Route::Key(key) => {
-                let hash = murmur2::murmur2(key.as_bytes(), 0x9747_b28c) as usize & 0x7fff_ffff;
+            Route::Partition(index) | Route::Pinned(_, index) => *index == partition,
+            Route::Key(_) => {
                 let age = METADATA_AGE + MINUTE + 10 * self.world.link.round_trip;
-                let newest = self.sizes[*topic].values().max();
-                let sizes = self.sizes[*topic].iter().filter(|(_, until)| {
+                let newest = self.sizes[topic].values().max();
+                let sizes = self.sizes[topic].iter().filter(|(_, until)| {
                     Some(*until) == newest || entry.may_go_ahead || **until + age > entry.taken_at
                 });
                 // If a topic shrinks, records that have a partition keep it, modulo the new size.
                 let is_folded =
-                    |java: usize| self.sizes[*topic].keys().any(|size| java % size == partition);
-                sizes.map(|(size, _)| hash % size).any(|java| {
+                    |java: usize| self.sizes[topic].keys().any(|size| java % size == partition);
+                sizes.filter_map(|(size, _)| route.partition(*size)).any(|java| {
                     java == partition || self.world.destroys_records() && is_folded(java)
                 })
             }
@@ -220,6 +241,11 @@ impl<'w> Ledger<'w> {
     /// Counts the records that are part of the client's counts.
     pub fn count(&self, is_counted: impl Fn(&Entry) -> bool) -> u64 {
         self.entries.iter().filter(|entry| !entry.is_forgotten && is_counted(entry)).count() as u64
+    }
+
+    /// Returns the number of combinations of topic, partition and route that records have taken.
+    pub fn routes(&self) -> usize {
+        self.newest.len()
     }
 
     /// Returns the ids of the records that the log has more than once.

@@ -43,11 +43,12 @@ impl<'w> Deadline<'w> {
 }
 
 /// Returns the time for connecting to a broker, and doing some work there.
-fn visit(world: &World) -> Duration {
+pub fn visit(world: &World) -> Duration {
     let bytes = 2_000
         + 2 * world.metadata_size
         + world.firmware.secret.len()
-        + world.firmware.max_foreign_value;
+        + world.firmware.max_foreign_value
+        + world.sensor.as_ref().map_or(0, |setup| setup.max_transfer(world));
     let fetch_wait = if world.has(Feature::Consumer) { 10 * SECOND } else { Duration::ZERO };
     ROUND_TRIPS * world.link.round_trip + world.link.transfer_time(bytes) + SECOND + fetch_wait
 }
@@ -58,7 +59,7 @@ pub fn patience(world: &World) -> Duration {
     let brokers = world.max_brokers as u32;
     let delays: [(&[Feature], Duration); 5] = [
         // A request times out, or a broker is still down.
-        (&[Faults, Crashes, Outages, Nat, SlowLink, Bandwidth], 3 * MINUTE),
+        (&[Faults, Crashes, Doubts, Unreplicated, Outages, Nat, SlowLink, Bandwidth], 3 * MINUTE),
         // Every other attempt goes to the bootstrap list, which has up to five entries. Each takes a backoff, and maybe a timeout.
         (
             &[BrokersRetire, BrokersMove, ClusterReplaced, DeadBootstrap],

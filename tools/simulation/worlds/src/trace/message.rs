@@ -53,6 +53,10 @@ impl Tap {
         }
     }
 
+    pub fn awaits(&self, api: ApiKey) -> bool {
+        self.in_flight.iter().any(|(own, _)| *own == api)
+    }
+
     pub fn in_flight(&self) -> usize {
         self.in_flight.len()
     }

@@ -37,6 +37,7 @@ impl Topic {
     pub fn draw_all(seed: u64, features: Features) -> Vec<Self> {
         let count =
             if features.has(Feature::Topics) { Dice::new(seed, "topics").size(2..=4) } else { 1 };
+        let count = count + usize::from(features.has(Feature::TopicUpdates));
         let healthy = (0..count).map(|index| Self::draw(seed, features, format!("t{index}"), None));
         let obstacles = [
             (Feature::MissingTopic, Obstacle::Missing),

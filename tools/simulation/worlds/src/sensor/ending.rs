@@ -1,0 +1,120 @@
+//! The end of each story: the faults stop, and the sensor has to catch up and come to rest.
+
+use crate::clock::{self, MINUTE, SECOND};
+use crate::failure::{Verdict, ensure};
+use crate::feature::Feature;
+use crate::oracle::causes;
+use crate::oracle::cost::{self, Period};
+use crate::oracle::progress::{self, Deadline};
+use crate::run::BOOT_TIME;
+use crate::sensor::Run;
+use crate::trace::trace;
+use kafka_sensor::Status;
+use std::time::Duration;
+
+/// The size of the values that only probe the way to the log.
+const PROBE_LEN: usize = 10;
+
+impl<const W: usize, const P: usize> Run<'_, W, P> {
+    pub(super) fn calm(&mut self) -> Verdict {
+        self.modem.site.cluster().clear_faults();
+        self.board.calm();
+        // Brokers come back, and late requests arrive.
+        self.wait(41 * SECOND)
+    }
+
+    fn has_obstacle(&self) -> bool {
+        !self.modem.site.can_write(self.image.topic)
+    }
+
+    pub(super) fn settle(&mut self) -> Verdict {
+        if self.has_obstacle() {
+            return Ok(());
+        }
+        self.pursue("a record is not delivered", |status| status.waiting == 0)
+    }
+
+    /// Wakes the device until the status is as wanted, or fails at the deadline.
+    fn pursue(&mut self, kind: &str, is_done: impl Fn(Status) -> bool) -> Verdict {
+        let (start, mut deadline) = (clock::now(), Deadline::new(self.world, self.counts.work()));
+        while !is_done(self.status()) {
+            ensure!(
+                clock::now() < deadline.update(self.counts.work()),
+                format!("progress: {kind}, with {:?}", self.status().cause),
+                "after {:.0?}; {:?}",
+                clock::now() - start,
+                self.status()
+            );
+            self.work_until(clock::now() + self.wake_time())?;
+            if self.world.has(Feature::Sleeps) && !is_done(self.status()) {
+                self.restart(BOOT_TIME)?;
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn sweep(&mut self) -> Verdict {
+        self.send(PROBE_LEN, None)
+    }
+
+    pub(super) fn mend(&mut self) -> Verdict {
+        let obstacles = causes::obstacles(&self.modem.site, self.image.topic);
+        if obstacles.is_empty() {
+            return Ok(());
+        }
+        let is_named = |status: Status| {
+            status.waiting == 0 || status.cause.is_some_and(|cause| obstacles.contains(&cause))
+        };
+        self.pursue("the status does not name an obstacle", is_named)?;
+        self.begin(Period::Obstacle)?;
+        let end = clock::now() + self.dice.seconds(5..=2_000) + progress::visit(self.world);
+        self.work_until(end)?;
+        let status = self.status();
+        ensure!(is_named(status), "progress: the status stops naming an obstacle", "{status:?}");
+        self.begin(Period::Faults)?;
+        trace!("world", "the obstacles are removed");
+        self.modem.site.mend();
+        self.oracle.sync(&self.modem.site)?;
+        self.settle()?;
+        self.sweep()
+    }
+
+    /// Checks that a wake in a healthy world takes one connection, and at best one request.
+    pub(super) fn wake_as_usual(&mut self) -> Verdict {
+        use Feature::*;
+        self.work_until(clock::now() + self.wake_time())?;
+        self.restart(MINUTE)?;
+        self.begin(Period::Health)?;
+        let (before, traffic) = (self.status(), self.modem.site.cluster().traffic());
+        ensure!(before.waiting == 0, "truth: records wait again after a restart", "{before:?}");
+        self.send(PROBE_LEN, None)?;
+        self.settle()?;
+        self.work_until(clock::now() + self.wake_time())?;
+        let (status, total) = (self.status(), self.modem.site.cluster().traffic());
+        ensure!(
+            status.delivered == before.delivered + 1,
+            "loss: a usual wake delivers nothing",
+            "{status:?}"
+        );
+        let used = (total.connections - traffic.connections, total.requests - traffic.requests);
+        let has_more = self
+            .world
+            .features
+            .any(&[Plain, Token, Scram, EventHubs, Redpanda, Kafka2_1, Kafka3_9]);
+        ensure!(
+            used == (1, 1) || used.0 == 1 && has_more,
+            "cost: a usual wake takes too much",
+            "{used:?} connections and requests"
+        );
+        Ok(())
+    }
+
+    pub(super) fn idle(&mut self, time: Duration) -> Verdict {
+        self.begin(Period::Idleness)?;
+        self.wait(time)?;
+        self.restart(BOOT_TIME)?;
+        self.wait(time)?;
+        self.meter.check(self.counts.work())?;
+        cost::check_complaints(self.world, self.modem.site.cluster())
+    }
+}

@@ -1,0 +1,68 @@
+//! The faults of the flash, the firmware updates and the clones of a sensor.
+
+use crate::failure::Verdict;
+use crate::feature::Feature;
+use crate::run::BOOT_TIME;
+use crate::sensor::Run;
+use crate::sensor::login::Login;
+use crate::story::sensor::Incident;
+use crate::trace::trace;
+
+impl<const W: usize, const P: usize> Run<'_, W, P> {
+    pub(super) fn suffer(&mut self, incident: Incident) -> Verdict {
+        self.meter.disturb();
+        match incident {
+            Incident::Produce => unreachable!("it is a cue"),
+            Incident::Tear(after) => self.board.plan_tear(after),
+            Incident::Glitch(after) => self.board.plan_glitch(after),
+            Incident::Damage => self.damage(),
+            Incident::NewBootstrap => {
+                self.image.bootstrap ^= 1;
+                return self.restart(BOOT_TIME);
+            }
+            Incident::NewTopic(topic) => {
+                if std::mem::replace(&mut self.image.topic, topic) != topic {
+                    self.oracle.ledger.redirect(topic);
+                    self.counts.allow_move(&self.oracle.ledger);
+                }
+                return self.restart(BOOT_TIME);
+            }
+            Incident::Clone => {
+                self.cut_power();
+                self.run_original();
+                self.image.serial += 1;
+                self.counts.allow_move(&self.oracle.ledger);
+                return self.restart(BOOT_TIME);
+            }
+        }
+        Ok(())
+    }
+
+    /// Flips a bit in or right before one of the newest records.
+    fn damage(&mut self) {
+        let age = self.dice.size(1..=self.status().waiting as usize + 2) - 1;
+        let Some(entry) = self.oracle.ledger.entries().iter().rev().nth(age) else { return };
+        if self.board.damage(entry.draft.value.as_bytes()) {
+            trace!("world", "#{} is damaged", entry.draft.id);
+            self.counts.note_damage();
+        }
+    }
+
+    /// Lets the original of a clone use the next sequence numbers, with records that count as another producer's.
+    fn run_original(&mut self) {
+        let Ok(mut original) = self.open(self.board.copy(), false) else { return };
+        for _ in 0..self.dice.size(1..=3) {
+            _ = original.send(b"original");
+        }
+        let (world, is_wrong) = (self.world, self.modem.site.suffers(&[Feature::WrongPassword]));
+        let (login, timeout) = (|| Login::new(world, is_wrong), self.wake_time());
+        _ = match login() {
+            Some(_) => {
+                original.flush_with_sasl(&mut self.modem, timeout, || login().expect("it has one"))
+            }
+            None => original.flush(&mut self.modem, timeout),
+        };
+        // The cost is not the clone's.
+        self.network.take_usage();
+    }
+}

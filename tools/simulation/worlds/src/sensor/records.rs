@@ -1,0 +1,64 @@
+//! The records that the program of a sensor sends.
+
+use crate::failure::{Verdict, ensure};
+use crate::feature::Feature;
+use crate::oracle::causes;
+use crate::oracle::counts::FUTURE;
+use crate::oracle::ledger::Draft;
+use crate::sensor::Run;
+use crate::trace::trace;
+use kafka_sensor::Cause;
+
+impl<const W: usize, const P: usize> Run<'_, W, P> {
+    /// Sends records with random sizes and timestamps.
+    pub(super) fn send_random(&mut self, count: usize) -> Verdict {
+        let (oversized, timed) = (self.dice.pick(&[10, 50, 100]), self.dice.pick(&[30, 100]));
+        for _ in 0..count {
+            let len = match self.world.topics[0].max_message_bytes {
+                Some(limit) if self.dice.percent(oversized) => limit + 20,
+                Some(limit) => self.dice.size(8..=limit - 120),
+                None => self.dice.size(8..=self.world.firmware.max_value),
+            };
+            let timestamp = self.draw_timestamp().filter(|_| self.dice.percent(timed));
+            self.send(len, timestamp)?;
+        }
+        Ok(())
+    }
+
+    fn draw_timestamp(&mut self) -> Option<i64> {
+        let now = self.modem.site.cluster().timestamp();
+        if self.world.has(Feature::FutureTimestamps) && self.dice.percent(15) {
+            Some(FUTURE)
+        } else if self.world.has(Feature::Backdated) {
+            Some(now - 1_000 * self.dice.size(3_600..=3_000_000) as i64)
+        } else {
+            self.world.has(Feature::OwnTimestamps).then(|| now - self.dice.below(60_000) as i64)
+        }
+    }
+
+    /// Sends a record. The program discards it if the flash is full.
+    pub(super) fn send(&mut self, len: usize, timestamp: Option<i64>) -> Verdict {
+        let (id, before) = (self.next_id, self.status());
+        let value = self.dice.pad(format!("#{id}-"), len);
+        self.next_id += 1;
+        let result = match timestamp {
+            Some(time) => self.sensor().send_at(value.as_bytes(), time),
+            None => self.sensor().send(value.as_bytes()),
+        };
+        trace!("send", "#{id}, {len} B at {timestamp:?}: {result:?}");
+        if result == Err(Cause::Full) {
+            ensure!(
+                !self.world.has(Feature::DropOldest),
+                "progress: the oldest record is not dropped",
+                "{before:?}"
+            );
+            self.counts.check_full(&self.oracle.ledger, &before)?;
+        } else {
+            result.err().map_or(Ok(()), |cause| causes::check(self.world, cause))?;
+            let draft =
+                Draft { id, topic: self.image.topic, route: self.setup.route(), value, timestamp };
+            self.counts.take(&mut self.oracle.ledger, draft, result.is_ok());
+        }
+        self.audit()
+    }
+}

@@ -1,0 +1,186 @@
+//! The times in which a sensor is online, with `flush` or with a loop around `poll`.
+
+use crate::clock::{self, MINUTE, SECOND};
+use crate::failure::{Verdict, ensure};
+use crate::feature::Feature;
+use crate::oracle::progress;
+use crate::run::BOOT_TIME;
+use crate::sensor::Run;
+use crate::sensor::login::Login;
+use crate::sensor::modem::{Cue, while_powered};
+use crate::trace::trace;
+use embedded_io::{ErrorKind, Write};
+use kafka_sensor::{Action, Cause, Modem as _};
+use std::time::Duration;
+
+/// The state of a loop around `poll`. It lasts over the events of the story.
+pub struct Wake<'w> {
+    /// The time at which the program gives up.
+    end: Duration,
+    login: Option<Login<'w>>,
+    /// The bytes for the next poll.
+    input: Vec<u8>,
+    /// The time at which a read that an event has interrupted times out.
+    read_end: Option<Duration>,
+}
+
+impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
+    /// Lets time pass. While records wait, the device wakes with pauses that grow.
+    pub(super) fn wait(&mut self, time: Duration) -> Verdict {
+        let (start, end) = (clock::now(), clock::now() + time);
+        while clock::now() < end {
+            self.work_until(end)?;
+            let pause =
+                if self.status().waiting == 0 { time } else { clock::now() - start + SECOND };
+            self.modem.pass(pause.min(end.saturating_sub(clock::now())));
+        }
+        // A restart forgets the cause.
+        let is_noticed =
+            time > progress::patience(self.world) && !self.world.has(Feature::TornFlash);
+        ensure!(
+            self.modem.site.is_online()
+                || !is_noticed
+                || self.status().cause != Some(Cause::Pending),
+            "progress: the status does not name an outage",
+            "after {time:.0?}"
+        );
+        Ok(())
+    }
+
+    /// Works until a cue. `flush` cannot pause there, so it loses the power if `cuts` is `true`, or soon times out.
+    pub(super) fn run_to(&mut self, cue: Cue, cuts: bool) -> Verdict {
+        let round_trip = self.world.link.round_trip + Duration::from_millis(1);
+        let time = match cue {
+            Cue::Operations(count) if self.world.has(Feature::Flush) && !cuts => {
+                round_trip * count as u32 / 2
+            }
+            _ => MINUTE + 10 * round_trip,
+        };
+        (self.modem.cue, self.modem.cuts_at_cue) = (Some(cue), cuts);
+        self.work_until(clock::now() + time)?;
+        self.modem.cue = None;
+        Ok(())
+    }
+
+    /// Returns the time after which the program gives up a wake.
+    pub(super) fn wake_time(&self) -> Duration {
+        match self.world.has(Feature::ShortWakes) {
+            true => progress::visit(self.world) + self.setup.wake_margin,
+            false => progress::patience(self.world),
+        }
+    }
+
+    /// Works until the wake ends, or until `end` or the cue.
+    pub(super) fn work_until(&mut self, end: Duration) -> Verdict {
+        if self.wake.is_none() && self.status().waiting > 0 {
+            self.meter.wake();
+        }
+        let result = while_powered(|| {
+            if self.world.has(Feature::Flush) { self.flush(end) } else { self.poll_until(end) }
+        });
+        result.unwrap_or_else(|| self.restart(BOOT_TIME))?;
+        self.audit()
+    }
+
+    fn login(&self) -> impl Fn() -> Option<Login<'w>> + use<'w, W, P> {
+        let (world, is_wrong) = (self.world, self.modem.site.suffers(&[Feature::WrongPassword]));
+        move || Login::new(world, is_wrong)
+    }
+
+    fn flush(&mut self, end: Duration) -> Verdict {
+        let (start, login) = (clock::now(), self.login());
+        let timeout = self.wake_time().min(end - start);
+        let sensor = self.sensor.as_mut().expect("the power is on");
+        let result = match login() {
+            Some(_) => {
+                sensor.flush_with_sasl(&mut self.modem, timeout, || login().expect("it has one"))
+            }
+            None => sensor.flush(&mut self.modem, timeout),
+        };
+        trace!("flush", "{result:?} within {timeout:?}");
+        let took = clock::now() - start;
+        ensure!(
+            took <= timeout + Duration::from_millis(2),
+            "cost: flush exceeds its timeout",
+            "{took:?} of {timeout:?}"
+        );
+        ensure!(
+            !self.modem.is_connected() || self.board.is_torn(),
+            "cost: flush leaves a connection open",
+            "{result:?}"
+        );
+        self.check_flush(result)
+    }
+
+    fn poll_until(&mut self, end: Duration) -> Verdict {
+        let mut wake = self.wake.take().unwrap_or_else(|| Wake {
+            end: clock::now() + self.wake_time(),
+            login: self.login()(),
+            input: Vec::new(),
+            read_end: None,
+        });
+        while clock::now() < wake.end {
+            if clock::now() >= end || self.modem.is_at_cue() {
+                self.wake = Some(wake);
+                return Ok(());
+            }
+            match self.step(&mut wake, end) {
+                Ok(true) => {}
+                Ok(false) => {
+                    ensure!(
+                        !self.modem.is_connected(),
+                        "cost: the sensor is done with an open connection",
+                        ""
+                    );
+                    return self.check_flush(Ok(()));
+                }
+                Err(_) if clock::now() >= wake.end => break,
+                Err(_) => {
+                    self.modem.close();
+                    let now = self.modem.now();
+                    self.sensor().disconnected(now);
+                }
+            }
+        }
+        trace!("story", "the program gives up");
+        self.modem.close();
+        let now = self.modem.now();
+        self.sensor().stop(now);
+        Ok(())
+    }
+
+    /// Takes one action, or continues a read. Returns `false` if the sensor is done.
+    fn step(&mut self, wake: &mut Wake<'w>, end: Duration) -> Result<bool, ErrorKind> {
+        let (login, end) = (self.login(), end.min(wake.end));
+        let (sensor, modem) = (self.sensor.as_mut().expect("the power is on"), &mut self.modem);
+        if let Some(read_end) = wake.read_end.take() {
+            let mut buffer = [0; 1_460];
+            match modem.read_until(read_end.min(end), &mut buffer) {
+                Ok(0) => return Err(ErrorKind::ConnectionReset),
+                Ok(len) => wake.input.extend(&buffer[..len]),
+                Err(ErrorKind::TimedOut) => {
+                    wake.read_end = Some(read_end).filter(|time| *time > clock::now())
+                }
+                Err(error) => return Err(error),
+            }
+            return Ok(true);
+        }
+        let left = |end: Duration| (end - clock::now()).as_nanos().div_ceil(1_000_000) as u32;
+        let sasl = wake.login.as_mut().map(|login| login as _);
+        match sensor.poll(modem.now(), &std::mem::take(&mut wake.input), sasl) {
+            Action::Connect { host, port, timeout_ms } => {
+                wake.login = login();
+                modem.set_timeout(timeout_ms.min(left(wake.end)));
+                modem.connect(host, port)?;
+            }
+            Action::Write { bytes, .. } => modem.write_all(bytes)?,
+            Action::Read { timeout_ms } => {
+                wake.read_end = Some(clock::now() + Duration::from_millis(timeout_ms.into()))
+            }
+            Action::Close => modem.close(),
+            Action::Sleep { millis } => modem.sleep(millis.min(left(end))),
+            Action::Done => return Ok(false),
+        }
+        Ok(true)
+    }
+}

@@ -1,0 +1,52 @@
+//! The changes that aim at the partition of a sensor.
+
+use crate::clock::SECOND;
+use crate::site::Site;
+use crate::trace::{short, trace};
+use kafka_codec::{ApiKey, ErrorCode};
+use kafka_sim::{Effect, Fault};
+
+impl Site<'_> {
+    /// Applies an effect to the leader of the busy partition.
+    pub(super) fn strike_leader(&mut self, topic: usize, effect: Effect) {
+        let partition = self.busy_partition(topic) as i32;
+        if let Some(node) = self.cluster.leader(&self.world.topics[topic].name, partition) {
+            let lasts = SECOND * self.dice.size(1..=40) as u32;
+            trace!("world", "leader {node}: {effect:?} for {lasts:?}");
+            self.cluster.strike(node, effect, lasts);
+        }
+    }
+
+    /// Plans a fault for the next Produce request, after which the client cannot know if the batch is written.
+    pub(super) fn spoil_produce(&mut self) {
+        let effect = self.dice.pick(&[
+            Effect::CutRequest,
+            Effect::CutResponse(0),
+            Effect::Delay,
+            Effect::Silence,
+            Effect::Crash,
+            Effect::Refuse(ErrorCode::RequestTimedOut),
+        ]);
+        let lasts = self.dice.seconds(1..=40);
+        trace!("world", "the next Produce request meets {effect:?} for {lasts:?}");
+        self.cluster.plan([Fault { lasts, ..Fault::at(ApiKey::PRODUCE, effect) }]);
+    }
+
+    /// Compacts a topic. A newer record with the sensor's key can remove its last batch too.
+    pub(super) fn compact(&mut self, topic: usize) {
+        let (name, partition) = (&self.world.topics[topic].name, self.busy_partition(topic));
+        if let Some(setup) = self.world.sensor.as_ref().filter(|_| self.dice.percent(60)) {
+            self.cluster.append(name, partition as i32, Some(setup.key.as_bytes()), b"other");
+        }
+        self.cluster.compact(name);
+    }
+
+    /// Deletes old records, or all of them, as retention does.
+    pub(super) fn delete_records(&mut self, topic: usize) {
+        let (name, partition) = (&self.world.topics[topic].name, self.busy_partition(topic));
+        let end = self.end_offset(topic, partition);
+        let before = end - (self.dice.size(1..=end + 1) - 1);
+        trace!("world", "{}/{partition} begins at {before} of {end}", short(name));
+        self.cluster.delete_records(name, partition as i32, before as i64);
+    }
+}

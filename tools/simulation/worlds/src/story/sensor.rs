@@ -1,0 +1,102 @@
+//! The episodes that only worlds of `kafka-sensor` have.
+
+use crate::feature::Feature;
+use crate::story::{Change, Episode, Event};
+use kafka_sim::Effect;
+
+/// Something that happens to a sensor.
+#[derive(Clone, Copy, Debug)]
+pub enum Incident {
+    /// The device runs until it has sent a Produce request.
+    Produce,
+    /// The power will fail during a write or an erase, after this number of others.
+    Tear(usize),
+    /// Flash operations will fail without an effect, after this number of others.
+    Glitch(usize),
+    /// A bit of a stored record flips.
+    Damage,
+    /// The device restarts with the other bootstrap list.
+    NewBootstrap,
+    /// The device restarts with this topic.
+    NewTopic(usize),
+    /// A device with another id starts with a copy of the flash, after the original has sent more records.
+    Clone,
+}
+
+impl Episode<'_> {
+    pub(super) fn add_for_sensor(&mut self, feature: Feature, topic: usize) {
+        let event = match feature {
+            Feature::Doubts => return self.doubt(topic),
+            Feature::Unreplicated => return self.lag(topic),
+            Feature::Compaction => Event::Change(Change::Compact(topic)),
+            Feature::Retention => Event::Change(Change::DeleteRecords(topic)),
+            Feature::TornFlash => Event::Sensor(Incident::Tear(self.dice.size(1..=60) - 1)),
+            Feature::FlashGlitches => Event::Sensor(Incident::Glitch(self.dice.size(1..=500) - 1)),
+            Feature::Damage => Event::Sensor(Incident::Damage),
+            Feature::BootstrapUpdates => Event::Sensor(Incident::NewBootstrap),
+            Feature::TopicUpdates => Event::Sensor(Incident::NewTopic(topic)),
+            Feature::Clones => Event::Sensor(Incident::Clone),
+            _ => unreachable!("{feature:?} is no episode"),
+        };
+        self.events.push(event);
+    }
+
+    /// Leaves a batch in doubt, and changes the world before the device can find out about it.
+    fn doubt(&mut self, topic: usize) {
+        use Feature::*;
+        if self.dice.percent(40) {
+            self.events.push(Event::Change(Change::SpoilProduce));
+        }
+        self.produce(topic);
+        self.sleep();
+        for feature in [
+            OtherProducers,
+            Compaction,
+            Retention,
+            Crashes,
+            BrokersRetire,
+            ClusterReplaced,
+            TopicGrows,
+            TopicRecreated,
+            UncleanElections,
+            Damage,
+            TornFlash,
+            FlashGlitches,
+            BootstrapUpdates,
+            TopicUpdates,
+            Clones,
+        ] {
+            if self.dice.percent(40) && self.world.has(feature) {
+                self.add(feature);
+            }
+        }
+    }
+
+    /// Lets the leader take a batch that its followers do not get. Then it may lose its partition.
+    fn lag(&mut self, topic: usize) {
+        self.events.push(Event::Change(Change::StrikeLeader(topic, Effect::Lag)));
+        self.produce(topic);
+        let delay = self.world.link.round_trip + self.dice.millis(1..=5_000);
+        let pauses = [[Event::PowerCut, Event::Off(delay)], [Event::Polls(1), Event::Wait(delay)]];
+        self.events.extend(self.dice.pick(&pauses));
+        if self.dice.percent(30) {
+            self.work();
+        }
+        if self.dice.percent(60) {
+            let effect = self.dice.pick(&[Effect::Crash, Effect::MoveLeaders]);
+            self.events.push(Event::Change(Change::StrikeLeader(topic, effect)));
+        }
+    }
+
+    fn produce(&mut self, topic: usize) {
+        let count = self.dice.size(1..=5);
+        self.events.extend([Event::Records { topic, count }, Event::Sensor(Incident::Produce)]);
+    }
+
+    /// Cuts the power for a moment, for the minutes in which a broker forgets old timestamps, or for days.
+    fn sleep(&mut self) {
+        let times = [50..=10_000, 600_000..=50_000_000, 80_000_000..=700_000_000];
+        let times = self.dice.pick(&times);
+        self.events.extend([Event::PowerCut, Event::Off(self.dice.millis(times))]);
+    }
+}

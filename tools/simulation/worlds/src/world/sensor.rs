@@ -1,0 +1,97 @@
+//! The settings and the flash of a device with `kafka-sensor`.
+
+use crate::dice::Dice;
+use crate::feature::{Feature, Features};
+use crate::oracle::ledger::Route;
+use crate::world::World;
+use crate::world::broker::{Broker, bootstrap_list};
+use crate::world::firmware::Firmware;
+use crate::world::topic::Topic;
+use std::fmt;
+use std::time::Duration;
+
+/// The sizes of a word and of a page.
+pub const GEOMETRIES: [(usize, usize); 6] =
+    [(4, 4_096), (1, 256), (2, 128), (8, 2_048), (16, 512), (32, 128)];
+
+/// The default of `Config::max_search_bytes`.
+const DEFAULT_SEARCH: usize = 64 * 1_024;
+
+/// The room in the buffer for all but names, secrets and values.
+const BUFFER_OVERHEAD: usize = 250;
+
+pub struct Setup {
+    pub key: String,
+    pub partition: Option<usize>,
+    /// The bootstrap lists between which updates switch.
+    pub bootstraps: [String; 2],
+    /// An index into [`GEOMETRIES`].
+    pub geometry: usize,
+    pub pages: usize,
+    pub buffer: usize,
+    pub max_search_bytes: usize,
+    /// The time by which a short wake exceeds a visit to one broker.
+    pub wake_margin: Duration,
+}
+
+impl Setup {
+    pub fn draw(
+        seed: u64,
+        features: Features,
+        brokers: &[Broker],
+        topics: &[Topic],
+        firmware: &Firmware,
+    ) -> Self {
+        use Feature::*;
+        let mut dice = Dice::new(seed, "sensor");
+        let key_len = dice.size(2..=16);
+        let fewest = topics.iter().map(|topic| topic.min_partitions).min().unwrap_or(1);
+        let partition = Some(dice.below(fewest)).filter(|_| features.has(FixedPartition));
+        let geometry = dice.below(GEOMETRIES.len()) * usize::from(features.has(Geometry));
+        let (page, budget) = (GEOMETRIES[geometry].1, dice.size(1..=3_000) - 1);
+        let (small, large) = (dice.size(1..=2_000), dice.size(8_000..=32_000));
+        let size = if features.has(SmallFlash) { small } else { large };
+        let name = topics.iter().map(|topic| topic.name.len()).max().unwrap_or(0);
+        let longest = firmware.max_value.max(firmware.secret.len());
+        Self {
+            key: dice.pad(String::new(), key_len),
+            partition,
+            bootstraps: [firmware.bootstrap.clone(), bootstrap_list(!seed, features, brokers)],
+            geometry,
+            pages: (size + 2 * firmware.max_value) / page + (1_792 / page).max(4),
+            buffer: (BUFFER_OVERHEAD + name + longest).max(512),
+            wake_margin: Duration::from_millis(dice.below(40_000) as u64),
+            max_search_bytes: match (features.has(SmallSearch), features.has(OtherProducers)) {
+                (true, _) => budget,
+                (false, true) => 16 * DEFAULT_SEARCH,
+                (false, false) => DEFAULT_SEARCH,
+            },
+        }
+    }
+
+    pub fn route(&self) -> Route {
+        match self.partition {
+            Some(partition) => Route::Pinned(self.key.clone(), partition),
+            None => Route::Key(self.key.clone()),
+        }
+    }
+
+    /// Returns an upper bound for the bytes of a search and a batch.
+    pub fn max_transfer(&self, world: &World) -> usize {
+        let others = if world.has(Feature::OtherProducers) { 2 * DEFAULT_SEARCH } else { 0 };
+        2 * self.flash_size() + others.min(self.max_search_bytes)
+    }
+
+    pub fn flash_size(&self) -> usize {
+        self.pages * GEOMETRIES[self.geometry].1
+    }
+}
+
+impl fmt::Display for Setup {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { pages, buffer, max_search_bytes, bootstraps, .. } = self;
+        let (word, page) = GEOMETRIES[self.geometry];
+        write!(f, "{:?}, {pages} pages of {page} B, words of {word} B, ", self.route())?;
+        write!(f, "buffer of {buffer} B, search of {max_search_bytes} B, bootstrap {bootstraps:?}")
+    }
+}
