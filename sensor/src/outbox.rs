@@ -31,7 +31,7 @@ use kafka_codec::{ErrorCode, Remedy};
 enum Batch {
     /// No waiting record has a sequence number.
     None,
-    /// The log does not have the batch.
+    /// The log does not have the batch, and it is safe to send it as it is.
     Absent,
     /// The log can only have the batch from the request that is in flight.
     InFlight,
@@ -145,7 +145,7 @@ impl<'a, F: NorFlash> Outbox<'a, F> {
                 if !self.config.drops_oldest {
                     return Err(Cause::Full);
                 }
-                self.give_up(Doubt::BatchBroken);
+                self.break_batch();
                 self.complete(end, |progress| &mut progress.dropped);
             }
             // The records that are about to be erased must not be waiting after a restart.
@@ -309,6 +309,13 @@ impl<'a, F: NorFlash> Outbox<'a, F> {
         let count = count(progress);
         *count = count.wrapping_add(added);
         self.distrusts_clock &= self.waiting() > 0;
+    }
+
+    /// Ends a batch that has lost records. It is uncertain even if a search has not found it, since a request that was held
+    /// up can still write it. Only a resend with the same sequence numbers would have made that harmless.
+    fn break_batch(&mut self) {
+        self.count_uncertain(self.store.progress().batch_end, Doubt::BatchBroken);
+        self.give_up(Doubt::BatchBroken);
     }
 
     /// Ends the batch without an acknowledgement. Its records wait for new sequence numbers, in a new epoch.

@@ -1,7 +1,7 @@
 //! Builds the batch from flash, directly in the request.
 
 use super::{Batch, Outbox};
-use crate::status::{Cause, Doubt};
+use crate::status::Cause;
 use crate::store::Progress;
 use crate::time::{Time, ticks};
 use embedded_storage::nor_flash::NorFlash;
@@ -65,7 +65,7 @@ impl<F: NorFlash> Outbox<'_, F> {
         } else if is_cramped {
             return Err(Cause::BufferTooSmall);
         } else if !is_new {
-            self.give_up(Doubt::BatchBroken);
+            self.break_batch();
         } else if intact > first {
             self.complete(intact, |progress| &mut progress.lost);
         } else {
