@@ -111,7 +111,8 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
                     }
                     Action::Done => return Ok(()),
                 };
-            if !works {
+            // An action that the timeout has cut short says nothing about the address.
+            if !works && timer.left(modem.now()).is_some() {
                 self.disconnected(modem.now());
                 modem.close();
                 is_open = false;

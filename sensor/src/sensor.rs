@@ -32,6 +32,8 @@ pub struct Sensor<'a, F, B = [u8; 512]> {
     failures: u8,
     silent_failures: u8,
     redirects: u8,
+    /// `true` if a backoff or an earlier connection has used a part of this wake.
+    is_late: bool,
     cause: Cause,
     /// The time for the next bytes of a response. It starts once the request is written.
     silence: Option<Timer>,
@@ -129,6 +131,7 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
             failures: 0,
             silent_failures: 0,
             redirects: 0,
+            is_late: false,
             cause: Cause::Pending,
         })
     }
@@ -242,10 +245,12 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
         if let Some(millis) =
             self.pause.left(now).filter(|_| !is_empty || self.cause == Cause::Flash)
         {
+            self.is_late = true;
             return Ok(Next::Sleep(millis));
         } else if is_empty {
             store.save(Unsaved::Hints)?;
             (self.cause, self.failures, self.redirects) = (Cause::Pending, 0, 0);
+            self.is_late = false;
             return Ok(Next::Done);
         }
         if store.route().bootstrap != Route::fingerprint(config) {
@@ -291,7 +296,8 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
             }
             Input::Leave => {
                 self.connection = None;
-                self.redirects += 1;
+                (self.redirects, self.is_late) = (self.redirects + 1, true);
+                self.silent_failures = 0;
                 Ok(Some(Next::Close))
             }
         }
@@ -309,11 +315,13 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
 
     /// Tells the sensor that the program gives up before [`Action::Done`], and closes any connection.
     ///
+    /// Call it instead of [`disconnected`](Self::disconnected) if the program's own deadline has cut an action short.
     /// The sensor saves how far it has come, so that the next wake goes on from there. The power may go afterwards.
     pub fn stop(&mut self, now: Time) {
         match &self.connection {
-            // Otherwise, short wakes would never get past an address that is silent.
-            Some(connection) if !connection.has_responded() => {
+            // Otherwise, short wakes would never get past an address that is silent. One that had only the rest of a
+            // wake gets the next one too, or a silent address before it could take its time in every round.
+            Some(connection) if !connection.has_responded() && !self.is_late => {
                 self.fail(
                     now,
                     if connection.has_sent() { Cause::TimedOut } else { Cause::Unreachable },
@@ -323,6 +331,7 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
             _ => {}
         }
         self.connection = None;
+        self.is_late = false;
         self.outbox.end_attempt(true);
         match self.outbox.store.save(Unsaved::Hints) {
             Err(cause) => self.cause = cause,
@@ -336,6 +345,7 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
         let config = self.outbox.config;
         let has_responded = self.connection.as_ref().map(Connection::has_responded);
         self.connection = None;
+        self.is_late = true;
         self.outbox.end_attempt(true);
         if has_responded.is_some() {
             self.outbox.store.route_mut().skip(config);
