@@ -89,6 +89,7 @@ impl<'a> Config<'a> {
     }
 
     /// Sets the time for connecting, and for which a broker may stay silent after a request. It defaults to 30 seconds.
+    /// The broker gets half of it to replicate a batch, so keep it well above the round trip.
     #[doc(alias = "request.timeout.ms")]
     pub const fn request_timeout(mut self, timeout: Duration) -> Self {
         self.request_timeout_ms = if millis(timeout) == 0 { 1 } else { millis(timeout) };

@@ -18,6 +18,8 @@ use response::Response;
 
 /// The first version of Produce that names a topic by its id.
 const PRODUCE_BY_ID: u8 = 13;
+/// Brokers from this version on are trusted to honour the replica id in ListOffsets. Redpanda is below it, and does not.
+const PRODUCE_OF_KAFKA_2_8: u8 = 9;
 
 /// The purpose of a request.
 #[derive(Clone, Copy, PartialEq)]
@@ -46,7 +48,7 @@ enum Login {
     Done,
 }
 
-/// What is known on this connection about the log. Each state includes those before it.
+/// What is known on this connection about the log.
 #[derive(Clone, Copy, PartialEq)]
 enum Knowledge {
     Nothing,
@@ -145,6 +147,8 @@ impl Connection {
             (Login::Respond(_), _) => Step::Authenticate,
             _ if is_usual => Step::Produce,
             (_, Knowledge::Nothing) => Step::Metadata,
+            // Without topic ids, only a lower high watermark can show that the topic was recreated.
+            (_, Knowledge::Leader) if needs_search && outbox.has_topic_id() => Step::LogEnd,
             (_, Knowledge::Leader) => Step::HighWatermark,
             _ if !has_producer => Step::ProducerId,
             _ if !needs_search => Step::Produce,
@@ -156,7 +160,7 @@ impl Connection {
 
     fn produce_version<F: NorFlash>(&self, outbox: &Outbox<'_, F>) -> u8 {
         match self.versions.of(Api::Produce) {
-            PRODUCE_BY_ID if outbox.store.progress().topic_id == [0; 16] => PRODUCE_BY_ID - 1,
+            PRODUCE_BY_ID if !outbox.has_topic_id() => PRODUCE_BY_ID - 1,
             version => version,
         }
     }
@@ -241,7 +245,11 @@ impl Connection {
         match (step, self.knowledge) {
             (Step::Produce, _) => outbox.handle_produce(self.response.error, number)?,
             (Step::Fetch, Knowledge::LogEnd(end)) => {
-                outbox.handle_fetch(code, end)?;
+                outbox.handle_fetch(
+                    code,
+                    end,
+                    self.versions.of(Api::Produce) >= PRODUCE_OF_KAFKA_2_8,
+                )?;
                 if code == ErrorCode::OffsetOutOfRange {
                     self.knowledge = Knowledge::Gap;
                 }

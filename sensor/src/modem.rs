@@ -14,7 +14,8 @@ const CHUNK_LEN: usize = 128;
 /// A link that has one connection at a time, and tells the time. TLS is its job too.
 ///
 /// `read` returns 0 once the peer has closed the connection. If no bytes arrive, it fails with the kind
-/// [`TimedOut`](ErrorKind::TimedOut), at the timeout or earlier, and is then called again.
+/// [`TimedOut`](ErrorKind::TimedOut), at the timeout or earlier, and is then called again. So are `read` and `write` after
+/// [`Interrupted`](ErrorKind::Interrupted). Any other error ends the connection.
 pub trait Modem: Read + Write {
     /// Returns the current time.
     fn now(&mut self) -> Time;
@@ -37,6 +38,9 @@ pub trait Modem: Read + Write {
 
 impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
     /// Connects, delivers the waiting records, and closes the connection. The power may go afterwards, also after an error.
+    ///
+    /// Choose a timeout of ten round trips or more. A usual wake needs two, with connecting. After a fault, a wake of less than
+    /// six, besides those of TLS and SASL, may make no progress.
     ///
     /// `Ok` means that no record waits. The [`status`](Self::status) shows whether some were refused or lost.
     ///
@@ -89,8 +93,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
                         modem.connect(host, port).is_ok()
                     }
                     Action::Write { bytes, timeout_ms } => {
-                        modem.set_timeout(timeout_ms.min(left));
-                        write_all(modem, bytes).is_some()
+                        write_all(modem, bytes, timer, timeout_ms).is_some()
                     }
                     Action::Read { timeout_ms } => {
                         modem.set_timeout(timeout_ms.min(left));
@@ -121,11 +124,23 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
     }
 }
 
-/// Unlike `Write::write_all`, this does not panic if the driver takes no bytes.
-fn write_all(modem: &mut impl Write, mut bytes: &[u8]) -> Option<()> {
-    while !bytes.is_empty() {
-        let len = modem.write(bytes).ok().filter(|len| *len > 0)?;
-        bytes = bytes.get(len..)?;
+/// Unlike `Write::write_all`, this ends with `timer`, and does not panic if the driver takes no bytes.
+fn write_all(
+    modem: &mut impl Modem,
+    mut bytes: &[u8],
+    timer: Timer,
+    timeout_ms: u32,
+) -> Option<()> {
+    loop {
+        let left = timer.left(modem.now())?;
+        modem.set_timeout(timeout_ms.min(left));
+        if bytes.is_empty() {
+            return modem.flush().ok();
+        }
+        match modem.write(bytes) {
+            Ok(len @ 1..) => bytes = bytes.get(len..)?,
+            Err(error) if error.kind() == ErrorKind::Interrupted => {}
+            _ => return None,
+        }
     }
-    modem.flush().ok()
 }

@@ -196,6 +196,10 @@ impl<'a, F: NorFlash> Outbox<'a, F> {
         }
     }
 
+    pub(crate) fn has_topic_id(&self) -> bool {
+        self.store.progress().topic_id != [0; 16]
+    }
+
     pub(crate) fn has_producer(&self) -> bool {
         self.store.progress().producer_id > 0
     }

@@ -111,6 +111,7 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
     /// Opens the store with a buffer of any size, such as `&mut [0; 2048]`. It has to hold a batch, or a SASL token.
     ///
     /// A value can have the size of the buffer, less the key, less 144 bytes, less the longer of the topic's name and 64 bytes.
+    /// It has to cross the link within one flush, and within [`Config::request_timeout`] once the modem has taken it.
     ///
     /// # Errors
     /// Those of [`open`](Sensor::open).
@@ -316,7 +317,7 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
     /// Tells the sensor that the program gives up before [`Action::Done`], and closes any connection.
     ///
     /// Call it instead of [`disconnected`](Self::disconnected) if the program's own deadline has cut an action short.
-    /// The sensor saves how far it has come, so that the next wake goes on from there. The power may go afterwards.
+    /// The sensor saves the leader's address and the progress of a search. The power may go afterwards.
     pub fn stop(&mut self, now: Time) {
         match &self.connection {
             // Otherwise, short wakes would never get past an address that is silent. One that had only the rest of a
@@ -332,6 +333,10 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
         }
         self.connection = None;
         self.is_late = false;
+        // A backoff ends with its wake. The next one may be hours later, with a timer that has stood still.
+        if self.cause != Cause::Throttled {
+            self.pause = Timer::default();
+        }
         self.outbox.end_attempt(true);
         match self.outbox.store.save(Unsaved::Hints) {
             Err(cause) => self.cause = cause,

@@ -20,7 +20,7 @@ pub struct Status {
     pub dropped: u32,
     /// The number of records that were damaged in flash.
     pub lost: u32,
-    /// The number of records that may be in the log once more than the other counts say. `doubt` has the cause.
+    /// The number of records that may be in the log more often than the other counts say. `doubt` has the cause.
     pub uncertain: u32,
     /// The reason why records wait. It is never `None` while they do.
     pub cause: Option<Cause>,
@@ -35,7 +35,7 @@ pub struct Status {
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
 pub enum Cause {
-    /// The bootstrap list is empty or malformed, or has a scheme such as `SSL://`. TLS is the modem's job.
+    /// The bootstrap list is empty or malformed, or has a scheme that asks for TLS, such as `SSL://`. TLS is the modem's job.
     InvalidBootstrap,
     /// The topic's name is not 1 to 249 ASCII letters, digits, dots, underscores and hyphens.
     InvalidTopic,
@@ -95,6 +95,9 @@ pub enum Doubt {
     Inherited = 7,
     /// Both copies of the state in flash were damaged. The counts have started again.
     StateLost = 8,
+    /// The search has not found a batch in doubt, but the broker has the APIs of a Kafka before 2.8. Some of those, such as
+    /// Redpanda, hide the records that are not replicated yet.
+    OldBroker = 9,
 }
 
 impl Doubt {
@@ -109,6 +112,7 @@ impl Doubt {
             OutOfSequence,
             Inherited,
             StateLost,
+            OldBroker,
         ];
         all.into_iter().find(|doubt| *doubt as u8 == number)
     }

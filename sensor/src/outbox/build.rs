@@ -8,6 +8,9 @@ use embedded_storage::nor_flash::NorFlash;
 use kafka_codec::ErrorCode;
 use kafka_codec::record::{BatchBuilder, BatchOptions};
 
+/// The size at which a new batch takes no further record. A batch has to arrive within one wake, also on a slow link.
+const FULL_BATCH_LEN: usize = 2_048;
+
 impl<F: NorFlash> Outbox<'_, F> {
     /// Writes the batch to `room`, and returns its size. If there is no batch, it begins one of up to `max_len` bytes.
     ///
@@ -39,7 +42,7 @@ impl<F: NorFlash> Outbox<'_, F> {
         // `intact` is the number of the next record that can be read.
         let (mut cursor, mut number, mut intact, mut newest) =
             (self.store.oldest()?, first, first, -1);
-        while number < end {
+        while number < end && (!is_new || batch.len() < FULL_BATCH_LEN) {
             let record = self.store.read(&mut cursor)?;
             intact = record.as_ref().map_or(next, |record| record.number().min(next));
             let Some(record) = record.filter(|_| intact == number) else { break };

@@ -39,8 +39,16 @@ impl<F: NorFlash> Outbox<'_, F> {
 
     /// Reads a chunk of the fetched records. Returns `false` if the rest of the response is not worth its download.
     pub(crate) fn scan(&mut self, search: &mut Search, mut input: &[u8]) -> bool {
-        self.spend(input.len() as u32);
+        if !input.is_empty() {
+            self.spend(input.len() as u32);
+        }
+        // Until a header is complete, it may be that of the batch.
+        let mut is_own = true;
         while let Some(body) = search.batches.next(&mut input) {
+            let header = BatchHeader::read(search.batches.header());
+            let saved = self.store.progress();
+            is_own = (header.producer_id, header.producer_epoch, header.base_sequence)
+                == (saved.producer_id - 1, saved.epoch, saved.sequence);
             if body.is_first {
                 search.crc = BatchCrc::new(search.batches.header());
             }
@@ -48,35 +56,40 @@ impl<F: NorFlash> Outbox<'_, F> {
             if body.is_last() {
                 search.is_spoiled |= search.crc.verdict().check().is_err();
                 if !search.is_spoiled && self.batch == Batch::InDoubt {
-                    self.pass(&BatchHeader::read(search.batches.header()));
+                    self.pass(&header, is_own);
                 }
             }
         }
         // Brokers send the first batch whole, whatever the request allows.
-        self.fetch_bytes() > 0
+        is_own || self.fetch_bytes() > 0
     }
 
-    fn pass(&mut self, header: &BatchHeader) {
-        let progress = self.store.progress_mut();
-        let own = (progress.producer_id - 1, progress.epoch, progress.sequence);
-        if (header.producer_id, header.producer_epoch, header.base_sequence) == own {
+    fn pass(&mut self, header: &BatchHeader, is_own: bool) {
+        if is_own {
             // Consumers get only replicated records, so this is as good as an acknowledgement.
             return self.acknowledge(header.base_offset);
         }
+        let progress = self.store.progress_mut();
         progress.has_gap |= u8::from(header.base_offset > progress.offset);
         progress.offset = progress.offset.max(header.last_offset().saturating_add(1));
     }
 
-    /// Takes the end of a Fetch response. `log_end` includes the records that are not replicated yet.
-    pub(crate) fn handle_fetch(&mut self, code: ErrorCode, log_end: i64) -> Result<(), Cause> {
-        self.spend(RESPONSE_BYTES);
+    /// Takes the end of a Fetch response. `log_end` includes the records that are not replicated yet, if `is_exact`.
+    pub(crate) fn handle_fetch(
+        &mut self,
+        code: ErrorCode,
+        log_end: i64,
+        is_exact: bool,
+    ) -> Result<(), Cause> {
         let progress = self.store.progress();
         match code {
-            ErrorCode::None if self.batch != Batch::InDoubt || progress.offset < log_end => {}
-            ErrorCode::None if progress.has_gap == 0 => self.batch = Batch::Absent,
-            ErrorCode::None => self.end_search(Doubt::LogGap),
+            ErrorCode::None if self.batch != Batch::InDoubt => {}
+            ErrorCode::None if progress.offset < log_end => self.spend(RESPONSE_BYTES),
+            ErrorCode::None if progress.has_gap != 0 => self.end_search(Doubt::LogGap),
+            ErrorCode::None if !is_exact => self.end_search(Doubt::OldBroker),
+            ErrorCode::None => self.batch = Batch::Absent,
             ErrorCode::TopicAuthorizationFailed => self.end_search(Doubt::Unreadable),
-            ErrorCode::OffsetOutOfRange => {}
+            ErrorCode::OffsetOutOfRange => self.spend(RESPONSE_BYTES),
             _ => return Err(Cause::Broker(code)),
         }
         Ok(())

@@ -169,3 +169,38 @@ fn a_dropped_batch_is_counted_and_its_numbers_are_not_reused() {
     assert_eq!(log(&cluster), ["1".into(), "2".into()].into_iter().chain(kept).collect::<Vec<_>>());
     assert_eq!((status.uncertain, status.delivered + status.dropped), (1, 300));
 }
+
+#[test]
+fn a_broker_that_may_hide_unreplicated_records_cannot_prove_an_absence() {
+    let (cluster, flash) = in_doubt(&CONFIG, 0, UNWRITTEN);
+    cluster.imitate(kafka_sim::Service::Redpanda);
+    let status = wake(&CONFIG, &flash, &cluster, &[]);
+    assert_eq!((status.uncertain, status.doubt), (1, Some(Doubt::OldBroker)));
+    assert_eq!(log(&cluster), ["1", "2"]);
+}
+
+#[test]
+fn a_wake_that_is_long_enough_for_the_first_boot_gets_past_a_doubt() {
+    for effect in [WRITTEN, UNWRITTEN] {
+        let (cluster, flash) = in_doubt(&CONFIG, 0, effect);
+        cluster.set_link(kafka_sim::Link::default().round_trip(Duration::from_secs(1)));
+        let flush =
+            |_| boot(&CONFIG, &flash).flush(&mut Link::new(&cluster), Duration::from_millis(4_500));
+        assert!((0..4).map(flush).any(|result| result.is_ok()));
+        assert_eq!(log(&cluster), ["1", "2"]);
+    }
+}
+
+#[test]
+fn the_limit_is_not_spent_on_an_empty_log_or_on_the_batch_itself() {
+    let (config, cluster, flash) = (CONFIG.max_search_bytes(200), cluster(), chip());
+    wake(&config, &flash, &cluster, &["1"]);
+    let refusal = Effect::Refuse(kafka_sensor::ErrorCode::NotEnoughReplicas);
+    cluster.plan([kafka_sim::Fault { count: 6, ..kafka_sim::Fault::at(ApiKey::PRODUCE, refusal) }]);
+    assert_eq!(wake(&config, &flash, &cluster, &["2"]).uncertain, 0);
+
+    let mut sensor = boot(&config, &flash);
+    sensor.send(&[b'3'; 290]).unwrap();
+    leave_in_doubt(&mut sensor, &cluster, WRITTEN);
+    assert_eq!(wake(&config, &flash, &cluster, &[]).uncertain, 0);
+}

@@ -197,3 +197,38 @@ fn only_an_acknowledgement_delivers() {
         assert_eq!((sensor.status().waiting, sensor.status().cause), (2, Some(cause)));
     }
 }
+
+#[test]
+fn each_flush_tries_at_once() {
+    let (cluster, flash) = (cluster(), chip());
+    let mut sensor = boot(&CONFIG, &flash);
+    sensor.send(b"1").unwrap();
+    cluster.set_online(false);
+    assert!(flush(&mut sensor, &cluster).is_err());
+    cluster.set_online(true);
+    assert_eq!(sensor.flush(&mut Link::new(&cluster), Duration::from_millis(100)), Ok(()));
+}
+
+#[test]
+fn a_large_buffer_drains_a_backlog_over_a_slow_link() {
+    let (cluster, flash) = (cluster(), Chip::blank(64, 0xff));
+    cluster.set_link(kafka_sim::Link::default().bandwidth(1_000));
+    let mut sensor = Sensor::open_with(&CONFIG, flash, 0..64 * 4096, vec![0; 65_536]).unwrap();
+    (0..2_000).for_each(|_| sensor.send(&[b'x'; 20]).unwrap());
+    assert!(
+        (0..30).any(|_| sensor.flush(&mut Link::new(&cluster), Duration::from_secs(10)).is_ok())
+    );
+    assert_eq!((log(&cluster).len(), sensor.status().uncertain), (2_000, 0));
+}
+
+#[test]
+fn slow_and_interrupted_writes_end_at_the_timeout() {
+    let (cluster, flash) = (cluster(), chip());
+    wake(&CONFIG, &flash, &cluster, &["1"]);
+    let (mut sensor, mut link, start) = (boot(&CONFIG, &flash), Link::new(&cluster), cluster.now());
+    link.trickles = true;
+    sensor.send(&[b'x'; 290]).unwrap();
+    assert_eq!(sensor.flush(&mut link, Duration::from_secs(2)), Err(Cause::TimedOut));
+    assert!(cluster.now() - start <= Duration::from_millis(2_100));
+    assert_eq!(sensor.flush(&mut link, 5 * MINUTE), Ok(()));
+}

@@ -86,13 +86,23 @@ pub(crate) struct Link<'c> {
     timeout: Duration,
     /// The error of the clock in milliseconds, or `None` without a clock.
     pub(crate) skew: Option<i64>,
+    /// `true` if each write takes 100 ms, and either takes 8 bytes or is interrupted.
+    pub(crate) trickles: bool,
     pub(crate) writes: usize,
     pub(crate) on_write: Option<Box<dyn FnMut() + 'c>>,
 }
 
 impl<'c> Link<'c> {
     pub(crate) fn new(cluster: &'c Cluster) -> Self {
-        Self { cluster, stream: None, timeout: MINUTE, skew: Some(0), writes: 0, on_write: None }
+        Self {
+            cluster,
+            stream: None,
+            timeout: MINUTE,
+            skew: Some(0),
+            trickles: false,
+            writes: 0,
+            on_write: None,
+        }
     }
 }
 
@@ -109,8 +119,15 @@ impl Read for Link<'_> {
 }
 
 impl Write for Link<'_> {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+    fn write(&mut self, mut bytes: &[u8]) -> io::Result<usize> {
         self.writes += 1;
+        if self.trickles {
+            self.sleep(100);
+            bytes = &bytes[..bytes.len().min(8)];
+            if self.writes.is_multiple_of(2) {
+                return Err(io::ErrorKind::Interrupted.into());
+            }
+        }
         self.on_write.iter_mut().for_each(|call| call());
         self.stream.as_mut().unwrap().write(bytes)
     }
