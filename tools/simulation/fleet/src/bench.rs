@@ -3,6 +3,7 @@
 mod commands;
 mod idle;
 mod mqtt;
+pub(crate) mod sensor;
 mod spread;
 mod table;
 pub(crate) mod tls;

@@ -2,14 +2,17 @@
 //!
 //! The seed decides the devices and their cuts. The order in which brokers see requests, and forget producers, is up to them.
 
+mod edge;
 mod ledger;
+mod sensor;
 
 use crate::admin::topic::Topic;
 use crate::admin::{Resource, configure, warm_up};
 use crate::cluster::Cluster;
-use crate::cuts::ledger::{Class, Ledger, Totals};
-use crate::device::link::{Cut, Plan};
-use crate::device::{DAY, RETENTION, Sensor, plain, reading};
+use crate::cuts::edge::EdgeDevice;
+use crate::cuts::ledger::{Ledger, Totals};
+use crate::cuts::sensor::SensorDevice;
+use crate::device::link::Cut;
 use std::sync::Mutex;
 use std::thread;
 use std::time::Duration;
@@ -20,14 +23,37 @@ const WAKES: usize = 5;
 const THREADS: usize = 16;
 const PARTITIONS: i32 = 6;
 
-struct Device<'a> {
-    sensor: Sensor<'a>,
-    random: fastrand::Rng,
-    ledger: Ledger,
+/// The crate that the devices run.
+#[derive(Clone, Copy)]
+pub(crate) enum Client {
+    Edge,
+    Sensor,
+}
+
+/// A device with random settings and power cuts.
+trait Device<'a>: Send {
+    /// Returns a device that writes to one of `topics`. It may not read the last of them.
+    fn new(
+        id: usize,
+        topics: &'a [Topic<'a>; 3],
+        expiration: Duration,
+        random: fastrand::Rng,
+    ) -> Self;
+
+    /// Runs a wake. Without a reading, the power does not fail.
+    fn wake(&mut self, has_reading: bool);
+
+    fn into_ledger(self) -> Ledger;
 }
 
 /// Runs `count` devices on brokers that forget producers after `expiration`. Returns `true` if all reports were true.
-pub(crate) fn run(cluster: &Cluster, count: usize, expiration: Duration, seed: u64) -> bool {
+pub(crate) fn run(
+    cluster: &Cluster,
+    client: Client,
+    count: usize,
+    expiration: Duration,
+    seed: u64,
+) -> bool {
     let expiration_ms = expiration.as_millis().to_string();
     println!("{count} devices, producer.id.expiration.ms={expiration_ms}, seed {seed}");
     configure(cluster, Resource::AllBrokers, "producer.id.expiration.ms", &expiration_ms);
@@ -43,23 +69,10 @@ pub(crate) fn run(cluster: &Cluster, count: usize, expiration: Duration, seed: u
     ];
     topics[2].allow_only_write();
 
-    let mut random = fastrand::Rng::with_seed(seed);
-    let mut devices =
-        Vec::from_iter((0..count).map(|id| Device::new(id, &topics, expiration, random.fork())));
-    let mut moves = 0;
-    for round in 0..=WAKES {
-        let queue = Mutex::new(devices.iter_mut());
-        let next = || queue.lock().expect("no thread panics with it").next();
-        let work = || std::iter::from_fn(next).for_each(|device| device.wake(round < WAKES));
-        thread::scope(|scope| {
-            let threads = [(); THREADS].map(|()| scope.spawn(work));
-            while cluster.brokers.len() > 1 && !threads.iter().all(|thread| thread.is_finished()) {
-                topics[random.usize(..topics.len())].move_leader(random.i32(0..PARTITIONS));
-                moves += 1;
-                thread::sleep(Duration::from_millis(500));
-            }
-        });
-    }
+    let ledgers = match client {
+        Client::Edge => run_devices::<EdgeDevice<'_>>(&topics, count, expiration, seed),
+        Client::Sensor => run_devices::<SensorDevice<'_>>(&topics, count, expiration, seed),
+    };
 
     let mut logs = vec![Vec::new(); count];
     for (partition, value) in cluster.dump(&topics.each_ref().map(|topic| topic.name.as_str())) {
@@ -68,61 +81,49 @@ pub(crate) fn run(cluster: &Cluster, count: usize, expiration: Duration, seed: u
         logs[id].push((partition, number));
     }
     let mut totals = Totals::default();
-    for (device, log) in devices.iter().zip(&logs) {
-        device.ledger.audit(log, &mut totals);
+    for (ledger, log) in ledgers.iter().zip(&logs) {
+        ledger.audit(log, &mut totals);
     }
-    println!("{moves} leader changes\n{totals}");
+    println!("{totals}");
     totals.has_passed()
 }
 
-impl<'a> Device<'a> {
-    fn new(
-        id: usize,
-        topics: &'a [Topic<'a>; 3],
-        expiration: Duration,
-        mut random: fastrand::Rng,
-    ) -> Self {
-        let index = random.usize(..topics.len());
-        let (topic, can_read) = (&topics[index], index != 2);
-        let broker = &topic.cluster.brokers[random.usize(..topic.cluster.brokers.len())];
-        let logs_in = !can_read || random.u8(..4) == 0;
-        let mut sensor =
-            Sensor::new(if logs_in { &broker.sasl_address } else { &broker.address }, &topic.name);
-        if logs_in {
-            sensor.options = sensor.options.sasl(plain());
-        }
-        let (states_expiration, is_keyed) = (random.bool(), random.bool());
-        if states_expiration {
-            sensor.options = sensor.options.producer_id_expiration(expiration, RETENTION);
-        }
-        sensor.has_clock = random.u8(..3) > 0;
-        sensor.age = (random.u8(..5) == 0).then_some(2 * DAY);
-        sensor.key = is_keyed.then(|| format!("sensor-{id}"));
-        let is_remembered = sensor.has_clock && sensor.age.is_none() && expiration >= DAY;
-        let class = match can_read {
-            true => Class::Asks,
-            false if states_expiration && is_remembered => Class::Knows,
-            false => Class::Risks,
-        };
-        let name = format!(
-            "device {id} on {} (clock: {}, backdated by: {:?}, stated expiration: {states_expiration}, key: {is_keyed})",
-            topic.name, sensor.has_clock, sensor.age
-        );
-        Self { sensor, random, ledger: Ledger::new(id, name, class, is_keyed) }
+/// Runs all wakes of `count` devices while leaders move, and returns their reports.
+fn run_devices<'a, D: Device<'a>>(
+    topics: &'a [Topic<'a>; 3],
+    count: usize,
+    expiration: Duration,
+    seed: u64,
+) -> Vec<Ledger> {
+    let mut random = fastrand::Rng::with_seed(seed);
+    let mut devices =
+        Vec::from_iter((0..count).map(|id| D::new(id, topics, expiration, random.fork())));
+    let (can_move, mut moves) = (topics[0].cluster.brokers.len() > 1, 0);
+    for round in 0..=WAKES {
+        let queue = Mutex::new(devices.iter_mut());
+        let next = || queue.lock().expect("no thread panics with it").next();
+        let work = || std::iter::from_fn(next).for_each(|device| device.wake(round < WAKES));
+        thread::scope(|scope| {
+            let threads = [(); THREADS].map(|()| scope.spawn(work));
+            while can_move && !threads.iter().all(|thread| thread.is_finished()) {
+                topics[random.usize(..topics.len())].move_leader(random.i32(0..PARTITIONS));
+                moves += 1;
+                thread::sleep(Duration::from_millis(500));
+            }
+        });
     }
+    println!("{moves} leader changes");
+    devices.into_iter().map(D::into_ledger).collect()
+}
 
-    fn wake(&mut self, has_reading: bool) {
-        let cut = match self.random.u8(..12) {
-            _ if !has_reading => None,
-            0..3 => Some(Cut::Flash { after: self.random.u32(..24), seed: self.random.u64(..) }),
-            3 => Some(Cut::BeforeSend),
-            4 => Some(Cut::DuringSend),
-            5 => Some(Cut::AfterSend),
-            6 => Some(Cut::BeforeSave),
-            _ => None,
-        };
-        let value = has_reading.then(|| reading(self.ledger.id, self.ledger.wakes.len()));
-        let wake = self.sensor.wake(value.as_deref(), Plan { cut, ..Plan::default() });
-        self.ledger.add(cut, &wake);
+/// Returns the cut of a wake, if it has one. A cut in flash tears one of the first `operations` writes and erases.
+fn choose_cut(random: &mut fastrand::Rng, operations: u32) -> Option<Cut> {
+    match random.u8(..12) {
+        0..3 => Some(Cut::Flash { after: random.u32(..operations), seed: random.u64(..) }),
+        3 => Some(Cut::BeforeSend),
+        4 => Some(Cut::DuringSend),
+        5 => Some(Cut::AfterSend),
+        6 => Some(Cut::BeforeSave),
+        _ => None,
     }
 }

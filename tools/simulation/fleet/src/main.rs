@@ -8,8 +8,10 @@ mod cuts;
 mod device;
 mod memory;
 mod refusals;
+mod sensor;
 
 use crate::cluster::Cluster;
+use crate::cuts::Client;
 use std::process::ExitCode;
 
 const USAGE: &str = "\
@@ -20,7 +22,10 @@ usage: kafka-codec-fleet COMMAND, where DIR is the directory of a cluster from t
   cuts DIR DEVICES EXPIRATION_MS SEED           random power cuts, while leaders move if there are several brokers
   changes DIR                                   moved leaders, forgotten producers, a recreated topic and a replaced cluster
   refusals DIR                                  whether a batch that a former leader refuses is in the log
-  memory DIR                                    the heap and disk space that a broker needs for a producer";
+  memory DIR                                    the heap and disk space that a broker needs for a producer
+  sensors DIR DEVICES EXPIRATION_MS SEED        the same as `cuts`, with kafka-sensor
+  sensor-wakes DIR OLD_DIR                      the cost of a wake of kafka-sensor, on Kafka 4.4 and on 3.9
+  sensor-denials DIR                            the status of kafka-sensor with a wrong password and without ACLs";
 
 fn main() -> ExitCode {
     let arguments = Vec::from_iter(std::env::args().skip(1));
@@ -44,11 +49,16 @@ fn run(arguments: &[&str]) -> Option<bool> {
         ["tls", dir, certificates, port] => {
             return Some(bench::tls::run(&Cluster::open(dir), certificates, port.parse().ok()?));
         }
-        ["cuts", dir, devices, expiration_ms, seed] => {
+        [command @ ("cuts" | "sensors"), dir, devices, expiration_ms, seed] => {
+            let client = if command == "cuts" { Client::Edge } else { Client::Sensor };
             let expiration = std::time::Duration::from_millis(expiration_ms.parse().ok()?);
             let (devices, seed) = (devices.parse().ok()?, seed.parse().ok()?);
-            return Some(cuts::run(&Cluster::open(dir), devices, expiration, seed));
+            return Some(cuts::run(&Cluster::open(dir), client, devices, expiration, seed));
         }
+        ["sensor-wakes", dir, old_dir] => {
+            return Some(bench::sensor::run(&Cluster::open(dir), &Cluster::open(old_dir)));
+        }
+        ["sensor-denials", dir] => sensor::denials::run(&Cluster::open(dir)),
         ["changes", dir] => changes::run(&Cluster::open(dir)),
         ["refusals", dir] => refusals::run(&Cluster::open(dir)),
         ["memory", dir] => memory::run(&Cluster::open(dir)),

@@ -21,6 +21,10 @@ use kafka_codec::api::list_offsets::{
 };
 use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponse};
 
+// The operations of ACLs.
+const READ: i8 = 3;
+const WRITE: i8 = 4;
+
 /// A topic with a replica on each broker.
 pub(crate) struct Topic<'c> {
     pub(crate) cluster: &'c Cluster,
@@ -70,13 +74,23 @@ impl<'c> Topic<'c> {
 
     /// Lets the user "alice" write, and nothing else. Without an ACL, everybody may do everything.
     pub(crate) fn allow_only_write(&self) {
-        let (topic, literal, write, allow) = (2, 3, 4, 3);
+        self.allow(WRITE);
+    }
+
+    /// Lets the user "alice" read, and nothing else.
+    pub(crate) fn allow_only_read(&self) {
+        self.allow(READ);
+    }
+
+    /// Adds an ACL for the user "alice", and waits until all brokers have it.
+    fn allow(&self, operation: i8) {
+        let (topic, literal, allow) = (2, 3, 3);
         let creations = [AclCreation {
             resource_type: topic,
             resource_name: &self.name,
             principal: "User:alice",
             host: "*",
-            operation: write,
+            operation,
             permission_type: allow,
             ..Default::default()
         }];
@@ -90,7 +104,7 @@ impl<'c> Topic<'c> {
             pattern_type_filter: literal,
             principal_filter: None,
             host_filter: None,
-            operation: write,
+            operation,
             permission_type: allow,
             ..Default::default()
         };

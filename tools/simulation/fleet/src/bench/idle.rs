@@ -33,7 +33,7 @@ fn day(options: Options<'_>, readings: u32) -> usize {
     let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
     cluster.create_topic("readings", 1);
     cluster.create_topic("commands", 1);
-    let (mut memory, flash) = (Memory::<4096>::new(), Flash::default());
+    let (mut memory, flash) = (Memory::<4096>::new(), <Flash>::default());
     let (kafka, runner) = kafka_edge::with_options(&mut memory, options);
     let (mut steps, store) = (runner.into_steps(), &mut flash.boot(None));
     steps.set_time(cluster.now(), cluster.timestamp());

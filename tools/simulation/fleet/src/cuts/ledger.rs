@@ -1,8 +1,6 @@
 //! What a device has reported, and its comparison with the log.
 
-use crate::device::Wake;
 use crate::device::link::Cut;
-use kafka_edge::Status;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -24,7 +22,7 @@ const CLASSES: [&str; 3] = ["READ and WRITE", "WRITE, within a stated expiration
 
 pub(super) struct Ledger {
     pub(super) id: usize,
-    name: String,
+    pub(super) name: String,
     class: Class,
     is_keyed: bool,
     /// The index of a wake is the number of its reading.
@@ -34,26 +32,22 @@ pub(super) struct Ledger {
 #[derive(Debug)]
 pub(super) struct Entry {
     /// The cut that has ended the wake.
-    cut: Option<Cut>,
-    resumed: Option<Counts>,
-    last: Counts,
-    is_stored: bool,
-    may_repeat: bool,
+    pub(super) cut: Option<Cut>,
+    /// The counts after the store was loaded, unless the power failed before.
+    pub(super) resumed: Option<Counts>,
+    pub(super) last: Counts,
+    pub(super) is_stored: bool,
+    /// `true` if the device has reported that it may double readings.
+    pub(super) may_repeat: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-struct Counts {
-    stored: u64,
-    delivered: u64,
-    refused: u64,
-    uncertain: u64,
-}
-
-impl Counts {
-    fn of(status: &Status) -> Self {
-        let Status { stored, delivered, refused, uncertain, .. } = *status;
-        Self { stored, delivered, refused, uncertain }
-    }
+pub(super) struct Counts {
+    pub(super) stored: u64,
+    pub(super) delivered: u64,
+    /// The readings that the device has given up.
+    pub(super) refused: u64,
+    pub(super) uncertain: u64,
 }
 
 /// The results of a class.
@@ -76,16 +70,6 @@ pub(super) struct Totals {
 impl Ledger {
     pub(super) fn new(id: usize, name: String, class: Class, is_keyed: bool) -> Self {
         Self { id, name, class, is_keyed, wakes: Vec::new() }
-    }
-
-    pub(super) fn add(&mut self, cut: Option<Cut>, wake: &Wake) {
-        self.wakes.push(Entry {
-            cut: cut.filter(|_| wake.was_cut),
-            resumed: wake.resumed.as_ref().map(Counts::of),
-            last: Counts::of(&wake.status),
-            is_stored: wake.is_stored || wake.is_delivered,
-            may_repeat: wake.may_repeat,
-        });
     }
 
     /// Compares the reports with the partitions and numbers of the device's readings in the log, and prints what is wrong.

@@ -1,14 +1,15 @@
-//! NOR flash of 64 KB in memory, whose power can fail.
+//! NOR flash of 16 pages in memory, whose power can fail.
 
-use embedded_storage_async::nor_flash::{ErrorType, NorFlash, NorFlashErrorKind, ReadNorFlash};
+use embedded_storage::nor_flash::{ErrorType, NorFlash, NorFlashErrorKind, ReadNorFlash};
+use embedded_storage_async::nor_flash as asynchronous;
 use kafka_edge::FlashStore;
 use std::cell::{Cell, RefCell};
 
-const PAGE: usize = 4096;
 const PAGES: usize = 16;
 
+/// A chip with pages of `PAGE` bytes.
 #[derive(Default)]
-pub(crate) struct Flash {
+pub(crate) struct Flash<const PAGE: usize = 4096> {
     /// A page that was never written is empty, so that a large fleet fits in memory.
     pages: RefCell<[Vec<u8>; PAGES]>,
     /// The number of writes and erases before the one that a power cut tears, and the seed of the tear.
@@ -19,12 +20,23 @@ pub(crate) struct Flash {
     pub(crate) erases: Cell<usize>,
 }
 
-impl Flash {
+impl<const PAGE: usize> Flash<PAGE> {
+    pub(crate) const SIZE: u32 = (PAGES * PAGE) as u32;
+
     /// Restores the power, and returns a new store.
     pub(crate) fn boot(&self, cut: Option<(u32, u64)>) -> FlashStore<&Self, 256> {
+        self.power_on(cut);
+        FlashStore::new(self, 0..Self::SIZE)
+    }
+
+    pub(crate) fn power_on(&self, cut: Option<(u32, u64)>) {
         self.cut.set(cut);
         self.is_off.set(false);
-        FlashStore::new(self, 0..(PAGES * PAGE) as u32)
+    }
+
+    /// Cuts the power between two operations.
+    pub(crate) fn power_off(&self) {
+        self.is_off.set(true);
     }
 
     pub(crate) fn is_off(&self) -> bool {
@@ -66,14 +78,14 @@ impl Flash {
     }
 }
 
-impl ErrorType for &Flash {
+impl<const PAGE: usize> ErrorType for &Flash<PAGE> {
     type Error = NorFlashErrorKind;
 }
 
-impl ReadNorFlash for &Flash {
+impl<const PAGE: usize> ReadNorFlash for &Flash<PAGE> {
     const READ_SIZE: usize = 4;
 
-    async fn read(&mut self, at: u32, bytes: &mut [u8]) -> Result<(), Self::Error> {
+    fn read(&mut self, at: u32, bytes: &mut [u8]) -> Result<(), Self::Error> {
         self.bytes_read.update(|count| count + bytes.len());
         self.copy(at, bytes);
         self.check_power()
@@ -84,21 +96,46 @@ impl ReadNorFlash for &Flash {
     }
 }
 
-impl NorFlash for &Flash {
+impl<const PAGE: usize> NorFlash for &Flash<PAGE> {
     const WRITE_SIZE: usize = 4;
     const ERASE_SIZE: usize = PAGE;
 
-    async fn erase(&mut self, from: u32, to: u32) -> Result<(), Self::Error> {
+    fn erase(&mut self, from: u32, to: u32) -> Result<(), Self::Error> {
         self.erases.update(|count| count + 1);
         self.change(from, &vec![0xff; (to - from) as usize])
     }
 
-    async fn write(&mut self, at: u32, bytes: &[u8]) -> Result<(), Self::Error> {
+    fn write(&mut self, at: u32, bytes: &[u8]) -> Result<(), Self::Error> {
         self.bytes_written.update(|count| count + bytes.len());
         // A write can only clear bits.
         let mut cells = vec![0; bytes.len()];
         self.copy(at, &mut cells);
         cells.iter_mut().zip(bytes).for_each(|(cell, byte)| *cell &= byte);
         self.change(at, &cells)
+    }
+}
+
+impl<const PAGE: usize> asynchronous::ReadNorFlash for &Flash<PAGE> {
+    const READ_SIZE: usize = <Self as ReadNorFlash>::READ_SIZE;
+
+    async fn read(&mut self, at: u32, bytes: &mut [u8]) -> Result<(), Self::Error> {
+        ReadNorFlash::read(self, at, bytes)
+    }
+
+    fn capacity(&self) -> usize {
+        ReadNorFlash::capacity(self)
+    }
+}
+
+impl<const PAGE: usize> asynchronous::NorFlash for &Flash<PAGE> {
+    const WRITE_SIZE: usize = <Self as NorFlash>::WRITE_SIZE;
+    const ERASE_SIZE: usize = PAGE;
+
+    async fn erase(&mut self, from: u32, to: u32) -> Result<(), Self::Error> {
+        NorFlash::erase(self, from, to)
+    }
+
+    async fn write(&mut self, at: u32, bytes: &[u8]) -> Result<(), Self::Error> {
+        NorFlash::write(self, at, bytes)
     }
 }

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 const ROUND_TRIP: Duration = Duration::from_millis(20);
 
 /// The time after which a wake counts as stuck.
-pub(super) const PATIENCE: Duration = Duration::from_secs(180);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(180);
 
 /// The client's steps, with their socket and their clock.
 pub(super) struct Link<'d, 'p> {

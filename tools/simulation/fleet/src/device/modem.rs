@@ -93,7 +93,7 @@ impl Modem {
 }
 
 /// Returns the API and version of each request in whole frames.
-pub(super) fn requests(mut frames: &[u8]) -> impl Iterator<Item = (ApiKey, i16)> {
+pub(crate) fn requests(mut frames: &[u8]) -> impl Iterator<Item = (ApiKey, i16)> {
     std::iter::from_fn(move || {
         let (size, rest) = frames.split_first_chunk()?;
         let frame;

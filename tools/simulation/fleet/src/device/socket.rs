@@ -6,6 +6,7 @@ use std::cell::RefCell;
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
 use std::rc::Rc;
+use std::time::Duration;
 
 /// A connection, with or without TLS.
 pub(crate) trait Stream: Read + Write {}
@@ -14,7 +15,7 @@ impl<T: Read + Write> Stream for T {}
 
 /// Opens sockets, and adds up their traffic.
 #[derive(Clone, Default)]
-pub(crate) struct Meter(pub(super) Rc<RefCell<Cost>>);
+pub(crate) struct Meter(pub(crate) Rc<RefCell<Cost>>);
 
 impl Meter {
     pub(crate) fn open(&self, host: &str, port: u16) -> io::Result<Socket> {
@@ -33,6 +34,12 @@ pub(crate) struct Socket {
     stream: TcpStream,
     meter: Meter,
     has_written: bool,
+}
+
+impl Socket {
+    pub(crate) fn set_read_timeout(&self, timeout: Duration) -> io::Result<()> {
+        self.stream.set_read_timeout(Some(timeout))
+    }
 }
 
 impl Read for Socket {

@@ -1,0 +1,126 @@
+//! A device with kafka-sensor that boots from its flash, delivers a reading to a real broker, and powers off.
+
+pub(crate) mod denials;
+mod modem;
+
+use crate::cluster::unix_ms;
+use crate::device::link::{Cut, PATIENCE};
+use crate::device::modem::Cost;
+use crate::sensor::modem::Modem;
+use kafka_codec::session::sasl::{Plain, Scram, Sha256};
+use kafka_sensor::{Cause, Config, Sensor, Status};
+use std::time::Duration;
+
+/// The pages are small, so that a few wakes fill them and power cuts also tear erases.
+pub(crate) type Flash = crate::device::flash::Flash<256>;
+
+const USER: &str = "alice";
+pub(crate) const PASSWORD: &str = "alice-secret";
+
+/// A device's program, and its flash.
+pub(crate) struct Program<'a> {
+    pub(crate) bootstrap: &'a str,
+    pub(crate) topic: &'a str,
+    pub(crate) key: String,
+    pub(crate) sasl: Sasl,
+    /// The expiration of producer ids that the program states.
+    pub(crate) expiration: Option<Duration>,
+    pub(crate) has_clock: bool,
+    /// The age of a reading, if it carries the time of its measurement.
+    pub(crate) age: Option<Duration>,
+    /// The time after which a wake gives up.
+    pub(crate) timeout: Duration,
+    pub(crate) flash: Flash,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Sasl {
+    None,
+    Plain { password: &'static str },
+    ScramSha256 { password: &'static str },
+}
+
+/// The cost of a wake, and the reports that the sensor has made while it had power.
+#[derive(Debug, Default)]
+pub(crate) struct Wake {
+    pub(crate) cost: Cost,
+    /// The status after `open`.
+    pub(crate) resumed: Option<Status>,
+    /// The status after the last call that has ended before the power failed.
+    pub(crate) status: Option<Status>,
+    pub(crate) is_stored: bool,
+    /// The result of `flush`, or `None` after a power cut.
+    pub(crate) flushed: Option<Result<(), Cause>>,
+}
+
+impl<'a> Program<'a> {
+    /// Returns a new device with a clock, a key of 8 bytes and default settings.
+    pub(crate) fn new(bootstrap: &'a str, topic: &'a str, id: usize) -> Self {
+        Self {
+            bootstrap,
+            topic,
+            key: format!("s{id:07}"),
+            sasl: Sasl::None,
+            expiration: None,
+            has_clock: true,
+            age: None,
+            timeout: PATIENCE,
+            flash: Flash::default(),
+        }
+    }
+
+    /// Runs a wake without a power cut, and checks that no reading waits after it.
+    pub(crate) fn deliver(&self, value: &str) -> Wake {
+        let wake = self.wake(Some(value), None);
+        assert_eq!(wake.flushed, Some(Ok(())), "{value}: {wake:?}");
+        wake
+    }
+
+    /// Boots, takes a reading if there is one, and runs until all is delivered, the time is up or the power fails.
+    pub(crate) fn wake(&self, value: Option<&str>, cut: Option<Cut>) -> Wake {
+        self.flash.power_on(match cut {
+            Some(Cut::Flash { after, seed }) => Some((after, seed)),
+            _ => None,
+        });
+        let (mut wake, mut modem) = (Wake::default(), Modem::new(&self.flash, self.has_clock, cut));
+        self.run(value, &mut modem, &mut wake);
+        Wake { cost: modem.cost(), ..wake }
+    }
+
+    /// Notes the reports in `wake`. Returns `None` if the power fails.
+    fn run(&self, value: Option<&str>, modem: &mut Modem<'_>, wake: &mut Wake) -> Option<()> {
+        let mut config = Config::new(self.bootstrap, self.topic, self.key.as_bytes());
+        if let Some(expiration) = self.expiration {
+            config = config.producer_id_expiration(expiration);
+        }
+        let opened = self.if_powered(Sensor::open(&config, &self.flash, 0..Flash::SIZE))?;
+        let mut sensor = opened.expect("the sensor opens its own flash");
+        (wake.resumed, wake.status) = (Some(sensor.status()), Some(sensor.status()));
+
+        if let Some(value) = value.map(str::as_bytes) {
+            let sent = match self.age {
+                Some(age) => sensor.send_at(value, unix_ms() - age.as_millis() as i64),
+                None => sensor.send(value),
+            };
+            self.if_powered(sent)?.expect("the sensor takes a reading");
+            (wake.is_stored, wake.status) = (true, Some(sensor.status()));
+        }
+
+        let flushed = self.if_powered(match self.sasl {
+            Sasl::None => sensor.flush(modem, self.timeout),
+            Sasl::Plain { password } => {
+                sensor.flush_with_sasl(modem, self.timeout, || Plain { username: USER, password })
+            }
+            Sasl::ScramSha256 { password } => sensor.flush_with_sasl(modem, self.timeout, || {
+                Scram::<Sha256>::new(USER, password, std::array::from_fn(|_| fastrand::u8(..)))
+            }),
+        })?;
+        (wake.flushed, wake.status) = (Some(flushed), Some(sensor.status()));
+        Some(())
+    }
+
+    /// Discards the result of a call during which the power has failed, since no real program sees it.
+    fn if_powered<T>(&self, result: T) -> Option<T> {
+        (!self.flash.is_off()).then_some(result)
+    }
+}
