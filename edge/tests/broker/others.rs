@@ -1,4 +1,4 @@
-//! A device with one connection and a host, against brokers that differ from today's Apache Kafka.
+//! A device with one connection, a host and kafka-sensor, against brokers that differ from today's Apache Kafka.
 //!
 //! `tools/conformance/other-brokers/test` runs these tests once for each kind of broker. They share one cluster of three
 //! brokers, and each has its own topics and groups.
@@ -7,6 +7,7 @@ mod cluster;
 mod consuming;
 pub(crate) mod device;
 mod producing;
+mod sensor;
 
 use kafka_edge::Problem;
 use std::time::{Duration, Instant};
