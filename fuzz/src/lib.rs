@@ -1,4 +1,4 @@
-//! Shared parts of the fuzz targets: selecting a message, its typed codec and its events, corrupt responses, and flash.
+//! Shared parts of the fuzz targets: selecting a message, its typed codec and its events, corrupt responses, flash and a modem.
 //!
 //! For most targets, the first byte of an input selects a message of the registry, and the second
 //! byte one of its versions. The rest depends on the target.
@@ -8,6 +8,7 @@ mod corrupt;
 mod edit;
 mod flash;
 mod log;
+mod modem;
 mod records;
 mod typed;
 mod wire;
@@ -15,6 +16,7 @@ mod wire;
 pub use edit::{chunk, edit};
 pub use flash::Flash;
 pub use log::{Log, events};
+pub use modem::{Modem, stored};
 pub use records::{Owned, in_pieces, owned, take};
 pub use typed::{Typed, typed};
 pub use wire::{Adversary, Wire};

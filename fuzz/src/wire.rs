@@ -50,6 +50,15 @@ impl Wire {
 
     /// Passes the responses that have arrived through `adversary` to [`received`](Self::received).
     pub fn receive(&mut self, adversary: &mut Adversary) {
+        self.receive_with(|request, response| adversary.respond(request, response));
+    }
+
+    /// Passes the responses that have arrived to [`received`](Self::received) as they are.
+    pub fn receive_unchanged(&mut self) {
+        self.receive_with(|_, response| with_size(response));
+    }
+
+    fn receive_with(&mut self, mut respond: impl FnMut(&[u8], &[u8]) -> Vec<u8>) {
         while !self.is_closed && self.stream.is_readable() {
             let mut buffer = [0; 4_096];
             let len = self.stream.read(&mut buffer).expect("is readable");
@@ -58,7 +67,7 @@ impl Wire {
         }
         while let Some(response) = take_frame(&mut self.response) {
             let request = self.in_flight.pop_front().expect("a response has a request");
-            self.received.extend(adversary.respond(&request, &response));
+            self.received.extend(respond(&request, &response));
         }
     }
 }
