@@ -14,6 +14,8 @@ const FLASH_OPERATIONS: u32 = 80;
 
 pub(super) struct SensorDevice<'a> {
     program: Program<'a>,
+    /// `true` if the brokers remember the device's producer for the whole run.
+    is_remembered: bool,
     random: fastrand::Rng,
     ledger: Ledger,
 }
@@ -40,23 +42,27 @@ impl<'a> Device<'a> for SensorDevice<'a> {
             ..Program::new(bootstrap, &topic.name, id)
         };
         let Program { has_clock, age, expiration: stated, .. } = program;
+        let is_remembered = has_clock && age.is_none() && expiration >= DAY;
         let class = match can_read {
             true => Class::Asks,
-            false if has_clock && age.is_none() && stated >= Some(DAY) => Class::Knows,
+            false if is_remembered && stated.is_some() => Class::Knows,
             false => Class::Risks,
         };
         let name = format!(
             "device {id} on {} (clock: {has_clock}, backdated by: {age:?}, stated expiration: {stated:?})",
             topic.name
         );
-        Self { program, random, ledger: Ledger::new(id, name, class, true) }
+        Self { program, is_remembered, random, ledger: Ledger::new(id, name, class, true) }
     }
 
     fn wake(&mut self, has_reading: bool) {
         let value = has_reading.then(|| reading(self.ledger.id, self.ledger.wakes.len()));
         let cut = choose_cut(&mut self.random, FLASH_OPERATIONS).filter(|_| has_reading);
         // If the power returns at once, the sensor may search for a batch that the brokers are still replicating.
-        if self.boot(value.as_deref(), cut) && self.random.u8(..3) == 0 {
+        // But a search can also overtake a request that the broker has yet to read. If the broker then forgets the producer
+        // between the two copies, which these brokers do every 200 ms, no client can prevent or notice the duplicate.
+        let may_return = self.is_remembered || cut != Some(Cut::AfterSend);
+        if self.boot(value.as_deref(), cut) && may_return && self.random.u8(..3) == 0 {
             let cut = choose_cut(&mut self.random, FLASH_OPERATIONS);
             self.boot(None, cut);
         }
