@@ -271,9 +271,11 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
         };
         let waiting = self.outbox.waiting();
         let result = connection.read(&mut self.outbox, input, self.buffer.as_mut());
+        if connection.has_responded() {
+            self.silent_failures = 0;
+        }
         if self.outbox.waiting() < waiting {
-            (self.cause, self.failures, self.silent_failures, self.redirects) =
-                (Cause::Pending, 0, 0, 0);
+            (self.cause, self.failures, self.redirects) = (Cause::Pending, 0, 0);
         }
         match result? {
             Input::Incomplete => {
@@ -298,7 +300,6 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
             Input::Leave => {
                 self.connection = None;
                 (self.redirects, self.is_late) = (self.redirects + 1, true);
-                self.silent_failures = 0;
                 Ok(Some(Next::Close))
             }
         }
