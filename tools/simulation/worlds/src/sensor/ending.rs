@@ -65,6 +65,10 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
         let is_named = |status: Status| {
             status.waiting == 0 || status.cause.is_some_and(|cause| obstacles.contains(&cause))
         };
+        if is_named(self.status()) {
+            // The cause may be from before the last faults, whose failures are about to replace it.
+            self.restart(BOOT_TIME)?;
+        }
         self.pursue("the status does not name an obstacle", is_named)?;
         self.begin(Period::Obstacle)?;
         let end = clock::now() + self.dice.seconds(5..=2_000) + progress::visit(self.world);
