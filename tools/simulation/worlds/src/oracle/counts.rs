@@ -7,7 +7,7 @@ use crate::oracle::ledger::{Draft, Entry, Ledger};
 use crate::trace::trace;
 use crate::world::World;
 use crate::world::sensor::{GEOMETRIES, Setup};
-use kafka_sensor::{Cause, Status};
+use kafka_sensor::{Cause, Doubt, Status};
 
 /// A timestamp in 2100, which Kafka 4.4 refuses.
 pub const FUTURE: i64 = 4_102_444_800_000;
@@ -144,7 +144,11 @@ impl<'w> Counts<'w> {
             self.check_full(ledger, last)?;
             self.excuse(ledger);
         }
+        // These services have the APIs of a Kafka before 2.8, so the sensor does not trust the end of their log.
+        let is_old =
+            self.world.features.any(&[Feature::EventHubs, Feature::Redpanda, Feature::Kafka2_1]);
         let is_excused = self.excused_at.is_some()
+            || is_old && status.doubt == Some(Doubt::OldBroker)
             || self.is_damaged
             || self.world.features.any(&[Feature::WriteOnly, Feature::SmallSearch]);
         ensure!(

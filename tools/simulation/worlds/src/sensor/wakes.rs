@@ -13,6 +13,9 @@ use embedded_io::{ErrorKind, Write};
 use kafka_sensor::{Action, Cause, Modem as _};
 use std::time::Duration;
 
+/// The least time after a flush that has failed. A backoff ends with its wake, so the pause is the program's job.
+const FLUSH_PAUSE: Duration = Duration::from_millis(25);
+
 /// The state of a loop around `poll`. It lasts over the events of the story.
 pub struct Wake<'w> {
     /// The time at which the program gives up.
@@ -109,6 +112,9 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
             "cost: flush leaves a connection open",
             "{result:?}"
         );
+        if result.is_err() {
+            self.modem.pass(FLUSH_PAUSE);
+        }
         self.check_flush(result)
     }
 
