@@ -3,7 +3,7 @@
 use core::fmt;
 use kafka_codec::{ApiKey, ErrorCode};
 
-/// The fate of all records that the store has ever taken. The counts survive restarts.
+/// The fate of all records that the store has ever taken. The counts survive restarts, as they were when a flush ended.
 ///
 /// Each record counts in exactly one of `waiting`, `delivered`, `refused`, `dropped` and `lost`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

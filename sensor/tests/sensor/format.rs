@@ -7,6 +7,10 @@ use kafka_edge::Store;
 use kafka_sensor::{Cause, Sensor, erase};
 use std::ops::Range;
 
+fn crc(bytes: &[u8]) -> [u8; 4] {
+    crc::Crc::<u32>::new(&crc::CRC_32_ISCSI).checksum(bytes).to_le_bytes()
+}
+
 /// Returns a frame as the specification describes it, for the geometry of [`chip`].
 fn frame(at: u32, version: u8, flags: u8, number: u32, payload: &[u8]) -> Vec<u8> {
     let mut bytes = [
@@ -18,8 +22,7 @@ fn frame(at: u32, version: u8, flags: u8, number: u32, payload: &[u8]) -> Vec<u8
     .concat();
     bytes.resize((bytes.len() + 4).next_multiple_of(8) - 4, 0);
     let salted = [[at, 0x4000, 4096, 8].map(u32::to_le_bytes).as_flattened(), &bytes].concat();
-    [bytes, crc::Crc::<u32>::new(&crc::CRC_32_ISCSI).checksum(&salted).to_le_bytes().to_vec()]
-        .concat()
+    [bytes, crc(&salted).to_vec()].concat()
 }
 
 #[test]
@@ -29,7 +32,6 @@ fn records_and_the_state_have_the_specified_bytes() {
     sensor.send(b"20.5").unwrap();
     sensor.send_at(b"!", 0x0102).unwrap();
 
-    let crc = |bytes: &[u8]| crc::Crc::<u32>::new(&crc::CRC_32_ISCSI).checksum(bytes).to_le_bytes();
     let mut state = [0; 116];
     state[0..4].copy_from_slice(&crc(b"boiler-7"));
     state[4..8].copy_from_slice(&crc(b"readings\xff\xff\xff\xffboiler-7"));
@@ -47,6 +49,44 @@ fn records_and_the_state_have_the_specified_bytes() {
         expected[at as usize..][..frame.len()].copy_from_slice(&frame);
     }
     assert!(flash.model.chip().bytes == expected, "{:02x?}", &flash.model.chip().bytes[..136]);
+}
+
+#[test]
+fn the_fields_of_the_state_are_where_the_specification_says() {
+    let (cluster, flash) = (cluster(), chip());
+    cluster.set_cluster_id("west");
+    cluster.add_producers(TOPIC, 0, 5);
+    wake(&CONFIG, &flash, &cluster, &["1", "2", "3"]);
+    let (mut sensor, ticks) = (boot(&CONFIG, &flash), (cluster.timestamp() + 500) >> 10);
+    sensor.send_at(b"4", (ticks - 9) << 10).unwrap();
+    leave_in_doubt(&mut sensor, &cluster, kafka_sim::Effect::Silence);
+
+    let host = flash.model.find(b"localhost");
+    let state = flash.model.chip().bytes[host - 116..host].to_vec();
+    let field = |at: usize, len: usize| {
+        state[at..at + len].iter().rfold(0, |sum, byte| sum << 8 | i64::from(*byte))
+    };
+    let leader = i64::from(cluster.leader(TOPIC, 0).unwrap());
+    assert_eq!(
+        [field(8, 4), field(98, 4)],
+        [crc(b"west"), crc(b"localhost:9092")].map(|crc| u32::from_le_bytes(crc).into())
+    );
+    assert!(state[12..28] != [0; 16] && field(32, 8) > 0);
+    for (at, len, value) in [
+        (28, 4, 1),
+        (40, 2, 0),
+        (42, 4, 3),
+        (46, 4, 3),
+        (50, 4, 4),
+        (54, 4, ticks - 9),
+        (58, 8, 8),
+        (75, 4, 3),
+        (109, 4, leader),
+        (113, 2, 9091 + leader),
+        (115, 1, 9),
+    ] {
+        assert_eq!(field(at, len), value, "at {at}");
+    }
 }
 
 fn assert_untouched(flash: &Chip, region: Range<u32>, cause: Cause) {
