@@ -18,7 +18,7 @@ use response::Response;
 
 /// The first version of Produce that names a topic by its id.
 const PRODUCE_BY_ID: u8 = 13;
-/// Brokers from this version on are trusted to honour the replica id in ListOffsets. Redpanda is below it, and does not.
+/// Brokers from this version on are trusted to honor the replica id in ListOffsets. Redpanda is below it, and does not.
 const PRODUCE_OF_KAFKA_2_8: u8 = 9;
 
 /// The purpose of a request.
@@ -48,7 +48,7 @@ enum Login {
     Done,
 }
 
-/// What is known on this connection about the log.
+/// The facts about the log that this connection has confirmed.
 #[derive(Clone, Copy, PartialEq)]
 enum Knowledge {
     Nothing,
@@ -61,7 +61,7 @@ enum Knowledge {
     Gap,
 }
 
-/// What the sensor has to do after [`Connection::write`].
+/// The sensor's next step after [`Connection::write`].
 pub(crate) enum Output {
     /// Send these bytes of the buffer.
     Request(Range<usize>),
@@ -71,7 +71,7 @@ pub(crate) enum Output {
     Busy,
 }
 
-/// What the sensor has to do after [`Connection::read`].
+/// The sensor's next step after [`Connection::read`].
 pub(crate) enum Input {
     /// Wait for more bytes.
     Incomplete,

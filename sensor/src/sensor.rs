@@ -43,7 +43,7 @@ pub struct Sensor<'a, F, B = [u8; 512]> {
     buffer: B,
 }
 
-/// What the program has to do before it calls [`Sensor::poll`] again.
+/// The step that the program has to take before it calls [`Sensor::poll`] again.
 ///
 /// If `Connect`, `Write` or `Read` fails, close the connection and call [`Sensor::disconnected`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,4 +1,4 @@
-//! What a sensor reports.
+//! The counts and causes that a sensor reports.
 
 use core::fmt;
 use kafka_codec::{ApiKey, ErrorCode};

@@ -1,4 +1,4 @@
-//! What a device has, on a host.
+//! The flash and the clock of a device, on a host.
 
 pub(crate) mod flash;
 

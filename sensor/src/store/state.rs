@@ -1,4 +1,4 @@
-//! What a sensor remembers besides its records. `FORMAT.md` lists the same fields in the same order.
+//! The state that a sensor saves besides its records. `FORMAT.md` lists the same fields in the same order.
 
 use core::slice::IterMut;
 use heapless::String;
