@@ -25,6 +25,7 @@ mod sent;
 mod submit;
 mod tasks;
 mod throttle;
+mod topic_name;
 mod topics;
 mod window;
 
@@ -35,6 +36,7 @@ pub use ranges::ApiVersions;
 pub use sent::Sent;
 pub use tasks::{Captured, Progress, Task, Walk};
 pub use throttle::{throttle_field, throttle_time_ms};
+pub use topic_name::{MAX_TOPIC_NAME_LEN, is_valid_topic_name};
 
 use crate::error::{Error, ErrorKind, Result, SessionFault};
 use crate::frame::{

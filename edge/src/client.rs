@@ -31,7 +31,6 @@ use crate::base::timing::Timing;
 use crate::base::wakers::Interest;
 use crate::client::rhythm::Rhythm;
 use crate::client::route::{FirstRequest, Route};
-use crate::cluster::topics::is_valid_name;
 use crate::connection::login::Login;
 use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
@@ -51,6 +50,7 @@ use crate::status::cause::{Cause, TlsFault};
 use crate::status::problems::Scope;
 use crate::status::report::{Outcome, Report};
 use core::task::Waker;
+use kafka_codec::session::is_valid_topic_name;
 
 /// The state that the connections, the store and the handles of a client share.
 pub(crate) struct Client<'d> {
@@ -156,7 +156,7 @@ impl Client<'_> {
         timestamp: Option<i64>,
     ) -> Result<Ticket, SendError> {
         if !self.cx.topics.is_recent(&self.cx.strings, topic.as_bytes()) {
-            if !is_valid_name(topic.as_bytes()) {
+            if !is_valid_topic_name(topic.as_bytes()) {
                 self.cx.raise(Scope::Send, Cause::InvalidTopicName);
                 return Err(SendError::Topics);
             }

@@ -5,6 +5,7 @@ use crate::time::millis;
 use core::time::Duration;
 use kafka_codec::record::BATCH_HEADER_LEN;
 use kafka_codec::session::bootstrap::{self, DEFAULT_PORT};
+use kafka_codec::session::is_valid_topic_name;
 
 /// A bound on the bytes of a Produce request besides its batch and its topic, in any version.
 const REQUEST_OVERHEAD: usize = 64;
@@ -97,10 +98,7 @@ impl<'a> Config<'a> {
     }
 
     pub(crate) fn check(&self, buffer_len: usize) -> Result<(), Cause> {
-        let is_legal =
-            |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-');
-        let name = self.topic.as_bytes();
-        if matches!(name, b"" | b"." | b"..") || name.len() > 249 || !name.iter().all(is_legal) {
+        if !is_valid_topic_name(self.topic.as_bytes()) {
             return Err(Cause::InvalidTopic);
         }
         let count = self.address_count();

@@ -7,7 +7,6 @@ use crate::base::wakers::Interest;
 use crate::client::rhythm::SHARED_WAIT;
 use crate::client::route::Route;
 use crate::client::{Client, ConsumerHooks, Hooks};
-use crate::cluster::topics::is_valid_name;
 use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
 use crate::consumer::partition::Commits;
@@ -22,6 +21,7 @@ use crate::status::problems::Scope;
 use kafka_codec::EventKind;
 use kafka_codec::api::fetch::PartitionData;
 use kafka_codec::record::hash_key;
+use kafka_codec::session::is_valid_topic_name;
 
 /// The time for which a Fetch request may wait if the store is about to provide records to send.
 const RELOAD_WAIT: Time = 10;
@@ -108,7 +108,7 @@ impl Client<'_> {
 
     /// Returns the topic with this name, unless the name is invalid or there is no room for it.
     fn begin_subscribe(&mut self, name: &str) -> Result<TopicId, Cause> {
-        if !is_valid_name(name.as_bytes()) {
+        if !is_valid_topic_name(name.as_bytes()) {
             return Err(Cause::InvalidTopicName);
         }
         self.optional.consumer = Some(&HOOKS);

@@ -11,9 +11,6 @@ use crate::cluster::leaders::{Leaders, Row};
 use crate::status::cause::Limit;
 use kafka_codec::Uuid;
 
-/// The length of the longest name that Kafka allows.
-pub(crate) const MAX_NAME: usize = 249;
-
 /// The time for which other connections leave a refresh to the one that has begun it.
 const REFRESH_CLAIM: Time = 1_000;
 
@@ -456,10 +453,4 @@ impl<'d> Topics<'d> {
     pub(crate) fn pause_retries(&mut self, until: Time) {
         self.retries_at = until;
     }
-}
-
-/// Returns `true` if Kafka allows a topic with this name.
-pub(crate) fn is_valid_name(name: &[u8]) -> bool {
-    let is_legal = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-');
-    !matches!(name, b"" | b"." | b"..") && name.len() <= MAX_NAME && name.iter().all(is_legal)
 }

@@ -3,7 +3,7 @@
 //! A store drains only if it can save the identity, the backlogs and one partition. So a new backlog or offset waits unless it
 //! leaves room for those, and partitions take turns in the rest.
 
-use crate::cluster::topics::MAX_NAME;
+use kafka_codec::session::MAX_TOPIC_NAME_LEN;
 
 // The sizes that values reach after millions of records.
 /// The identity or a partition.
@@ -105,7 +105,7 @@ impl Budget {
         }
         let plenty = (self.room / 2)
             .saturating_sub(self.needed(demand) + demand.partitions * self.unnamed_size());
-        1 + plenty / (self.named_size(MAX_NAME) + self.unnamed_size())
+        1 + plenty / (self.named_size(MAX_TOPIC_NAME_LEN) + self.unnamed_size())
     }
 
     pub(super) fn admits_offset(&self, demand: &Demand) -> bool {
