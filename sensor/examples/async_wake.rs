@@ -16,11 +16,12 @@ use support::now;
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let [bootstrap, path, reading] = support::arguments()?;
+    // The key is also the device id, so each device of a fleet needs its own.
     let config = Config::new(&bootstrap, "readings", b"boiler-7");
     let mut sensor = Sensor::open(&config, FileFlash::open(&path)?, 0..flash::LEN)?;
     sensor.send(reading.as_bytes())?;
     // The future may be dropped at any point, if `stop` follows.
-    block_on(within(10_000, deliver(&mut sensor)));
+    block_on(within(60_000, deliver(&mut sensor)));
     sensor.stop(now());
     println!("{:?}", sensor.status());
     sensor.status().cause.map_or(Ok(()), |cause| Err(cause.into()))

@@ -15,10 +15,11 @@ use support::flash::{self, FileFlash};
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let [bootstrap, path, reading] = support::arguments()?;
+    // The key is also the device id, so each device of a fleet needs its own.
     let config = Config::new(&bootstrap, "readings", b"boiler-7");
     let mut sensor = Sensor::open(&config, FileFlash::open(&path)?, 0..flash::LEN)?;
     sensor.send(reading.as_bytes())?;
-    let result = sensor.flush(&mut Socket::default(), Duration::from_secs(10));
+    let result = sensor.flush(&mut Socket::default(), Duration::from_secs(60));
     println!("{:?}", sensor.status());
     Ok(result?)
 }

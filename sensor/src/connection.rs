@@ -1,7 +1,7 @@
 //! The conversation on one connection: which request is next, and what follows from its response.
 //!
-//! A usual wake sends only Produce, to the stored leader. It names the topic by its id, which a recreated topic or
-//! another cluster rejects. Any other wake first asks for what [`Connection::next_step`] finds missing.
+//! A usual wake sends only Produce, to the stored leader. That request has the topic id, so it fails if the topic or
+//! the cluster was replaced. Any other wake first asks for what [`Connection::next_step`] finds missing.
 
 mod request;
 mod response;
@@ -187,7 +187,7 @@ impl Connection {
                 (Step::Handshake, Some(sasl)) => self.write_handshake(sasl, out),
                 (Step::Authenticate, Some(sasl)) => self.write_authenticate(sasl, challenge, out),
                 (Step::Produce, _) => self.write_produce(outbox, now, max_batch_len, out),
-                _ => self.write_question(step, outbox, out),
+                _ => self.write_query(step, outbox, out),
             };
             match written {
                 Ok(Output::Request(frame)) => len += frame.end,

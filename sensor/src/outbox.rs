@@ -1,7 +1,7 @@
 //! The guarantee: which records wait, which have sequence numbers, and what is counted.
 //!
-//! There is at most one batch, and it has the oldest waiting records. Its sequence numbers are saved before it is sent.
-//! They never get other records: a batch that ends without an acknowledgement raises the epoch.
+//! There is at most one batch, and it has the oldest waiting records. `Sensor::advance` saves its sequence numbers
+//! before it is sent. They never get other records: a batch that ends without an acknowledgement raises the epoch.
 
 mod build;
 mod search;

@@ -78,8 +78,8 @@ impl Versions {
 }
 
 impl Connection {
-    /// Writes a request that only asks for something.
-    pub(super) fn write_question<F: NorFlash>(
+    /// Writes any request but Produce and those of SASL.
+    pub(super) fn write_query<F: NorFlash>(
         &self,
         step: Step,
         outbox: &Outbox<'_, F>,
