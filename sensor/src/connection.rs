@@ -2,28 +2,42 @@
 //!
 //! A usual wake sends only Produce, to the stored leader. That request has the topic id, so it fails if the topic or
 //! the cluster was replaced. Any other wake first asks for what [`Connection::next_step`] finds missing.
+//!
+//! A connection serves one [`Party`] at a time. If both have the same leader, the Fetch for commands rides along with Produce.
 
+mod reader;
 mod request;
 mod response;
 
-use crate::outbox::{Log, Outbox};
+pub(crate) use reader::Reader;
+
+use crate::config::Config;
+use crate::outbox::Outbox;
 use crate::status::{Cause, Doubt};
+use crate::store::Route;
 use crate::time::Time;
 use core::ops::Range;
 use embedded_storage::nor_flash::NorFlash;
 use kafka_codec::ErrorCode;
 use kafka_codec::session::sasl::Mechanism;
 use request::{Api, Versions};
-use response::Response;
+use response::{Framing, Response};
 
 /// The first version of Produce that names a topic by its id.
 const PRODUCE_BY_ID: u8 = 13;
 /// Brokers from this version on are trusted to honor the replica id in ListOffsets. Redpanda is below it, and does not.
 const PRODUCE_OF_KAFKA_2_8: u8 = 9;
 
+/// The two users of connections. Each has its own route, since their partitions can have different leaders.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Party {
+    Readings,
+    Commands,
+}
+
 /// The purpose of a request.
 #[derive(Clone, Copy, PartialEq)]
-enum Step {
+pub(crate) enum Step {
     Versions,
     Handshake,
     Authenticate,
@@ -33,10 +47,13 @@ enum Step {
     ProducerId,
     /// ListOffsets, for the end of a search.
     LogEnd,
-    /// ListOffsets, if retention has overtaken a search.
+    /// ListOffsets, if retention has overtaken a search, or for the oldest command.
     LogStart,
+    /// Fetch, for a search.
     Fetch,
     Produce,
+    /// Fetch, for commands.
+    Commands,
 }
 
 /// The progress of SASL.
@@ -48,7 +65,7 @@ enum Login {
     Done,
 }
 
-/// The facts about the log that this connection has confirmed.
+/// The facts about a log that this connection has confirmed.
 #[derive(Clone, Copy, PartialEq)]
 enum Knowledge {
     Nothing,
@@ -57,7 +74,7 @@ enum Knowledge {
     HighWatermark,
     /// A search runs up to this offset.
     LogEnd(i64),
-    /// The search is outside of the log.
+    /// The search, or the next command, is outside of the log.
     Gap,
 }
 
@@ -86,29 +103,35 @@ pub(crate) struct Connection {
     /// `true` if the versions are those of an earlier connection that has worked.
     is_familiar: bool,
     login: Login,
+    party: Party,
     knowledge: Knowledge,
+    command_knowledge: Knowledge,
     /// The requests whose responses are due, the oldest first.
-    due: [Option<Step>; 3],
+    due: [Option<Step>; 4],
     /// The numbers of requests and responses so far, which are also the next correlation ids.
     sent: i32,
     received: i32,
     /// The number of Metadata responses that have named an unexpected leader.
     surprises: u8,
+    framing: Framing,
     response: Response,
 }
 
 impl Connection {
     /// Returns the state of a new connection. `versions` are all zeros if they have to be negotiated.
-    pub(crate) fn new(versions: [u8; 5]) -> Self {
+    pub(crate) fn new(party: Party, versions: [u8; 5]) -> Self {
         Self {
             versions: Versions(versions),
             is_familiar: versions != [0; 5],
             login: Login::Handshake,
+            party,
             knowledge: Knowledge::Nothing,
-            due: [None; 3],
+            command_knowledge: Knowledge::Nothing,
+            due: [None; 4],
             sent: 0,
             received: 0,
             surprises: 0,
+            framing: Framing::new(),
             response: Response::new(),
         }
     }
@@ -126,11 +149,38 @@ impl Connection {
         self.received != 0
     }
 
+    /// Returns the party that waits for the next response, or else the one whose turn it is.
+    pub(crate) const fn party(&self) -> Party {
+        if matches!(self.due, [Some(Step::Commands), ..]) { Party::Commands } else { self.party }
+    }
+
+    /// Returns `true` if there is a request to send. The other party takes over if it has the same address.
+    pub(crate) fn has_work<F: NorFlash>(
+        &mut self,
+        outbox: &Outbox<'_, F>,
+        reader: Option<&mut (dyn Reader + '_)>,
+    ) -> bool {
+        let has_readings = outbox.waiting() > 0;
+        let Some(commands) = reader.map(Reader::state) else {
+            return has_readings && self.party == Party::Readings;
+        };
+        let (has_own, has_other, other) = match self.party {
+            Party::Readings => (has_readings, commands.is_behind, Party::Commands),
+            Party::Commands => (commands.is_behind, has_readings, Party::Readings),
+        };
+        let takes_over = !has_own && has_other && shares_address(outbox, commands.route);
+        if takes_over {
+            (self.party, self.surprises) = (other, 0);
+        }
+        has_own || takes_over
+    }
+
     fn next_step<F: NorFlash>(
         &self,
         outbox: &mut Outbox<'_, F>,
         now: Time,
         has_sasl: bool,
+        reader: Option<&dyn Reader>,
     ) -> Step {
         if outbox.needs_search(now) && outbox.fetch_bytes() == 0 {
             outbox.end_search(Doubt::SearchLimit);
@@ -140,11 +190,13 @@ impl Connection {
         let is_usual = has_producer
             && !needs_search
             && self.produce_version(outbox) == PRODUCE_BY_ID
-            && (self.is_familiar || self.knowledge != Knowledge::Nothing);
+            && outbox.store.route().versions != [0; 5];
+        let for_commands = reader.map(|reader| reader.next_step(self));
         match (self.login, self.knowledge) {
             _ if self.versions.0 == [0; 5] => Step::Versions,
             (Login::Handshake, _) if has_sasl => Step::Handshake,
             (Login::Respond(_), _) => Step::Authenticate,
+            _ if self.party == Party::Commands => for_commands.unwrap_or(Step::Commands),
             _ if is_usual => Step::Produce,
             (_, Knowledge::Nothing) => Step::Metadata,
             // Without topic ids, only a lower high watermark can show that the topic was recreated.
@@ -173,21 +225,34 @@ impl Connection {
         now: Time,
         buffer: &mut [u8],
         mut sasl: Option<&mut (dyn Mechanism + '_)>,
+        mut reader: Option<&mut (dyn Reader + '_)>,
     ) -> Result<Output, Cause> {
         let is_pipelined =
             self.is_familiar && sasl.as_ref().is_some_and(|sasl| sasl.name() == "PLAIN");
         let max_batch_len = outbox.config.max_batch_len(buffer.len());
         let start = if let Login::Respond(Some(len)) = self.login { len } else { 0 };
         let (challenge, out) = buffer.split_at_mut_checked(start).ok_or(Cause::BufferTooSmall)?;
-        let mut len = 0;
+        let (mut len, mut rider) = (0, None);
         for slot in 0..self.due.len() {
-            let step = self.next_step(outbox, now, sasl.is_some());
+            let step = rider
+                .unwrap_or_else(|| self.next_step(outbox, now, sasl.is_some(), reader.as_deref()));
             let out = out.get_mut(len..).unwrap_or_default();
-            let written = match (step, sasl.as_deref_mut()) {
-                (Step::Handshake, Some(sasl)) => self.write_handshake(sasl, out),
-                (Step::Authenticate, Some(sasl)) => self.write_authenticate(sasl, challenge, out),
-                (Step::Produce, _) => self.write_produce(outbox, now, max_batch_len, out),
-                _ => self.write_query(step, outbox, out),
+            let written = match (step, sasl.as_deref_mut(), reader.as_deref_mut()) {
+                (Step::Handshake, Some(sasl), _) => self.write_handshake(sasl, out),
+                (Step::Authenticate, Some(sasl), _) => {
+                    self.write_authenticate(sasl, challenge, out)
+                }
+                (Step::Produce, ..) => self.write_produce(outbox, now, max_batch_len, out),
+                (Step::Commands, _, Some(reader)) => reader.write_fetch(self, out),
+                (_, _, reader) => {
+                    let partition = outbox.store.progress().partition.wrapping_sub(1);
+                    let commands =
+                        reader.filter(|_| self.party == Party::Commands).map(Reader::state);
+                    let subject = commands.map_or((outbox.config.topic, partition), |commands| {
+                        (commands.topic, commands.partition)
+                    });
+                    self.write_query(step, subject, outbox, out)
+                }
             };
             match written {
                 Ok(Output::Request(frame)) => len += frame.end,
@@ -198,6 +263,16 @@ impl Connection {
             self.sent = self.sent.wrapping_add(1);
             if let Some(due) = self.due.get_mut(slot) {
                 *due = Some(step);
+            }
+            if let (Step::Produce, Some(reader)) = (step, reader.as_deref_mut()) {
+                let (next, commands) = (reader.next_step(self), reader.state());
+                if next == Step::Commands
+                    && commands.is_behind
+                    && shares_address(outbox, commands.route)
+                {
+                    rider = Some(next);
+                    continue;
+                }
             }
             self.login = match step {
                 Step::Handshake => Login::Respond(None),
@@ -215,19 +290,36 @@ impl Connection {
     pub(crate) fn read<F: NorFlash>(
         &mut self,
         outbox: &mut Outbox<'_, F>,
+        mut reader: Option<&mut (dyn Reader + '_)>,
         mut input: &[u8],
         buffer: &mut [u8],
     ) -> Result<Input, Cause> {
         let mut throttle_ms = 0;
-        while let [Some(step), second, third] = self.due {
-            if let Some(unfinished) = self.decode(step, outbox, &mut input, buffer)? {
-                return Ok(unfinished);
-            }
-            (self.due, self.received) = ([second, third, None], self.received.wrapping_add(1));
-            if !self.conclude(step, outbox, buffer)? {
+        while let [Some(step), second, third, fourth] = self.due {
+            let is_for_commands = self.party() == Party::Commands
+                && matches!(step, Step::Metadata | Step::LogStart | Step::Commands);
+            let mut reader = reader.as_deref_mut().filter(|_| is_for_commands);
+            if is_for_commands && reader.is_none() {
+                // The program has taken its commands away in the middle of a request.
                 return Ok(Input::Leave);
             }
-            throttle_ms = self.response.throttle_ms.max(0) as u32;
+            if let Some(unfinished) =
+                self.decode(step, outbox, reader.as_deref_mut(), &mut input, buffer)?
+            {
+                return Ok(unfinished);
+            }
+            self.received = self.received.wrapping_add(1);
+            let text = buffer.get(..self.response.text_len).unwrap_or_default();
+            let stays = match reader {
+                Some(reader) => reader.conclude(self, step, outbox.config, text)?,
+                None => self.conclude(step, outbox, text)?,
+            };
+            if !stays {
+                return Ok(Input::Leave);
+            }
+            throttle_ms = throttle_ms.max(self.response.throttle_ms.max(0) as u32);
+            self.due = [second, third, fourth, None];
+            self.framing = Framing::new();
             self.response = Response::new();
         }
         Ok(Input::Complete { throttle_ms })
@@ -238,9 +330,9 @@ impl Connection {
         &mut self,
         step: Step,
         outbox: &mut Outbox<'_, F>,
-        buffer: &[u8],
+        text: &[u8],
     ) -> Result<bool, Cause> {
-        let Response { number, epoch, text_len, .. } = self.response;
+        let Response { number, epoch, .. } = self.response;
         let code = ErrorCode::from_code(self.response.error);
         match (step, self.knowledge) {
             (Step::Produce, _) => outbox.handle_produce(self.response.error, number)?,
@@ -261,11 +353,16 @@ impl Connection {
             }
             (Step::Versions, _) => self.versions = self.response.versions,
             (Step::Authenticate, _) if self.login != Login::Done => {
-                self.login = Login::Respond(Some(text_len))
+                self.login = Login::Respond(Some(text.len()))
             }
-            (Step::Handshake | Step::Authenticate | Step::Fetch, _) => {}
+            (Step::Handshake | Step::Authenticate | Step::Fetch | Step::Commands, _) => {}
             (Step::Metadata, _) => {
-                return self.follow_leader(outbox, buffer.get(..text_len).unwrap_or_default());
+                outbox.set_log(&self.response.log()?);
+                let config = outbox.config;
+                match self.follow_leader(outbox.store.route_mut(), config, text)? {
+                    Some(knowledge) => self.knowledge = knowledge,
+                    None => return Ok(false),
+                }
             }
             _ if number < 0 => return Err(Cause::Malformed),
             (Step::ProducerId, _) => outbox.set_producer(number, epoch),
@@ -282,31 +379,35 @@ impl Connection {
         Ok(true)
     }
 
-    /// Acts on metadata. `host` belongs to the broker that was the leader before.
-    fn follow_leader<F: NorFlash>(
+    /// Acts on metadata, and returns what it confirms, or `None` if the leader is another broker. `host` belongs to the
+    /// broker that was the leader before.
+    fn follow_leader(
         &mut self,
-        outbox: &mut Outbox<'_, F>,
+        route: &mut Route,
+        config: &Config<'_>,
         host: &[u8],
-    ) -> Result<bool, Cause> {
+    ) -> Result<Option<Knowledge>, Cause> {
         const NO_LEADER: Cause = Cause::Broker(ErrorCode::LeaderNotAvailable);
-        let Response { cluster, topic_id, partition, leader, port, .. } = self.response;
-        let (partition, leader) =
-            partition.zip(leader).ok_or(Cause::Broker(ErrorCode::UnknownTopicOrPartition))?;
-        outbox.set_log(&Log { cluster, topic_id, partition });
-        let (config, route) = (outbox.config, outbox.store.route_mut());
+        let leader = self.response.leader.unwrap_or(-1);
         if leader < 0 || self.surprises > 2 {
             return Err(NO_LEADER);
         } else if leader != route.node_id {
             // The brokers come before the leader's id in the response. Asking again spares a table of them.
             (route.node_id, self.surprises) = (leader, self.surprises + 1);
-            return Ok(true);
+            return Ok(Some(Knowledge::Nothing));
         } else if host.is_empty() {
             return Err(NO_LEADER);
+        } else if !route.set_leader(config, host, self.response.port)? {
+            return Ok(None);
         }
-        let is_leader = route.set_leader(config, host, port)?;
-        if is_leader {
-            (route.versions, self.knowledge) = (self.versions.0, Knowledge::Leader);
-        }
-        Ok(is_leader)
+        route.versions = self.versions.0;
+        Ok(Some(Knowledge::Leader))
     }
+}
+
+/// Returns `true` if the route of the commands leads to the same address as that of the readings.
+fn shares_address<F: NorFlash>(outbox: &Outbox<'_, F>, commands: &Route) -> bool {
+    let (config, readings) = (outbox.config, outbox.store.route());
+    // The route of the readings may be from before a change of the bootstrap list.
+    readings.bootstrap == commands.bootstrap && readings.address(config) == commands.address(config)
 }

@@ -2,8 +2,11 @@
 #![no_std]
 #![deny(clippy::indexing_slicing, clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
+mod command;
+mod commands;
 mod config;
 mod connection;
+mod inbox;
 mod modem;
 mod outbox;
 mod route;
@@ -12,6 +15,8 @@ mod status;
 mod store;
 mod time;
 
+pub use command::{Command, Skip};
+pub use commands::{Commands, Event};
 pub use config::Config;
 pub use kafka_codec::session::sasl;
 pub use kafka_codec::{ApiKey, ErrorCode};

@@ -1,15 +1,17 @@
 //! The blocking loop around [`Sensor::poll`].
 
+use crate::connection::Reader;
 use crate::sensor::{Action, Sensor};
 use crate::status::Cause;
 use crate::time::{Time, Timer, millis};
 use core::time::Duration;
 use embedded_io::{Error, ErrorKind, Read, Write};
 use embedded_storage::nor_flash::NorFlash;
-use kafka_codec::session::sasl::Mechanism;
+use kafka_codec::session::sasl::{Mechanism, Plain};
 
 /// The number of bytes that are read at once, into the stack.
 const CHUNK_LEN: usize = 128;
+pub(crate) const NO_SASL: Option<fn() -> Plain<'static>> = None;
 
 /// A link that has one connection at a time, and tells the time. TLS is its job too.
 ///
@@ -49,7 +51,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
     /// # Errors
     /// The reason why records still wait after `timeout`. They stay in flash for the next call.
     pub fn flush(&mut self, modem: &mut impl Modem, timeout: Duration) -> Result<(), Cause> {
-        self.run(modem, timeout, None::<fn() -> kafka_codec::session::sasl::Plain<'static>>)
+        self.run(modem, timeout, NO_SASL, None)
     }
 
     /// Flushes with SASL. `mechanism` is called for each connection, since SCRAM needs a new nonce each time.
@@ -62,24 +64,26 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
         timeout: Duration,
         mechanism: impl FnMut() -> M,
     ) -> Result<(), Cause> {
-        self.run(modem, timeout, Some(mechanism))
+        self.run(modem, timeout, Some(mechanism), None)
     }
 
-    fn run<M: Mechanism>(
+    /// Runs until the wake is over, or until `reader` has a command.
+    pub(crate) fn run<M: Mechanism>(
         &mut self,
         modem: &mut impl Modem,
         timeout: Duration,
         mut new_mechanism: Option<impl FnMut() -> M>,
+        mut reader: Option<&mut (dyn Reader + '_)>,
     ) -> Result<(), Cause> {
         let timer = Timer::start(modem.now(), millis(timeout));
         let (mut chunk, mut len, mut mechanism, mut is_open) =
-            ([0; CHUNK_LEN], 0, None::<M>, false);
-        loop {
+            ([0; CHUNK_LEN], 0, None::<M>, self.is_connected());
+        while !self.has_command(reader.as_deref_mut()) {
             let now = modem.now();
             // Bytes that have arrived in time may be the acknowledgement.
             let left = timer.left(now);
             if left.is_none() && len == 0 {
-                self.stop(now);
+                self.stop_with(now, reader);
                 if is_open {
                     modem.close();
                 }
@@ -87,42 +91,43 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
             }
             let left = left.unwrap_or(1);
             let input = chunk.get(..core::mem::take(&mut len)).unwrap_or_default();
-            let works =
-                match self.poll(now, input, mechanism.as_mut().map(|mechanism| mechanism as _)) {
-                    Action::Connect { host, port, timeout_ms } => {
-                        (mechanism, is_open) = (new_mechanism.as_mut().map(|new| new()), true);
-                        modem.set_timeout(timeout_ms.min(left));
-                        modem.connect(host, port).is_ok()
-                    }
-                    Action::Write { bytes, timeout_ms } => {
-                        write_all(modem, bytes, timer, timeout_ms).is_some()
-                    }
-                    Action::Read { timeout_ms } => {
-                        modem.set_timeout(timeout_ms.min(left));
-                        match modem.read(&mut chunk) {
-                            Ok(count) => {
-                                len = count;
-                                count > 0
-                            }
-                            Err(error) => {
-                                matches!(error.kind(), ErrorKind::TimedOut | ErrorKind::Interrupted)
-                            }
+            let sasl = mechanism.as_mut().map(|mechanism| mechanism as _);
+            let works = match self.poll_with(now, input, sasl, reader.as_deref_mut()) {
+                Action::Connect { host, port, timeout_ms } => {
+                    (mechanism, is_open) = (new_mechanism.as_mut().map(|new| new()), true);
+                    modem.set_timeout(timeout_ms.min(left));
+                    modem.connect(host, port).is_ok()
+                }
+                Action::Write { bytes, timeout_ms } => {
+                    write_all(modem, bytes, timer, timeout_ms).is_some()
+                }
+                Action::Read { timeout_ms } => {
+                    modem.set_timeout(timeout_ms.min(left));
+                    match modem.read(&mut chunk) {
+                        Ok(count) => {
+                            len = count;
+                            count > 0
+                        }
+                        Err(error) => {
+                            matches!(error.kind(), ErrorKind::TimedOut | ErrorKind::Interrupted)
                         }
                     }
-                    Action::Close => false,
-                    Action::Sleep { millis } => {
-                        modem.sleep(millis.min(left));
-                        true
-                    }
-                    Action::Done => return Ok(()),
-                };
+                }
+                Action::Close => false,
+                Action::Sleep { millis } => {
+                    modem.sleep(millis.min(left));
+                    true
+                }
+                Action::Done => return Ok(()),
+            };
             // An action that the timeout has cut short says nothing about the address.
             if !works && timer.left(modem.now()).is_some() {
-                self.disconnected(modem.now());
+                self.disconnected_with(modem.now(), reader.as_deref_mut());
                 modem.close();
                 is_open = false;
             }
         }
+        Ok(())
     }
 }
 

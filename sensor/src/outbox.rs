@@ -58,6 +58,11 @@ pub(crate) struct Log {
     pub(crate) partition: u32,
 }
 
+/// Returns `true` unless two topic ids show that they belong to different topics. Brokers without ids have all zeros.
+pub(crate) fn is_same_topic(one: &[u8; 16], other: &[u8; 16]) -> bool {
+    one == other || *one == [0; 16] || *other == [0; 16]
+}
+
 impl<'a, F: NorFlash> Outbox<'a, F> {
     /// Opens the store, and adapts its state to this device and its settings.
     // Outside of its caller, this does not make the compiler build a whole sensor twice on the stack.
@@ -161,9 +166,8 @@ impl<'a, F: NorFlash> Outbox<'a, F> {
     /// Returns the partition, unless `cluster` and `topic_id` show that it belongs to another topic.
     pub(crate) fn partition_in(&self, cluster: u32, topic_id: &[u8; 16]) -> Option<u32> {
         let saved = self.store.progress();
-        let is_same_topic =
-            saved.topic_id == *topic_id || saved.topic_id == [0; 16] || *topic_id == [0; 16];
-        saved.partition.checked_sub(1).filter(|_| saved.cluster == cluster && is_same_topic)
+        let is_same = saved.cluster == cluster && is_same_topic(&saved.topic_id, topic_id);
+        saved.partition.checked_sub(1).filter(|_| is_same)
     }
 
     /// Takes the log that the records go to from now on.

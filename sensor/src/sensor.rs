@@ -1,23 +1,15 @@
-//! The sensor without I/O: it opens and closes connections, and waits between them.
+//! The public type, without I/O.
+
+mod wake;
 
 use crate::config::Config;
-use crate::connection::{Connection, Input, Output};
+use crate::connection::Connection;
 use crate::outbox::Outbox;
 use crate::status::{Cause, Status};
-use crate::store::{Route, Unsaved, fingerprint};
 use crate::time::{Time, Timer};
 use core::ops::Range;
 use embedded_storage::nor_flash::NorFlash;
-use kafka_codec::ErrorCode;
 use kafka_codec::session::sasl::Mechanism;
-
-/// The backoff after the first failure. It doubles up to 33 seconds, and a quarter is added at random.
-const BACKOFF_MS: u32 = 128;
-const MAX_DOUBLINGS: u8 = 8;
-/// The longest pause that a broker can ask for. Brokers close a connection that is idle for longer.
-const MAX_THROTTLE_MS: u32 = 600_000;
-/// The number of connections in a row that may end without a backoff, since they have named another leader.
-const MAX_REDIRECTS: u8 = 3;
 
 /// A producer for one partition, whose queue is in flash.
 ///
@@ -27,7 +19,7 @@ const MAX_REDIRECTS: u8 = 3;
 // a second and a third copy on the stack.
 #[repr(C)]
 pub struct Sensor<'a, F, B = [u8; 512]> {
-    outbox: Outbox<'a, F>,
+    pub(crate) outbox: Outbox<'a, F>,
     /// The number of failures since records were last completed, and of those in a row without any response.
     failures: u8,
     silent_failures: u8,
@@ -77,17 +69,7 @@ pub enum Action<'s> {
         /// The time after which to poll again. It is 0 between the parts of a long computation, such as SCRAM's.
         millis: u32,
     },
-    /// No record waits, and no connection is open. The power may go.
-    Done,
-}
-
-/// An [`Action`] that borrows nothing.
-enum Next {
-    Connect,
-    Write(Range<usize>),
-    Read(u32),
-    Close,
-    Sleep(u32),
+    /// No record waits, commands are read to their end, and no connection is open. The power may go.
     Done,
 }
 
@@ -177,142 +159,12 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
         input: &[u8],
         sasl: Option<&mut (dyn Mechanism + '_)>,
     ) -> Action<'_> {
-        let next = self.advance(now, input, sasl).unwrap_or_else(|cause| {
-            let next = if self.connection.is_some() { Next::Close } else { Next::Sleep(0) };
-            self.fail(now, cause);
-            next
-        });
-        let (config, timeout_ms) = (self.outbox.config, self.outbox.config.request_timeout_ms);
-        match next {
-            Next::Connect => {
-                let (host, port) = self.outbox.store.route().address(config);
-                Action::Connect { host, port, timeout_ms }
-            }
-            Next::Write(range) => Action::Write {
-                bytes: self.buffer.as_mut().get(range).unwrap_or_default(),
-                timeout_ms,
-            },
-            Next::Read(timeout_ms) => Action::Read { timeout_ms },
-            Next::Close => Action::Close,
-            Next::Sleep(millis) => Action::Sleep { millis },
-            Next::Done => Action::Done,
-        }
-    }
-
-    fn advance(
-        &mut self,
-        now: Time,
-        input: &[u8],
-        mut sasl: Option<&mut (dyn Mechanism + '_)>,
-    ) -> Result<Next, Cause> {
-        if let Some(next) = self.receive(now, input)? {
-            return Ok(next);
-        }
-        let Some(connection) = &mut self.connection else { return self.idle(now) };
-        while self.outbox.waiting() > 0 {
-            if let Some(millis) = self.pause.left(now) {
-                self.outbox.store.save(Unsaved::Progress)?;
-                return Ok(Next::Sleep(millis));
-            }
-            match connection.write(
-                &mut self.outbox,
-                now,
-                self.buffer.as_mut(),
-                sasl.as_deref_mut(),
-            )? {
-                Output::Request(range) => {
-                    // The guarantee rests on this: sequence numbers are in flash before they are sent.
-                    self.outbox
-                        .store
-                        .save(Unsaved::Progress)
-                        .inspect_err(|_| self.outbox.end_attempt(false))?;
-                    return Ok(Next::Write(range));
-                }
-                Output::Busy => return Ok(Next::Sleep(0)),
-                Output::Nothing => {}
-            }
-        }
-        // Closing can take a modem seconds, in which a power cut would leave the batch in doubt.
-        self.outbox.store.save(Unsaved::Progress)?;
-        self.connection = None;
-        Ok(Next::Close)
-    }
-
-    /// Decides what to do without a connection.
-    #[inline(never)] // The new connection stays off the stack of the caller.
-    fn idle(&mut self, now: Time) -> Result<Next, Cause> {
-        let (is_empty, config, store) =
-            (self.outbox.waiting() == 0, self.outbox.config, &mut self.outbox.store);
-        if let Some(millis) =
-            self.pause.left(now).filter(|_| !is_empty || self.cause == Cause::Flash)
-        {
-            self.is_late = true;
-            return Ok(Next::Sleep(millis));
-        } else if is_empty {
-            store.save(Unsaved::Hints)?;
-            (self.cause, self.failures, self.redirects) = (Cause::Pending, 0, 0);
-            self.is_late = false;
-            return Ok(Next::Done);
-        }
-        if store.route().bootstrap != Route::fingerprint(config) {
-            store.route_mut().restart(config);
-        }
-        (self.connection, self.silence) = (Some(Connection::new(store.route().versions)), None);
-        Ok(Next::Connect)
-    }
-
-    /// Passes `input` to the connection. Returns `None` if no response is due.
-    #[inline(never)] // Reading and writing do not need the stack at the same time.
-    fn receive(&mut self, now: Time, input: &[u8]) -> Result<Option<Next>, Cause> {
-        let Some(connection) =
-            self.connection.as_mut().filter(|connection| connection.is_waiting())
-        else {
-            return Ok(None);
-        };
-        let waiting = self.outbox.waiting();
-        let result = connection.read(&mut self.outbox, input, self.buffer.as_mut());
-        if connection.has_responded() {
-            self.silent_failures = 0;
-        }
-        if self.outbox.waiting() < waiting {
-            (self.cause, self.failures, self.redirects) = (Cause::Pending, 0, 0);
-        }
-        match result? {
-            Input::Incomplete => {
-                let restarted = Timer::start(now, self.outbox.config.request_timeout_ms);
-                let silence = self
-                    .silence
-                    .insert(self.silence.filter(|_| input.is_empty()).unwrap_or(restarted));
-                Ok(Some(Next::Read(silence.left(now).ok_or(Cause::TimedOut)?)))
-            }
-            Input::Complete { throttle_ms } => {
-                (self.pause, self.silence) =
-                    (Timer::start(now, throttle_ms.min(MAX_THROTTLE_MS)), None);
-                if throttle_ms > 0 {
-                    self.cause = Cause::Throttled;
-                }
-                Ok(None)
-            }
-            // Brokers with stale metadata can name each other as the leader.
-            Input::Leave if self.redirects == MAX_REDIRECTS => {
-                Err(Cause::Broker(ErrorCode::NotLeaderOrFollower))
-            }
-            Input::Leave => {
-                self.connection = None;
-                (self.redirects, self.is_late) = (self.redirects + 1, true);
-                Ok(Some(Next::Close))
-            }
-        }
+        self.poll_with(now, input, sasl, None)
     }
 
     /// Tells the sensor that connecting, writing or reading has failed, or that the peer has closed the connection.
     pub fn disconnected(&mut self, now: Time) {
-        if let Some(connection) = &self.connection {
-            self.fail(
-                now,
-                if connection.has_sent() { Cause::Disconnected } else { Cause::Unreachable },
-            );
-        }
+        self.disconnected_with(now, None);
     }
 
     /// Tells the sensor that the program gives up before [`Action::Done`], and closes any connection.
@@ -320,55 +172,6 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
     /// Call it instead of [`disconnected`](Self::disconnected) if the program's own deadline has cut an action short.
     /// The sensor saves the leader's address and the progress of a search. The power may go afterwards.
     pub fn stop(&mut self, now: Time) {
-        match &self.connection {
-            // Otherwise, short wakes would never get past an address that is silent. One that had only the rest of a
-            // wake gets the next one too, or a silent address before it could take its time in every round.
-            Some(connection) if !connection.has_responded() && !self.is_late => {
-                self.fail(
-                    now,
-                    if connection.has_sent() { Cause::TimedOut } else { Cause::Unreachable },
-                );
-            }
-            Some(_) if self.cause == Cause::Pending => self.cause = Cause::TimedOut,
-            _ => {}
-        }
-        self.connection = None;
-        self.is_late = false;
-        // A backoff ends with its wake. The next one may be hours later, with a timer that has stood still.
-        if self.cause != Cause::Throttled {
-            self.pause = Timer::default();
-        }
-        self.outbox.end_attempt(true);
-        match self.outbox.store.save(Unsaved::Hints) {
-            Err(cause) => self.cause = cause,
-            Ok(()) if self.outbox.waiting() == 0 => self.cause = Cause::Pending,
-            Ok(()) => {}
-        }
-    }
-
-    /// Gives up the connection, and tries the next address after a backoff.
-    fn fail(&mut self, now: Time, cause: Cause) {
-        let config = self.outbox.config;
-        let has_responded = self.connection.as_ref().map(Connection::has_responded);
-        self.connection = None;
-        self.is_late = true;
-        self.outbox.end_attempt(true);
-        if has_responded.is_some() {
-            self.outbox.store.route_mut().skip(config);
-        }
-
-        // One dead address must not hide what the live brokers say.
-        let is_silent = has_responded == Some(false)
-            && matches!(cause, Cause::Unreachable | Cause::TimedOut | Cause::Disconnected);
-        self.silent_failures = if is_silent { self.silent_failures.saturating_add(1) } else { 0 };
-        let is_first = matches!(self.cause, Cause::Pending | Cause::Throttled);
-        if !is_silent || is_first || usize::from(self.silent_failures) > config.address_count() {
-            self.cause = cause;
-        }
-
-        let backoff = BACKOFF_MS << self.failures;
-        let jitter = fingerprint(now.millis, config.device_id) & (backoff / 4 - 1);
-        self.pause = Timer::start(now, backoff + jitter);
-        (self.failures, self.redirects) = ((self.failures + 1).min(MAX_DOUBLINGS), 0);
+        self.stop_with(now, None);
     }
 }

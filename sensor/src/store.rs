@@ -5,7 +5,7 @@ mod frame;
 mod ring;
 mod state;
 
-pub(crate) use state::{MAX_HOST_LEN, Progress, Route, push_ascii};
+pub(crate) use state::{MAX_HOST_LEN, Place, Progress, Route, Subscription, Tail, push_ascii};
 
 use crate::status::Cause;
 use chip::Chip;
@@ -57,6 +57,7 @@ pub(crate) struct Store<F> {
     bookmark: Option<Scan>,
     progress: Progress,
     route: Route,
+    pub(crate) tail: Tail,
     unsaved: Unsaved,
 }
 
@@ -112,6 +113,7 @@ impl<F: NorFlash> Store<F> {
             bookmark: None,
             progress: Progress::default(),
             route: Route::default(),
+            tail: Tail::EMPTY,
             unsaved: Unsaved::Nothing,
         })
     }
@@ -150,10 +152,12 @@ impl<F: NorFlash> Store<F> {
         if first != second {
             self.unsaved = Unsaved::Progress;
         }
-        let ([_, ring], [_, Some(entry)]) = (&self.states, newest) else { return Ok(false) };
+        let [_, Some(entry)] = newest else { return Ok(false) };
         let mut bytes = [0; state::MAX_LEN];
-        ring.copy(&mut self.chip, &entry, 0, &mut bytes)?;
-        self.transfer(&mut bytes, true);
+        self.states[1].copy(&mut self.chip, &entry, 0, &mut bytes)?;
+        let len = self.transfer(&mut bytes, true) as u32;
+        self.tail.len = entry.len.saturating_sub(len).min(self.tail.bytes.len() as u32) as u8;
+        self.states[1].copy(&mut self.chip, &entry, len, &mut self.tail.bytes)?;
         Ok(true)
     }
 
@@ -165,7 +169,10 @@ impl<F: NorFlash> Store<F> {
         }
         let mut bytes = [0; state::MAX_LEN];
         let len = self.transfer(&mut bytes, false);
-        let (number, parts) = (self.generation, [bytes.get(..len).unwrap_or_default(), &[]]);
+        let tail_len = usize::from(self.tail.len).min(state::RESERVED_LEN as usize - len);
+        let parts =
+            [bytes.get(..len), self.tail.bytes.get(..tail_len)].map(Option::unwrap_or_default);
+        let number = self.generation;
         for _ in 0..2 {
             let [ring, _] = &mut self.states;
             if !(0..WRITE_ATTEMPTS).any(|_| ring.append(&mut self.chip, number, 0, parts).is_ok()) {
@@ -201,10 +208,15 @@ impl<F: NorFlash> Store<F> {
     }
 
     pub(crate) fn route_mut(&mut self) -> &mut Route {
+        self.note_hints();
+        &mut self.route
+    }
+
+    /// Notes a change that can wait for the end of the wake.
+    pub(crate) fn note_hints(&mut self) {
         if self.unsaved == Unsaved::Nothing {
             self.unsaved = Unsaved::Hints;
         }
-        &mut self.route
     }
 
     /// Sets the offset while there is no batch. It is saved with the next one.

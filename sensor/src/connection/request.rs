@@ -1,6 +1,6 @@
 //! Writes requests. `Pinned` and `compose!` link only the versions and the fields that are named here.
 
-use super::{Connection, Knowledge, Login, Output, Step};
+use super::{Connection, Knowledge, Login, Output, Step, reader};
 use crate::outbox::Outbox;
 use crate::status::Cause;
 use crate::time::Time;
@@ -19,9 +19,9 @@ use kafka_codec::schema;
 use kafka_codec::session::sasl::{self, Mechanism};
 use kafka_codec::{ApiKey, Error, ErrorKind, Pinned, Uuid, compose};
 
-const CLIENT_ID: Option<&str> = Some("kafka-sensor");
+pub(super) const CLIENT_ID: Option<&str> = Some("kafka-sensor");
 /// The time for which a Fetch waits for records that are not replicated yet.
-const REPLICATION_WAIT_MS: i32 = 1_000;
+pub(super) const REPLICATION_WAIT_MS: i32 = 1_000;
 /// The bytes that a Produce request needs after its batch, and for a longer varint before it.
 const BATCH_TRAILER: usize = 8;
 
@@ -49,7 +49,7 @@ pub(super) enum Api {
 
 const NEGOTIATED: [(ApiKey, schema::Versions); 5] = [
     (ApiKey::PRODUCE, Produce::VERSIONS),
-    (ApiKey::FETCH, Fetch::VERSIONS),
+    (ApiKey::FETCH, reader::Fetch::VERSIONS),
     (ApiKey::LIST_OFFSETS, ListOffsets::VERSIONS),
     (ApiKey::METADATA, Metadata::VERSIONS),
     (ApiKey::INIT_PRODUCER_ID, InitProducerId::VERSIONS),
@@ -78,15 +78,15 @@ impl Versions {
 }
 
 impl Connection {
-    /// Writes any request but Produce and those of SASL.
+    /// Writes a request about a partition, or one that needs none. Produce, SASL and commands have their own functions.
     pub(super) fn write_query<F: NorFlash>(
         &self,
         step: Step,
+        (topic, partition): (&str, u32),
         outbox: &Outbox<'_, F>,
         out: &mut [u8],
     ) -> Result<Output, Cause> {
-        let (id, topic, progress) = (self.sent, outbox.config.topic, outbox.store.progress());
-        let partition = progress.partition.wrapping_sub(1) as i32;
+        let (id, partition, progress) = (self.sent, partition as i32, outbox.store.progress());
         let version = |api| self.versions.of(api).into();
         let unsupported = |key| move |_| Cause::Unsupported(key);
         let frame = match step {
@@ -148,13 +148,25 @@ impl Connection {
                     max_bytes,
                     topics
                 });
-                let pinned = Fetch::new(version(Api::Fetch)).map_err(unsupported(ApiKey::FETCH))?;
+                let pinned =
+                    Fetch::new(self.search_version()).map_err(unsupported(ApiKey::FETCH))?;
                 pinned.encode_request(id, CLIENT_ID, request, out)
             }
             // The program has taken its mechanism away in the middle of a connection.
-            Step::Handshake | Step::Authenticate | Step::Produce => return Err(Cause::Sasl),
+            Step::Handshake | Step::Authenticate | Step::Produce | Step::Commands => {
+                return Err(Cause::Sasl);
+            }
         };
         output(frame)
+    }
+
+    /// Returns the version of Fetch for a search.
+    pub(super) fn search_version(&self) -> i16 {
+        match self.versions.of(Api::Fetch) {
+            u8::MAX => u8::MAX,
+            version => version.min(Fetch::VERSIONS.last),
+        }
+        .into()
     }
 
     pub(super) fn write_handshake(
@@ -240,6 +252,6 @@ impl Connection {
     }
 }
 
-fn output(frame: kafka_codec::Result<&[u8]>) -> Result<Output, Cause> {
+pub(super) fn output(frame: kafka_codec::Result<&[u8]>) -> Result<Output, Cause> {
     frame.map(|frame| Output::Request(0..frame.len())).map_err(|_| Cause::BufferTooSmall)
 }

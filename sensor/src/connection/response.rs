@@ -1,8 +1,8 @@
 //! Reads responses of any size as field events, and keeps the few fields that matter.
 
 use super::request::{API_VERSIONS, AUTHENTICATE, Api, HANDSHAKE, Versions};
-use super::{Connection, Input, Step};
-use crate::outbox::{Outbox, Search};
+use super::{Connection, Input, Reader, Step};
+use crate::outbox::{Log, Outbox, Search};
 use crate::status::Cause;
 use crate::store::fingerprint;
 use embedded_storage::nor_flash::NorFlash;
@@ -24,14 +24,24 @@ use kafka_codec::{ApiKey, Decoder, ErrorCode, EventKind, Message};
 /// The size above which a frame is taken for another protocol. An alert of TLS or a reply of HTTP is far above it.
 const MAX_FRAME_LEN: u32 = 100 << 20;
 
-/// A response as far as it has arrived.
-pub(super) struct Response {
+/// The position in a response.
+pub(super) struct Framing {
     frame: FrameDecoder,
     has_correlation_id: bool,
     body: Option<Decoder>,
+}
+
+impl Framing {
+    pub(super) fn new() -> Self {
+        Self { frame: FrameDecoder::new(MAX_FRAME_LEN), has_correlation_id: false, body: None }
+    }
+}
+
+/// The fields of a response, as far as it has arrived.
+pub(crate) struct Response {
     search: Search,
     /// The API key, the broker or the partition that the next fields belong to.
-    subject: i32,
+    pub(super) subject: i32,
     min_version: i16,
 
     pub(super) error: i16,
@@ -53,9 +63,6 @@ pub(super) struct Response {
 impl Response {
     pub(super) fn new() -> Self {
         Self {
-            frame: FrameDecoder::new(MAX_FRAME_LEN),
-            has_correlation_id: false,
-            body: None,
             search: Search::new(),
             subject: -1,
             min_version: 0,
@@ -73,39 +80,51 @@ impl Response {
             text_len: 0,
         }
     }
+
+    /// Returns the log that a Metadata response names.
+    pub(super) fn log(&self) -> Result<Log, Cause> {
+        let partition = self.partition.filter(|_| self.leader.is_some());
+        let partition = partition.ok_or(Cause::Broker(ErrorCode::UnknownTopicOrPartition))?;
+        Ok(Log { cluster: self.cluster, topic_id: self.topic_id, partition })
+    }
 }
 
 impl Connection {
     /// Reads a part of the response to `step`. Returns `None` at its end, or else what to do instead.
+    /// There is a `reader` if the response is for it.
     pub(super) fn decode<F: NorFlash>(
         &mut self,
         step: Step,
         outbox: &mut Outbox<'_, F>,
+        mut reader: Option<&mut (dyn Reader + '_)>,
         input: &mut &[u8],
         buffer: &mut [u8],
     ) -> Result<Option<Input>, Cause> {
-        let (schema, version) = self.schema(step, outbox);
-        let response = &mut self.response;
+        let (schema, version) = self.schema(step, outbox, reader.as_deref());
+        let (framing, response) = (&mut self.framing, &mut self.response);
         let malformed = |_| Cause::Malformed;
-        if !response.has_correlation_id {
-            match response.frame.front(input).map_err(malformed)? {
+        if !framing.has_correlation_id {
+            match framing.frame.front(input).map_err(malformed)? {
                 None => return Ok(Some(Input::Incomplete)),
-                Some(id) if id == self.received => response.has_correlation_id = true,
+                Some(id) if id == self.received => framing.has_correlation_id = true,
                 Some(_) => return Err(Cause::Malformed),
             }
         }
-        let decoder = match &mut response.body {
+        let decoder = match &mut framing.body {
             Some(decoder) => decoder,
             None => {
                 let header_version = schema.header_version(version).ok_or(Cause::Malformed)?;
-                let Some(len) = response.frame.header(input, header_version).map_err(malformed)?
+                let Some(len) = framing.frame.header(input, header_version).map_err(malformed)?
                 else {
                     return Ok(Some(Input::Incomplete));
                 };
-                response.body.insert(Decoder::new(schema, version, len).map_err(malformed)?)
+                framing.body.insert(Decoder::new(schema, version, len).map_err(malformed)?)
             }
         };
-        let old_leader = outbox.store.route().node_id;
+        let old_leader = match &mut reader {
+            Some(reader) => reader.state().route.node_id,
+            None => outbox.store.route().node_id,
+        };
         while let Some(event) = decoder.next(input).map_err(malformed)? {
             use EventKind::*;
             // A field is a number that is unique only within its message.
@@ -212,6 +231,9 @@ impl Connection {
                 }
                 _ => {}
             }
+            if reader.as_mut().is_some_and(|reader| !reader.handle(step, &event.kind, response)) {
+                return Ok(Some(Input::Leave));
+            }
         }
         Ok((!decoder.is_done()).then_some(Input::Incomplete))
     }
@@ -220,6 +242,7 @@ impl Connection {
         &self,
         step: Step,
         outbox: &Outbox<'_, F>,
+        reader: Option<&dyn Reader>,
     ) -> (&'static MessageSchema, i16) {
         let version = |api| self.versions.of(api).into();
         match step {
@@ -231,7 +254,10 @@ impl Connection {
             Step::HighWatermark | Step::LogEnd | Step::LogStart => {
                 (&ListOffsetsResponse::SCHEMA, version(Api::ListOffsets))
             }
-            Step::Fetch => (&FetchResponse::SCHEMA, version(Api::Fetch)),
+            Step::Fetch | Step::Commands => {
+                let for_commands = reader.map(|reader| reader.fetch_version(self).into());
+                (&FetchResponse::SCHEMA, for_commands.unwrap_or_else(|| self.search_version()))
+            }
             Step::Produce => (&ProduceResponse::SCHEMA, self.produce_version(outbox).into()),
         }
     }

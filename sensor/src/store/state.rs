@@ -9,6 +9,8 @@ pub(crate) const MAX_HOST_LEN: usize = 253;
 pub(super) const MAX_LEN: usize = 116 + MAX_HOST_LEN;
 /// The size for which the state's rings have room. Later versions may append fields up to it.
 pub(super) const RESERVED_LEN: u32 = 448;
+/// The size of a [`Subscription`] with a host of 88 bytes. A longer one is cut off, and has to be looked up in each wake.
+const TAIL_LEN: usize = 144;
 
 /// A pass over the fields that either loads or saves them, so that both have the same layout.
 pub(super) struct Transfer<'b> {
@@ -87,6 +89,54 @@ saved! {
         node_id: i32,
         port: u16,
         host: String<MAX_HOST_LEN>,
+    }
+
+    /// An offset in the log of the commands.
+    #[derive(Clone, Copy)]
+    struct Place {
+        /// A fingerprint of the cluster id.
+        cluster: u32,
+        topic_id: [u8; 16],
+        /// The offset of the next command, or -1 for the oldest.
+        offset: i64,
+    }
+
+    /// The state of the commands, which the inbox owns.
+    struct Subscription {
+        /// A fingerprint of the topic and the partition.
+        target: u32,
+        confirmed: Place,
+        /// 1 if it is their turn for the next connection, and not that of the readings.
+        goes_first: u8,
+        leader_epoch: i32,
+        route: Route,
+        /// 0 if the host was cut off.
+        is_whole: u8,
+    }
+}
+
+/// The bytes of the [`Subscription`], which follow the route. A program without commands keeps them as they are.
+pub(crate) struct Tail {
+    pub(super) bytes: [u8; TAIL_LEN],
+    pub(super) len: u8,
+}
+
+impl Tail {
+    pub(super) const EMPTY: Self = Self { bytes: [0; TAIL_LEN], len: 0 };
+
+    pub(crate) fn load(&self, subscription: &mut Subscription) {
+        let mut bytes = self.bytes;
+        let bytes = bytes.get_mut(..self.len.into()).unwrap_or_default();
+        subscription.transfer(&mut Transfer { bytes: bytes.iter_mut(), loads: true });
+    }
+
+    /// Returns `true` if the bytes have changed.
+    pub(crate) fn save(&mut self, subscription: &mut Subscription) -> bool {
+        let old = self.bytes;
+        let mut transfer = Transfer { bytes: self.bytes.iter_mut(), loads: false };
+        subscription.transfer(&mut transfer);
+        self.len = (TAIL_LEN - transfer.bytes.len()) as u8;
+        !old.iter().eq(&self.bytes)
     }
 }
 

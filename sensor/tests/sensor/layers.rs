@@ -3,8 +3,20 @@
 use std::fs;
 use std::path::Path;
 
-const LAYERS: [&str; 9] =
-    ["time", "status", "config", "store", "outbox", "route", "connection", "sensor", "modem"];
+const LAYERS: [&str; 12] = [
+    "time",
+    "status",
+    "command",
+    "config",
+    "store",
+    "outbox",
+    "inbox",
+    "route",
+    "connection",
+    "sensor",
+    "modem",
+    "commands",
+];
 
 #[test]
 fn modules_use_only_those_below() {
@@ -19,7 +31,7 @@ fn modules_use_only_those_below() {
         for path in parts.chain([src.join(format!("{layer}.rs"))]) {
             let code = fs::read_to_string(&path).unwrap();
             for above in &LAYERS[level + 1..] {
-                assert!(!code.contains(&format!("use crate::{above}")), "{path:?} uses {above}");
+                assert!(!code.contains(&format!("use crate::{above}::")), "{path:?} uses {above}");
             }
         }
     }

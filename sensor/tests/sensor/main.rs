@@ -7,7 +7,9 @@ mod chip;
 mod flash;
 mod rig;
 
+mod batches;
 mod changes;
+mod commands;
 mod cost;
 mod doubt;
 mod examples;

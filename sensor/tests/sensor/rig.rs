@@ -4,12 +4,13 @@ use crate::flash::Blocking;
 use embedded_io::{ErrorType, Read, Write};
 use embedded_storage::nor_flash::{NorFlash, ReadNorFlash};
 use kafka_codec::ApiKey;
-use kafka_sensor::{Cause, Config, Modem, Sensor, Status, Time};
+use kafka_sensor::{Cause, Commands, Config, Modem, Sensor, Status, Time};
 use kafka_sim::{Cluster, Effect, Fault, Settings, Stream};
 use std::io;
 use std::time::Duration;
 
 pub(crate) const TOPIC: &str = "readings";
+pub(crate) const COMMANDS: &str = "commands";
 pub(crate) const CONFIG: Config<'_> = Config::new("localhost:9092", TOPIC, b"boiler-7");
 pub(crate) const MINUTE: Duration = Duration::from_secs(60);
 pub(crate) const DAY: Duration = Duration::from_secs(86_400);
@@ -57,6 +58,28 @@ pub(crate) fn flush<F: NorFlash, B: AsMut<[u8]>>(
     cluster: &Cluster,
 ) -> Result<(), Cause> {
     sensor.flush(&mut Link::new(cluster), 5 * MINUTE)
+}
+
+/// Runs a wake with a buffer of `len` bytes for commands, and confirms each. Returns their values, or skips such as `Deleted 3`.
+pub(crate) fn receive<F: NorFlash>(
+    sensor: &mut Sensor<'_, F>,
+    modem: &mut impl Modem,
+    partition: u32,
+    len: usize,
+    timeout: Duration,
+) -> (Vec<String>, Result<(), Cause>) {
+    let (mut texts, mut buffer) = (Vec::new(), vec![0xa5; len]);
+    let mut commands = Commands::open(sensor, COMMANDS, partition, &mut buffer).unwrap();
+    let result = (|| {
+        while let Some(command) = commands.receive(sensor, modem, timeout)? {
+            let text = |bytes| str::from_utf8(bytes).unwrap().to_owned();
+            let skip = |skip| format!("{skip:?} {}", command.offset);
+            texts.push(text(command.key) + &command.value.map_or_else(skip, text));
+            commands.confirm(sensor)?;
+        }
+        Ok(())
+    })();
+    (texts, result)
 }
 
 /// Ends a wake after its batch has met `effect`, so that the batch is in doubt.

@@ -1,0 +1,172 @@
+//! The public side of commands.
+
+use crate::command::Command;
+use crate::inbox::{HEADER_LEN, Inbox};
+use crate::modem::{Modem, NO_SASL};
+use crate::sensor::{Action, Sensor};
+use crate::status::Cause;
+use crate::time::Time;
+use core::time::Duration;
+use embedded_storage::nor_flash::NorFlash;
+use kafka_codec::session::is_valid_topic_name;
+use kafka_codec::session::sasl::Mechanism;
+
+/// A consumer of one partition, which shares the store and the connections of a [`Sensor`].
+///
+/// A wake reads from the confirmed offset to the end that the log has at that time. So each command comes at least once, in
+/// order. Transactions come only once they are committed.
+pub struct Commands<'a> {
+    inbox: Inbox<'a>,
+}
+
+/// The result of [`Commands::poll`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+pub enum Event<'s, 'c> {
+    /// Take this step, as for [`Sensor::poll`].
+    Action(Action<'s>),
+    /// Handle this command, and poll again.
+    Command(Command<'c>),
+}
+
+impl<'a> Commands<'a> {
+    /// Continues at the offset in the store of `sensor`. A store has one offset: with a new store, or another topic or
+    /// partition, reading starts at the oldest command.
+    ///
+    /// A command takes 13 bytes of `buffer` besides its key and its value, and at most 65,535 bytes are used. A batch is
+    /// downloaded again each time that its commands fill the buffer, so leave room for those that are sent together.
+    ///
+    /// # Errors
+    /// [`Cause::InvalidTopic`], or [`Cause::BufferTooSmall`] if `buffer` has less than 14 bytes.
+    #[inline]
+    pub fn open<F: NorFlash, B: AsMut<[u8]>>(
+        sensor: &Sensor<'_, F, B>,
+        topic: &'a str,
+        partition: u32,
+        buffer: &'a mut [u8],
+    ) -> Result<Self, Cause> {
+        if !is_valid_topic_name(topic.as_bytes()) {
+            return Err(Cause::InvalidTopic);
+        } else if buffer.len() <= HEADER_LEN {
+            return Err(Cause::BufferTooSmall);
+        }
+        let mut inbox = Inbox::new(topic, partition, buffer);
+        sensor.outbox.store.tail.load(&mut inbox.saved);
+        inbox.resume(sensor.outbox.config);
+        Ok(Self { inbox })
+    }
+
+    /// Sets the size above which a batch is skipped without its download. It defaults to 64 KiB.
+    ///
+    /// The commands of a batch come only once all of it has arrived, so it has to cross the link within one timeout.
+    pub const fn set_max_batch_bytes(&mut self, bytes: u32) {
+        self.inbox.max_batch_bytes = bytes;
+    }
+
+    /// Delivers the waiting records like [`Sensor::flush`], and returns the next command.
+    ///
+    /// Call it until it returns `None` or fails. That ends the wake: the connection is closed, and the power may go. The next
+    /// call begins a new wake, in which the commands that were not confirmed come again.
+    ///
+    /// The connection stays open while the program handles a command, so a reply by [`Sensor::send`] needs no new one.
+    /// To close it before the end of the commands, call `flush`.
+    ///
+    /// # Errors
+    /// The reason why records still wait after `timeout`, or else why the commands are not read to their end. Readings
+    /// and commands take turns after a failure, so a fault of one does not stop the other.
+    pub fn receive<F: NorFlash, B: AsMut<[u8]>>(
+        &mut self,
+        sensor: &mut Sensor<'_, F, B>,
+        modem: &mut impl Modem,
+        timeout: Duration,
+    ) -> Result<Option<Command<'_>>, Cause> {
+        self.run(sensor, modem, timeout, NO_SASL)
+    }
+
+    /// Receives with SASL, as [`Sensor::flush_with_sasl`] flushes.
+    ///
+    /// # Errors
+    /// Those of [`receive`](Self::receive).
+    pub fn receive_with_sasl<F: NorFlash, B: AsMut<[u8]>, M: Mechanism>(
+        &mut self,
+        sensor: &mut Sensor<'_, F, B>,
+        modem: &mut impl Modem,
+        timeout: Duration,
+        mechanism: impl FnMut() -> M,
+    ) -> Result<Option<Command<'_>>, Cause> {
+        self.run(sensor, modem, timeout, Some(mechanism))
+    }
+
+    fn run<F: NorFlash, B: AsMut<[u8]>, M: Mechanism>(
+        &mut self,
+        sensor: &mut Sensor<'_, F, B>,
+        modem: &mut impl Modem,
+        timeout: Duration,
+        mechanism: Option<impl FnMut() -> M>,
+    ) -> Result<Option<Command<'_>>, Cause> {
+        self.inbox.wake();
+        let result = sensor.run(modem, timeout, mechanism, Some(&mut self.inbox));
+        if result.is_ok() && self.inbox.has_command() {
+            return Ok(self.inbox.take());
+        }
+        self.inbox.give_up();
+        // Records can be pending for a whole wake only because the commands have taken it.
+        match (result, self.cause()) {
+            (Ok(()) | Err(Cause::Pending), Some(cause)) => Err(cause),
+            (result, _) => result.map(|()| None),
+        }
+    }
+
+    /// Saves the offset after the last command that was returned, which confirms the earlier ones too.
+    ///
+    /// Each call wears the flash half as much as a batch of readings. To confirm less often, call it after the last command.
+    /// Confirm a command that restarts the device before obeying it.
+    ///
+    /// # Errors
+    /// [`Cause::Flash`] if the commands may come again after a restart.
+    pub fn confirm<F: NorFlash, B: AsMut<[u8]>>(
+        &mut self,
+        sensor: &mut Sensor<'_, F, B>,
+    ) -> Result<(), Cause> {
+        self.inbox.confirm();
+        sensor.save(Some(&mut self.inbox))
+    }
+
+    /// Returns the reason why the current or the last wake has not read the commands to their end, or `None` if it has.
+    pub fn cause(&self) -> Option<Cause> {
+        (self.inbox.is_behind() || self.inbox.has_command()).then_some(self.inbox.cause)
+    }
+
+    /// Takes the place of [`Sensor::poll`] in a program with commands. After [`Action::Done`], the next call begins a new wake.
+    pub fn poll<'s, 'c: 's, F: NorFlash, B: AsMut<[u8]>>(
+        &'c mut self,
+        sensor: &'s mut Sensor<'_, F, B>,
+        now: Time,
+        input: &[u8],
+        sasl: Option<&mut (dyn Mechanism + '_)>,
+    ) -> Event<'s, 'c> {
+        self.inbox.wake();
+        if sensor.has_command(Some(&mut self.inbox)) {
+            return self
+                .inbox
+                .take()
+                .map_or(Event::Action(Action::Sleep { millis: 0 }), Event::Command);
+        }
+        Event::Action(sensor.poll_with(now, input, sasl, Some(&mut self.inbox)))
+    }
+
+    /// Takes the place of [`Sensor::disconnected`] in a program with commands.
+    pub fn disconnected<F: NorFlash, B: AsMut<[u8]>>(
+        &mut self,
+        sensor: &mut Sensor<'_, F, B>,
+        now: Time,
+    ) {
+        sensor.disconnected_with(now, Some(&mut self.inbox));
+    }
+
+    /// Takes the place of [`Sensor::stop`] in a program with commands, and ends the wake.
+    pub fn stop<F: NorFlash, B: AsMut<[u8]>>(&mut self, sensor: &mut Sensor<'_, F, B>, now: Time) {
+        sensor.stop_with(now, Some(&mut self.inbox));
+        self.inbox.give_up();
+    }
+}

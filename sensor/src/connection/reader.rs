@@ -1,0 +1,197 @@
+//! The requests for commands. They are behind a trait object, so that a program without commands does not link them.
+
+use super::request::{Api, CLIENT_ID, REPLICATION_WAIT_MS, output};
+use super::response::Response;
+use super::{Connection, Knowledge, Output, Step};
+use crate::config::Config;
+use crate::inbox::Inbox;
+use crate::status::Cause;
+use crate::store::{Route, Tail};
+use kafka_codec::api::constants::IsolationLevel;
+use kafka_codec::api::fetch::{
+    AbortedTransaction, FetchPartition, FetchRequest, FetchResponse, FetchTopic, PartitionData,
+};
+use kafka_codec::api::metadata::{MetadataResponsePartition, MetadataResponseTopic};
+use kafka_codec::{ApiKey, ErrorCode, EventKind, Pinned, Uuid, compose};
+
+/// The first version of Fetch that names a topic by its id.
+const FETCH_BY_ID: u8 = 13;
+
+pub(super) type Fetch<'a> = Pinned<FetchRequest<'a>, 4, FETCH_BY_ID>;
+
+/// The side of a sensor that reads commands.
+pub(crate) trait Reader {
+    fn state(&mut self) -> State<'_>;
+
+    /// Writes the state that has to survive a restart to `tail`. Returns `true` if it has changed.
+    fn save(&mut self, tail: &mut Tail) -> bool;
+
+    /// Returns the next request, once the connection is authenticated.
+    fn next_step(&self, connection: &Connection) -> Step;
+
+    fn fetch_version(&self, connection: &Connection) -> u8;
+
+    fn write_fetch(&mut self, connection: &Connection, out: &mut [u8]) -> Result<Output, Cause>;
+
+    /// Takes a field of a response. Returns `false` if the rest is not worth its download.
+    fn handle(&mut self, step: Step, event: &EventKind<'_>, response: &mut Response) -> bool;
+
+    /// Acts on a complete response. Returns `false` if the leader is another broker.
+    fn conclude(
+        &mut self,
+        connection: &mut Connection,
+        step: Step,
+        config: &Config<'_>,
+        host: &[u8],
+    ) -> Result<bool, Cause>;
+}
+
+/// The parts of an [`Inbox`] by which the sensor shares its connections.
+pub(crate) struct State<'r> {
+    pub(crate) topic: &'r str,
+    pub(crate) partition: u32,
+    pub(crate) offset: i64,
+    pub(crate) is_behind: bool,
+    pub(crate) has_command: bool,
+    pub(crate) route: &'r mut Route,
+    pub(crate) goes_first: &'r mut u8,
+    pub(crate) is_asleep: &'r mut bool,
+    pub(crate) cause: &'r mut Cause,
+}
+
+impl Reader for Inbox<'_> {
+    fn state(&mut self) -> State<'_> {
+        State {
+            topic: self.topic,
+            partition: self.partition,
+            offset: self.offset(),
+            is_behind: self.is_behind(),
+            has_command: self.has_command(),
+            route: &mut self.saved.route,
+            goes_first: &mut self.saved.goes_first,
+            is_asleep: &mut self.is_asleep,
+            cause: &mut self.cause,
+        }
+    }
+
+    fn save(&mut self, tail: &mut Tail) -> bool {
+        self.settle();
+        tail.save(&mut self.saved)
+    }
+
+    fn next_step(&self, connection: &Connection) -> Step {
+        // With the topic id and the leader epoch, a Fetch fails if the topic, the cluster or the leader has changed.
+        let is_usual = self.saved.route.versions != [0; 5]
+            && self.fetch_version(connection) == FETCH_BY_ID
+            && self.offset() >= 0;
+        match connection.command_knowledge {
+            Knowledge::Nothing if !is_usual => Step::Metadata,
+            Knowledge::Gap => Step::LogStart,
+            _ if self.offset() < 0 => Step::LogStart,
+            _ => Step::Commands,
+        }
+    }
+
+    fn fetch_version(&self, connection: &Connection) -> u8 {
+        match connection.versions.of(Api::Fetch) {
+            FETCH_BY_ID if self.topic_id() == [0; 16] => FETCH_BY_ID - 1,
+            version => version,
+        }
+    }
+
+    fn write_fetch(&mut self, connection: &Connection, out: &mut [u8]) -> Result<Output, Cause> {
+        let pinned = Fetch::new(self.fetch_version(connection).into())
+            .map_err(|_| Cause::Unsupported(ApiKey::FETCH))?;
+        let max_bytes = self.begin_fetch() as i32;
+        let partitions = [compose!(FetchPartition {
+            partition: self.partition as i32,
+            current_leader_epoch: self.saved.leader_epoch,
+            fetch_offset: self.offset(),
+            partition_max_bytes: max_bytes
+        })];
+        let topic_id = Uuid(self.topic_id());
+        let topics = [compose!(FetchTopic { topic: self.topic, topic_id, partitions })];
+        let request = compose!(FetchRequest {
+            max_wait_ms: REPLICATION_WAIT_MS,
+            // An idle wake must not wait.
+            min_bytes: i32::from(self.knows_end()),
+            max_bytes,
+            isolation_level: IsolationLevel::READ_COMMITTED,
+            topics
+        });
+        output(pinned.encode_request(connection.sent, CLIENT_ID, request, out))
+    }
+
+    fn handle(&mut self, step: Step, event: &EventKind<'_>, response: &mut Response) -> bool {
+        use EventKind::*;
+        match (step, *event) {
+            (Step::Metadata, Array(field, count)) if field == MetadataResponseTopic::partitions => {
+                response.partition = Some(self.partition).filter(|index| *index < count);
+                self.saved.leader_epoch = -1;
+            }
+            (Step::Metadata, I32(MetadataResponsePartition::leader_epoch, epoch))
+                if response.partition == Some(response.subject as u32) =>
+            {
+                self.saved.leader_epoch = epoch
+            }
+            (Step::Commands, I32(FetchResponse::throttle_time_ms, millis)) => {
+                response.throttle_ms = millis
+            }
+            (Step::Commands, I16(PartitionData::error_code, code)) => response.error = code,
+            (
+                Step::Commands,
+                I64(PartitionData::high_watermark | PartitionData::last_stable_offset, end @ 0..),
+            ) => self.fetch.stable_end = end,
+            (Step::Commands, I64(AbortedTransaction::producer_id, id)) => {
+                self.note_aborted_producer(id)
+            }
+            (Step::Commands, I64(AbortedTransaction::first_offset, offset)) => {
+                self.note_aborted_offset(offset)
+            }
+            (Step::Commands, Records(PartitionData::records, chunk)) if response.error == 0 => {
+                return self.read(chunk);
+            }
+            _ => {}
+        }
+        true
+    }
+
+    fn conclude(
+        &mut self,
+        connection: &mut Connection,
+        step: Step,
+        config: &Config<'_>,
+        host: &[u8],
+    ) -> Result<bool, Cause> {
+        let Response { error, throttle_ms, number, .. } = connection.response;
+        match (step, ErrorCode::from_code(error)) {
+            // A broker that throttles a Fetch leaves its records out, or the whole partition.
+            (Step::Commands, ErrorCode::None) => self
+                .end_fetch()
+                .or_else(|cause| if throttle_ms > 0 { Ok(()) } else { Err(cause) })?,
+            (Step::Commands, ErrorCode::UnknownServerError) if throttle_ms > 0 => {}
+            // This broker can probably tell what has changed.
+            (Step::Commands, _) if connection.command_knowledge == Knowledge::Nothing => {
+                self.saved.route.versions = [0; 5]
+            }
+            (Step::Commands, ErrorCode::OffsetOutOfRange) => {
+                connection.command_knowledge = Knowledge::Gap
+            }
+            (Step::Metadata, ErrorCode::None) => {
+                self.set_log(&connection.response.log()?);
+                // Until this connection has confirmed the leader, the epoch may be another broker's.
+                self.saved.route.versions = [0; 5];
+                let knowledge = connection.follow_leader(&mut self.saved.route, config, host)?;
+                connection.command_knowledge = knowledge.unwrap_or(Knowledge::Nothing);
+                return Ok(knowledge.is_some());
+            }
+            (_, ErrorCode::None) if number < 0 => return Err(Cause::Malformed),
+            (_, ErrorCode::None) => {
+                self.set_log_start(number);
+                connection.command_knowledge = Knowledge::Leader;
+            }
+            (_, code) => return Err(Cause::Broker(code)),
+        }
+        Ok(true)
+    }
+}

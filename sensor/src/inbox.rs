@@ -1,0 +1,172 @@
+//! The place in the partition of the commands: what was read, what the program has taken, and what it has confirmed.
+//!
+//! A request is sent only while the buffer is empty, so all commands in it belong to the same log.
+
+mod fetch;
+mod queue;
+
+pub(crate) use queue::HEADER_LEN;
+
+use crate::command::{Command, Skip};
+use crate::config::Config;
+use crate::outbox::{Log, is_same_topic};
+use crate::status::Cause;
+use crate::store::{Place, Route, Subscription, fingerprint};
+use fetch::Fetch;
+use queue::Queue;
+
+/// The offset that stands for the oldest command, until the broker has told it.
+const OLDEST: i64 = -1;
+
+pub(crate) struct Inbox<'a> {
+    pub(crate) topic: &'a str,
+    pub(crate) partition: u32,
+    pub(crate) max_batch_bytes: u32,
+    pub(crate) saved: Subscription,
+    /// The place after the commands that the program has taken, if it has yet to confirm some.
+    taken: Option<Place>,
+    /// The place after the commands in the buffer.
+    next: Place,
+    /// The end of the log at the first response of this wake. Later commands can wait, so that a flood ends too.
+    end: Option<i64>,
+    /// `true` between two wakes.
+    pub(crate) is_asleep: bool,
+    pub(crate) cause: Cause,
+    /// The transactional producer whose aborted transactions are picked from each response.
+    producer: i64,
+    /// The fingerprint of the last response, if it began with a corrupt batch.
+    suspect: Option<u32>,
+    queue: Queue<'a>,
+    pub(crate) fetch: Fetch,
+}
+
+impl<'a> Inbox<'a> {
+    /// Returns an inbox whose state has yet to be loaded into `saved`. [`resume`](Self::resume) has to follow that.
+    pub(crate) fn new(topic: &'a str, partition: u32, buffer: &'a mut [u8]) -> Self {
+        Self {
+            topic,
+            partition,
+            max_batch_bytes: 64 * 1024,
+            saved: Subscription::default(),
+            taken: None,
+            next: Place::default(),
+            end: None,
+            is_asleep: true,
+            cause: Cause::Pending,
+            producer: -1,
+            suspect: None,
+            queue: Queue::new(buffer),
+            fetch: Fetch::new(),
+        }
+    }
+
+    /// Adapts the saved state to the settings.
+    pub(crate) fn resume(&mut self, config: &Config<'_>) {
+        let target =
+            fingerprint(fingerprint(0, self.topic.as_bytes()), &self.partition.to_le_bytes());
+        let saved = &mut self.saved;
+        let is_moved = core::mem::replace(&mut saved.target, target) != target;
+        if is_moved {
+            saved.confirmed.offset = OLDEST;
+        }
+        if is_moved || saved.is_whole == 0 || saved.route.bootstrap != Route::fingerprint(config) {
+            saved.route.restart(config);
+            saved.is_whole = 1;
+        }
+    }
+
+    /// Begins a wake at the confirmed place, unless one has begun.
+    pub(crate) fn wake(&mut self) {
+        if core::mem::take(&mut self.is_asleep) {
+            (self.next, self.taken, self.end) = (self.saved.confirmed, None, None);
+            self.cause = Cause::Pending;
+            self.queue.clear();
+        }
+    }
+
+    /// Ends the wake, wherever it is.
+    pub(crate) fn give_up(&mut self) {
+        self.is_asleep = true;
+        if self.cause == Cause::Pending {
+            self.cause = Cause::TimedOut;
+        }
+    }
+
+    /// Returns the offset to fetch, or a negative number if ListOffsets has to tell it.
+    pub(crate) const fn offset(&self) -> i64 {
+        self.next.offset
+    }
+
+    pub(crate) const fn topic_id(&self) -> [u8; 16] {
+        self.next.topic_id
+    }
+
+    /// Returns `true` if a response of this wake has told the end of the log.
+    pub(crate) const fn knows_end(&self) -> bool {
+        self.end.is_some()
+    }
+
+    /// Returns `true` until this wake has read the log to its end.
+    pub(crate) fn is_behind(&self) -> bool {
+        self.end.is_none_or(|end| self.next.offset < end)
+    }
+
+    pub(crate) const fn has_command(&self) -> bool {
+        !self.queue.is_empty()
+    }
+
+    pub(crate) fn take(&mut self) -> Option<Command<'_>> {
+        let command = self.queue.take()?;
+        self.taken = Some(Place { offset: after(command.offset), ..self.next });
+        Some(command)
+    }
+
+    pub(crate) fn confirm(&mut self) {
+        if let Some(taken) = self.taken.take() {
+            self.saved.confirmed = taken;
+        }
+    }
+
+    /// Moves on past what needs no confirmation, such as markers and aborted transactions.
+    pub(crate) fn settle(&mut self) {
+        if !self.is_asleep && self.queue.is_empty() {
+            *self.taken.as_mut().unwrap_or(&mut self.saved.confirmed) = self.next;
+        }
+    }
+
+    /// Takes the log that Metadata names.
+    pub(crate) fn set_log(&mut self, log: &Log) {
+        let is_same =
+            self.next.cluster == log.cluster && is_same_topic(&self.next.topic_id, &log.topic_id);
+        if self.next.offset != OLDEST && !is_same {
+            self.report(OLDEST, Skip::Recreated);
+        }
+        (self.next.cluster, self.next.topic_id) = (log.cluster, log.topic_id);
+    }
+
+    /// Takes the oldest offset of the log, at the first start or after OFFSET_OUT_OF_RANGE.
+    pub(crate) fn set_log_start(&mut self, start: i64) {
+        match self.next.offset {
+            OLDEST => self.next.offset = start,
+            offset if offset < start => self.report(start - 1, Skip::Deleted),
+            _ => self.report(OLDEST, Skip::Truncated),
+        }
+    }
+
+    /// Puts a report into the empty buffer, and goes on after `offset`.
+    #[inline(never)]
+    fn report(&mut self, offset: i64, skip: Skip) {
+        self.queue.clear();
+        self.queue.push(offset, Some(skip));
+        self.queue.release();
+        self.next.offset = after(offset);
+        if offset == OLDEST {
+            self.end = None;
+        }
+    }
+}
+
+/// Returns the offset that follows that of a command.
+const fn after(offset: i64) -> i64 {
+    if offset < 0 { OLDEST } else { offset.saturating_add(1) }
+}
