@@ -30,8 +30,8 @@ pub enum Event<'s, 'c> {
 }
 
 impl<'a> Commands<'a> {
-    /// Continues at the offset in the store of `sensor`. A store has one offset: with a new store, or another topic or
-    /// partition, reading starts at the oldest command.
+    /// Returns a consumer that continues at the offset in the sensor's store. A store has one offset: with a new store, or
+    /// another topic or partition, reading starts at the oldest command.
     ///
     /// A command takes 13 bytes of `buffer` besides its key and its value, and at most 65,535 bytes are used. A batch is
     /// downloaded again each time that its commands fill the buffer, so leave room for those that are sent together.
@@ -39,21 +39,13 @@ impl<'a> Commands<'a> {
     /// # Errors
     /// [`Cause::InvalidTopic`], or [`Cause::BufferTooSmall`] if `buffer` has less than 14 bytes.
     #[inline]
-    pub fn open<F: NorFlash, B: AsMut<[u8]>>(
-        sensor: &Sensor<'_, F, B>,
-        topic: &'a str,
-        partition: u32,
-        buffer: &'a mut [u8],
-    ) -> Result<Self, Cause> {
+    pub fn new(topic: &'a str, partition: u32, buffer: &'a mut [u8]) -> Result<Self, Cause> {
         if !is_valid_topic_name(topic.as_bytes()) {
             return Err(Cause::InvalidTopic);
         } else if buffer.len() <= HEADER_LEN {
             return Err(Cause::BufferTooSmall);
         }
-        let mut inbox = Inbox::new(topic, partition, buffer);
-        sensor.outbox.store.tail.load(&mut inbox.saved);
-        inbox.resume(sensor.outbox.config);
-        Ok(Self { inbox })
+        Ok(Self { inbox: Inbox::new(topic, partition, buffer) })
     }
 
     /// Sets the size above which a batch is skipped without its download. It defaults to 64 KiB.
@@ -104,7 +96,7 @@ impl<'a> Commands<'a> {
         timeout: Duration,
         mechanism: Option<impl FnMut() -> M>,
     ) -> Result<Option<Command<'_>>, Cause> {
-        self.inbox.wake();
+        self.inbox.wake(sensor.outbox.config, &sensor.outbox.store.tail);
         let result = sensor.run(modem, timeout, mechanism, Some(&mut self.inbox));
         if result.is_ok() && self.inbox.has_command() {
             return Ok(self.inbox.take());
@@ -145,7 +137,7 @@ impl<'a> Commands<'a> {
         input: &[u8],
         sasl: Option<&mut (dyn Mechanism + '_)>,
     ) -> Event<'s, 'c> {
-        self.inbox.wake();
+        self.inbox.wake(sensor.outbox.config, &sensor.outbox.store.tail);
         if sensor.has_command(Some(&mut self.inbox)) {
             return self
                 .inbox

@@ -296,13 +296,13 @@ impl Connection {
     ) -> Result<Input, Cause> {
         let mut throttle_ms = 0;
         while let [Some(step), second, third, fourth] = self.due {
-            let is_for_commands = self.party() == Party::Commands
-                && matches!(step, Step::Metadata | Step::LogStart | Step::Commands);
-            let mut reader = reader.as_deref_mut().filter(|_| is_for_commands);
-            if is_for_commands && reader.is_none() {
+            if self.party() == Party::Commands && reader.is_none() {
                 // The program has taken its commands away in the middle of a request.
                 return Ok(Input::Leave);
             }
+            let is_for_commands = self.party() == Party::Commands
+                && matches!(step, Step::Metadata | Step::LogStart | Step::Commands);
+            let mut reader = reader.as_deref_mut().filter(|_| is_for_commands);
             if let Some(unfinished) =
                 self.decode(step, outbox, reader.as_deref_mut(), &mut input, buffer)?
             {
@@ -381,6 +381,7 @@ impl Connection {
 
     /// Acts on metadata, and returns what it confirms, or `None` if the leader is another broker. `host` belongs to the
     /// broker that was the leader before.
+    #[inline]
     fn follow_leader(
         &mut self,
         route: &mut Route,

@@ -11,7 +11,7 @@ use crate::command::{Command, Skip};
 use crate::config::Config;
 use crate::outbox::{Log, is_same_topic};
 use crate::status::Cause;
-use crate::store::{Place, Route, Subscription, fingerprint};
+use crate::store::{Place, Route, Subscription, Tail, fingerprint};
 use fetch::Fetch;
 use queue::Queue;
 
@@ -19,29 +19,29 @@ use queue::Queue;
 const OLDEST: i64 = -1;
 
 pub(crate) struct Inbox<'a> {
+    /// `true` between two wakes.
+    pub(crate) is_asleep: bool,
+    pub(crate) cause: Cause,
+    queue: Queue<'a>,
     pub(crate) topic: &'a str,
     pub(crate) partition: u32,
     pub(crate) max_batch_bytes: u32,
-    pub(crate) saved: Subscription,
     /// The place after the commands that the program has taken, if it has yet to confirm some.
     taken: Option<Place>,
     /// The place after the commands in the buffer.
     next: Place,
     /// The end of the log at the first response of this wake. Later commands can wait, so that a flood ends too.
     end: Option<i64>,
-    /// `true` between two wakes.
-    pub(crate) is_asleep: bool,
-    pub(crate) cause: Cause,
     /// The transactional producer whose aborted transactions are picked from each response.
     producer: i64,
     /// The fingerprint of the last response, if it began with a corrupt batch.
     suspect: Option<u32>,
-    queue: Queue<'a>,
     pub(crate) fetch: Fetch,
+    pub(crate) saved: Subscription,
 }
 
 impl<'a> Inbox<'a> {
-    /// Returns an inbox whose state has yet to be loaded into `saved`. [`resume`](Self::resume) has to follow that.
+    #[inline]
     pub(crate) fn new(topic: &'a str, partition: u32, buffer: &'a mut [u8]) -> Self {
         Self {
             topic,
@@ -60,11 +60,16 @@ impl<'a> Inbox<'a> {
         }
     }
 
-    /// Adapts the saved state to the settings.
-    pub(crate) fn resume(&mut self, config: &Config<'_>) {
+    /// Begins a wake at the confirmed place in `tail`, unless one has begun.
+    #[inline(never)] // Its copy of the tail stays off the stack of the caller.
+    pub(crate) fn wake(&mut self, config: &Config<'_>, tail: &Tail) {
+        if !core::mem::take(&mut self.is_asleep) {
+            return;
+        }
+        let saved = &mut self.saved;
+        tail.load(saved);
         let target =
             fingerprint(fingerprint(0, self.topic.as_bytes()), &self.partition.to_le_bytes());
-        let saved = &mut self.saved;
         let is_moved = core::mem::replace(&mut saved.target, target) != target;
         if is_moved {
             saved.confirmed.offset = OLDEST;
@@ -73,15 +78,9 @@ impl<'a> Inbox<'a> {
             saved.route.restart(config);
             saved.is_whole = 1;
         }
-    }
-
-    /// Begins a wake at the confirmed place, unless one has begun.
-    pub(crate) fn wake(&mut self) {
-        if core::mem::take(&mut self.is_asleep) {
-            (self.next, self.taken, self.end) = (self.saved.confirmed, None, None);
-            self.cause = Cause::Pending;
-            self.queue.clear();
-        }
+        (self.next, self.taken, self.end) = (saved.confirmed, None, None);
+        self.cause = Cause::Pending;
+        self.queue.clear();
     }
 
     /// Ends the wake, wherever it is.
@@ -127,11 +126,14 @@ impl<'a> Inbox<'a> {
         }
     }
 
-    /// Moves on past what needs no confirmation, such as markers and aborted transactions.
-    pub(crate) fn settle(&mut self) {
+    /// Writes the state to `tail`, and returns `true` if that has changed.
+    pub(crate) fn save(&mut self, tail: &mut Tail) -> bool {
+        // Markers and aborted transactions need no confirmation.
         if !self.is_asleep && self.queue.is_empty() {
             *self.taken.as_mut().unwrap_or(&mut self.saved.confirmed) = self.next;
         }
+        // Before the first wake, the state is not loaded.
+        self.saved.is_whole != 0 && tail.save(&mut self.saved)
     }
 
     /// Takes the log that Metadata names.

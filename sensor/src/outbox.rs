@@ -39,9 +39,9 @@ enum Batch {
     InDoubt,
 }
 
+#[repr(C)] // For the same reason as `Store`.
 pub(crate) struct Outbox<'a, F> {
     pub(crate) config: &'a Config<'a>,
-    pub(crate) store: Store<F>,
     batch: Batch,
     /// The records before this number are sent one at a time, to find those that the broker refuses.
     single_until: u32,
@@ -49,6 +49,7 @@ pub(crate) struct Outbox<'a, F> {
     has_own_timestamps: bool,
     /// `true` if the broker has rejected the time of sending. Records then go without one, until the outbox is empty.
     distrusts_clock: bool,
+    pub(crate) store: Store<F>,
 }
 
 /// The log of a partition, as Metadata identifies it.
@@ -64,28 +65,23 @@ pub(crate) fn is_same_topic(one: &[u8; 16], other: &[u8; 16]) -> bool {
 }
 
 impl<'a, F: NorFlash> Outbox<'a, F> {
-    /// Opens the store, and adapts its state to this device and its settings.
-    // Outside of its caller, this does not make the compiler build a whole sensor twice on the stack.
-    #[inline(never)]
-    pub(crate) fn open(
-        config: &'a Config<'a>,
-        flash: F,
-        region: Range<u32>,
-    ) -> Result<Self, Cause> {
-        let store = Store::mount(flash, region)?;
-        let mut outbox = Self {
+    /// Returns an outbox that has yet to be [opened](Self::open).
+    #[inline]
+    pub(crate) fn new(config: &'a Config<'a>, flash: F, region: Range<u32>) -> Self {
+        Self {
             config,
-            store,
             batch: Batch::None,
             single_until: 0,
             has_own_timestamps: false,
             distrusts_clock: false,
-        };
-        outbox.resume()?;
-        Ok(outbox)
+            store: Store::new(flash, region),
+        }
     }
 
-    fn resume(&mut self) -> Result<(), Cause> {
+    /// Opens the store, and adapts its state to this device and its settings.
+    #[inline(never)]
+    pub(crate) fn open(&mut self) -> Result<(), Cause> {
+        self.store.mount()?;
         let Config { device_id, topic, key, partition, .. } = *self.config;
         let device = fingerprint(0, device_id);
         let partition = partition.unwrap_or(u32::MAX).to_le_bytes();

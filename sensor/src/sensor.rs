@@ -105,7 +105,8 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
         mut buffer: B,
     ) -> Result<Self, Cause> {
         config.check(buffer.as_mut().len())?;
-        Outbox::open(config, flash, region).map(|outbox| Self {
+        let mut outbox = Outbox::new(config, flash, region);
+        outbox.open().map(|()| Self {
             outbox,
             buffer,
             connection: None,

@@ -39,12 +39,16 @@ pub(crate) fn fingerprint(so_far: u32, bytes: &[u8]) -> u32 {
 /// # Errors
 /// [`Cause::InvalidRegion`] or [`Cause::Flash`].
 pub fn erase<F: NorFlash>(flash: F, region: Range<u32>) -> Result<(), Cause> {
-    let mut chip = Chip::new(flash, region)?;
+    let mut chip = Chip::new(flash, region);
+    chip.check()?;
     // The records go first, so that they are not sent again for lack of a state.
     (0..chip.len / Chip::<F>::PAGE).rev().try_for_each(|page| chip.erase(page * Chip::<F>::PAGE))
 }
 
+// A Cortex-M0 needs extra instructions for fields beyond the first 128 bytes, so the large ones are last.
+#[repr(C)]
 pub(crate) struct Store<F> {
+    unsaved: Unsaved,
     chip: Chip<F>,
     /// The first ring is written first. It never has the only copy of the newest state.
     states: [Ring<F>; 2],
@@ -58,7 +62,6 @@ pub(crate) struct Store<F> {
     progress: Progress,
     route: Route,
     pub(crate) tail: Tail,
-    unsaved: Unsaved,
 }
 
 /// The changes that only RAM has.
@@ -91,31 +94,39 @@ impl Record {
 }
 
 impl<F: NorFlash> Store<F> {
-    /// Finds the rings. It writes nothing, and [`load`](Self::load) has to follow.
-    pub(crate) fn mount(flash: F, region: Range<u32>) -> Result<Self, Cause> {
-        let mut chip = Chip::new(flash, region)?;
+    /// Returns a store that has read nothing yet. [`mount`](Self::mount) and [`load`](Self::load) have to follow.
+    #[inline]
+    pub(crate) fn new(flash: F, region: Range<u32>) -> Self {
+        Self {
+            unsaved: Unsaved::Nothing,
+            chip: Chip::new(flash, region),
+            states: [Ring::EMPTY; 2],
+            generation: 0,
+            records: Ring::EMPTY,
+            next: 0,
+            bookmark: None,
+            progress: Progress::default(),
+            route: Route::default(),
+            tail: Tail::EMPTY,
+        }
+    }
+
+    /// Finds the rings. It writes nothing.
+    pub(crate) fn mount(&mut self) -> Result<(), Cause> {
+        let chip = &mut self.chip;
+        chip.check()?;
         let (len, pages) = (chip.len, chip.len / Chip::<F>::PAGE);
         let state_pages = (pages / STATE_SHARE).max(Ring::<F>::span(state::RESERVED_LEN));
         if pages < 2 * state_pages + MIN_RECORD_PAGES {
             return Err(Cause::InvalidRegion);
         }
         let state_len = state_pages * Chip::<F>::PAGE;
-        Self::check_owner(&mut chip, state_len)?;
-        let (a, a_next) = Ring::mount(&mut chip, 0, state_len)?;
-        let (b, b_next) = Ring::mount(&mut chip, state_len, 2 * state_len)?;
-        let (records, next) = Ring::mount(&mut chip, 2 * state_len, len)?;
-        Ok(Self {
-            chip,
-            states: [b, a],
-            generation: a_next.max(b_next),
-            records,
-            next,
-            bookmark: None,
-            progress: Progress::default(),
-            route: Route::default(),
-            tail: Tail::EMPTY,
-            unsaved: Unsaved::Nothing,
-        })
+        Self::check_owner(chip, state_len)?;
+        let [b, a] = &mut self.states;
+        self.generation =
+            a.mount(chip, 0, state_len)?.max(b.mount(chip, state_len, 2 * state_len)?);
+        self.next = self.records.mount(chip, 2 * state_len, len)?;
+        Ok(())
     }
 
     /// Accepts a region that has a frame or is blank. A new store first erases `first_page`, so a power cut can have left
@@ -170,8 +181,8 @@ impl<F: NorFlash> Store<F> {
         let mut bytes = [0; state::MAX_LEN];
         let len = self.transfer(&mut bytes, false);
         let tail_len = usize::from(self.tail.len).min(state::RESERVED_LEN as usize - len);
-        let parts =
-            [bytes.get(..len), self.tail.bytes.get(..tail_len)].map(Option::unwrap_or_default);
+        let tail = self.tail.bytes.get(..tail_len).unwrap_or_default();
+        let parts = [bytes.get(..len).unwrap_or_default(), tail];
         let number = self.generation;
         for _ in 0..2 {
             let [ring, _] = &mut self.states;

@@ -75,8 +75,7 @@ impl Reader for Inbox<'_> {
     }
 
     fn save(&mut self, tail: &mut Tail) -> bool {
-        self.settle();
-        tail.save(&mut self.saved)
+        Inbox::save(self, tail)
     }
 
     fn next_step(&self, connection: &Connection) -> Step {

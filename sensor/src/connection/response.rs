@@ -32,14 +32,15 @@ pub(super) struct Framing {
 }
 
 impl Framing {
+    #[inline(never)]
     pub(super) fn new() -> Self {
         Self { frame: FrameDecoder::new(MAX_FRAME_LEN), has_correlation_id: false, body: None }
     }
 }
 
 /// The fields of a response, as far as it has arrived.
+#[repr(C)] // For the same reason as `Store`.
 pub(crate) struct Response {
-    search: Search,
     /// The API key, the broker or the partition that the next fields belong to.
     pub(super) subject: i32,
     min_version: i16,
@@ -58,9 +59,11 @@ pub(crate) struct Response {
     pub(super) port: u16,
     /// The length of the host name or the challenge in the buffer.
     pub(super) text_len: usize,
+    search: Search,
 }
 
 impl Response {
+    #[inline(never)]
     pub(super) fn new() -> Self {
         Self {
             search: Search::new(),

@@ -12,7 +12,6 @@ const MAX_FETCH_BYTES: u32 = 4_096;
 
 /// The state of one response.
 pub(crate) struct Fetch {
-    decoder: RecordDecoder,
     progress: Progress,
     /// The offset before which all transactions have ended, or -1.
     pub(crate) stable_end: i64,
@@ -37,6 +36,7 @@ pub(crate) struct Fetch {
     skip: Option<Skip>,
     /// `true` if the next request will differ from this one.
     has_advanced: bool,
+    decoder: RecordDecoder,
 }
 
 #[derive(Clone, Copy, PartialEq)]

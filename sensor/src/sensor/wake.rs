@@ -124,7 +124,6 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
     }
 
     /// Decides what to do without a connection.
-    #[inline(never)] // The new connection stays off the stack of the caller.
     fn idle(
         &mut self,
         now: Time,
@@ -158,8 +157,13 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
             }
             _ => (Party::Readings, store.route().versions),
         };
-        (self.connection, self.silence) = (Some(Connection::new(party, versions)), None);
+        self.connect(party, versions);
         Ok(Next::Connect)
+    }
+
+    #[inline(never)] // The new connection stays off the stack of the caller.
+    fn connect(&mut self, party: Party, versions: [u8; 5]) {
+        (self.connection, self.silence) = (Some(Connection::new(party, versions)), None);
     }
 
     /// Saves all changes, also those that only save time.

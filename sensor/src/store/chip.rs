@@ -36,24 +36,20 @@ impl<F: NorFlash> Chip<F> {
             _ => MAX_UNIT as u32,
         };
 
-    pub(super) fn new(flash: F, region: Range<u32>) -> Result<Self, Cause> {
+    /// Returns a region that has yet to pass [`check`](Self::check).
+    pub(super) fn new(flash: F, region: Range<u32>) -> Self {
+        let len = region.end.saturating_sub(region.start);
+        Self { flash, start: region.start, len, erased: None, witness: 0 }
+    }
+
+    pub(super) fn check(&self) -> Result<(), Cause> {
         let is_supported = Self::PAGE >= MIN_PAGE
             && Self::PAGE.is_multiple_of(Self::UNIT)
             && Self::UNIT.is_multiple_of(F::WRITE_SIZE as u32)
             && Self::UNIT.is_multiple_of(F::READ_SIZE as u32);
-        let is_whole =
-            region.start.is_multiple_of(Self::PAGE) && region.end.is_multiple_of(Self::PAGE);
-        if !is_supported || !is_whole || region.is_empty() || region.end as usize > flash.capacity()
-        {
-            return Err(Cause::InvalidRegion);
-        }
-        Ok(Self {
-            flash,
-            start: region.start,
-            len: region.end - region.start,
-            erased: None,
-            witness: 0,
-        })
+        let is_whole = self.start.is_multiple_of(Self::PAGE) && self.len.is_multiple_of(Self::PAGE);
+        let is_inside = self.len > 0 && (self.start + self.len) as usize <= self.flash.capacity();
+        if is_supported && is_whole && is_inside { Ok(()) } else { Err(Cause::InvalidRegion) }
     }
 
     /// Reads a unit. Returns `false` if it is unreadable, as a torn word is on a chip with error correction.

@@ -47,32 +47,35 @@ impl<F: NorFlash> Ring<F> {
         _ => 0xffff,
     };
 
+    /// A ring that has yet to be mounted.
+    pub(super) const EMPTY: Self =
+        Self { start: 0, end: 0, head: 0, lap: 0, free: None, flash: PhantomData };
+
     /// Returns the number of empty pages that an entry of `len` bytes takes.
     pub(super) const fn span(len: u32) -> u32 {
         len.saturating_sub(1) / Self::CAPACITY + 1
     }
 
-    /// Finds the head, and returns the ring with the number after its newest entry.
-    pub(super) fn mount(chip: &mut Chip<F>, start: u32, end: u32) -> Result<(Self, u32), Cause> {
+    /// Finds the head, and returns the number after the newest entry.
+    pub(super) fn mount(&mut self, chip: &mut Chip<F>, start: u32, end: u32) -> Result<u32, Cause> {
         // An empty ring begins as if its last page were full.
-        let mut ring =
-            Self { start, end, head: end - Self::PAGE, lap: LAP, free: None, flash: PhantomData };
+        (self.start, self.end, self.head, self.lap) = (start, end, end - Self::PAGE, LAP);
         let (mut page, mut first_lap) = (start, None);
         while page < end {
             if let Some(frame) = chip.next_frame(&mut Scan::new(page))?
                 && *first_lap.get_or_insert(frame.flags & LAP) == frame.flags & LAP
             {
-                (ring.head, ring.lap) = (page, frame.flags & LAP);
+                (self.head, self.lap) = (page, frame.flags & LAP);
             }
             page += Self::PAGE;
         }
-        let survey = Self::survey(chip, ring.head)?;
+        let survey = Self::survey(chip, self.head)?;
         // The next page may begin with a torn frame that reads as valid later. It has to be erased before its number is reused.
-        let mut next = Scan::new(ring.after(ring.head));
+        let mut next = Scan::new(self.after(self.head));
         let is_torn = chip.next_frame(&mut next)?.is_none() && next.used != next.page;
-        ring.free =
-            Some(if first_lap.is_none() || is_torn { ring.head + Self::PAGE } else { survey.used });
-        Ok((ring, survey.finished))
+        self.free =
+            Some(if first_lap.is_none() || is_torn { self.head + Self::PAGE } else { survey.used });
+        Ok(survey.finished)
     }
 
     pub(super) fn survey(chip: &mut Chip<F>, page: u32) -> Result<Survey, Cause> {

@@ -125,6 +125,9 @@ impl Tail {
     pub(super) const EMPTY: Self = Self { bytes: [0; TAIL_LEN], len: 0 };
 
     pub(crate) fn load(&self, subscription: &mut Subscription) {
+        // A new store has no bytes for these, and a host is appended.
+        (subscription.target, subscription.is_whole) = (0, 0);
+        subscription.route.host.clear();
         let mut bytes = self.bytes;
         let bytes = bytes.get_mut(..self.len.into()).unwrap_or_default();
         subscription.transfer(&mut Transfer { bytes: bytes.iter_mut(), loads: true });

@@ -73,7 +73,7 @@ fn an_idle_wake_is_one_write_for_each_leader() {
             if has_reading {
                 sensor.send(b"1").unwrap();
             }
-            let mut commands = Commands::open(&sensor, COMMANDS, partition, buffer).unwrap();
+            let mut commands = Commands::new(COMMANDS, partition, buffer).unwrap();
             let login = || Plain { username: "sensor", password: "password" };
             while commands
                 .receive_with_sasl(&mut sensor, &mut link, MINUTE, login)
@@ -100,7 +100,7 @@ fn commands_come_again_until_they_are_confirmed() {
     let ((cluster, partition), flash) = (cluster_for(Settings::default(), true), chip());
     post(&cluster, partition, &["a", "b", "c"]);
     let (mut sensor, mut link, buffer) = (boot(&CONFIG, &flash), Link::new(&cluster), &mut [0; 64]);
-    let mut commands = Commands::open(&sensor, COMMANDS, partition, buffer).unwrap();
+    let mut commands = Commands::new(COMMANDS, partition, buffer).unwrap();
     for (expected, confirmed) in [([0, 1, 2].as_slice(), -1), (&[0, 1, 2], 1), (&[2], -1)] {
         let mut offsets = Vec::new();
         while let Some(command) = commands.receive(&mut sensor, &mut link, MINUTE).unwrap() {
@@ -122,7 +122,7 @@ fn a_reply_uses_the_open_connection_and_a_flush_closes_it() {
     obey(&flash, &cluster, partition);
     post(&cluster, partition, &["a", "b", "c"]);
     let (mut sensor, mut link, buffer) = (boot(&CONFIG, &flash), Link::new(&cluster), &mut [0; 64]);
-    let mut commands = Commands::open(&sensor, COMMANDS, partition, buffer).unwrap();
+    let mut commands = Commands::new(COMMANDS, partition, buffer).unwrap();
     let before = cluster.traffic().connections;
     while let Some(command) = commands.receive(&mut sensor, &mut link, MINUTE).unwrap() {
         sensor.send(command.value.unwrap()).unwrap();
@@ -182,7 +182,7 @@ fn a_recreated_topic_is_reported_and_read_from_its_start() {
         // A report that is not confirmed survives a restart.
         let (mut sensor, mut link, buffer) =
             (boot(&CONFIG, &flash), Link::new(&cluster), &mut [0; 64]);
-        let mut commands = Commands::open(&sensor, COMMANDS, partition, buffer).unwrap();
+        let mut commands = Commands::new(COMMANDS, partition, buffer).unwrap();
         while commands.receive(&mut sensor, &mut link, MINUTE).unwrap().is_some() {}
 
         assert_eq!(obey(&flash, &cluster, partition), [&[report], new].concat());
@@ -319,7 +319,6 @@ fn hosts_that_do_not_fit_the_state_are_looked_up() {
 
 #[test]
 fn settings_that_cannot_work_are_refused() {
-    let sensor = boot(&CONFIG, &chip());
-    assert_eq!(Commands::open(&sensor, "a b", 0, &mut [0; 64]).err(), Some(Cause::InvalidTopic));
-    assert_eq!(Commands::open(&sensor, "a", 0, &mut [0; 13]).err(), Some(Cause::BufferTooSmall));
+    assert_eq!(Commands::new("a b", 0, &mut [0; 64]).err(), Some(Cause::InvalidTopic));
+    assert_eq!(Commands::new("a", 0, &mut [0; 13]).err(), Some(Cause::BufferTooSmall));
 }

@@ -69,7 +69,7 @@ pub(crate) fn receive<F: NorFlash>(
     timeout: Duration,
 ) -> (Vec<String>, Result<(), Cause>) {
     let (mut texts, mut buffer) = (Vec::new(), vec![0xa5; len]);
-    let mut commands = Commands::open(sensor, COMMANDS, partition, &mut buffer).unwrap();
+    let mut commands = Commands::new(COMMANDS, partition, &mut buffer).unwrap();
     let result = (|| {
         while let Some(command) = commands.receive(sensor, modem, timeout)? {
             let text = |bytes| str::from_utf8(bytes).unwrap().to_owned();

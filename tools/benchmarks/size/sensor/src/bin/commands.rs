@@ -20,8 +20,7 @@ fn wake() -> Result<(), Cause> {
     sensor.send_at(black_box(b"20.5"), black_box(0))?;
     let login = || black_box(Plain { username: "user", password: "password" });
     let buffer = &mut [0; 256];
-    let mut commands =
-        Commands::open(&sensor, black_box("commands"), black_box(0), black_box(buffer))?;
+    let mut commands = Commands::new(black_box("commands"), black_box(0), black_box(buffer))?;
     while let Some(command) =
         commands.receive_with_sasl(&mut sensor, &mut Driver, black_box(Duration::ZERO), login)?
     {
