@@ -1,4 +1,5 @@
-# Builds the Rust part. The CMake project, the ESP-IDF component and the Zephyr module share this file.
+# Builds the Rust parts: kafka-edge, and kafka-sensor from ../../sensor-c.
+# The CMake project, the ESP-IDF component and the Zephyr module share this file.
 
 set(KAFKA_EDGE_RUST_TARGET "" CACHE STRING "The Rust target, if it cannot be told from the C compiler and CMAKE_C_FLAGS")
 set(KAFKA_EDGE_RUST_TOOLCHAIN "" CACHE STRING "A toolchain of rustup other than the default, which is esp for Xtensa")
@@ -9,6 +10,8 @@ set(KAFKA_EDGE_CODECS "gzip;snappy;lz4;zstd" CACHE STRING "The compression codec
 set(KAFKA_EDGE_FLASH_PAGE_SIZE 4096 CACHE STRING "The page size of the store: a multiple of what the chip erases")
 set(KAFKA_EDGE_FLASH_WORD_SIZE 8 CACHE STRING "The word size of the store: a multiple of what the chip writes")
 set(KAFKA_EDGE_FLASH_BUFFER_SIZE 1024 CACHE STRING "The buffer of the store, which limits the size of a record")
+set(KAFKA_SENSOR_FLASH_PAGE_SIZE 4096 CACHE STRING "The page size of kafka-sensor: a multiple of what the chip erases")
+set(KAFKA_SENSOR_FLASH_WORD_SIZE 8 CACHE STRING "The word size of kafka-sensor: a multiple of what the chip writes")
 
 # Sets `target` to the Rust target for the microcontroller that the C compiler builds for with these flags, or to "".
 function(kafka_edge_detect_target target)
@@ -63,6 +66,9 @@ macro(kafka_edge_read_kconfig)
     foreach(size PAGE WORD BUFFER)
         set(KAFKA_EDGE_FLASH_${size}_SIZE ${CONFIG_KAFKA_EDGE_FLASH_${size}_SIZE})
     endforeach()
+    foreach(size PAGE WORD)
+        set(KAFKA_SENSOR_FLASH_${size}_SIZE ${CONFIG_KAFKA_SENSOR_FLASH_${size}_SIZE})
+    endforeach()
     set(KAFKA_EDGE_CODECS "")
     foreach(codec gzip snappy lz4 zstd)
         string(TOUPPER "CONFIG_KAFKA_EDGE_${codec}" symbol)
@@ -72,22 +78,49 @@ macro(kafka_edge_read_kconfig)
     endforeach()
 endmacro()
 
-# Adds an interface library with the header and the archive. Sets KAFKA_EDGE_ARCHIVE to the path of the archive. Further
-# arguments are compiler flags that select the processor, for an SDK that keeps them out of CMAKE_C_FLAGS.
+# Adds an interface library with the header and the archive of kafka-edge. Sets KAFKA_EDGE_ARCHIVE to the path of the archive.
+# Further arguments are compiler flags that select the processor, for an SDK that keeps them out of CMAKE_C_FLAGS.
 function(kafka_edge_add_library name)
-    get_filename_component(source "${CMAKE_CURRENT_FUNCTION_LIST_DIR}" DIRECTORY)
+    kafka_edge_check_size(KAFKA_EDGE_FLASH_PAGE_SIZE 128 262144 ON)
+    kafka_edge_check_size(KAFKA_EDGE_FLASH_WORD_SIZE 1 32 ON)
+    kafka_edge_check_size(KAFKA_EDGE_FLASH_BUFFER_SIZE 64 65535 OFF)
+    list(JOIN KAFKA_EDGE_CODECS "," features)
+    kafka_edge_add_crate(${name} edge ALL FEATURES "${features}" FLAGS ${ARGN}
+        VARIABLES KAFKA_EDGE_FLASH_PAGE_SIZE KAFKA_EDGE_FLASH_WORD_SIZE KAFKA_EDGE_FLASH_BUFFER_SIZE)
+    set(KAFKA_EDGE_ARCHIVE "${archive}" PARENT_SCOPE)
+endfunction()
+
+# Adds such a library for kafka-sensor, and sets KAFKA_SENSOR_ARCHIVE. The archive is built only if a target needs it.
+function(kafka_edge_add_sensor_library name)
+    kafka_edge_check_size(KAFKA_SENSOR_FLASH_PAGE_SIZE 128 262144 ON)
+    kafka_edge_check_size(KAFKA_SENSOR_FLASH_WORD_SIZE 1 32 ON)
+    kafka_edge_add_crate(${name} sensor FLAGS ${ARGN} VARIABLES KAFKA_SENSOR_FLASH_PAGE_SIZE KAFKA_SENSOR_FLASH_WORD_SIZE)
+    set(KAFKA_SENSOR_ARCHIVE "${archive}" PARENT_SCOPE)
+endfunction()
+
+# Adds the library `name` for the crate in the directory `crate`-c, and sets `archive`. With ALL, each build makes the archive.
+# Cargo gets the FEATURES, and the VARIABLES in its environment. The FLAGS select the processor.
+function(kafka_edge_add_crate name crate)
+    cmake_parse_arguments(PARSE_ARGV 2 given ALL FEATURES "VARIABLES;FLAGS")
+    get_filename_component(source "${CMAKE_CURRENT_FUNCTION_LIST_DIR}/../../${crate}-c" ABSOLUTE)
+    set(file libkafka_${crate}_c.a)
+    set(all "")
+    if(given_ALL)
+        set(all ALL)
+    endif()
+    set(environment "")
+    foreach(variable IN LISTS given_VARIABLES)
+        list(APPEND environment "${variable}=${${variable}}")
+    endforeach()
     find_program(KAFKA_EDGE_CARGO cargo HINTS "$ENV{CARGO_HOME}/bin" "$ENV{HOME}/.cargo/bin" NO_CMAKE_FIND_ROOT_PATH)
     if(NOT KAFKA_EDGE_CARGO)
         message(FATAL_ERROR "kafka_edge needs cargo. Install Rust from https://rustup.rs.")
     endif()
-    kafka_edge_check_size(KAFKA_EDGE_FLASH_PAGE_SIZE 128 262144 ON)
-    kafka_edge_check_size(KAFKA_EDGE_FLASH_WORD_SIZE 1 32 ON)
-    kafka_edge_check_size(KAFKA_EDGE_FLASH_BUFFER_SIZE 64 65535 OFF)
 
     set(target "${KAFKA_EDGE_RUST_TARGET}")
     if(NOT target AND CMAKE_CROSSCOMPILING)
         separate_arguments(flags NATIVE_COMMAND "${CMAKE_C_FLAGS}")
-        kafka_edge_detect_target(target ${flags} ${ARGN})
+        kafka_edge_detect_target(target ${flags} ${given_FLAGS})
         if(NOT target)
             message(FATAL_ERROR "Set KAFKA_EDGE_RUST_TARGET to a line of `rustc --print target-list`.")
         endif()
@@ -100,9 +133,8 @@ function(kafka_edge_add_library name)
         endif()
     endif()
 
-    list(JOIN KAFKA_EDGE_CODECS "," features)
-    set(arguments build --locked --package kafka-edge-c --profile c --no-default-features "--features=${features}"
-        --target-dir "${KAFKA_EDGE_CARGO_DIR}")
+    set(arguments build --locked --package kafka-${crate}-c --profile c --no-default-features
+        "--features=${given_FEATURES}" --target-dir "${KAFKA_EDGE_CARGO_DIR}")
     if(KAFKA_EDGE_RUST_TOOLCHAIN)
         list(PREPEND arguments "+${KAFKA_EDGE_RUST_TOOLCHAIN}")
     endif()
@@ -110,7 +142,7 @@ function(kafka_edge_add_library name)
         list(APPEND arguments -Zbuild-std=core)
     endif()
     if(target)
-        message(STATUS "kafka_edge: the Rust target is ${target}")
+        message(STATUS "kafka_${crate}: the Rust target is ${target}")
         list(APPEND arguments --target "${target}")
     endif()
     set(objcopy "")
@@ -121,13 +153,9 @@ function(kafka_edge_add_library name)
     endif()
 
     # Cargo knows what is out of date, so it runs in each build.
-    get_filename_component(archive "${KAFKA_EDGE_CARGO_DIR}/${target}/c/libkafka_edge_c.a" ABSOLUTE)
-    add_custom_target(${name}_cargo ALL
-        COMMAND "${CMAKE_COMMAND}" -E env
-            "KAFKA_EDGE_FLASH_PAGE_SIZE=${KAFKA_EDGE_FLASH_PAGE_SIZE}"
-            "KAFKA_EDGE_FLASH_WORD_SIZE=${KAFKA_EDGE_FLASH_WORD_SIZE}"
-            "KAFKA_EDGE_FLASH_BUFFER_SIZE=${KAFKA_EDGE_FLASH_BUFFER_SIZE}"
-            "${KAFKA_EDGE_CARGO}" ${arguments}
+    get_filename_component(archive "${KAFKA_EDGE_CARGO_DIR}/${target}/c/${file}" ABSOLUTE)
+    add_custom_target(${name}_cargo ${all}
+        COMMAND "${CMAKE_COMMAND}" -E env ${environment} "${KAFKA_EDGE_CARGO}" ${arguments}
         WORKING_DIRECTORY "${source}"
         BYPRODUCTS "${archive}"
         USES_TERMINAL VERBATIM)
@@ -135,13 +163,13 @@ function(kafka_edge_add_library name)
     add_library(${name} INTERFACE)
     add_dependencies(${name} ${name}_cargo)
     if(KAFKA_EDGE_SYSTEM_BUILTINS)
-        set(copy "${CMAKE_CURRENT_BINARY_DIR}/libkafka_edge_c.a")
+        set(copy "${CMAKE_CURRENT_BINARY_DIR}/${file}")
         add_custom_command(OUTPUT "${copy}"
             COMMAND "${CMAKE_COMMAND}" "-DAR=${CMAKE_AR}" "-DOBJCOPY=${objcopy}"
                 "-DARCHIVE=${archive}" "-DCOPY=${copy}" -P "${CMAKE_CURRENT_FUNCTION_LIST_DIR}/extract.cmake"
             DEPENDS ${name}_cargo "${archive}"
             VERBATIM)
-        add_custom_target(${name}_copy ALL DEPENDS "${copy}")
+        add_custom_target(${name}_copy ${all} DEPENDS "${copy}")
         add_dependencies(${name} ${name}_copy)
         set(archive "${copy}")
     endif()
@@ -149,12 +177,12 @@ function(kafka_edge_add_library name)
         "$<BUILD_INTERFACE:${source}/include>" "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>")
     target_link_libraries(${name} INTERFACE
         "$<BUILD_INTERFACE:${archive}>"
-        "$<INSTALL_INTERFACE:$<INSTALL_PREFIX>/${CMAKE_INSTALL_LIBDIR}/libkafka_edge_c.a>")
+        "$<INSTALL_INTERFACE:$<INSTALL_PREFIX>/${CMAKE_INSTALL_LIBDIR}/${file}>")
     # The archive has one object, with a section for each function. Without this, a program would link all of them.
     if(APPLE)
         target_link_options(${name} INTERFACE "LINKER:-dead_strip")
     else()
         target_link_options(${name} INTERFACE "LINKER:--gc-sections")
     endif()
-    set(KAFKA_EDGE_ARCHIVE "${archive}" PARENT_SCOPE)
+    set(archive "${archive}" PARENT_SCOPE)
 endfunction()

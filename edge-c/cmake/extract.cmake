@@ -3,7 +3,7 @@
 # Rust's archive also defines memcpy(), sqrt(), __udivdi3() and the like, and is linked before libc and libgcc. It would
 # replace their functions in the whole program, including those that an SDK keeps in RAM for use while the flash is busy.
 execute_process(COMMAND "${AR}" t "${ARCHIVE}" OUTPUT_VARIABLE members COMMAND_ERROR_IS_FATAL ANY)
-string(REGEX MATCH "kafka_edge_c[^\r\n]*\\.o" object "${members}")
+string(REGEX MATCH "kafka_(edge|sensor)_c[^\r\n]*\\.o" object "${members}")
 execute_process(COMMAND "${AR}" x "${ARCHIVE}" "${object}" COMMAND_ERROR_IS_FATAL ANY)
 if(OBJCOPY)
     # Nothing unwinds, and Zephyr's linker script for RISC-V has no place for this section.

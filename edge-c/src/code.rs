@@ -1,14 +1,14 @@
 //! The codes that functions return, and their texts. A released code keeps its number.
 
-use core::ffi::{CStr, c_char, c_int};
+use crate::common::texts;
+use core::ffi::{c_char, c_int};
 
-/// A value, or the negative code that the call returns.
-pub(crate) type Result<T = ()> = core::result::Result<T, c_int>;
-
-/// Runs the body of a function, and returns its code.
-pub(crate) fn respond(body: impl FnOnce() -> Result<c_int>) -> c_int {
-    body().unwrap_or_else(|error| error)
-}
+pub(crate) use crate::common::{Result, respond};
+// The module `pointers` knows its errors by these names.
+pub(crate) use {
+    KAFKA_EDGE_ERROR_ARGUMENT as ARGUMENT, KAFKA_EDGE_ERROR_MISALIGNED as MISALIGNED,
+    KAFKA_EDGE_ERROR_NULL as NULL, KAFKA_EDGE_ERROR_UTF8 as UTF8,
+};
 
 /// Returns the code for something that a program waits for.
 pub(crate) fn ok_if(has_happened: bool) -> c_int {
@@ -192,18 +192,6 @@ pub const KAFKA_EDGE_ERROR_OTHER: c_int = -299;
 pub extern "C" fn kafka_edge_code_text(code: c_int) -> *const c_char {
     text_of(code).as_ptr()
 }
-
-pub(crate) fn text_of(code: c_int) -> &'static CStr {
-    let texts = CODES.iter().zip(TEXTS.as_bytes().split_inclusive(|byte| *byte == 0));
-    let mut texts = texts.filter(|(known, _)| c_int::from(**known) == code);
-    texts.find_map(|(_, text)| CStr::from_bytes_until_nul(text).ok()).unwrap_or(c"unknown code")
-}
-
-// Single C strings would share a section with all others, so any of those would link all texts.
-macro_rules! texts { ($($code:ident => $text:literal,)*) => {
-    const CODES: &[i16] = &[$($code as i16),*];
-    const TEXTS: &str = concat!($($text, "\0"),*);
-} }
 
 texts! {
     KAFKA_EDGE_OK => "success",

@@ -25,6 +25,7 @@ mod status;
 mod arena;
 mod cause;
 mod client;
+mod common;
 #[cfg(panic = "abort")]
 mod panic;
 mod pointers;

@@ -1,4 +1,4 @@
-//! The panic handler, which Rust requires of a static library.
+//! The panic handler, which Rust requires of a static library. sensor-c compiles this file too.
 //!
 //! No input reaches it. A program without a store does not even link it, as `tests/size` checks. The store has checks that the
 //! compiler cannot prove needless, such as that no future is polled after its end. It traps, since newlib's `abort` links `malloc`.

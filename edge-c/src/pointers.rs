@@ -1,11 +1,9 @@
 //! Turns the caller's pointers into references, or into errors.
 //!
 //! Each function requires that a pointer which is aligned and not null is valid for the lifetime that the caller chooses.
+//! sensor-c compiles this file too, with its own codes.
 
-use crate::code::{
-    KAFKA_EDGE_ERROR_ARGUMENT, KAFKA_EDGE_ERROR_MISALIGNED, KAFKA_EDGE_ERROR_NULL,
-    KAFKA_EDGE_ERROR_UTF8, Result,
-};
+use crate::code::{ARGUMENT, MISALIGNED, NULL, Result, UTF8};
 use core::ffi::{CStr, c_char, c_void};
 use core::mem::MaybeUninit;
 use core::slice;
@@ -13,11 +11,11 @@ use core::slice;
 /// Checks all that can be known about a pointer to `len` values.
 pub(crate) fn check<T>(pointer: *const T, len: usize) -> Result {
     if pointer.is_null() {
-        Err(KAFKA_EDGE_ERROR_NULL)
+        Err(NULL)
     } else if !pointer.is_aligned() {
-        Err(KAFKA_EDGE_ERROR_MISALIGNED)
+        Err(MISALIGNED)
     } else if len > isize::MAX as usize / size_of::<T>() {
-        Err(KAFKA_EDGE_ERROR_ARGUMENT)
+        Err(ARGUMENT)
     } else {
         Ok(())
     }
@@ -57,7 +55,7 @@ pub(crate) unsafe fn nullable<'a>(pointer: *const c_void, len: usize) -> Result<
 pub(crate) unsafe fn buffer<'a>(pointer: *mut c_void, len: usize) -> Result<&'a mut [u8]> {
     check(pointer.cast::<u8>(), len)?;
     if len == 0 {
-        return Err(KAFKA_EDGE_ERROR_ARGUMENT);
+        return Err(ARGUMENT);
     }
     // SAFETY: As in `input`. To clear the buffer first would cost its whole size for each record.
     Ok(unsafe { slice::from_raw_parts_mut(pointer.cast(), len) })
@@ -67,5 +65,5 @@ pub(crate) unsafe fn buffer<'a>(pointer: *mut c_void, len: usize) -> Result<&'a 
 pub(crate) unsafe fn text<'a>(pointer: *const c_char) -> Result<&'a str> {
     check(pointer, 1)?;
     // SAFETY: As in `input`.
-    str::from_utf8(unsafe { CStr::from_ptr(pointer) }.to_bytes()).map_err(|_| KAFKA_EDGE_ERROR_UTF8)
+    str::from_utf8(unsafe { CStr::from_ptr(pointer) }.to_bytes()).map_err(|_| UTF8)
 }

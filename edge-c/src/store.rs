@@ -3,6 +3,7 @@
 use crate::cause::code_of;
 use crate::client::{Client, configure, enter, started};
 use crate::code::*;
+use crate::common::setting;
 use crate::pointers::{input, text};
 use core::ffi::{c_char, c_int, c_void};
 use embassy_futures::block_on;
@@ -16,14 +17,6 @@ const WORD_SIZE: usize = setting(option_env!("KAFKA_EDGE_FLASH_WORD_SIZE"), 8);
 const BUFFER_SIZE: usize = setting(option_env!("KAFKA_EDGE_FLASH_BUFFER_SIZE"), 1_024);
 
 const MIN_PAGES: u32 = 4;
-
-const fn setting(value: Option<&str>, default: usize) -> usize {
-    let Some(value) = value else { return default };
-    match usize::from_str_radix(value, 10) {
-        Ok(number) => number,
-        Err(_) => panic!("a variable KAFKA_EDGE_FLASH_* is not a decimal number"),
-    }
-}
 
 /// A region of NOR flash, such as a partition. Offsets are relative to its start.
 ///

@@ -1,0 +1,67 @@
+//! Stores records, and delivers them.
+
+use crate::code::*;
+use crate::handle::{Handle, State, enter};
+use crate::modem::{Link, Modem, duration};
+use crate::pointers::{array, input};
+use core::ffi::{c_int, c_void};
+
+/// Stores a record, which gets the time of its delivery as its timestamp. It is in flash when this returns KAFKA_SENSOR_OK.
+///
+/// After KAFKA_SENSOR_ERROR_FULL or _TOO_LARGE, the record was not stored. After KAFKA_SENSOR_ERROR_FLASH, it may have been.
+///
+/// Ownership: `value` is borrowed. It may be NULL if `size` is 0.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_sensor_send(
+    sensor: *mut Handle,
+    value: *const c_void,
+    size: usize,
+) -> c_int {
+    // SAFETY: The contract is the same.
+    unsafe { kafka_sensor_send_at(sensor, value, size, 0) }
+}
+
+/// Stores a record with the time of its measurement, in milliseconds since 1970. Zero or a negative time counts as none. Brokers
+/// delete a record once its timestamp is older than the topic's retention. Otherwise like kafka_sensor_send().
+///
+/// Ownership: `value` is borrowed. It may be NULL if `size` is 0.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_sensor_send_at(
+    sensor: *mut Handle,
+    value: *const c_void,
+    size: usize,
+    unix_ms: i64,
+) -> c_int {
+    respond(|| {
+        // SAFETY: The caller passes a sensor, and lends the value for the call.
+        let (mut state, value) = unsafe { (enter(sensor)?, array(value.cast(), size)?) };
+        done(state.sensor.send_at(value, if unix_ms == 0 { -1 } else { unix_ms }))
+    })
+}
+
+/// Connects, delivers the waiting records, and closes the connection. The power may go afterwards, also after an error.
+///
+/// KAFKA_SENSOR_OK means that no record waits. The status shows whether some were refused or lost. An error is the reason why records
+/// still wait after `timeout_ms`. They stay in flash for the next call.
+///
+/// Choose a timeout of ten round trips or more. Retries back off within a call, but each call tries at once. So pause between calls
+/// that fail.
+///
+/// Ownership: `modem` is borrowed.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_sensor_flush(
+    sensor: *mut Handle,
+    modem: *const Modem,
+    timeout_ms: u32,
+) -> c_int {
+    respond(|| {
+        // SAFETY: The caller passes a sensor, and lends the modem for the call.
+        let (mut state, mut link) = unsafe { (enter(sensor)?, Link::new(input(modem)?)?) };
+        let (State { sensor, login, .. }, timeout) = (&mut *state, duration(timeout_ms));
+        match login {
+            Some(login) => login
+                .with(|mechanism| done(sensor.flush_with_sasl(&mut link, timeout, || mechanism))),
+            None => done(sensor.flush(&mut link, timeout)),
+        }
+    })
+}

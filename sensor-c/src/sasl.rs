@@ -1,0 +1,127 @@
+//! The SASL mechanisms. Each has a function of its own, so that a program links only the one that it names.
+
+use crate::code::*;
+use crate::handle::{Handle, enter};
+use crate::pointers::text;
+use core::cell::RefCell;
+use core::ffi::{c_char, c_int, c_void};
+use core::ptr;
+use kafka_codec::{Error, ErrorKind, SessionFault};
+use kafka_sensor::sasl::{Mechanism, Plain, Scram, Sha256, Step};
+
+/// Fills `buffer` with `size` bytes from a cryptographically secure generator. Returns 0, or any other number for a failure.
+pub type RandomCallback =
+    Option<unsafe extern "C" fn(context: *mut c_void, buffer: *mut u8, size: usize) -> c_int>;
+
+/// Authenticates the following connections with SASL PLAIN, which sends the password in clear text. Use it only with TLS.
+///
+/// Ownership: The sensor keeps the pointers to the strings.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_sensor_set_sasl_plain(
+    sensor: *mut Handle,
+    username: *const c_char,
+    password: *const c_char,
+) -> c_int {
+    // SAFETY: The caller passes a sensor, and keeps the strings valid.
+    respond(|| unsafe {
+        let mut state = enter(sensor)?;
+        let (username, password) = (text(username)?, text(password)?);
+        state.login = Some(Login {
+            username,
+            password,
+            random: None,
+            context: ptr::null_mut(),
+            lend: lend_plain,
+        });
+        Ok(KAFKA_SENSOR_OK)
+    })
+}
+
+/// Authenticates the following connections with SCRAM-SHA-256. For each, the sensor calls `random` and computes 4,096 or more
+/// iterations of HMAC, which takes a small microcontroller seconds.
+///
+/// Ownership: The sensor keeps the pointers to the strings, and `context`, which may be NULL.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_sensor_set_sasl_scram_sha256(
+    sensor: *mut Handle,
+    username: *const c_char,
+    password: *const c_char,
+    random: RandomCallback,
+    context: *mut c_void,
+) -> c_int {
+    // SAFETY: The caller passes a sensor, and keeps the strings and the callback valid.
+    respond(|| unsafe {
+        let mut state = enter(sensor)?;
+        let (username, password) = (text(username)?, text(password)?);
+        random.ok_or(NULL)?;
+        state.login = Some(Login { username, password, random, context, lend: lend_scram });
+        Ok(KAFKA_SENSOR_OK)
+    })
+}
+
+/// The credentials, with the mechanism for them.
+pub(crate) struct Login {
+    username: &'static str,
+    password: &'static str,
+    random: RandomCallback,
+    context: *mut c_void,
+    /// Calls its second argument with the mechanism. So only a program with SCRAM has the state of an exchange on its stack.
+    lend: fn(&Self, &mut dyn FnMut(Lent<'_>)),
+}
+
+impl Login {
+    /// Returns the result of `run` with the mechanism.
+    pub(crate) fn with(&self, mut run: impl FnMut(Lent<'_>) -> Result<c_int>) -> Result<c_int> {
+        let mut result = Err(KAFKA_SENSOR_ERROR_OTHER);
+        (self.lend)(self, &mut |mechanism| result = run(mechanism));
+        result
+    }
+
+    fn new_scram(&self) -> Option<Scram<'static, Sha256>> {
+        let mut nonce = [0; _];
+        // SAFETY: The callback is valid, and so is the buffer.
+        let result = unsafe { self.random?(self.context, nonce.as_mut_ptr(), size_of_val(&nonce)) };
+        (result == 0).then(|| Scram::new(self.username, self.password, nonce))
+    }
+}
+
+type Response = core::result::Result<Step, Error>;
+type Respond<'m> = &'m dyn Fn(Option<&[u8]>, &mut [u8]) -> Response;
+
+/// Any mechanism, so that the sensor's loop is compiled once for all. It starts a new exchange whenever it gets no challenge.
+#[derive(Clone, Copy)]
+pub(crate) struct Lent<'m> {
+    name: &'static str,
+    respond: Respond<'m>,
+}
+
+impl Mechanism for Lent<'_> {
+    fn name(&self) -> &str {
+        self.name
+    }
+
+    fn respond(&mut self, challenge: Option<&[u8]>, out: &mut [u8]) -> Response {
+        (self.respond)(challenge, out)
+    }
+}
+
+fn lend_plain(login: &Login, run: &mut dyn FnMut(Lent<'_>)) {
+    let Login { username, password, .. } = *login;
+    run(Lent {
+        name: "PLAIN",
+        respond: &|challenge, out| Plain { username, password }.respond(challenge, out),
+    });
+}
+
+fn lend_scram(login: &Login, run: &mut dyn FnMut(Lent<'_>)) {
+    const FAILURE: Error = Error::new(ErrorKind::Session(SessionFault::Authentication), 0);
+    let exchange = RefCell::new(None);
+    let respond: Respond<'_> = &|challenge, out| {
+        let mut exchange = exchange.try_borrow_mut().map_err(|_| FAILURE)?;
+        if challenge.is_none() {
+            *exchange = login.new_scram();
+        }
+        exchange.as_mut().ok_or(FAILURE)?.respond(challenge, out)
+    };
+    run(Lent { name: "SCRAM-SHA-256", respond });
+}
