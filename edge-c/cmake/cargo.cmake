@@ -61,7 +61,7 @@ function(kafka_edge_check_size variable least most power_of_two)
     endif()
 endfunction()
 
-# Sets the variables above from the options in esp-idf/kafka_edge/Kconfig.
+# Sets the variables above from the options in esp-idf/kafka_edge/Kconfig.*.
 macro(kafka_edge_read_kconfig)
     foreach(size PAGE WORD BUFFER)
         set(KAFKA_EDGE_FLASH_${size}_SIZE ${CONFIG_KAFKA_EDGE_FLASH_${size}_SIZE})

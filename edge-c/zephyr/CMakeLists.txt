@@ -1,12 +1,18 @@
 # The Zephyr module. It has not been built with Zephyr: see ../platforms.md.
-if(NOT CONFIG_KAFKA_EDGE)
+if(NOT CONFIG_KAFKA_EDGE AND NOT CONFIG_KAFKA_SENSOR)
     return()
 endif()
 
 include(../cmake/cargo.cmake)
 kafka_edge_read_kconfig()
-kafka_edge_add_library(kafka_edge ${TOOLCHAIN_C_FLAGS})
-zephyr_link_libraries(kafka_edge)
+if(CONFIG_KAFKA_EDGE)
+    kafka_edge_add_library(kafka_edge ${TOOLCHAIN_C_FLAGS})
+    zephyr_link_libraries(kafka_edge)
+endif()
+if(CONFIG_KAFKA_SENSOR)
+    kafka_edge_add_sensor_library(kafka_edge_sensor ${TOOLCHAIN_C_FLAGS})
+    zephyr_link_libraries(kafka_edge_sensor)
+endif()
 
 if(CONFIG_KAFKA_EDGE_SOCKET OR CONFIG_KAFKA_EDGE_MBEDTLS)
     zephyr_library_named(kafka_edge_transports)
