@@ -8,7 +8,7 @@ use core::cell::{RefCell, RefMut};
 use core::ffi::c_void;
 use core::mem::MaybeUninit;
 use core::slice;
-use kafka_sensor::Config;
+use kafka_sensor::{Cause, Commands, Config};
 
 /// With the address of a sensor, this tells it from a copy and from other memory.
 const SEAL: usize = 0x6b66_6b73;
@@ -39,6 +39,12 @@ struct Sealed {
 pub(crate) struct State {
     pub(crate) login: Option<Login>,
     pub(crate) sensor: Sensor,
+    /// The subscription, which has its own memory.
+    pub(crate) commands: Option<&'static mut Commands<'static>>,
+    /// The error of the last `kafka_sensor_receive`, for the status.
+    pub(crate) receive_cause: Option<Cause>,
+    /// The address after the sensor's memory.
+    pub(crate) end: usize,
 }
 
 impl Handle {
@@ -57,7 +63,14 @@ impl Handle {
             (&raw mut (*sealed).config).write(config);
             let sensor =
                 Sensor::open_with(&(*sealed).config, driver, region, buffer).map_err(code_of)?;
-            (&raw mut (*sealed).state).write(RefCell::new(State { login: None, sensor }));
+            let state = State {
+                login: None,
+                sensor,
+                commands: None,
+                receive_cause: None,
+                end: memory.addr() + size,
+            };
+            (&raw mut (*sealed).state).write(RefCell::new(state));
             (*sealed).seal = sealed.addr() ^ SEAL;
         }
         Ok(sealed.cast())

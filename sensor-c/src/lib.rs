@@ -16,6 +16,8 @@ mod produce;
 
 mod modem;
 
+mod commands;
+
 mod status;
 
 #[path = "../../edge-c/src/common.rs"]
@@ -27,6 +29,8 @@ mod panic;
 #[expect(dead_code, reason = "only edge-c has nullable fields and borrowed buffers")]
 #[path = "../../edge-c/src/pointers.rs"]
 mod pointers;
+#[cfg(test)]
+mod tests;
 
 // Only C uses the constants that number the variants of an enum.
-pub use status::*;
+pub use {commands::*, status::*};

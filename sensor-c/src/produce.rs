@@ -4,6 +4,7 @@ use crate::code::*;
 use crate::handle::{Handle, State, enter};
 use crate::modem::{Link, Modem, duration};
 use crate::pointers::{array, input};
+use crate::sasl::Login;
 use core::ffi::{c_int, c_void};
 
 /// Stores a record, which gets the time of its delivery as its timestamp. It is in flash when this returns KAFKA_SENSOR_OK.
@@ -58,10 +59,11 @@ pub unsafe extern "C" fn kafka_sensor_flush(
         // SAFETY: The caller passes a sensor, and lends the modem for the call.
         let (mut state, mut link) = unsafe { (enter(sensor)?, Link::new(input(modem)?)?) };
         let (State { sensor, login, .. }, timeout) = (&mut *state, duration(timeout_ms));
-        match login {
-            Some(login) => login
-                .with(|mechanism| done(sensor.flush_with_sasl(&mut link, timeout, || mechanism))),
-            None => done(sensor.flush(&mut link, timeout)),
-        }
+        Login::with(login.as_ref(), |mechanism| {
+            done(match mechanism {
+                Some(mechanism) => sensor.flush_with_sasl(&mut link, timeout, || mechanism),
+                None => sensor.flush(&mut link, timeout),
+            })
+        })
     })
 }

@@ -70,10 +70,14 @@ pub(crate) struct Login {
 }
 
 impl Login {
-    /// Returns the result of `run` with the mechanism.
-    pub(crate) fn with(&self, mut run: impl FnMut(Lent<'_>) -> Result<c_int>) -> Result<c_int> {
+    /// Returns the result of `run` with the mechanism, or with `None` without a login.
+    pub(crate) fn with(
+        login: Option<&Self>,
+        mut run: impl FnMut(Option<Lent<'_>>) -> Result<c_int>,
+    ) -> Result<c_int> {
+        let Some(login) = login else { return run(None) };
         let mut result = Err(KAFKA_SENSOR_ERROR_OTHER);
-        (self.lend)(self, &mut |mechanism| result = run(mechanism));
+        (login.lend)(login, &mut |mechanism| result = run(Some(mechanism)));
         result
     }
 

@@ -64,7 +64,7 @@ pub unsafe extern "C" fn kafka_sensor_get_status(
         // SAFETY: The caller passes a sensor, and lends the struct for the call.
         let (state, room) = unsafe { (enter(sensor)?, output(status)?) };
         let status = state.sensor.status();
-        let cause = status.cause;
+        let cause = status.cause.or(state.receive_cause);
         room.write(Status {
             waiting: status.waiting,
             delivered: status.delivered,

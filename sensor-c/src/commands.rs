@@ -1,0 +1,164 @@
+//! Receives commands. Only these functions use the subscription, so a producer links none of its code.
+
+use crate::code::*;
+use crate::handle::{Handle, State, enter, split};
+use crate::modem::{Link, Modem, duration};
+use crate::open::partition as checked_partition;
+use crate::pointers::{input, output, text};
+use crate::sasl::Login;
+use core::ffi::{c_char, c_int, c_void};
+
+use kafka_sensor::Commands;
+
+/// KAFKA_SENSOR_SUBSCRIPTION_SIZE, which cbindgen.toml defines for C.
+pub(crate) const SUBSCRIPTION_SIZE: usize = 704 + 16 * size_of::<usize>();
+
+/// The command does not fit the buffer, or its whole batch is above `max_batch_bytes`.
+pub const KAFKA_SENSOR_SKIP_TOO_LARGE: c_int = 1;
+/// The whole batch is compressed.
+pub const KAFKA_SENSOR_SKIP_COMPRESSED: c_int = 2;
+/// The batch has arrived twice with the same damage, or has a format before Kafka 0.11.
+pub const KAFKA_SENSOR_SKIP_CORRUPT: c_int = 3;
+/// The record's value is null.
+pub const KAFKA_SENSOR_SKIP_TOMBSTONE: c_int = 4;
+/// The commands up to this offset were deleted before the device confirmed them.
+pub const KAFKA_SENSOR_SKIP_DELETED: c_int = 5;
+/// The topic or the cluster was replaced. Reading starts again at the oldest command.
+pub const KAFKA_SENSOR_SKIP_RECREATED: c_int = 6;
+/// The log ends before the device's offset, as after an unclean election. Reading starts again at the oldest command.
+pub const KAFKA_SENSOR_SKIP_TRUNCATED: c_int = 7;
+
+/// A command, or the report that some were skipped. Its pointers are never NULL, and their bytes end with no NUL.
+#[repr(C)]
+pub struct Command {
+    /// The offset of the record, or of the last one that was skipped. It is -1 if reading starts again at the oldest command.
+    pub offset: i64,
+    /// The record's key. Compare it with the device's if several devices share the partition.
+    pub key: *const c_void,
+    /// The size of `key`. It is 0 if there is none, or if it could not be read.
+    pub key_size: usize,
+    /// The record's value.
+    pub value: *const c_void,
+    /// The size of `value`. It is 0 after a skip.
+    pub value_size: usize,
+    /// A KAFKA_SENSOR_SKIP_* after KAFKA_SENSOR_SKIPPED, and otherwise 0. Later releases may add reasons.
+    pub skip: c_int,
+}
+
+/// Chooses the partition from which kafka_sensor_receive() reads commands. Call it after each kafka_sensor_open(). It needs no network.
+///
+/// Reading continues after the last confirmed command. A store has one offset: with a new store, or another topic or partition,
+/// reading starts at the oldest command. A second call ends the first subscription, also if it fails.
+///
+/// `memory` is aligned to 8 bytes. The first KAFKA_SENSOR_SUBSCRIPTION_SIZE bytes hold the state, and the rest is a buffer, of which a
+/// command takes 13 bytes besides its key and its value. A batch is downloaded again each time that its commands fill the buffer. One
+/// above `max_batch_bytes` is skipped without its download, and 0 means 64 KiB.
+///
+/// Returns KAFKA_SENSOR_ERROR_MEMORY or _TOPIC_NAME if the settings cannot work.
+///
+/// Ownership: The sensor owns `memory`, which must not move, and keeps the pointer `topic`.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_sensor_subscribe(
+    sensor: *mut Handle,
+    memory: *mut c_void,
+    size: usize,
+    topic: *const c_char,
+    partition: u32,
+    max_batch_bytes: u32,
+) -> c_int {
+    respond(|| {
+        // SAFETY: The caller passes a sensor.
+        let state = &mut *unsafe { enter(sensor)? };
+        state.commands = None;
+        if memory.addr() < state.end && sensor.addr() < memory.addr().saturating_add(size) {
+            return Err(ARGUMENT);
+        }
+        // SAFETY: The caller keeps the topic valid, and gives up the memory. No earlier subscription uses that any more.
+        let (topic, (room, buffer)) =
+            unsafe { (text(topic)?, split::<_, SUBSCRIPTION_SIZE>(memory, size)?) };
+        let commands = room.write(
+            Commands::open(&state.sensor, topic, checked_partition(partition)?, buffer)
+                .map_err(code_of)?,
+        );
+        if max_batch_bytes > 0 {
+            commands.set_max_batch_bytes(max_batch_bytes);
+        }
+        state.commands = Some(commands);
+        Ok(KAFKA_SENSOR_OK)
+    })
+}
+
+/// Delivers the waiting records like kafka_sensor_flush(), and gets the next command. Each comes at least once, and in order.
+///
+/// - KAFKA_SENSOR_COMMAND: `*command` is a command.
+/// - KAFKA_SENSOR_SKIPPED: Commands cannot be read, and `command->skip` has the reason. Confirm this like a command.
+/// - KAFKA_SENSOR_OK: No record waits, and the partition is read to its end.
+/// - An error: the reason why records still wait after `timeout_ms`, or else why the commands are not read to their end.
+///
+/// Call it until the result is not positive. That ends the wake: the connection is closed, and the power may go. In the next wake,
+/// the commands that were not confirmed come again. Meanwhile, the connection stays open, so pass the same modem in each call. The
+/// program may send a reply, or close the connection early with kafka_sensor_flush().
+///
+/// Ownership: Both pointers are borrowed. `*command` points into the memory of the subscription, and is valid until the next
+/// kafka_sensor_receive() or kafka_sensor_subscribe().
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_sensor_receive(
+    sensor: *mut Handle,
+    modem: *const Modem,
+    timeout_ms: u32,
+    command: *mut Command,
+) -> c_int {
+    respond(|| {
+        // SAFETY: The caller passes a sensor, and lends the modem and the struct for the call.
+        let (mut state, mut link, room) =
+            unsafe { (enter(sensor)?, Link::new(input(modem)?)?, output(command)?) };
+        let State { sensor, login, commands, receive_cause, .. } = &mut *state;
+        let (commands, timeout) =
+            (commands.as_mut().ok_or(KAFKA_SENSOR_ERROR_NOT_SUBSCRIBED)?, duration(timeout_ms));
+        Login::with(login.as_ref(), |mechanism| {
+            let result = match mechanism {
+                Some(mechanism) => {
+                    commands.receive_with_sasl(sensor, &mut link, timeout, || mechanism)
+                }
+                None => commands.receive(sensor, &mut link, timeout),
+            };
+            *receive_cause = result.err();
+            let Some(command) = result.map_err(code_of)? else { return Ok(KAFKA_SENSOR_OK) };
+            room.write(Command::from(command));
+            Ok(if command.value.is_ok() { KAFKA_SENSOR_COMMAND } else { KAFKA_SENSOR_SKIPPED })
+        })
+    })
+}
+
+/// Saves the offset after the last command that was received, which confirms the earlier ones too. Confirm a command that restarts
+/// the device before obeying it. Each call wears the flash half as much as a batch of readings.
+///
+/// Returns KAFKA_SENSOR_ERROR_FLASH if the commands may come again after a restart.
+///
+/// Ownership: Nothing changes hands.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_sensor_confirm(sensor: *mut Handle) -> c_int {
+    respond(|| {
+        // SAFETY: The caller passes a sensor.
+        let State { sensor, commands, .. } = &mut *unsafe { enter(sensor)? };
+        done(commands.as_mut().ok_or(KAFKA_SENSOR_ERROR_NOT_SUBSCRIBED)?.confirm(sensor))
+    })
+}
+
+impl From<kafka_sensor::Command<'_>> for Command {
+    fn from(command: kafka_sensor::Command<'_>) -> Self {
+        // The address of an empty slice can be invalid, which C does not allow even for `memcmp` of no bytes.
+        let start = |bytes: &[u8]| {
+            if bytes.is_empty() { c"".as_ptr().cast() } else { bytes.as_ptr().cast() }
+        };
+        let (key, value) = (command.key, command.value.unwrap_or_default());
+        Self {
+            offset: command.offset,
+            key: start(key),
+            key_size: key.len(),
+            value: start(value),
+            value_size: value.len(),
+            skip: command.value.err().map_or(0, |skip| skip as c_int),
+        }
+    }
+}

@@ -1,0 +1,241 @@
+//! Records, settings, logins and the status.
+
+use super::rig::*;
+use crate::code::*;
+use crate::flash::kafka_sensor_erase;
+use crate::modem::Modem;
+use crate::open::Config;
+use crate::produce::*;
+use crate::sasl::*;
+use crate::status::*;
+use kafka_codec::{ApiKey, ErrorCode};
+use kafka_sim::{Effect, Fault, Mechanism, Settings};
+use std::cell::{Cell, RefCell};
+use std::ptr;
+use std::rc::Rc;
+use std::time::Duration;
+
+#[test]
+fn records_survive_a_restart_and_arrive_once() {
+    let rig = Rig::new();
+    rig.boot(&config());
+    rig.cluster.set_online(false);
+    assert_eq!(rig.send(b"1"), OK);
+    assert_eq!(rig.status().cause, KAFKA_SENSOR_ERROR_PENDING);
+    assert_eq!(rig.flush(), KAFKA_SENSOR_ERROR_UNREACHABLE);
+    assert_eq!((rig.status().waiting, rig.status().cause), (1, KAFKA_SENSOR_ERROR_UNREACHABLE));
+
+    rig.cluster.set_online(true);
+    rig.cluster.plan([Fault::at(ApiKey::PRODUCE, Effect::CutResponse(0))]);
+    let sensor = rig.boot(&config());
+    assert_eq!(unsafe { kafka_sensor_send(sensor, ptr::null(), 0) }, OK);
+    assert_eq!(rig.flush(), OK);
+    assert_eq!(rig.log(), ["1", ""]);
+    assert_eq!(rig.cluster.records("readings", 0, 0)[0].key.as_deref(), Some(&b"boiler-7"[..]));
+    let Status { waiting, delivered, uncertain, cause, .. } = rig.status();
+    assert_eq!((waiting, delivered, uncertain, cause), (0, 2, 0, OK));
+}
+
+#[test]
+fn a_record_has_its_own_time_or_that_of_the_clock_or_none() {
+    let rig = Rig::new();
+    let (sensor, start) = (rig.boot(&config()), rig.cluster.timestamp());
+    let without_clock = Modem { unix_ms: None, ..rig.modem() };
+    for (unix_ms, modem) in [(start - 5_000, rig.modem()), (0, rig.modem()), (-7, without_clock)] {
+        assert_eq!(unsafe { kafka_sensor_send_at(sensor, ptr::null(), 0, unix_ms) }, OK);
+        assert_eq!(unsafe { kafka_sensor_flush(sensor, &modem, MINUTE) }, OK);
+    }
+    let times: Vec<_> =
+        rig.cluster.records("readings", 0, 0).iter().map(|record| record.timestamp).collect();
+    assert_eq!((times[0], times[2]), (start - 5_000, -1));
+    assert!((start..=rig.cluster.timestamp()).contains(&times[1]));
+}
+
+#[test]
+fn a_buffer_of_512_bytes_takes_304_less_the_key() {
+    let rig = Rig::new();
+    rig.boot(&config());
+    assert_eq!(
+        (rig.send(&[b'x'; 296]), rig.send(&[b'x'; 297])),
+        (OK, KAFKA_SENSOR_ERROR_TOO_LARGE)
+    );
+    assert_eq!((rig.flush(), rig.log().len()), (OK, 1));
+}
+
+#[test]
+fn a_full_store_refuses_records_or_drops_the_oldest() {
+    for (drop_oldest, last) in [(false, KAFKA_SENSOR_ERROR_FULL), (true, OK)] {
+        let rig = Rig::new();
+        rig.boot(&Config { drop_oldest, ..config() });
+        let results: Vec<_> = (0..100).map(|_| rig.send(&[0; 200])).collect();
+        assert_eq!((results[99], rig.status().dropped > 0), (last, drop_oldest));
+    }
+}
+
+#[test]
+fn the_partition_can_be_chosen() {
+    for partition in [0, 1] {
+        let rig = Rig::new();
+        rig.boot(&Config {
+            topic: c"commands".as_ptr(),
+            partition,
+            has_partition: true,
+            ..config()
+        });
+        assert_eq!((rig.send(b"1"), rig.flush()), (OK, OK));
+        assert_eq!(rig.cluster.values("commands", partition as i32), [b"1"]);
+    }
+}
+
+#[test]
+fn another_device_id_makes_the_waiting_records_uncertain() {
+    let rig = Rig::new();
+    rig.boot(&config());
+    assert_eq!(rig.send(b"1"), OK);
+    rig.boot(&Config { device_id: c"serial".as_ptr().cast(), device_id_size: 6, ..config() });
+    assert_eq!(rig.flush(), OK);
+    assert_eq!((rig.status().uncertain, rig.status().doubt), (1, KAFKA_SENSOR_DOUBT_INHERITED));
+}
+
+#[test]
+fn connecting_gets_the_request_timeout() {
+    for (request_timeout_ms, expected) in [(0, 30_000), (1_234, 1_234)] {
+        let (rig, seen) = (Rig::new(), Rc::new(Cell::new(0)));
+        let timeout = seen.clone();
+        rig.set_hook(move |name, result| {
+            timeout.update(|last| if name == "timeout" { result } else { last });
+            result
+        });
+        rig.boot(&Config { request_timeout_ms, ..config() });
+        assert_eq!((rig.send(b"1"), rig.flush(), seen.get()), (OK, OK, expected));
+    }
+}
+
+#[test]
+fn the_search_follows_the_expiration_and_its_limit() {
+    for (producer_id_expiration_ms, max_search_bytes, searches, doubt) in [
+        (0, 0, true, 0),
+        (86_400_000, 0, false, 0),
+        (0, 100, true, KAFKA_SENSOR_DOUBT_SEARCH_LIMIT),
+    ] {
+        let (rig, config) =
+            (Rig::new(), Config { producer_id_expiration_ms, max_search_bytes, ..config() });
+        let sensor = rig.boot(&config);
+        assert_eq!((rig.send(b"1"), rig.flush(), rig.send(b"2")), (OK, OK, OK));
+        (0..20).for_each(|_| rig.cluster.append("readings", 0, None, b"other"));
+        rig.cluster.plan([Fault::at(ApiKey::PRODUCE, Effect::CutResponse(0))]);
+        assert!(unsafe { kafka_sensor_flush(sensor, &rig.modem(), 100) } < 0);
+        rig.cluster.advance(Duration::from_secs(3_600));
+        rig.boot(&config);
+        assert_eq!(rig.flush(), OK);
+        assert_eq!(
+            (rig.cluster.requests(ApiKey::FETCH) > 0, rig.status().doubt),
+            (searches, doubt)
+        );
+    }
+}
+
+#[test]
+fn the_status_has_the_codes_of_kafka() {
+    let rig = Rig::new();
+    rig.cluster.configure_topic("readings", "max.message.bytes", "200");
+    rig.boot(&config());
+    assert_eq!((rig.send(&[0; 200]), rig.flush()), (OK, OK));
+    assert_eq!(
+        (rig.status().refused, rig.status().refusal),
+        (1, i32::from(ErrorCode::MessageTooLarge.code()))
+    );
+
+    rig.cluster.set_writable("readings", false);
+    assert_eq!((rig.send(b"1"), rig.flush()), (OK, KAFKA_SENSOR_ERROR_BROKER));
+    assert_eq!(rig.status().detail, i32::from(ErrorCode::TopicAuthorizationFailed.code()));
+
+    let rig = Rig::new();
+    rig.cluster.disable_api(ApiKey::INIT_PRODUCER_ID);
+    rig.boot(&config());
+    assert_eq!((rig.send(b"1"), rig.flush()), (OK, KAFKA_SENSOR_ERROR_UNSUPPORTED_API));
+    assert_eq!(rig.status().detail, 22);
+}
+
+#[test]
+fn foreign_data_stays_until_it_is_erased() {
+    let rig = Rig::new();
+    rig.chip.borrow_mut().fill(0x5a);
+    assert_eq!(rig.open_with(&config(), &rig.flash()), KAFKA_SENSOR_ERROR_FOREIGN_DATA);
+    assert!(rig.chip.borrow().iter().all(|byte| *byte == 0x5a));
+    assert_eq!(unsafe { kafka_sensor_erase(&rig.flash()) }, OK);
+    assert_eq!(rig.open_with(&config(), &rig.flash()), OK);
+}
+
+#[test]
+fn any_other_result_than_zero_is_a_failure_of_the_flash() {
+    for failure in [1, -1] {
+        let rig = Rig::new();
+        rig.boot(&config());
+        rig.set_hook(move |_, _| failure);
+        assert_eq!(rig.send(b"1"), KAFKA_SENSOR_ERROR_FLASH);
+        assert_eq!(unsafe { kafka_sensor_erase(&rig.flash()) }, KAFKA_SENSOR_ERROR_FLASH);
+        assert_eq!(rig.open_with(&config(), &rig.flash()), KAFKA_SENSOR_ERROR_FLASH);
+    }
+}
+
+pub(super) fn secured() -> Box<Rig> {
+    let rig = Rig::with(Settings {
+        users: vec![("user".into(), "sécret".into())],
+        ..Settings::default()
+    });
+    rig.cluster.enable_sasl_mechanism(Mechanism::ScramSha256);
+    rig
+}
+
+#[test]
+fn a_wrong_password_can_be_corrected() {
+    let rig = secured();
+    let sensor = rig.boot(&config());
+    assert_eq!(rig.send(b"1"), OK);
+    assert_eq!(
+        unsafe { kafka_sensor_set_sasl_plain(sensor, c"user".as_ptr(), c"wrong".as_ptr()) },
+        OK
+    );
+    assert_eq!(rig.flush(), KAFKA_SENSOR_ERROR_BROKER);
+    assert_eq!(rig.status().detail, i32::from(ErrorCode::SaslAuthenticationFailed.code()));
+    assert_eq!(
+        unsafe { kafka_sensor_set_sasl_plain(sensor, c"user".as_ptr(), c"sécret".as_ptr()) },
+        OK
+    );
+    assert_eq!((rig.flush(), rig.log().len()), (OK, 1));
+}
+
+#[test]
+fn scram_needs_new_random_bytes_for_each_connection() {
+    let (rig, calls) = (secured(), Rc::new(RefCell::new(Vec::new())));
+    let (sensor, username, password) = (rig.boot(&config()), c"user".as_ptr(), c"sécret".as_ptr());
+    assert_eq!(
+        unsafe {
+            kafka_sensor_set_sasl_scram_sha256(
+                sensor,
+                username,
+                password,
+                Some(random),
+                rig.context(),
+            )
+        },
+        OK
+    );
+    rig.set_hook(|name, result| if name == "random" { 1 } else { result });
+    assert_eq!((rig.send(b"1"), rig.flush()), (OK, KAFKA_SENSOR_ERROR_SASL));
+
+    let seen = calls.clone();
+    rig.set_hook(move |name, result| {
+        seen.borrow_mut()
+            .extend(["connect", "random"].into_iter().filter(|wanted| *wanted == name));
+        result
+    });
+    rig.cluster.plan([Fault::at(ApiKey::PRODUCE, Effect::CutRequest)]);
+    assert_eq!((rig.flush(), rig.log().len()), (OK, 1));
+    let calls = calls.take();
+    assert!(
+        calls.len() >= 4 && calls.chunks(2).all(|pair| pair == ["connect", "random"]),
+        "{calls:?}"
+    );
+}
