@@ -32,7 +32,7 @@
 /**
  * The bytes at the start of a sensor's memory that hold its state. It is a multiple of 8.
  */
-#define KAFKA_SENSOR_STATE_SIZE (1280 + 32 * sizeof(void *))
+#define KAFKA_SENSOR_STATE_SIZE (1152 + 40 * sizeof(void *))
 
 /**
  * The bytes at the start of a subscription's memory that hold its state. It is a multiple of 8.
