@@ -1,0 +1,2 @@
+add_executable(wake wake.c board.c)
+target_link_libraries(wake PRIVATE kafka_edge::sensor)
