@@ -32,9 +32,10 @@ part_style() {
     test -z "$(gofmt -l tools/conformance/{tls,other-brokers})"
     go vet tools/conformance/tls/front.go
     go vet -C tools/conformance/other-brokers/kfake .
-    find edge-c -regex '.*\.\(c\|cpp\|h\)' ! -name kafka_edge.h -exec clang-format --dry-run -Werror {} +
-    cc -std=c99 -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror -fsyntax-only -Iedge-c/include \
-        edge-c/transport/*.c edge-c/examples/*.c
+    find edge-c sensor-c -regex '.*\.\(c\|cpp\|h\)' ! -name kafka_edge.h ! -name kafka_sensor.h \
+        -exec clang-format --dry-run -Werror {} +
+    cc -std=c99 -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror -fsyntax-only -I{edge,sensor}-c/include \
+        edge-c/transport/*.c {edge,sensor}-c/examples/*.c
     for name in $(compgen -A function part_); do
         grep -qE "^[^#]*(- |\.ci/run )([a-z0-9-]+ )*${name#part_}( |$)" .github/workflows/*.yml ||
             { echo "No workflow in .github runs the part ${name#part_}."; return 1; }
@@ -85,7 +86,7 @@ part_oldest() {
     local version
     version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
     cargo "+$version" check --all-features -p kafka-codec -p kafka-codec-cli -p kafka-sensor -p kafka-sim
-    cargo "+$version" check -p kafka-edge-c --profile c
+    cargo "+$version" check -p kafka-edge-c -p kafka-sensor-c --profile c
     # smoltcp needs a newer compiler.
     cargo "+$version" check -p kafka-edge --features "$(cd edge && features embassy-net | xargs)"
 }
@@ -195,9 +196,10 @@ part_mbedtls() {
     cargo clippy -q --locked --manifest-path firmware/mbedtls/Cargo.toml --all-targets -- -D warnings
 }
 
-# The library for C: on this machine with sanitizers and Mbed TLS, and on a Cortex-M4 in QEMU.
+# The libraries for C: on this machine with sanitizers and Mbed TLS, on a Cortex-M4 in QEMU, and the sizes on a Cortex-M0.
 part_c() {
     edge-c/tests/run
+    sensor-c/tests/run
 }
 
 # Each fuzz target runs for FUZZ_SECONDS, 5 by default.

@@ -1,4 +1,5 @@
-/* A producer with PLAIN, and with the parts that its macros name. Its callbacks do nothing, so only the library is measured. */
+/* A producer with PLAIN, and with the parts that its macros name. Its callbacks do nothing, so only the library is
+ * measured. */
 #include <kafka_sensor.h>
 
 void start(void);
@@ -47,7 +48,8 @@ static int fill_random(void *context, uint8_t *buffer, size_t size) {
 }
 #endif
 
-static const kafka_sensor_config config = {.bootstrap = "kafka:9092", .topic = "readings", .key = "boiler-7", .key_size = 8};
+static const kafka_sensor_config config = {
+    .bootstrap = "kafka:9092", .topic = "readings", .key = "boiler-7", .key_size = 8};
 static const kafka_sensor_flash flash = {NULL, 0x4000, 4096, 4, read_flash, write_flash, erase_flash};
 static const kafka_sensor_modem modem = {NULL, open_line, write_line, read_line, close_line, sleep_ms, now_ms, NULL};
 
@@ -61,7 +63,7 @@ void start(void) {
 #endif
     kafka_sensor_send_at(sensor, "20.5", 4, 0);
 #ifdef COMMANDS
-    static uint64_t subscription[(KAFKA_SENSOR_SUBSCRIPTION_SIZE + 128) / 8];
+    static uint64_t subscription[(KAFKA_SENSOR_SUBSCRIPTION_SIZE + 256) / 8];
     kafka_sensor_command command;
     kafka_sensor_subscribe(sensor, subscription, sizeof subscription, "commands", 0, 0);
     while (kafka_sensor_receive(sensor, &modem, 60000, &command) > 0) {
