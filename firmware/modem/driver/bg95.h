@@ -1,0 +1,62 @@
+/*
+ * One TLS connection through a Quectel BG95, in buffer access mode. It has run only against an imitation: see
+ * ../README.md.
+ *
+ * The driver assumes nothing about the modem's state at its start or after a failure. So the microcontroller may reset
+ * at any moment while the modem keeps running. A call may exceed its timeout by about two seconds, since it finishes
+ * the command that it has begun.
+ */
+
+#ifndef BG95_H
+#define BG95_H
+
+#include "at.h"
+
+/* The result of bg95_read() and bg95_write() once the connection has ended. */
+enum { BG95_ENDED = -1 };
+
+/* The state of the driver. Set `apn` and `ca_file`, and leave the other fields zero. */
+typedef struct bg95 {
+    /* The access point of the SIM card's operator. */
+    const char *apn;
+    /* The file in the modem with the certificate of the brokers' CA. */
+    const char *ca_file;
+
+    /* The code with which the last connection failed to open, such as 565 for DNS, or 0. It is meant for a log. */
+    int32_t open_error;
+
+    at_reader reader;
+    /* The modem takes commands, and its next result code belongs to the next command. */
+    bool is_synchronized;
+    /* The PDP context is active. */
+    bool is_attached;
+    /* The connection is open at both ends. */
+    bool is_connected;
+    /* The modem may hold received data. */
+    bool is_readable;
+    /* The number of connections in a row that have failed to open. */
+    uint8_t failures;
+} bg95;
+
+/*
+ * Waits for the network, and activates the PDP context unless it is active. Returns `true` on success.
+ *
+ * bg95_connect() does this too, but a search for the network can take minutes. If this fails for that long, switch the
+ * modem off and on.
+ */
+bool bg95_attach(bg95 *self, uint32_t timeout_ms);
+
+/* Opens the connection, and has the modem verify the certificate's chain, dates and name. Returns `true` on success. */
+bool bg95_connect(bg95 *self, const char *host, uint16_t port, uint32_t timeout_ms);
+
+/* Returns the number of bytes read, 0 if none have arrived in time, or BG95_ENDED. `size` is not 0. */
+int bg95_read(bg95 *self, uint8_t *buffer, size_t size, uint32_t timeout_ms);
+
+/* Returns the number of bytes that the modem has taken, or BG95_ENDED. `size` is not 0. */
+int bg95_write(bg95 *self, const uint8_t *bytes, size_t size);
+
+/* Closes the connection. Call it after each bg95_connect(), also after one that has failed. It takes up to 5 seconds.
+ */
+void bg95_close(bg95 *self);
+
+#endif
