@@ -24,6 +24,7 @@ jobs:
           - device kernel
           - mbedtls
           - c
+          - sensor-firmware
           - boards
           - oldest
     runs-on: ubuntu-latest

@@ -35,6 +35,7 @@ part_style() {
     find edge-c -regex '.*\.\(c\|cpp\|h\)' ! -name kafka_edge.h -exec clang-format --dry-run -Werror {} +
     cc -std=c99 -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror -fsyntax-only -Iedge-c/include \
         edge-c/transport/*.c edge-c/examples/*.c
+    find firmware/modem -name '*.[ch]' -exec clang-format --dry-run -Werror {} +
     for name in $(compgen -A function part_); do
         grep -qE "^[^#]*(- |\.ci/run )([a-z0-9-]+ )*${name#part_}( |$)" .github/workflows/*.yml ||
             { echo "No workflow in .github runs the part ${name#part_}."; return 1; }
@@ -176,6 +177,11 @@ part_budgets() {
 part_device() {
     firmware/boards qemu
     firmware/qemu/run.sh 300
+}
+
+# A sensor in C with a modem, on a Cortex-M0 in QEMU and on this machine with sanitizers, through resets.
+part_sensor-firmware() {
+    firmware/modem/run.sh
 }
 
 # The firmware for the ESP32-C3 and the Raspberry Pi Pico W builds.
