@@ -32,7 +32,7 @@ part_style() {
     test -z "$(gofmt -l tools/conformance/{tls,other-brokers})"
     go vet tools/conformance/tls/front.go
     go vet -C tools/conformance/other-brokers/kfake .
-    find edge-c sensor-c -regex '.*\.\(c\|cpp\|h\)' ! -name kafka_edge.h ! -name kafka_sensor.h \
+    find edge-c sensor-c firmware/modem -regex '.*\.\(c\|cpp\|h\)' ! -name kafka_edge.h ! -name kafka_sensor.h \
         -exec clang-format --dry-run -Werror {} +
     cc -std=c99 -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror -fsyntax-only -I{edge,sensor}-c/include \
         edge-c/transport/*.c {edge,sensor}-c/examples/*.c
@@ -177,6 +177,11 @@ part_budgets() {
 part_device() {
     firmware/boards qemu
     firmware/qemu/run.sh 300
+}
+
+# A sensor in C with a modem, on a Cortex-M0 in QEMU and on this machine with sanitizers, through resets.
+part_sensor-firmware() {
+    firmware/modem/run.sh
 }
 
 # The firmware for the ESP32-C3 and the Raspberry Pi Pico W builds.
