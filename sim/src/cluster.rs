@@ -14,7 +14,7 @@ use crate::topics::{Partition, Record, place};
 use crate::traffic::Traffic;
 use kafka_codec::ApiKey;
 use kafka_codec::api::create_topics::CreatableTopic;
-use kafka_codec::record::BatchOptions;
+use kafka_codec::record::{BatchOptions, RecordBatch};
 use std::cell::{Ref, RefCell, RefMut};
 use std::io::Result;
 use std::ops::RangeInclusive;
@@ -307,6 +307,20 @@ impl Cluster {
     /// If there is no such partition.
     pub fn append(&self, topic: &str, partition: i32, key: Option<&[u8]>, value: &[u8]) {
         self.change(|state| state.append(topic, partition, BatchOptions::default(), key, value));
+    }
+
+    /// Appends a whole batch as [`append`](Self::append) does a record, and returns its first offset.
+    ///
+    /// The batch can be compressed, and have tombstones. The cluster does not check it.
+    ///
+    /// # Panics
+    /// If there is no such partition. Later calls can panic if the records are malformed.
+    pub fn append_batch(&self, topic: &str, partition: i32, batch: &RecordBatch<'_>) -> i64 {
+        let (now, mut offset) = (self.timestamp(), 0);
+        self.change(|state| {
+            offset = state.topics.append(topic, partition, batch, now, &state.brokers).base_offset;
+        });
+        offset
     }
 
     /// Lets `count` new idempotent producers [`append`](Self::append) one record each, with the value `other`.

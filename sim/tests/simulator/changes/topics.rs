@@ -113,6 +113,17 @@ fn an_appended_record_is_visible_once_it_is_replicated() {
 }
 
 #[test]
+fn an_appended_batch_follows_the_earlier_records() {
+    use kafka_codec::record::{BatchOptions, Record, RecordBatch, encode_batch};
+    let (cluster, mut bytes) = (cluster(), [0; 100]);
+    cluster.append("t", 0, None, b"a");
+    let records = [b"b", b"c"].map(|value| Record { value: Some(value), ..Record::default() });
+    let len = encode_batch(BatchOptions::default(), records, &mut bytes).unwrap();
+    assert_eq!(cluster.append_batch("t", 0, &RecordBatch::decode(&bytes[..len]).unwrap()), 1);
+    assert_eq!(cluster.values("t", 0), [b"a", b"b", b"c"]);
+}
+
+#[test]
 fn other_producers_have_distinct_ids() {
     let cluster = cluster();
     cluster.add_producers("t", 0, 3);
