@@ -119,6 +119,27 @@ features! {
     BootstrapUpdates 10,
     TopicUpdates 8,
     Clones 8,
+    // Its commands.
+    Commands 40,
+    SharedLeader 50 needs Commands,
+    CommandBatches 60 needs Commands,
+    OddCommands 50 needs Commands,
+    BatchLimit 20 needs Commands,
+    LivePosts 40 needs Commands,
+    // The program that obeys them.
+    LateConfirms 40 needs Commands,
+    MissedConfirms 30 needs Commands,
+    Replies 35 needs Commands,
+    PlainWakes 30 needs Commands,
+    // Their obstacles and events.
+    MissingCommands 6 needs Commands,
+    UnreadableCommands 10 needs Commands,
+    CommandRetention 30 needs Commands,
+    CommandCompaction 25 needs Commands,
+    CommandElections 15 needs Commands,
+    CommandsRecreated 25 needs Commands,
+    CommandAcls 15 needs Commands,
+    CommandLeaders 35 needs Commands,
 }
 
 struct Rule {

@@ -1,6 +1,7 @@
 //! Keeps a copy of the cluster's logs, and compares the client's reports with it.
 
 pub mod causes;
+pub mod commands;
 pub mod cost;
 pub mod counts;
 pub mod fates;
@@ -50,6 +51,10 @@ impl Work {
         self.bytes += bytes;
     }
 
+    pub fn plus(self, other: Self) -> Self {
+        Self { records: self.records + other.records, bytes: self.bytes + other.bytes }
+    }
+
     pub fn since(self, before: Self) -> Self {
         Self { records: self.records - before.records, bytes: self.bytes - before.bytes }
     }
@@ -69,8 +74,7 @@ impl<'w> Oracle<'w> {
     }
 
     pub fn work(&self) -> Work {
-        let (sent, read) = (self.ledger.work(), self.readings.work());
-        Work { records: sent.records + read.records, bytes: sent.bytes + read.bytes }
+        self.ledger.work().plus(self.readings.work())
     }
 
     /// Returns the records that `kafka-edge` still has to deliver or refuse.
@@ -119,7 +123,7 @@ impl<'w> Oracle<'w> {
 
     pub fn lose(&mut self, loss: &Loss) {
         use Feature::*;
-        let has_topic_ids = !self.world.features.any(&[EventHubs, Redpanda, Kafka2_1]);
+        let has_topic_ids = self.world.has_topic_ids();
         for (topic, logs) in self.logs.iter_mut().enumerate() {
             for (partition, log) in logs.iter_mut().enumerate() {
                 let (from, cause, is_detectable) = match *loss {

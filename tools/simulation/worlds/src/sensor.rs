@@ -1,6 +1,7 @@
 //! Plays the story of a world with `kafka-sensor`.
 
 mod board;
+mod commands;
 mod ending;
 mod incidents;
 mod login;
@@ -14,11 +15,13 @@ use crate::failure::{Verdict, ensure, fail};
 use crate::feature::Feature;
 use crate::flash::Blocking;
 use crate::network::Network;
+use crate::oracle::commands::Inbox;
 use crate::oracle::cost::{self, Meter, Period};
 use crate::oracle::counts::Counts;
 use crate::oracle::{Oracle, Work, causes};
 use crate::run::BOOT_TIME;
 use crate::sensor::board::Board;
+use crate::sensor::commands::Listener;
 use crate::sensor::modem::{Cue, Modem};
 use crate::sensor::wakes::Wake;
 use crate::site::{Loss, Site};
@@ -29,6 +32,9 @@ use crate::world::World;
 use crate::world::sensor::{GEOMETRIES, Setup};
 use kafka_sensor::{Cause, Config, Modem as _, Sensor, Status};
 use std::time::Duration;
+
+/// The number of starts for which the buffers of the commands are freed with their world. Further ones leak.
+const STARTS: usize = 100;
 
 pub fn play(world: &World, setup: &Setup) -> Verdict {
     macro_rules! choose {
@@ -46,6 +52,7 @@ fn play_on<const W: usize, const P: usize>(world: &World, setup: &Setup) -> Verd
     let site = Site::new(world);
     let network = Network::new(world, site.cluster().clone());
     let board = Board::<W, P>::new(world, setup);
+    let mut memory = vec![0; world.commands.as_ref().map_or(0, |own| STARTS * own.buffer)];
     let mut run = Run {
         world,
         setup,
@@ -53,6 +60,8 @@ fn play_on<const W: usize, const P: usize>(world: &World, setup: &Setup) -> Verd
         modem: Modem::new(world, &network, site, board.tear_detector()),
         oracle: Oracle::new(world),
         counts: Counts::new(world, setup),
+        inbox: Inbox::new(world),
+        listener: Listener::new(world, &mut memory),
         meter: Meter::new(world, Period::Faults, Work::default()),
         dice: Dice::new(world.seed, "program"),
         board,
@@ -61,7 +70,7 @@ fn play_on<const W: usize, const P: usize>(world: &World, setup: &Setup) -> Verd
         wake: None,
         next_id: 0,
     };
-    run.oracle.sync(&run.modem.site)?;
+    run.sync()?;
     run.restart(BOOT_TIME)?;
     let events = story::draw(world);
     for (index, event) in events.iter().enumerate() {
@@ -69,6 +78,8 @@ fn play_on<const W: usize, const P: usize>(world: &World, setup: &Setup) -> Verd
     }
     Ok(())
 }
+
+type Device<'w, const W: usize, const P: usize> = Sensor<'w, Blocking<W, P>, Vec<u8>>;
 
 /// A sensor in its world, through all its restarts.
 struct Run<'w, const W: usize, const P: usize> {
@@ -78,12 +89,14 @@ struct Run<'w, const W: usize, const P: usize> {
     modem: Modem<'w>,
     oracle: Oracle<'w>,
     counts: Counts<'w>,
+    inbox: Inbox<'w>,
+    listener: Listener<'w>,
     meter: Meter<'w>,
     dice: Dice,
     board: Board<W, P>,
     image: Image,
     /// `None` while the power is off.
-    sensor: Option<Sensor<'w, Blocking<W, P>, Vec<u8>>>,
+    sensor: Option<Device<'w, W, P>>,
     /// The wake that a program with `poll` is in.
     wake: Option<Wake<'w>>,
     next_id: usize,
@@ -123,12 +136,23 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
         }
     }
 
-    fn sensor(&mut self) -> &mut Sensor<'w, Blocking<W, P>, Vec<u8>> {
+    fn sensor(&mut self) -> &mut Device<'w, W, P> {
         self.sensor.as_mut().expect("the power is on")
     }
 
     fn status(&self) -> Status {
         self.sensor.as_ref().expect("the power is on").status()
+    }
+
+    /// Returns the readings that have stopped waiting, and the commands that the program has got.
+    fn work(&self) -> Work {
+        self.counts.work().plus(self.inbox.work())
+    }
+
+    /// Copies the new records of all logs to the oracles.
+    fn sync(&mut self) -> Verdict {
+        self.inbox.sync(&self.modem.site);
+        self.oracle.sync(&self.modem.site)
     }
 
     fn cut_power(&mut self) {
@@ -137,6 +161,8 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
             self.counts.note_interruption();
         }
         (self.sensor, self.wake, self.modem.cue) = (None, None, None);
+        self.listener.commands = None;
+        self.inbox.interrupt(&self.modem.site);
         self.modem.close();
     }
 
@@ -152,6 +178,7 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
             match self.open(self.board.flash(), self.world.has(Feature::DropOldest)) {
                 Ok(sensor) if !self.board.is_torn() => {
                     self.sensor = Some(sensor);
+                    self.open_commands();
                     return self.audit();
                 }
                 Ok(_) => {}
@@ -161,11 +188,7 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
         fail!("progress: the store cannot be opened", "{:?}", self.image)
     }
 
-    fn open(
-        &self,
-        flash: Blocking<W, P>,
-        drops: bool,
-    ) -> Result<Sensor<'w, Blocking<W, P>, Vec<u8>>, Cause> {
+    fn open(&self, flash: Blocking<W, P>, drops: bool) -> Result<Device<'w, W, P>, Cause> {
         let (setup, Image { bootstrap, topic, serial }) = (self.setup, self.image);
         let name = &self.world.topics[topic].name;
         let mut config = Config::new(&setup.bootstraps[bootstrap], name, setup.key.as_bytes())
@@ -194,14 +217,18 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
         if self.board.is_torn() {
             return self.restart(BOOT_TIME);
         }
+        self.check_status()
+    }
+
+    fn check_status(&mut self) -> Verdict {
         let status = self.status();
-        self.oracle.sync(&self.modem.site)?;
+        self.sync()?;
         status.cause.map_or(Ok(()), |cause| causes::check(self.world, cause))?;
         self.counts.check(&self.oracle.ledger, status)
     }
 
     fn change(&mut self, change: Change) -> Verdict {
-        self.oracle.sync(&self.modem.site)?;
+        self.sync()?;
         cost::check_complaints(self.world, self.modem.site.cluster())?;
         match change {
             Change::Online(true) => self.begin(Period::Faults)?,
@@ -219,13 +246,13 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
             }
         }
         self.meter.disturb();
-        self.oracle.sync(&self.modem.site)
+        self.sync()
     }
 
     /// Checks the cost of the current period, and begins another one.
     fn begin(&mut self, period: Period) -> Verdict {
         self.audit()?;
-        let work = self.counts.work();
+        let work = self.work();
         std::mem::replace(&mut self.meter, Meter::new(self.world, period, work)).check(work)
     }
 

@@ -1,10 +1,12 @@
 //! The cluster of a world, and its changes.
 
+pub mod commands;
 mod logs;
 
 use crate::clock::{self, SECOND};
 use crate::dice::Dice;
 use crate::feature::Feature;
+use crate::site::commands::Mailbox;
 use crate::story::Change;
 use crate::trace::{short, trace};
 use crate::world::World;
@@ -28,6 +30,7 @@ pub struct Site<'w> {
     is_online: bool,
     is_mended: bool,
     appended: usize,
+    mailbox: Option<Mailbox<'w>>,
 }
 
 /// The records that a change has destroyed.
@@ -57,8 +60,10 @@ impl<'w> Site<'w> {
                 is_online: true,
                 is_mended: false,
                 appended: 0,
+                mailbox: Mailbox::new(world),
             };
         site.build();
+        site.open_mailbox();
         site
     }
 
@@ -128,6 +133,7 @@ impl<'w> Site<'w> {
             }
             self.set_topic_acls(topic, true);
         }
+        self.mend_mailbox();
     }
 
     pub fn apply(&mut self, change: Change) -> Option<Loss> {
@@ -147,6 +153,7 @@ impl<'w> Site<'w> {
             Change::SpoilProduce => self.spoil_produce(),
             Change::Compact(topic) => self.compact(topic),
             Change::DeleteRecords(topic) => self.delete_records(topic),
+            Change::Commands(change) => self.change_commands(change),
             Change::Allow(topic, is_allowed) => self.set_topic_acls(topic, is_allowed),
             Change::CreateTopic(topic) => {
                 let count = self.draw_size(topic);
@@ -205,6 +212,7 @@ impl<'w> Site<'w> {
         {
             self.create_topic(topic, count);
         }
+        self.build_mailbox();
     }
 
     fn replace(&mut self) -> Loss {

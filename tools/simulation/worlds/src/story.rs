@@ -1,10 +1,12 @@
 //! The events of a seed, in their order.
 
+pub mod commands;
 pub mod sensor;
 
 use crate::clock::{HOUR, MINUTE, SECOND};
 use crate::dice::Dice;
 use crate::feature::Feature;
+use crate::story::commands::CommandChange;
 use crate::story::sensor::Incident;
 use crate::world::World;
 use kafka_sim::Effect;
@@ -62,10 +64,11 @@ pub enum Change {
     SpoilProduce,
     Compact(usize),
     DeleteRecords(usize),
+    Commands(CommandChange),
 }
 
 /// The features that are episodes of a story.
-const EPISODES: [Feature; 26] = {
+const EPISODES: [Feature; 33] = {
     use Feature::*;
     [
         InvalidNames,
@@ -94,6 +97,13 @@ const EPISODES: [Feature; 26] = {
         BootstrapUpdates,
         TopicUpdates,
         Clones,
+        Commands,
+        CommandRetention,
+        CommandCompaction,
+        CommandElections,
+        CommandsRecreated,
+        CommandAcls,
+        CommandLeaders,
     ]
 };
 

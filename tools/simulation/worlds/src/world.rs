@@ -1,6 +1,7 @@
 //! Everything that a seed decides before the client starts.
 
 pub mod broker;
+pub mod commands;
 pub mod firmware;
 pub mod link;
 pub mod sensor;
@@ -11,6 +12,7 @@ use crate::dice::Dice;
 use crate::feature::{Feature, Features};
 use crate::trace::short;
 use crate::world::broker::Broker;
+use crate::world::commands::Subscription;
 use crate::world::firmware::Firmware;
 use crate::world::link::Link;
 use crate::world::sensor::Setup;
@@ -32,6 +34,7 @@ pub struct World {
     pub firmware: Firmware,
     /// The further settings, if the client is `kafka-sensor`.
     pub sensor: Option<Setup>,
+    pub commands: Option<Subscription>,
 }
 
 impl World {
@@ -48,7 +51,9 @@ impl World {
             if features.has(Feature::ClusterGrows) { (count + 4).min(30) } else { count };
         let topics = Topic::draw_all(seed, features);
         let topic_size = |topic: &Topic| 40 + topic.name.len() + 50 * topic.max_partitions;
+        let commands = Subscription::draw(seed, features, count);
         let metadata_size = 60
+            + commands.as_ref().map_or(0, |own| 40 + own.topic.len() + 50 * own.partitions)
             + max_brokers * (20 + brokers[0].host.len())
             + topics.iter().map(topic_size).sum::<usize>();
         let firmware = Firmware::draw(seed, features, &brokers, &topics);
@@ -56,7 +61,18 @@ impl World {
         let link = Link::draw(seed, features, largest_message, max_brokers > firmware.connections);
         let sensor = (client == Client::Sensor)
             .then(|| Setup::draw(seed, features, &brokers, &topics, &firmware));
-        Self { seed, features, brokers, max_brokers, topics, metadata_size, link, firmware, sensor }
+        Self {
+            seed,
+            features,
+            brokers,
+            max_brokers,
+            topics,
+            metadata_size,
+            link,
+            firmware,
+            sensor,
+            commands,
+        }
     }
 
     pub fn has(&self, feature: Feature) -> bool {
@@ -66,6 +82,10 @@ impl World {
     /// Returns `true` if records and the producer's state survive a power cut.
     pub fn has_store(&self) -> bool {
         self.has(Feature::Store) || self.sensor.is_some()
+    }
+
+    pub fn has_topic_ids(&self) -> bool {
+        !self.features.any(&[Feature::EventHubs, Feature::Redpanda, Feature::Kafka2_1])
     }
 
     /// Returns `true` if the cluster may destroy acknowledged records.
@@ -106,6 +126,7 @@ impl fmt::Display for World {
                 Some(setup) => write!(f, "\n  {setup}")?,
                 None => write!(f, "\n  {firmware}")?,
             }
+            self.commands.iter().try_for_each(|commands| write!(f, "\n  {commands}"))?;
         }
         Ok(())
     }

@@ -41,6 +41,24 @@ pub fn check(world: &World, cause: Cause) -> Verdict {
     Ok(())
 }
 
+/// Checks that the world can have a cause for commands that are not read.
+pub fn check_commands(world: &World, cause: Cause) -> Verdict {
+    use Feature::*;
+    let reasons: &[Feature] = match cause {
+        Cause::Broker(ErrorCode::TopicAuthorizationFailed) => &[UnreadableCommands, CommandAcls],
+        Cause::Broker(ErrorCode::UnknownTopicOrPartition) => &[MissingCommands, CommandsRecreated],
+        // A wake that has ended has a reason, and reading needs no producer id.
+        Cause::Pending | Cause::Broker(ErrorCode::ClusterAuthorizationFailed) => &[],
+        _ => return check(world, cause),
+    };
+    ensure!(
+        world.features.any(reasons),
+        format!("truth: the commands have no reason for {cause:?}"),
+        ""
+    );
+    Ok(())
+}
+
 /// Returns the causes of the obstacles before a topic. The sensor names the one that it meets first.
 pub fn obstacles(site: &Site<'_>, topic: usize) -> Vec<Cause> {
     let obstacles = [
@@ -49,9 +67,19 @@ pub fn obstacles(site: &Site<'_>, topic: usize) -> Vec<Cause> {
         (site.obstacle(topic) == Some(Obstacle::Missing), ErrorCode::UnknownTopicOrPartition),
         (site.obstacle(topic) == Some(Obstacle::Unwritable), ErrorCode::TopicAuthorizationFailed),
     ];
-    obstacles
-        .into_iter()
-        .filter(|(exists, _)| *exists)
-        .map(|(_, code)| Cause::Broker(code))
-        .collect()
+    existing(&obstacles)
+}
+
+/// Returns the causes of the obstacles before the commands, if the world has commands.
+pub fn command_obstacles(world: &World, site: &Site<'_>) -> Vec<Cause> {
+    let is_locked_out = world.commands.is_some() && site.suffers(&[Feature::WrongPassword]);
+    existing(&[
+        (is_locked_out, ErrorCode::SaslAuthenticationFailed),
+        (site.suffers(&[Feature::MissingCommands]), ErrorCode::UnknownTopicOrPartition),
+        (site.suffers(&[Feature::UnreadableCommands]), ErrorCode::TopicAuthorizationFailed),
+    ])
+}
+
+fn existing(obstacles: &[(bool, ErrorCode)]) -> Vec<Cause> {
+    obstacles.iter().filter(|(exists, _)| *exists).map(|(_, code)| Cause::Broker(*code)).collect()
 }

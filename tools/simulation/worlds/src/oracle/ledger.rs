@@ -248,6 +248,12 @@ impl<'w> Ledger<'w> {
         self.newest.len()
     }
 
+    /// Returns the topic and the partition of the newest record that was written.
+    pub fn last_partition(&self) -> Option<(usize, usize)> {
+        let newest = self.newest.iter().max_by_key(|(_, id)| **id);
+        newest.map(|((topic, partition, _), _)| (*topic, *partition))
+    }
+
     /// Returns the ids of the records that the log has more than once.
     pub fn duplicates(&self) -> Vec<usize> {
         self.entries.iter().filter(|entry| entry.copies > 1).map(|entry| entry.draft.id).collect()

@@ -1,5 +1,7 @@
 //! The end of each story: the faults stop, and the sensor has to catch up and come to rest.
 
+mod commands;
+
 use crate::clock::{self, MINUTE, SECOND};
 use crate::failure::{Verdict, ensure};
 use crate::feature::Feature;
@@ -8,8 +10,8 @@ use crate::oracle::cost::{self, Period};
 use crate::oracle::progress::{self, Deadline};
 use crate::run::BOOT_TIME;
 use crate::sensor::Run;
+use crate::sensor::commands::Mood;
 use crate::trace::trace;
-use kafka_sensor::Status;
 use std::time::Duration;
 
 /// The size of the values that only probe the way to the log.
@@ -19,6 +21,8 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
     pub(super) fn calm(&mut self) -> Verdict {
         self.modem.site.cluster().clear_faults();
         self.board.calm();
+        self.modem.site.end_live_posts();
+        self.listener.mood = Mood::Diligent;
         // Brokers come back, and late requests arrive.
         self.wait(41 * SECOND)
     }
@@ -28,25 +32,28 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
     }
 
     pub(super) fn settle(&mut self) -> Verdict {
+        // The commands come first, since the program may reply to them.
+        self.settle_commands()?;
         if self.has_obstacle() {
             return Ok(());
         }
-        self.pursue("a record is not delivered", |status| status.waiting == 0)
+        self.pursue("a record is not delivered", |run| run.status().waiting == 0)
     }
 
-    /// Wakes the device until the status is as wanted, or fails at the deadline.
-    fn pursue(&mut self, kind: &str, is_done: impl Fn(Status) -> bool) -> Verdict {
-        let (start, mut deadline) = (clock::now(), Deadline::new(self.world, self.counts.work()));
-        while !is_done(self.status()) {
+    /// Wakes the device until `is_done` holds, or fails at the deadline.
+    fn pursue(&mut self, kind: &str, is_done: impl Fn(&Self) -> bool) -> Verdict {
+        let (start, mut deadline) = (clock::now(), Deadline::new(self.world, self.work()));
+        while !is_done(self) {
             ensure!(
-                clock::now() < deadline.update(self.counts.work()),
+                clock::now() < deadline.update(self.work()),
                 format!("progress: {kind}, with {:?}", self.status().cause),
-                "after {:.0?}; {:?}",
+                "after {:.0?}; {:?}, and {:?} for commands",
                 clock::now() - start,
-                self.status()
+                self.status(),
+                self.listener.cause()
             );
             self.work_until(clock::now() + self.wake_time())?;
-            if self.world.has(Feature::Sleeps) && !is_done(self.status()) {
+            if self.world.has(Feature::Sleeps) && !is_done(self) {
                 self.restart(BOOT_TIME)?;
             }
         }
@@ -54,18 +61,20 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
     }
 
     pub(super) fn sweep(&mut self) -> Verdict {
+        self.modem.site.post();
         self.send(PROBE_LEN, None)
     }
 
     pub(super) fn mend(&mut self) -> Verdict {
         let obstacles = causes::obstacles(&self.modem.site, self.image.topic);
-        if obstacles.is_empty() {
+        if !self.name_command_obstacle()? && obstacles.is_empty() {
             return Ok(());
         }
-        let is_named = |status: Status| {
+        let is_named = |run: &Self| {
+            let status = run.status();
             status.waiting == 0 || status.cause.is_some_and(|cause| obstacles.contains(&cause))
         };
-        if is_named(self.status()) {
+        if is_named(self) {
             // The cause may be from before the last faults, whose failures are about to replace it.
             self.restart(BOOT_TIME)?;
         }
@@ -74,11 +83,11 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
         let end = clock::now() + self.dice.seconds(5..=2_000) + progress::visit(self.world);
         self.work_until(end)?;
         let status = self.status();
-        ensure!(is_named(status), "progress: the status stops naming an obstacle", "{status:?}");
+        ensure!(is_named(self), "progress: the status stops naming an obstacle", "{status:?}");
         self.begin(Period::Faults)?;
         trace!("world", "the obstacles are removed");
         self.modem.site.mend();
-        self.oracle.sync(&self.modem.site)?;
+        self.sync()?;
         self.settle()?;
         self.sweep()
     }
@@ -87,6 +96,7 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
     pub(super) fn wake_as_usual(&mut self) -> Verdict {
         use Feature::*;
         self.work_until(clock::now() + self.wake_time())?;
+        self.listen_as_usual()?;
         self.restart(MINUTE)?;
         self.begin(Period::Health)?;
         let (before, traffic) = (self.status(), self.modem.site.cluster().traffic());
@@ -118,7 +128,7 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
         self.wait(time)?;
         self.restart(BOOT_TIME)?;
         self.wait(time)?;
-        self.meter.check(self.counts.work())?;
+        self.meter.check(self.work())?;
         cost::check_complaints(self.world, self.modem.site.cluster())
     }
 }

@@ -30,6 +30,9 @@ pub struct Modem<'w> {
     pub cuts_at_cue: bool,
     /// The time of the last operation, and the number of operations since time has passed or bytes have moved.
     busy: (Duration, usize),
+    /// The number of times that the device has waited for bytes after a write.
+    pub round_trips: u64,
+    has_written: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -59,7 +62,20 @@ impl<'w> Modem<'w> {
         is_torn: Box<dyn Fn() -> bool>,
     ) -> Self {
         let (socket, timeout, cue, cuts_at_cue, busy) = Default::default();
-        Self { world, network, site, socket, timeout, is_torn, cue, cuts_at_cue, busy }
+        let (round_trips, has_written) = Default::default();
+        Self {
+            world,
+            network,
+            site,
+            socket,
+            timeout,
+            is_torn,
+            cue,
+            cuts_at_cue,
+            busy,
+            round_trips,
+            has_written,
+        }
     }
 
     pub fn is_connected(&self) -> bool {
@@ -80,6 +96,7 @@ impl<'w> Modem<'w> {
     /// Reads, but waits only until `end`.
     pub fn read_until(&mut self, end: Duration, buffer: &mut [u8]) -> Result<usize, ErrorKind> {
         self.begin_operation();
+        self.round_trips += u64::from(std::mem::take(&mut self.has_written));
         let socket = self.socket.as_mut().expect("the client reads from an open connection");
         loop {
             match socket.try_read(buffer) {
@@ -92,9 +109,17 @@ impl<'w> Modem<'w> {
         }
     }
 
+    /// Unwinds to [`while_powered`] if the power has failed during a flash operation.
+    pub fn check_power(&self) {
+        if (self.is_torn)() {
+            panic::resume_unwind(Box::new(PowerCut));
+        }
+    }
+
     /// Unwinds to [`while_powered`] if the power has failed, since nothing else leaves a blocking call at once.
     fn begin_operation(&mut self) {
-        if (self.is_torn)() || self.cuts_at_cue && self.is_at_cue() {
+        self.check_power();
+        if self.cuts_at_cue && self.is_at_cue() {
             panic::resume_unwind(Box::new(PowerCut));
         }
         if let Some(Cue::Operations(left @ 1..)) = &mut self.cue {
@@ -159,7 +184,8 @@ impl Read for Modem<'_> {
 impl Write for Modem<'_> {
     fn write(&mut self, bytes: &[u8]) -> Result<usize, ErrorKind> {
         self.begin_operation();
-        self.busy.1 = 0;
+        (self.busy.1, self.has_written) = (0, true);
+        self.site.post_during_wake();
         self.socket.as_mut().expect("the client writes to an open connection").send(bytes)
     }
 

@@ -36,8 +36,13 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
         }
     }
 
-    /// Sends a record. The program discards it if the flash is full.
     pub(super) fn send(&mut self, len: usize, timestamp: Option<i64>) -> Verdict {
+        self.store(len, timestamp)?;
+        self.audit()
+    }
+
+    /// Passes a record to the sensor. The program discards it if the flash is full.
+    pub(super) fn store(&mut self, len: usize, timestamp: Option<i64>) -> Verdict {
         let (id, before) = (self.next_id, self.status());
         let value = self.dice.pad(format!("#{id}-"), len);
         self.next_id += 1;
@@ -59,6 +64,6 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
                 Draft { id, topic: self.image.topic, route: self.setup.route(), value, timestamp };
             self.counts.take(&mut self.oracle.ledger, draft, result.is_ok());
         }
-        self.audit()
+        Ok(())
     }
 }

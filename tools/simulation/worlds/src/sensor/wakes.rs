@@ -5,21 +5,23 @@ use crate::failure::{Verdict, ensure};
 use crate::feature::Feature;
 use crate::oracle::progress;
 use crate::run::BOOT_TIME;
-use crate::sensor::Run;
 use crate::sensor::login::Login;
 use crate::sensor::modem::{Cue, while_powered};
+use crate::sensor::{Device, Run};
 use crate::trace::trace;
 use embedded_io::{ErrorKind, Write};
-use kafka_sensor::{Action, Cause, Modem as _};
+use kafka_sensor::{Action, Cause, Commands, Event, Modem as _};
 use std::time::Duration;
 
 /// The least time after a flush that has failed. A backoff ends with its wake, so the pause is the program's job.
-const FLUSH_PAUSE: Duration = Duration::from_millis(25);
+pub const FLUSH_PAUSE: Duration = Duration::from_millis(25);
 
 /// The state of a loop around `poll`. It lasts over the events of the story.
 pub struct Wake<'w> {
     /// The time at which the program gives up.
     end: Duration,
+    /// `true` if the program polls its commands, and not only the sensor.
+    listens: bool,
     login: Option<Login<'w>>,
     /// The bytes for the next poll.
     input: Vec<u8>,
@@ -27,14 +29,21 @@ pub struct Wake<'w> {
     read_end: Option<Duration>,
 }
 
+/// The result of one poll.
+enum Step {
+    Working,
+    Command(Verdict),
+    Done,
+}
+
 impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
-    /// Lets time pass. While records wait, the device wakes with pauses that grow.
+    /// Lets time pass. While records or commands wait, the device wakes with pauses that grow.
     pub(super) fn wait(&mut self, time: Duration) -> Verdict {
         let (start, end) = (clock::now(), clock::now() + time);
         while clock::now() < end {
             self.work_until(end)?;
-            let pause =
-                if self.status().waiting == 0 { time } else { clock::now() - start + SECOND };
+            let is_done = self.status().waiting == 0 && !self.listener.is_behind();
+            let pause = if is_done { time } else { clock::now() - start + SECOND };
             self.modem.pass(pause.min(end.saturating_sub(clock::now())));
         }
         // A restart forgets the cause.
@@ -79,18 +88,24 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
             self.meter.wake();
         }
         let result = while_powered(|| {
-            if self.world.has(Feature::Flush) { self.flush(end) } else { self.poll_until(end) }
+            if !self.world.has(Feature::Flush) {
+                self.poll_until(end)
+            } else if self.listens() {
+                self.receive(end)
+            } else {
+                self.flush(end)
+            }
         });
         result.unwrap_or_else(|| self.restart(BOOT_TIME))?;
         self.audit()
     }
 
-    fn login(&self) -> impl Fn() -> Option<Login<'w>> + use<'w, W, P> {
+    pub(super) fn login(&self) -> impl Fn() -> Option<Login<'w>> + use<'w, W, P> {
         let (world, is_wrong) = (self.world, self.modem.site.suffers(&[Feature::WrongPassword]));
         move || Login::new(world, is_wrong)
     }
 
-    fn flush(&mut self, end: Duration) -> Verdict {
+    pub(super) fn flush(&mut self, end: Duration) -> Verdict {
         let (start, login) = (clock::now(), self.login());
         let timeout = self.wake_time().min(end - start);
         let sensor = self.sensor.as_mut().expect("the power is on");
@@ -121,6 +136,7 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
     fn poll_until(&mut self, end: Duration) -> Verdict {
         let mut wake = self.wake.take().unwrap_or_else(|| Wake {
             end: clock::now() + self.wake_time(),
+            listens: self.listens(),
             login: self.login()(),
             input: Vec::new(),
             read_end: None,
@@ -131,32 +147,58 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
                 return Ok(());
             }
             match self.step(&mut wake, end) {
-                Ok(true) => {}
-                Ok(false) => {
+                Ok(Step::Working) => {}
+                Ok(Step::Command(verdict)) => {
+                    verdict?;
+                    wake.listens = self.obey()?;
+                }
+                Ok(Step::Done) => {
                     ensure!(
                         !self.modem.is_connected(),
                         "cost: the sensor is done with an open connection",
                         ""
                     );
-                    return self.check_flush(Ok(()));
+                    self.check_flush(Ok(()))?;
+                    if !wake.listens {
+                        return Ok(());
+                    }
+                    let cause = self.listener.cause();
+                    ensure!(
+                        cause.is_none(),
+                        "truth: the sensor is done before its commands",
+                        "{cause:?}"
+                    );
+                    return self.end_wake();
                 }
                 Err(_) if clock::now() >= wake.end => break,
                 Err(_) => {
                     self.modem.close();
                     let now = self.modem.now();
-                    self.sensor().disconnected(now);
+                    match self.parties(&wake) {
+                        (sensor, Some(commands)) => commands.disconnected(sensor, now),
+                        (sensor, None) => sensor.disconnected(now),
+                    }
                 }
             }
         }
         trace!("story", "the program gives up");
         self.modem.close();
         let now = self.modem.now();
-        self.sensor().stop(now);
-        Ok(())
+        match self.parties(&wake) {
+            (sensor, Some(commands)) => commands.stop(sensor, now),
+            (sensor, None) => sensor.stop(now),
+        }
+        if wake.listens { self.end_wake() } else { Ok(()) }
     }
 
-    /// Takes one action, or continues a read. Returns `false` if the sensor is done.
-    fn step(&mut self, wake: &mut Wake<'w>, end: Duration) -> Result<bool, ErrorKind> {
+    /// Returns the sensor, and its commands if `wake` reads them.
+    fn parties(&mut self, wake: &Wake<'w>) -> (&mut Device<'w, W, P>, Option<&mut Commands<'w>>) {
+        let sensor = self.sensor.as_mut().expect("the power is on");
+        (sensor, self.listener.commands.as_mut().filter(|_| wake.listens))
+    }
+
+    /// Takes one action, or continues a read.
+    fn step(&mut self, wake: &mut Wake<'w>, end: Duration) -> Result<Step, ErrorKind> {
         let (login, end) = (self.login(), end.min(wake.end));
         let (sensor, modem) = (self.sensor.as_mut().expect("the power is on"), &mut self.modem);
         if let Some(read_end) = wake.read_end.take() {
@@ -169,11 +211,22 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
                 }
                 Err(error) => return Err(error),
             }
-            return Ok(true);
+            return Ok(Step::Working);
         }
         let left = |end: Duration| (end - clock::now()).as_nanos().div_ceil(1_000_000) as u32;
         let sasl = wake.login.as_mut().map(|login| login as _);
-        match sensor.poll(modem.now(), &std::mem::take(&mut wake.input), sasl) {
+        let (now, input) = (modem.now(), std::mem::take(&mut wake.input));
+        let event = match self.listener.commands.as_mut().filter(|_| wake.listens) {
+            Some(commands) => commands.poll(sensor, now, &input, sasl),
+            None => Event::Action(sensor.poll(now, &input, sasl)),
+        };
+        let action = match event {
+            Event::Action(action) => action,
+            Event::Command(command) => {
+                return Ok(Step::Command(self.inbox.take(&modem.site, &command)));
+            }
+        };
+        match action {
             Action::Connect { host, port, timeout_ms } => {
                 wake.login = login();
                 modem.set_timeout(timeout_ms.min(left(wake.end)));
@@ -185,8 +238,8 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
             }
             Action::Close => modem.close(),
             Action::Sleep { millis } => modem.sleep(millis.min(left(end))),
-            Action::Done => return Ok(false),
+            Action::Done => return Ok(Step::Done),
         }
-        Ok(true)
+        Ok(Step::Working)
     }
 }

@@ -36,7 +36,7 @@ impl Episode<'_> {
             Feature::BootstrapUpdates => Event::Sensor(Incident::NewBootstrap),
             Feature::TopicUpdates => Event::Sensor(Incident::NewTopic(topic)),
             Feature::Clones => Event::Sensor(Incident::Clone),
-            _ => unreachable!("{feature:?} is no episode"),
+            _ => return self.add_for_commands(feature),
         };
         self.events.push(event);
     }

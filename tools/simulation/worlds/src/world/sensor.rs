@@ -5,6 +5,7 @@ use crate::feature::{Feature, Features};
 use crate::oracle::ledger::Route;
 use crate::world::World;
 use crate::world::broker::{Broker, bootstrap_list};
+use crate::world::commands::Subscription;
 use crate::world::firmware::Firmware;
 use crate::world::topic::Topic;
 use std::fmt;
@@ -76,10 +77,11 @@ impl Setup {
         }
     }
 
-    /// Returns an upper bound for the bytes of a search and a batch.
+    /// Returns an upper bound for the bytes of a search, a batch and a response with commands.
     pub fn max_transfer(&self, world: &World) -> usize {
         let others = if world.has(Feature::OtherProducers) { 2 * DEFAULT_SEARCH } else { 0 };
-        2 * self.flash_size() + others.min(self.max_search_bytes)
+        let commands = world.commands.as_ref().map_or(0, Subscription::max_response);
+        2 * self.flash_size() + others.min(self.max_search_bytes) + commands
     }
 
     pub fn flash_size(&self) -> usize {
