@@ -3,6 +3,7 @@
 pub(crate) mod flash;
 pub(crate) mod link;
 pub(crate) mod modem;
+pub(crate) mod radio;
 pub(crate) mod socket;
 pub(crate) mod tls;
 

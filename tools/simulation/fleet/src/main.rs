@@ -7,6 +7,7 @@ mod cluster;
 mod cuts;
 mod device;
 mod memory;
+mod month;
 mod refusals;
 mod sensor;
 
@@ -25,6 +26,9 @@ usage: kafka-codec-fleet COMMAND, where DIR is the directory of a cluster from t
   memory DIR                                    the heap and disk space that a broker needs for a producer
   sensors DIR DEVICES EXPIRATION_MS SEED        the same as `cuts`, with kafka-sensor
   sensor-wakes DIR OLD_DIR                      the cost of a wake of kafka-sensor, on Kafka 4.4 and on 3.9
+  sensor-commands DIR                           the cost of a wake of kafka-sensor with commands, on two brokers
+  sensor-month DIR CERTIFICATES MQTT_PORT MQTT_TLS_PORT SEED
+                                                a month's traffic of kafka-sensor and of MQTT, with TLS and power cuts
   sensor-denials DIR                            the status of kafka-sensor with a wrong password and without ACLs";
 
 fn main() -> ExitCode {
@@ -57,6 +61,13 @@ fn run(arguments: &[&str]) -> Option<bool> {
         }
         ["sensor-wakes", dir, old_dir] => {
             return Some(bench::sensor::run(&Cluster::open(dir), &Cluster::open(old_dir)));
+        }
+        ["sensor-commands", dir] => {
+            return Some(bench::sensor::run_with_commands(&Cluster::open(dir)));
+        }
+        ["sensor-month", dir, certificates, port, tls_port, seed] => {
+            let ports = [port.parse().ok()?, tls_port.parse().ok()?];
+            return Some(month::run(&Cluster::open(dir), certificates, ports, seed.parse().ok()?));
         }
         ["sensor-denials", dir] => sensor::denials::run(&Cluster::open(dir)),
         ["changes", dir] => changes::run(&Cluster::open(dir)),

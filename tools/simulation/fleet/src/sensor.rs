@@ -6,15 +6,16 @@ mod modem;
 use crate::cluster::unix_ms;
 use crate::device::link::{Cut, PATIENCE};
 use crate::device::modem::Cost;
+use crate::device::radio::Radio;
 use crate::sensor::modem::Modem;
-use kafka_codec::session::sasl::{Plain, Scram, Sha256};
-use kafka_sensor::{Cause, Config, Sensor, Status};
+use kafka_codec::session::sasl::{Mechanism, Plain, Scram, Sha256};
+use kafka_sensor::{Cause, Commands, Config, Sensor, Status};
 use std::time::Duration;
 
 /// The pages are small, so that a few wakes fill them and power cuts also tear erases.
 pub(crate) type Flash = crate::device::flash::Flash<256>;
 
-const USER: &str = "alice";
+pub(crate) const USER: &str = "alice";
 pub(crate) const PASSWORD: &str = "alice-secret";
 
 /// A device's program, and its flash.
@@ -26,8 +27,12 @@ pub(crate) struct Program<'a> {
     /// The expiration of producer ids that the program states.
     pub(crate) expiration: Option<Duration>,
     pub(crate) has_clock: bool,
+    /// The time by which the clock is behind, so that a wake seems long ago to later ones.
+    pub(crate) clock_lag: Duration,
     /// The age of a reading, if it carries the time of its measurement.
     pub(crate) age: Option<Duration>,
+    /// The topic whose first partition has the device's commands.
+    pub(crate) commands: Option<&'a str>,
     /// The time after which a wake gives up.
     pub(crate) timeout: Duration,
     pub(crate) flash: Flash,
@@ -49,8 +54,10 @@ pub(crate) struct Wake {
     /// The status after the last call that has ended before the power failed.
     pub(crate) status: Option<Status>,
     pub(crate) is_stored: bool,
-    /// The result of `flush`, or `None` after a power cut.
+    /// The result of `flush` or of the last `receive`, or `None` after a power cut.
     pub(crate) flushed: Option<Result<(), Cause>>,
+    /// The values of the commands that the program has received.
+    pub(crate) commands: Vec<String>,
 }
 
 impl<'a> Program<'a> {
@@ -63,7 +70,9 @@ impl<'a> Program<'a> {
             sasl: Sasl::None,
             expiration: None,
             has_clock: true,
+            clock_lag: Duration::ZERO,
             age: None,
+            commands: None,
             timeout: PATIENCE,
             flash: Flash::default(),
         }
@@ -78,11 +87,22 @@ impl<'a> Program<'a> {
 
     /// Boots, takes a reading if there is one, and runs until all is delivered, the time is up or the power fails.
     pub(crate) fn wake(&self, value: Option<&str>, cut: Option<Cut>) -> Wake {
+        self.boot(value, cut, None)
+    }
+
+    /// Runs a wake over TLS, for as long as `radio` has power.
+    pub(crate) fn wake_with_radio(&self, value: &str, radio: &Radio) -> Wake {
+        self.boot(Some(value), None, Some(radio.clone()))
+    }
+
+    fn boot(&self, value: Option<&str>, cut: Option<Cut>, radio: Option<Radio>) -> Wake {
         self.flash.power_on(match cut {
             Some(Cut::Flash { after, seed }) => Some((after, seed)),
             _ => None,
         });
-        let (mut wake, mut modem) = (Wake::default(), Modem::new(&self.flash, self.has_clock, cut));
+        let clock_lag = self.has_clock.then_some(self.clock_lag);
+        let (mut wake, mut modem) =
+            (Wake::default(), Modem::new(&self.flash, clock_lag, cut, radio));
         self.run(value, &mut modem, &mut wake);
         Wake { cost: modem.cost(), ..wake }
     }
@@ -106,17 +126,47 @@ impl<'a> Program<'a> {
             (wake.is_stored, wake.status) = (true, Some(sensor.status()));
         }
 
-        let flushed = self.if_powered(match self.sasl {
-            Sasl::None => sensor.flush(modem, self.timeout),
+        let flushed = match self.sasl {
+            Sasl::None => self.exchange(&mut sensor, modem, None::<fn() -> Plain<'static>>, wake),
             Sasl::Plain { password } => {
-                sensor.flush_with_sasl(modem, self.timeout, || Plain { username: USER, password })
+                self.exchange(&mut sensor, modem, Some(|| Plain { username: USER, password }), wake)
             }
-            Sasl::ScramSha256 { password } => sensor.flush_with_sasl(modem, self.timeout, || {
-                Scram::<Sha256>::new(USER, password, std::array::from_fn(|_| fastrand::u8(..)))
-            }),
-        })?;
-        (wake.flushed, wake.status) = (Some(flushed), Some(sensor.status()));
+            Sasl::ScramSha256 { password } => {
+                let nonce = || std::array::from_fn(|_| fastrand::u8(..));
+                let login = || Scram::<Sha256>::new(USER, password, nonce());
+                self.exchange(&mut sensor, modem, Some(login), wake)
+            }
+        };
+        (wake.flushed, wake.status) = (Some(self.if_powered(flushed)?), Some(sensor.status()));
         Some(())
+    }
+
+    /// Delivers the readings. If the program has commands, it also notes each in `wake`, and confirms it.
+    fn exchange<M: Mechanism>(
+        &self,
+        sensor: &mut Sensor<'_, &Flash>,
+        modem: &mut Modem<'_>,
+        login: Option<impl Fn() -> M>,
+        wake: &mut Wake,
+    ) -> Result<(), Cause> {
+        let Some(topic) = self.commands else {
+            return match login {
+                Some(login) => sensor.flush_with_sasl(modem, self.timeout, login),
+                None => sensor.flush(modem, self.timeout),
+            };
+        };
+        let mut buffer = [0; 256];
+        let mut commands = Commands::open(sensor, topic, 0, &mut buffer)?;
+        loop {
+            let command = match &login {
+                Some(login) => commands.receive_with_sasl(sensor, modem, self.timeout, login)?,
+                None => commands.receive(sensor, modem, self.timeout)?,
+            };
+            let Some(command) = self.if_powered(command).flatten() else { return Ok(()) };
+            let value = command.value.expect("the sensor skips no command");
+            wake.commands.push(String::from_utf8_lossy(value).into());
+            commands.confirm(sensor)?;
+        }
     }
 
     /// Discards the result of a call during which the power has failed, since no real program sees it.

@@ -53,6 +53,13 @@ impl Topic<'_> {
             .collect()
     }
 
+    /// Appends a record to the first partition, in a batch of its own.
+    pub(crate) fn append(&self, key: &str, value: &str) {
+        let batch = batch(BatchOptions::default(), Some(key), value);
+        let results = self.produce(&mut self.connect(self.leader(0)), 0, &[batch]);
+        assert_eq!(results[0].0, ErrorCode::None);
+    }
+
     /// Lets `count` other producers in each partition write their batch number `sequence`. One broker has to lead all partitions.
     pub(crate) fn add_crowd(&self, count: i64, sequence: usize) {
         const THREADS: usize = 8;

@@ -45,6 +45,45 @@ pub(crate) fn run(cluster: &Cluster, old: &Cluster) -> bool {
     table.finish()
 }
 
+/// Prints the table of wakes that also check for commands. `cluster` has two brokers. Returns `true` if all targets are met.
+pub(crate) fn run_with_commands(cluster: &Cluster) -> bool {
+    warm_up(cluster);
+    let [topic, commands] =
+        &["readings", "commands"].map(|name| Topic::create(cluster, name, 1, &[]));
+    let new = |id| Program {
+        commands: Some(&commands.name),
+        ..Program::new(cluster.address(), &topic.name, id)
+    };
+    let with_plain = |id| Program {
+        bootstrap: &cluster.brokers[0].sasl_address,
+        sasl: Sasl::Plain { password: PASSWORD },
+        ..new(id)
+    };
+    let mut table = Table::default();
+    table.begin_wakes("Wake of kafka-sensor with commands");
+    let one_trip = Budget::RoundTrips(1);
+
+    if commands.leader(0) != topic.leader(0) {
+        commands.move_leader(0);
+    }
+    let program = new(1);
+    table.wake("no command, same leader", &usual(topic, &program), one_trip);
+    table.wake("the same with PLAIN", &usual(topic, &with_plain(2)), one_trip);
+    let wake = program.wake(None, None);
+    assert_eq!(wake.flushed, Some(Ok(())));
+    table.wake("no command and no reading", &wake.cost, one_trip);
+    let command = reading(1, 0);
+    commands.append(&program.key, &command);
+    let wake = program.deliver(&reading(1, 2));
+    assert_eq!(wake.commands, [command]);
+    table.wake("one command of 20 bytes, same leader", &wake.cost, Budget::None);
+
+    commands.move_leader(0);
+    table.wake("no command, another leader", &usual(topic, &new(3)), Budget::None);
+    table.wake("the same with PLAIN", &usual(topic, &with_plain(4)), Budget::None);
+    table.finish()
+}
+
 /// Measures the second wake of a new device.
 fn usual(topic: &Topic<'_>, program: &Program<'_>) -> Cost {
     let [first, second] = readings(program);

@@ -1,4 +1,4 @@
-//! The modem of kafka-sensor on a socket that counts its traffic. It cuts the power at the first Produce request.
+//! The modem of kafka-sensor on a socket that counts its traffic. It cuts the power at the first Produce request, or with its radio.
 //!
 //! Without power, the flash and the socket fail, and the timer jumps ahead, so that `flush` returns without any effect.
 
@@ -6,32 +6,47 @@ use crate::admin::read_frame;
 use crate::cluster::unix_ms;
 use crate::device::link::{Cut, PATIENCE};
 use crate::device::modem::{Cost, requests};
-use crate::device::socket::{Meter, Socket};
+use crate::device::radio::{Radio, Tls};
+use crate::device::socket::{Meter, Socket, Stream};
 use crate::sensor::Flash;
 use kafka_codec::ApiKey;
 use kafka_sensor::Time;
-use std::io::{self, ErrorKind, Read, Write};
+use std::io::{self, ErrorKind};
 use std::time::{Duration, Instant};
 
 pub(super) struct Modem<'f> {
     flash: &'f Flash,
-    has_clock: bool,
+    /// The time by which the clock is behind, or `None` without a clock.
+    clock_lag: Option<Duration>,
     cut: Option<Cut>,
+    radio: Option<Radio>,
     boot: Instant,
     /// The time that has seemed to pass since the power failed.
     skipped: Duration,
     timeout: Duration,
     meter: Meter,
-    socket: Option<Socket>,
+    socket: Option<Connection>,
     /// The bytes that were written since the last read. They leave at the next read, when the requests are complete.
     unsent: Vec<u8>,
 }
 
+enum Connection {
+    Plain(Socket),
+    Tls(Box<Tls>),
+}
+
 impl<'f> Modem<'f> {
-    pub(super) fn new(flash: &'f Flash, has_clock: bool, cut: Option<Cut>) -> Self {
-        let (skipped, meter, socket, unsent) = Default::default();
+    /// Returns a modem that connects through `radio` with TLS, or else without.
+    pub(super) fn new(
+        flash: &'f Flash,
+        clock_lag: Option<Duration>,
+        cut: Option<Cut>,
+        radio: Option<Radio>,
+    ) -> Self {
+        let (skipped, socket, unsent) = Default::default();
+        let meter = radio.as_ref().map(|radio| radio.meter.clone()).unwrap_or_default();
         let (boot, timeout) = (Instant::now(), PATIENCE);
-        Self { flash, has_clock, cut, boot, skipped, timeout, meter, socket, unsent }
+        Self { flash, clock_lag, cut, radio, boot, skipped, timeout, meter, socket, unsent }
     }
 
     pub(super) fn cost(&self) -> Cost {
@@ -39,6 +54,9 @@ impl<'f> Modem<'f> {
     }
 
     fn check_power(&self) -> io::Result<()> {
+        if self.radio.as_ref().is_some_and(Radio::is_off) {
+            self.flash.power_off();
+        }
         if self.flash.is_off() { Err(ErrorKind::NetworkDown.into()) } else { Ok(()) }
     }
 
@@ -47,6 +65,7 @@ impl<'f> Modem<'f> {
         self.check_power()?;
         let frames = std::mem::take(&mut self.unsent);
         let socket = self.socket.as_mut().expect("the sensor uses only an open connection");
+        let mut socket = socket.stream();
         self.meter.0.borrow_mut().requests.extend(requests(&frames));
         let produce = requests(&frames).position(|(api, _)| api == ApiKey::PRODUCE);
         match (self.cut, produce) {
@@ -56,12 +75,31 @@ impl<'f> Modem<'f> {
             (Some(Cut::AfterSend), _) => socket.write_all(&frames)?,
             (Some(Cut::BeforeSave), Some(index)) => {
                 socket.write_all(&frames)?;
-                (0..=index).try_for_each(|_| read_frame(socket).map(drop))?;
+                (0..=index).try_for_each(|_| read_frame(&mut socket).map(drop))?;
             }
         }
         self.socket = None;
         self.flash.power_off();
         self.check_power()
+    }
+
+    fn receive(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        self.send()?;
+        let socket = self.socket.as_mut().expect("is still open");
+        // Over TLS, no trial waits for a silent broker.
+        if let Connection::Plain(socket) = socket {
+            socket.set_read_timeout(self.timeout)?;
+        }
+        socket.stream().read(buffer)
+    }
+}
+
+impl Connection {
+    fn stream(&mut self) -> &mut dyn Stream {
+        match self {
+            Self::Plain(socket) => socket,
+            Self::Tls(tls) => tls,
+        }
     }
 }
 
@@ -71,7 +109,7 @@ impl kafka_sensor::Modem for Modem<'_> {
             self.skipped += PATIENCE;
         }
         let millis = (self.boot.elapsed() + self.skipped).as_millis() as u32;
-        Time { millis, unix_millis: self.has_clock.then(unix_ms) }
+        Time { millis, unix_millis: self.clock_lag.map(|lag| unix_ms() - lag.as_millis() as i64) }
     }
 
     fn sleep(&mut self, millis: u32) {
@@ -87,7 +125,12 @@ impl kafka_sensor::Modem for Modem<'_> {
 
     fn connect(&mut self, host: &str, port: u16) -> io::Result<()> {
         self.check_power()?;
-        self.socket = Some(self.meter.open(host, port)?);
+        let opened = match &self.radio {
+            Some(radio) => radio.open(host, port).map(|tls| Connection::Tls(tls.into())),
+            None => self.meter.open(host, port).map(Connection::Plain),
+        };
+        self.check_power()?;
+        self.socket = Some(opened?);
         Ok(())
     }
 
@@ -102,10 +145,9 @@ impl embedded_io::ErrorType for Modem<'_> {
 
 impl embedded_io::Read for Modem<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        self.send()?;
-        let socket = self.socket.as_mut().expect("is still open");
-        socket.set_read_timeout(self.timeout)?;
-        socket.read(buffer).map_err(|error| match error.kind() {
+        let received = self.receive(buffer);
+        self.check_power()?;
+        received.map_err(|error| match error.kind() {
             ErrorKind::WouldBlock => ErrorKind::TimedOut.into(),
             _ => error,
         })
