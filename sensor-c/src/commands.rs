@@ -76,10 +76,8 @@ pub unsafe extern "C" fn kafka_sensor_subscribe(
         // SAFETY: The caller keeps the topic valid, and gives up the memory. No earlier subscription uses that any more.
         let (topic, (room, buffer)) =
             unsafe { (text(topic)?, split::<_, SUBSCRIPTION_SIZE>(memory, size)?) };
-        let commands = room.write(
-            Commands::open(&state.sensor, topic, checked_partition(partition)?, buffer)
-                .map_err(code_of)?,
-        );
+        let commands = room
+            .write(Commands::new(topic, checked_partition(partition)?, buffer).map_err(code_of)?);
         if max_batch_bytes > 0 {
             commands.set_max_batch_bytes(max_batch_bytes);
         }

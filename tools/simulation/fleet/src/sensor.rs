@@ -156,7 +156,7 @@ impl<'a> Program<'a> {
             };
         };
         let mut buffer = [0; 256];
-        let mut commands = Commands::open(sensor, topic, 0, &mut buffer)?;
+        let mut commands = Commands::new(topic, 0, &mut buffer)?;
         loop {
             let command = match &login {
                 Some(login) => commands.receive_with_sasl(sensor, modem, self.timeout, login)?,

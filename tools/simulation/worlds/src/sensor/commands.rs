@@ -73,8 +73,8 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
         let buffer =
             self.listener.buffers.next().unwrap_or_else(|| vec![0; settings.buffer].leak());
         buffer.fill(0xa5);
-        let mut commands = Commands::open(self.sensor(), topic, partition as u32, buffer)
-            .expect("the settings are valid");
+        let mut commands =
+            Commands::new(topic, partition as u32, buffer).expect("the settings are valid");
         settings
             .max_batch_bytes
             .iter()
