@@ -36,6 +36,8 @@ pub struct Log {
     /// By offset.
     live: Vec<Record>,
     destroyed: Vec<Record>,
+    /// The highest end of the log before an unclean election.
+    former_end: usize,
 }
 
 /// An amount of records that were delivered, refused or consumed.
@@ -93,7 +95,7 @@ impl<'w> Oracle<'w> {
     }
 
     fn sync_partition(&mut self, site: &Site<'_>, topic: usize, partition: usize) -> Verdict {
-        let live = &mut self.logs[topic][partition].live;
+        let Log { live, former_end, .. } = &mut self.logs[topic][partition];
         if site.end_offset(topic, partition) > live.len() {
             for record in site.cluster().records(
                 &self.world.topics[topic].name,
@@ -101,6 +103,9 @@ impl<'w> Oracle<'w> {
                 live.len() as i64,
             ) {
                 self.ledger.find(topic, partition, &record)?;
+                if live.len() < *former_end {
+                    self.ledger.note_reused_offset(&record);
+                }
                 live.push(record);
             }
         }
@@ -133,6 +138,10 @@ impl<'w> Oracle<'w> {
                         (from, "a truncated log", !self.world.has(EventHubs))
                     }
                     _ => continue,
+                };
+                log.former_end = match loss {
+                    Loss::Tail { .. } => log.former_end.max(log.live.len()),
+                    _ => 0,
                 };
                 let lost = from.min(log.live.len())..log.live.len();
                 self.readings.lose(topic, partition, lost.clone(), cause, is_detectable);

@@ -44,6 +44,8 @@ pub struct Entry {
     pub is_forgotten: bool,
     /// `true` if the log has ever had the record.
     pub was_written: bool,
+    /// `true` if the newest copy is at an offset that an unclean election has freed.
+    has_reused_offset: bool,
     /// The number of copies in the log now.
     copies: usize,
 }
@@ -139,6 +141,7 @@ impl<'w> Ledger<'w> {
             may_go_ahead,
             is_forgotten: false,
             was_written: false,
+            has_reused_offset: false,
             copies: 0,
         });
     }
@@ -185,6 +188,10 @@ impl<'w> Ledger<'w> {
             if !self.world.has_store() && clock::now() > entry.taken_at + 24 * HOUR {
                 entry.copies = 1;
             }
+            // Documented: after an unclean election, a sensor's search can begin after its batch.
+            if std::mem::take(&mut entry.has_reused_offset) && self.world.sensor.is_some() {
+                entry.copies = entry.copies.saturating_sub(1).max(1);
+            }
             return Ok(());
         }
         self.work.add(value.len());
@@ -230,6 +237,12 @@ impl<'w> Ledger<'w> {
             entry.taken_at
         );
         Ok(())
+    }
+
+    pub fn note_reused_offset(&mut self, record: &Record) {
+        if let Some(index) = self.index_of(record) {
+            self.entries[index].has_reused_offset = true;
+        }
     }
 
     pub fn destroy(&mut self, record: &Record) {
