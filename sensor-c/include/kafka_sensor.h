@@ -32,7 +32,7 @@
 /**
  * The bytes at the start of a sensor's memory that hold its state. It is a multiple of 8.
  */
-#define KAFKA_SENSOR_STATE_SIZE (1152 + 40 * sizeof(void *))
+#define KAFKA_SENSOR_STATE_SIZE (1320 + 40 * sizeof(void *))
 
 /**
  * The bytes at the start of a subscription's memory that hold its state. It is a multiple of 8.
@@ -345,7 +345,7 @@ typedef struct kafka_sensor_flash {
      */
     void *context;
     /**
-     * The size of the region: four or more times KAFKA_SENSOR_FLASH_PAGE_SIZE, or up to 14 times if that is as small as 128.
+     * The size of the region: four or more times KAFKA_SENSOR_FLASH_PAGE_SIZE, or up to 20 times if that is as small as 128.
      */
     uint32_t size;
     /**

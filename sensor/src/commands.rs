@@ -5,6 +5,7 @@ use crate::inbox::{HEADER_LEN, Inbox};
 use crate::modem::{Modem, NO_SASL};
 use crate::sensor::{Action, Sensor};
 use crate::status::Cause;
+use crate::store::Unsaved;
 use crate::time::Time;
 use core::time::Duration;
 use embedded_storage::nor_flash::NorFlash;
@@ -99,7 +100,7 @@ impl<'a> Commands<'a> {
         self.inbox.wake(sensor.outbox.config, &sensor.outbox.store.tail);
         let result = sensor.run(modem, timeout, mechanism, Some(&mut self.inbox));
         if result.is_ok() && self.inbox.has_command() {
-            return Ok(self.inbox.take());
+            return Ok(self.take(sensor));
         }
         self.inbox.give_up();
         // Records can be pending for a whole wake only because the commands have taken it.
@@ -107,6 +108,12 @@ impl<'a> Commands<'a> {
             (Ok(()) | Err(Cause::Pending), Some(cause)) => Err(cause),
             (result, _) => result.map(|()| None),
         }
+    }
+
+    fn take<F: NorFlash, B>(&mut self, sensor: &mut Sensor<'_, F, B>) -> Option<Command<'_>> {
+        // A command can make the program restart. If the flash fails, the next save reports it.
+        _ = sensor.outbox.store.save(Unsaved::Progress);
+        self.inbox.take()
     }
 
     /// Saves the offset after the last command that was returned, which confirms the earlier ones too.
@@ -140,8 +147,7 @@ impl<'a> Commands<'a> {
         self.inbox.wake(sensor.outbox.config, &sensor.outbox.store.tail);
         if sensor.has_command(Some(&mut self.inbox)) {
             return self
-                .inbox
-                .take()
+                .take(sensor)
                 .map_or(Event::Action(Action::Sleep { millis: 0 }), Event::Command);
         }
         Event::Action(sensor.poll_with(now, input, sasl, Some(&mut self.inbox)))

@@ -319,10 +319,15 @@ impl Connection {
             }
             throttle_ms = throttle_ms.max(self.response.throttle_ms.max(0) as u32);
             self.due = [second, third, fourth, None];
-            self.framing = Framing::new();
-            self.response = Response::new();
+            self.begin_response();
         }
         Ok(Input::Complete { throttle_ms })
+    }
+
+    #[inline(never)] // The new values stay off the stack of the caller.
+    fn begin_response(&mut self) {
+        self.framing = Framing::new();
+        self.response = Response::new();
     }
 
     /// Acts on a complete response. Returns `false` if the leader is another broker.

@@ -21,6 +21,8 @@ const OLDEST: i64 = -1;
 pub(crate) struct Inbox<'a> {
     /// `true` between two wakes.
     pub(crate) is_asleep: bool,
+    /// `false` until the first wake has loaded `saved`.
+    is_loaded: bool,
     pub(crate) cause: Cause,
     queue: Queue<'a>,
     pub(crate) topic: &'a str,
@@ -52,6 +54,7 @@ impl<'a> Inbox<'a> {
             next: Place::default(),
             end: None,
             is_asleep: true,
+            is_loaded: false,
             cause: Cause::Pending,
             producer: -1,
             suspect: None,
@@ -74,12 +77,11 @@ impl<'a> Inbox<'a> {
         if is_moved {
             saved.confirmed.offset = OLDEST;
         }
-        if is_moved || saved.is_whole == 0 || saved.route.bootstrap != Route::fingerprint(config) {
+        if is_moved || saved.route.bootstrap != Route::fingerprint(config) {
             saved.route.restart(config);
-            saved.is_whole = 1;
         }
         (self.next, self.taken, self.end) = (saved.confirmed, None, None);
-        self.cause = Cause::Pending;
+        (self.is_loaded, self.cause) = (true, Cause::Pending);
         self.queue.clear();
     }
 
@@ -132,8 +134,7 @@ impl<'a> Inbox<'a> {
         if !self.is_asleep && self.queue.is_empty() {
             *self.taken.as_mut().unwrap_or(&mut self.saved.confirmed) = self.next;
         }
-        // Before the first wake, the state is not loaded.
-        self.saved.is_whole != 0 && tail.save(&mut self.saved)
+        self.is_loaded && tail.save(&mut self.saved)
     }
 
     /// Takes the log that Metadata names.

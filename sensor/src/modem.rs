@@ -121,7 +121,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
                 Action::Done => return Ok(()),
             };
             // An action that the timeout has cut short says nothing about the address.
-            if !works && timer.left(modem.now()).is_some() {
+            if !works && (!self.is_connected() || timer.left(modem.now()).is_some()) {
                 self.disconnected_with(modem.now(), reader.as_deref_mut());
                 modem.close();
                 is_open = false;

@@ -66,7 +66,7 @@ pub(crate) fn is_same_topic(one: &[u8; 16], other: &[u8; 16]) -> bool {
 
 impl<'a, F: NorFlash> Outbox<'a, F> {
     /// Returns an outbox that has yet to be [opened](Self::open).
-    #[inline]
+    #[inline(never)] // Its parts stay off the stack of the caller.
     pub(crate) fn new(config: &'a Config<'a>, flash: F, region: Range<u32>) -> Self {
         Self {
             config,

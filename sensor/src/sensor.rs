@@ -76,7 +76,7 @@ pub enum Action<'s> {
 impl<'a, F: NorFlash> Sensor<'a, F> {
     /// Opens the store in `region` of `flash`, or starts one if the region is blank. The buffer has 512 bytes.
     ///
-    /// The region needs four pages, or up to 14 if they are as small as 128 bytes. Pass `&mut flash` to keep the driver, for
+    /// The region needs four pages, or up to 20 if they are as small as 128 bytes. Pass `&mut flash` to keep the driver, for
     /// example to call [`erase`](crate::erase) after an error.
     ///
     /// # Errors

@@ -167,7 +167,7 @@ impl<F: NorFlash> Store<F> {
         let mut bytes = [0; state::MAX_LEN];
         self.states[1].copy(&mut self.chip, &entry, 0, &mut bytes)?;
         let len = self.transfer(&mut bytes, true) as u32;
-        self.tail.len = entry.len.saturating_sub(len).min(self.tail.bytes.len() as u32) as u8;
+        self.tail.len = entry.len.saturating_sub(len).min(self.tail.bytes.len() as u32) as u16;
         self.states[1].copy(&mut self.chip, &entry, len, &mut self.tail.bytes)?;
         Ok(true)
     }
@@ -180,8 +180,7 @@ impl<F: NorFlash> Store<F> {
         }
         let mut bytes = [0; state::MAX_LEN];
         let len = self.transfer(&mut bytes, false);
-        let tail_len = usize::from(self.tail.len).min(state::RESERVED_LEN as usize - len);
-        let tail = self.tail.bytes.get(..tail_len).unwrap_or_default();
+        let tail = self.tail.bytes.get(..self.tail.len.into()).unwrap_or_default();
         let parts = [bytes.get(..len).unwrap_or_default(), tail];
         let number = self.generation;
         for _ in 0..2 {

@@ -32,7 +32,6 @@ pub(super) struct Framing {
 }
 
 impl Framing {
-    #[inline(never)]
     pub(super) fn new() -> Self {
         Self { frame: FrameDecoder::new(MAX_FRAME_LEN), has_correlation_id: false, body: None }
     }

@@ -88,8 +88,6 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
         if let Some(next) = self.receive(now, input, reader.as_deref_mut())? {
             return Ok(next);
         } else if self.has_command(reader.as_deref_mut()) {
-            // A command can make the program restart.
-            self.outbox.store.save(Unsaved::Progress)?;
             return Ok(Next::Sleep(0));
         }
         let Some(connection) = &mut self.connection else { return self.idle(now, reader) };
@@ -280,6 +278,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
         if let Some(connection) = &self.connection {
             set_turn(reader.as_deref_mut(), connection.party() == Party::Readings);
         }
+        let addresses = config.address_count() * if reader.is_some() { 2 } else { 1 };
         // The status reports the flash, whoever has needed it.
         let commands = self.if_commands(reader).filter(|_| cause != Cause::Flash);
         let reported = match commands.map(Reader::state) {
@@ -298,12 +297,12 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
         self.is_late = true;
         self.outbox.end_attempt(true);
 
-        // One dead address must not hide what the live brokers say.
+        // One dead address must not hide what the live brokers say. Each party tries each address.
         let is_silent = has_responded == Some(false)
             && matches!(cause, Cause::Unreachable | Cause::TimedOut | Cause::Disconnected);
         self.silent_failures = if is_silent { self.silent_failures.saturating_add(1) } else { 0 };
         let is_first = matches!(reported, Cause::Pending | Cause::Throttled);
-        if !is_silent || is_first || usize::from(self.silent_failures) > config.address_count() {
+        if !is_silent || is_first || usize::from(self.silent_failures) > addresses {
             *reported = cause;
         }
 

@@ -7,10 +7,10 @@ use heapless::String;
 pub(crate) const MAX_HOST_LEN: usize = 253;
 /// The size of the state with the longest host.
 pub(super) const MAX_LEN: usize = 116 + MAX_HOST_LEN;
-/// The size for which the state's rings have room. Later versions may append fields up to it.
-pub(super) const RESERVED_LEN: u32 = 448;
-/// The size of a [`Subscription`] with a host of 88 bytes. A longer one is cut off, and has to be looked up in each wake.
-const TAIL_LEN: usize = 144;
+/// The size of a [`Subscription`] with the longest host.
+const TAIL_LEN: usize = 55 + MAX_HOST_LEN;
+/// The size for which the state's rings have room.
+pub(super) const RESERVED_LEN: u32 = (MAX_LEN + TAIL_LEN) as u32;
 
 /// A pass over the fields that either loads or saves them, so that both have the same layout.
 pub(super) struct Transfer<'b> {
@@ -110,23 +110,21 @@ saved! {
         goes_first: u8,
         leader_epoch: i32,
         route: Route,
-        /// 0 if the host was cut off.
-        is_whole: u8,
     }
 }
 
 /// The bytes of the [`Subscription`], which follow the route. A program without commands keeps them as they are.
 pub(crate) struct Tail {
     pub(super) bytes: [u8; TAIL_LEN],
-    pub(super) len: u8,
+    pub(super) len: u16,
 }
 
 impl Tail {
     pub(super) const EMPTY: Self = Self { bytes: [0; TAIL_LEN], len: 0 };
 
     pub(crate) fn load(&self, subscription: &mut Subscription) {
-        // A new store has no bytes for these, and a host is appended.
-        (subscription.target, subscription.is_whole) = (0, 0);
+        // A new store has no bytes for the target, and a host is appended.
+        subscription.target = 0;
         subscription.route.host.clear();
         let mut bytes = self.bytes;
         let bytes = bytes.get_mut(..self.len.into()).unwrap_or_default();
@@ -138,7 +136,7 @@ impl Tail {
         let old = self.bytes;
         let mut transfer = Transfer { bytes: self.bytes.iter_mut(), loads: false };
         subscription.transfer(&mut transfer);
-        self.len = (TAIL_LEN - transfer.bytes.len()) as u8;
+        self.len = (TAIL_LEN - transfer.bytes.len()) as u16;
         !old.iter().eq(&self.bytes)
     }
 }

@@ -299,8 +299,8 @@ fn a_power_cut_repeats_only_the_command_that_was_not_confirmed() {
 }
 
 #[test]
-fn hosts_that_do_not_fit_the_state_are_looked_up() {
-    for len in [88, 89, 200, 253] {
+fn both_leaders_are_stored_whatever_the_length_of_their_hosts() {
+    for len in [9, 89, 253] {
         let settings = Settings { host: "h".repeat(len), ..Settings::default() };
         let ((cluster, partition), flash) = (cluster_for(settings, false), chip());
         cluster.add_alias("bootstrap:9092");
@@ -311,9 +311,62 @@ fn hosts_that_do_not_fit_the_state_are_looked_up() {
             sensor.send(b"1").unwrap();
             let result = receive(&mut sensor, &mut Link::new(&cluster), partition, 64, MINUTE);
             assert_eq!(result, (vec![value.into()], Ok(())));
-            assert_eq!(cluster.requests(ApiKey::METADATA) == before, len == 88 && value == "b");
+            assert_eq!(cluster.requests(ApiKey::METADATA) == before, value == "b");
         }
         assert_eq!(cluster.traffic().refused_connections, 0);
+    }
+}
+
+/// Returns a device that knows both leaders, and a partition whose only command is in a batch of more than 100 bytes.
+fn with_large_batch() -> (Cluster, u32, Chip) {
+    let ((cluster, partition), flash) = (cluster_for(Settings::default(), true), chip());
+    obey(&flash, &cluster, partition);
+    post(&cluster, partition, &[&"x".repeat(1_000)]);
+    (cluster, partition, flash)
+}
+
+#[test]
+fn an_abandoned_download_is_closed_at_any_timeout() {
+    for millis in 1..30 {
+        let (cluster, partition, flash) = with_large_batch();
+        cluster.set_link(kafka_sim::Link::default().round_trip(Duration::from_millis(10)));
+        let (mut sensor, mut link, buffer) =
+            (boot(&CONFIG, &flash), Link::new(&cluster), &mut [0; 64]);
+        let mut commands = Commands::new(COMMANDS, partition, buffer).unwrap();
+        commands.set_max_batch_bytes(100);
+        // The link panics at a second connection.
+        let first = commands.receive(&mut sensor, &mut link, Duration::from_millis(millis));
+        let mut reports = usize::from(matches!(first, Ok(Some(_))));
+        while commands.receive(&mut sensor, &mut link, MINUTE).unwrap().is_some() {
+            reports += 1;
+        }
+        assert_eq!(reports, 1, "with {millis} ms");
+    }
+}
+
+#[test]
+fn an_acknowledgement_is_saved_before_a_command_can_restart_the_device() {
+    let (cluster, partition, flash) = with_large_batch();
+    let (mut sensor, buffer) = (boot(&CONFIG, &flash), &mut [0; 64]);
+    sensor.send(b"2").unwrap();
+    let mut commands = Commands::new(COMMANDS, partition, buffer).unwrap();
+    commands.set_max_batch_bytes(100);
+    assert!(commands.receive(&mut sensor, &mut Link::new(&cluster), MINUTE).unwrap().is_some());
+    assert_eq!(boot(&CONFIG, &flash).status().delivered, 2);
+}
+
+#[test]
+fn dead_addresses_do_not_hide_the_causes_of_both_topics() {
+    let cluster = Cluster::new(Settings { creates_topics: false, ..Settings::default() });
+    let missing = Cause::Broker(ErrorCode::UnknownTopicOrPartition);
+    let config = Config::new("localhost:9092,dead:1,dead:2,dead:3,dead:4", TOPIC, b"boiler-7");
+    for seconds in (200..800).step_by(30) {
+        let mut sensor = boot(&config, &chip());
+        sensor.send(b"1").unwrap();
+        let (mut link, buffer) = (Link::new(&cluster), &mut [0; 64]);
+        let mut commands = Commands::new(COMMANDS, 0, buffer).unwrap();
+        let result = commands.receive(&mut sensor, &mut link, Duration::from_secs(seconds));
+        assert_eq!((result.err(), commands.cause()), (Some(missing), Some(missing)), "{seconds} s");
     }
 }
 

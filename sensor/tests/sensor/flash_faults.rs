@@ -71,17 +71,17 @@ fn cut_everywhere<const W: usize, const P: usize>(pages: usize, erased: u8) {
 
 #[test]
 fn power_cuts_with_words_of_1_byte() {
-    cut_everywhere::<1, 512>(4, 0xff);
+    cut_everywhere::<1, 512>(6, 0xff);
 }
 
 #[test]
 fn power_cuts_with_small_pages_that_erase_to_zero() {
-    cut_everywhere::<4, 128>(16, 0);
+    cut_everywhere::<4, 128>(20, 0);
 }
 
 #[test]
 fn power_cuts_with_words_of_32_bytes() {
-    cut_everywhere::<32, 128>(20, 0xff);
+    cut_everywhere::<32, 128>(26, 0xff);
     cut_everywhere::<32, 1024>(4, 0);
 }
 
@@ -103,7 +103,7 @@ fn passing_errors_are_not_taken_for_damage() {
 fn power_cuts_again_and_again_lose_nothing() {
     for seed in 0..40 {
         let _context = Context(format!("seed {seed}"));
-        let (cluster, flash) = (cluster(), Blocking::<8, 128>::blank(24, [0, 0xff][seed % 2]));
+        let (cluster, flash) = (cluster(), Blocking::<8, 128>::blank(28, [0, 0xff][seed % 2]));
         let (mut random, mut stored) = (fastrand::Rng::with_seed(seed as u64), Vec::new());
         let config = CONFIG.drop_oldest(seed % 4 > 1);
         for number in 0..200 {
@@ -141,7 +141,7 @@ fn power_cuts_again_and_again_lose_nothing() {
 fn a_torn_record_that_becomes_readable_does_not_replace_the_next() {
     // The longer one begins a page, although the next record would still fit the one before.
     for len in [4, 284] {
-        let (cluster, flash) = (cluster(), Blocking::<4, 512>::blank(4, 0xff));
+        let (cluster, flash) = (cluster(), Blocking::<4, 512>::blank(6, 0xff));
         boot(&CONFIG, &flash).send(&[b'1'; 200]).unwrap();
         boot(&CONFIG, &flash).send(&vec![b'w'; len]).unwrap();
         // The power failed in the record's last write, so it has no mark, and one of its bits reads wrong for now.
@@ -161,7 +161,7 @@ fn a_torn_record_that_becomes_readable_does_not_replace_the_next() {
 
 /// Returns a device that has delivered "0", has "1" and "2" in doubt, and has not sent "3" and "4".
 fn busy_device() -> (Cluster, Blocking<4, 512>) {
-    let (cluster, flash) = (cluster(), Blocking::blank(4, 0xff));
+    let (cluster, flash) = (cluster(), Blocking::blank(6, 0xff));
     let mut sensor = boot(&CONFIG, &flash);
     sensor.send(b"0").unwrap();
     flush(&mut sensor, &cluster).unwrap();
@@ -182,7 +182,7 @@ fn busy_device() -> (Cluster, Blocking<4, 512>) {
 #[test]
 fn any_damaged_word_costs_at_most_one_record_and_is_counted() {
     let mut losses = 0;
-    for at in (0..4 * 512).step_by(4) {
+    for at in (0..6 * 512).step_by(4) {
         for is_unreadable in [false, true] {
             let _context = Context(format!("at {at}"));
             let (cluster, flash) = busy_device();
@@ -208,7 +208,7 @@ fn any_damaged_word_costs_at_most_one_record_and_is_counted() {
 #[test]
 fn either_copy_of_the_state_suffices_and_the_loss_of_both_is_counted() {
     for (pages, expected, uncertain) in
-        [(0..1, "01234", 0), (1..2, "01234", 0), (0..2, "01201234", 5)]
+        [(0..2, "01234", 0), (2..4, "01234", 0), (0..4, "01201234", 5)]
     {
         let (cluster, flash) = busy_device();
         fastrand::Rng::with_seed(1)

@@ -89,6 +89,41 @@ fn the_fields_of_the_state_are_where_the_specification_says() {
     }
 }
 
+#[test]
+fn the_fields_of_the_commands_follow_the_host() {
+    let (cluster, flash) = (cluster(), chip());
+    cluster.set_cluster_id("west");
+    cluster.create_topic(COMMANDS, 2);
+    cluster.elect_unclean(COMMANDS, 1, 0);
+    (0..3).for_each(|_| cluster.append(COMMANDS, 1, None, b"a"));
+    let (commands, result) =
+        receive(&mut boot(&CONFIG, &flash), &mut Link::new(&cluster), 1, 64, MINUTE);
+    assert_eq!((commands.len(), result), (3, Ok(())));
+
+    let bytes = flash.model.chip().bytes[..0x1000].to_vec();
+    let host = bytes.windows(9).rposition(|window| window == b"localhost").unwrap();
+    // The readings have no leader yet, so their state ends with the length of an empty host.
+    assert_eq!(bytes[host - 55 - 116..][..4], crc(b"boiler-7"));
+    let state = &bytes[host - 55..host];
+    let leader = cluster.leader(COMMANDS, 1).unwrap();
+    assert!(state[8..24] != [0; 16]);
+    let expected = [
+        &crc(b"commands\x01\0\0\0")[..],
+        &crc(b"west"),
+        &state[8..24],
+        &3i64.to_le_bytes(),
+        &[0],
+        &1i32.to_le_bytes(),
+        &crc(b"localhost:9092"),
+        &state[41..42],
+        &[1, 13, 13, 5, 12, 4],
+        &leader.to_le_bytes(),
+        &(9091 + leader as u16).to_le_bytes(),
+        &[9],
+    ];
+    assert_eq!(state, expected.concat());
+}
+
 fn assert_untouched(flash: &Chip, region: Range<u32>, cause: Cause) {
     let before = flash.model.chip().changes;
     assert_eq!(Sensor::open(&CONFIG, flash.clone(), region).err(), Some(cause));
@@ -144,14 +179,14 @@ fn a_store_opens_only_in_its_region() {
         assert_untouched(&flash, region, Cause::InvalidRegion);
     }
     let open =
-        |pages: u32| Sensor::open(&CONFIG, Blocking::<32, 128>::blank(14, 0), 0..pages * 128).err();
-    assert_eq!((open(13), open(14)), (Some(Cause::InvalidRegion), None));
+        |pages: u32| Sensor::open(&CONFIG, Blocking::<32, 128>::blank(20, 0), 0..pages * 128).err();
+    assert_eq!((open(19), open(20)), (Some(Cause::InvalidRegion), None));
 }
 
 #[test]
 fn an_interrupted_erase_never_leads_to_old_sequence_numbers() {
-    for cut in 0..16 {
-        let (cluster, flash) = (cluster(), Blocking::<4, 128>::blank(16, 0xff));
+    for cut in 0..20 {
+        let (cluster, flash) = (cluster(), Blocking::<4, 128>::blank(20, 0xff));
         let deliver = |value: &[u8]| {
             let mut sensor = boot(&CONFIG, &flash);
             sensor.send(value).unwrap();
@@ -159,10 +194,10 @@ fn an_interrupted_erase_never_leads_to_old_sequence_numbers() {
         };
         (0..5).for_each(|_| deliver(b"old"));
         flash.model.chip().fault = Some((Fault::Cut(Tear::Partial), cut));
-        assert_eq!(erase(flash.clone(), 0..16 * 128), Err(Cause::Flash));
+        assert_eq!(erase(flash.clone(), 0..20 * 128), Err(Cause::Flash));
         flash.model.chip().failing = 0;
-        if Sensor::open(&CONFIG, flash.clone(), 0..16 * 128).is_err() {
-            erase(flash.clone(), 0..16 * 128).unwrap();
+        if Sensor::open(&CONFIG, flash.clone(), 0..20 * 128).is_err() {
+            erase(flash.clone(), 0..20 * 128).unwrap();
         }
         deliver(b"new");
         assert_eq!(log(&cluster).concat(), "old".repeat(5) + "new", "cut at {cut}");

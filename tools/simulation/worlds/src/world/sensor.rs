@@ -59,7 +59,7 @@ impl Setup {
             partition,
             bootstraps: [firmware.bootstrap.clone(), bootstrap_list(!seed, features, brokers)],
             geometry,
-            pages: (size + 2 * firmware.max_value) / page + (1_792 / page).max(4),
+            pages: (size + 2 * firmware.max_value) / page + (3_072 / page).max(4),
             buffer: (BUFFER_OVERHEAD + name + longest).max(512),
             wake_margin: Duration::from_millis(dice.below(40_000) as u64),
             max_search_bytes: match (features.has(SmallSearch), features.has(OtherProducers)) {

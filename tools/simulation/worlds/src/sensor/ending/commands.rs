@@ -10,9 +10,6 @@ use crate::sensor::commands::Mood;
 use crate::sensor::ending::PROBE_LEN;
 use std::time::Duration;
 
-/// The longest host name that the state has room for, if the two leaders differ.
-const MAX_STORED_HOST: usize = 88;
-
 impl<const W: usize, const P: usize> Run<'_, W, P> {
     /// Lets all commands arrive, unless they have an obstacle. One of the readings is no excuse.
     pub(super) fn settle_commands(&mut self) -> Verdict {
@@ -65,10 +62,8 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
         });
         let leaders = if own == Some(leader) { 1 } else { 2 };
 
-        let is_stored = world.brokers[0].host.len() <= MAX_STORED_HOST;
         // Long names and secrets can fill the buffer for requests.
-        let is_short = is_stored
-            && world.has_topic_ids()
+        let is_short = world.has_topic_ids()
             && !world.features.any(&[Token, Scram, LongSecret, LongTopicNames]);
         for (has_reading, expected) in [(true, leaders), (false, 1)] {
             let (connections, round_trips, took) = self.count_idle_wake(has_reading)?;
@@ -76,7 +71,7 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
             let travel =
                 2 * expected as u32 * (world.link.round_trip + world.link.transfer_time(600));
             ensure!(
-                (connections == expected || !is_stored)
+                connections == expected
                     && (!is_shortest || round_trips == expected && took < travel + SECOND / 4),
                 "cost: an idle wake with commands takes too much",
                 "{connections} connections, {round_trips} round trips and {took:?} for {expected} leaders"
