@@ -1,5 +1,5 @@
 //! Whatever brokers send, kafka-sensor does not panic or spin, and its counts stay consistent. Once the responses are valid
-//! again, it delivers what waits.
+//! again, it delivers what waits, and reads its commands to their end.
 //!
 //! A simulated cluster answers the requests, and some of its responses are corrupted. The first 4 bytes of the input seed the
 //! settings, the program and the events in the cluster. Each further byte changes the corruption from one response on, and in
@@ -9,7 +9,7 @@
 use fastrand::Rng;
 use kafka_codec_fuzz::{Adversary, Flash, Modem, stored};
 use kafka_sensor::sasl::{Mechanism, Plain, Scram, Sha256};
-use kafka_sensor::{Cause, Config, Sensor, Status};
+use kafka_sensor::{Cause, Commands, Config, Sensor, Status};
 use kafka_sim::{Cluster, Effect, Release, Service, Settings};
 use libfuzzer_sys::fuzz_target;
 use std::time::Duration;
@@ -39,6 +39,11 @@ fuzz_target!(|input: &[u8]| {
     let can_recover = new_mechanism.is_none() || !users.is_empty();
     let adversary = Adversary::new(rng.fork(), input, users.is_empty());
     let (cluster, config) = (cluster(users, &mut rng), config(&mut rng));
+    // Half of the runs read the log that they write as their commands, with a buffer for each start.
+    let (has_commands, buffer_len) = (rng.bool(), rng.usize(14..200));
+    let mut memory = vec![0; (WAKES + 1) * buffer_len];
+    let mut buffers = memory.chunks_mut(buffer_len).filter(|_| has_commands);
+    let mut commands = || Some(Commands::new(TOPIC, 0, buffers.next()?).expect("is valid"));
     let mut modem = Modem::new(&cluster, &mut rng);
     (modem.adversary, modem.new_mechanism) = (Some(adversary), new_mechanism);
     let (mut flash, mut count) = (vec![0xff; FLASH_SIZE], 0);
@@ -47,6 +52,7 @@ fuzz_target!(|input: &[u8]| {
     for _ in 0..WAKES {
         let mut sensor = open(&config, &mut flash);
         let mut status = sensor.status();
+        modem.commands = commands();
         for _ in 0..rng.usize(..STEPS) {
             if status.waiting == 0 || rng.u8(..8) == 0 {
                 count += send(&mut sensor, cluster.timestamp(), &mut rng);
@@ -62,12 +68,16 @@ fuzz_target!(|input: &[u8]| {
         }
         // Otherwise, the power fails.
         if rng.bool() {
-            sensor.stop(modem.now());
+            let now = modem.now();
+            match &mut modem.commands {
+                Some(commands) => commands.stop(&mut sensor, now),
+                None => sensor.stop(now),
+            }
         }
         modem.close();
     }
 
-    modem.adversary = None;
+    (modem.adversary, modem.commands) = (None, commands());
     let mut sensor = open(&config, &mut flash);
     let mut status = sensor.status();
     let is_done = !can_recover || (0..MAX_RECOVERY).any(|_| modem.step(&mut sensor));

@@ -4,7 +4,7 @@ use crate::wire::{Adversary, Wire};
 use embedded_storage::nor_flash::NorFlash;
 use fastrand::Rng;
 use kafka_sensor::sasl::Mechanism;
-use kafka_sensor::{Action, Sensor, Status, Time};
+use kafka_sensor::{Action, Commands, Event, Sensor, Status, Time};
 use kafka_sim::Cluster;
 use std::time::Duration;
 
@@ -20,6 +20,8 @@ pub struct Modem<'m> {
     pub new_mechanism: Option<fn() -> Box<dyn Mechanism>>,
     /// The open connection.
     pub wire: Option<Wire>,
+    /// The commands of the device. Each is confirmed as it comes.
+    pub commands: Option<Commands<'m>>,
     mechanism: Option<Box<dyn Mechanism>>,
     /// The bytes for the next poll.
     input: Vec<u8>,
@@ -38,6 +40,7 @@ impl<'m> Modem<'m> {
             adversary: None,
             new_mechanism: None,
             wire: None,
+            commands: None,
             mechanism: None,
             input: Vec::new(),
             max_chunk: [7, 64, 1_500, usize::MAX][rng.usize(..4)],
@@ -74,8 +77,46 @@ impl<'m> Modem<'m> {
 
     fn act<F: NorFlash>(&mut self, sensor: &mut Sensor<'_, F>) -> bool {
         let (start, input) = (self.cluster.now(), std::mem::take(&mut self.input));
-        let action = sensor.poll(self.now(), &input, self.mechanism.as_deref_mut());
-        let works = match action {
+        let (now, sasl) = (self.now(), self.mechanism.as_deref_mut());
+        let mut commands = self.commands.take();
+        let event = match &mut commands {
+            Some(commands) => commands.poll(sensor, now, &input, sasl),
+            None => Event::Action(sensor.poll(now, &input, sasl)),
+        };
+        let (mut is_done, mut has_command) = (false, false);
+        let works = match event {
+            Event::Action(Action::Done) => {
+                assert!(self.wire.is_none(), "the sensor is done with an open connection");
+                assert_eq!(sensor.status().waiting, 0, "the sensor is done too early");
+                is_done = true;
+                true
+            }
+            Event::Action(action) => self.carry_out(action),
+            Event::Command(command) => {
+                assert!(command.offset >= 0 || command.value.is_err(), "{command:?}");
+                has_command = true;
+                true
+            }
+        };
+        match &mut commands {
+            Some(commands) if has_command => commands.confirm(sensor).expect("the flash works"),
+            Some(commands) if !works => commands.disconnected(sensor, self.now()),
+            None if !works => sensor.disconnected(self.now()),
+            _ => {}
+        }
+        if !works {
+            self.close();
+        }
+        self.commands = commands;
+        let has_moved = is_done || !input.is_empty() || self.cluster.now() > start;
+        self.stall = if has_moved { 0 } else { self.stall + 1 };
+        assert!(self.stall < MAX_STALL, "the sensor spins: {:?}", sensor.status());
+        is_done
+    }
+
+    /// Returns `false` if the connection has failed.
+    fn carry_out(&mut self, action: Action<'_>) -> bool {
+        match action {
             Action::Connect { host, port, .. } => {
                 assert!(self.wire.is_none(), "the sensor opens a second connection");
                 self.mechanism = self.new_mechanism.map(|new| new());
@@ -96,20 +137,8 @@ impl<'m> Modem<'m> {
                 self.cluster.advance(Duration::from_millis(millis.into()));
                 true
             }
-            Action::Done => {
-                assert!(self.wire.is_none(), "the sensor is done with an open connection");
-                assert_eq!(sensor.status().waiting, 0, "the sensor is done too early");
-                return true;
-            }
-        };
-        if !works {
-            self.close();
-            sensor.disconnected(self.now());
+            Action::Done => true,
         }
-        let has_moved = !input.is_empty() || self.cluster.now() > start;
-        self.stall = if has_moved { 0 } else { self.stall + 1 };
-        assert!(self.stall < MAX_STALL, "the sensor spins: {:?}", sensor.status());
-        false
     }
 
     /// Waits for the next chunk. Returns `false` if the connection has ended.
