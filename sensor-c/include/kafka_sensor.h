@@ -150,7 +150,7 @@
 #define KAFKA_SENSOR_ERROR_DISCONNECTED -319
 
 /**
- * The broker did not respond in time.
+ * The broker did not respond in time, or the timeout of the call has run out.
  */
 #define KAFKA_SENSOR_ERROR_TIMED_OUT -320
 
@@ -508,7 +508,8 @@ const char *kafka_sensor_code_text(int code);
 
 /**
  * Opens the store in `flash`, or starts one if the region is blank. Sets `*sensor`, which is NULL after an error. It needs no
- * network. There is nothing to close: between any two calls, the program may reuse the memory, or cut the power.
+ * network. There is nothing to close: between any two calls, the program may reuse the memory, or cut the power. After a command,
+ * the modem's connection may still be open, so call kafka_sensor_flush() before you reuse the memory.
  *
  * `memory` is aligned to 8 bytes, as an array of `uint64_t` is. The first KAFKA_SENSOR_STATE_SIZE bytes hold the state, and the rest
  * is the buffer for requests. A buffer of 512 bytes takes values of up to 304 bytes, less the key, and less the part of the topic's
@@ -585,8 +586,8 @@ int kafka_sensor_send_at(struct kafka_sensor *sensor,
  * KAFKA_SENSOR_OK means that no record waits. The status shows whether some were refused or lost. An error is the reason why records
  * still wait after `timeout_ms`. They stay in flash for the next call.
  *
- * Choose a timeout of ten round trips or more. Retries back off within a call, but each call tries at once. So pause between calls
- * that fail.
+ * Choose a timeout of ten round trips or more. Retries back off within a call, from 128 ms to about 35 s, but each call tries at
+ * once. So pause between calls that fail.
  *
  * Ownership: `modem` is borrowed.
  */
@@ -598,11 +599,14 @@ int kafka_sensor_flush(struct kafka_sensor *sensor,
  * Chooses the partition from which kafka_sensor_receive() reads commands. Call it after each kafka_sensor_open(). It needs no network.
  *
  * Reading continues after the last confirmed command. A store has one offset: with a new store, or another topic or partition,
- * reading starts at the oldest command. A second call ends the first subscription, also if it fails.
+ * reading starts at the oldest command. The former offset is gone once the device has reached the new partition.
+ *
+ * A second call ends the first subscription, also if it fails. The commands that were not confirmed then come again.
  *
  * `memory` is aligned to 8 bytes. The first KAFKA_SENSOR_SUBSCRIPTION_SIZE bytes hold the state, and the rest is a buffer, of which a
- * command takes 13 bytes besides its key and its value. A batch is downloaded again each time that its commands fill the buffer. One
- * above `max_batch_bytes` is skipped without its download, and 0 means 64 KiB.
+ * command takes 13 bytes besides its key and its value. A batch is downloaded again each time that its commands fill the buffer, so
+ * send few commands together. A batch above `max_batch_bytes` is skipped without its download, and 0 means 64 KiB. Any other has to
+ * cross the link within the timeout of one call.
  *
  * Returns KAFKA_SENSOR_ERROR_MEMORY or _TOPIC_NAME if the settings cannot work.
  *
@@ -617,6 +621,7 @@ int kafka_sensor_subscribe(struct kafka_sensor *sensor,
 
 /**
  * Delivers the waiting records like kafka_sensor_flush(), and gets the next command. Each comes at least once, and in order.
+ * A transaction comes once it is committed, and never if it is aborted. An open one holds back all later commands.
  *
  * - KAFKA_SENSOR_COMMAND: `*command` is a command.
  * - KAFKA_SENSOR_SKIPPED: Commands cannot be read, and `command->skip` has the reason. Confirm this like a command.
@@ -624,8 +629,11 @@ int kafka_sensor_subscribe(struct kafka_sensor *sensor,
  * - An error: the reason why records still wait after `timeout_ms`, or else why the commands are not read to their end.
  *
  * Call it until the result is not positive. That ends the wake: the connection is closed, and the power may go. In the next wake,
- * the commands that were not confirmed come again. Meanwhile, the connection stays open, so pass the same modem in each call. The
- * program may send a reply, or close the connection early with kafka_sensor_flush().
+ * the commands that were not confirmed come again. An error about the arguments, or _NOT_SUBSCRIBED, ends nothing.
+ *
+ * Meanwhile, the connection stays open, so pass the same modem in each call. The program may send a reply. It may also close the
+ * connection with kafka_sensor_flush(), after which the wake goes on with the next command. To give up on a command so that it comes
+ * again, call kafka_sensor_subscribe().
  *
  * Ownership: Both pointers are borrowed. `*command` points into the memory of the subscription, and is valid until the next
  * kafka_sensor_receive() or kafka_sensor_subscribe().

@@ -55,7 +55,7 @@ pub const KAFKA_SENSOR_ERROR_PENDING: c_int = -317;
 pub const KAFKA_SENSOR_ERROR_UNREACHABLE: c_int = -318;
 /// The connection has ended. Brokers also close it if they expect TLS or SASL.
 pub const KAFKA_SENSOR_ERROR_DISCONNECTED: c_int = -319;
-/// The broker did not respond in time.
+/// The broker did not respond in time, or the timeout of the call has run out.
 pub const KAFKA_SENSOR_ERROR_TIMED_OUT: c_int = -320;
 /// The broker has asked for a pause, because of a quota.
 pub const KAFKA_SENSOR_ERROR_THROTTLED: c_int = -321;
@@ -131,7 +131,7 @@ texts! {
     KAFKA_SENSOR_ERROR_PENDING => "the records wait for a flush",
     KAFKA_SENSOR_ERROR_UNREACHABLE => "the broker cannot be reached",
     KAFKA_SENSOR_ERROR_DISCONNECTED => "the connection has ended; the broker may expect TLS or SASL",
-    KAFKA_SENSOR_ERROR_TIMED_OUT => "the broker did not respond in time",
+    KAFKA_SENSOR_ERROR_TIMED_OUT => "the time ran out before the broker responded",
     KAFKA_SENSOR_ERROR_THROTTLED => "the broker has asked for a pause",
     KAFKA_SENSOR_ERROR_BROKER => "the broker responds with an error; the status has its code",
     KAFKA_SENSOR_ERROR_UNSUPPORTED_API => "the broker lacks a usable version of an API",

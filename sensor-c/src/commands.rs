@@ -48,11 +48,14 @@ pub struct Command {
 /// Chooses the partition from which kafka_sensor_receive() reads commands. Call it after each kafka_sensor_open(). It needs no network.
 ///
 /// Reading continues after the last confirmed command. A store has one offset: with a new store, or another topic or partition,
-/// reading starts at the oldest command. A second call ends the first subscription, also if it fails.
+/// reading starts at the oldest command. The former offset is gone once the device has reached the new partition.
+///
+/// A second call ends the first subscription, also if it fails. The commands that were not confirmed then come again.
 ///
 /// `memory` is aligned to 8 bytes. The first KAFKA_SENSOR_SUBSCRIPTION_SIZE bytes hold the state, and the rest is a buffer, of which a
-/// command takes 13 bytes besides its key and its value. A batch is downloaded again each time that its commands fill the buffer. One
-/// above `max_batch_bytes` is skipped without its download, and 0 means 64 KiB.
+/// command takes 13 bytes besides its key and its value. A batch is downloaded again each time that its commands fill the buffer, so
+/// send few commands together. A batch above `max_batch_bytes` is skipped without its download, and 0 means 64 KiB. Any other has to
+/// cross the link within the timeout of one call.
 ///
 /// Returns KAFKA_SENSOR_ERROR_MEMORY or _TOPIC_NAME if the settings cannot work.
 ///
@@ -87,6 +90,7 @@ pub unsafe extern "C" fn kafka_sensor_subscribe(
 }
 
 /// Delivers the waiting records like kafka_sensor_flush(), and gets the next command. Each comes at least once, and in order.
+/// A transaction comes once it is committed, and never if it is aborted. An open one holds back all later commands.
 ///
 /// - KAFKA_SENSOR_COMMAND: `*command` is a command.
 /// - KAFKA_SENSOR_SKIPPED: Commands cannot be read, and `command->skip` has the reason. Confirm this like a command.
@@ -94,8 +98,11 @@ pub unsafe extern "C" fn kafka_sensor_subscribe(
 /// - An error: the reason why records still wait after `timeout_ms`, or else why the commands are not read to their end.
 ///
 /// Call it until the result is not positive. That ends the wake: the connection is closed, and the power may go. In the next wake,
-/// the commands that were not confirmed come again. Meanwhile, the connection stays open, so pass the same modem in each call. The
-/// program may send a reply, or close the connection early with kafka_sensor_flush().
+/// the commands that were not confirmed come again. An error about the arguments, or _NOT_SUBSCRIBED, ends nothing.
+///
+/// Meanwhile, the connection stays open, so pass the same modem in each call. The program may send a reply. It may also close the
+/// connection with kafka_sensor_flush(), after which the wake goes on with the next command. To give up on a command so that it comes
+/// again, call kafka_sensor_subscribe().
 ///
 /// Ownership: Both pointers are borrowed. `*command` points into the memory of the subscription, and is valid until the next
 /// kafka_sensor_receive() or kafka_sensor_subscribe().

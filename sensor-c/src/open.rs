@@ -45,7 +45,8 @@ pub struct Config {
 }
 
 /// Opens the store in `flash`, or starts one if the region is blank. Sets `*sensor`, which is NULL after an error. It needs no
-/// network. There is nothing to close: between any two calls, the program may reuse the memory, or cut the power.
+/// network. There is nothing to close: between any two calls, the program may reuse the memory, or cut the power. After a command,
+/// the modem's connection may still be open, so call kafka_sensor_flush() before you reuse the memory.
 ///
 /// `memory` is aligned to 8 bytes, as an array of `uint64_t` is. The first KAFKA_SENSOR_STATE_SIZE bytes hold the state, and the rest
 /// is the buffer for requests. A buffer of 512 bytes takes values of up to 304 bytes, less the key, and less the part of the topic's

@@ -1,12 +1,14 @@
 //! The public side of commands.
 
 use crate::command::Command;
+use crate::connection::Reader;
 use crate::inbox::{HEADER_LEN, Inbox};
 use crate::modem::{Modem, NO_SASL};
 use crate::sensor::{Action, Sensor};
 use crate::status::Cause;
 use crate::store::Unsaved;
 use crate::time::Time;
+use core::hint::black_box;
 use core::time::Duration;
 use embedded_storage::nor_flash::NorFlash;
 use kafka_codec::session::is_valid_topic_name;
@@ -32,7 +34,8 @@ pub enum Event<'s, 'c> {
 
 impl<'a> Commands<'a> {
     /// Returns a consumer that continues at the offset in the sensor's store. A store has one offset: with a new store, or
-    /// another topic or partition, reading starts at the oldest command.
+    /// another topic or partition, reading starts at the oldest command. The former offset is gone once the device has reached
+    /// the new partition.
     ///
     /// A command takes 13 bytes of `buffer` besides its key and its value, and at most 65,535 bytes are used. A batch is
     /// downloaded again each time that its commands fill the buffer, so leave room for those that are sent together.
@@ -62,7 +65,8 @@ impl<'a> Commands<'a> {
     /// call begins a new wake, in which the commands that were not confirmed come again.
     ///
     /// The connection stays open while the program handles a command, so a reply by [`Sensor::send`] needs no new one.
-    /// To close it before the end of the commands, call `flush`.
+    /// To close it before the end of the commands, call `flush`. That does not end the wake: the next call goes on with the
+    /// next command. To get the unconfirmed ones again, create new `Commands`.
     ///
     /// # Errors
     /// The reason why records still wait after `timeout`, or else why the commands are not read to their end. Readings
@@ -97,8 +101,8 @@ impl<'a> Commands<'a> {
         timeout: Duration,
         mechanism: Option<impl FnMut() -> M>,
     ) -> Result<Option<Command<'_>>, Cause> {
-        self.inbox.wake(sensor.outbox.config, &sensor.outbox.store.tail);
-        let result = sensor.run(modem, timeout, mechanism, Some(&mut self.inbox));
+        self.wake(sensor);
+        let result = sensor.run(modem, timeout, mechanism, self.reader());
         if result.is_ok() && self.inbox.has_command() {
             return Ok(self.take(sensor));
         }
@@ -108,6 +112,20 @@ impl<'a> Commands<'a> {
             (Ok(()) | Err(Cause::Pending), Some(cause)) => Err(cause),
             (result, _) => result.map(|()| None),
         }
+    }
+
+    /// Begins a wake, unless one has begun.
+    fn wake<F: NorFlash, B: AsMut<[u8]>>(&mut self, sensor: &mut Sensor<'_, F, B>) {
+        if self.inbox.is_asleep {
+            sensor.forget_commands();
+            self.inbox.wake(sensor.outbox.config, &sensor.outbox.store.tail);
+        }
+    }
+
+    fn reader(&mut self) -> Option<&mut (dyn Reader + 'a)> {
+        // If the compiler sees that there is only one reader, it calls that directly. Each producer that uses the library for C
+        // would then link it.
+        black_box(Some(&mut self.inbox as &mut dyn Reader))
     }
 
     fn take<F: NorFlash, B>(&mut self, sensor: &mut Sensor<'_, F, B>) -> Option<Command<'_>> {
@@ -128,7 +146,7 @@ impl<'a> Commands<'a> {
         sensor: &mut Sensor<'_, F, B>,
     ) -> Result<(), Cause> {
         self.inbox.confirm();
-        sensor.save(Some(&mut self.inbox))
+        sensor.save(self.reader())
     }
 
     /// Returns the reason why the current or the last wake has not read the commands to their end, or `None` if it has.
@@ -144,13 +162,13 @@ impl<'a> Commands<'a> {
         input: &[u8],
         sasl: Option<&mut (dyn Mechanism + '_)>,
     ) -> Event<'s, 'c> {
-        self.inbox.wake(sensor.outbox.config, &sensor.outbox.store.tail);
-        if sensor.has_command(Some(&mut self.inbox)) {
+        self.wake(sensor);
+        if sensor.has_command(self.reader()) {
             return self
                 .take(sensor)
                 .map_or(Event::Action(Action::Sleep { millis: 0 }), Event::Command);
         }
-        Event::Action(sensor.poll_with(now, input, sasl, Some(&mut self.inbox)))
+        Event::Action(sensor.poll_with(now, input, sasl, self.reader()))
     }
 
     /// Takes the place of [`Sensor::disconnected`] in a program with commands.
@@ -159,12 +177,12 @@ impl<'a> Commands<'a> {
         sensor: &mut Sensor<'_, F, B>,
         now: Time,
     ) {
-        sensor.disconnected_with(now, Some(&mut self.inbox));
+        sensor.disconnected_with(now, self.reader());
     }
 
     /// Takes the place of [`Sensor::stop`] in a program with commands, and ends the wake.
     pub fn stop<F: NorFlash, B: AsMut<[u8]>>(&mut self, sensor: &mut Sensor<'_, F, B>, now: Time) {
-        sensor.stop_with(now, Some(&mut self.inbox));
+        sensor.stop_with(now, self.reader());
         self.inbox.give_up();
     }
 }

@@ -106,6 +106,8 @@ pub(crate) struct Connection {
     party: Party,
     knowledge: Knowledge,
     command_knowledge: Knowledge,
+    /// `true` if the connection serves commands that the program has replaced.
+    is_orphaned: bool,
     /// The requests whose responses are due, the oldest first.
     due: [Option<Step>; 4],
     /// The numbers of requests and responses so far, which are also the next correlation ids.
@@ -127,6 +129,7 @@ impl Connection {
             party,
             knowledge: Knowledge::Nothing,
             command_knowledge: Knowledge::Nothing,
+            is_orphaned: false,
             due: [None; 4],
             sent: 0,
             received: 0,
@@ -154,6 +157,12 @@ impl Connection {
         if matches!(self.due, [Some(Step::Commands), ..]) { Party::Commands } else { self.party }
     }
 
+    /// Forgets the commands of an unfinished wake, since the next one may read another partition.
+    pub(crate) fn forget_commands(&mut self) {
+        self.command_knowledge = Knowledge::Nothing;
+        self.is_orphaned = self.party == Party::Commands || self.is_waiting();
+    }
+
     /// Returns `true` if there is a request to send. The other party takes over if it has the same address.
     pub(crate) fn has_work<F: NorFlash>(
         &mut self,
@@ -161,7 +170,7 @@ impl Connection {
         reader: Option<&mut (dyn Reader + '_)>,
     ) -> bool {
         let has_readings = outbox.waiting() > 0;
-        let Some(commands) = reader.map(Reader::state) else {
+        let Some(commands) = reader.filter(|_| !self.is_orphaned).map(Reader::state) else {
             return has_readings && self.party == Party::Readings;
         };
         let (has_own, has_other, other) = match self.party {
@@ -296,7 +305,7 @@ impl Connection {
     ) -> Result<Input, Cause> {
         let mut throttle_ms = 0;
         while let [Some(step), second, third, fourth] = self.due {
-            if self.party() == Party::Commands && reader.is_none() {
+            if self.party() == Party::Commands && (reader.is_none() || self.is_orphaned) {
                 // The program has taken its commands away in the middle of a request.
                 return Ok(Input::Leave);
             }

@@ -63,25 +63,22 @@ impl<'a> Inbox<'a> {
         }
     }
 
-    /// Begins a wake at the confirmed place in `tail`, unless one has begun.
+    /// Begins a wake at the confirmed place in `tail`.
     #[inline(never)] // Its copy of the tail stays off the stack of the caller.
     pub(crate) fn wake(&mut self, config: &Config<'_>, tail: &Tail) {
-        if !core::mem::take(&mut self.is_asleep) {
-            return;
-        }
         let saved = &mut self.saved;
         tail.load(saved);
         let target =
             fingerprint(fingerprint(0, self.topic.as_bytes()), &self.partition.to_le_bytes());
         let is_moved = core::mem::replace(&mut saved.target, target) != target;
-        if is_moved {
-            saved.confirmed.offset = OLDEST;
-        }
         if is_moved || saved.route.bootstrap != Route::fingerprint(config) {
             saved.route.restart(config);
         }
         (self.next, self.taken, self.end) = (saved.confirmed, None, None);
-        (self.is_loaded, self.cause) = (true, Cause::Pending);
+        if self.next.target != target {
+            (self.next.target, self.next.offset) = (target, OLDEST);
+        }
+        (self.is_asleep, self.is_loaded, self.cause) = (false, true, Cause::Pending);
         self.queue.clear();
     }
 
@@ -130,8 +127,9 @@ impl<'a> Inbox<'a> {
 
     /// Writes the state to `tail`, and returns `true` if that has changed.
     pub(crate) fn save(&mut self, tail: &mut Tail) -> bool {
-        // Markers and aborted transactions need no confirmation.
-        if !self.is_asleep && self.queue.is_empty() {
+        // Markers and aborted transactions need no confirmation. The offset of a former partition stays until a broker has
+        // shown that the new one exists.
+        if !self.is_asleep && self.queue.is_empty() && self.next.offset != OLDEST {
             *self.taken.as_mut().unwrap_or(&mut self.saved.confirmed) = self.next;
         }
         self.is_loaded && tail.save(&mut self.saved)

@@ -44,7 +44,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
     /// Choose a timeout of ten round trips or more. A usual wake needs two, with connecting. After a fault, a wake of less than
     /// six, besides those of TLS and SASL, may make no progress.
     ///
-    /// Retries back off within a call, but each call tries at once. So pause between calls that fail.
+    /// Retries back off within a call, from 128 ms to about 35 s, but each call tries at once. So pause between calls that fail.
     ///
     /// `Ok` means that no record waits. The [`status`](Self::status) shows whether some were refused or lost.
     ///
@@ -89,7 +89,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
                 }
                 return self.status().cause.map_or(Ok(()), Err);
             }
-            let left = left.unwrap_or(1);
+            let (is_over, left) = (left.is_none(), left.unwrap_or(1));
             let input = chunk.get(..core::mem::take(&mut len)).unwrap_or_default();
             let sasl = mechanism.as_mut().map(|mechanism| mechanism as _);
             let works = match self.poll_with(now, input, sasl, reader.as_deref_mut()) {
@@ -101,6 +101,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
                 Action::Write { bytes, timeout_ms } => {
                     write_all(modem, bytes, timer, timeout_ms).is_some()
                 }
+                Action::Read { .. } if is_over => true,
                 Action::Read { timeout_ms } => {
                     modem.set_timeout(timeout_ms.min(left));
                     match modem.read(&mut chunk) {

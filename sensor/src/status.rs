@@ -59,7 +59,7 @@ pub enum Cause {
     Unreachable,
     /// The connection has ended. Brokers also close it if they expect TLS or SASL.
     Disconnected,
-    /// The broker did not respond in time.
+    /// The broker did not respond in time, or the time of the wake has run out.
     TimedOut,
     /// The broker has asked for a pause, because of a quota.
     Throttled,
@@ -141,7 +141,7 @@ impl fmt::Display for Cause {
             Self::Pending => "the records wait for a flush",
             Self::Unreachable => "the broker cannot be reached",
             Self::Disconnected => "the connection has ended; the broker may expect TLS or SASL",
-            Self::TimedOut => "the broker did not respond in time",
+            Self::TimedOut => "the time ran out before the broker responded",
             Self::Throttled => "the broker has asked for a pause",
             Self::Broker(code) => return write!(f, "the broker responds with {code}"),
             Self::Unsupported(api) => {

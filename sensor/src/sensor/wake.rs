@@ -33,6 +33,12 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
         self.connection.is_some()
     }
 
+    pub(crate) fn forget_commands(&mut self) {
+        if let Some(connection) = &mut self.connection {
+            connection.forget_commands();
+        }
+    }
+
     /// Returns `true` if a command is ready for the program. It waits for the end of a response, so no input is lost.
     pub(crate) fn has_command(&self, reader: Option<&mut (dyn Reader + '_)>) -> bool {
         reader.is_some_and(|reader| reader.state().has_command)
@@ -251,7 +257,8 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
                 // For the same reason, a party that had only the rest of this wake goes first in the next.
                 let is_for_readings = connection.party() == Party::Readings;
                 set_turn(reader.as_deref_mut(), is_for_readings != self.is_late);
-                if self.cause == Cause::Pending {
+                let is_reached = is_for_readings && connection.has_responded();
+                if self.cause == Cause::Pending || self.cause == Cause::Unreachable && is_reached {
                     self.cause = Cause::TimedOut;
                 }
             }
@@ -266,7 +273,10 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
         self.outbox.end_attempt(true);
         match self.save(reader) {
             Err(cause) => self.cause = cause,
-            Ok(()) if self.outbox.waiting() == 0 => self.cause = Cause::Pending,
+            // The next reading does not pay for failures of the commands.
+            Ok(()) if self.outbox.waiting() == 0 => {
+                (self.cause, self.failures) = (Cause::Pending, 0)
+            }
             Ok(()) => {}
         }
     }

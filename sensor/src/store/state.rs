@@ -8,7 +8,7 @@ pub(crate) const MAX_HOST_LEN: usize = 253;
 /// The size of the state with the longest host.
 pub(super) const MAX_LEN: usize = 116 + MAX_HOST_LEN;
 /// The size of a [`Subscription`] with the longest host.
-const TAIL_LEN: usize = 55 + MAX_HOST_LEN;
+const TAIL_LEN: usize = 59 + MAX_HOST_LEN;
 /// The size for which the state's rings have room.
 pub(super) const RESERVED_LEN: u32 = (MAX_LEN + TAIL_LEN) as u32;
 
@@ -94,6 +94,8 @@ saved! {
     /// An offset in the log of the commands.
     #[derive(Clone, Copy)]
     struct Place {
+        /// A fingerprint of the topic and the partition.
+        target: u32,
         /// A fingerprint of the cluster id.
         cluster: u32,
         topic_id: [u8; 16],
@@ -103,7 +105,7 @@ saved! {
 
     /// The state of the commands, which the inbox owns.
     struct Subscription {
-        /// A fingerprint of the topic and the partition.
+        /// The target that the route leads to.
         target: u32,
         confirmed: Place,
         /// 1 if it is their turn for the next connection, and not that of the readings.
@@ -123,8 +125,8 @@ impl Tail {
     pub(super) const EMPTY: Self = Self { bytes: [0; TAIL_LEN], len: 0 };
 
     pub(crate) fn load(&self, subscription: &mut Subscription) {
-        // A new store has no bytes for the target, and a host is appended.
-        subscription.target = 0;
+        // A new store has no bytes for the targets, and a host is appended.
+        (subscription.target, subscription.confirmed.target) = (0, 0);
         subscription.route.host.clear();
         let mut bytes = self.bytes;
         let bytes = bytes.get_mut(..self.len.into()).unwrap_or_default();

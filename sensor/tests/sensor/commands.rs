@@ -243,6 +243,17 @@ fn a_fault_of_one_topic_does_not_stop_the_other() {
 }
 
 #[test]
+fn a_new_reading_does_not_inherit_the_backoff_of_the_commands() {
+    let ((cluster, partition), flash) = (cluster_for(Settings::default(), true), chip());
+    cluster.set_readable(COMMANDS, false);
+    let (mut sensor, mut link) = (boot(&CONFIG, &flash), Link::new(&cluster));
+    assert!(receive(&mut sensor, &mut link, partition, 64, 5 * MINUTE).1.is_err());
+    sensor.send(b"1").unwrap();
+    cluster.plan([Fault::at(ApiKey::PRODUCE, Effect::CutRequest)]);
+    assert_eq!(sensor.flush(&mut link, Duration::from_secs(10)), Ok(()));
+}
+
+#[test]
 fn short_wakes_take_turns_if_one_leader_is_silent() {
     for silences_readings in [true, false] {
         let ((cluster, partition), flash) = (cluster_for(Settings::default(), false), chip());
@@ -353,6 +364,46 @@ fn an_acknowledgement_is_saved_before_a_command_can_restart_the_device() {
     commands.set_max_batch_bytes(100);
     assert!(commands.receive(&mut sensor, &mut Link::new(&cluster), MINUTE).unwrap().is_some());
     assert_eq!(boot(&CONFIG, &flash).status().delivered, 2);
+}
+
+#[test]
+fn a_download_ends_at_the_timeout_although_bytes_keep_coming() {
+    let (cluster, partition, flash) = with_large_batch();
+    let (mut link, start) = (Link::new(&cluster), cluster.now());
+    link.reads_slowly = true;
+    let timeout = Duration::from_millis(50);
+    let result = receive(&mut boot(&CONFIG, &flash), &mut link, partition, 64, timeout);
+    assert_eq!(result, (vec![], Err(Cause::TimedOut)));
+    assert!(cluster.now() - start <= timeout + Duration::from_millis(2));
+}
+
+#[test]
+fn the_offset_outlasts_firmware_that_names_a_missing_partition() {
+    let ((cluster, partition), flash) = (cluster_for(Settings::default(), true), chip());
+    post(&cluster, partition, &["a"]);
+    assert_eq!(obey(&flash, &cluster, partition), ["a"]);
+    let (_, result) = receive(&mut boot(&CONFIG, &flash), &mut Link::new(&cluster), 7, 64, MINUTE);
+    assert_eq!(result, Err(Cause::Broker(ErrorCode::UnknownTopicOrPartition)));
+    post(&cluster, partition, &["b"]);
+    assert_eq!(obey(&flash, &cluster, partition), ["b"]);
+}
+
+#[test]
+fn another_partition_does_not_inherit_the_connection_of_an_unfinished_wake() {
+    for (first, second) in (0..3).flat_map(|first| [1, 2].map(|by| (first, (first + by) % 3))) {
+        let ((cluster, _), flash) = (cluster_for(Settings::default(), true), chip());
+        post(&cluster, first, &["a", "b"]);
+        post(&cluster, second, &["c"]);
+        let (mut sensor, mut link, buffer) =
+            (boot(&CONFIG, &flash), Link::new(&cluster), &mut [0; 64]);
+        let mut commands = Commands::new(COMMANDS, first, buffer).unwrap();
+        assert!(commands.receive(&mut sensor, &mut link, MINUTE).unwrap().is_some());
+        let before = cluster.requests(ApiKey::LIST_OFFSETS);
+        assert_eq!(receive(&mut sensor, &mut link, second, 64, MINUTE), (vec!["c".into()], Ok(())));
+        // The former leader would refuse the first one.
+        assert_eq!(cluster.requests(ApiKey::LIST_OFFSETS), before + 1);
+        assert_eq!(obey(&flash, &cluster, second), [""; 0]);
+    }
 }
 
 #[test]

@@ -103,19 +103,20 @@ fn the_fields_of_the_commands_follow_the_host() {
     let bytes = flash.model.chip().bytes[..0x1000].to_vec();
     let host = bytes.windows(9).rposition(|window| window == b"localhost").unwrap();
     // The readings have no leader yet, so their state ends with the length of an empty host.
-    assert_eq!(bytes[host - 55 - 116..][..4], crc(b"boiler-7"));
-    let state = &bytes[host - 55..host];
+    assert_eq!(bytes[host - 59 - 116..][..4], crc(b"boiler-7"));
+    let state = &bytes[host - 59..host];
     let leader = cluster.leader(COMMANDS, 1).unwrap();
-    assert!(state[8..24] != [0; 16]);
+    assert!(state[12..28] != [0; 16]);
     let expected = [
         &crc(b"commands\x01\0\0\0")[..],
+        &state[..4],
         &crc(b"west"),
-        &state[8..24],
+        &state[12..28],
         &3i64.to_le_bytes(),
         &[0],
         &1i32.to_le_bytes(),
         &crc(b"localhost:9092"),
-        &state[41..42],
+        &state[45..46],
         &[1, 13, 13, 5, 12, 4],
         &leader.to_le_bytes(),
         &(9091 + leader as u16).to_le_bytes(),

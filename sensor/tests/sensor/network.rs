@@ -232,3 +232,15 @@ fn slow_and_interrupted_writes_end_at_the_timeout() {
     assert!(cluster.now() - start <= Duration::from_millis(2_100));
     assert_eq!(sensor.flush(&mut link, 5 * MINUTE), Ok(()));
 }
+
+#[test]
+fn a_broker_that_responds_is_no_longer_reported_as_unreachable() {
+    let (cluster, flash) = (cluster(), chip());
+    let (mut sensor, mut link) = (boot(&CONFIG, &flash), Link::new(&cluster));
+    sensor.send(b"1").unwrap();
+    cluster.set_online(false);
+    assert_eq!(sensor.flush(&mut link, MINUTE), Err(Cause::Unreachable));
+    cluster.set_online(true);
+    cluster.set_link(kafka_sim::Link::default().round_trip(Duration::from_millis(100)));
+    assert_eq!(sensor.flush(&mut link, Duration::from_millis(250)), Err(Cause::TimedOut));
+}

@@ -111,6 +111,8 @@ pub(crate) struct Link<'c> {
     pub(crate) skew: Option<i64>,
     /// `true` if each write takes 100 ms, and either takes 8 bytes or is interrupted.
     pub(crate) trickles: bool,
+    /// `true` if each read takes a millisecond, and returns at most 8 bytes.
+    pub(crate) reads_slowly: bool,
     pub(crate) writes: usize,
     pub(crate) on_write: Option<Box<dyn FnMut() + 'c>>,
 }
@@ -123,6 +125,7 @@ impl<'c> Link<'c> {
             timeout: MINUTE,
             skew: Some(0),
             trickles: false,
+            reads_slowly: false,
             writes: 0,
             on_write: None,
         }
@@ -135,9 +138,11 @@ impl ErrorType for Link<'_> {
 
 impl Read for Link<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let len = if self.reads_slowly { 8 } else { buffer.len() };
+        self.sleep(self.reads_slowly.into());
         let stream = self.stream.as_mut().unwrap();
         stream.set_read_timeout(self.timeout);
-        stream.read(buffer)
+        stream.read(&mut buffer[..len])
     }
 }
 
