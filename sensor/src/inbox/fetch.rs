@@ -163,6 +163,10 @@ impl Inbox<'_> {
             fetch.offset = last_offset;
             self.queue.begin();
             self.push();
+            if self.fetch.is_full {
+                // The offset must not pass commands before their report.
+                self.fetch.batch_end = self.next.offset;
+            }
         }
         if is_too_large {
             self.end_batch();
