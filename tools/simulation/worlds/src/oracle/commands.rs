@@ -125,8 +125,13 @@ impl<'w> Inbox<'w> {
             let Some(own) = version.identity else { continue };
             let is_due = |place: &Place| match *place {
                 Place::Oldest => false,
-                Place::At { identity, .. } if identity != own => {
-                    command.value == Err(Skip::Recreated) && command.offset == -1
+                // ListOffsets has no topic id, so a topic that is recreated within a wake can first show as a shorter log.
+                Place::At { identity, offset } if identity != own => {
+                    let is_shorter = offset > version.first_end
+                        && self.history.versions().iter().any(|old| old.identity == Some(identity));
+                    command.offset == -1
+                        && (command.value == Err(Skip::Recreated)
+                            || command.value == Err(Skip::Truncated) && is_shorter)
                 }
                 Place::At { offset, .. } => self.is_next(site, version, offset, command),
             };

@@ -70,8 +70,10 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
             let is_shortest = is_short && !(has_reading && world.has(Kafka3_9));
             let travel =
                 2 * expected as u32 * (world.link.round_trip + world.link.transfer_time(600));
+            // A short wake has the time to visit only one leader.
+            let is_cut_short = expected == 2 && took > self.wake_time();
             ensure!(
-                connections == expected
+                (connections == expected || is_cut_short && connections == 3)
                     && (!is_shortest || round_trips == expected && took < travel + SECOND / 4),
                 "cost: an idle wake with commands takes too much",
                 "{connections} connections, {round_trips} round trips and {took:?} for {expected} leaders"
