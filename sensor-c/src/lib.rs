@@ -16,8 +16,10 @@ mod produce;
 
 mod modem;
 
+#[allow(dead_code, reason = "only C uses the constants that number the variants of an enum")]
 mod commands;
 
+#[allow(dead_code, reason = "only C uses the constants that number the variants of an enum")]
 mod status;
 
 #[path = "../../edge-c/src/common.rs"]
@@ -31,6 +33,3 @@ mod panic;
 mod pointers;
 #[cfg(test)]
 mod tests;
-
-// Only C uses the constants that number the variants of an enum.
-pub use {commands::*, status::*};
