@@ -289,7 +289,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
             set_turn(reader.as_deref_mut(), connection.party() == Party::Readings);
         }
         let addresses = config.address_count() * if reader.is_some() { 2 } else { 1 };
-        // The status reports the flash, whoever has needed it.
+        // The status reports a failure of the flash, also while the commands have the connection.
         let commands = self.if_commands(reader).filter(|_| cause != Cause::Flash);
         let reported = match commands.map(Reader::state) {
             Some(commands) => {
