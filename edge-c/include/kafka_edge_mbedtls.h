@@ -22,6 +22,14 @@
 
 #include <mbedtls/ssl.h>
 
+/* With these options, ESP-IDF erases the CAs or the key from the config during the first handshake. */
+#ifdef CONFIG_MBEDTLS_DYNAMIC_FREE_CONFIG_DATA
+#error "Turn off CONFIG_MBEDTLS_DYNAMIC_FREE_CONFIG_DATA: it frees the config's key and CAs, so no reconnect can work"
+#endif
+#ifdef CONFIG_MBEDTLS_DYNAMIC_FREE_CA_CERT
+#error "Turn off CONFIG_MBEDTLS_DYNAMIC_FREE_CA_CERT: it frees the config's CAs, so no reconnect can work"
+#endif
+
 #ifdef __cplusplus
 extern "C" {
 #endif

@@ -22,10 +22,16 @@ enum stage { CLOSED, CONNECTING, HANDSHAKING, OPEN };
 
 /* Causes */
 
-static int certificate_cause(uint32_t flags) {
+static int certificate_cause(const kafka_edge_mbedtls *self) {
+    const uint32_t outdated = MBEDTLS_X509_BADCERT_EXPIRED | MBEDTLS_X509_BADCERT_FUTURE;
+    uint32_t flags = mbedtls_ssl_get_verify_result(&self->connection.ssl);
     if (flags == UINT32_MAX) {
         /* The verification was aborted. */
         return KAFKA_EDGE_ERROR_TLS_BAD_CERTIFICATE;
+    }
+    if (self->config->FIELD(f_vrfy) != NULL && (flags & (MBEDTLS_X509_BADCERT_CN_MISMATCH | outdated))) {
+        /* The callback may know the CA. That of ESP-IDF's bundle does not look for it after another fault. */
+        flags &= ~(uint32_t)MBEDTLS_X509_BADCERT_NOT_TRUSTED;
     }
     if (flags & MBEDTLS_X509_BADCERT_NOT_TRUSTED) {
         return KAFKA_EDGE_ERROR_TLS_UNKNOWN_CA;
@@ -33,7 +39,7 @@ static int certificate_cause(uint32_t flags) {
     if (flags & MBEDTLS_X509_BADCERT_CN_MISMATCH) {
         return KAFKA_EDGE_ERROR_TLS_WRONG_NAME;
     }
-    if (flags & (MBEDTLS_X509_BADCERT_EXPIRED | MBEDTLS_X509_BADCERT_FUTURE)) {
+    if (flags & outdated) {
         return KAFKA_EDGE_ERROR_TLS_EXPIRED;
     }
     return KAFKA_EDGE_ERROR_TLS_BAD_CERTIFICATE;
@@ -92,7 +98,7 @@ static int cause(const kafka_edge_mbedtls *self, int error) {
     case MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE:
         return alert_cause(self);
     case MBEDTLS_ERR_X509_CERT_VERIFY_FAILED:
-        return certificate_cause(mbedtls_ssl_get_verify_result(&self->connection.ssl));
+        return certificate_cause(self);
     case MBEDTLS_ERR_SSL_CA_CHAIN_REQUIRED:
         return KAFKA_EDGE_ERROR_TLS_UNKNOWN_CA;
     case MBEDTLS_ERR_SSL_BAD_CERTIFICATE:
@@ -160,7 +166,9 @@ static int verify(void *context, mbedtls_x509_crt *certificate, int depth, uint3
         error = self->config->FIELD(f_vrfy)(self->config->FIELD(p_vrfy), certificate, depth, flags);
     }
     *flags |= wrong_name;
-    return error;
+    /* Any flag fails the handshake too, and names the cause. An error, which ESP-IDF's bundle returns for an unknown
+     * CA, would erase the flags. */
+    return *flags != 0 ? 0 : error;
 }
 
 /* The handshake */

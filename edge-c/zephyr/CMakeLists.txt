@@ -18,5 +18,6 @@ if(CONFIG_KAFKA_EDGE_SOCKET OR CONFIG_KAFKA_EDGE_MBEDTLS)
     zephyr_library_named(kafka_edge_transports)
     zephyr_library_sources_ifdef(CONFIG_KAFKA_EDGE_SOCKET ../transport/socket.c)
     zephyr_library_sources_ifdef(CONFIG_KAFKA_EDGE_MBEDTLS ../transport/mbedtls.c)
-    zephyr_library_link_libraries_ifdef(CONFIG_KAFKA_EDGE_MBEDTLS mbedTLS)
+    # Zephyr has renamed the target. Its module may be loaded after this one, so `if(TARGET)` would be too early.
+    zephyr_library_link_libraries_ifdef(CONFIG_KAFKA_EDGE_MBEDTLS "$<IF:$<TARGET_EXISTS:mbedtls_iface>,mbedtls_iface,mbedTLS>")
 endif()

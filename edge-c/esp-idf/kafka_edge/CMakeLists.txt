@@ -5,7 +5,8 @@ set(sources "")
 if(CONFIG_KAFKA_EDGE)
     list(APPEND sources "${edge_c}/transport/socket.c")
 endif()
-if(CONFIG_KAFKA_EDGE_MBEDTLS)
+# The transport's header refuses these two options. A program that does not include it still builds with them.
+if(CONFIG_KAFKA_EDGE_MBEDTLS AND NOT CONFIG_MBEDTLS_DYNAMIC_FREE_CONFIG_DATA AND NOT CONFIG_MBEDTLS_DYNAMIC_FREE_CA_CERT)
     list(APPEND sources "${edge_c}/transport/mbedtls.c")
 endif()
 idf_component_register(SRCS ${sources} INCLUDE_DIRS "${edge_c}/include" "${edge_c}/../sensor-c/include"

@@ -123,6 +123,17 @@ static void damaged_record_ends_the_connection(void) {
     CHECK_EQUAL(client_send("request", 7), KAFKA_EDGE_ERROR_TLS);
 }
 
+static void forged_records_end_the_connection(void) {
+    static const uint8_t records[][41] = {{MBEDTLS_SSL_MSG_HANDSHAKE, 3, 3, 0, 36, MBEDTLS_SSL_HS_FINISHED, 0, 0, 32},
+                                          {MBEDTLS_SSL_MSG_APPLICATION_DATA, 3, 3, 0, 16}};
+    for (size_t i = 0; i < sizeof records / sizeof *records; i++) {
+        uint8_t byte;
+        connect_to("broker");
+        push(&rig.link.to_client, records[i], 5u + records[i][4]);
+        CHECK_EQUAL(client_receive(&byte, 1), KAFKA_EDGE_ERROR_TLS);
+    }
+}
+
 /* The broker's certificate */
 
 static void faulty_certificates_are_named(void) {
@@ -176,6 +187,39 @@ static void callback_decides_on_all_but_the_name(void) {
     hang_up();
     result = MBEDTLS_ERR_X509_CERT_VERIFY_FAILED;
     CHECK_EQUAL(shake_hands(HOST), KAFKA_EDGE_ERROR_TLS_BAD_CERTIFICATE);
+}
+
+/* ESP-IDF's bundle looks for the CA only of a certificate without other faults, and returns an error if it finds none.
+ */
+static int judge_like_a_bundle(void *result, mbedtls_x509_crt *certificate, int depth, uint32_t *flags) {
+    (void)certificate, (void)depth;
+    if (*flags != MBEDTLS_X509_BADCERT_NOT_TRUSTED) {
+        return 0;
+    }
+    if (*(int *)result == 0) {
+        *flags = 0;
+    }
+    return *(int *)result;
+}
+
+static void causes_are_named_with_a_bundle(void) {
+    static struct {
+        const char *certificate, *host;
+        int result, code;
+    } cases[] = {
+        {"broker", HOST, 0, KAFKA_EDGE_OK},
+        {"broker", HOST, MBEDTLS_ERR_X509_CERT_VERIFY_FAILED, KAFKA_EDGE_ERROR_TLS_UNKNOWN_CA},
+        {"broker", HOST, MBEDTLS_ERR_X509_FATAL_ERROR, KAFKA_EDGE_ERROR_TLS_UNKNOWN_CA},
+        {"broker", "other.test", 0, KAFKA_EDGE_ERROR_TLS_WRONG_NAME},
+        {"expired", HOST, 0, KAFKA_EDGE_ERROR_TLS_EXPIRED},
+    };
+    static mbedtls_x509_crt no_ca;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        set_up(cases[i].certificate);
+        mbedtls_ssl_conf_ca_chain(&rig.config, &no_ca, NULL);
+        mbedtls_ssl_conf_verify(&rig.config, judge_like_a_bundle, &cases[i].result);
+        CHECK_EQUAL(shake_hands(cases[i].host), cases[i].code);
+    }
 }
 
 /* Configs that verify nothing */
@@ -412,9 +456,11 @@ int main(int argc, char **argv) {
         RUN(tickets_and_empty_records_do_not_stall_a_read);
         RUN(close_notify_goes_both_ways);
         RUN(damaged_record_ends_the_connection);
+        RUN(forged_records_end_the_connection);
         RUN(faulty_certificates_are_named);
         RUN(addresses_are_verified_without_sni);
         RUN(callback_decides_on_all_but_the_name);
+        RUN(causes_are_named_with_a_bundle);
         RUN(lax_configs_are_refused);
         RUN(config_without_cas_trusts_nobody);
         RUN(pre_shared_key_is_no_certificate);

@@ -1,0 +1,36 @@
+# Compiles the Mbed TLS transport of the Zephyr module, with stand-ins for Zephyr's CMake functions. NAMES has the name of
+# the target for Mbed TLS, and then its aliases.
+cmake_minimum_required(VERSION 3.20)
+project(zephyr_module C)
+
+function(zephyr_link_libraries)
+endfunction()
+macro(zephyr_library_named name)
+    set(library ${name})
+    add_library(${name} STATIC)
+endmacro()
+function(zephyr_library_sources_ifdef option source)
+    if(${option})
+        target_sources(${library} PRIVATE ${source})
+    endif()
+endfunction()
+function(zephyr_library_link_libraries_ifdef option item)
+    if(${option})
+        target_link_libraries(${library} PUBLIC ${item})
+    endif()
+endfunction()
+
+set(CONFIG_KAFKA_EDGE y)
+set(CONFIG_KAFKA_EDGE_MBEDTLS y)
+set(CONFIG_KAFKA_EDGE_FLASH_PAGE_SIZE 4096)
+set(CONFIG_KAFKA_EDGE_FLASH_WORD_SIZE 8)
+set(CONFIG_KAFKA_EDGE_FLASH_BUFFER_SIZE 1024)
+add_subdirectory(../../zephyr module)
+
+# Zephyr may load the module of Mbed TLS after ours. The transport finds its header only if it links this target.
+list(POP_FRONT NAMES name)
+add_library(${name} INTERFACE)
+target_include_directories(${name} INTERFACE ../../include)
+foreach(alias ${NAMES})
+    add_library(${alias} ALIAS ${name})
+endforeach()
