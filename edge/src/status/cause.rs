@@ -168,7 +168,7 @@ pub enum TlsFault {
     BadCertificate,
     /// Any other failure of the protocol.
     Other,
-    /// The broker's host name has more than 64 bytes, which `Tls::new` for devices cannot verify.
+    /// The broker's host name has more than 64 bytes, which `Tls::with_authority` cannot verify.
     NameTooLong,
     /// A TLS record does not fit into its buffer. Brokers may send up to 16,640 bytes in one.
     BufferTooSmall,
@@ -191,6 +191,9 @@ pub enum TlsFault {
     /// A handshake message of the broker does not end within its record, and `Tls` for devices cannot join records. Brokers split
     /// their certificates if these and the names of the CAs that they trust take more than 16 KB.
     SplitHandshake,
+    /// `Tls` for devices cannot decode the broker's handshake, which happens if that lists a key exchange group or a signature
+    /// scheme that `embedded-tls` does not know. The defaults of OpenSSL 4 have such. `docs/tls.md` has the server's setting.
+    UnknownGroupOrScheme,
 }
 
 impl From<Cause> for Trouble {
@@ -399,6 +402,9 @@ impl fmt::Display for TlsFault {
             Self::SigningFailed => "the key of the client certificate cannot sign",
             Self::SplitHandshake => {
                 "a handshake message exceeds its TLS record; the broker may list too many CAs"
+            }
+            Self::UnknownGroupOrScheme => {
+                "the broker lists a TLS group or signature scheme that embedded-tls cannot decode, as OpenSSL 4 does by default"
             }
             Self::TimeUnknown => "the time is not set, so certificates cannot be checked",
         })

@@ -20,6 +20,7 @@ mod verifier;
 #[cfg(feature = "tls-p384")]
 pub use crate::transport::tls::algorithm::P384;
 pub use crate::transport::tls::algorithm::{Algorithm, P256};
+pub use crate::transport::tls::authority::Authority;
 pub use crate::transport::tls::connection::Connection;
 pub use crate::transport::tls::connector::{MAX_RECORD_LEN, Tls};
 pub use crate::transport::tls::error::SettingsError;

@@ -33,7 +33,7 @@ fn generic(stack: Stack<'_>) -> impl Connect<Error = ErrorKind> {
 }
 
 fn tls(stack: Stack<'_>) -> impl Connect {
-    Tls::new(embassy(stack), b"", OsRng, buffer(), buffer())
+    Tls::with_authority(embassy(stack), b"", OsRng, buffer(), buffer())
 }
 
 /// Returns the runner of a client that has a record to send.

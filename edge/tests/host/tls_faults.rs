@@ -154,6 +154,22 @@ fn tls_on_a_plaintext_port_and_the_reverse_are_named() {
     assert_eq!(cause(&broker.address, None), Cause::TlsExpected);
 }
 
+#[test]
+fn forged_records_are_errors() {
+    let finished = [&b"\x16\x03\x03\0\x24\x14\0\0\x20"[..], &[0; 32]].concat();
+    let empty = [&b"\x17\x03\x03\0\x10"[..], &[0; 16]].concat();
+    for version in [&TLS12, &TLS13] {
+        for record in [finished.clone(), empty.clone()] {
+            let config = Arc::new(server("broker", version, false));
+            let address = listen(move |socket| {
+                let mut tls = ServerConnection::new(config.clone()).unwrap();
+                let _ = tls.complete_io(socket).and_then(|_| socket.write_all(&record));
+            });
+            assert_eq!(fault(&address, anonymous()), Other);
+        }
+    }
+}
+
 /// A key that does not tell its public half, and signs only while it is plugged in.
 #[derive(Clone, Debug)]
 struct Element {

@@ -1,70 +1,14 @@
-//! What a real broker cannot show: impostors, damaged bytes, dates, failing keys and wrong settings.
+//! What a real broker cannot show: impostors, dates, failing keys and wrong settings.
 
-use crate::server::{Pki, Server};
+use crate::client::{BROKER, HOST, echo, echo_at, echo_with, echo_with_one_ca, fault};
+use crate::server::Pki;
 use crate::unix_ms;
-use embassy_futures::block_on;
-use embedded_io_async::{ErrorKind, Read, Write};
 use kafka_edge::TlsFault::*;
-use kafka_edge::tls::{
-    MAX_RECORD_LEN, P256, P384, PrivateKey, RSA, Settings, SettingsError, Signer,
-};
-use kafka_edge::{Cause, Connect, Tls, TlsFault};
+use kafka_edge::tls::{P256, P384, PrivateKey, RSA, Settings, SettingsError, Signer};
+use kafka_edge::{Cause, Tls};
 use rand_core::OsRng;
 
-const HOST: &str = "broker.test";
-const BROKER: &str = "issue broker P-256 root DNS:broker.test";
 const DAY: i64 = 86_400_000;
-
-/// Connects, and checks that bytes come back.
-fn echo<C: Connect>(network: &mut C, host: &str) -> Result<(), Cause> {
-    let result = block_on(async {
-        let mut connection = network.connect(host, 9093).await?;
-        let exchange = async {
-            connection.write_all(b"ping").await?;
-            connection.flush().await?;
-            let mut reply = [0; 4];
-            let len = connection.read(&mut reply).await?;
-            Ok(reply[..len].to_vec())
-        };
-        Ok(exchange.await.map_err(|error| C::diagnose_io(&error)))
-    });
-    let reply = result.map_err(|error| network.diagnose(&error))??;
-    assert!(reply.is_empty() || reply == b"ping");
-    if reply.is_empty() { Err(Cause::Disconnected) } else { Ok(()) }
-}
-
-fn echo_with(
-    server: &mut Server,
-    settings: Settings<'_>,
-    host: &str,
-    time: Option<i64>,
-) -> Result<(), Cause> {
-    let (mut incoming, mut outgoing) = ([0; MAX_RECORD_LEN], [0; 1_024]);
-    let mut tls = Tls::with_settings(server, settings, OsRng, &mut incoming, &mut outgoing);
-    time.inspect(|time| tls.set_unix_time(*time));
-    echo(&mut tls, host)
-}
-
-/// Connects as a client that trusts `root`, and has all algorithms.
-fn echo_at(pki: &Pki, server: &mut Server, host: &str, time: Option<i64>) -> Result<(), Cause> {
-    // An algorithm that is named twice takes no room from the others.
-    let algorithms = [RSA, RSA, P384, P256];
-    echo_with(server, Settings::new(&[&pki.read("root.der")], &algorithms).unwrap(), host, time)
-}
-
-fn echo_with_one_ca(pki: &Pki, server: &mut Server, host: &str) -> Result<(), Cause> {
-    echo(
-        &mut Tls::new(server, &pki.read("root.der"), OsRng, &mut [0; 2_304], &mut [0; 1_024]),
-        host,
-    )
-}
-
-fn fault(result: Result<(), Cause>) -> Option<TlsFault> {
-    result.err().map(|cause| match cause {
-        Cause::Tls(fault, _) => fault,
-        _ => panic!("{cause:?}"),
-    })
-}
 
 #[test]
 fn a_copied_certificate_is_refused_without_its_key() {
@@ -177,11 +121,12 @@ fn with_one_ca_the_common_name_counts_only_without_dns_names() {
         ("other_name", HOST, Some(WrongName)),
         ("other_address", "10.0.0.1", Some(WrongName)),
     ] {
-        assert_eq!(
-            fault(echo_with_one_ca(&pki, &mut pki.server(name), host)),
-            expected,
-            "{name}, {host}"
-        );
+        let (mut server, root) = (pki.server(name), pki.read("root.der"));
+        assert_eq!(fault(echo_with_one_ca(&pki, &mut server, host)), expected, "{name}, {host}");
+        #[expect(deprecated, reason = "released programs have to keep working")]
+        let result =
+            echo(&mut Tls::new(server, &root, OsRng, &mut [0; 2_304], &mut [0; 1_024]), host);
+        assert_eq!(fault(result), expected, "{name}, {host}");
     }
 }
 
@@ -224,56 +169,7 @@ fn the_alert_of_a_broker_counts_even_if_a_write_fails_before() {
     let pki = Pki::new(BROKER);
     let mut server = pki.server_with("broker", "broker", true);
     assert_eq!(fault(echo_at(&pki, &mut server, HOST, None)), Some(ClientCertificateRequired));
-}
-
-#[test]
-fn records_that_anyone_can_inject_are_errors() {
-    let pki = Pki::new(BROKER);
-    let mut server = pki.server("broker");
-    let finished = [&b"\x16\x03\x03\0\x24\x14\0\0\x20"[..], &[0; 32]].concat();
-    let empty = [&b"\x17\x03\x03\0\x10"[..], &[0; 16]].concat();
-    for (flight, record, expected) in [
-        (1, finished, Other),
-        (1, empty, Other),
-        (0, b"HTTP/1.1 400 Bad Request".to_vec(), NoHandshake),
-    ] {
-        server.tamper(move |index, bytes| {
-            if index == flight {
-                bytes.splice(..0, record.clone());
-            }
-        });
-        assert_eq!(fault(echo_at(&pki, &mut server, HOST, None)), Some(expected));
-    }
-}
-
-#[test]
-fn a_handshake_that_breaks_off_is_not_taken_for_a_plaintext_port() {
-    let pki = Pki::new(BROKER);
-    let mut server = pki.server("broker");
-    for (len, expected) in [
-        (0, Cause::Tls(NoHandshake, ErrorKind::InvalidData)),
-        (20, Cause::Disconnected),
-        (300, Cause::Disconnected),
-    ] {
-        server.tamper(move |_, bytes| bytes.truncate(len));
-        assert_eq!(echo_at(&pki, &mut server, HOST, None), Err(expected));
-    }
-}
-
-#[test]
-fn no_damaged_byte_of_the_server_hello_panics_or_passes() {
-    let pki = Pki::new(BROKER);
-    let (mut server, mut random) = (pki.server("broker"), fastrand::Rng::with_seed(1));
-    // The minor version in the header of a record, at offset 2, is ignored.
-    for offset in (0..128).filter(|offset| *offset != 2) {
-        let flip = random.u8(1..);
-        server.tamper(move |index, bytes| {
-            if index == 0 {
-                bytes[offset] ^= flip;
-            }
-        });
-        assert!(echo_at(&pki, &mut server, HOST, None).is_err(), "{offset} ^ {flip}");
-    }
+    assert_eq!(fault(echo_with_one_ca(&pki, &mut server, HOST)), Some(ClientCertificateRequired));
 }
 
 #[test]
@@ -311,8 +207,10 @@ fn short_buffers_are_named() {
     }
     for len in [0, 128, 129] {
         let mut outgoing = vec![0; len];
-        let result =
-            echo(&mut Tls::new(&mut server, &root, OsRng, &mut [0; 2_304], &mut outgoing), HOST);
+        let result = echo(
+            &mut Tls::with_authority(&mut server, &root, OsRng, &mut [0; 2_304], &mut outgoing),
+            HOST,
+        );
         assert_eq!(fault(result), Some(BufferTooSmall), "{len}");
     }
 }

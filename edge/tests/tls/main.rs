@@ -1,8 +1,12 @@
 //! TLS on devices: against `rustls` in memory, and beside the client for hosts against a real broker.
 #![cfg(feature = "rustls")]
 
+mod client;
+mod forgeries;
 mod handshakes;
+mod keys;
 mod matrix;
+mod openssl;
 mod server;
 
 use std::time::{SystemTime, UNIX_EPOCH};

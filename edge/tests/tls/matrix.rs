@@ -207,6 +207,20 @@ fn devices_with_one_ca_need_no_clock_and_only_small_buffers() {
         ("TLS 1.2", small(to("tls_12")), Fails(ProtocolVersion)),
         ("TLS on a plaintext port", small(to("plaintext")), Fails(NoHandshake)),
     ];
+    let added = [
+        (
+            "no client certificate, required",
+            small(to("required")),
+            Fails(ClientCertificateRequired),
+        ),
+        ("an RSA key", small(trusting(&["rsa_2048"], "rsa_3072")), Fails(UnsupportedAlgorithm)),
+    ];
+    check("one CA", cases.into_iter().chain(added), |case| {
+        let root = file(case.roots[0], "der");
+        let (mut incoming, mut outgoing) = (vec![0; case.incoming], [0; 1_024]);
+        on_device(case, Tls::with_authority(Loopback, &root, OsRng, &mut incoming, &mut outgoing))
+    });
+    #[expect(deprecated, reason = "released programs have to keep working")]
     check("Tls::new", cases, |case| {
         let root = file(case.roots[0], "der");
         let (mut incoming, mut outgoing) = (vec![0; case.incoming], [0; 1_024]);
@@ -344,7 +358,7 @@ fn file(name: &str, extension: &str) -> Vec<u8> {
 }
 
 /// Reaches every host on loopback.
-struct Loopback;
+pub(crate) struct Loopback;
 
 impl Connect for Loopback {
     type Error = std::io::Error;

@@ -1,5 +1,6 @@
 //! A TLS server in memory, which echoes, and certificates for it.
 
+use crate::keys::Keys;
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
 use kafka_edge::Connect;
 use rustls::crypto::aws_lc_rs;
@@ -10,6 +11,7 @@ use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{RootCertStore, ServerConfig, ServerConnection};
 use std::collections::VecDeque;
 use std::io::{Read as _, Write as _};
+use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
 use tempfile::TempDir;
@@ -32,6 +34,10 @@ impl Pki {
 
     pub(crate) fn read(&self, name: &str) -> Vec<u8> {
         std::fs::read(self.0.path().join(name)).unwrap()
+    }
+
+    pub(crate) fn directory(&self) -> &Path {
+        self.0.path()
     }
 
     /// Returns a server that sends the chain of `name`.
@@ -77,6 +83,13 @@ pub(crate) struct Server {
 impl Server {
     pub(crate) fn limit_records(&mut self, len: usize) {
         Arc::make_mut(&mut self.config).max_fragment_size = Some(len);
+    }
+
+    /// Returns the keys of the server's handshakes, which follow each new one.
+    pub(crate) fn keys(&mut self) -> Arc<Keys> {
+        let keys = Arc::new(Keys::default());
+        Arc::make_mut(&mut self.config).key_log = keys.clone();
+        keys
     }
 
     pub(crate) fn tamper(&mut self, tamper: impl FnMut(usize, &mut Vec<u8>) + 'static) {

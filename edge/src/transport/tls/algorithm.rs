@@ -10,6 +10,14 @@ use rustls_pki_types::{InvalidSignature, SignatureVerificationAlgorithm};
 #[derive(Clone, Copy, Debug)]
 pub struct Algorithm(pub(super) &'static [Method]);
 
+impl Algorithm {
+    /// Returns the verifiers of this family, for `tools/conformance/tls/wycheproof`.
+    #[doc(hidden)]
+    pub fn verifiers(self) -> impl Iterator<Item = &'static dyn SignatureVerificationAlgorithm> {
+        self.0.iter().map(|method| method as _)
+    }
+}
+
 /// ECDSA on the curve P-256, with SHA-256.
 pub const P256: Algorithm = Algorithm(&[Method {
     key: alg_id::ECDSA_P256,

@@ -8,16 +8,18 @@ use embedded_tls::{Aes128GcmSha256, TlsConnection, TlsError};
 
 pub(super) type Encrypted<'a, T> = TlsConnection<'a, Records<T>, Aes128GcmSha256>;
 
-/// A connection of [`Tls::with_settings`](crate::Tls::with_settings).
+/// A connection of [`Tls::with_settings`](crate::Tls::with_settings) or [`Tls::with_authority`](crate::Tls::with_authority).
 pub struct Connection<'a, T: Read + Write> {
     tls: Encrypted<'a, T>,
     /// The meaning of an alert from the broker. Before its first response, it can be the verdict on the client certificate.
     alert: TlsFault,
+    /// The meaning of a session ticket that does not end within its record. It depends on who has asked for short records.
+    split_ticket: TlsFault,
 }
 
 impl<'a, T: Read + Write> Connection<'a, T> {
-    pub(super) fn new(tls: Encrypted<'a, T>, alert: TlsFault) -> Self {
-        Self { tls, alert }
+    pub(super) fn new(tls: Encrypted<'a, T>, alert: TlsFault, split_ticket: TlsFault) -> Self {
+        Self { tls, alert, split_ticket }
     }
 }
 
@@ -34,6 +36,7 @@ impl<T: Read + Write> Read for Connection<'_, T> {
             }
             // `embedded-tls` 0.19 has this error for all alerts but close_notify.
             Err(TlsError::InternalError) => Err(failure(self.alert)),
+            Err(TlsError::InvalidTicketLength) => Err(failure(self.split_ticket)),
             Err(TlsError::ConnectionClosed) => Ok(0),
             Err(error) => Err(cause_of(error)),
         }

@@ -40,8 +40,9 @@ pub(super) const MIN_OUTGOING_LEN: usize = embedded_tls::TLS_RECORD_OVERHEAD + 1
 /// }
 /// ```
 ///
-/// [`with_settings`](Self::with_settings) verifies the certificates that real clusters have. [`new`](Self::new) needs less RAM,
-/// for brokers whose certificates you issue yourself. A handshake computes without yielding to other tasks.
+/// [`with_settings`](Self::with_settings) verifies the certificates that real clusters have.
+/// [`with_authority`](Self::with_authority) needs less RAM, for brokers whose certificates you issue yourself. A handshake computes
+/// without yielding to other tasks.
 #[doc(alias("SSL", "security.protocol"))]
 pub struct Tls<'b, C, R, S = &'b [u8]> {
     pub(super) network: C,
@@ -52,7 +53,7 @@ pub struct Tls<'b, C, R, S = &'b [u8]> {
     pub(super) outgoing: &'b mut [u8],
     /// The Unix time in milliseconds at which `embassy-time` began to count.
     pub(super) origin: Option<i64>,
-    /// The reason why the last attempt has failed, where its `TlsError` does not tell.
+    /// The reason why the last attempt of `Tls::new` has failed, where its `TlsError` does not tell.
     pub(super) fault: Option<TlsFault>,
 }
 
@@ -109,7 +110,7 @@ impl<C: Connect, R: CryptoRngCore> Connect for Tls<'_, C, R, Settings<'_>> {
             return Err(failure(fault));
         }
         result.map_err(cause_of)?;
-        Ok(Connection::new(tls, provider.meaning_of_alert()))
+        Ok(Connection::new(tls, provider.meaning_of_alert(), TlsFault::SplitHandshake))
     }
 
     fn close(&mut self) -> impl Future<Output = ()> {

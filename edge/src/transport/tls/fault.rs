@@ -24,3 +24,14 @@ pub(super) fn fault_of(error: &TlsError) -> TlsFault {
         _ => TlsFault::Other,
     }
 }
+
+/// Returns the fault for an error that has a special meaning before the broker has shown a certificate.
+pub(super) fn fault_before_certificate(error: &TlsError) -> Option<TlsFault> {
+    match error {
+        // This is an alert in place of the certificate: the broker has none that the client could verify.
+        TlsError::InvalidRecord => Some(TlsFault::UnsupportedAlgorithm),
+        // Version 0.19 fails to decode an extension that lists anything it does not know, although RFC 8446 says to ignore that.
+        TlsError::DecodeError => Some(TlsFault::UnknownGroupOrScheme),
+        _ => None,
+    }
+}

@@ -1,6 +1,7 @@
 //! The inputs of a handshake of `embedded-tls`: random numbers, a verifier and the client certificate.
 
 use crate::status::cause::TlsFault;
+use crate::transport::tls::fault::fault_before_certificate;
 use crate::transport::tls::settings::Identity;
 use crate::transport::tls::signer::Signer;
 use crate::transport::tls::verifier::{Proof, Verifier};
@@ -44,8 +45,6 @@ impl<'a, 'b, R> Provider<'a, 'b, R> {
             (Proof::Signature, _) => self.has_failed_to_sign.then_some(TlsFault::SigningFailed),
             // `embedded-tls` 0.19 also accepts a broker that leaves out its proof.
             (_, Ok(())) => Some(TlsFault::BadCertificate),
-            // This is an alert in place of the certificate: the broker has none that the client could verify.
-            (Proof::None, Err(TlsError::InvalidRecord)) => Some(TlsFault::UnsupportedAlgorithm),
             // The verifier has not refused, so these come from decoding a message that ends early.
             (
                 _,
@@ -57,6 +56,7 @@ impl<'a, 'b, R> Provider<'a, 'b, R> {
                     | TlsError::InvalidSignatureScheme,
                 ),
             ) => Some(TlsFault::SplitHandshake),
+            (Proof::None, Err(error)) => fault_before_certificate(error),
             _ => None,
         }
     }

@@ -2,7 +2,7 @@
 #![no_std]
 #![no_main]
 
-use kafka_edge::tls::Settings;
+use kafka_edge::tls::{Authority, Settings};
 use kafka_edge::{Memory, Ram, Runner, Steps, Tls};
 use size::executor::{Network, Random};
 
@@ -18,6 +18,6 @@ size::sizes! {
     FOLLOWER: Memory<'static, 0, 0, 1>;
     MEMORY: Memory<'static, 4096>;
     RUN: [u8; future_len::<Network, _>(Runner::run)];
-    RUN_TLS_NEW: [u8; future_len::<Tls<'static, Network, Random>, _>(Runner::run)];
+    RUN_TLS_AUTHORITY: [u8; future_len::<Tls<'static, Network, Random, Authority<'static>>, _>(Runner::run)];
     RUN_TLS: [u8; future_len::<Tls<'static, Network, Random, Settings<'static>>, _>(Runner::run)];
 }

@@ -23,7 +23,7 @@ pub(crate) fn run(cluster: &Cluster, certificates: &str, mqtt_port: u16) -> bool
     table.begin_wakes("Usual wake over TLS");
     for (name, listener, security, login) in [
         ("P-256", "P256", p256, None),
-        ("P-256, `Tls::new`", "P256", Security::Small { root: p256_root }, None),
+        ("P-256, `Tls::with_authority`", "P256", Security::Small { root: p256_root }, None),
         ("RSA chain, PLAIN", "RSA", rsa, Some(plain())),
         (
             "RSA chain, client certificate",

@@ -12,7 +12,7 @@ use std::io;
 /// The connector of a device. Certificates and keys are in DER.
 #[derive(Clone, Copy)]
 pub(crate) enum Security {
-    /// `Tls::new`, with the buffers that its documentation advises.
+    /// `Tls::with_authority`, with the buffers that its documentation advises.
     Small { root: &'static [u8] },
     /// `Tls::with_settings`, and optionally a client certificate and its key.
     Settings { root: &'static [u8], client: Option<[&'static [u8]; 2]> },
@@ -23,9 +23,11 @@ impl Security {
     pub(crate) fn open(self, meter: &Meter, host: &str, port: u16) -> Box<dyn Stream> {
         let (tcp, buffer) = (meter.clone(), |len| vec![0; len].leak());
         match self {
-            Self::Small { root } => {
-                open(Tls::new(tcp, root, OsRng, buffer(2_304), buffer(1_024)), host, port)
-            }
+            Self::Small { root } => open(
+                Tls::with_authority(tcp, root, OsRng, buffer(2_304), buffer(1_024)),
+                host,
+                port,
+            ),
             Self::Settings { root, client } => {
                 let mut settings = Settings::new(leak([root]), &[P256, RSA]).expect("is a root");
                 if let Some([certificate, key]) = client {

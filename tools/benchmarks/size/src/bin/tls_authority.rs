@@ -1,4 +1,4 @@
-//! The client on an executor, with `Tls::new`.
+//! The client on an executor, with `Tls::with_authority`.
 #![no_std]
 #![no_main]
 
@@ -8,5 +8,5 @@ use size::executor::{Network, Random, run};
 /// The entry point.
 #[unsafe(no_mangle)]
 pub extern "C" fn start() {
-    run(Tls::new(Network, size::input(), Random, &mut [0; 2_304], &mut [0; 1_024]));
+    run(Tls::with_authority(Network, size::input(), Random, &mut [0; 2_304], &mut [0; 1_024]));
 }
