@@ -20,6 +20,7 @@ jobs:
           - wide sensor
           - site fuzz
           - features small tests-32 big-endian
+          - hosts wycheproof
           - bare-metal size budgets
           - device kernel
           - mbedtls

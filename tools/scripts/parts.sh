@@ -104,6 +104,13 @@ part_features() {
     cargo test -p kafka-codec --lib -- --skip linear::
 }
 
+# What runs on hosts also type-checks for macOS and Windows. Nothing is linked or run there.
+part_hosts() {
+    # A check needs no code from the C libraries, so `true` stands in for their cross compilers.
+    TARGET_CC=true TARGET_AR=true cargo clippy -q --locked --target={aarch64-apple-darwin,x86_64-pc-windows-gnu} \
+        "${packages[@]}" --all-features --lib --bins --examples -- -D warnings
+}
+
 # Small targets have code paths of their own. This tests them on the host.
 part_small() {
     RUSTFLAGS="--cfg kafka_codec_small -D warnings" cargo test -p kafka-codec --all-features --lib -- --skip linear::
@@ -278,6 +285,13 @@ part_other-brokers() {
 # Devices and hosts accept real certificates, and name the cause for the others.
 part_tls() {
     tools/conformance/tls/test
+}
+
+# The verifiers of devices give the right verdict on Wycheproof's signatures.
+part_wycheproof() {
+    local options=(-q --locked --manifest-path tools/conformance/tls/wycheproof/Cargo.toml)
+    cargo clippy "${options[@]}" -- -D warnings
+    cargo run "${options[@]}"
 }
 
 # A device on five brokers, with SCRAM and round trips of 400 ms.
