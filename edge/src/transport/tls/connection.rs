@@ -13,7 +13,7 @@ pub struct Connection<'a, T: Read + Write> {
     tls: Encrypted<'a, T>,
     /// The meaning of an alert from the broker. Before its first response, it can be the verdict on the client certificate.
     alert: TlsFault,
-    /// The meaning of a session ticket that does not end within its record. It depends on who has asked for short records.
+    /// The meaning of a session ticket that does not end within its record. If the client has asked for short records, its buffer is the cause.
     split_ticket: TlsFault,
 }
 
