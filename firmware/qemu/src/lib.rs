@@ -6,29 +6,43 @@ mod ethernet;
 mod flash;
 pub mod stack;
 
+#[cfg(feature = "sensor")]
 use defmt_semihosting as _;
-use embassy_executor::Spawner;
-use embassy_net::{Runner, Stack};
-use ethernet::Ethernet;
+use embassy_net::Runner;
+pub use ethernet::Ethernet;
 pub use flash::Flash;
-use semihosting::experimental::random::fill_bytes;
-use sensor::Random;
 
 /// Starts the clock and the network. The random numbers come from the host.
 ///
 /// # Panics
 /// Panics if it is called twice.
-pub fn start(spawner: Spawner) -> (Stack<'static>, Random) {
-    let processor = cortex_m::Peripherals::take().unwrap();
-    stack::guard(processor.MPU);
-    clock::start(processor.SYST);
-    let mut random = sensor::random(|bytes| fill_bytes(bytes).unwrap());
-    let (network, runner) = sensor::network(Ethernet::start(), &mut random);
+#[cfg(feature = "sensor")]
+pub fn start(spawner: embassy_executor::Spawner) -> (embassy_net::Stack<'static>, sensor::Random) {
+    let ethernet = start_hardware();
+    let mut random = sensor::random(fill_random);
+    let (network, runner) = sensor::network(ethernet, &mut random);
     spawner.spawn(run_network(runner).unwrap());
     (network, random)
 }
 
+/// Starts the stack's guard, the clock and the Ethernet chip, for a program that sets up its own network stack.
+///
+/// # Panics
+/// Panics if it is called twice.
+pub fn start_hardware() -> Ethernet {
+    let processor = cortex_m::Peripherals::take().unwrap();
+    stack::guard(processor.MPU);
+    clock::start(processor.SYST);
+    Ethernet::start()
+}
+
+/// Fills `bytes` with random numbers from the host.
+pub fn fill_random(bytes: &mut [u8]) {
+    semihosting::experimental::random::fill_bytes(bytes).unwrap();
+}
+
+/// Runs the network stack.
 #[embassy_executor::task]
-async fn run_network(mut runner: Runner<'static, Ethernet>) -> ! {
+pub async fn run_network(mut runner: Runner<'static, Ethernet>) -> ! {
     runner.run().await
 }
