@@ -202,10 +202,12 @@ part_kernel() {
     firmware/kernel/run.sh
 }
 
-# The connector for Mbed TLS, on a real broker.
+# The connector for Mbed TLS with a real broker: on this machine, and on a Cortex-M4 in QEMU, also behind OpenSSL 4.
 part_mbedtls() {
     firmware/mbedtls/run.sh
     cargo clippy -q --locked --manifest-path firmware/mbedtls/Cargo.toml --all-targets -- -D warnings
+    firmware/mbedtls/qemu/run.sh 5
+    (cd firmware/mbedtls/qemu && cargo clippy -q --locked --release -- -D warnings)
 }
 
 # The libraries for C: on this machine with sanitizers and Mbed TLS, on a Cortex-M4 in QEMU, and the sizes on a Cortex-M0.

@@ -79,6 +79,8 @@ refuses() { # LISTENER MESSAGE
 delivers() { # LISTENER DESCRIPTION
     run_device "$1" || fail "the device does not deliver to $2: $(cat log)"
     delivered=$((delivered + connections))
+    # An open connection would have a buffer of 16 KB.
+    awk '$1 >= 16384 { exit 1 }' log || fail "the device does not free its connection to $2: $(cat log)"
     # The blinding values of the RSA key stay on the heap, and have their full size after the second connection.
     awk 'NR == 2 { kept = $1 } NR > 2 && $1 > kept { exit 1 }' log || fail "the heap grows with $2: $(cat log)"
     echo "| $2 | $(tail -n 1 log | sed 's/ / | /g') |"
