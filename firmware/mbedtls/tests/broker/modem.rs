@@ -5,7 +5,8 @@ use embedded_io_async::{ErrorType, Read, Write};
 use futures_lite::future::{pending, yield_now};
 use futures_lite::{AsyncReadExt, AsyncWriteExt};
 use kafka_edge::{Cause, Connect};
-use std::{cell::Cell, io, mem, rc::Rc};
+use std::cell::{Cell, RefCell};
+use std::{collections::VecDeque, io, mem, rc::Rc};
 
 const CHUNK: usize = 199;
 
@@ -16,6 +17,8 @@ pub struct Modem {
     pub silent_after: Rc<Cell<Option<usize>>>,
     /// Each flush but the first of a connection sends its bytes, and then fails as if the broker had closed.
     pub breaks: bool,
+    /// Bytes that someone on the path has sent. They are read before any further ones of the broker.
+    pub forged: Rc<RefCell<VecDeque<u8>>>,
     pub received: Rc<Cell<usize>>,
     pub closes: Rc<Cell<usize>>,
 }
@@ -65,6 +68,9 @@ impl ErrorType for Socket {
 impl Read for Socket {
     async fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         yield_now().await;
+        if !self.modem.forged.borrow().is_empty() {
+            return io::Read::read(&mut *self.modem.forged.borrow_mut(), buffer);
+        }
         if self.readable == 0 {
             pending::<()>().await;
         }

@@ -3,9 +3,10 @@
 use crate::modem::Modem;
 use crate::{
     address, anonymous, connector, deliver, deliver_at, deliver_to, file, host, identified,
-    library, run, trusting,
+    library, port, run, trusting,
 };
-use kafka_edge::{Cause, Options, TlsFault};
+use futures_lite::future::block_on;
+use kafka_edge::{Cause, Connect, Options, TlsFault};
 use kafka_mbedtls::{MbedTls, Settings, SettingsError};
 use std::io::{Read, Write};
 use std::net::TcpListener;
@@ -103,6 +104,26 @@ fn alert_is_read_after_a_failed_write() {
         let network = MbedTls::new(Modem { breaks: true, ..Modem::default() }, anonymous());
         let result = deliver_at(host::unix_ms(), Options::new(&address), network);
         assert_fault(result, TlsFault::ClientCertificateRequired);
+    }
+}
+
+#[test]
+fn forged_records_are_errors() {
+    let finished = [&b"\x16\x03\x03\0\x24\x14\0\0\x20"[..], &[0; 32]].concat();
+    let empty = [&b"\x17\x03\x03\0\x10"[..], &[0; 16]].concat();
+    for listener in ["ec12", "ec13"] {
+        for record in [&finished, &empty] {
+            let modem = Modem::default();
+            let mut network = MbedTls::new(modem.clone(), anonymous());
+            network.set_unix_time(host::unix_ms());
+            let result = block_on(async {
+                let mut connection = network.connect("localhost", port(listener)).await.unwrap();
+                modem.forged.borrow_mut().extend(record);
+                embedded_io_async::Read::read(&mut connection, &mut [0; 16]).await.map(drop)
+            });
+            let diagnose = <MbedTls<'_, Modem>>::diagnose_io;
+            assert_fault(result.map_err(|error| diagnose(&error)), TlsFault::Other);
+        }
     }
 }
 
