@@ -4,13 +4,17 @@
 //! Omits fields that the version lacks, tagged fields that the bytes do not contain, and unknown tagged
 //! fields.
 
+mod part;
 mod records;
 
 use super::name::Camel;
 use super::seen::Seen;
+use super::width::spaces;
 use super::{Inner, Log, Of, Section, Subject, Unpack};
 use crate::stream::EventKind;
 use core::fmt::{self, Write};
+
+pub(super) use part::Progress;
 
 /// The text that replaces a secret in trees and JSON.
 pub const MASK: &str = "***";
@@ -55,21 +59,33 @@ impl<'a> Json<'a> {
 
 impl fmt::Display for Json<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (pretty, unpack) = (f.alternate(), self.unpack);
+        self.write(f.alternate(), &mut Progress::default(), f)
+    }
+}
+
+impl Json<'_> {
+    /// Prints the JSON, after the parts of a log that `progress` is about.
+    pub(super) fn write(
+        &self,
+        pretty: bool,
+        progress: &mut Progress,
+        f: &mut dyn Write,
+    ) -> fmt::Result {
+        let unpack = self.unpack;
         let mut printer = Printer { f, pretty, unpack, arrays: 0, depth: 0, follows: false };
         match (&self.of, unpack) {
             (Of::Message(subject), _) => match subject.sections().body {
                 Some(section) => printer.section(&section, false),
                 None => Ok(()),
             },
-            (Of::Batches(log), Some(unpack)) => printer.records(log, unpack),
-            (Of::Batches(log), None) => printer.batches(log, log.bytes()),
+            (Of::Batches(log), Some(unpack)) => printer.array_part(log, unpack, progress),
+            (Of::Batches(log), None) => printer.base64_part(log, progress),
         }
     }
 }
 
-struct Printer<'f, 'b> {
-    f: &'f mut fmt::Formatter<'b>,
+struct Printer<'f> {
+    f: &'f mut dyn Write,
     pretty: bool,
     unpack: Option<Unpack>,
     /// A bit for each open bracket, which is 1 if the bracket belongs to an array. The lowest bit is for the
@@ -80,7 +96,7 @@ struct Printer<'f, 'b> {
     follows: bool,
 }
 
-impl Printer<'_, '_> {
+impl Printer<'_> {
     /// Prints a body. `is_inner` is `true` to print its unknown tagged fields too, so that no bytes are lost.
     fn section(&mut self, section: &Section<'_>, is_inner: bool) -> fmt::Result {
         let Ok(mut decoder) = section.decoder() else { return Ok(()) };
@@ -243,15 +259,15 @@ impl Printer<'_, '_> {
 
     fn line(&mut self) -> fmt::Result {
         if self.pretty {
-            let indent = self.depth as usize * 2;
-            write!(self.f, "\n{:indent$}", "")?;
+            self.f.write_char('\n')?;
+            spaces(self.depth as usize * 2, self.f)?;
         }
         Ok(())
     }
 }
 
 /// Writes a string in quotes. Replaces bytes that are not UTF-8 by U+FFFD, as Java does.
-fn string(bytes: &[u8], f: &mut fmt::Formatter<'_>) -> fmt::Result {
+fn string(bytes: &[u8], f: &mut dyn Write) -> fmt::Result {
     f.write_char('"')?;
     let mut rest = bytes;
     while let Some(chunk) = rest.utf8_chunks().next() {
@@ -273,18 +289,23 @@ fn string(bytes: &[u8], f: &mut fmt::Formatter<'_>) -> fmt::Result {
 
 /// Writes text with escapes for the characters that a JSON string cannot contain.
 pub(super) fn escaped(text: &str, f: &mut dyn Write) -> fmt::Result {
-    for c in text.chars() {
-        match c {
+    let mut rest = text;
+    while let Some(at) = rest.bytes().position(|byte| matches!(byte, b'"' | b'\\' | ..b' '))
+        && let Some((plain, after)) = rest.split_at_checked(at)
+    {
+        f.write_str(plain)?;
+        let mut after = after.chars();
+        match after.next().unwrap_or_default() {
             '"' => f.write_str("\\\"")?,
             '\\' => f.write_str("\\\\")?,
             '\n' => f.write_str("\\n")?,
             '\r' => f.write_str("\\r")?,
             '\t' => f.write_str("\\t")?,
-            '\0'..='\x1f' => write!(f, "\\u{:04x}", u32::from(c))?,
-            _ => f.write_char(c)?,
+            c => write!(f, "\\u{:04x}", u32::from(c))?,
         }
+        rest = after.as_str();
     }
-    Ok(())
+    f.write_str(rest)
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -296,34 +317,26 @@ enum Alphabet {
 }
 
 /// Writes bytes in base64 (RFC 4648).
-fn base64(bytes: &[u8], alphabet: Alphabet, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    let digit = |value: u32| {
-        let value = value as u8 & 63;
-        char::from(match value {
-            0..26 => b'A' + value,
-            26..52 => b'a' + value - 26,
-            52..62 => b'0' + value - 52,
-            62 if alphabet == Alphabet::Url => b'-',
-            62 => b'+',
-            _ if alphabet == Alphabet::Url => b'_',
-            _ => b'/',
-        })
+fn base64(bytes: &[u8], alphabet: Alphabet, f: &mut dyn Write) -> fmt::Result {
+    let digits = match alphabet {
+        Alphabet::Standard => b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/",
+        Alphabet::Url => b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_",
     };
-    for three in bytes.chunks(3) {
-        let (bits, digits) = match *three {
-            [a] => (u32::from_be_bytes([0, a, 0, 0]), 2),
-            [a, b] => (u32::from_be_bytes([0, a, b, 0]), 3),
-            [a, b, c] => (u32::from_be_bytes([0, a, b, c]), 4),
-            _ => continue,
-        };
-        for place in 0..digits {
-            f.write_char(digit(bits >> (18 - 6 * place)))?;
-        }
-        if alphabet == Alphabet::Standard {
-            for _ in digits..4 {
-                f.write_char('=')?;
+    // A call of `f` takes longer than finding a digit, so digits are written in lines.
+    for bytes in bytes.chunks(48) {
+        let mut line = [b'='; 64];
+        for (three, four) in bytes.chunks(3).zip(line.chunks_mut(4)) {
+            let bits = three.iter().zip([16, 8, 0]).map(|(byte, shift)| u32::from(*byte) << shift);
+            let bits: u32 = bits.sum();
+            for (digit, shift) in four.iter_mut().zip([18, 12, 6, 0]).take(three.len() + 1) {
+                *digit = digits.get((bits >> shift & 63) as usize).copied().unwrap_or_default();
             }
         }
+        let len = match alphabet {
+            Alphabet::Standard => bytes.len().div_ceil(3) * 4,
+            Alphabet::Url => (bytes.len() * 4).div_ceil(3),
+        };
+        f.write_str(str::from_utf8(line.get(..len).unwrap_or(&[])).unwrap_or(""))?;
     }
     Ok(())
 }

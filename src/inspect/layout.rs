@@ -1,12 +1,14 @@
 //! Prints the bytes of a message, 16 in a row, and to which part of the message each byte belongs.
 
 use super::batch::{self, Form};
+use super::log::Place;
 use super::seen::Seen;
+use super::width::spaces;
 use super::{Log, Section, Subject};
 use crate::record::Batch;
 use crate::schema::Role;
 use crate::stream::EventKind;
-use core::fmt;
+use core::fmt::{self, Write};
 use core::ops::Range;
 
 /// The part of a message that a byte belongs to.
@@ -170,88 +172,87 @@ impl<'a> Layout<'a> {
         });
     }
 
-    fn painted_text(
-        &self,
-        f: &mut fmt::Formatter<'_>,
-        part: Part,
-        text: fmt::Arguments<'_>,
-    ) -> fmt::Result {
-        let (before, after) = self.paint.map_or(("", ""), |paint| paint(part));
-        write!(f, "{before}{text}{after}")
-    }
-}
-
-impl fmt::Display for Layout<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut present = [false; Part::ALL.len()];
+    /// Prints the layout, after the parts of a log that `progress` is about.
+    pub(super) fn write(&self, progress: &mut Progress, f: &mut dyn Write) -> fmt::Result {
+        let place = if let Of::Batches(log) = self.of { log.place } else { Place::WHOLE };
+        let Progress { present, at, row } = progress;
+        let before = *present;
         self.for_each(|_, part| {
             for (slot, other) in present.iter_mut().zip(Part::ALL) {
                 *slot |= part == other;
             }
         });
+        if place.is_first || *present != before {
+            self.legend(present, f)?;
+        }
+        let bytes = self.bytes();
+        self.runs(&mut |range, part| {
+            for byte in bytes.get(range.start as usize..range.end as usize).unwrap_or(&[]) {
+                // A full row has been printed and cleared.
+                let _ = row.push((*byte, part));
+                if row.is_full() {
+                    self.row(*at, row, f)?;
+                    *at += ROW as u64;
+                    row.clear();
+                }
+            }
+            Ok(())
+        })?;
+        if place.is_last && !row.is_empty() { self.row(*at, row, f) } else { Ok(()) }
+    }
+
+    fn legend(&self, present: &[bool], f: &mut dyn Write) -> fmt::Result {
         let mut gap = "";
-        for (part, _) in Part::ALL.iter().zip(present).filter(|(_, present)| *present) {
-            f.write_str(gap)?;
-            self.painted_text(f, *part, format_args!("{} {}", part.letter(), part.name()))?;
+        for (part, _) in Part::ALL.iter().zip(present).filter(|(_, present)| **present) {
+            let (before, after) = self.paint.map_or(("", ""), |paint| paint(*part));
+            write!(f, "{gap}{before}{} {}{after}", part.letter(), part.name())?;
             gap = "  ";
         }
         f.write_str("\n     ")?;
         for column in 0..ROW {
             write!(f, " {column:>2X}")?;
         }
-        f.write_str("\n")?;
-        let mut row = RowOf { layout: self, f, at: 0, parts: [Part::Unread; ROW], filled: 0 };
-        let bytes = self.bytes();
-        self.runs(&mut |range, part| {
-            let range = range.start as usize..range.end as usize;
-            bytes.get(range).unwrap_or(&[]).iter().try_for_each(|byte| row.byte(*byte, part))
-        })?;
-        row.end()
+        f.write_str("\n")
+    }
+
+    /// Prints the row at the byte offset `at`.
+    fn row(&self, at: u64, row: &[(u8, Part)], f: &mut dyn Write) -> fmt::Result {
+        write!(f, "{at:04x} ")?;
+        for (byte, part) in row {
+            let digit =
+                |value: u8| char::from_digit(value.into(), 16).filter(|_| *part != Part::Secret);
+            f.write_char(' ')?;
+            self.chars(*part, &[byte >> 4, byte & 15].map(|value| digit(value).unwrap_or('*')), f)?;
+        }
+        spaces((ROW - row.len()) * " 00".len() + 2, f)?;
+        row.iter().try_for_each(|(_, part)| self.chars(*part, &[part.letter()], f))?;
+        f.write_char('\n')
+    }
+
+    /// Prints characters in the paint of `part`.
+    fn chars(&self, part: Part, chars: &[char], f: &mut dyn Write) -> fmt::Result {
+        let codes = self.paint.map(|paint| paint(part));
+        codes.map_or(Ok(()), |(before, _)| f.write_str(before))?;
+        chars.iter().try_for_each(|c| f.write_char(*c))?;
+        codes.map_or(Ok(()), |(_, after)| f.write_str(after))
     }
 }
 
-/// The row that is being printed.
-struct RowOf<'p, 'f, 'a> {
-    layout: &'p Layout<'a>,
-    f: &'p mut fmt::Formatter<'f>,
-    /// The byte offset of the start of the row.
-    at: usize,
-    parts: [Part; ROW],
-    filled: usize,
+impl fmt::Display for Layout<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.write(&mut Progress::default(), f)
+    }
 }
 
-impl RowOf<'_, '_, '_> {
-    fn byte(&mut self, byte: u8, part: Part) -> fmt::Result {
-        if self.filled == ROW {
-            self.end()?;
-        }
-        if self.filled == 0 {
-            write!(self.f, "{:04x} ", self.at)?;
-        }
-        self.f.write_str(" ")?;
-        match part {
-            Part::Secret => self.layout.painted_text(self.f, part, format_args!("**"))?,
-            _ => self.layout.painted_text(self.f, part, format_args!("{byte:02x}"))?,
-        }
-        if let Some(slot) = self.parts.get_mut(self.filled) {
-            *slot = part;
-        }
-        self.filled += 1;
-        Ok(())
-    }
-
-    fn end(&mut self) -> fmt::Result {
-        if self.filled == 0 {
-            return Ok(());
-        }
-        let gap = (ROW - self.filled) * " 00".len() + 2;
-        write!(self.f, "{:gap$}", "")?;
-        for part in self.parts.iter().take(self.filled) {
-            self.layout.painted_text(self.f, *part, format_args!("{}", part.letter()))?;
-        }
-        (self.at, self.filled) = (self.at + self.filled, 0);
-        self.f.write_str("\n")
-    }
+/// The state of the layout after the previous parts of a log.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Progress {
+    /// For each of [`Part::ALL`], `true` if it is in the legend.
+    present: [bool; Part::ALL.len()],
+    /// The byte offset of `row`.
+    at: u64,
+    /// The bytes that wait until their row is full.
+    row: heapless::Vec<(u8, Part), ROW>,
 }
 
 type Each<'e> = &'e mut dyn FnMut(Range<u32>, Part) -> fmt::Result;

@@ -24,12 +24,13 @@ pub struct Log<'a> {
     has_secrets: bool,
     /// Empty unless the batches are those of the metadata log.
     types: RecordTypes,
+    pub(super) place: Place,
 }
 
 impl<'a> Log<'a> {
     /// Creates a log from the bytes of its batches.
     pub const fn new(bytes: &'a [u8]) -> Self {
-        Self { bytes, has_secrets: false, types: &[] }
+        Self { bytes, has_secrets: false, types: &[], place: Place::WHOLE }
     }
 
     /// Prints secrets too, instead of masking them.
@@ -46,8 +47,19 @@ impl<'a> Log<'a> {
     ///   that no controller writes.
     /// - There are at least three values, and all of them are metadata records.
     pub fn with_metadata(self, types: RecordTypes) -> Self {
+        self.with_evidence(types, &mut Evidence::default())
+    }
+
+    /// Adds the records to `evidence`, and prints the fields of these metadata records if all evidence speaks for that.
+    pub(super) fn with_evidence(self, types: RecordTypes, evidence: &mut Evidence) -> Self {
         let assumed = Self { types, ..self };
-        if assumed.is_metadata() { assumed } else { self }
+        evidence.add(&assumed);
+        if evidence.is_metadata() { assumed } else { self }
+    }
+
+    /// Makes the batches a part of a longer log.
+    pub(super) const fn at(self, place: Place) -> Self {
+        Self { place, ..self }
     }
 
     /// Returns the bytes of the batches.
@@ -125,27 +137,73 @@ impl<'a> Log<'a> {
         }
         is_found
     }
+}
 
-    /// Weighs the evidence that [`with_metadata`](Self::with_metadata) describes.
-    fn is_metadata(&self) -> bool {
-        let (mut known, mut unknown, mut foreign, mut longest) = (0_usize, 0_usize, 0_usize, 0);
-        for batch in batches(self.bytes) {
-            let is_control = batch.attributes().is_control();
+/// The place of batches in a log that is printed in parts.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Place {
+    /// The byte offset of the first batch.
+    pub(super) start: u64,
+    /// The number of batches before the first one.
+    pub(super) index: u64,
+    pub(super) is_first: bool,
+    pub(super) is_last: bool,
+    /// The size of all parts in bytes, if it is known.
+    pub(super) log_len: Option<u32>,
+}
+
+impl Place {
+    /// The place of the only part.
+    pub(super) const WHOLE: Self =
+        Self { start: 0, index: 0, is_first: true, is_last: true, log_len: None };
+}
+
+/// The evidence that [`Log::with_metadata`] describes.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Evidence {
+    has_control: bool,
+    /// The number of metadata records.
+    known: usize,
+    /// The size of the longest metadata record.
+    longest: u32,
+    /// `true` if a value may be a metadata record of a newer release.
+    has_unknown: bool,
+    /// The number of records that no controller writes.
+    foreign: usize,
+}
+
+impl Evidence {
+    fn add(&mut self, log: &Log<'_>) {
+        for batch in batches(log.bytes) {
+            if self.has_control {
+                return;
+            }
             if !is_like_kraft(&batch) {
-                foreign = foreign.saturating_add(batch.record_count().try_into().unwrap_or(0));
+                let count = batch.record_count().try_into().unwrap_or(0);
+                self.foreign = self.foreign.saturating_add(count);
                 continue;
             }
             for (key, value) in records(&batch).filter_map(|mut record| record.key_and_value()) {
-                match (self.message_in(&batch, key, value), key, value) {
-                    (Some(_), ..) if is_control => return true,
-                    (Some(inner), ..) => (known, longest) = (known + 1, longest.max(inner.len())),
-                    // A newer release may have written it.
-                    (None, None, Some([Inner::FRAME_VERSION, _, _, _, ..])) => unknown += 1,
-                    (None, ..) => foreign = foreign.saturating_add(1),
+                match (log.message_in(&batch, key, value), key, value) {
+                    (Some(_), ..) if batch.attributes().is_control() => self.has_control = true,
+                    (Some(inner), ..) => {
+                        self.known = self.known.saturating_add(1);
+                        self.longest = self.longest.max(inner.len());
+                    }
+                    (None, None, Some([Inner::FRAME_VERSION, _, _, _, ..])) => {
+                        self.has_unknown = true;
+                    }
+                    (None, ..) => self.foreign = self.foreign.saturating_add(1),
                 }
             }
         }
-        longest >= 12 && known >= foreign || known >= 3 && unknown == 0 && foreign == 0
+    }
+
+    const fn is_metadata(&self) -> bool {
+        let Self { has_control, known, longest, has_unknown, foreign } = *self;
+        has_control
+            || longest >= 12 && known >= foreign
+            || known >= 3 && !has_unknown && foreign == 0
     }
 }
 
@@ -153,7 +211,7 @@ impl Section<'_> {
     /// Returns the log for a field of this message with records. Here the topic tells if they are metadata.
     pub(super) fn log<'r>(&self, bytes: &'r [u8]) -> Log<'r> {
         let types = if self.types.is_empty() || !self.is_of_kraft() { &[] } else { self.types };
-        Log { bytes, has_secrets: self.has_secrets, types }
+        Log { bytes, has_secrets: self.has_secrets, types, place: Place::WHOLE }
     }
 
     /// Returns `true` if this is a response with the records of `__cluster_metadata`. It has no other topic then.

@@ -14,10 +14,12 @@ use super::{Log, Of, Part, Subject};
 use crate::error::Result;
 use crate::record::Batch;
 use crate::schema::StructSchema;
-use columns::{Columns, Printer, Widths};
+use columns::{Columns, Meter, Printer};
 use core::fmt;
 use core::ops::Range;
 use guide::Guide;
+
+pub(super) use columns::Widths;
 
 /// Prints a message as a tree, with one part in each line.
 ///
@@ -107,9 +109,7 @@ impl<'a> Tree<'a> {
 
 impl fmt::Display for Tree<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut widths = Widths::new(self.is_full);
-        self.walk(&mut widths)?;
-        self.walk(&mut Printer { f, columns: Columns::new(self, &widths), ink: self.ink })
+        self.write(&mut Widths::default(), usize::MAX, f)
     }
 }
 
@@ -119,6 +119,20 @@ impl Tree<'_> {
     pub fn for_each(&self, each: impl FnMut(&Row<'_>)) {
         // Only the receiver can fail, and it does not.
         let _: fmt::Result = self.walk(&mut Each(each));
+    }
+
+    /// Prints a part of a log, and widens `widths` as needed.
+    pub(super) fn write_part(&self, widths: &mut Widths, out: &mut dyn fmt::Write) -> fmt::Result {
+        // A part can have so many rows that measuring all would delay the first one by seconds.
+        const MEASURED: usize = 500_000;
+        self.write(widths, MEASURED, out)
+    }
+
+    /// Widens `widths` to fit the first `measured` rows, and prints all rows.
+    fn write(&self, widths: &mut Widths, measured: usize, f: &mut dyn fmt::Write) -> fmt::Result {
+        // The meter ends the walk with an error.
+        let _: fmt::Result = self.walk(&mut Meter { tree: self, widths, left: measured });
+        self.walk(&mut Printer { f, columns: Columns::new(self, widths), ink: self.ink })
     }
 
     fn walk(&self, rows: &mut dyn Rows) -> fmt::Result {
@@ -214,6 +228,8 @@ impl fmt::Display for ValueCell<'_> {
 /// The place of a part in the bytes.
 struct Span {
     range: Range<u32>,
+    /// The byte offset of the part of a log from whose start `range` counts.
+    origin: u64,
     is_cut: bool,
     /// `true` if the offset counts from the start of decompressed bytes.
     is_inner: bool,
@@ -224,7 +240,8 @@ impl fmt::Display for Span {
         let Range { start, end } = self.range;
         let cut = if self.is_cut { "+" } else { "" };
         let (open, close) = if self.is_inner { ('{', '}') } else { ('[', ']') };
-        write!(f, "{open}0x{start:04x}, {}B{cut}{close}", end.saturating_sub(start))
+        let (at, len) = (self.origin + u64::from(start), end.saturating_sub(start));
+        write!(f, "{open}0x{at:04x}, {len}B{cut}{close}")
     }
 }
 

@@ -9,6 +9,17 @@ pub(super) fn width(text: &dyn fmt::Display) -> Result<usize, fmt::Error> {
     Ok(counter.0)
 }
 
+/// Writes `count` spaces. The padding of a formatter would write them one by one.
+pub(super) fn spaces(mut count: usize, out: &mut dyn Write) -> fmt::Result {
+    const SPACES: &str = "                                ";
+    while count > 0 {
+        let some = SPACES.get(..count).unwrap_or(SPACES);
+        out.write_str(some)?;
+        count -= some.len();
+    }
+    Ok(())
+}
+
 struct Counter(usize);
 
 impl Write for Counter {

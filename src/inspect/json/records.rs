@@ -7,13 +7,19 @@ use crate::inspect::{Log, Unpack, payload};
 use crate::record::{
     Batch, BatchOptions, Compression, LegacyMessage, Record, RecordBatch, RecordIter,
 };
-use core::fmt::{self, Write};
+use core::fmt;
 
-impl Printer<'_, '_> {
+impl Printer<'_> {
     /// Prints an array with the records of all batches. Bytes that are no valid batch, and batches without records, are
     /// printed in base64.
     pub(super) fn records(&mut self, log: &Log<'_>, unpack: Unpack) -> fmt::Result {
         self.open(true)?;
+        self.elements(log, unpack)?;
+        self.close()
+    }
+
+    /// Prints the elements of an array of [`records`](Self::records).
+    pub(super) fn elements(&mut self, log: &Log<'_>, unpack: Unpack) -> fmt::Result {
         for entry in batch::entries(log.bytes()) {
             let Form::Whole(batch) = entry.form else {
                 self.raw(log, entry.bytes)?;
@@ -35,7 +41,7 @@ impl Printer<'_, '_> {
                 Batch::Incomplete(_) => self.raw(log, entry.bytes)?,
             }
         }
-        self.close()
+        Ok(())
     }
 
     /// Prints the records of a batch. `inside` are its records without compression.

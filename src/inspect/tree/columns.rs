@@ -1,7 +1,7 @@
 //! The columns of a tree: which there are, and where they begin.
 
 use super::{Extent, Ink, Mark, Row, Rows, Tone, Tree, ValueCell};
-use crate::inspect::width::width;
+use crate::inspect::width::{spaces, width};
 use core::fmt::{self, Write};
 
 /// The number of characters of a string that are printed.
@@ -18,8 +18,8 @@ const LONGEST_LINE: usize = u16::MAX as usize;
 const GAP: usize = 2;
 
 /// The widest cell of each column so far.
-#[derive(Default)]
-pub(super) struct Widths {
+#[derive(Clone, Debug, Default)]
+pub(in crate::inspect) struct Widths {
     name: usize,
     ty: usize,
     value: usize,
@@ -27,25 +27,33 @@ pub(super) struct Widths {
     bare_value: usize,
     span: usize,
     about: usize,
-    is_full: bool,
 }
 
-impl Widths {
-    pub(super) fn new(is_full: bool) -> Self {
-        Self { is_full, ..Self::default() }
-    }
+/// Widens columns to fit rows.
+pub(super) struct Meter<'m> {
+    pub(super) tree: &'m Tree<'m>,
+    pub(super) widths: &'m mut Widths,
+    /// The work that may still be done, in rows.
+    pub(super) left: usize,
 }
 
-impl Rows for Widths {
+impl Rows for Meter<'_> {
     fn row(&mut self, row: &Row<'_>) -> fmt::Result {
-        let extent = if self.is_full { Extent::Full } else { Extent::Cut(LONGEST_VALUE) };
-        let bare = ValueCell(row.value, Extent::Bare(LONGEST_VALUE));
-        self.name = self.name.max(row.guide.width() + width(row.name)?);
-        self.ty = self.ty.max(width(row.ty)?);
-        self.value = self.value.max(width(&ValueCell(row.value, extent))?);
-        self.bare_value = self.bare_value.max(width(&bare)?);
-        self.span = self.span.max(width(&row.span)?);
-        self.about = self.about.max(width(row.about)?);
+        // Decompressing 256 bytes takes about as long as measuring a row.
+        let unpacked = if row.span.is_inner { row.span.range.len() / 256 } else { 0 };
+        self.left = self.left.checked_sub(1 + unpacked).ok_or(fmt::Error)?;
+        let Self { tree, widths, .. } = self;
+        let extent = if tree.is_full { Extent::Full } else { Extent::Cut(LONGEST_VALUE) };
+        widths.name = widths.name.max(row.guide.width() + width(row.name)?);
+        widths.ty = widths.ty.max(width(row.ty)?);
+        widths.value = widths.value.max(width(&ValueCell(row.value, extent))?);
+        widths.span = widths.span.max(width(&row.span)?);
+        // These only decide what is left out.
+        if tree.width.is_some() {
+            let bare = ValueCell(row.value, Extent::Bare(LONGEST_VALUE));
+            widths.bare_value = widths.bare_value.max(width(&bare)?);
+            widths.about = widths.about.max(width(row.about)?);
+        }
         Ok(())
     }
 }
@@ -64,7 +72,7 @@ pub(super) struct Columns {
 
 impl Columns {
     pub(super) fn new(tree: &Tree<'_>, widths: &Widths) -> Self {
-        let Widths { name, ty, value, bare_value, span, about, .. } = *widths;
+        let Widths { name, ty, value, bare_value, span, about } = *widths;
         let width = tree.width.unwrap_or(usize::MAX);
         let fits = |cells: &[usize]| {
             cells.iter().map(|cell| cell + GAP).sum::<usize>().saturating_sub(GAP) <= width
@@ -97,13 +105,13 @@ impl Columns {
 }
 
 /// Prints rows.
-pub(super) struct Printer<'f, 'b> {
-    pub(super) f: &'f mut fmt::Formatter<'b>,
+pub(super) struct Printer<'f> {
+    pub(super) f: &'f mut dyn Write,
     pub(super) columns: Columns,
     pub(super) ink: Option<Ink>,
 }
 
-impl Rows for Printer<'_, '_> {
+impl Rows for Printer<'_> {
     fn row(&mut self, row: &Row<'_>) -> fmt::Result {
         let Columns { ty, value, span, about, width, extent } = self.columns;
         let mut line = Line { f: self.f, ink: self.ink, at: 0, width };
@@ -124,26 +132,26 @@ impl Rows for Printer<'_, '_> {
 }
 
 /// The line that is being printed.
-struct Line<'l, 'f> {
-    f: &'l mut fmt::Formatter<'f>,
+struct Line<'l> {
+    f: &'l mut dyn Write,
     ink: Option<Ink>,
     /// The number of characters so far.
     at: usize,
     width: usize,
 }
 
-impl Line<'_, '_> {
+impl Line<'_> {
     /// Prints a text in its column, unless the column is left out or the text is empty.
     fn cell(&mut self, column: Option<usize>, tone: Tone, text: &dyn fmt::Display) -> fmt::Result {
         let Some(column) = column else { return Ok(()) };
         let column = column.max(self.at + GAP);
-        if column >= self.width || width(text)? == 0 {
+        let len = width(text)?;
+        if column >= self.width || len == 0 {
             return Ok(());
         }
-        let gap = column - self.at;
-        write!(self.f, "{:gap$}", "")?;
+        spaces(column - self.at, self.f)?;
         self.at = column;
-        self.text(tone, text)
+        self.measured(tone, text, len)
     }
 
     /// Prints a value as the last cell. It begins before its column if it does not fit otherwise.
@@ -160,7 +168,12 @@ impl Line<'_, '_> {
 
     /// Prints a text, as far as the line has room.
     fn text(&mut self, tone: Tone, text: &dyn fmt::Display) -> fmt::Result {
-        let (len, longest) = (width(text)?, self.width - self.at);
+        self.measured(tone, text, width(text)?)
+    }
+
+    /// Prints a text of `len` characters, as far as the line has room.
+    fn measured(&mut self, tone: Tone, text: &dyn fmt::Display, len: usize) -> fmt::Result {
+        let longest = self.width - self.at;
         if len == 0 {
             return Ok(());
         }

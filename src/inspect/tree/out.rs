@@ -10,6 +10,8 @@ use core::ops::Range;
 pub(super) struct Out<'r> {
     pub(super) rows: &'r mut dyn Rows,
     pub(super) base: u32,
+    /// The byte offset of the part of a log from whose start `base` counts.
+    pub(super) origin: u64,
     pub(super) unpack: Option<Unpack>,
     /// The part that the rows belong to.
     pub(super) part: Part,
@@ -32,7 +34,7 @@ impl Out<'_> {
 
     /// Returns an output for rows about decompressed bytes.
     pub(super) fn inner(&mut self) -> Out<'_> {
-        Out { rows: self.rows, base: 0, unpack: None, is_inner: true, ..*self }
+        Out { rows: self.rows, base: 0, origin: 0, unpack: None, is_inner: true, ..*self }
     }
 
     /// Outputs a row without a mark.
@@ -60,8 +62,8 @@ impl Out<'_> {
         about: &dyn fmt::Display,
     ) -> fmt::Result {
         let range = span.start + self.base..span.end + self.base;
-        let span = Span { range, is_cut: mark == Mark::Cut, is_inner: self.is_inner };
-        let Self { part, field, .. } = *self;
+        let Self { origin, part, field, is_inner, .. } = *self;
+        let span = Span { range, origin, is_cut: mark == Mark::Cut, is_inner };
         self.rows.row(&Row { guide, part, field, name, ty, value, span, mark, about })
     }
 }

@@ -15,9 +15,9 @@ use core::ops::Range;
 
 /// Outputs the rows for records that begin at the byte offset `start`.
 pub(super) fn walk(out: &mut Out<'_>, parent: Guide, start: u32, log: &Log<'_>) -> fmt::Result {
-    let mut entries = batch::entries(log.bytes()).zip(0_u32..).peekable();
+    let mut entries = batch::entries(log.bytes()).zip(log.place.index..).peekable();
     while let Some((entry, index)) = entries.next() {
-        let guide = parent.child(entries.peek().is_none());
+        let guide = parent.child(entries.peek().is_none() && log.place.is_last);
         let at = start + entry.at;
         let span = at..at + entry.bytes.len() as u32;
         let rest = Some(&Raw(entry.bytes) as &dyn fmt::Display);
@@ -52,7 +52,7 @@ struct Source<'s> {
 fn rows_of_batch(
     out: &mut Out<'_>,
     guide: Guide,
-    index: u32,
+    index: u64,
     entry: &Entry<'_>,
     source: Source<'_>,
     span: Range<u32>,
@@ -123,7 +123,7 @@ fn unpacked(
 fn rows_of_message(
     out: &mut Out<'_>,
     guide: Guide,
-    index: u32,
+    index: u64,
     message: &LegacyMessage<'_>,
     span: Range<u32>,
 ) -> fmt::Result {

@@ -3,6 +3,7 @@
 use super::out::Out;
 use super::value::{Count, Length, Raw, TypeName, Value};
 use super::{Guide, Mark, Rows, Unpack, records};
+use crate::inspect::log::Place;
 use crate::inspect::seen::Seen;
 use crate::inspect::{FieldName, Inner, Log, Part, Prefix, Section, Subject};
 use crate::schema::{FieldId, FieldSchema, MessageSchema, Role, StructSchema};
@@ -20,7 +21,8 @@ pub(super) fn walk(
     let sections = subject.sections();
     let message = subject.message();
     let body = Part::of_body(message.role);
-    let mut out = Out { rows, base: 0, unpack, part: body, field: None, is_inner: false };
+    let mut out =
+        Out { rows, base: 0, origin: 0, unpack, part: body, field: None, is_inner: false };
     let all = 0..subject.bytes().len() as u32;
     out.row(Guide::ROOT, &message.name(), &Version("message ", subject.version()), None, all, &"")?;
     if subject.has_size() {
@@ -51,11 +53,14 @@ pub(super) fn walk_batches(
     unpack: Option<Unpack>,
     rows: &mut dyn Rows,
 ) -> fmt::Result {
-    let mut out =
-        Out { rows, base: 0, unpack, part: Part::RecordBatch, field: None, is_inner: false };
-    let all = 0..log.bytes().len() as u32;
-    let about = "Batches, one after another.";
-    out.row(Guide::ROOT, &"Records", &"[]RecordBatch", None, all, &about)?;
+    let Place { start: origin, is_first, is_last, log_len, .. } = log.place;
+    let part = Part::RecordBatch;
+    let mut out = Out { rows, base: 0, origin, unpack, part, field: None, is_inner: false };
+    if is_first {
+        let len = log_len.filter(|_| !is_last).unwrap_or(log.bytes().len() as u32);
+        let (mark, about) = (cut_if(!is_last && log_len.is_none()), "Batches, one after another.");
+        out.marked_row(Guide::ROOT, &"Records", &"[]RecordBatch", None, 0..len, mark, &about)?;
+    }
     records::walk(&mut out, Guide::ROOT, 0, log)
 }
 
