@@ -2,8 +2,9 @@
 
 use crate::broker::{Broker, Options};
 use crate::decode::{self, Form, Output};
-use crate::terminal::print;
-use crate::{errors, input};
+use crate::errors;
+use crate::input::{self, Source};
+use crate::terminal::{Out, warn};
 use anyhow::{Context as _, Result};
 use kafka_codec::schema::Role;
 use kafka_codec::{ApiKey, api};
@@ -44,7 +45,7 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
     let response = api::find(request.api_key, Role::Response);
     let response = response.with_context(|| format!("{} is no request", request.name()))?;
     let body = match args.body.as_deref() {
-        Some("-") => Some(input::json()?),
+        Some("-") => Some(input::json(Source::open(None)?)?),
         Some(body) => Some(serde_json::from_str(&text::plain(body)).context("the body")?),
         None => None,
     };
@@ -57,24 +58,23 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
     let version = args.version.map_or_else(|| broker.version_for(request, parse), Ok)?;
     let body = parse(version)?;
     let Some((version, bytes)) = broker.call(request, version, &body)? else {
-        eprintln!("sent; brokers do not answer this request");
+        warn("sent; brokers do not answer this request\n");
         return Ok(ExitCode::SUCCESS);
     };
     let target =
         Target { body: Some(response.name()), version: Some(version), ..Target::default() };
     let screen = args.output.view.screen();
-    let (shown, fault) = decode::message(&args.output, Form::Json, target, &bytes, &screen)?;
-    let code = print(&(shown.trim_end().to_owned() + "\n"))?;
-    for error in decode::errors(response, version, &bytes) {
-        eprintln!("{}", screen.wrap(errors::line(error)));
-    }
-    match fault {
-        None => Ok(code),
-        Some(fault) => {
-            eprintln!("{fault}");
-            Ok(ExitCode::FAILURE)
+    let mut out = Out::paged(None);
+    let result = decode::message(&args.output, Form::Json, target, &bytes, &screen, &mut out);
+    let result = result.and_then(|fault| {
+        for error in decode::errors(response, version, &bytes) {
+            out.report(&screen.wrap(errors::line(error)))?;
         }
-    }
+        let Some(fault) = fault else { return Ok(ExitCode::SUCCESS) };
+        out.report(&fault)?;
+        Ok(ExitCode::FAILURE)
+    });
+    out.finish(result)
 }
 
 /// Returns the body of a request without one. Brokers refuse some defaults of Kafka.

@@ -1,7 +1,7 @@
 //! Files that are compressed as a whole, such as a `.pcap.gz`.
 
 use kafka_codec::record::{Compression, Decompress as _, GzipStream};
-use std::io::{self, BufRead, ErrorKind, Read};
+use std::io::{self, BufRead, Cursor, ErrorKind, Read};
 
 /// The size of the largest content that is held in memory. This is the default size of a log segment.
 const LONGEST: usize = 1 << 30;
@@ -63,26 +63,34 @@ pub(crate) fn to_vec(
     }
 }
 
-/// Calls `then` with a reader of the content of `file`, which may be compressed.
+/// Returns `true` if a file that begins with `bytes` is compressed.
+pub fn is_compressed(bytes: &[u8]) -> bool {
+    codec(bytes) != Compression::None
+}
+
+/// Returns a reader of the content of `file`, which may be compressed.
 ///
 /// gzip is decompressed as it is read, so its content can have any size. Reading fails at the first fault.
 ///
 /// # Errors
 /// If the start of the file cannot be read. For Zstandard and LZ4, also the errors of [`content`].
-pub fn read<T>(mut file: impl BufRead, then: impl FnOnce(&mut dyn Read) -> T) -> io::Result<T> {
+pub fn open<'f>(mut file: impl BufRead + 'f) -> io::Result<Box<dyn Read + 'f>> {
     let mut start = Vec::new();
     file.by_ref().take(MAGIC_LEN as u64).read_to_end(&mut start)?;
-    let mut file = start.as_slice().chain(file);
-    Ok(match codec(&start) {
-        Compression::None => then(&mut file),
+    let codec = codec(&start);
+    let mut file = Cursor::new(start).chain(file);
+    Ok(match codec {
+        Compression::None => Box::new(file),
         Compression::Gzip => {
-            then(&mut Gzip { file, stream: GzipStream::new(&mut [0; GzipStream::WINDOW]) })
+            // A command opens at most two files until it ends.
+            let window = Box::leak(Box::new([0; GzipStream::WINDOW]));
+            Box::new(Gzip { file, stream: GzipStream::new(window) })
         }
         _ => {
             let mut bytes = Vec::new();
             file.read_to_end(&mut bytes)?;
             let content = content(&bytes).map_err(io::Error::other)?;
-            then(&mut content.unwrap_or(bytes).as_slice())
+            Box::new(Cursor::new(content.unwrap_or(bytes)))
         }
     })
 }
@@ -139,7 +147,7 @@ mod tests {
     fn read_all(file: &[u8], chunk: usize) -> (Vec<u8>, Option<String>) {
         let mut content = Vec::new();
         let file = BufReader::with_capacity(chunk, file);
-        let result = read(file, |reader| reader.read_to_end(&mut content)).and_then(|end| end);
+        let result = open(file).and_then(|mut reader| reader.read_to_end(&mut content));
         (content, result.err().map(|error| error.to_string()))
     }
 

@@ -3,16 +3,19 @@
 //! Finds out which message the bytes are, prints them up to the first fault, and describes that fault.
 
 mod events;
+mod log;
+mod parts;
 
-use crate::input::{self, Input};
-use crate::terminal::{Screen, View, print};
-use anyhow::{Result, bail};
-use kafka_codec::inspect::{Framing, Json, Layout, Part, Tree};
+use crate::input::{self, AHEAD, Input, Kind, Source};
+use crate::terminal::{Out, Screen, View};
+use anyhow::{Result, anyhow, bail};
+use kafka_codec::inspect::{Framing, Json, Layout, Tree};
 use kafka_codec::schema::MessageSchema;
 use kafka_codec::{ApiKey, Decoder, ErrorCode};
 use kafka_codec_cli::target::{self, Target};
 use kafka_codec_cli::{fault, records, traffic};
 use std::collections::BTreeSet;
+use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -87,37 +90,95 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
             "this is {kind}, which has no records: decode a `.log` file, or a `.checkpoint` of `__cluster_metadata`"
         );
     }
-    let inputs = input::read(args.file.as_deref())?;
-    let (screen, form) = (args.output.view.screen(), args.output.form.unwrap_or(Form::Tree));
-    let (mut all, mut faults) = (String::new(), Vec::new());
-    for input in &inputs {
-        let target = target(args, input);
-        let is_known = target.version.is_some() || target.body.is_some();
-        let (shown, fault) = match args.records || !is_known && records::is_segment(&input.bytes) {
-            true => batches(&args.output, &input.bytes, &screen)?,
-            // The body of some messages is empty.
-            false if input.bytes.is_empty() && target.body.is_none() => {
-                bail!("{} is empty", input::name(args.file.as_deref()))
-            }
-            false => {
-                let bytes = traffic::without_proxy_header(&input.bytes);
-                message(&args.output, Form::Tree, target, bytes, &screen)?
-            }
-        };
-        all.push_str(&shown);
-        if !shown.is_empty() && !shown.ends_with('\n') {
-            all.push('\n');
+    let source = Source::open(args.file.as_deref())?;
+    let screen = args.output.view.screen();
+    let is_json = matches!(args.output.form, Some(Form::Json | Form::KafkaJson));
+    let mut out = Out::paged(screen.width.filter(|_| !is_json));
+    let result = print(args, source, &screen, &mut out);
+    out.finish(result.map(|is_valid| if is_valid { ExitCode::SUCCESS } else { ExitCode::FAILURE }))
+}
+
+/// Prints all of the input, and reports its faults. Returns `true` if there are none.
+fn print(args: &Args, mut source: Source, screen: &Screen, out: &mut Out) -> Result<bool> {
+    let unknown = Input::default();
+    let kind = input::kind(&mut source, |start| is_log(args, target(args, &unknown), start))?;
+    let (mut is_valid, is_live) = (true, source.is_live());
+    let mut each = |input| {
+        is_valid &= print_input(args, input, screen, out)?;
+        if is_live {
+            out.flush()?;
         }
-        faults.extend(fault);
+        Ok(())
+    };
+    match kind {
+        Kind::Log => return log::print(&args.output, source, screen, out),
+        Kind::Objects => {
+            let result = input::objects(&mut source, &mut each);
+            source.check().and(result)?;
+        }
+        Kind::Long => match first_frame(target(args, &unknown), &mut source)? {
+            Some(len) => {
+                each(Input { bytes: source.arrived()[..len].to_vec(), ..Input::default() })?;
+                bail!(
+                    "byte 0x{len:04x}: more bytes follow the message, but raw input can only have one"
+                );
+            }
+            None => each(Input { bytes: source.into_bytes()?, ..Input::default() })?,
+        },
+        Kind::Other => input::parse(source.into_bytes()?, &mut each)?,
     }
-    if !matches!(form, Form::Json | Form::KafkaJson) {
-        all = screen.wrap(all);
+    Ok(is_valid)
+}
+
+/// Prints a message or a log that is in memory, and reports its first fault. Returns `true` if there is none.
+fn print_input(args: &Args, input: Input, screen: &Screen, out: &mut Out) -> Result<bool> {
+    let target = target(args, &input);
+    if is_log(args, target, &input.bytes) {
+        return log::print(&args.output, Source::of(input.bytes), screen, out);
     }
-    let code = print(&all)?;
-    for fault in &faults {
-        eprintln!("{}", screen.wrap(fault.clone()));
+    // The body of some messages is empty.
+    if input.bytes.is_empty() && target.body.is_none() {
+        bail!("{} is empty", input::name(args.file.as_deref()));
     }
-    Ok(if faults.is_empty() { code } else { ExitCode::FAILURE })
+    let bytes = traffic::without_proxy_header(&input.bytes);
+    let Some(fault) = message(&args.output, Form::Tree, target, bytes, screen, out)? else {
+        return Ok(true);
+    };
+    out.report(&screen.wrap(fault))?;
+    Ok(false)
+}
+
+/// Returns `true` if `bytes` are a log, or its start.
+fn is_log(args: &Args, target: Target<'_>, bytes: &[u8]) -> bool {
+    // The first batch can be longer than the start, or say so: the upper half of its offset, and its format.
+    let is_long = bytes.len() >= AHEAD && bytes.starts_with(&[0; 4]) && bytes[16] == 2;
+    let is_known = target.version.is_some() || target.body.is_some();
+    args.records || !is_known && (is_long || records::is_segment(bytes))
+}
+
+/// Reads long raw input up to the end of its message. Returns that end if the message has a size and more bytes follow.
+///
+/// # Errors
+/// If the input is no message.
+fn first_frame(target: Target<'_>, source: &mut Source) -> Result<Option<usize>> {
+    let message = traffic::without_proxy_header(source.arrived());
+    let start = source.arrived().len() - message.len() + fault::SIZE;
+    let size = message.first_chunk().map(|size| u32::from_be_bytes(*size) as usize);
+    let is_sized = framed(target, message)?.framing == Framing::Size;
+    let end = size.filter(|size| is_sized && *size <= records::LONGEST).map(|size| start + size);
+    while source.arrived().len() <= end.unwrap_or(records::LONGEST) {
+        if source.is_ended() {
+            return Ok(None);
+        }
+        source.wait();
+    }
+    if end.is_none() {
+        bail!(
+            "no message of more than {} MiB is read; for a log, use --records",
+            records::LONGEST >> 20
+        );
+    }
+    Ok(end)
 }
 
 /// Names a file in the log directory of a broker that consists of neither batches nor messages.
@@ -146,43 +207,48 @@ fn target<'t>(args: &'t Args, input: &'t Input) -> Target<'t> {
     }
 }
 
-/// Returns the output for a message, and the description of its first fault.
+/// Finds out which message the bytes are. If they are no request, the error suggests what else they could be.
+fn framed<'b>(target: Target<'_>, bytes: &'b [u8]) -> Result<target::Framed<'b>> {
+    target::framed(target, bytes).map_err(|error| match hint(target, bytes) {
+        Some(hint) => anyhow!("{error:#}\n{hint}"),
+        None => error,
+    })
+}
+
+/// Suggests what else the bytes could be, if they are taken for a request.
+fn hint(target: Target<'_>, bytes: &[u8]) -> Option<String> {
+    (!target.is_response && target.body.is_none()).then(|| target::hint(bytes))
+}
+
+/// Prints a message, and returns the description of its first fault.
 pub(crate) fn message(
     output: &Output,
     default_form: Form,
     target: Target<'_>,
     bytes: &[u8],
     screen: &Screen,
-) -> Result<(String, Option<String>)> {
-    let is_request = !target.is_response && target.body.is_none();
-    let hint = || is_request.then(|| target::hint(bytes));
-    let mut framed = match target::framed(target, bytes) {
-        Err(error) => match hint() {
-            Some(hint) => bail!("{error:#}\n{hint}"),
-            None => return Err(error),
-        },
-        framed => framed?,
-    };
+    out: &mut Out,
+) -> Result<Option<String>> {
+    let mut framed = framed(target, bytes)?;
     if output.show_secrets {
         framed.subject = framed.subject.with_secrets();
     }
     let subject = framed.subject;
-    let shown = match output.form.unwrap_or(default_form) {
-        Form::Tree => screen.tree(Tree::new(subject).unpacked(records::unpack)).to_string(),
-        Form::Json => format!("{:#}", Json::new(subject).unpacked(records::unpack)),
-        Form::KafkaJson => format!("{:#}", Json::new(subject)),
+    match output.form.unwrap_or(default_form) {
+        Form::Tree => write!(out, "{}", screen.tree(Tree::new(subject).unpacked(records::unpack)))?,
+        Form::Json => write!(out, "{:#}", Json::new(subject).unpacked(records::unpack))?,
+        Form::KafkaJson => write!(out, "{:#}", Json::new(subject))?,
         Form::Layout => {
-            let mut shown = screen.layout(Layout::new(subject)).to_string();
+            write!(out, "{}", screen.layout(Layout::new(subject)))?;
             for section in fault::sections(&framed) {
                 for field in records::fields(&section.subject) {
-                    let start = section.base + field.start;
-                    shown.push_str(&unpacked(field.bytes, start, screen));
+                    log::unpacked(field.bytes, (section.base + field.start) as u64, screen, out)?;
                 }
             }
-            shown
         }
-        Form::Events => events::show(&framed, output.show_secrets),
-    };
+        Form::Events => events::show(&framed, output.show_secrets, out)?,
+    }
+    out.end_line()?;
     let mut fault = fault::find(&framed).map(|fault| fault.to_string());
     if let (Some(fault), Some(cut)) = (&mut fault, fault::cut(&framed)) {
         // The message itself may be complete. Then the fault is the size, and is found after it.
@@ -192,12 +258,12 @@ pub(crate) fn message(
     // The correlation id of a response can be read as the API key 0 and a version, and the name of a topic as that of a client.
     let is_doubtful = subject.message().api_key == ApiKey::PRODUCE || !has_client_id(&framed);
     if let Some(fault) = fault.as_mut().filter(|_| is_doubtful)
-        && let Some(hint) = hint()
+        && let Some(hint) = hint(target, bytes)
     {
         fault.push('\n');
         fault.push_str(&hint);
     }
-    Ok((shown, fault))
+    Ok(fault)
 }
 
 /// Returns `true` if a request contains the id of its client, as far as it is there. A response that is read as a request
@@ -209,55 +275,6 @@ fn has_client_id(framed: &target::Framed<'_>) -> bool {
     let Some((len, text)) = after.split_first_chunk() else { return false };
     let text = text.get(..u16::from_be_bytes(*len).into()).unwrap_or(text);
     !text.is_empty() && text.iter().all(|byte| matches!(byte, b' '..=b'~'))
-}
-
-/// Returns the output for consecutive batches, and the description of their first fault.
-fn batches(output: &Output, segment: &[u8], screen: &Screen) -> Result<(String, Option<String>)> {
-    let bytes = records::without_padding(segment);
-    if bytes.is_empty() && !segment.is_empty() {
-        eprintln!(
-            "No records: all {} bytes are zero, as in a new preallocated segment.",
-            segment.len()
-        );
-    }
-    let log = records::log(bytes);
-    let log = if output.show_secrets { log.with_secrets() } else { log };
-    let shown = match output.form.unwrap_or(Form::Tree) {
-        Form::Tree => screen.tree(Tree::of_log(log).unpacked(records::unpack)).to_string(),
-        Form::Json => format!("{:#}", Json::of_log(log).unpacked(records::unpack)),
-        Form::KafkaJson => Json::of_log(log).to_string(),
-        Form::Layout => {
-            screen.layout(Layout::of_log(log)).to_string() + &unpacked(bytes, 0, screen)
-        }
-        Form::Events => {
-            let mut shown = String::new();
-            records::events_of_log(&log, 0, 0, &mut shown)?;
-            shown
-        }
-    };
-    Ok((shown, records::fault(bytes)))
-}
-
-/// Returns the layouts of all decompressed batches. A line before each says where the batch begins.
-fn unpacked(bytes: &[u8], base: usize, screen: &Screen) -> String {
-    let mut shown = String::new();
-    for (start, batch) in records::compressed(bytes) {
-        let at = base + start;
-        match records::decompress(&batch) {
-            Ok(inner) => {
-                let len = inner.len();
-                shown.push_str(&format!(
-                    "\ndecompressed from the batch at 0x{at:04x}: {len} bytes\n"
-                ));
-                let layout = screen.layout(Layout::of_part(Part::Record, &inner));
-                shown.push_str(&layout.to_string());
-            }
-            Err(error) => {
-                shown.push_str(&format!("\nbatch at 0x{at:04x}, not decompressed: {error}\n"));
-            }
-        }
-    }
-    shown
 }
 
 /// Returns the error codes in the body of a message, each once.

@@ -1,12 +1,14 @@
 //! `encode`: the bytes of a message, made from JSON.
 
-use crate::input;
-use crate::terminal::print;
+use crate::input::{self, Source};
+use crate::terminal::{Out, print};
 use anyhow::{Context as _, Result, anyhow, bail};
 use kafka_codec::api::header::{RequestHeader, ResponseHeader};
 use kafka_codec::schema::{MessageSchema, Role};
 use kafka_codec::{ApiKey, Message};
-use kafka_codec_cli::{hex, json, names, records, write};
+use kafka_codec_cli::hex::{self, Hex};
+use kafka_codec_cli::{json, names, records, write};
+use std::fmt::Write as _;
 use std::process::ExitCode;
 
 /// Encode a message or records from JSON, and print the bytes in hex
@@ -47,11 +49,13 @@ pub(crate) struct Args {
 /// # Errors
 /// If the JSON does not fit the message.
 pub(crate) fn run(args: &Args) -> Result<ExitCode> {
-    let json = input::json()?;
+    let source = Source::open(None)?;
     if args.records {
-        let elements = json.as_array().context("an array of records is expected")?;
-        return print(&(hex::print(&records::parse(elements)?) + "\n"));
+        let mut out = Out::paged(None);
+        let result = batches(source, &mut out);
+        return out.finish(result);
     }
+    let json = input::json(source)?;
     let role = if args.response { Role::Response } else { Role::Request };
     let name = args.name.as_deref().context("the name of the message is missing")?;
     let version = args.version.context("--version is missing")?;
@@ -64,6 +68,21 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
         false => frame(message, version, &args.client_id, args.correlation_id, body)?,
     };
     print(&(hex::print(&bytes) + "\n"))
+}
+
+/// Prints the batches for an array of records, each as soon as it is complete.
+fn batches(source: Source, out: &mut Out) -> Result<ExitCode> {
+    let (mut parser, is_live) = (records::Parser::default(), source.is_live());
+    let result = input::array(source, &mut |json| {
+        write!(out, "{}", Hex(&parser.add(&json)?))?;
+        if is_live {
+            out.flush()?;
+        }
+        Ok(())
+    });
+    let result = result.and_then(|()| Ok(writeln!(out, "{}", Hex(&parser.end_batch()?))?));
+    out.end_line()?;
+    result.map(|()| ExitCode::SUCCESS)
 }
 
 /// Returns a message with size and header.

@@ -1,5 +1,7 @@
 //! Hexadecimal text.
 
+use std::fmt;
+
 /// Parses bytes of two digits each. Ignores white space, and `0x` before a byte.
 ///
 /// Returns `None` if there is any other character, or an odd number of digits.
@@ -26,7 +28,25 @@ pub fn parse(text: &[u8]) -> Option<Vec<u8>> {
 
 /// Returns two lower-case digits for each byte.
 pub fn print(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    Hex(bytes).to_string()
+}
+
+/// Prints two lower-case digits for each byte.
+#[derive(Clone, Copy, Debug)]
+pub struct Hex<'b>(pub &'b [u8]);
+
+impl fmt::Display for Hex<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let digit = |value: u8| b"0123456789abcdef"[usize::from(value & 15)];
+        for bytes in self.0.chunks(32) {
+            let mut line = [[0; 2]; 32];
+            for (pair, byte) in line.iter_mut().zip(bytes) {
+                *pair = [digit(byte >> 4), digit(*byte)];
+            }
+            f.write_str(str::from_utf8(line[..bytes.len()].as_flattened()).unwrap_or_default())?;
+        }
+        Ok(())
+    }
 }
 
 #[cfg(test)]

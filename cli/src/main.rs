@@ -69,7 +69,7 @@ fn main() -> ExitCode {
         Command::Man { command } => man(command.as_deref()),
     };
     result.unwrap_or_else(|error| {
-        eprintln!("error: {error:#}");
+        terminal::warn(&format!("error: {error:#}\n"));
         ExitCode::FAILURE
     })
 }

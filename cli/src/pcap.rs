@@ -1,17 +1,16 @@
 //! `pcap`: the messages in captured network traffic.
 
 use crate::input;
-use crate::terminal::{Screen, View};
+use crate::terminal::{Out, Screen, View, warn};
 use anyhow::{Context as _, Result};
 use kafka_codec::inspect::Tree;
 use kafka_codec_cli::traffic::{
-    Event, Filter, Groups, Lines, Message, MessageJson, Packets, Ports, Selection, Summary, Totals,
-    Traffic, Unread,
+    Event, Filter, Groups, Lines, MessageJson, Packets, Ports, Selection, Summary, Totals, Traffic,
+    Unread,
 };
 use kafka_codec_cli::{compressed, records};
-use std::fmt::Write as _;
-use std::fs::File;
-use std::io::{self, BufRead, BufReader, Read, Write as _};
+use std::fmt::{self, Write as _};
+use std::io::{BufReader, Read};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -66,18 +65,18 @@ enum Form {
 /// # Errors
 /// If the capture cannot be read, or is none. What comes before the first fault is printed.
 pub(crate) fn run(args: &Args) -> Result<ExitCode> {
-    let name = || input::name(Some(&args.file));
-    let file: Box<dyn BufRead> = if args.file == Path::new("-") {
+    let file = input::open(Some(&args.file))?;
+    if args.file == Path::new("-") {
         end_with_input()?;
-        Box::new(io::stdin().lock())
-    } else {
-        Box::new(BufReader::new(File::open(&args.file).with_context(name)?))
-    };
-    compressed::read(file, |input| print(args, input)).with_context(name)?
+    }
+    let content = compressed::open(BufReader::new(file));
+    let content = content.with_context(|| input::name(Some(&args.file)))?;
+    let mut output = Output::new(args);
+    let result = print(args, content, &mut output);
+    output.out.finish(result)
 }
 
-fn print(args: &Args, mut input: &mut dyn Read) -> Result<ExitCode> {
-    let mut output = Output::new(args);
+fn print(args: &Args, mut input: impl Read, output: &mut Output<'_>) -> Result<ExitCode> {
     let mut traffic = Traffic::new(Ports(args.port.clone()));
     let mut packets = Packets::new();
     // Before it waits for more input, it prints everything that it knows.
@@ -93,23 +92,20 @@ fn print(args: &Args, mut input: &mut dyn Read) -> Result<ExitCode> {
                 end => break end.map(drop),
             }
         };
-        if !output.flush()? {
-            return Ok(ExitCode::SUCCESS);
-        }
+        output.out.flush()?;
         if fault.is_err() {
             break fault;
         }
     };
     let unread = traffic.unread();
     let totals = traffic.finish(&mut |event| output.add(&event));
-    output.flush()?;
+    output.out.flush()?;
     if result.is_ok() || !output.summary.is_empty() {
-        output.finish(totals, unread);
+        output.finish(totals, unread)?;
     }
-    output.flush()?;
     result?;
     if packets.is_cut() {
-        eprintln!("The capture ends within a packet.");
+        output.out.report("The capture ends within a packet.")?;
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -126,7 +122,7 @@ fn end_with_input() -> Result<()> {
     Ok(())
 }
 
-/// Collects the output, until it is flushed.
+/// Prints events, and collects the summary.
 struct Output<'a> {
     args: &'a Args,
     screen: Screen,
@@ -134,7 +130,9 @@ struct Output<'a> {
     lines: Lines,
     summary: Summary,
     groups: Groups,
-    out: String,
+    out: Out,
+    /// The line of the present event.
+    line: String,
     /// `true` if something has been printed.
     has_lines: bool,
     /// `true` if a message did not fit the filters.
@@ -151,7 +149,8 @@ impl<'a> Output<'a> {
             lines: Lines::new(screen.width, screen.is_colored),
             summary: Summary::new(screen.width),
             groups: Groups::default(),
-            out: String::new(),
+            out: Out::direct(),
+            line: String::new(),
             has_lines: false,
             is_filtered: false,
         }
@@ -165,40 +164,48 @@ impl<'a> Output<'a> {
             return;
         }
         self.summary.add(event);
+        // The next flush returns the error too.
+        let _ = self.print(event);
+    }
+
+    fn print(&mut self, event: &Event<'_>) -> fmt::Result {
+        let Args { form, errors, show_secrets, .. } = *self.args;
         match event {
-            _ if self.args.form == Form::Summary => {}
-            Event::Message(message) if self.args.errors && !message.gist.has_errors() => {}
-            Event::Notice(.., notice)
-                if notice.is_usual() && (self.args.errors || self.args.form == Form::Json) => {}
-            Event::Message(message) if self.args.form == Form::Json => {
-                let json = MessageJson { message, shows_secrets: self.args.show_secrets };
-                // Writing to a string does not fail.
-                let _ = writeln!(self.out, "{json}");
+            _ if form == Form::Summary => return Ok(()),
+            Event::Message(message) if errors && !message.gist.has_errors() => return Ok(()),
+            Event::Notice(.., notice) if notice.is_usual() && (errors || form == Form::Json) => {
+                return Ok(());
             }
-            Event::Message(message) => {
-                self.lines.print(event, &mut self.out);
-                if self.args.form == Form::Tree {
-                    self.tree(message);
-                }
+            Event::Message(message) if form == Form::Json => {
+                return writeln!(
+                    self.out,
+                    "{}",
+                    MessageJson { message, shows_secrets: show_secrets }
+                );
             }
-            _ if self.args.form == Form::Json => {
-                let mut line = String::new();
-                self.lines.print(event, &mut line);
-                eprint!("{line}");
-            }
-            _ => self.lines.print(event, &mut self.out),
+            _ => {}
         }
+        self.line.clear();
+        self.lines.print(event, &mut self.line);
+        if form == Form::Json {
+            return self.out.report(self.line.trim_end_matches('\n'));
+        }
+        self.has_lines |= !self.line.is_empty();
+        self.out.write_str(&self.line)?;
+        if let (Form::Tree, Event::Message(message)) = (form, event)
+            && let Some(subject) = message.subject(show_secrets)
+        {
+            writeln!(
+                self.out,
+                "{}",
+                self.screen.tree(Tree::new(subject).unpacked(records::unpack))
+            )?;
+        }
+        Ok(())
     }
 
-    fn tree(&mut self, message: &Message<'_>) {
-        if let Some(subject) = message.subject(self.args.show_secrets) {
-            let tree = self.screen.tree(Tree::new(subject).unpacked(records::unpack));
-            let _ = writeln!(self.out, "{tree}");
-        }
-    }
-
-    /// Adds what is known at the end of the capture.
-    fn finish(&mut self, totals: Totals, unread: Unread) {
+    /// Prints what is known at the end of the capture.
+    fn finish(&mut self, totals: Totals, unread: Unread) -> fmt::Result {
         let summary = match self.is_filtered && self.summary.is_empty() {
             true => "No message fits the filter.\n".to_owned(),
             false if self.summary.is_empty() => format!("{}{unread}", self.summary),
@@ -206,26 +213,15 @@ impl<'a> Output<'a> {
         };
         if self.args.form == Form::Json {
             let summary = if self.summary.is_empty() { &summary } else { "" };
-            eprint!("{summary}{totals}");
+            warn(&format!("{summary}{totals}"));
         } else {
             let parts = [summary, totals.to_string(), self.groups.to_string()];
             let parts: Vec<_> = parts.into_iter().filter(|part| !part.is_empty()).collect();
             if self.has_lines {
-                self.out.push('\n');
+                self.out.write_char('\n')?;
             }
-            self.out.push_str(&self.screen.wrap(parts.join("\n")));
+            self.out.write_str(&self.screen.wrap(parts.join("\n")))?;
         }
-    }
-
-    /// Prints what has been collected. Returns `false` if nobody reads it any more.
-    fn flush(&mut self) -> io::Result<bool> {
-        self.has_lines |= !self.out.is_empty();
-        let mut out = io::stdout().lock();
-        let result = out.write_all(self.out.as_bytes()).and_then(|()| out.flush());
-        self.out.clear();
-        match result {
-            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(false),
-            result => result.map(|()| true),
-        }
+        Ok(())
     }
 }

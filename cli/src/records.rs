@@ -3,8 +3,8 @@
 mod events;
 mod parse;
 
-pub use events::{events, events_of_log};
-pub use parse::parse;
+pub use events::events;
+pub use parse::{Parser, parse};
 
 use crate::{compressed, names};
 use kafka_codec::inspect::{Log, Subject};
@@ -14,7 +14,7 @@ use std::fmt;
 
 /// The maximum size of a decompressed batch. This is a little more than 100 MB, the largest request that
 /// Kafka accepts by default.
-const LONGEST: usize = 128 << 20;
+pub const LONGEST: usize = 128 << 20;
 
 /// Decompresses the records or messages of a batch.
 ///
@@ -96,16 +96,20 @@ pub fn are_in(bytes: &[u8]) -> bool {
 pub fn without_padding(segment: &[u8]) -> &[u8] {
     /// Fewer zeros can be the start of the offset of an incomplete batch.
     const FEWEST: usize = size_of::<i64>();
-    let zeros = [0; 4_096];
     let mut batches = Batches::new(segment);
     let mut rest = segment;
     while let Some(Ok(Batch::Records(_) | Batch::Legacy(_))) = batches.next() {
         rest = batches.rest();
     }
-    // A segment has up to 1 GiB of zeros. Comparing slices is fast even in a debug build.
-    let is_padding =
-        rest.len() >= FEWEST && rest.chunks(zeros.len()).all(|chunk| zeros.starts_with(chunk));
+    let is_padding = rest.len() >= FEWEST && is_zero(rest);
     if is_padding { &segment[..segment.len() - rest.len()] } else { segment }
+}
+
+/// Returns `true` if all `bytes` are zero.
+pub fn is_zero(bytes: &[u8]) -> bool {
+    // A segment has up to 1 GiB of zeros. Comparing slices is fast even in a debug build.
+    let zeros = [0; 4_096];
+    bytes.chunks(zeros.len()).all(|chunk| zeros.starts_with(chunk))
 }
 
 /// Returns `true` if `bytes` are a log segment and no request. Unlike for [`are_in`], its first batch may be damaged, and a
@@ -128,19 +132,21 @@ pub fn compressed(bytes: &[u8]) -> impl Iterator<Item = (usize, Batch<'_>)> {
     })
 }
 
-/// Describes the first fault in `bytes`, which contain consecutive batches.
-pub fn fault(bytes: &[u8]) -> Option<String> {
+/// Describes the first fault in `bytes`, which contain consecutive batches. `base` is the offset of their first byte.
+pub fn fault(bytes: &[u8], base: u64) -> Option<String> {
+    let at = |start: u64, Error { offset, kind, .. }| {
+        format!("records, byte 0x{:04x}: {kind}", start + u64::from(offset))
+    };
     let mut batches = Batches::new(bytes);
     loop {
-        let start = bytes.len() - batches.rest().len();
-        let at = |error: Error| format!("records, {}", error.at(start as u32));
+        let start = base + (bytes.len() - batches.rest().len()) as u64;
         match batches.next()? {
-            Err(error) => return Some(format!("records, {error}")),
-            Ok(Batch::Incomplete(incomplete)) => return Some(at(incomplete.into_error())),
+            Err(error) => return Some(at(base, error)),
+            Ok(Batch::Incomplete(incomplete)) => return Some(at(start, incomplete.into_error())),
             Ok(batch) => {
                 if let Err(error) = check(&batch) {
                     return Some(match error {
-                        Place::Here(error) => at(error),
+                        Place::Here(error) => at(start, error),
                         Place::Inside(error) => {
                             format!("records, batch at 0x{start:04x}, decompressed, {error}")
                         }

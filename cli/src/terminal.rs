@@ -1,52 +1,32 @@
-//! Standard output: its width and colours, and the pager for long texts.
+//! Standard output: its width and colours.
+
+mod out;
+
+pub(crate) use out::Out;
 
 use anstream::{AutoStream, ColorChoice, adapter::strip_str};
 use anyhow::Result;
 use kafka_codec::inspect::{Layout, Part, Tone, Tree};
-use std::io::{self, ErrorKind, IsTerminal as _, Write as _};
-use std::process::{Command, ExitCode, Stdio};
-use std::{env, str};
-use terminal_size::{Height, Width, terminal_size};
+use std::fmt::Write as _;
+use std::io::{self, IsTerminal as _, Write as _};
+use std::process::ExitCode;
+use terminal_size::{Width, terminal_size};
 
-/// Prints text. On a terminal, a text that is longer than the screen is shown in a pager, as git does.
+/// Prints text. On a terminal, a text that is longer than the screen is shown in a pager.
 ///
 /// Succeeds even if the reader of a pipe, such as `head`, ends early.
 ///
 /// # Errors
 /// If writing fails for another reason.
 pub(crate) fn print(text: &str) -> Result<ExitCode> {
-    let mut out = io::stdout().lock();
-    let is_long = |(_, Height(height))| text.lines().count() >= usize::from(height);
-    if out.is_terminal() && terminal_size().is_some_and(is_long) && page(text) {
-        return Ok(ExitCode::SUCCESS);
-    }
-    match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
-        Err(error) if error.kind() != ErrorKind::BrokenPipe => Err(error.into()),
-        _ => Ok(ExitCode::SUCCESS),
-    }
+    let mut out = Out::paged(None);
+    let result = out.write_str(text);
+    out.finish(result.map(|()| ExitCode::SUCCESS).map_err(Into::into))
 }
 
-/// Shows text in the pager that the environment variable `PAGER` names, or in `less`. Returns `false` if there is no
-/// pager.
-fn page(text: &str) -> bool {
-    let pager = env::var("PAGER").unwrap_or_else(|_| "less".into());
-    if pager.is_empty() || pager == "cat" {
-        return false;
-    }
-    let mut command = Command::new("sh");
-    command.args(["-c", &pager]).stdin(Stdio::piped());
-    if env::var_os("LESS").is_none() {
-        // F and X leave short texts on the screen, R shows colours, and K ends `less` with this program on Ctrl-C.
-        command.env("LESS", "FRXK");
-    }
-    let Ok(mut child) = command.spawn() else { return false };
-    if let Some(mut input) = child.stdin.take() {
-        // This fails if the user leaves the pager before the end.
-        let _ = input.write_all(text.as_bytes());
-    }
-    // The shell ends with this code if it does not find the pager.
-    const NOT_FOUND: i32 = 127;
-    child.wait().is_ok_and(|status| status.code() != Some(NOT_FOUND))
+/// Prints text to standard error. Unlike `eprint!`, this does not panic if the reader of a pipe has ended.
+pub(crate) fn warn(text: &str) {
+    let _ = io::stderr().write_all(text.as_bytes());
 }
 
 /// The choice of printing in colour.

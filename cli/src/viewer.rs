@@ -207,7 +207,7 @@ impl Answer {
             ..settings("x", longest, None)
         };
         Self {
-            problem: records::fault(bytes).unwrap_or_default(),
+            problem: records::fault(bytes, 0).unwrap_or_default(),
             markup: Some(Markup::batches(settings, bytes)),
             json: format!("{:#}", Json::of_log(records::log(bytes)).unpacked(records::unpack)),
             ..Self::default()

@@ -6,19 +6,14 @@ use kafka_codec_cli::fault::{Section, sections};
 use kafka_codec_cli::path::Path;
 use kafka_codec_cli::records;
 use kafka_codec_cli::target::Framed;
-use std::fmt::{self, Write as _};
+use std::fmt::{self, Write};
 
-/// Returns the events of the header and the body, up to the first fault.
-pub(super) fn show(framed: &Framed<'_>, show_secrets: bool) -> String {
-    let mut out = String::new();
-    for section in sections(framed) {
-        // Writing to a string does not fail.
-        let _ = show_section(&section, show_secrets, &mut out);
-    }
-    out
+/// Prints the events of the header and the body, up to the first fault.
+pub(super) fn show(framed: &Framed<'_>, show_secrets: bool, out: &mut dyn Write) -> fmt::Result {
+    sections(framed).iter().try_for_each(|section| show_section(section, show_secrets, out))
 }
 
-fn show_section(section: &Section<'_>, show_secrets: bool, out: &mut String) -> fmt::Result {
+fn show_section(section: &Section<'_>, show_secrets: bool, out: &mut dyn Write) -> fmt::Result {
     let Section { subject, base } = section;
     let (message, version) = (subject.message(), subject.version());
     writeln!(out, "{} v{version}", message.name())?;
@@ -40,7 +35,7 @@ fn show_section(section: &Section<'_>, show_secrets: bool, out: &mut String) -> 
         }
         if let EventKind::Records(_, chunk) = event.kind {
             let log = subject.log(chunk.bytes);
-            records::events_of_log(&log, end - chunk.bytes.len(), indent + 2, out)?;
+            records::events(&log, (end - chunk.bytes.len()) as u64, indent + 2, out)?;
         }
     }
     if decoder.is_done() {

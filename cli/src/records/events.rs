@@ -1,21 +1,23 @@
 //! Batches as text: the bytes and what they contain, one event in each line.
 
-use super::{batches, decompress};
-use crate::hex;
+use super::{LONGEST, batches, decompress};
+use crate::compressed;
+use crate::hex::Hex;
 use crate::path::Path;
 use kafka_codec::inspect::{Log, MASK, Secrets, Subject};
 use kafka_codec::record::{
-    Batch, Compression, LegacyMessage, RecordBatch, RecordDecoder, RecordEvent,
+    BATCH_HEADER_LEN, Batch, Compression, LegacyMessage, RecordBatch, RecordDecoder, RecordEvent,
 };
 use kafka_codec::{Chunk, Decoder};
-use std::fmt::{self, Write as _};
+use std::fmt::{self, Display, Write};
+use std::ops::Range;
 
 /// Writes lines that begin with offsets. Offsets in decompressed bytes count from the first decompressed
 /// byte, and are in braces.
 struct Lines<'o> {
-    out: &'o mut String,
+    out: &'o mut dyn Write,
     log: &'o Log<'o>,
-    base: usize,
+    base: u64,
     indent: usize,
     is_inner: bool,
 }
@@ -23,21 +25,13 @@ struct Lines<'o> {
 /// Writes the events of batches to `out`. `base` is the offset that is printed for the first byte.
 ///
 /// # Errors
-/// None, as writing to a string does not fail.
-pub fn events(bytes: &[u8], base: usize, indent: usize, out: &mut String) -> fmt::Result {
-    events_of_log(&Log::new(bytes), base, indent, out)
-}
-
-/// Does the same as [`events`], with the options of `log`.
-///
-/// # Errors
-/// None, as writing to a string does not fail.
-pub fn events_of_log(log: &Log<'_>, base: usize, indent: usize, out: &mut String) -> fmt::Result {
+/// The errors of `out`.
+pub fn events(log: &Log<'_>, base: u64, indent: usize, out: &mut dyn Write) -> fmt::Result {
     let bytes = log.bytes();
     let mut lines = Lines { out, log, base, indent, is_inner: false };
     for (start, batch) in batches(bytes) {
         let bytes = bytes.get(start..).unwrap_or(&[]);
-        lines.base = base + start;
+        lines.base = base + start as u64;
         match batch {
             Batch::Records(batch) => lines.batch(&batch)?,
             Batch::Legacy(message) => lines.message(&message)?,
@@ -53,8 +47,8 @@ pub fn events_of_log(log: &Log<'_>, base: usize, indent: usize, out: &mut String
 }
 
 impl Lines<'_> {
-    fn line(&mut self, at: std::ops::Range<usize>, more: usize, text: &str) -> fmt::Result {
-        let (start, end) = (at.start + self.base, at.end + self.base);
+    fn line(&mut self, at: Range<usize>, more: usize, text: &dyn Display) -> fmt::Result {
+        let (start, end) = (at.start as u64 + self.base, at.end as u64 + self.base);
         let indent = self.indent + more;
         match self.is_inner {
             true => write!(self.out, "{{0x{start:04x}..0x{end:04x}}}")?,
@@ -73,25 +67,19 @@ impl Lines<'_> {
         if batch.compression() == Compression::None {
             return Ok(());
         }
-        match decompress(&Batch::Records(*batch)) {
-            Ok(inner) => self.inner(batch, &inner),
+        // Rebuilds the batch without compression, so that the decoder returns its records.
+        let limit = BATCH_HEADER_LEN + LONGEST;
+        match compressed::to_vec(batch.bytes().len(), limit, &mut |plain| {
+            batch.decompress_into(plain)
+        }) {
+            Ok(plain) => self.decompressed().walk(&plain),
             Err(error) => self.line(0..0, 2, &format!("not decompressed: {error}")),
         }
     }
 
-    /// Writes the events of the records in a compressed batch.
-    fn inner(&mut self, batch: &RecordBatch<'_>, inner: &[u8]) -> fmt::Result {
-        // Rebuilds the batch without compression, so that the decoder returns its records.
-        let mut plain = vec![0; batch.bytes().len() - batch.body().len() + inner.len()];
-        let Ok(len) = batch.decompress_into(&mut plain) else { return Ok(()) };
-        plain.truncate(len);
-        let mut lines = self.decompressed();
-        lines.walk(&plain)
-    }
-
     /// Writes the events of a batch, or only those of its records if it has been decompressed.
     fn walk(&mut self, bytes: &[u8]) -> fmt::Result {
-        let header_len = kafka_codec::record::BATCH_HEADER_LEN;
+        let header_len = BATCH_HEADER_LEN;
         let (mut decoder, mut input) = (RecordDecoder::new(), bytes);
         let batch = RecordBatch::decode(bytes).ok().filter(|_| !self.is_inner);
         let mut key = None;
@@ -114,8 +102,7 @@ impl Lines<'_> {
                         self.value(at, &inner.subject())?;
                         continue;
                     }
-                    let (more, text) = shown(&event, bytes);
-                    self.line(at, more, &text)?;
+                    self.event(at, &event, bytes)?;
                 }
                 Ok(None) => return Ok(()),
                 Err(error) => return self.line(at, 2, &format!("fault: {}", error.kind)),
@@ -123,8 +110,44 @@ impl Lines<'_> {
         }
     }
 
+    /// Writes an event of the batch in `batch`.
+    fn event(&mut self, at: Range<usize>, event: &RecordEvent<'_>, batch: &[u8]) -> fmt::Result {
+        let mut line = |more, text: fmt::Arguments<'_>| self.line(at.clone(), more, &text);
+        match event {
+            RecordEvent::Batch(_) => match RecordBatch::decode(batch) {
+                Ok(batch) => line(0, format_args!("{batch}")),
+                Err(_) => line(0, format_args!("batch")),
+            },
+            RecordEvent::Compressed(chunk) => {
+                line(2, format_args!("compressed {}", chunk.bytes.len()))
+            }
+            RecordEvent::Record(record) => {
+                line(2, format_args!("record {} time {}", record.offset, record.timestamp))
+            }
+            RecordEvent::Key(chunk) => line(4, format_args!("key {}", Bytes::of(chunk))),
+            RecordEvent::Value(chunk) => line(4, format_args!("value {}", Bytes::of(chunk))),
+            RecordEvent::Headers { count } => line(4, format_args!("headers: {count}")),
+            RecordEvent::HeaderKey(chunk) => {
+                line(6, format_args!("key {:?}", String::from_utf8_lossy(chunk.bytes)))
+            }
+            RecordEvent::HeaderValue(chunk) => line(6, format_args!("value {}", Bytes::of(chunk))),
+            RecordEvent::RecordEnd => line(2, format_args!("end of record")),
+            RecordEvent::BatchEnd(verdict) => {
+                let (crc, computed) = (verdict.expected, verdict.computed);
+                match verdict.check() {
+                    Ok(()) => line(0, format_args!("end of batch: crc 0x{crc:08x} right")),
+                    Err(_) => line(
+                        0,
+                        format_args!("end of batch: crc 0x{crc:08x} wrong, it is 0x{computed:08x}"),
+                    ),
+                }
+            }
+            other => line(0, format_args!("{other:?}")),
+        }
+    }
+
     /// Writes the events of the message at the end of a value.
-    fn value(&mut self, at: std::ops::Range<usize>, subject: &Subject<'_>) -> fmt::Result {
+    fn value(&mut self, at: Range<usize>, subject: &Subject<'_>) -> fmt::Result {
         let (message, version, mut input) = (subject.message(), subject.version(), subject.bytes());
         let start = at.end - input.len();
         self.line(at, 4, &format!("value {} v{version}", message.name()))?;
@@ -179,50 +202,25 @@ fn message_text(message: &LegacyMessage<'_>) -> String {
         Compression::None => String::new(),
         codec => format!(" {codec}"),
     };
-    let (key, value) = (bytes(*key), bytes(*value));
+    let (key, value) = (Bytes(*key), Bytes(*value));
     format!("message magic {magic}{codec} offset {offset} time {timestamp} key {key} value {value}")
 }
 
-/// Returns the indentation below the batch, and the text of an event.
-fn shown(event: &RecordEvent<'_>, batch: &[u8]) -> (usize, String) {
-    match event {
-        RecordEvent::Batch(_) => match RecordBatch::decode(batch) {
-            Ok(batch) => (0, batch.to_string()),
-            Err(_) => (0, "batch".into()),
-        },
-        RecordEvent::Compressed(chunk) => (2, format!("compressed {}", chunk.bytes.len())),
-        RecordEvent::Record(record) => {
-            (2, format!("record {} time {}", record.offset, record.timestamp))
-        }
-        RecordEvent::Key(chunk) => (4, format!("key {}", of_chunk(chunk))),
-        RecordEvent::Value(chunk) => (4, format!("value {}", of_chunk(chunk))),
-        RecordEvent::Headers { count } => (4, format!("headers: {count}")),
-        RecordEvent::HeaderKey(chunk) => {
-            (6, format!("key {:?}", String::from_utf8_lossy(chunk.bytes)))
-        }
-        RecordEvent::HeaderValue(chunk) => (6, format!("value {}", of_chunk(chunk))),
-        RecordEvent::RecordEnd => (2, "end of record".into()),
-        RecordEvent::BatchEnd(verdict) => match verdict.check() {
-            Ok(()) => (0, format!("end of batch: crc 0x{:08x} right", verdict.expected)),
-            Err(_) => (
-                0,
-                format!(
-                    "end of batch: crc 0x{:08x} wrong, it is 0x{:08x}",
-                    verdict.expected, verdict.computed
-                ),
-            ),
-        },
-        other => (0, format!("{other:?}")),
+/// Prints a key or a value.
+struct Bytes<'b>(Option<&'b [u8]>);
+
+impl<'b> Bytes<'b> {
+    fn of(chunk: &Option<Chunk<'b>>) -> Self {
+        Self(chunk.map(|chunk| chunk.bytes))
     }
 }
 
-fn of_chunk(chunk: &Option<Chunk<'_>>) -> String {
-    bytes(chunk.map(|chunk| chunk.bytes))
-}
-
-fn bytes(bytes: Option<&[u8]>) -> String {
-    bytes.map_or("null".into(), |bytes| match bytes {
-        [] => "empty".into(),
-        bytes => hex::print(bytes),
-    })
+impl Display for Bytes<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0 {
+            None => f.write_str("null"),
+            Some([]) => f.write_str("empty"),
+            Some(bytes) => Hex(bytes).fmt(f),
+        }
+    }
 }

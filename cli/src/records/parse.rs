@@ -8,6 +8,7 @@ use kafka_codec::record::{
 };
 use serde::Deserialize;
 use serde_json::Value as Json;
+use std::mem::take;
 use std::ops::Deref;
 
 /// Encodes batches from an array of records. A record with the member `batch` begins a new batch. An element with the
@@ -16,34 +17,56 @@ use std::ops::Deref;
 /// # Errors
 /// If an element has an unknown member or a value that does not fit.
 pub fn parse(elements: &[Json]) -> Result<Vec<u8>> {
-    let mut parts = Vec::new();
-    for (index, json) in elements.iter().enumerate() {
-        add(&mut parts, json).with_context(|| format!("[{index}]"))?;
+    let (mut parser, mut bytes) = (Parser::default(), Vec::new());
+    for json in elements {
+        bytes.extend(parser.add(json)?);
     }
-    let encoded = parts.iter().map(|part| match part {
-        Part::Raw(bytes) => Ok(bytes.clone()),
-        Part::Batch(properties, records) => batch(properties, records),
-    });
-    Ok(encoded.collect::<Result<Vec<_>>>()?.concat())
+    bytes.extend(parser.end_batch()?);
+    Ok(bytes)
 }
 
-/// A part of the field with records.
-enum Part {
-    Raw(Vec<u8>),
-    Batch(Properties, Vec<Element>),
+/// Encodes batches as [`parse`] does, from one element after another.
+#[derive(Default)]
+pub struct Parser {
+    /// The number of elements so far.
+    count: u64,
+    /// The properties of the batch that has begun.
+    properties: Properties,
+    /// The records of that batch.
+    records: Vec<Element>,
 }
 
-fn add(parts: &mut Vec<Part>, json: &Json) -> Result<()> {
-    if json.get("base64").is_some() {
-        parts.push(Part::Raw(json::payload(json)?));
-        return Ok(());
+impl Parser {
+    /// Adds an element. Returns the bytes that are complete, which are none until a batch ends.
+    ///
+    /// # Errors
+    /// If the element has an unknown member or a value that does not fit, or ends a batch that cannot be encoded.
+    pub fn add(&mut self, json: &Json) -> Result<Vec<u8>> {
+        let index = self.count;
+        self.count += 1;
+        let place = || format!("[{index}]");
+        if json.get("base64").is_some() {
+            let raw = json::payload(json).with_context(place)?;
+            return Ok([self.end_batch()?, raw].concat());
+        }
+        let mut record = Element::deserialize(json).with_context(place)?;
+        let mut bytes = Vec::new();
+        if let Some(properties) = record.batch.take() {
+            bytes = self.end_batch()?;
+            self.properties = *properties;
+        }
+        self.records.push(record);
+        Ok(bytes)
     }
-    let mut record = Element::deserialize(json)?;
-    match (parts.last_mut(), record.batch.take()) {
-        (Some(Part::Batch(_, records)), None) => records.push(record),
-        (_, properties) => parts.push(Part::Batch(properties.unwrap_or_default(), vec![record])),
+
+    /// Returns the bytes of the batch that has begun, if there is one.
+    ///
+    /// # Errors
+    /// If its records do not fit its properties.
+    pub fn end_batch(&mut self) -> Result<Vec<u8>> {
+        let (properties, records) = (take(&mut self.properties), take(&mut self.records));
+        if records.is_empty() { Ok(Vec::new()) } else { batch(&properties, &records) }
     }
-    Ok(())
 }
 
 #[derive(Deserialize)]
@@ -56,7 +79,7 @@ struct Element {
     value: Option<Payload>,
     #[serde(default)]
     headers: Vec<Header>,
-    batch: Option<Properties>,
+    batch: Option<Box<Properties>>,
 }
 
 #[derive(Deserialize)]
