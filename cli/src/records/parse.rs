@@ -4,7 +4,7 @@ use crate::{json, write};
 use anyhow::{Context as _, Result, bail, ensure};
 use kafka_codec::record::{
     BatchBuilder, BatchOptions, Compression, Headers, LegacyBuilder, LegacyMessage, LegacyOptions,
-    Record, RecordBatch, RecordHeader, TimestampType,
+    Record, RecordBatch, RecordBatchMut, RecordHeader, TimestampType,
 };
 use serde::Deserialize;
 use serde_json::Value as Json;
@@ -119,6 +119,7 @@ impl TryFrom<Json> for Payload {
 struct Properties {
     magic: Option<i8>,
     base_offset: Option<i64>,
+    last_offset: Option<i64>,
     partition_leader_epoch: Option<i32>,
     producer_id: Option<i64>,
     producer_epoch: Option<i16>,
@@ -185,11 +186,20 @@ fn new_batch(properties: &Properties, records: &[Record<'_>]) -> Result<Vec<u8>>
         log_append_time: properties.log_append_time,
         delete_horizon: properties.delete_horizon,
     };
-    let plain = write::to_vec(1 << 12, |buffer| {
+    let mut plain = write::to_vec(1 << 12, |buffer| {
         let mut builder = BatchBuilder::new(buffer, options)?;
         records.iter().try_for_each(|record| builder.append_with_offset(record))?;
         Ok(builder.finish())
     })?;
+    if let Some(last) = properties.last_offset {
+        ensure!(
+            last >= RecordBatch::decode(&plain)?.last_offset(),
+            "lastOffset: a record comes after {last}"
+        );
+        let delta = last.checked_sub(options.base_offset).and_then(|delta| delta.try_into().ok());
+        let delta = delta.context("lastOffset: too far from the base offset")?;
+        RecordBatchMut::decode(&mut plain)?.set_last_offset_delta(delta).update_crc();
+    }
     match properties.compression()? {
         Compression::None => Ok(plain),
         codec => {
@@ -201,6 +211,7 @@ fn new_batch(properties: &Properties, records: &[Record<'_>]) -> Result<Vec<u8>>
 
 /// Encodes messages of magic 0 or 1.
 fn messages(magic: i8, properties: &Properties, records: &[Record<'_>]) -> Result<Vec<u8>> {
+    ensure!(properties.last_offset.is_none(), "lastOffset: only with magic 2");
     let codec = properties.compression()?;
     let is_packed = codec != Compression::None;
     let (Some(first), Some(last)) = (records.first(), records.last()) else { return Ok(vec![]) };

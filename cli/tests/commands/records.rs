@@ -143,3 +143,31 @@ fn records_of_coordinators_are_read() {
     ];
     assert_eq!(seen.iter().collect::<Vec<_>>(), expected);
 }
+
+#[test]
+fn the_last_offset_of_a_compacted_batch_survives_json() {
+    let encode = |json: &str| run(&["encode", "--records"], json.as_bytes());
+    for codec in ["none", "lz4"] {
+        let batch = format!(r#"{{"baseOffset": 3, "lastOffset": 9, "compression": "{codec}"}}"#);
+        let made = encode(&format!(r#"[{{"offset": 5, "batch": {batch}}}, {{"offset": 7}}]"#));
+        assert_eq!((made.code, &*made.err), (Some(0), ""));
+        let bytes = unhex(made.out.trim());
+        assert_eq!(
+            kafka_codec::record::RecordBatch::decode(&bytes).expect("a batch").last_offset(),
+            9
+        );
+        let json = decode("json", &bytes).out;
+        assert!(json.contains("\"lastOffset\": 9"), "{json}");
+        assert_eq!(encode(&json).out, made.out);
+    }
+    let whole = encode(r#"[{"offset": 5}]"#).out;
+    assert!(!decode("json", whole.as_bytes()).out.contains("lastOffset"));
+    for batch in [
+        r#"{"lastOffset": 4}"#,
+        r#"{"lastOffset": 3000000000}"#,
+        r#"{"lastOffset": 9, "magic": 1}"#,
+    ] {
+        let refused = encode(&format!(r#"[{{"offset": 5, "batch": {batch}}}]"#));
+        assert!(refused.code == Some(1) && refused.err.contains("lastOffset"), "{}", refused.err);
+    }
+}

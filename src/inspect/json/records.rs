@@ -54,10 +54,11 @@ impl Printer<'_> {
         let Some(records) = inside.ok().and_then(|inside| valid(batch, inside)) else {
             return self.raw(log, batch.bytes());
         };
+        let last_offset = records.clone().flatten().last().map_or(0, |record| record.offset);
         for (record, index) in records.flatten().zip(0..) {
             self.begin(log, Some(batch), &record)?;
             if index == 0 {
-                self.properties(batch, record.offset)?;
+                self.properties(batch, [record.offset, last_offset])?;
             }
             self.close()?;
         }
@@ -133,14 +134,20 @@ impl Printer<'_> {
         self.close()
     }
 
-    /// Prints the properties of a batch that do not follow from its records.
-    fn properties(&mut self, batch: &RecordBatch<'_>, first_offset: i64) -> fmt::Result {
+    /// Prints the properties of a batch that do not follow from its records, whose first and last offset are given.
+    fn properties(
+        &mut self,
+        batch: &RecordBatch<'_>,
+        [first_offset, last_offset]: [i64; 2],
+    ) -> fmt::Result {
         let of = BatchOptions::of(&batch.header());
         let default = BatchOptions { base_offset: first_offset, ..BatchOptions::default() };
         self.member(&"batch")?;
         self.open(false)?;
         for (name, value, default) in [
             ("baseOffset", of.base_offset, default.base_offset),
+            // Compaction removes records, but a batch keeps its offsets.
+            ("lastOffset", batch.last_offset().max(last_offset), last_offset),
             (
                 "partitionLeaderEpoch",
                 of.partition_leader_epoch.into(),
