@@ -1,5 +1,6 @@
 //! Connections to brokers.
 
+mod addresses;
 #[cfg(feature = "tls")]
 mod tls;
 
@@ -107,14 +108,11 @@ impl Broker {
             true => address.to_owned(),
             false => format!("{address}:9092"),
         };
-        let stream = open(&address, options)?;
-        // A command has one connection until it ends.
-        let (incoming, outgoing) = (vec![0; 1 << 16].leak(), vec![0; 1 << 16].leak());
-        let mut kafka = Connection::new(StdStream::new(stream), "kafka-codec", incoming, outgoing);
-        kafka.negotiate().map_err(|error| match error {
-            Error::Io(error) => explain(error).context(address),
-            error => anyhow!("{error}"),
-        })?;
+        let secure = security(&address, options)?;
+        let timeout = Duration::from_secs(options.timeout.max(1));
+        let found = address.to_socket_addrs().context(address.clone())?.collect::<Vec<_>>();
+        let kafka = addresses::connect(&found, timeout, |socket| negotiate(secure(socket)));
+        let mut kafka = kafka.context(address.clone())?;
         if let Some(sasl) = options.sasl {
             log_in(&mut kafka, sasl, options)?;
         }
@@ -199,36 +197,37 @@ impl Broker {
     }
 }
 
-fn open(address: &str, options: &Options) -> Result<Box<dyn Stream>> {
-    let connect = || connect(address, options.timeout).with_context(|| address.to_owned());
+/// A function that makes a stream of a new socket, which includes the handshake of TLS.
+type Secure<'a> = Box<dyn Fn(TcpStream) -> io::Result<Box<dyn Stream>> + 'a>;
+
+#[cfg_attr(not(feature = "tls"), expect(unused_variables, reason = "only TLS needs the name"))]
+fn security<'a>(address: &'a str, options: &Options) -> Result<Secure<'a>> {
     if !options.tls {
-        return Ok(Box::new(Plaintext { stream: connect()?, has_read: false }));
+        return Ok(Box::new(|stream| Ok(Box::new(Plaintext { stream, has_read: false }))));
     }
     #[cfg(feature = "tls")]
     {
         let Options { ca, cert, key, .. } = options;
         let tls = tls::configure(ca.as_deref(), cert.as_deref(), key.as_deref())?;
-        let stream = tls::encrypt(&tls, connect()?, address);
-        Ok(Box::new(stream.map_err(explain).with_context(|| address.to_owned())?))
+        Ok(Box::new(move |stream| Ok(Box::new(tls::encrypt(&tls, stream, address)?))))
     }
     #[cfg(not(feature = "tls"))]
     bail!("this program was built without TLS: install it with `--features tls`");
 }
 
-fn connect(address: &str, seconds: u64) -> Result<TcpStream> {
-    let timeout = Duration::from_secs(seconds.max(1));
-    let mut result = Err(anyhow!("no address was found"));
-    for address in address.to_socket_addrs()? {
-        result = TcpStream::connect_timeout(&address, timeout).map_err(Into::into);
-        if result.is_ok() {
-            break;
-        }
-    }
-    let stream = result?;
-    stream.set_nodelay(true)?;
-    stream.set_read_timeout(Some(timeout))?;
-    stream.set_write_timeout(Some(timeout))?;
-    Ok(stream)
+/// Asks a new connection for the broker's versions.
+fn negotiate(
+    stream: io::Result<Box<dyn Stream>>,
+) -> Result<Connection<'static, StdStream<Box<dyn Stream>>>> {
+    let stream = StdStream::new(stream.map_err(explain)?);
+    // A command connects once to each address of one host.
+    let (incoming, outgoing) = (vec![0; 1 << 16].leak(), vec![0; 1 << 16].leak());
+    let mut kafka = Connection::new(stream, "kafka-codec", incoming, outgoing);
+    kafka.negotiate().map_err(|error| match error {
+        Error::Io(error) => explain(error),
+        error => anyhow!("{error}"),
+    })?;
+    Ok(kafka)
 }
 
 /// Describes an error of a new connection, with what to do about it where that is known.
