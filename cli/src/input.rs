@@ -3,9 +3,11 @@
 mod digits;
 mod elements;
 mod source;
+mod twice;
 
 pub(crate) use elements::elements;
 pub(crate) use source::{AHEAD, Source};
+pub(crate) use twice::twice;
 
 use anyhow::{Context as _, Result, bail};
 use digits::Digits;

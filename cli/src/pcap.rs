@@ -4,13 +4,13 @@ use crate::input;
 use crate::terminal::{Out, Screen, View, warn};
 use anyhow::{Context as _, Result};
 use kafka_codec::inspect::Tree;
+use kafka_codec_cli::records;
 use kafka_codec_cli::traffic::{
     Event, Filter, Groups, Lines, MessageJson, Packets, Ports, Selection, Summary, Totals, Traffic,
     Unread,
 };
-use kafka_codec_cli::{compressed, records};
 use std::fmt::{self, Write as _};
-use std::io::{BufReader, Read};
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -30,7 +30,7 @@ pub(crate) struct Args {
     #[arg(long = "as", value_enum, default_value_t = Form::Lines)]
     form: Form,
     /// Print only messages about this: api, client, group or topic. All conditions have to hold, as in
-    /// `client=web-3,api=Produce,Fetch`
+    /// `client=web-3,api=Produce,Fetch`. A topic is given by its name or id
     #[arg(long, value_name = "NAME=VALUE,...")]
     filter: Vec<Filter>,
     /// Print only responses with errors, without those that are a usual step, such as MEMBER_ID_REQUIRED
@@ -69,15 +69,16 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
     if args.file == Path::new("-") {
         end_with_input()?;
     }
-    let content = compressed::open(BufReader::new(file));
-    let content = content.with_context(|| input::name(Some(&args.file)))?;
-    let mut output = Output::new(args);
-    let result = print(args, content, &mut output);
+    let (content, ahead) = input::twice(file).with_context(|| input::name(Some(&args.file)))?;
+    let (mut output, mut traffic) = (Output::new(args), Traffic::new(Ports(args.port.clone())));
+    if let Some(ahead) = ahead {
+        traffic.look_ahead(ahead, output.selection.topic_ids());
+    }
+    let result = print(content, traffic, &mut output);
     output.out.finish(result)
 }
 
-fn print(args: &Args, mut input: impl Read, output: &mut Output<'_>) -> Result<ExitCode> {
-    let mut traffic = Traffic::new(Ports(args.port.clone()));
+fn print(mut input: impl Read, mut traffic: Traffic, output: &mut Output<'_>) -> Result<ExitCode> {
     let mut packets = Packets::new();
     // Before it waits for more input, it prints everything that it knows.
     let result = loop {
@@ -102,6 +103,9 @@ fn print(args: &Args, mut input: impl Read, output: &mut Output<'_>) -> Result<E
     output.out.flush()?;
     if result.is_ok() || !output.summary.is_empty() {
         output.finish(totals, unread)?;
+    }
+    if let Some(warning) = output.selection.warning() {
+        output.out.report(&output.screen.wrap(warning))?;
     }
     result?;
     if packets.is_cut() {

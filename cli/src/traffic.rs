@@ -45,9 +45,11 @@ mod signs;
 mod stream;
 mod summary;
 mod time;
+mod topics;
 mod units;
 mod unread;
 mod waiting;
+mod watch;
 
 pub use filter::{Filter, Selection};
 pub use gist::{Context, Fault, Gist, Records};
@@ -65,16 +67,18 @@ pub(crate) use segment::data;
 
 use connection::Connection;
 use fragments::Fragments;
-use gist::{Topics, Unsure};
-use kafka_codec::Mode;
+use gist::Unsure;
 use kafka_codec::frame::RequestIds;
 use kafka_codec::inspect::{Framing, Subject};
 use kafka_codec::schema::MessageSchema;
+use kafka_codec::{Mode, Uuid};
 use layers::{Content, Layers};
 use segment::Segment;
-use side::Frame;
 use std::collections::HashMap;
+use std::io::Read;
 use std::net::SocketAddr;
+use topics::Topics;
+use watch::{Seen, Watch};
 
 /// Finds the messages in packets.
 #[derive(Debug)]
@@ -179,6 +183,8 @@ pub struct Message<'a> {
     pub is_answered: bool,
     /// The subject of the message: its topics, group, errors and more.
     pub gist: &'a Gist,
+    /// The names of topics that are known at this message.
+    topics: &'a Topics,
 }
 
 impl<'a> Message<'a> {
@@ -284,26 +290,6 @@ impl Client {
     }
 }
 
-/// A message without its gist.
-struct Seen<'a> {
-    time: Time,
-    direction: Direction,
-    ids: Option<RequestIds>,
-    schema: Option<&'static MessageSchema>,
-    version: i16,
-    frame: Frame<'a>,
-    body: &'a [u8],
-    latency: Option<i64>,
-    is_answered: bool,
-}
-
-/// Passes on what connections find.
-struct Watch<'w> {
-    ports: &'w Ports,
-    state: &'w mut State,
-    each: &'w mut dyn FnMut(Event<'_>),
-}
-
 impl Traffic {
     /// Returns a reader of the traffic of brokers with these ports.
     pub fn new(ports: Ports) -> Self {
@@ -314,6 +300,15 @@ impl Traffic {
             sweep_at: 1_024,
             state: State::default(),
             unread: Unread::default(),
+        }
+    }
+
+    /// Applies the names that the capture tells late to earlier messages. `capture` is a second reader of it, which is used
+    /// only to find the names of `ids`, and of the topic ids in messages.
+    pub fn look_ahead(&mut self, capture: Box<dyn Read>, ids: impl Iterator<Item = Uuid>) {
+        self.state.topics.look_ahead(capture, self.ports.clone());
+        for id in ids {
+            self.state.topics.look_up(id);
         }
     }
 
@@ -401,84 +396,16 @@ impl Traffic {
 
     /// Reads what is left at the end of the capture. Returns what it contains besides messages.
     pub fn finish(mut self, each: &mut dyn FnMut(Event<'_>)) -> Totals {
+        self.finish_connections(each);
+        self.state.totals
+    }
+
+    fn finish_connections(&mut self, each: &mut dyn FnMut(Event<'_>)) {
         let mut watch = Watch { ports: &self.ports, state: &mut self.state, each };
-        let mut connections: Vec<_> = self.connections.into_values().flatten().collect();
+        let mut connections: Vec<_> = self.connections.drain().flat_map(|(_, all)| all).collect();
         connections.sort_by_key(Connection::last_seen);
         for connection in connections {
             connection.finish(&mut watch);
         }
-        self.state.totals
-    }
-}
-
-impl Watch<'_> {
-    /// Passes on a message. `context` is that of the request that it answers. Returns the context of a request.
-    fn message(
-        &mut self,
-        client: &mut Client,
-        seen: &Seen<'_>,
-        context: Option<&Context>,
-    ) -> Option<Box<Context>> {
-        self.number(client);
-        let State { topics, unsure, gist, .. } = &mut *self.state;
-        gist.read(seen.schema, seen.version, seen.body, seen.frame.missing(), topics);
-        let unknown = Context::default();
-        let context = context.unwrap_or(&unknown);
-        gist.add(context);
-        unsure.answer(context, gist);
-        unsure.compare(gist);
-        (self.each)(Event::Message(Message {
-            time: seen.time,
-            client,
-            direction: seen.direction,
-            ids: seen.ids,
-            schema: seen.schema,
-            version: seen.version,
-            size: seen.frame.len,
-            frame: seen.frame.bytes,
-            body: seen.body,
-            missing: seen.frame.missing(),
-            latency: seen.latency,
-            is_answered: seen.is_answered,
-            gist,
-        }));
-        gist.context()
-    }
-
-    /// Passes on a notice. Connections to ports that the user has not given are only counted if they are foreign.
-    fn notice(&mut self, time: Time, client: &mut Client, notice: Notice) {
-        let totals = &mut self.state.totals;
-        let has_ports = !self.ports.0.is_empty();
-        let count = match notice {
-            Notice::Tls => Some(&mut totals.tls),
-            Notice::Foreign | Notice::Unrecognized => Some(&mut totals.foreign),
-            Notice::Unasked { .. } if !has_ports => Some(&mut totals.foreign),
-            _ => None,
-        };
-        let is_shown = has_ports || count.is_none();
-        if let Some(count) = count {
-            *count += 1;
-        }
-        if is_shown {
-            self.number(client);
-            (self.each)(Event::Notice(time, client, notice));
-        }
-    }
-
-    fn number(&mut self, client: &mut Client) {
-        if client.connection == 0 {
-            self.state.shown += 1;
-            client.connection = self.state.shown;
-        }
-    }
-
-    /// Notes that a request will get no response.
-    fn give_up(&mut self, request: &Context) {
-        self.state.unsure.add(request);
-    }
-
-    /// Counts bytes that the capture lacks.
-    fn count_lost(&mut self, len: usize) {
-        self.state.totals.lost += len as u64;
     }
 }

@@ -6,11 +6,10 @@ mod places;
 mod read;
 
 pub(super) use again::Unsure;
-pub(super) use read::Topics;
 
 use super::units::Size;
 use kafka_codec::record::Compression;
-use kafka_codec::{ApiKey, ErrorCode, Remedy};
+use kafka_codec::{ApiKey, ErrorCode, Remedy, Uuid};
 use places::Places;
 use std::fmt;
 
@@ -51,6 +50,8 @@ pub struct Gist {
     details: String,
     /// The topics and partitions, without those that have an error.
     places: Places,
+    /// The ids of topics in the message.
+    pub(super) topic_ids: Vec<Uuid>,
     /// The error with which decoding ended, if the message is malformed.
     pub malformed: Option<kafka_codec::Error>,
 }
@@ -120,6 +121,7 @@ impl Gist {
         self.transaction.clear();
         self.details.clear();
         self.places.clear();
+        self.topic_ids.clear();
         self.errors.clear();
         (self.generation, self.is_assignment) = (None, false);
         (self.session_timeout, self.rebalance_timeout) = (None, None);

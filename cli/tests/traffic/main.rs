@@ -4,6 +4,7 @@ mod again;
 mod damaged;
 mod formats;
 mod groups;
+mod ids;
 mod logins;
 mod proxies;
 mod real;

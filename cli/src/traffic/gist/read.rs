@@ -3,29 +3,13 @@
 use super::again;
 use super::meaning::{self, Meaning};
 use super::{Fault, Gist, Places, Records, is_step};
-use base64ct::{Base64UrlUnpadded, Encoding as _};
+use crate::traffic::topics::Topics;
 use kafka_codec::api::data::consumer_protocol_assignment::ConsumerProtocolAssignment;
 use kafka_codec::api::data::consumer_protocol_subscription::ConsumerProtocolSubscription;
 use kafka_codec::record::{Batch, Batches};
 use kafka_codec::schema::{MessageSchema, Role};
 use kafka_codec::{Decoder, ErrorCode, EventKind, Message, Uuid};
 use std::borrow::Cow;
-use std::collections::HashMap;
-
-/// The number of topics whose names are remembered.
-const MAX_TOPICS: usize = 100_000;
-
-/// The names of topics by their ids. In new versions, some messages contain only ids.
-#[derive(Clone, Debug, Default)]
-pub(in super::super) struct Topics(HashMap<[u8; 16], Box<str>>);
-
-impl Topics {
-    fn learn(&mut self, id: Uuid, name: &str) {
-        if self.0.len() < MAX_TOPICS && !self.0.contains_key(&id.0) {
-            self.0.insert(id.0, name.into());
-        }
-    }
-}
 
 /// The values in the fields of a structure.
 #[derive(Clone, Copy, Default)]
@@ -141,6 +125,7 @@ impl<'i> Walk<'_, 'i> {
             (Meaning::Topic, _) => scope.topic = Some(text).filter(|name| !name.is_empty()),
             (Meaning::TopicId, EventKind::Uuid(_, id)) => {
                 scope.topic_id = Some(id).filter(|id| *id != Uuid::ZERO);
+                gist.topic_ids.extend(scope.topic_id);
             }
             (Meaning::Partition, EventKind::I32(_, partition)) => scope.partition = Some(partition),
             (Meaning::Offset, EventKind::I64(_, offset @ 0..)) => scope.offset = Some(offset),
@@ -181,12 +166,7 @@ fn topic<'t>(scopes: &[Scope<'t>], depth: usize, topics: &'t Topics) -> Option<C
     if let Some(name) = scope.topic {
         return Some(name.into());
     }
-    let id = scope.topic_id?;
-    Some(match topics.0.get(&id.0) {
-        Some(name) => (&**name).into(),
-        // The form in which Kafka's tools print it.
-        None => Base64UrlUnpadded::encode_string(&id.0).into(),
-    })
+    Some(topics.label(scope.topic_id?))
 }
 
 impl Gist {
