@@ -218,3 +218,9 @@ fn a_closed_pipe_ends_each_command_quietly() {
     drop(child.stderr.take());
     assert_eq!(child.wait_with_output().expect("an end").status.code(), Some(1));
 }
+
+#[test]
+fn a_column_can_be_wider_than_a_formatter_pads() {
+    let shown = run(&["decode", "--full"], &batch(0, 70_000));
+    assert_eq!((shown.code, &*shown.err), (Some(0), ""));
+}
