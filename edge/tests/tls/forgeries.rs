@@ -88,7 +88,7 @@ fn a_handshake_that_breaks_off_is_not_taken_for_a_plaintext_port() {
 }
 
 #[test]
-fn no_damaged_byte_of_the_server_hello_panics_or_passes() {
+fn no_damaged_byte_of_the_server_hello_panics_or_passes_or_blames_settings() {
     let pki = Pki::new(BROKER);
     let (mut server, mut random) = (pki.server("broker"), fastrand::Rng::with_seed(1));
     // The minor version in the header of a record, at offset 2, is ignored.
@@ -100,7 +100,10 @@ fn no_damaged_byte_of_the_server_hello_panics_or_passes() {
             }
         });
         for (name, echo) in CONSTRUCTORS {
-            assert!(echo(&pki, &mut server).is_err(), "{name}: {offset} ^ {flip}");
+            let cause = echo(&pki, &mut server).expect_err(name);
+            let blames_settings =
+                matches!(cause, Cause::Tls(UnknownGroupOrScheme | SplitHandshake, _));
+            assert!(!blames_settings, "{name}: {offset} ^ {flip}: {cause:?}");
         }
     }
 }

@@ -8,7 +8,7 @@ use crate::transport::connect::Connect;
 use crate::transport::tls::authority::security::Security;
 use crate::transport::tls::connection::{Connection, Encrypted, cause_of, failure};
 use crate::transport::tls::connector::{MAX_RECORD_LEN, MIN_OUTGOING_LEN, Tls};
-use crate::transport::tls::records::Records;
+use crate::transport::tls::records::{LastRecord, Records};
 use embedded_io_async::Error as _;
 use embedded_tls::{CryptoRngCore, MaxFragmentLength, TlsConfig, TlsContext};
 
@@ -53,7 +53,16 @@ impl<'b, C: Connect, R: CryptoRngCore> Tls<'b, C, R, Authority<'b>> {
         outgoing: &'b mut [u8],
     ) -> Self {
         let settings = Authority(authority);
-        Self { network, settings, random, incoming, outgoing, origin: None, fault: None }
+        Self {
+            network,
+            settings,
+            random,
+            incoming,
+            outgoing,
+            origin: None,
+            fault: None,
+            last_record: LastRecord::new(),
+        }
     }
 }
 
@@ -72,10 +81,17 @@ impl<C: Connect, R: CryptoRngCore> Connect for Tls<'_, C, R, Authority<'_>> {
         let config = config(host, self.incoming, self.outgoing).map_err(failure)?;
         let transport = self.network.connect(host, port).await;
         let transport = transport.map_err(|error| Cause::Unreachable(error.kind()))?;
-        let mut tls = Encrypted::new(Records::new(transport), self.incoming, self.outgoing);
+        let mut tls = Encrypted::new(
+            Records::new(transport, &self.last_record),
+            self.incoming,
+            self.outgoing,
+        );
         let mut security = Security::new(&mut self.random, self.settings.0, host);
         let result = tls.open(TlsContext::new(&config, &mut security)).await;
-        if let Some(fault) = security.fault(&result) {
+        // An error in plaintext may be damage on the way, so it tells nothing about the broker.
+        if (result.is_ok() || self.last_record.is_encrypted())
+            && let Some(fault) = security.fault(&result)
+        {
             return Err(failure(fault));
         }
         result.map_err(cause_of)?;

@@ -6,7 +6,7 @@ use crate::transport::tls::records::{INVALID_RECORD, NO_HANDSHAKE, Records, is_c
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
 use embedded_tls::{Aes128GcmSha256, TlsConnection, TlsError};
 
-pub(super) type Encrypted<'a, T> = TlsConnection<'a, Records<T>, Aes128GcmSha256>;
+pub(super) type Encrypted<'a, T> = TlsConnection<'a, Records<'a, T>, Aes128GcmSha256>;
 
 /// A connection of [`Tls::with_settings`](crate::Tls::with_settings) or [`Tls::with_authority`](crate::Tls::with_authority).
 pub struct Connection<'a, T: Read + Write> {
@@ -64,5 +64,8 @@ pub(super) fn cause_of(error: TlsError) -> Cause {
 }
 
 pub(super) fn failure(fault: TlsFault) -> Cause {
-    Cause::Tls(fault, ErrorKind::InvalidData)
+    match fault {
+        TlsFault::NameTooLong => Cause::Tls(fault, ErrorKind::InvalidInput),
+        _ => Cause::Tls(fault, ErrorKind::InvalidData),
+    }
 }

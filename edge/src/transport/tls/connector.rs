@@ -4,7 +4,7 @@ use crate::status::cause::{Cause, TlsFault};
 use crate::transport::connect::Connect;
 use crate::transport::tls::connection::{Connection, Encrypted, cause_of, failure};
 use crate::transport::tls::provider::Provider;
-use crate::transport::tls::records::Records;
+use crate::transport::tls::records::{LastRecord, Records};
 use crate::transport::tls::settings::{Settings, Trust};
 use crate::transport::tls::verifier::Verifier;
 use core::time::Duration;
@@ -55,6 +55,7 @@ pub struct Tls<'b, C, R, S = &'b [u8]> {
     pub(super) origin: Option<i64>,
     /// The reason why the last attempt of `Tls::new` has failed, where its `TlsError` does not tell.
     pub(super) fault: Option<TlsFault>,
+    pub(super) last_record: LastRecord,
 }
 
 impl<'b, 's, C: Connect, R: CryptoRngCore> Tls<'b, C, R, Settings<'s>> {
@@ -72,7 +73,16 @@ impl<'b, 's, C: Connect, R: CryptoRngCore> Tls<'b, C, R, Settings<'s>> {
         incoming: &'b mut [u8],
         outgoing: &'b mut [u8],
     ) -> Self {
-        Self { network, settings, random, incoming, outgoing, origin: None, fault: None }
+        Self {
+            network,
+            settings,
+            random,
+            incoming,
+            outgoing,
+            origin: None,
+            fault: None,
+            last_record: LastRecord::new(),
+        }
     }
 }
 
@@ -102,11 +112,18 @@ impl<C: Connect, R: CryptoRngCore> Connect for Tls<'_, C, R, Settings<'_>> {
         let config = config(trust, host, &name);
         let transport = self.network.connect(host, port).await;
         let transport = transport.map_err(|error| Cause::Unreachable(error.kind()))?;
-        let mut tls = Encrypted::new(Records::new(transport), self.incoming, self.outgoing);
+        let mut tls = Encrypted::new(
+            Records::new(transport, &self.last_record),
+            self.incoming,
+            self.outgoing,
+        );
         let verifier = Verifier::new(*trust, name, now);
         let mut provider = Provider::new(&mut self.random, verifier, identity.as_mut());
         let result = tls.open(TlsContext::new(&config, &mut provider)).await;
-        if let Some(fault) = provider.fault(&result) {
+        // An error in plaintext may be damage on the way, so it tells nothing about the broker.
+        if (result.is_ok() || self.last_record.is_encrypted())
+            && let Some(fault) = provider.fault(&result)
+        {
             return Err(failure(fault));
         }
         result.map_err(cause_of)?;

@@ -3,6 +3,7 @@
 //! Version 0.19 panics at a handshake message in plaintext once the connection is open, and at an encrypted record without
 //! content. Anyone on the path can send those.
 
+use core::sync::atomic::{AtomicBool, Ordering};
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
 
 /// The error if the first reply is not TLS, or the connection ends in its place. A `TlsError` keeps only the kind.
@@ -20,18 +21,35 @@ const ENCRYPTED: u8 = 23;
 const MIN_ENCRYPTED_LEN: usize = 1 + 16;
 
 /// A connection whose incoming bytes are checked to be TLS records.
-pub(super) struct Records<T> {
+pub(super) struct Records<'a, T> {
     transport: T,
     header: heapless::Vec<u8, HEADER_LEN>,
     /// The number of bytes of the current record's content that have not arrived.
     remaining: usize,
     /// `true` once the first header is complete.
     has_begun: bool,
+    last: &'a LastRecord,
 }
 
-impl<T> Records<T> {
-    pub(super) fn new(transport: T) -> Self {
-        Self { transport, header: heapless::Vec::new(), remaining: 0, has_begun: false }
+/// The kind of the record that was read last. The connector keeps this, since `embedded-tls` does not lend its transport.
+// A `Cell` would keep the futures from being `Send`.
+pub(super) struct LastRecord(AtomicBool);
+
+impl LastRecord {
+    pub(super) const fn new() -> Self {
+        Self(AtomicBool::new(false))
+    }
+
+    /// Returns `true` if the record was encrypted. Errors in its content then come from the broker, and not from damage on the way.
+    pub(super) fn is_encrypted(&self) -> bool {
+        self.0.load(Ordering::Relaxed)
+    }
+}
+
+impl<'a, T> Records<'a, T> {
+    pub(super) fn new(transport: T, last: &'a LastRecord) -> Self {
+        last.0.store(false, Ordering::Relaxed);
+        Self { transport, header: heapless::Vec::new(), remaining: 0, has_begun: false, last }
     }
 
     fn check(&mut self, mut bytes: &[u8]) -> Result<(), ErrorKind> {
@@ -50,17 +68,18 @@ impl<T> Records<T> {
                     | (true, ENCRYPTED, _, MIN_ENCRYPTED_LEN..) => {}
                     (true, ..) => return Err(INVALID_RECORD),
                 }
+                self.last.0.store(kind == ENCRYPTED, Ordering::Relaxed);
                 self.header.clear();
             }
         }
     }
 }
 
-impl<T> ErrorType for Records<T> {
+impl<T> ErrorType for Records<'_, T> {
     type Error = ErrorKind;
 }
 
-impl<T: Read> Read for Records<T> {
+impl<T: Read> Read for Records<'_, T> {
     async fn read(&mut self, buffer: &mut [u8]) -> Result<usize, ErrorKind> {
         match self.transport.read(buffer).await.map_err(kind_of) {
             Ok(0) if !self.has_begun => Err(NO_HANDSHAKE),
@@ -72,7 +91,7 @@ impl<T: Read> Read for Records<T> {
 }
 
 // A broker that has closed the connection may have sent an alert that says why. The next read gets that, or else fails.
-impl<T: Write> Write for Records<T> {
+impl<T: Write> Write for Records<'_, T> {
     async fn write(&mut self, bytes: &[u8]) -> Result<usize, ErrorKind> {
         match self.transport.write(bytes).await.map_err(kind_of) {
             // `write_all` would panic.

@@ -4,10 +4,11 @@ use crate::status::cause::{Cause, TlsFault};
 use crate::transport::connect::Connect;
 use crate::transport::tls::authority::config;
 use crate::transport::tls::authority::security::Security;
+use crate::transport::tls::connection::failure;
 use crate::transport::tls::connector::Tls;
 use crate::transport::tls::fault::fault_of;
-use crate::transport::tls::records::is_closed;
-use embedded_io_async::{Error as _, ErrorKind};
+use crate::transport::tls::records::{LastRecord, is_closed};
+use embedded_io_async::Error as _;
 use embedded_tls::{Aes128GcmSha256, CryptoRngCore, TlsConnection, TlsContext, TlsError};
 
 impl<'b, C: Connect, R: CryptoRngCore> Tls<'b, C, R> {
@@ -16,7 +17,7 @@ impl<'b, C: Connect, R: CryptoRngCore> Tls<'b, C, R> {
     /// # Panics
     /// The connector and its connections panic at certain records, which anyone on the network path can forge.
     #[deprecated(
-        note = "anyone on the network path can make it panic; `Tls::with_authority` takes the same arguments"
+        note = "anyone on the network path can make it panic; `Tls::with_authority` takes the same arguments, and returns a `Tls<'b, C, R, tls::Authority<'b>>`"
     )]
     pub const fn new(
         network: C,
@@ -25,7 +26,16 @@ impl<'b, C: Connect, R: CryptoRngCore> Tls<'b, C, R> {
         incoming: &'b mut [u8],
         outgoing: &'b mut [u8],
     ) -> Self {
-        Self { network, settings: authority, random, incoming, outgoing, origin: None, fault: None }
+        Self {
+            network,
+            settings: authority,
+            random,
+            incoming,
+            outgoing,
+            origin: None,
+            fault: None,
+            last_record: LastRecord::new(),
+        }
     }
 }
 
@@ -72,9 +82,7 @@ impl<C: Connect, R: CryptoRngCore> Connect for Tls<'_, C, R> {
 
     fn diagnose(&self, error: &TlsError) -> Cause {
         match (self.fault, error) {
-            (Some(TlsFault::NameTooLong), _) => {
-                Cause::Tls(TlsFault::NameTooLong, ErrorKind::InvalidInput)
-            }
+            (Some(TlsFault::NameTooLong), _) => failure(TlsFault::NameTooLong),
             (Some(fault), _) => Cause::Tls(fault, error.kind()),
             (None, _) => Self::diagnose_io(error),
         }
