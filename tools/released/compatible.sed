@@ -32,3 +32,7 @@ s/^(impl<R> defmt::traits::Format for kafka_codec::session::Sent<R>) where .*/\1
 
 # The exception to the promise: docs/upgrading.md has the form of argument that no longer compiles.
 /AsyncConnection<'_, T, N>::login\(/s/&mut dyn (kafka_codec::session::sasl::Mechanism)/\&mut impl \1 + ?core::marker::Sized/
+
+# `Tls` has an atomic flag. Stable Rust cannot name `Freeze`, and only a shared reference in a constant needs it. A connector
+# is of no use there, since it borrows its buffers mutably and connects through `&mut self`.
+/^impl<.*> core::marker::Freeze for kafka_edge::Tls</d
