@@ -34,7 +34,7 @@ async fn main(spawner: Spawner) {
         .unwrap();
     let tcp = EmbassyTcp::new(stack, TCP_IN.take(), TCP_OUT.take());
 
-    // Closing the connection between readings frees most of the heap, at the cost of a handshake.
+    // This forces a handshake for each reading, so that a leak shows. Leave it out on a device.
     let options = Options::new(brokers.leak()).connections_max_idle(Duration::from_millis(50));
     let (kafka, mut runner) = kafka_edge::with_options(MEMORY.take(), options);
     kafka.set_time(board::unix_ms());
