@@ -7,6 +7,7 @@ mod client;
 mod clock;
 mod device;
 mod dice;
+mod digest;
 mod failure;
 mod feature;
 #[path = "../../../../sensor/tests/support/flash.rs"]
@@ -34,6 +35,7 @@ usage: wide FROM..TO [--jobs N]   runs these seeds, and groups the failures
        wide SEED --trace          prints the world and the timeline of a seed
        wide SEED --trace --full   does not shorten messages
        wide SEED --shrink         finds the features that a failure needs
+       wide FROM..TO --digests    prints checksums of what each seed sends and stores
 
 --sensor runs kafka-sensor instead of kafka-edge.
 --only A,B and --without A,B disable features in the seeds that have them.
@@ -58,14 +60,17 @@ fn command() -> Result<bool, Box<dyn Error>> {
     let only = args.opt_value_from_str("--only")?.unwrap_or_else(Features::all);
     let allowed = only.without(args.opt_value_from_str("--without")?.unwrap_or_default());
     let allowed = allowed.without(Features::all().without(client.features()));
-    let [traces, is_full, shrinks] =
-        ["--trace", "--full", "--shrink"].map(|flag| args.contains(flag));
+    let [traces, is_full, shrinks, digests] =
+        ["--trace", "--full", "--shrink", "--digests"].map(|flag| args.contains(flag));
     failure::ignore(args.values_from_str("--ignore")?);
     let seeds = args.free_from_fn(parse_seeds)?;
     if let Some(unknown) = args.finish().first() {
         return Err(format!("unknown argument {unknown:?}").into());
     }
     failure::capture_panics();
+    if digests {
+        return Ok(digest::print_all(client, seeds, allowed));
+    }
     if !traces && !shrinks {
         return Ok(survey::survey(client, seeds, allowed, jobs.max(1)));
     }

@@ -1,6 +1,7 @@
 //! The device's transport over the simulated cluster.
 
 use crate::clock;
+use crate::digest;
 use crate::feature::Feature;
 use crate::trace::message::Tap;
 use crate::trace::{short, trace};
@@ -68,6 +69,7 @@ impl<'w> Network<'w> {
     /// Begins to connect. The device learns the result after a round trip.
     pub fn open(&self, address: &str) -> io::Result<Socket<'_>> {
         self.usage.update(|usage| Usage { attempts: usage.attempts + 1, ..usage });
+        digest::note_traffic(address.as_bytes());
         trace!("net", "dial {}", short(address));
         self.cluster.borrow().try_connect(address).map(|mut stream| {
             let id = self.opened.replace(self.opened.get() + 1);
@@ -143,6 +145,7 @@ impl Socket<'_> {
         let room = bytes.len().min(self.network.world.firmware.chunk);
         let len = self.with_stream(|stream| stream.write(&bytes[..room]))?;
         self.network.count(self.tap.send(self.id, &bytes[..len]), len);
+        digest::note_traffic(&bytes[..len]);
         // A loop that never waits would not return to the oracle.
         assert!(
             self.network.usage.get().requests < 20_000,

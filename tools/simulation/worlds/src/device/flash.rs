@@ -1,5 +1,6 @@
 //! NOR flash in memory. The power can fail between its operations.
 
+use crate::digest;
 use embassy_futures::yield_now;
 use embedded_storage_async::nor_flash::{ErrorType, NorFlash, NorFlashErrorKind, ReadNorFlash};
 use kafka_edge::{FlashStore, Store};
@@ -46,6 +47,7 @@ impl NorFlash for Flash {
 
     async fn write(&mut self, offset: u32, bytes: &[u8]) -> Result<(), Self::Error> {
         yield_now().await;
+        digest::note_write(offset, bytes);
         self.0[offset as usize..].iter_mut().zip(bytes).for_each(|(cell, byte)| *cell &= byte);
         Ok(())
     }
