@@ -95,6 +95,10 @@ features! {
     StatedExpiry 50 needs Store,
     NoClock 15 needs Store,
     LongPoll 15 needs Consumer excludes Nat | Outages | Faults,
+    // A program that uses `subscribe` instead of `follow`.
+    Subscribe 55 needs Consumer,
+    ManualCommits 50 needs Subscribe,
+    Selections 50 needs Subscribe excludes Group,
     // From here on, only `kafka-sensor`. Its program.
     Flush 50,
     ShortWakes 25,
