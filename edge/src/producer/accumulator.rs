@@ -9,7 +9,7 @@ use crate::producer::partitioner::Choice;
 use crate::producer::record::{
     PartitionId, Place, Record, SendError, TIMESTAMP_LEN, Target, Ticket,
 };
-use crate::producer::topic::{Freshness, ProducedTopic};
+use crate::producer::topic::ProducedTopic;
 use crate::producer::{Mode, Producer};
 use crate::status::cause::{Cause, StoreFault};
 use crate::status::problems::Scope;
@@ -48,7 +48,7 @@ impl Producer<'_> {
         self.admit(cx, topic, len, prefix)?;
         let topic = self.add_topic(cx, topic)?;
         let is_spread = self.settings.spreads_keyless && target == Target::Any;
-        let target = if is_spread { Target::Hash(self.topic(topic).next_hash) } else { target };
+        let target = if is_spread { self.topic(topic).spread_target() } else { target };
         self.check_share(cx, topic, target)?;
         if self.mode != Mode::Volatile && !self.has_intake_room(topic, Entry::SIZE + len) {
             return Err(SendError::Full);
@@ -77,7 +77,7 @@ impl Producer<'_> {
             self.question_metadata(cx, topic);
         }
         if is_spread && let Some(topic) = self.topics.get_mut(topic) {
-            topic.next_hash = topic.next_hash % i32::MAX + 1;
+            topic.advance_spread();
         }
         let index = self.accepted_in_run();
         if entry.is_numbered
@@ -88,7 +88,7 @@ impl Producer<'_> {
         self.ledger.accepted += 1;
         cx.wake(Interest::Status);
 
-        let is_next = self.topic(topic).unpartitioned == 0;
+        let is_next = self.topic(topic).unpartitioned() == 0;
         let place = match partition
             .map(Choice::Slot)
             .or_else(|| is_next.then(|| self.choose_partition(cx, topic, target, true)))
@@ -113,7 +113,7 @@ impl Producer<'_> {
             // Short runs must not all begin at the same partition.
             let next_hash =
                 1 + if self.settings.spreads_keyless { cx.random.below(1 << 30) as i32 } else { 0 };
-            self.topics.insert(id, ProducedTopic { next_hash, ..ProducedTopic::default() });
+            self.topics.insert(id, ProducedTopic::new(next_hash));
         }
         Ok(id)
     }
@@ -122,19 +122,17 @@ impl Producer<'_> {
     fn defer(&mut self, cx: &mut Context<'_>, position: Position, entry: Entry, topic: TopicId) {
         let is_durable = self.is_durable();
         let Some(topic) = self.topics.get_mut(topic) else { return };
-        if topic.freshness != Freshness::Current {
-            topic.deferred_size = topic.deferred_size.saturating_add(entry.len);
+        topic.add_unpartitioned(entry.len);
+        if !topic.is_current() {
             cx.wake(Interest::Network);
         }
         if !is_durable {
             self.buffer.set(position, Entry { has_topic_ticket: true, ..entry });
-            topic.outstanding += 1;
-            topic.add_unpartitioned(entry.len);
+            topic.add_topic_ticket();
             cx.wake(Interest::Network);
         } else {
-            topic.unpushed += 1;
             // A topic's first record can end the wait of those before it for the store's reserve.
-            if topic.unpushed == 1 {
+            if topic.unpartitioned() == 1 {
                 cx.wake(Interest::Store);
             }
             self.spool.unpushed.get_or_insert(position);
@@ -253,22 +251,21 @@ impl Producer<'_> {
         let mut left = 0;
         for id in self.topics.ids() {
             let Some(topic) = self.topics.get_mut(id) else { continue };
-            let can_assign = topic.unpartitioned > 0
-                && topic.freshness == Freshness::Current
-                && !cx.topics.is_refused(id);
-            topic.lookahead = if can_assign { u8::MAX } else { 0 };
+            let can_assign =
+                topic.unpartitioned() > 0 && topic.is_current() && !cx.topics.is_refused(id);
+            topic.set_lookahead(if can_assign { u8::MAX } else { 0 });
             left += u32::from(can_assign);
         }
-        let mut next = self.buffer.oldest().filter(|_| self.is_started());
+        let mut next = self.buffer.oldest().filter(|_| self.mode == Mode::Volatile);
         while let Some(position) = next.filter(|_| left > 0)
             && let Some(entry) = self.buffer.get(position)
         {
             next = self.buffer.following(position);
             let State::Unpartitioned { topic: id, target } = entry.state else { continue };
-            if self.topic(id).lookahead == 0 {
+            if self.topic(id).lookahead() == 0 {
                 continue;
             }
-            let may_add = self.topic(id).lookahead == u8::MAX;
+            let may_add = self.topic(id).lookahead() == u8::MAX;
             let choice = match self.choose_partition(cx, id, target, may_add) {
                 // Compaction needs each queue in the order of the buffer, so the newer records have to complete first.
                 Choice::Slot(slot) if self.has_newer_record(slot, position) => Choice::Unknown,
@@ -281,11 +278,11 @@ impl Producer<'_> {
                     self.assign(cx, position, entry, partition);
                 }
                 // No slot becomes free in this pass, so only records of other partitions overtake this one.
-                Choice::NoSlot => topic.lookahead = topic.lookahead.saturating_sub(1),
-                Choice::Unknown => topic.lookahead = 0,
+                Choice::NoSlot => topic.set_lookahead(topic.lookahead().saturating_sub(1)),
+                Choice::Unknown => topic.set_lookahead(0),
             }
             let topic = self.topic(id);
-            left -= u32::from(topic.lookahead == 0 || topic.unpartitioned == 0);
+            left -= u32::from(topic.lookahead() == 0 || topic.unpartitioned() == 0);
         }
     }
 

@@ -6,7 +6,6 @@ use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::topic::Freshness;
 use crate::schedule::Schedule;
 
 impl Producer<'_> {
@@ -14,10 +13,9 @@ impl Producer<'_> {
     pub(super) fn question_metadata(&mut self, cx: &Context<'_>, id: TopicId) {
         if self.may_be_old(cx, id)
             && cx.topics.partition_count(id) > 0
-            && let Some(topic) =
-                self.topics.get_mut(id).filter(|known| known.freshness == Freshness::Current)
+            && let Some(topic) = self.topics.get_mut(id)
         {
-            (topic.freshness, topic.deferred_size) = (Freshness::Unchecked, 0);
+            topic.request_age_check();
         }
     }
 
@@ -31,17 +29,12 @@ impl Producer<'_> {
         let mut has_released = false;
         for id in self.topics.ids() {
             let Some(topic) = self.topics.get_mut(id) else { continue };
-            if topic.freshness == Freshness::Unchecked {
-                topic.freshness = match cx.topics.is_expired(id, cx.now()) {
-                    true => Freshness::Expired { due_at: cx.now() + self.settings.linger },
-                    false => Freshness::Current,
-                };
-                has_released |= topic.freshness == Freshness::Current;
-            }
-            if let Freshness::Expired { due_at } = topic.freshness {
+            has_released |= topic
+                .check_age(|| cx.topics.is_expired(id, cx.now()), cx.now() + self.settings.linger);
+            if let Some(due_at) = topic.refresh_at() {
                 let is_due = cx.now() >= due_at
                     || self.is_flushing
-                    || topic.deferred_size >= self.settings.batch_size;
+                    || topic.deferred_size() >= self.settings.batch_size;
                 if is_due || cx.brokers.is_connected() {
                     cx.topics.invalidate(id);
                 }
@@ -55,7 +48,7 @@ impl Producer<'_> {
 
     pub(super) fn schedule_refreshes(&self, cx: &Context<'_>, schedule: &mut Schedule) {
         for topic in self.topics.values() {
-            if let Freshness::Expired { due_at } = topic.freshness
+            if let Some(due_at) = topic.refresh_at()
                 && due_at > cx.now()
             {
                 schedule.add(cx, None, due_at);
@@ -65,8 +58,7 @@ impl Producer<'_> {
 
     /// Notes that a topic's number of partitions is current.
     pub(super) fn handle_refreshed(&mut self, cx: &mut Context<'_>, id: TopicId) {
-        let freshness = self.topics.get_mut(id).map(|topic| core::mem::take(&mut topic.freshness));
-        if matches!(freshness, Some(Freshness::Expired { .. })) {
+        if self.topics.get_mut(id).is_some_and(|topic| topic.handle_refreshed()) {
             // The records have lingered already.
             self.flush(cx);
         }

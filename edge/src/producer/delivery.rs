@@ -35,10 +35,10 @@ impl Producer<'_> {
         cx.wake(Interest::Store);
         partition.may_be_written |= !is_durable && result.is_err_and(may_follow_append);
         if let Some(topic) = self.topics.get_mut(partition.topic) {
-            let is_denied = result == Err(ErrorCode::TopicAuthorizationFailed);
-            // Other errors count as failures too, and several partitions can be denied in one round.
-            let rounds = partition.failures.min(topic.denials).saturating_add(1);
-            topic.denials = if is_denied { topic.denials.max(rounds) } else { 0 };
+            topic.note_result(
+                result == Err(ErrorCode::TopicAuthorizationFailed),
+                partition.failures,
+            );
         }
         let end = records.end;
         match result {
@@ -369,7 +369,7 @@ impl Producer<'_> {
             if partition.queue.pop(&mut self.buffer).is_some_and(|entry| entry.has_topic_ticket)
                 && let Some(topic) = self.topics.get_mut(partition.topic)
             {
-                topic.outstanding -= 1;
+                topic.remove_topic_ticket();
             }
         }
         let Some(partition) = self.partitions.get_mut(id) else { return };
@@ -405,7 +405,7 @@ impl Producer<'_> {
             self.buffer.contains(ticket.index)
         };
         let is_waiting =
-            is_queued || self.topics.get(ticket.topic)?.outstanding > 0 && is_buffered();
+            is_queued || self.topics.get(ticket.topic)?.has_topic_tickets() && is_buffered();
         (!is_waiting).then(|| self.refusals.outcome(ticket.index))
     }
 

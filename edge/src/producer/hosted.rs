@@ -8,7 +8,6 @@ use crate::producer::Producer;
 use crate::producer::entry::{Entry, Position};
 use crate::producer::receipts::{Receipt, Receipts};
 use crate::producer::record::{PartitionId, Target, Ticket};
-use crate::producer::topic::Freshness;
 
 impl Producer<'_> {
     /// Lets the consumer allocate a buffer of up to `fetch` bytes. The record buffer then shrinks, so that both fit into `total`.
@@ -54,8 +53,7 @@ impl Producer<'_> {
         entry: Entry,
     ) -> Option<(Position, PartitionId)> {
         let state = self.topics.get(topic)?;
-        let is_settled =
-            state.unpartitioned == 0 && state.freshness == Freshness::Current && !state.has_shrunk;
+        let is_settled = state.unpartitioned() == 0 && state.is_current() && !state.has_shrunk();
         if !entry.is_numbered || !is_settled || target == Target::Any || self.may_be_old(cx, topic)
         {
             return None;

@@ -135,7 +135,7 @@ impl Producer<'_> {
                 partition.failures = partition.failures.min(1);
             }
             if let Some(topic) = self.topics.get_mut(topic) {
-                topic.has_shrunk |= (1..=partition.index()).contains(&count);
+                topic.note_index(partition.index(), count);
             }
             match (partition.target, chosen) {
                 _ if count <= 0 => continue,
@@ -211,7 +211,7 @@ impl Producer<'_> {
     }
 
     pub(crate) fn needs_topic(&self, topic: TopicId) -> bool {
-        self.topic(topic).outstanding > 0
+        self.topic(topic).has_topic_tickets()
             || self.backlogs_in(topic).any(|(_, known)| known.unassigned > 0)
             || self.partitions_in(topic).any(|(_, known)| known.has_records())
     }

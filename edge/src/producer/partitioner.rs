@@ -5,7 +5,6 @@ use crate::context::Context;
 use crate::producer::entry::{Entry, State};
 use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Target};
-use crate::producer::topic::Freshness;
 use crate::producer::{Mode, Producer};
 
 /// The partition of a record.
@@ -33,8 +32,8 @@ impl Producer<'_> {
                 && (known.is_closed || count > 0 && known.index() >= count && !known.is_pinned)
         };
         if self.mode != Mode::Volatile
-            || state.freshness != Freshness::Current
-            || state.has_shrunk && self.partitions_in(topic).any(is_displaced)
+            || !state.is_current()
+            || state.has_shrunk() && self.partitions_in(topic).any(is_displaced)
         {
             return Choice::Unknown;
         }
@@ -157,10 +156,12 @@ impl Producer<'_> {
         let mut next = partition.queue.first();
         while let Some(position) = next {
             let (old, topic) = (self.buffer.get(position)?, self.topics.get_mut(partition.topic)?);
-            topic.outstanding += u32::from(!old.has_topic_ticket);
+            if !old.has_topic_ticket {
+                topic.add_topic_ticket();
+            }
             topic.add_unpartitioned(old.len);
             // A pass that is under way has left some of them behind.
-            topic.lookahead = 0;
+            topic.set_lookahead(0);
             let state = State::Unpartitioned { topic: partition.topic, target };
             self.buffer
                 .set(position, Entry { state, has_topic_ticket: true, ends_batch: false, ..old });

@@ -20,7 +20,7 @@ impl Producer<'_> {
         if cx.topics.is_refused(topic) {
             cx.topics.failures(topic)
         } else {
-            self.topic(topic).denials
+            self.topic(topic).denials()
         }
     }
 
@@ -44,11 +44,15 @@ impl Producer<'_> {
                 self.rejections_of(cx, topic, Target::Index(index)) >= rejections
             })
         };
-        for (_, topic) in
-            self.topics.iter().filter(|(id, _)| is_rejected(*id) || lacks_partition(*id))
+        for (_, topic) in self
+            .topics
+            .iter()
+            .filter(|(id, _)| !self.is_durable() && (is_rejected(*id) || lacks_partition(*id)))
         {
-            (count, size) =
-                (count + u64::from(topic.unpartitioned), size + topic.unpartitioned_size as usize);
+            (count, size) = (
+                count + u64::from(topic.unpartitioned()),
+                size + topic.unpartitioned_size() as usize,
+            );
         }
         let is_blocked =
             |known: &&Partition| self.rejections_of(cx, known.topic, known.target) >= rejections;
@@ -125,7 +129,7 @@ impl Producer<'_> {
             {
                 let topic = self.topics.get_mut(topic)?;
                 topic.remove_unpartitioned(len);
-                topic.outstanding -= 1;
+                topic.remove_topic_ticket();
                 let index =
                     self.buffer.number(position).or_else(|| self.buffer.index_of(position))?;
                 self.refusals.add(index, RefusalCause::TopicUnavailable);

@@ -82,15 +82,14 @@ impl Producer<'_> {
         };
         self.rejections_of(cx, topic, target) == 0
             && self.partitions.values().any(is_flowing)
-            && self
-                .topics
-                .iter()
-                .any(|(id, known)| known.unpushed > 0 && id != topic && self.has_few_records(id))
+            && self.topics.iter().any(|(id, known)| {
+                known.unpartitioned() > 0 && id != topic && self.has_few_records(id)
+            })
     }
 
     fn has_few_records(&self, topic: TopicId) -> bool {
         let stored = self.own_backlog(topic).map_or(0, |id| self.pending(id));
-        stored + u64::from(self.topic(topic).unpushed) < RECORDS_IN_RESERVE
+        stored + u64::from(self.topic(topic).unpartitioned()) < RECORDS_IN_RESERVE
     }
 
     /// Returns `true` if a new entry of `size` bytes may wait in memory for the store.

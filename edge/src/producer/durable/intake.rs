@@ -110,7 +110,7 @@ impl Producer<'_> {
     /// Adds a backlog for a topic whose records wait for one. Returns `None` if there are none, or if there is no slot.
     fn add_backlog(&mut self, cx: &Context<'_>, topic: TopicId) -> Option<()> {
         let name = cx.topic_name(topic);
-        let is_needed = self.topic(topic).unpushed > 0
+        let is_needed = self.topic(topic).unpartitioned() > 0
             && self.own_backlog(topic).is_none()
             && self.can_store_name(name);
         let id = self.backlogs.vacancy().filter(|_| is_needed)?;
@@ -155,10 +155,10 @@ impl Producer<'_> {
 
     fn remove_unpushed(&mut self) {
         let Some(position) = self.spool.unpushed else { return };
-        if let Some(topic) =
-            self.unpushed().map(|(id, ..)| id).and_then(|id| self.topics.get_mut(id))
+        if let Some((id, len)) = self.unpushed().map(|(id, _, bytes)| (id, bytes.len()))
+            && let Some(topic) = self.topics.get_mut(id)
         {
-            topic.unpushed -= 1;
+            topic.remove_unpartitioned(len as u32);
         }
         let mut newer = self.buffer.entries(self.buffer.following(position));
         let next = newer.find(|(_, entry)| matches!(entry.state, State::Unpartitioned { .. }));

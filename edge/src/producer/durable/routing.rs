@@ -8,7 +8,6 @@ use crate::producer::backlog::Origin;
 use crate::producer::checkpoint::{Checkpoint, Saved, Source};
 use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Target};
-use crate::producer::topic::Freshness;
 
 /// The number of failures after which a partition no longer holds up its topic's other records. It outlasts a leader election.
 const STUCK: u8 = 10;
@@ -31,7 +30,7 @@ impl Producer<'_> {
             || backlog.candidate.is_none()
             || backlog.awaits_slot
             || self.yields_slot(backlog)
-            || self.topic(backlog.topic).freshness != Freshness::Current
+            || !self.topic(backlog.topic).is_current()
         {
             return false;
         }

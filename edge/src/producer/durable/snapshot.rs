@@ -350,13 +350,7 @@ impl Producer<'_> {
         self.mode = Mode::Durable { max_record };
         self.partitions.limit(max_slots);
         self.backlogs.limit(max_slots);
-        for topic in self.topics.values_mut() {
-            *topic = ProducedTopic {
-                unpushed: topic.unpartitioned,
-                next_hash: topic.next_hash,
-                ..Default::default()
-            };
-        }
+        self.topics.values_mut().for_each(ProducedTopic::hand_over);
         let stored = self.spool.totals.stored;
         (self.spool.first, self.spool.pushed_end, self.spool.unpushed) =
             (stored, stored, self.buffer.oldest());
