@@ -20,8 +20,9 @@ pub(crate) mod indexes;
 mod isolation;
 mod keyless;
 pub(crate) mod leaders;
-mod ledger;
+
 mod lookup;
+pub(crate) mod outcomes;
 mod pace;
 pub(crate) mod partition;
 mod partitioner;
@@ -55,13 +56,13 @@ use crate::producer::buffer::RecordBuffer;
 use crate::producer::compression::Compression;
 use crate::producer::identity::Identity;
 use crate::producer::indexes::{INDEXES, Indexes};
-use crate::producer::ledger::Ledger;
+use crate::producer::outcomes::Outcomes;
 use crate::producer::pace::Pace;
 use crate::producer::partition::Partition;
 #[cfg(feature = "std")]
 use crate::producer::receipts::Receipts;
 use crate::producer::record::PartitionId;
-use crate::producer::refusals::{Refusal, Refusals};
+use crate::producer::refusals::Refusal;
 use crate::producer::spool::Spool;
 use crate::producer::topic::ProducedTopic;
 use crate::status::problems::Scope;
@@ -81,8 +82,6 @@ const DROP_OVERHEAD: usize = 12;
 pub(crate) struct Producer<'d> {
     settings: ProducerSettings,
     mode: Mode,
-    /// `true` once a batch in doubt had to be sent again, or would have to be.
-    may_duplicate: bool,
     identity: Identity,
     buffer: RecordBuffer<'d>,
     partitions: Slots<'d, PartitionId, Partition>,
@@ -93,8 +92,7 @@ pub(crate) struct Producer<'d> {
     indexes: Indexes<'d>,
     spool: Spool,
     pace: Pace,
-    ledger: Ledger,
-    refusals: Refusals<'d>,
+    outcomes: Outcomes<'d>,
     /// `true` if the program waits for room or for all records, so that batches do not linger.
     is_flushing: bool,
     /// On a host, the bytes for the record buffer and the fetch buffer together, and the most for the latter.
@@ -151,7 +149,7 @@ impl<'d> Producer<'d> {
         Self {
             settings,
             mode: Mode::Starting,
-            may_duplicate: false,
+
             identity: Identity::default(),
             buffer: RecordBuffer::new(memory.records),
             partitions: Slots::new(memory.partitions),
@@ -159,10 +157,10 @@ impl<'d> Producer<'d> {
             topics: Slots::new(memory.topics),
             backlogs: Slots::new(memory.backlogs),
             indexes: Indexes::new(memory.indexes),
-            refusals: Refusals::new(memory.refusals),
+
             spool: Spool::default(),
             pace: Pace::FIRST,
-            ledger: Ledger::default(),
+            outcomes: Outcomes::new(memory.refusals),
             is_flushing: false,
             #[cfg(feature = "std")]
             heap: None,
@@ -184,30 +182,29 @@ impl<'d> Producer<'d> {
 
     /// Returns `true` if all records that the producer knows are delivered, refused or held.
     pub(crate) fn is_idle(&self) -> bool {
-        let held = if self.spool.inheritance.is_none() { self.ledger.held } else { 0 };
-        self.ledger.accepted <= self.ledger.delivered + self.ledger.refused + held
+        self.outcomes.is_idle()
     }
 
     pub(crate) fn accepted(&self) -> u64 {
-        self.ledger.accepted
+        self.outcomes.accepted()
     }
 
     pub(crate) fn held(&self) -> u64 {
-        self.ledger.held
+        self.outcomes.held()
     }
 
     pub(crate) fn dropped(&self) -> u64 {
-        self.ledger.dropped
+        self.spool.synced_drops
     }
 
     /// Returns the number of records that the program has sent since the start.
     pub(crate) fn accepted_in_run(&self) -> u64 {
-        self.ledger.accepted - self.spool.first
+        self.outcomes.accepted_in_run()
     }
 
     /// Returns `true` if a loss of power would take away a record, or an acknowledgement.
     pub(crate) fn has_unstored(&self) -> bool {
-        self.ledger.stored < self.ledger.accepted || self.next_unsaved().is_some()
+        self.spool.synced_end < self.outcomes.accepted() || self.next_unsaved().is_some()
     }
 
     pub(crate) fn buffer_size(&self) -> usize {
@@ -224,9 +221,14 @@ impl<'d> Producer<'d> {
 
     /// Returns the producer's part of the report, which is all but the trouble.
     pub(crate) fn report(&self, cx: &Context<'_>) -> Report {
-        let Ledger { accepted, stored, delivered, refused, .. } = self.ledger;
+        let (accepted, stored, delivered, refused) = (
+            self.outcomes.accepted(),
+            self.spool.synced_end,
+            self.outcomes.delivered(),
+            self.outcomes.refused(),
+        );
         let in_flight = self.partitions.values().map(|known| u64::from(known.queue.sent())).sum();
-        let promise = if self.may_duplicate {
+        let promise = if self.outcomes.may_duplicate() {
             Promise::AtLeastOnce
         } else if self.is_durable()
             && !self.spool.lacks_backlog

@@ -85,7 +85,7 @@ impl Producer<'_> {
         {
             *number = index.to_ne_bytes();
         }
-        self.ledger.accepted += 1;
+        self.outcomes.count_accepted();
         cx.wake(Interest::Status);
 
         let is_next = self.topic(topic).unpartitioned() == 0;

@@ -288,12 +288,11 @@ impl Producer<'_> {
 
     /// Weakens the promise for the rest of the run, and counts the records that may be written twice so far.
     pub(crate) fn risk_duplicates(&mut self, cx: &mut Context<'_>, count: u64) {
-        self.may_duplicate = true;
+        self.outcomes.weaken_promise(cx);
         if count > 0 {
             let totals = &mut self.spool.totals;
             (totals.uncertain, totals.uncertain_end) = (totals.uncertain + count, totals.stored);
         }
-        cx.wake(Interest::Status);
     }
 
     /// Has a store save the producer id, along with the cluster id and the totals.
@@ -345,11 +344,11 @@ impl Producer<'_> {
             if let Err(reason) = fate
                 && let Some(number) = number.or_else(|| self.buffer.index_of(position))
             {
-                self.refusals.add(number, reason);
+                self.outcomes.note_refusal(number, reason, false);
             }
             #[cfg(feature = "std")]
             if let Some(index) = number
-                .and_then(|number| number.checked_sub(self.spool.first))
+                .and_then(|number| number.checked_sub(self.outcomes.first()))
                 .filter(|_| is_delivered)
             {
                 let delta =
@@ -363,8 +362,7 @@ impl Producer<'_> {
             partition.advance(is_delivered);
             match number.filter(|_| is_durable) {
                 Some(number) => partition.checkpoint.complete(number, is_delivered),
-                None if is_delivered => self.ledger.delivered += 1,
-                None => self.ledger.refused += 1,
+                None => self.outcomes.count_completed(is_delivered.into(), (!is_delivered).into()),
             }
             if partition.queue.pop(&mut self.buffer).is_some_and(|entry| entry.has_topic_ticket)
                 && let Some(topic) = self.topics.get_mut(partition.topic)
@@ -406,19 +404,19 @@ impl Producer<'_> {
         };
         let is_waiting =
             is_queued || self.topics.get(ticket.topic)?.has_topic_tickets() && is_buffered();
-        (!is_waiting).then(|| self.refusals.outcome(ticket.index))
+        (!is_waiting).then(|| self.outcomes.outcome(ticket.index))
     }
 
     /// Returns the cause for which a record was refused. Its outcome must say that it was.
     pub(crate) fn refusal_cause(&self, ticket: Ticket) -> RefusalCause {
         // Only the records that the store has lost are remembered elsewhere.
-        self.refusals.cause(self.spool.first + ticket.index).unwrap_or(RefusalCause::Lost)
+        self.outcomes.refusal_cause(ticket.index).unwrap_or(RefusalCause::Lost)
     }
 
     /// Returns `true` if no loss of power can take a record away, since the store or the cluster has it, or if it was refused.
     pub(crate) fn is_stored(&self, ticket: Ticket) -> bool {
         match self.is_durable() {
-            true => self.spool.first + ticket.index < self.ledger.stored,
+            true => self.outcomes.first() + ticket.index < self.spool.synced_end,
             false => self.outcome(ticket).is_some(),
         }
     }

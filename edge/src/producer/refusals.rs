@@ -53,10 +53,6 @@ impl<'d> Refusals<'d> {
             .map(|range| if range.is_mixed { RefusalCause::Unknown } else { range.cause })
     }
 
-    pub(super) fn add(&mut self, number: u64, cause: RefusalCause) {
-        self.insert(number, cause, false);
-    }
-
     /// Adds a record. Its outcome is unknown if it `may_be_written`.
     pub(super) fn insert(&mut self, number: u64, cause: RefusalCause, may_be_written: bool) {
         if self.find(number).is_some() {
@@ -137,8 +133,8 @@ mod tests {
                     _ => RefusalCause::Dropped,
                 };
                 (truth[number], causes[number]) = (Outcome::Refused(cause.reason()), Some(cause));
-                device.add(number as u64, cause);
-                host.add(number as u64, cause);
+                device.insert(number as u64, cause, false);
+                host.insert(number as u64, cause, false);
                 has_overflowed |= truth
                     .chunk_by(PartialEq::eq)
                     .filter(|run| run[0] != Outcome::Delivered)

@@ -102,7 +102,8 @@ impl Producer<'_> {
         topic: TopicId,
         len: usize,
     ) -> Option<()> {
-        let waiting = || self.ledger.accepted - self.ledger.delivered - self.ledger.refused;
+        let waiting =
+            || self.outcomes.accepted() - self.outcomes.delivered() - self.outcomes.refused();
         if self.mode != Mode::Volatile
             || self.rejections(cx, topic) > 0
             || self.rejected(cx, PATIENCE).0 < waiting()
@@ -132,9 +133,9 @@ impl Producer<'_> {
                 topic.remove_topic_ticket();
                 let index =
                     self.buffer.number(position).or_else(|| self.buffer.index_of(position))?;
-                self.refusals.add(index, RefusalCause::TopicUnavailable);
+                self.outcomes.note_refusal(index, RefusalCause::TopicUnavailable, false);
                 self.buffer.remove(position);
-                self.ledger.refused += 1;
+                self.outcomes.count_completed(0, 1);
                 cx.wake(Interest::Progress);
             }
             _ => return None,
@@ -147,7 +148,7 @@ impl Producer<'_> {
         let (spool, totals) = (&self.spool, &self.spool.totals);
         let without_gaps = spool
             .pushed_end
-            .saturating_sub(spool.first.max(spool.compacted_end).max(totals.oldest));
+            .saturating_sub(self.outcomes.first().max(spool.compacted_end).max(totals.oldest));
         self.spool.capacity = spool
             .capacity
             .max(without_gaps)

@@ -65,7 +65,7 @@ impl Producer<'_> {
             {
                 // Records of an earlier run have waited long enough.
                 let oldest = partition.queue.first().and_then(|first| self.buffer.number(first));
-                let is_old = oldest.is_some_and(|number| number < self.spool.first);
+                let is_old = oldest.is_some_and(|number| number < self.outcomes.first());
                 partition.linger_until.get_or_insert(if is_old {
                     now
                 } else {

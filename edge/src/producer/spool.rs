@@ -9,8 +9,9 @@ use core::ops::Range;
 /// The state of the queue. Records are numbered in the order in which they were accepted, over the life of the store.
 #[derive(Default)]
 pub(super) struct Spool {
-    /// The number of the first record of this run.
-    pub(super) first: u64,
+    /// The number of stored and of dropped records at the last sync. The program may know of those.
+    pub(super) synced_end: u64,
+    pub(super) synced_drops: u64,
     /// The oldest record in memory that the store does not have, and its number.
     pub(super) unpushed: Option<Position>,
     pub(super) pushed_end: u64,

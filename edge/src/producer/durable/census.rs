@@ -124,7 +124,7 @@ impl Producer<'_> {
     }
 
     fn note_gap(&self, census: &mut Census, gap: Range<u64>) {
-        if !gap.is_empty() && self.is_started() && gap.end > self.spool.first {
+        if !gap.is_empty() && self.is_started() && gap.end > self.outcomes.first() {
             census.gaps.add(gap);
         }
     }

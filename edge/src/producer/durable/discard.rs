@@ -37,7 +37,7 @@ impl Producer<'_> {
         // The ledger counts the records once the store has synced that.
         let totals = &self.spool.totals;
         self.backlogs.values().any(|known| known.is_discarded)
-            || self.ledger.refused < totals.refused + totals.lost + totals.discarded
+            || self.outcomes.refused() < totals.refused + totals.lost + totals.discarded
     }
 
     /// Retires a discarded backlog. Returns `None` if there is none, or if it has to wait for a response.

@@ -161,8 +161,8 @@ impl Producer<'_> {
         (totals.refused, totals.dropped) = (totals.refused + 1, totals.dropped + 1);
         (pass.left, pass.unsaved) = (pass.left - 1, pass.unsaved.or(Some(id).zip(backlog.key)));
         // Records of earlier runs have no tickets.
-        if number >= self.spool.first {
-            self.refusals.insert(number, RefusalCause::Dropped, may_be_written);
+        if number >= self.outcomes.first() {
+            self.outcomes.note_refusal(number, RefusalCause::Dropped, may_be_written);
         }
         Some(())
     }

@@ -27,17 +27,19 @@ impl Producer<'_> {
     }
 
     /// Updates the number of held records, and their problem.
-    pub(super) fn report_held(&mut self, cx: &mut Context<'_>) {
+    pub(super) fn report_held(&self, cx: &mut Context<'_>) -> u64 {
         let held = self.backlogs.iter().filter(|(_, known)| known.origin == Origin::Held);
-        self.ledger.held = held.map(|(id, _)| self.pending(id)).sum();
-        match self.ledger.held {
+        let held = held.map(|(id, _)| self.pending(id)).sum();
+        match held {
             0 => cx.resolve(Scope::Inheritance),
             _ => cx.raise(Scope::Inheritance, Cause::InheritedRecords),
         }
+        held
     }
 
     pub(crate) fn decide_inheritance(&mut self, cx: &mut Context<'_>, decision: Inheritance) {
         self.spool.inheritance = Some(decision);
+        self.outcomes.set_decided(true);
         cx.wake(Interest::Store);
     }
 
@@ -47,6 +49,7 @@ impl Producer<'_> {
         let Some((id, held)) = self.backlogs.iter().find(|(_, known)| known.origin == Origin::Held)
         else {
             self.spool.inheritance = None;
+            self.outcomes.set_decided(false);
             return false;
         };
         let has_own = self

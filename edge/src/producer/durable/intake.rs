@@ -58,7 +58,7 @@ impl Producer<'_> {
     pub(crate) fn is_intake_deferred(&self) -> bool {
         self.spool
             .released
-            .is_some_and(|released| self.spool.pushed_end >= self.spool.first + released)
+            .is_some_and(|released| self.spool.pushed_end >= self.outcomes.first() + released)
     }
 
     /// Returns the topic of the next record to push, if that needs a new backlog.
@@ -145,7 +145,7 @@ impl Producer<'_> {
 
     /// Refuses the next record to push. Earlier records must be synced.
     pub(crate) fn refuse_unpushed(&mut self, cx: &mut Context<'_>, cause: RefusalCause) {
-        self.refusals.add(self.spool.pushed_end, cause);
+        self.outcomes.note_refusal(self.spool.pushed_end, cause, false);
         self.remove_unpushed();
         self.spool.totals.stored = self.spool.pushed_end;
         self.spool.totals.refused += 1;

@@ -335,7 +335,7 @@ impl Producer<'_> {
             partition.checkpoint.complete(record.number, true);
             partition.advance(true);
             #[cfg(feature = "std")]
-            if let Some(index) = record.number.checked_sub(self.spool.first) {
+            if let Some(index) = record.number.checked_sub(self.outcomes.first()) {
                 self.receipts.add(index, partition.index(), -1);
             }
         } else if self.passes_floor(id, record.number) {

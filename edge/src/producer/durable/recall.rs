@@ -22,7 +22,7 @@ impl Producer<'_> {
 
     /// Returns `true` if records wait, and all of them are from this run.
     pub(crate) fn has_only_new_records(&self) -> bool {
-        !self.is_idle() && self.spool.totals.completed() >= self.spool.first
+        !self.is_idle() && self.spool.totals.completed() >= self.outcomes.first()
     }
 
     /// Returns `true` if a record may go to the partition `index`, although its topic may have grown since the last run.
@@ -45,7 +45,7 @@ impl Producer<'_> {
         {
             return true;
         }
-        let goes_ahead = record.number >= self.spool.first
+        let goes_ahead = record.number >= self.outcomes.first()
             && self.partitions_of(id).all(|known| known.index() == index);
         if is_expired || !goes_ahead {
             cx.topics.invalidate(topic);

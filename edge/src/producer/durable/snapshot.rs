@@ -198,10 +198,11 @@ impl Producer<'_> {
         }
         let totals = &mut self.spool.totals;
         (totals.stored, totals.oldest) = (self.spool.pushed_end, totals.oldest.max(oldest));
-        (self.ledger.stored, self.ledger.delivered) = (totals.stored, totals.delivered);
-        self.ledger.refused = totals.refused + totals.lost + totals.discarded;
-        self.ledger.dropped = totals.dropped;
-        self.report_held(cx);
+        (self.spool.synced_end, self.spool.synced_drops) = (totals.stored, totals.dropped);
+        let (delivered, refused) =
+            (totals.delivered, totals.refused + totals.lost + totals.discarded);
+        let held = self.report_held(cx);
+        self.outcomes.publish(delivered, refused, held);
         [Interest::Room, Interest::Progress, Interest::Network]
             .into_iter()
             .for_each(|interest| cx.wake(interest));
@@ -352,12 +353,13 @@ impl Producer<'_> {
         self.backlogs.limit(max_slots);
         self.topics.values_mut().for_each(ProducedTopic::hand_over);
         let stored = self.spool.totals.stored;
-        (self.spool.first, self.spool.pushed_end, self.spool.unpushed) =
-            (stored, stored, self.buffer.oldest());
+        (self.spool.pushed_end, self.spool.unpushed) = (stored, self.buffer.oldest());
         self.spool.unpushed_size = self.buffer.used() as u32;
-        self.ledger.accepted += stored;
+        self.outcomes.continue_after(stored);
         self.handle_synced(cx);
         let oldest = if self.has_format_1() { 0 } else { self.spool.totals.oldest };
-        self.may_duplicate |= oldest < self.spool.totals.uncertain_end;
+        if oldest < self.spool.totals.uncertain_end {
+            self.outcomes.weaken_promise(cx);
+        }
     }
 }

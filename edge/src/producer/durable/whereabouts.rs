@@ -93,12 +93,12 @@ impl Producer<'_> {
     /// Returns what became of a record, or `None` while it waits.
     pub(crate) fn stored_outcome(&self, ticket: Ticket) -> Option<Outcome> {
         let Place::Unpartitioned(target) = ticket.place else { return None };
-        if self.ledger.dropped != self.spool.totals.dropped {
+        if self.spool.synced_drops != self.spool.totals.dropped {
             // A loss of power would bring the dropped records back.
             return None;
         }
-        let number = self.spool.first + ticket.index;
-        let outcome = match (self.refusals.outcome(number), self.spool.lost.outcome(number)) {
+        let number = self.outcomes.first() + ticket.index;
+        let outcome = match (self.outcomes.outcome(ticket.index), self.spool.lost.outcome(number)) {
             (Outcome::Refused(reason), Outcome::Refused(_)) | (_, Outcome::Refused(reason)) => {
                 return Some(Outcome::Refused(reason));
             }
@@ -114,6 +114,6 @@ impl Producer<'_> {
             (Some((id, _)), Outcome::Unknown) => self.pending(id) == 0,
             _ => false,
         };
-        (is_complete && number < self.ledger.stored).then_some(outcome)
+        (is_complete && number < self.spool.synced_end).then_some(outcome)
     }
 }
