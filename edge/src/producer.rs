@@ -26,7 +26,7 @@ pub(crate) mod outcomes;
 mod pace;
 pub(crate) mod partition;
 mod partitioner;
-pub(crate) mod producer_id;
+
 mod queue;
 #[cfg(feature = "std")]
 pub(crate) mod receipts;
@@ -183,6 +183,10 @@ impl<'d> Producer<'d> {
     /// Returns `true` if all records that the producer knows are delivered, refused or held.
     pub(crate) fn is_idle(&self) -> bool {
         self.outcomes.is_idle()
+    }
+
+    pub(crate) fn identity(&mut self) -> &mut Identity {
+        &mut self.identity
     }
 
     pub(crate) fn accepted(&self) -> u64 {

@@ -1,6 +1,7 @@
 //! Asks the parts for the next request, and routes each response to the part that wrote the request.
 
 use crate::base::time::{NEVER, Time};
+use crate::base::wakers::Interest;
 use crate::client::Client;
 use crate::client::metadata::MetadataRequest;
 use crate::client::route::{FirstRequest, Opening, Route};
@@ -9,7 +10,7 @@ use crate::connection::response::Response;
 use crate::consumer::request::ConsumerRequest;
 use crate::group::coordinator::GroupRequest;
 use crate::persist::recovery::RecoveryRequest;
-use crate::producer::producer_id::ProducerIdRequest;
+use crate::producer::identity::ProducerIdRequest;
 use crate::producer::request::BY_NAME;
 use crate::producer::response::ProduceRequest;
 use crate::producer::sender::Batches;
@@ -48,7 +49,9 @@ impl Request {
         }
         // The choice of partitions waits for the producer id.
         if route.cluster.is_some()
-            && let Some(request) = client.producer.poll_producer_id(&client.cx, out)
+            && client.is_started()
+            && !client.producer.is_idle()
+            && let Some(request) = client.producer.identity().poll_request(&client.cx, out)
         {
             return Some(Self::ProducerId(request));
         }
@@ -146,7 +149,10 @@ impl Request {
         match self {
             Self::Metadata(request) => request.handle_response(client, route, response),
             Self::ProducerId(request) => {
-                client.producer.handle_producer_id(&mut client.cx, request, response)
+                if client.producer.identity().handle_response(&mut client.cx, request, response) {
+                    client.producer.redraw_sticky(&mut client.cx);
+                    client.cx.wake(Interest::Store);
+                }
             }
             Self::Produce(request) => {
                 client.producer.handle_produce(&mut client.cx, request, response)

@@ -297,7 +297,7 @@ impl Producer<'_> {
 
     /// Has a store save the producer id, along with the cluster id and the totals.
     pub(crate) fn save_identity(&mut self, cx: &mut Context<'_>) {
-        self.identity.saved = Saved::Behind;
+        self.spool.identity = Saved::Behind;
         cx.wake(Interest::Store);
     }
 

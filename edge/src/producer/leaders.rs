@@ -91,7 +91,7 @@ impl Producer<'_> {
     }
 
     /// Has the partitions for records without a key drawn, now that the producer id sets this device apart from others.
-    pub(super) fn redraw_sticky(&self, cx: &mut Context<'_>) {
+    pub(crate) fn redraw_sticky(&self, cx: &mut Context<'_>) {
         let topics = cx.topics.all_ids();
         topics
             .filter(|topic| self.lacks_leader(*topic))

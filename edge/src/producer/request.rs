@@ -259,7 +259,7 @@ impl Producer<'_> {
         let skips_invalid = !self.is_durable();
         let partition = self.partitions.get_mut(id)?;
         if !partition.producer.is_valid() {
-            (partition.producer, partition.sequence) = (self.identity.current, 0);
+            (partition.producer, partition.sequence) = (self.identity.current(), 0);
         }
         let allowed = partition.batch_len();
         let compression = self.settings.compression;

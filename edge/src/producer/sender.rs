@@ -26,9 +26,13 @@ impl Batches {
 impl Producer<'_> {
     pub(crate) fn schedule(&self, cx: &Context<'_>, schedule: &mut Schedule) {
         self.schedule_refreshes(cx, schedule);
-        if !cx.random.is_distinct() && self.needs_id() {
+        if !cx.random.is_distinct()
+            && !self.identity.current().is_valid()
+            && !self.is_idle()
+            && self.is_started()
+        {
             // Records without a key get no leader before that.
-            schedule.add(cx, None, self.identity.retry_at);
+            schedule.add(cx, None, self.identity.retry_at());
         }
         for partition in self.partitions.values().filter(|known| known.has_records()) {
             let time = match partition.queue.has_unsent() && partition.leader.is_some() {
@@ -37,14 +41,14 @@ impl Producer<'_> {
                 false => NEVER,
             };
             // Any broker can give a producer id, and refuse it.
-            schedule.add(cx, partition.leader.filter(|_| self.identity.failures == 0), time);
+            schedule.add(cx, partition.leader.filter(|_| !self.identity.is_refused()), time);
         }
     }
 
     fn batch_due_at(&self, partition: &Partition) -> Time {
         partition
             .batch_due_at(self.is_flushing, self.settings.request_size)
-            .max(self.identity.retry_at)
+            .max(self.identity.retry_at())
     }
 
     /// Returns the time of the next request for a broker, if there are records to send to it.

@@ -1,6 +1,7 @@
 //! The store's queue of records, as the producer sees it.
 
 use crate::base::ids::ValueKey;
+use crate::producer::checkpoint::Saved;
 use crate::producer::entry::Position;
 use crate::producer::record::Target;
 use crate::status::report::{Outcome, Reason};
@@ -27,6 +28,8 @@ pub(super) struct Spool {
     pub(super) capacity: u64,
     /// `true` if the store has only its reserve left.
     pub(super) is_nearly_full: bool,
+    /// The state of the value with the producer id, unless that has changed since.
+    pub(super) identity: Saved,
     pub(super) census: CensusState,
     pub(super) lost: LostRanges,
     /// `true` if the next record to load has not found room, and nothing has left the buffer since.

@@ -72,7 +72,7 @@ fn after_the_last_epoch_the_producer_gets_a_new_id() {
     assert_eq!(producer.add_partition(&mut cx, topic, Target::Index(2)), Some(first));
     // A record waits, which needs the old id.
     assert_eq!(
-        (producer.identity.current.is_valid(), producer.partitions.get(second).unwrap().producer),
+        (producer.identity.current().is_valid(), producer.partitions.get(second).unwrap().producer),
         (false, old)
     );
 }

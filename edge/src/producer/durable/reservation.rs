@@ -52,7 +52,7 @@ impl Partition {
 impl Producer<'_> {
     /// Returns the producer id and epoch that a partition has, or would get.
     pub(crate) fn producer_of(&self, partition: &Partition) -> ProducerEpoch {
-        if partition.producer.is_valid() { partition.producer } else { self.identity.current }
+        if partition.producer.is_valid() { partition.producer } else { self.identity.current() }
     }
 
     /// Schedules the recovery of partitions that have no batch that would lead a connection to their leader.
@@ -149,10 +149,14 @@ impl Producer<'_> {
     /// Reserves records in memory. Their batches end at the same records after a restart.
     fn reserve(&mut self, cx: &Context<'_>, id: PartitionId) -> Option<()> {
         let count = self.records_to_reserve(cx, self.partitions.get(id)?);
-        let (partition, current) = (self.partitions.get_mut(id)?, self.identity.current);
+        let (partition, current) = (self.partitions.get_mut(id)?, self.identity.current());
         let is_discarded =
             self.backlogs.get(partition.checkpoint.backlog).is_some_and(|known| known.is_discarded);
-        if is_discarded || !current.is_valid() || self.identity.saved != Saved::Current {
+        if is_discarded
+            || !current.is_valid()
+            || self.identity.has_changed()
+            || self.spool.identity != Saved::Current
+        {
             return None;
         }
         (partition.checkpoint.wants_reservation, partition.checkpoint.is_uncertain) =

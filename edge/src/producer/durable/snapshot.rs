@@ -64,7 +64,8 @@ impl Producer<'_> {
     /// The power can fail after each. So a new partition comes before a cursor that has passed its records, and both the cursor
     /// and the next epoch come before a slot is freed.
     pub(crate) fn next_unsaved(&self) -> Option<(Part, Option<ValueKey>)> {
-        let identity = (self.identity.saved == Saved::Behind).then_some((Part::Identity, None));
+        let identity = (self.identity.has_changed() || self.spool.identity == Saved::Behind)
+            .then_some((Part::Identity, None));
         (self.unsaved_partition(false).or_else(|| self.unsaved_backlog(false)).or(identity))
             .or_else(|| self.unsaved_backlog(true))
             .or_else(|| self.unsaved_partition(true))
@@ -109,8 +110,8 @@ impl Producer<'_> {
     }
 
     pub(crate) fn snapshot_identity(&mut self) -> ProducerEpoch {
-        self.identity.saved = Saved::Unsynced;
-        self.identity.current
+        self.spool.identity = Saved::Unsynced;
+        self.identity.snapshot()
     }
 
     /// Returns the value of a backlog and its topic, or `None` if its key becomes free.
@@ -173,7 +174,7 @@ impl Producer<'_> {
 
     /// Notes that all pushed records and saved values survive a loss of power, and lets the program know.
     pub(crate) fn handle_synced(&mut self, cx: &mut Context<'_>) {
-        self.identity.saved.sync();
+        self.spool.identity.sync();
         let mut oldest = self.spool.pushed_end;
         for backlog in self.backlogs.values_mut() {
             backlog.saved.sync();
@@ -215,10 +216,7 @@ impl Producer<'_> {
     }
 
     pub(crate) fn restore_identity(&mut self, cx: &mut Context<'_>, identity: ProducerEpoch) {
-        if identity.is_valid() {
-            cx.random.mix(identity.id as u64);
-        }
-        self.identity.current = identity;
+        self.identity.restore(cx, identity);
     }
 
     pub(crate) fn restore_totals(&mut self, totals: Totals, may_be_compacted: bool) {
@@ -309,7 +307,7 @@ impl Producer<'_> {
 
         if snapshot.cluster_changes != cx.cluster.changes() {
             self.abandon_attempt(cx, id);
-        } else if !producer.is_valid() && self.identity.current.is_valid() {
+        } else if !producer.is_valid() && self.identity.current().is_valid() {
             // It may have given up the current epoch just before the power failed.
             self.identity.bump();
         }
