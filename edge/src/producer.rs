@@ -38,6 +38,7 @@ pub(crate) mod request;
 pub(crate) mod response;
 #[cfg(feature = "std")]
 mod runs;
+mod saved;
 pub(crate) mod sender;
 pub(crate) mod spool;
 #[cfg(test)]
@@ -45,13 +46,14 @@ mod tests;
 mod timestamp;
 pub(crate) mod topic;
 
-use crate::base::ids::{BacklogId, TopicId};
+use crate::base::ids::TopicId;
 use crate::base::index::IndexMemory;
 use crate::base::managed::ManagedSlice;
 use crate::base::slots::{SlotId, SlotMemory, Slots};
 use crate::base::time::Time;
 use crate::context::Context;
 use crate::producer::backlog::Backlog;
+use crate::producer::backlog::table::Backlogs;
 use crate::producer::buffer::RecordBuffer;
 use crate::producer::compression::Compression;
 use crate::producer::identity::Identity;
@@ -88,7 +90,7 @@ pub(crate) struct Producer<'d> {
     /// The last slot that went to another partition, without a store.
     last_reclaimed: PartitionId,
     topics: Slots<'d, TopicId, ProducedTopic>,
-    backlogs: Slots<'d, BacklogId, Backlog>,
+    backlogs: Backlogs<'d>,
     indexes: Indexes<'d>,
     spool: Spool,
     pace: Pace,
@@ -144,6 +146,7 @@ pub(crate) struct ProducerMemory<'d> {
 
 impl<'d> Producer<'d> {
     pub(crate) fn new(mut settings: ProducerSettings, memory: ProducerMemory<'d>) -> Self {
+        let [first, second, third, fourth] = memory.indexes;
         let room = settings.compression.limit(settings.request_size);
         settings.batch_size = settings.batch_size.min(room as u32);
         Self {
@@ -155,8 +158,8 @@ impl<'d> Producer<'d> {
             partitions: Slots::new(memory.partitions),
             last_reclaimed: PartitionId::from_slot(0),
             topics: Slots::new(memory.topics),
-            backlogs: Slots::new(memory.backlogs),
-            indexes: Indexes::new(memory.indexes),
+            backlogs: Backlogs::new(memory.backlogs, [third, fourth]),
+            indexes: Indexes::new([first, second]),
 
             spool: Spool::default(),
             pace: Pace::FIRST,

@@ -2,6 +2,7 @@
 
 use crate::base::ids::{BacklogId, ValueKey};
 use crate::cluster::topics::TopicTag;
+use crate::producer::saved::Saved;
 
 /// The part of a partition that matters only with a store. Its positions are the numbers of stored records.
 ///
@@ -67,27 +68,6 @@ pub(crate) enum Source {
     /// Entries of store format 1 with the key of the checkpoint. They have their own numbers.
     #[default]
     Format1,
-}
-
-/// The state of a value in the store.
-#[derive(Clone, Copy, Default, PartialEq)]
-pub(super) enum Saved {
-    #[default]
-    Current,
-    Behind,
-    /// It is current after the next sync.
-    Unsynced,
-}
-
-impl Saved {
-    /// Notes a sync. Returns `true` if that makes the value current.
-    pub(super) fn sync(&mut self) -> bool {
-        let is_synced = *self == Self::Unsynced;
-        if is_synced {
-            *self = Self::Current;
-        }
-        is_synced
-    }
 }
 
 /// The reason why the log may have reserved records.

@@ -4,9 +4,9 @@ use crate::base::ids::{NodeId, TopicId};
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::checkpoint::Saved;
 use crate::producer::partition::Partition;
 use crate::producer::record::Target;
+use crate::producer::saved::Saved;
 
 /// Draws the partition for records without a key from a Metadata response, by reservoir sampling. It prefers those at a
 /// broker that the producer needs for another topic.
@@ -85,8 +85,8 @@ impl Producer<'_> {
         let mut others = cx.topics.all_ids().filter(|other| *other != topic);
         others.any(|other| self.partitions_in(other).any(|(_, known)| known.leader == Some(node)))
             || self.backlogs.values().any(|known| {
-                let is_new = known.topic != topic && known.routing.sticky < 0;
-                is_new && known.candidate.is_some_and(|(_, leader)| leader == node)
+                let is_new = known.topic() != topic && known.routing().sticky < 0;
+                is_new && known.candidate().is_some_and(|(_, leader)| leader == node)
             })
     }
 
@@ -117,8 +117,8 @@ impl Producer<'_> {
     ) {
         // Otherwise, all devices with the default seed would draw the same one.
         let chosen = sticky.chosen.filter(|_| cx.random.is_distinct() || count == 1);
-        for backlog in self.backlogs.values_mut().filter(|known| known.topic == topic) {
-            backlog.candidate = chosen.filter(|(index, _)| (0..count).contains(index));
+        for backlog in self.backlogs.values_mut().filter(|known| known.topic() == topic) {
+            backlog.set_candidate(chosen.filter(|(index, _)| (0..count).contains(index)));
         }
         if count > 0 {
             self.handle_refreshed(cx, topic);
@@ -187,7 +187,7 @@ impl Producer<'_> {
             cx.topics.invalidate(partition.topic);
             // Records that get no partition during an outage get the right one after it.
             if let Some(backlog) = self.backlogs.get_mut(partition.checkpoint.backlog) {
-                backlog.candidate = None;
+                backlog.set_candidate(None);
             }
         }
         cx.wake(Interest::Store);
@@ -196,7 +196,7 @@ impl Producer<'_> {
     /// Gives up the producer id and all leaders, since the cluster was replaced.
     pub(crate) fn forget_cluster(&mut self, cx: &mut Context<'_>) {
         self.identity.renounce();
-        self.backlogs.values_mut().for_each(|backlog| backlog.candidate = None);
+        self.backlogs.values_mut().for_each(|backlog| backlog.set_candidate(None));
         self.partitions.ids().for_each(|id| self.abandon_attempt(cx, id));
     }
 
@@ -212,7 +212,7 @@ impl Producer<'_> {
 
     pub(crate) fn needs_topic(&self, topic: TopicId) -> bool {
         self.topic(topic).has_topic_tickets()
-            || self.backlogs_in(topic).any(|(_, known)| known.unassigned > 0)
+            || self.backlogs.in_topic(topic).any(|(_, known)| known.unassigned() > 0)
             || self.partitions_in(topic).any(|(_, known)| known.has_records())
     }
 
@@ -224,7 +224,7 @@ impl Producer<'_> {
 
     /// Returns `true` if records of a topic have no leader.
     pub(crate) fn lacks_leader(&self, topic: TopicId) -> bool {
-        self.backlogs_in(topic).any(|(_, known)| known.candidate.is_none())
+        self.backlogs.in_topic(topic).any(|(_, known)| known.candidate().is_none())
             || self
                 .partitions_in(topic)
                 .any(|(_, known)| known.has_records() && known.leader.is_none())

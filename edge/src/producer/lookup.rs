@@ -1,17 +1,17 @@
 //! Finds partitions and backlogs by their keys, so that the work for a record does not grow with their number.
 
-use crate::base::ids::{BacklogId, TopicId, ValueKey};
+use crate::base::ids::TopicId;
 use crate::base::slots::SlotId;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::backlog::Backlog;
+
 use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Target};
 
 impl Producer<'_> {
     pub(super) fn insert_partition(&mut self, id: PartitionId, partition: Partition) {
         if let Some(backlog) = self.backlogs.get_mut(partition.checkpoint.backlog) {
-            backlog.slots += 1;
+            backlog.add_slot();
         }
         self.partitions.insert(id, partition);
         self.file_partition(id);
@@ -25,24 +25,11 @@ impl Producer<'_> {
         else {
             return;
         };
-        if let Some(backlog) = self.backlogs.get_mut(checkpoint.backlog) {
-            backlog.has_redirected |= is_closed;
+        if let Some(backlog) = self.backlogs.get_mut(checkpoint.backlog).filter(|_| is_closed) {
+            backlog.note_redirection();
         }
         self.indexes.partitions_by_topic.set(id, topic.slot().into());
         self.indexes.partitions_by_target.set(id, hash(topic, target));
-    }
-
-    pub(super) fn insert_backlog(&mut self, id: BacklogId, backlog: Backlog) {
-        self.backlogs.insert(id, backlog);
-        self.file_backlog(id);
-    }
-
-    /// Notes that the topic or the key of a backlog has changed.
-    #[inline(never)]
-    pub(super) fn file_backlog(&mut self, id: BacklogId) {
-        let Some(&Backlog { topic, key, .. }) = self.backlogs.get(id) else { return };
-        self.indexes.backlogs_by_topic.set(id, topic.slot().into());
-        self.indexes.backlogs_by_key.set(id, key.map_or(0, ValueKey::get).into());
     }
 
     /// Returns the partitions of a topic.
@@ -82,23 +69,6 @@ impl Producer<'_> {
     ) -> impl Iterator<Item = TopicId> {
         let topics = cx.topics.all_ids();
         topics.filter(move |topic| self.partitions_in(*topic).any(|(id, known)| matches(id, known)))
-    }
-
-    /// Returns the backlogs of a topic.
-    pub(super) fn backlogs_in(
-        &self,
-        topic: TopicId,
-    ) -> impl Iterator<Item = (BacklogId, &Backlog)> {
-        let candidates = self.indexes.backlogs_by_topic.candidates(topic.slot().into());
-        candidates
-            .filter_map(|id| Some((id, self.backlogs.get(id)?)))
-            .filter(move |(_, known)| known.topic == topic)
-    }
-
-    /// Returns the backlog whose value has this key in the store.
-    pub(super) fn backlog_with(&self, key: ValueKey) -> Option<BacklogId> {
-        let mut candidates = self.indexes.backlogs_by_key.candidates(key.get().into());
-        candidates.find(|id| self.backlogs.get(*id).is_some_and(|known| known.key == Some(key)))
     }
 }
 

@@ -60,8 +60,8 @@ impl Producer<'_> {
             (count, size) =
                 (count + (known.appended - known.completed), size + known.queue.size() as usize);
         }
-        let backlogs = self.backlogs.values().filter(|known| is_rejected(known.topic));
-        (count + backlogs.map(|known| known.unassigned).sum::<u64>(), size)
+        let backlogs = self.backlogs.values().filter(|known| is_rejected(known.topic()));
+        (count + backlogs.map(|known| known.unassigned()).sum::<u64>(), size)
     }
 
     /// Checks that a topic may have another record. Rejected ones share half of the room, if the program has

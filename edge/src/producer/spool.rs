@@ -1,9 +1,9 @@
 //! The store's queue of records, as the producer sees it.
 
 use crate::base::ids::ValueKey;
-use crate::producer::checkpoint::Saved;
 use crate::producer::entry::Position;
 use crate::producer::record::Target;
+use crate::producer::saved::Saved;
 use crate::status::report::{Outcome, Reason};
 use core::ops::Range;
 

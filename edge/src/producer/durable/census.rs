@@ -66,7 +66,7 @@ impl Producer<'_> {
     /// Begins a census. Also returns the number from which the store has to be read.
     pub(crate) fn begin_census(&mut self) -> (Census, u64) {
         self.spool.census = CensusState::Needed;
-        self.backlogs.values_mut().for_each(|backlog| backlog.unassigned = 0);
+        self.backlogs.values_mut().for_each(|backlog| backlog.begin_census());
         for partition in self.partitions.values_mut() {
             partition.appended = partition.next_to_queue();
             let loaded =
@@ -97,7 +97,7 @@ impl Producer<'_> {
         }
         let partition = match self.owner(record)? {
             Owner::Backlog(id, _) => {
-                self.backlogs.get_mut(id)?.unassigned += 1;
+                self.backlogs.get_mut(id)?.count_record();
                 return Some(());
             }
             Owner::Partition(id) => self

@@ -5,7 +5,6 @@ use crate::base::ids::BacklogId;
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::backlog::Origin;
 
 impl Producer<'_> {
     /// Begins to discard the records of a topic, or returns `false` if the program uses it. Returns `None` until the store is loaded.
@@ -21,11 +20,8 @@ impl Producer<'_> {
         } else if !self.is_started() {
             return None;
         }
-        for backlog in self.backlogs.values_mut().filter(|known| known.name == name) {
-            if !core::mem::replace(&mut backlog.is_discarded, true) {
-                if backlog.origin == Origin::Own {
-                    backlog.origin = Origin::Released;
-                }
+        for backlog in self.backlogs.values_mut().filter(|known| known.name() == name) {
+            if backlog.discard() {
                 cx.wake(Interest::Store);
             }
         }
@@ -36,14 +32,14 @@ impl Producer<'_> {
     pub(crate) fn is_discarding(&self) -> bool {
         // The ledger counts the records once the store has synced that.
         let totals = &self.spool.totals;
-        self.backlogs.values().any(|known| known.is_discarded)
+        self.backlogs.values().any(|known| known.is_discarded())
             || self.outcomes.refused() < totals.refused + totals.lost + totals.discarded
     }
 
     /// Retires a discarded backlog. Returns `None` if there is none, or if it has to wait for a response.
     pub(super) fn advance_discard(&mut self) -> Option<()> {
         let is_due = |id: &BacklogId| {
-            self.backlogs.get(*id).is_some_and(|known| known.is_discarded)
+            self.backlogs.get(*id).is_some_and(|known| known.is_discarded())
                 && self.partitions_of(*id).all(|known| known.flights.is_empty())
         };
         let id = self.backlogs.ids().find(is_due)?;

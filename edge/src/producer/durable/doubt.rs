@@ -4,9 +4,10 @@ use crate::base::wakers::Interest;
 use crate::cluster::topics::TopicTag;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::checkpoint::{Check, Doubt, Saved, Search};
+use crate::producer::checkpoint::{Check, Doubt, Search};
 use crate::producer::partition::Partition;
 use crate::producer::record::PartitionId;
+use crate::producer::saved::Saved;
 
 impl Partition {
     /// Returns `true` if the store knows the sequence numbers of the next batch, and it cannot end up in the log twice unnoticed.

@@ -47,7 +47,7 @@ impl Producer<'_> {
         if waiting == 0 || is_strict && self.awaits_response() || self.has_format_1() {
             return None;
         }
-        let start = self.spool.totals.oldest.max(if is_strict { 0 } else { backlog.floor });
+        let start = self.spool.totals.oldest.max(if is_strict { 0 } else { backlog.floor() });
         let pass = Eviction {
             numbering: Numbering::new(start),
             victim: (!is_strict).then_some(longest),
@@ -79,7 +79,7 @@ impl Producer<'_> {
         {
             return Break(());
         }
-        let backlog = self.backlogs.position(|known| known.key == Some(record.owner));
+        let backlog = self.backlogs.position(|known| known.key() == Some(record.owner));
         let Some(id) = backlog.filter(|id| pass.victim.is_none_or(|victim| victim == *id)) else {
             return Continue(());
         };
@@ -97,7 +97,7 @@ impl Producer<'_> {
 
     fn drop_unassigned(&mut self, pass: &mut Eviction, id: BacklogId, number: u64) -> Option<()> {
         let backlog = self.backlogs.get_mut(id)?;
-        backlog.unassigned = backlog.unassigned.checked_sub(1)?;
+        backlog.drop_unassigned().then_some(())?;
         self.count_dropped(pass, id, number, false)
     }
 
@@ -153,13 +153,11 @@ impl Producer<'_> {
     ) -> Option<()> {
         let (backlog, totals) = (self.backlogs.get_mut(id)?, &mut self.spool.totals);
         match pass.victim {
-            Some(_) => {
-                (backlog.floor, backlog.cursor) = (number + 1, backlog.cursor.max(number + 1))
-            }
+            Some(_) => backlog.raise_floor(number + 1),
             None => totals.oldest = number + 1,
         }
         (totals.refused, totals.dropped) = (totals.refused + 1, totals.dropped + 1);
-        (pass.left, pass.unsaved) = (pass.left - 1, pass.unsaved.or(Some(id).zip(backlog.key)));
+        (pass.left, pass.unsaved) = (pass.left - 1, pass.unsaved.or(Some(id).zip(backlog.key())));
         // Records of earlier runs have no tickets.
         if number >= self.outcomes.first() {
             self.outcomes.note_refusal(number, RefusalCause::Dropped, may_be_written);
@@ -182,7 +180,7 @@ impl Producer<'_> {
     pub(super) fn passes_floor(&mut self, id: PartitionId, number: u64) -> bool {
         let Some(partition) = self.partitions.get_mut(id) else { return false };
         let checkpoint = &mut partition.checkpoint;
-        let floor = self.backlogs.get(checkpoint.backlog).map_or(0, |known| known.floor);
+        let floor = self.backlogs.get(checkpoint.backlog).map_or(0, |known| known.floor());
         checkpoint.waits_at_floor = false;
         if (checkpoint.done.max(checkpoint.reserved_end) + 1..=number).contains(&floor)
             && !checkpoint.is_format_1()

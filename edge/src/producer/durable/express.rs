@@ -18,7 +18,7 @@ const PARTS: usize = 8;
 
 impl Backlog {
     pub(super) fn is_short(&self) -> bool {
-        self.unassigned <= SHORT
+        self.unassigned() <= SHORT
     }
 }
 
@@ -53,22 +53,21 @@ impl Producer<'_> {
     /// Returns `true` if a long backlog has to let its partitions drain, since a short one waits for its first slot.
     pub(super) fn yields_slot(&self, backlog: &Backlog) -> bool {
         let is_waiting = |(id, known): (_, &Backlog)| {
-            known.awaits_slot && known.is_short() && self.lacks_slot(id)
+            known.awaits_slot() && known.is_short() && self.lacks_slot(id)
         };
         !backlog.is_short() && self.backlogs.iter().any(is_waiting) && self.has_slots_for_short()
     }
 
     pub(super) fn lacks_slot(&self, id: BacklogId) -> bool {
-        self.backlogs.get(id).is_none_or(|known| known.slots == 0)
+        self.backlogs.get(id).is_none_or(|known| !known.has_slot())
     }
 
     /// Returns `true` if long backlogs keep a slot even if each short one gets its first. Otherwise, the oldest record gets the next
     /// one, so that many small topics cannot starve a busy one.
     fn has_slots_for_short(&self) -> bool {
-        let wanted = self
-            .backlogs
-            .iter()
-            .filter(|(id, known)| known.unassigned > 0 && known.is_short() && self.lacks_slot(*id));
+        let wanted = self.backlogs.iter().filter(|(id, known)| {
+            known.unassigned() > 0 && known.is_short() && self.lacks_slot(*id)
+        });
         let others = self.partitions.values().filter(|known| !self.is_short(known));
         self.free_slots() + others.count() > wanted.count()
     }

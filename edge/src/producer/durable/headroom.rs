@@ -22,12 +22,12 @@ impl Producer<'_> {
     /// Notes for later runs that the next record has found no room. Returns the backlog to save, unless that is known already, or
     /// acknowledgements are about to make room.
     pub(crate) fn mark_store_full(&mut self) -> Option<(BacklogId, ValueKey)> {
-        let id = self.own_backlog(self.unpushed()?.0)?;
+        let id = self.backlogs.own(self.unpushed()?.0)?;
         if self.is_marked_full() || self.is_draining_store() {
             return None;
         }
         self.spool.totals.full_mark = self.spool.totals.mark();
-        Some((id, self.backlogs.get(id)?.key?))
+        Some((id, self.backlogs.get(id)?.key()?))
     }
 
     /// Returns `true` if no record was stored or has completed since the store was full.
@@ -51,7 +51,7 @@ impl Producer<'_> {
         topic: TopicId,
         target: Target,
     ) -> bool {
-        let Some(backlog) = self.own_backlog(topic).filter(|_| self.spool.is_nearly_full) else {
+        let Some(backlog) = self.backlogs.own(topic).filter(|_| self.spool.is_nearly_full) else {
             return false;
         };
         let is_missing = |target| is_missing(cx, topic, target);
@@ -60,7 +60,7 @@ impl Producer<'_> {
             .filter(|known| is_missing(known.target) && !is_missing(target));
         let excused: u64 = missing.map(|known| known.appended - known.completed).sum();
         let has_other = self.topics.iter().any(|(id, _)| id != topic)
-            || self.backlogs.values().any(|known| known.topic != topic);
+            || self.backlogs.values().any(|known| known.topic() != topic);
         has_other && self.pending(backlog) - excused >= RECORDS_IN_RESERVE
     }
 
@@ -88,7 +88,7 @@ impl Producer<'_> {
     }
 
     fn has_few_records(&self, topic: TopicId) -> bool {
-        let stored = self.own_backlog(topic).map_or(0, |id| self.pending(id));
+        let stored = self.backlogs.own(topic).map_or(0, |id| self.pending(id));
         stored + u64::from(self.topic(topic).unpartitioned()) < RECORDS_IN_RESERVE
     }
 

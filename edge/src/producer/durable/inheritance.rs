@@ -4,7 +4,7 @@ use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::backlog::Origin;
-use crate::producer::checkpoint::Saved;
+
 use crate::producer::spool::Inheritance;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
@@ -21,14 +21,14 @@ impl Producer<'_> {
                 // Clones should not all keep the same partition for records without a key.
                 self.retire_backlog(id);
             } else if let Some(backlog) = self.backlogs.get_mut(id) {
-                (backlog.origin, backlog.saved) = (Origin::Held, Saved::Behind);
+                backlog.set_origin(Origin::Held);
             }
         }
     }
 
     /// Updates the number of held records, and their problem.
     pub(super) fn report_held(&self, cx: &mut Context<'_>) -> u64 {
-        let held = self.backlogs.iter().filter(|(_, known)| known.origin == Origin::Held);
+        let held = self.backlogs.iter().filter(|(_, known)| known.origin() == Origin::Held);
         let held = held.map(|(id, _)| self.pending(id)).sum();
         match held {
             0 => cx.resolve(Scope::Inheritance),
@@ -46,7 +46,8 @@ impl Producer<'_> {
     /// Carries out the program's decision for one backlog. Returns `false` if none is left.
     pub(super) fn settle_inheritance(&mut self, cx: &mut Context<'_>) -> bool {
         let Some(decision) = self.spool.inheritance else { return false };
-        let Some((id, held)) = self.backlogs.iter().find(|(_, known)| known.origin == Origin::Held)
+        let Some((id, held)) =
+            self.backlogs.iter().find(|(_, known)| known.origin() == Origin::Held)
         else {
             self.spool.inheritance = None;
             self.outcomes.set_decided(false);
@@ -55,15 +56,14 @@ impl Producer<'_> {
         let has_own = self
             .backlogs
             .values()
-            .any(|known| known.name == held.name && known.origin == Origin::Own);
+            .any(|known| known.name() == held.name() && known.origin() == Origin::Own);
         match decision {
             Inheritance::Discard => self.retire_backlog(id),
             Inheritance::Send => {
                 // The other device may send them too.
                 self.risk_duplicates(cx, self.pending(id));
                 if let Some(backlog) = self.backlogs.get_mut(id) {
-                    backlog.origin = if has_own { Origin::Released } else { Origin::Own };
-                    backlog.saved = Saved::Behind;
+                    backlog.set_origin(if has_own { Origin::Released } else { Origin::Own });
                 }
             }
         }

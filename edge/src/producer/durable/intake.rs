@@ -5,9 +5,9 @@ use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::backlog::Backlog;
-use crate::producer::checkpoint::Saved;
 use crate::producer::entry::{Position, State};
 use crate::producer::record::Target;
+use crate::producer::saved::Saved;
 use crate::producer::spool::StoredRecord;
 use crate::status::cause::{Cause, Limit, StoreFault};
 use crate::status::problems::Scope;
@@ -43,10 +43,10 @@ impl Producer<'_> {
         let State::Unpartitioned { topic, target } = entry.state else { return None };
         let backlog = self
             .backlogs
-            .get(self.own_backlog(topic)?)
-            .filter(|known| known.saved == Saved::Current)?;
+            .get(self.backlogs.own(topic)?)
+            .filter(|known| known.saved() == Saved::Current)?;
         Some(StoredRecord {
-            owner: backlog.key?,
+            owner: backlog.key()?,
             number,
             target: Some(target),
             has_timestamp: entry.has_timestamp,
@@ -63,11 +63,11 @@ impl Producer<'_> {
 
     /// Returns the topic of the next record to push, if that needs a new backlog.
     pub(crate) fn topic_without_backlog(&self) -> Option<TopicId> {
-        self.unpushed().map(|(topic, ..)| topic).filter(|topic| self.own_backlog(*topic).is_none())
+        self.unpushed().map(|(topic, ..)| topic).filter(|topic| self.backlogs.own(*topic).is_none())
     }
 
     pub(crate) fn topic_of(&self, id: BacklogId) -> Option<TopicId> {
-        self.backlogs.get(id).map(|known| known.topic)
+        self.backlogs.get(id).map(|known| known.topic())
     }
 
     /// Adds a backlog for the next record if it has none, or frees a slot for that. Returns `None` if nothing changes.
@@ -79,7 +79,7 @@ impl Producer<'_> {
         let admits_backlog = new_backlogs > 0;
         let (topic, ..) = self.unpushed()?;
         let lacked_backlog = core::mem::take(&mut self.spool.lacks_backlog);
-        if self.own_backlog(topic).is_some() {
+        if self.backlogs.own(topic).is_some() {
             cx.resolve(Scope::Intake);
             return self
                 .gives_way(cx)
@@ -111,32 +111,25 @@ impl Producer<'_> {
     fn add_backlog(&mut self, cx: &Context<'_>, topic: TopicId) -> Option<()> {
         let name = cx.topic_name(topic);
         let is_needed = self.topic(topic).unpartitioned() > 0
-            && self.own_backlog(topic).is_none()
+            && self.backlogs.own(topic).is_none()
             && self.can_store_name(name);
-        let id = self.backlogs.vacancy().filter(|_| is_needed)?;
-        self.insert_backlog(
-            id,
-            Backlog { topic, saved: Saved::Behind, ..Backlog::new(name, self.spool.pushed_end) },
-        );
-        Some(())
+        (is_needed && self.backlogs.add(Backlog::new(topic, name, self.spool.pushed_end)))
+            .then_some(())
     }
 
     /// Returns an empty backlog, if possible of a topic that the program does not use.
     fn spare_backlog(&self) -> Option<BacklogId> {
         let empty = self.backlogs.iter().filter(|(id, _)| self.pending(*id) == 0);
-        empty.min_by_key(|(_, known)| known.topic != TopicId::NONE).map(|(id, _)| id)
+        empty.min_by_key(|(_, known)| known.topic() != TopicId::NONE).map(|(id, _)| id)
     }
 
     /// Notes that the record of [`next_unpushed`](Self::next_unpushed) was pushed. Returns the memory that it has taken.
     pub(crate) fn handle_pushed(&mut self, cx: &mut Context<'_>) -> usize {
-        let id = self.unpushed().and_then(|(topic, ..)| self.own_backlog(topic));
+        let id = self.unpushed().and_then(|(topic, ..)| self.backlogs.own(topic));
         let Some(backlog) = id.and_then(|id| self.backlogs.get_mut(id)) else { return 0 };
-        if backlog.unassigned == 0 {
-            backlog.cursor = self.spool.pushed_end;
-        }
-        backlog.unassigned += 1;
-        if backlog.candidate.is_none() {
-            cx.topics.invalidate(backlog.topic);
+        backlog.push(self.spool.pushed_end);
+        if backlog.candidate().is_none() {
+            cx.topics.invalidate(backlog.topic());
         }
         let before = self.spool.unpushed_size;
         self.remove_unpushed();

@@ -6,12 +6,13 @@ use crate::base::bytes::copy;
 use crate::base::ids::BacklogId;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::checkpoint::{Check, Doubt, Saved};
+use crate::producer::checkpoint::{Check, Doubt};
 use crate::producer::durable::census::Numbering;
 use crate::producer::durable::whereabouts::Owner;
 use crate::producer::entry::{Entry, State};
 use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Target};
+use crate::producer::saved::Saved;
 use crate::producer::spool::{CensusState, StoredRecord};
 use core::ops::ControlFlow;
 
@@ -109,9 +110,9 @@ impl Producer<'_> {
     /// Returns `true` if a backlog is about to get its metadata. Waiting for it saves a pass through the store.
     pub(super) fn awaits_metadata(&self, cx: &Context<'_>) -> bool {
         self.backlogs.values().any(|known| {
-            known.unassigned > 0
-                && known.candidate.is_none()
-                && cx.topics.expects_refresh(known.topic)
+            known.unassigned() > 0
+                && known.candidate().is_none()
+                && cx.topics.expects_refresh(known.topic())
         })
     }
 
@@ -168,7 +169,7 @@ impl Producer<'_> {
     pub(crate) fn is_reloading(&self) -> bool {
         self.is_durable()
             && !self.has_room(Pressure::Normal)
-            && self.backlogs.values().any(|known| known.unassigned > 0)
+            && self.backlogs.values().any(|known| known.unassigned() > 0)
             && self
                 .partitions
                 .values()
@@ -188,9 +189,9 @@ impl Producer<'_> {
                 self.can_assign(cx, id)
             };
             let Some(backlog) = self.backlogs.get_mut(id) else { continue };
-            backlog.is_loading = can_assign && !is_for_reserved;
-            if backlog.is_loading {
-                (start, takers) = (start.min(backlog.cursor), takers + 1);
+            backlog.set_loading(can_assign && !is_for_reserved);
+            if backlog.is_loading() {
+                (start, takers) = (start.min(backlog.cursor()), takers + 1);
             }
         }
         for id in self.partitions.ids() {
@@ -263,11 +264,11 @@ impl Producer<'_> {
         backlog: BacklogId,
         index: i32,
     ) -> Option<()> {
-        if !self.backlogs.get(backlog)?.is_loading {
+        if !self.backlogs.get(backlog)?.is_loading() {
             return Some(());
         }
         if !self.poll_routable(cx, record, backlog, index) {
-            self.backlogs.get_mut(backlog)?.is_loading = false;
+            self.backlogs.get_mut(backlog)?.set_loading(false);
             pass.takers -= 1;
             return Some(());
         }
@@ -276,8 +277,8 @@ impl Producer<'_> {
             .or_else(|| self.add_routed_partition(backlog, index, record.number, cx));
         let Some(id) = id else {
             let backlog = self.backlogs.get_mut(backlog)?;
-            (backlog.cursor, backlog.is_loading, backlog.awaits_slot) =
-                (record.number, false, true);
+            backlog.await_slot(record.number);
+            backlog.set_loading(false);
             pass.takers -= 1;
             return Some(());
         };
@@ -307,9 +308,9 @@ impl Producer<'_> {
         self.partitions.get_mut(id)?.appended += 1;
 
         let backlog = self.backlogs.get_mut(backlog)?;
-        (backlog.cursor, backlog.unassigned) = (record.number + 1, backlog.unassigned - 1);
-        backlog.is_loading = backlog.unassigned > 0 && backlog.candidate.is_some();
-        pass.takers -= u32::from(!backlog.is_loading);
+        backlog.assign(record.number);
+        backlog.set_loading(backlog.unassigned() > 0 && backlog.candidate().is_some());
+        pass.takers -= u32::from(!backlog.is_loading());
         Some(())
     }
 
@@ -385,8 +386,8 @@ impl Producer<'_> {
         }
         self.age_census();
         // The next pass need not read the records of others again.
-        for backlog in self.backlogs.values_mut().filter(|known| known.is_loading) {
-            backlog.cursor = backlog.cursor.max(pass.reached);
+        for backlog in self.backlogs.values_mut().filter(|known| known.is_loading()) {
+            backlog.advance_to(pass.reached);
         }
         for checkpoint in self.partitions.values_mut().map(|known| &mut known.checkpoint) {
             if checkpoint.is_loading && !checkpoint.is_format_1() {

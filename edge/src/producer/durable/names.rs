@@ -7,25 +7,20 @@ use crate::base::ids::{BacklogId, TopicId, ValueKey};
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::backlog::{Backlog, Origin};
+use crate::producer::backlog::Origin;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
 
 impl Producer<'_> {
     /// Connects backlogs to the topics in memory. Returns one that needs its name from the store.
     pub(crate) fn poll_unnamed(&mut self, cx: &mut Context<'_>) -> Option<(BacklogId, ValueKey)> {
-        let (version, mut unnamed) = (Some(cx.topics.version()), None);
+        let (version, mut unnamed) = (cx.topics.version(), None);
         for id in self.backlogs.ids() {
-            let Some(&Backlog { name, topic, looked_up, origin, key, .. }) = self.backlogs.get(id)
+            let Some(backlog) = self.backlogs.get(id).filter(|known| known.needs_lookup(version))
             else {
                 continue;
             };
-            if looked_up == version
-                || origin == Origin::Held
-                || !matches!(topic, TopicId::NONE | TopicId::SPARE)
-            {
-                continue;
-            }
+            let (name, key) = (backlog.name(), backlog.key());
             match cx.topics.find(&cx.strings, name) {
                 Some(topic) => self.set_topic(cx, id, topic),
                 None if self.lacks_topic(id) => {
@@ -34,7 +29,7 @@ impl Producer<'_> {
                         unnamed = Some(id).zip(key);
                     }
                 }
-                None => self.backlogs.get_mut(id)?.looked_up = version,
+                None => self.backlogs.get_mut(id)?.note_lookup(version),
             }
         }
         unnamed
@@ -43,7 +38,7 @@ impl Producer<'_> {
     fn lacks_topic(&self, id: BacklogId) -> bool {
         self.backlogs
             .get(id)
-            .is_some_and(|known| known.topic == TopicId::NONE && known.origin != Origin::Held)
+            .is_some_and(|known| known.topic() == TopicId::NONE && known.origin() != Origin::Held)
             && self.pending(id) > 0
     }
 
@@ -58,14 +53,12 @@ impl Producer<'_> {
             Err(limit) => cx.raise(Scope::StoredTopics, Cause::Limit(limit)),
         }
         if let Some(backlog) = self.backlogs.get_mut(id) {
-            backlog.looked_up = Some(cx.topics.version());
+            backlog.note_lookup(cx.topics.version());
         }
     }
 
     fn set_topic(&mut self, cx: &mut Context<'_>, id: BacklogId, topic: TopicId) {
-        let Some(backlog) = self.backlogs.get_mut(id) else { return };
-        (backlog.topic, backlog.candidate) = (topic, None);
-        self.file_backlog(id);
+        self.backlogs.set_topic(id, topic);
         for slot in self.partitions.ids() {
             if let Some(partition) =
                 self.partitions.get_mut(slot).filter(|known| known.checkpoint.backlog == id)
@@ -85,7 +78,7 @@ impl Producer<'_> {
     /// Frees a borrowed slot whose records are delivered. Returns `false` if there is none.
     pub(super) fn return_unneeded_topic(&mut self, cx: &mut Context<'_>) -> bool {
         let is_needed = |topic| {
-            self.backlogs.iter().any(|(id, known)| known.topic == topic && self.pending(id) > 0)
+            self.backlogs.iter().any(|(id, known)| known.topic() == topic && self.pending(id) > 0)
         };
         let unneeded = cx.topics.lent().find(|topic| !is_needed(*topic));
         unneeded.map(|topic| self.return_topic(cx, topic)).is_some()
@@ -103,7 +96,7 @@ impl Producer<'_> {
     }
 
     fn return_topic(&mut self, cx: &mut Context<'_>, topic: TopicId) {
-        while let Some(id) = self.backlogs.position(|known| known.topic == topic) {
+        while let Some(id) = self.backlogs.position(|known| known.topic() == topic) {
             self.set_topic(cx, id, TopicId::NONE);
         }
         cx.remove_topic(topic);

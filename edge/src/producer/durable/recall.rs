@@ -14,9 +14,9 @@ impl Producer<'_> {
         for backlog in self
             .backlogs
             .values_mut()
-            .filter(|known| known.topic == topic && known.routing.count == count)
+            .filter(|known| known.topic() == topic && known.routing().count == count)
         {
-            backlog.candidate = Some((index, leader));
+            backlog.set_candidate(Some((index, leader)));
         }
     }
 
@@ -51,7 +51,7 @@ impl Producer<'_> {
             cx.topics.invalidate(topic);
         }
         if !goes_ahead && let Some(backlog) = self.backlogs.get_mut(id) {
-            backlog.candidate = None;
+            backlog.set_candidate(None);
         }
         goes_ahead
     }

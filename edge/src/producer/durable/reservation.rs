@@ -5,10 +5,11 @@ use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::checkpoint::{Check, Doubt, Findings, Saved, Search, Verdict};
+use crate::producer::checkpoint::{Check, Doubt, Findings, Search, Verdict};
 use crate::producer::identity::ProducerEpoch;
 use crate::producer::partition::Partition;
 use crate::producer::record::PartitionId;
+use crate::producer::saved::Saved;
 use crate::schedule::Schedule;
 
 impl Partition {
@@ -150,8 +151,10 @@ impl Producer<'_> {
     fn reserve(&mut self, cx: &Context<'_>, id: PartitionId) -> Option<()> {
         let count = self.records_to_reserve(cx, self.partitions.get(id)?);
         let (partition, current) = (self.partitions.get_mut(id)?, self.identity.current());
-        let is_discarded =
-            self.backlogs.get(partition.checkpoint.backlog).is_some_and(|known| known.is_discarded);
+        let is_discarded = self
+            .backlogs
+            .get(partition.checkpoint.backlog)
+            .is_some_and(|known| known.is_discarded());
         if is_discarded
             || !current.is_valid()
             || self.identity.has_changed()

@@ -5,9 +5,10 @@ use crate::base::time::Time;
 use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::backlog::Origin;
-use crate::producer::checkpoint::{Checkpoint, Saved, Source};
+use crate::producer::checkpoint::{Checkpoint, Source};
 use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Target};
+use crate::producer::saved::Saved;
 
 /// The number of failures after which a partition no longer holds up its topic's other records. It outlasts a leader election.
 const STUCK: u8 = 10;
@@ -26,15 +27,15 @@ impl Producer<'_> {
     /// Returns `true` if the records of a backlog can get their partitions now.
     pub(super) fn can_assign(&self, cx: &Context<'_>, id: BacklogId) -> bool {
         let Some(backlog) = self.backlogs.get(id) else { return false };
-        if backlog.unassigned == 0
-            || backlog.candidate.is_none()
-            || backlog.awaits_slot
+        if backlog.unassigned() == 0
+            || backlog.candidate().is_none()
+            || backlog.awaits_slot()
             || self.yields_slot(backlog)
-            || !self.topic(backlog.topic).is_current()
+            || !self.topic(backlog.topic()).is_current()
         {
             return false;
         }
-        let (old, new) = (backlog.routing.count, cx.topics.partition_count(backlog.topic));
+        let (old, new) = (backlog.routing().count, cx.topics.partition_count(backlog.topic()));
         // Even a record that names an index beyond both counts would get into a slot that was redirected from there.
         if self.partitions_of(id).any(|known| known.is_closed && known.is_routed_by(id, i32::MAX)) {
             return false;
@@ -71,14 +72,15 @@ impl Producer<'_> {
         let in_use = self
             .backlogs
             .values()
-            .filter(|known| known.topic != TopicId::NONE || known.unassigned > 0);
+            .filter(|known| known.topic() != TopicId::NONE || known.unassigned() > 0);
 
-        let without_slot = in_use.filter(|known| known.slots == 0).count();
+        let without_slot = in_use.filter(|known| !known.has_slot()).count();
         // Missing partitions can wait for ever, so they also leave one for a topic that has yet to come.
         let has_missing = || {
             self.partitions.values().any(|known| {
                 let backlog = self.backlogs.get(known.checkpoint.backlog);
-                backlog.is_some_and(|backlog| (1..=known.index()).contains(&backlog.routing.count))
+                backlog
+                    .is_some_and(|backlog| (1..=known.index()).contains(&backlog.routing().count))
             })
         };
         free > without_slot && (free > 1 || !has_missing())
@@ -101,19 +103,19 @@ impl Producer<'_> {
         let (id, owner) =
             (self.partition_vacancy(backlog, self.has_spare_slot())?, self.backlogs.get(backlog)?);
         let mut partition =
-            Partition::new(owner.topic, Target::Index(index), 0, self.settings.batch_size);
+            Partition::new(owner.topic(), Target::Index(index), 0, self.settings.batch_size);
         partition.checkpoint = Checkpoint {
             saved: Saved::Behind,
             ..Checkpoint::new(backlog, Source::Index(index), first)
         };
         // Recovery takes the partition that has waited longest, so those of short backlogs come first.
         partition.retry_at = cx.now().saturating_sub(if owner.is_short() { HEAD_START } else { 0 });
-        let is_first = self.partitions_at(owner.topic, partition.target).next().is_none();
-        let candidate = owner.candidate.filter(|(candidate, _)| is_first && *candidate == index);
+        let is_first = self.partitions_at(owner.topic(), partition.target).next().is_none();
+        let candidate = owner.candidate().filter(|(candidate, _)| is_first && *candidate == index);
         // Either saves a Metadata request.
         partition.leader = candidate
             .map(|(_, leader)| leader)
-            .or_else(|| self.leader_of_new(cx, owner.topic, index));
+            .or_else(|| self.leader_of_new(cx, owner.topic(), index));
         partition.is_new = partition.leader.is_none();
         self.insert_partition(id, partition);
         Some(id)
@@ -123,7 +125,7 @@ impl Producer<'_> {
     pub(super) fn advance_routing(&mut self, cx: &mut Context<'_>) -> bool {
         self.retire_idle(&mut |known| known.is_closed)
             || self.partitions.len() > self.spool.max_partitions && self.retire_some()
-            || self.backlogs.values().any(|known| known.awaits_slot) && self.provide_slot(cx)
+            || self.backlogs.values().any(|known| known.awaits_slot()) && self.provide_slot(cx)
             || self.backlogs.ids().filter(|id| self.advance_backlog(cx, *id)).count() > 0
     }
 
@@ -135,7 +137,7 @@ impl Producer<'_> {
             if self.partition_vacancy(id, has_spare).is_some()
                 && let Some(backlog) = self.backlogs.get_mut(id)
             {
-                has_provided |= core::mem::take(&mut backlog.awaits_slot);
+                has_provided |= backlog.offer_slot();
             }
         }
         if !has_provided {
@@ -145,19 +147,19 @@ impl Producer<'_> {
     }
 
     fn advance_backlog(&mut self, cx: &mut Context<'_>, id: BacklogId) -> bool {
-        if self.backlogs.get(id).is_some_and(|known| known.origin == Origin::Released)
+        if self.backlogs.get(id).is_some_and(|known| known.origin() == Origin::Released)
             && self.pending(id) == 0
         {
             self.retire_backlog(id);
             return true;
         }
         let Some(backlog) = self.backlogs.get_mut(id) else { return false };
-        let count = cx.topics.partition_count(backlog.topic);
-        let Some((candidate, _)) = backlog.candidate.filter(|_| count != backlog.routing.count)
+        let count = cx.topics.partition_count(backlog.topic());
+        let Some((candidate, _)) = backlog.candidate().filter(|_| count != backlog.routing().count)
         else {
             return false;
         };
-        let widest = count.max(backlog.routing.count);
+        let widest = count.max(backlog.routing().count);
         let mut is_affected = |known: &Partition| known.is_routed_by(id, widest);
         if self.partitions.values().any(is_affected) {
             let is_drained =
@@ -165,11 +167,7 @@ impl Producer<'_> {
             self.flush(cx);
             return is_drained && self.retire_idle(&mut is_affected);
         }
-        // In a topic that has shrunk, the records follow those that were redirected.
-        let sticky = backlog.routing.sticky;
-        backlog.routing.sticky =
-            sticky.checked_rem(count).filter(|_| sticky >= 0).unwrap_or(candidate);
-        (backlog.routing.count, backlog.saved) = (count, Saved::Behind);
+        backlog.reroute(count, candidate);
         true
     }
 
@@ -188,7 +186,7 @@ impl Producer<'_> {
             (partition.checkpoint.is_retired, partition.checkpoint.saved) = (true, Saved::Behind);
             // From now on, only the cursor says that its records are complete.
             if let Some(backlog) = self.backlogs.get_mut(partition.checkpoint.backlog) {
-                backlog.saved = Saved::Behind;
+                backlog.save_cursor();
             }
             has_retired = true;
         }
@@ -201,7 +199,7 @@ impl Producer<'_> {
     /// Frees the slots of a backlog and of its partitions. Its records are discarded, and none may be in memory.
     pub(super) fn retire_backlog(&mut self, id: BacklogId) {
         if let Some(backlog) = self.backlogs.get_mut(id) {
-            (backlog.is_retired, backlog.saved) = (true, Saved::Behind);
+            backlog.retire();
         }
         for partition in self.partitions.values_mut().filter(|known| known.checkpoint.backlog == id)
         {

@@ -4,11 +4,12 @@ use crate::base::ids::{BacklogId, TopicId, ValueKey};
 use crate::base::wakers::Interest;
 use crate::cluster::topics::TopicTag;
 use crate::context::Context;
-use crate::producer::backlog::{Backlog, Origin, Routing};
-use crate::producer::checkpoint::{Check, Checkpoint, Doubt, Saved, Search, Source};
+use crate::producer::backlog::{Backlog, BacklogSnapshot};
+use crate::producer::checkpoint::{Check, Checkpoint, Doubt, Search, Source};
 use crate::producer::identity::ProducerEpoch;
 use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Target};
+use crate::producer::saved::Saved;
 use crate::producer::spool::Totals;
 use crate::producer::topic::ProducedTopic;
 use crate::producer::{Mode, Producer};
@@ -40,14 +41,6 @@ impl PartitionSnapshot {
     pub(crate) fn shorten(&mut self) {
         (self.topic_tag, self.reserved_at, self.search.end) = (TopicTag::NONE, 0, 0);
     }
-}
-
-/// The fields of a backlog that survive a restart, besides its name.
-pub(crate) struct BacklogSnapshot {
-    pub(crate) origin: Origin,
-    pub(crate) cursor: u64,
-    pub(crate) floor: u64,
-    pub(crate) routing: Routing,
 }
 
 /// A part of the producer that has a value in the store.
@@ -101,8 +94,8 @@ impl Producer<'_> {
     fn unsaved_backlog(&self, is_retired: bool) -> Option<(Part, Option<ValueKey>)> {
         let id = self
             .backlogs
-            .position(|known| known.saved == Saved::Behind && known.is_retired == is_retired)?;
-        Some((Part::Backlog(id), self.backlogs.get(id)?.key))
+            .position(|known| known.saved() == Saved::Behind && known.is_retired() == is_retired)?;
+        Some((Part::Backlog(id), self.backlogs.get(id)?.key()))
     }
 
     pub(crate) fn totals(&self) -> &Totals {
@@ -120,16 +113,14 @@ impl Producer<'_> {
         id: BacklogId,
         key: ValueKey,
     ) -> Option<(BacklogSnapshot, TopicId)> {
-        let backlog = self.backlogs.get_mut(id)?;
-        (backlog.key, backlog.saved) = (Some(key), Saved::Unsynced);
-        let Backlog { origin, cursor, floor, routing, topic, is_retired, .. } = *backlog;
-        self.file_backlog(id);
+        let (snapshot, backlog) = (self.backlogs.snapshot(id, key)?, self.backlogs.get(id)?);
+        let (topic, is_retired) = (backlog.topic(), backlog.is_retired());
         if is_retired {
             self.spool.totals.discarded += self.pending(id);
             self.backlogs.remove(id);
             return None;
         }
-        Some((BacklogSnapshot { origin, cursor, floor, routing }, topic))
+        Some((snapshot, topic))
     }
 
     /// Returns the value of a partition, or `None` if its key becomes free. The totals then include its complete records.
@@ -143,7 +134,7 @@ impl Producer<'_> {
             self.partitions.get_mut(id)?;
         if checkpoint.is_retired {
             if let Some(backlog) = self.backlogs.get_mut(checkpoint.backlog) {
-                backlog.slots -= 1;
+                backlog.remove_slot();
             }
             self.partitions.remove(id);
             return None;
@@ -153,7 +144,7 @@ impl Producer<'_> {
             u64::from(core::mem::take(&mut checkpoint.unsaved_delivered));
         self.spool.totals.refused += u64::from(core::mem::take(&mut checkpoint.unsaved_refused));
         Some(PartitionSnapshot {
-            backlog: self.backlogs.get(checkpoint.backlog)?.key?,
+            backlog: self.backlogs.get(checkpoint.backlog)?.key()?,
             source: checkpoint.source,
             target: *target,
             cluster_changes: cx.cluster.changes(),
@@ -177,21 +168,22 @@ impl Producer<'_> {
         self.spool.identity.sync();
         let mut oldest = self.spool.pushed_end;
         for backlog in self.backlogs.values_mut() {
-            backlog.saved.sync();
-            if backlog.unassigned > 0 {
-                oldest = oldest.min(backlog.cursor);
+            backlog.handle_synced();
+            if backlog.unassigned() > 0 {
+                oldest = oldest.min(backlog.cursor());
             }
         }
         for partition in self.partitions.values_mut() {
             let (has_records, checkpoint) = (partition.has_records(), &mut partition.checkpoint);
-            if checkpoint.saved.sync() {
+            if checkpoint.saved == Saved::Unsynced {
+                checkpoint.saved.sync();
                 checkpoint.reported = checkpoint.done;
             }
             if let Some(backlog) = self.backlogs.get(checkpoint.backlog)
                 && checkpoint.done >= checkpoint.reserved_end
                 && !checkpoint.is_format_1()
             {
-                checkpoint.skip_to(backlog.floor);
+                checkpoint.skip_to(backlog.floor());
             }
             if !checkpoint.is_format_1() && (has_records || checkpoint.saved != Saved::Current) {
                 oldest = oldest.min(checkpoint.reported);
@@ -232,11 +224,7 @@ impl Producer<'_> {
         name: &[u8],
         snapshot: &BacklogSnapshot,
     ) -> Result<(), Limit> {
-        let BacklogSnapshot { origin, cursor, floor, routing } = *snapshot;
-        let backlog =
-            Backlog { key: Some(key), origin, floor, routing, ..Backlog::new(name, cursor) };
-        self.insert_backlog(self.backlogs.vacancy().ok_or(Limit::Topics)?, backlog);
-        Ok(())
+        self.backlogs.add(Backlog::restore(key, name, snapshot)).then_some(()).ok_or(Limit::Topics)
     }
 
     /// Restores a partition, after the backlogs and the cluster.
@@ -261,7 +249,7 @@ impl Producer<'_> {
             search,
             ..
         } = *snapshot;
-        let backlog = self.backlog_with(snapshot.backlog);
+        let backlog = self.backlogs.with_key(snapshot.backlog);
         let doubt = match reserved {
             0 => Doubt::None,
             _ if snapshot.is_migrated => Doubt::Migrated,
@@ -285,9 +273,7 @@ impl Producer<'_> {
         };
         match backlog.and_then(|id| self.backlogs.get_mut(id)) {
             // The cursor had passed the reserved records, and each partition that existed then was saved.
-            Some(backlog) if source != Source::Format1 => {
-                backlog.cursor = backlog.cursor.max(reserved_end)
-            }
+            Some(backlog) if source != Source::Format1 => backlog.advance_to(reserved_end),
             Some(_) => {}
             None => (checkpoint.is_retired, checkpoint.saved) = (true, Saved::Behind),
         }
@@ -297,7 +283,7 @@ impl Producer<'_> {
         let is_sticky = self
             .backlogs
             .get(checkpoint.backlog)
-            .is_some_and(|known| known.routing.sticky == new.index());
+            .is_some_and(|known| known.routing().sticky == new.index());
         let is_pinned = source == Source::Format1 && !is_sticky;
         let id = self.partitions.vacancy().ok_or(Limit::ProducerPartitions)?;
         self.insert_partition(

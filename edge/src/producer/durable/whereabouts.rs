@@ -2,7 +2,7 @@
 
 use crate::base::ids::{BacklogId, TopicId};
 use crate::producer::Producer;
-use crate::producer::backlog::Origin;
+
 use crate::producer::checkpoint::Source;
 use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Place, Target, Ticket};
@@ -21,7 +21,9 @@ impl Producer<'_> {
     pub(super) fn owner(&self, record: &StoredRecord<'_>) -> Option<Owner> {
         let key = Some(record.owner);
         match record.target {
-            Some(target) => self.owner_in(self.backlog_with(record.owner)?, target, record.number),
+            Some(target) => {
+                self.owner_in(self.backlogs.with_key(record.owner)?, target, record.number)
+            }
             None => {
                 let owns = |Partition { checkpoint, .. }: &Partition| {
                     checkpoint.key == key
@@ -35,13 +37,13 @@ impl Producer<'_> {
 
     fn owner_in(&self, id: BacklogId, target: Target, number: u64) -> Option<Owner> {
         let backlog = self.backlogs.get(id).filter(|_| number >= self.spool.totals.oldest)?;
-        let index = backlog.routing.index(target);
-        if number >= backlog.cursor {
+        let index = backlog.routing().index(target);
+        if number >= backlog.cursor() {
             return Some(Owner::Backlog(id, index));
         }
         let partition = self.routed_partition(id, index)?;
         let checkpoint = &self.partitions.get(partition)?.checkpoint;
-        let is_dropped = (checkpoint.reserved_end..backlog.floor).contains(&number);
+        let is_dropped = (checkpoint.reserved_end..backlog.floor()).contains(&number);
         (number >= checkpoint.reported && !is_dropped).then_some(Owner::Partition(partition))
     }
 
@@ -52,10 +54,10 @@ impl Producer<'_> {
         };
         let backlog = self.backlogs.get(id)?;
         let found = self
-            .partitions_at(backlog.topic, Target::Index(index))
+            .partitions_at(backlog.topic(), Target::Index(index))
             .find(|(_, known)| is_routed(known));
-        let redirected = || self.partitions_in(backlog.topic).find(|(_, known)| is_routed(known));
-        found.or_else(|| backlog.has_redirected.then(redirected)?).map(|(id, _)| id)
+        let redirected = || self.partitions_in(backlog.topic()).find(|(_, known)| is_routed(known));
+        found.or_else(|| backlog.has_redirected().then(redirected)?).map(|(id, _)| id)
     }
 
     /// Returns the partitions of a backlog, which have its topic.
@@ -66,17 +68,12 @@ impl Producer<'_> {
             .filter(move |known| known.checkpoint.backlog == id)
     }
 
-    /// Returns the backlog that takes the new records of a topic.
-    pub(super) fn own_backlog(&self, topic: TopicId) -> Option<BacklogId> {
-        self.backlogs_in(topic).find(|(_, known)| known.origin == Origin::Own).map(|(id, _)| id)
-    }
-
     /// Returns the number of incomplete records of a backlog.
     pub(super) fn pending(&self, id: BacklogId) -> u64 {
         let assigned = |known: &Partition| {
             known.appended - known.completed + u64::from(known.checkpoint.missing)
         };
-        self.backlogs.get(id).map_or(0, |known| known.unassigned)
+        self.backlogs.get(id).map_or(0, |known| known.unassigned())
             + self.partitions_of(id).map(assigned).sum::<u64>()
     }
 
@@ -105,7 +102,8 @@ impl Producer<'_> {
             (Outcome::Delivered, outcome) | (outcome, _) => outcome,
         };
         let owner = self
-            .own_backlog(ticket.topic)
+            .backlogs
+            .own(ticket.topic)
             .and_then(|id| Some((id, self.owner_in(id, target, number)?)));
         let is_complete = match (owner, outcome) {
             // The second was too large for the store.
