@@ -27,6 +27,7 @@ mod pace;
 pub(crate) mod partition;
 mod partitioner;
 
+mod permit;
 mod queue;
 #[cfg(feature = "std")]
 pub(crate) mod receipts;

@@ -10,7 +10,7 @@ use crate::context::Context;
 use crate::persist::inquiry::{Inquiry, InquiryRequest};
 use crate::persist::search::{LogSearch, SearchRequest};
 use crate::producer::Producer;
-use crate::producer::checkpoint::{Findings, Question};
+use crate::producer::checkpoint::findings::{Findings, Question};
 use crate::producer::partition::Partition;
 
 /// The recovery on one connection.

@@ -3,7 +3,8 @@
 use crate::base::bytes::copy;
 use crate::base::fingerprint::Fingerprint;
 use crate::producer::Producer;
-use crate::producer::checkpoint::{Doubt, Verdict};
+use crate::producer::checkpoint::Doubt;
+use crate::producer::checkpoint::findings::Verdict;
 use crate::producer::record::PartitionId;
 use core::ops::Range;
 use kafka_codec::record::{BATCH_HEADER_LEN, BatchHeader, BatchScanner, Compression, Decompress};

@@ -4,12 +4,13 @@ use crate::base::wakers::Interest;
 use crate::cluster::topics::TopicTag;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::checkpoint::{Check, Doubt};
+use crate::producer::checkpoint::Event;
 use crate::producer::compression::Compression;
 use crate::producer::entry::Marks;
 use crate::producer::isolation::Isolation;
 use crate::producer::keyless::CARRIED_OVER;
-use crate::producer::partition::{Partition, Pipeline};
+use crate::producer::partition::Pipeline;
+use crate::producer::permit::{Completed, Permit};
 use crate::producer::record::{PartitionId, Place, Ticket};
 use crate::producer::saved::Saved;
 use crate::status::cause::Cause;
@@ -53,13 +54,10 @@ impl Producer<'_> {
                 // A batch that follows the last acknowledged one without a gap is no copy.
                 let may_be_copy = partition.may_be_written
                     && cx.now() >= partition.recognized_until
-                    && base_offset != partition.checkpoint.log_offset;
+                    && base_offset != partition.log_offset;
                 let tried = partition.queue.tried();
-                partition.checkpoint.log_offset = base_offset.saturating_add_unsigned(count);
-                partition.checkpoint.doubt = Doubt::None;
-                if core::mem::take(&mut partition.checkpoint.is_recognizable) {
-                    partition.checkpoint.check = Check::Passed;
-                }
+                partition.log_offset = base_offset.saturating_add_unsigned(count);
+                partition.apply(Event::Acknowledged);
                 partition.remembered_until = partition.memory_end(cx.now());
                 partition.isolation.handle_accepted(count as u32);
                 partition.failures = 0;
@@ -85,12 +83,9 @@ impl Producer<'_> {
             // Neither does it have this one. That matters only once the earlier ones are settled.
             Err(_) if partition.pipeline == Pipeline::InDoubt && reason.is_some() => {}
             // Brokers check a batch before they look for duplicates, so only a recovery tells whether an earlier attempt has passed.
-            Err(_)
-                if is_durable
-                    && reason.is_some()
-                    && partition.checkpoint.check == Check::Pending =>
-            {
-                (partition.checkpoint.reserved_at, partition.pipeline) = (0, Pipeline::Draining);
+            Err(_) if is_durable && reason.is_some() && partition.checkpoint.awaits_answer() => {
+                partition.apply(Event::Refused);
+                partition.pipeline = Pipeline::Draining;
             }
             Err(error) => self.handle_batch_error(cx, id, end, error, reason, checked),
         }
@@ -146,7 +141,8 @@ impl Producer<'_> {
             // The partition works, so a run of bad records does not make it look stuck.
             partition.failures = 1;
 
-            (partition.pipeline, partition.checkpoint.doubt) = (Pipeline::Renumbering, Doubt::None);
+            partition.apply(Event::Refused);
+            partition.pipeline = Pipeline::Renumbering;
             partition.schedule_retry(cx.now());
             if reason != RefusalCause::TooLarge {
                 partition.isolation.handle_rejected(count, checked);
@@ -168,7 +164,7 @@ impl Producer<'_> {
             return;
         }
         partition.failures = partition.failures.saturating_add(1);
-        partition.checkpoint.recheck();
+        partition.apply(Event::Interrupted);
 
         partition.pipeline = Pipeline::Draining;
         partition.schedule_retry(cx.retry_at(partition.failures));
@@ -179,7 +175,7 @@ impl Producer<'_> {
             | ErrorCode::InvalidProducerEpoch
                 if is_durable =>
             {
-                partition.checkpoint.doubt = Doubt::Rejected;
+                partition.apply(Event::Rejected);
             }
             // Another client has the same producer id.
             ErrorCode::InvalidProducerEpoch => self.bump_epoch(cx, id),
@@ -195,7 +191,7 @@ impl Producer<'_> {
         while let Some(partition) = self.partitions.get(id)
             && let Some(first) = partition.queue.first()
             && self.buffer.get(first).is_some_and(|entry| entry.is_invalid)
-            && partition.checkpoint.unsaved_refused < u16::MAX
+            && partition.checkpoint.progress().can_count_refusal()
         {
             self.refuse_first(cx, id, RefusalCause::Invalid);
         }
@@ -263,14 +259,19 @@ impl Producer<'_> {
     pub(super) fn abandon_attempt(&mut self, cx: &mut Context<'_>, id: PartitionId) {
         let Some(partition) = self.partitions.get_mut(id) else { return };
         partition.set_leader(None);
-        (partition.checkpoint.topic_tag, partition.checkpoint.log_offset) = (TopicTag::NONE, 0);
-        self.give_up_sequence(cx, id);
+        self.give_up_sequence(cx, id, TopicTag::NONE);
     }
 
     /// Lets a partition begin anew in another log. An unacknowledged batch becomes uncertain.
-    pub(super) fn give_up_sequence(&mut self, cx: &mut Context<'_>, id: PartitionId) {
+    pub(super) fn give_up_sequence(
+        &mut self,
+        cx: &mut Context<'_>,
+        id: PartitionId,
+        tag: TopicTag,
+    ) {
         let Some(partition) = self.partitions.get_mut(id) else { return };
-        (partition.checkpoint.check, partition.checkpoint.saved) = (Check::Pending, Saved::Behind);
+        partition.log_offset = 0;
+        partition.apply(Event::LogReplaced(tag));
         if partition.has_attempt() {
             self.distrust(cx, id, 0);
         }
@@ -279,10 +280,12 @@ impl Producer<'_> {
 
     /// Reports that the unacknowledged records of a partition, except the first `known`, may be written twice.
     pub(super) fn distrust(&mut self, cx: &mut Context<'_>, id: PartitionId, known: u32) {
-        let Some(Partition { checkpoint, queue, .. }) = self.partitions.get_mut(id) else { return };
-        if !core::mem::replace(&mut checkpoint.is_uncertain, true) {
-            checkpoint.saved = Saved::Behind;
-            let count = checkpoint.reserved.max(queue.tried()).saturating_sub(known);
+        let Some(partition) = self.partitions.get_mut(id) else { return };
+        if !partition.checkpoint.is_uncertain() && !partition.is_uncertain {
+            partition.is_uncertain = partition.permit == Permit::Unlimited;
+            partition.apply(Event::Distrusted);
+            let count =
+                partition.permit.numbered().max(partition.queue.tried()).saturating_sub(known);
             self.risk_duplicates(cx, count.into());
         }
     }
@@ -336,8 +339,7 @@ impl Producer<'_> {
                 if fate.is_ok() {
                     // The batch has left the record out, so it has no offset.
                     batch.start += 1;
-                    partition.checkpoint.log_offset =
-                        partition.checkpoint.log_offset.saturating_sub(1);
+                    partition.log_offset = partition.log_offset.saturating_sub(1);
                 }
                 fate = Err(RefusalCause::Invalid);
             }
@@ -362,7 +364,11 @@ impl Producer<'_> {
             }
             partition.advance(is_delivered);
             match number.filter(|_| is_durable) {
-                Some(number) => partition.checkpoint.complete(number, is_delivered),
+                Some(number) => partition.apply(Event::Completed(Completed {
+                    delivered: is_delivered.into(),
+                    refused: (!is_delivered).into(),
+                    end: number + 1,
+                })),
                 None => self.outcomes.count_completed(is_delivered.into(), (!is_delivered).into()),
             }
             if partition.queue.pop(&mut self.buffer).is_some_and(|entry| entry.has_topic_ticket)

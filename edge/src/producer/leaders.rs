@@ -4,9 +4,9 @@ use crate::base::ids::{NodeId, TopicId};
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::Producer;
+use crate::producer::checkpoint::Event;
 use crate::producer::partition::Partition;
 use crate::producer::record::Target;
-use crate::producer::saved::Saved;
 
 /// Draws the partition for records without a key from a Metadata response, by reservoir sampling. It prefers those at a
 /// broker that the producer needs for another topic.
@@ -161,7 +161,8 @@ impl Producer<'_> {
                 _ => continue,
             }
             // The broker does not check this epoch.
-            (partition.leader_epoch, partition.checkpoint.saved) = (-1, Saved::Behind);
+            partition.leader_epoch = -1;
+            partition.apply(Event::Resolved);
             self.file_partition(id);
         }
     }
@@ -169,7 +170,7 @@ impl Producer<'_> {
     /// Notes that the connection to a broker has closed, so that it is no longer known which records it has.
     pub(crate) fn handle_disconnect(&mut self, node: Option<NodeId>) {
         for partition in self.partitions.values_mut().filter(|known| known.leader == node) {
-            partition.checkpoint.recheck();
+            partition.apply(Event::Interrupted);
             partition.has_had_turn = false;
         }
     }
@@ -186,7 +187,7 @@ impl Producer<'_> {
             }
             cx.topics.invalidate(partition.topic);
             // Records that get no partition during an outage get the right one after it.
-            if let Some(backlog) = self.backlogs.get_mut(partition.checkpoint.backlog) {
+            if let Some(backlog) = self.backlogs.get_mut(partition.checkpoint.backlog()) {
                 backlog.set_candidate(None);
             }
         }

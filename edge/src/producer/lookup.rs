@@ -10,7 +10,7 @@ use crate::producer::record::{PartitionId, Target};
 
 impl Producer<'_> {
     pub(super) fn insert_partition(&mut self, id: PartitionId, partition: Partition) {
-        if let Some(backlog) = self.backlogs.get_mut(partition.checkpoint.backlog) {
+        if let Some(backlog) = self.backlogs.get_mut(partition.checkpoint.backlog()) {
             backlog.add_slot();
         }
         self.partitions.insert(id, partition);
@@ -25,7 +25,7 @@ impl Producer<'_> {
         else {
             return;
         };
-        if let Some(backlog) = self.backlogs.get_mut(checkpoint.backlog).filter(|_| is_closed) {
+        if let Some(backlog) = self.backlogs.get_mut(checkpoint.backlog()).filter(|_| is_closed) {
             backlog.note_redirection();
         }
         self.indexes.partitions_by_topic.set(id, topic.slot().into());

@@ -1,11 +1,13 @@
 //! A partition that the client produces to.
 
-use crate::base::ids::{NodeId, TopicId};
+use crate::base::ids::{BacklogId, NodeId, TopicId};
 use crate::base::time::Time;
-use crate::producer::checkpoint::{Checkpoint, Doubt};
+use crate::producer::checkpoint::snapshot::Source;
+use crate::producer::checkpoint::{Checkpoint, Event};
 use crate::producer::flights::Flights;
 use crate::producer::identity::{Identity, ProducerEpoch};
 use crate::producer::isolation::Isolation;
+use crate::producer::permit::Permit;
 use crate::producer::queue::Queue;
 use crate::producer::record::Target;
 use crate::status::problems::Scope;
@@ -70,6 +72,11 @@ pub(crate) struct Partition {
     /// The age in minutes at which the most backdated batch was sent, since the log last surely had none of the waiting records.
     pub(super) batch_age: u8,
 
+    /// `true` if the unacknowledged records were counted as uncertain, without a store.
+    pub(super) is_uncertain: bool,
+    /// The offset after the last acknowledged batch, or another one before all unacknowledged records that the leader has.
+    pub(super) log_offset: i64,
+    pub(super) permit: Permit,
     pub(super) checkpoint: Checkpoint,
 }
 
@@ -118,7 +125,22 @@ impl Partition {
             may_be_written: false,
             recognized_until: 0,
             batch_age: 0,
-            checkpoint: Checkpoint::default(),
+            is_uncertain: false,
+            log_offset: 0,
+            permit: Permit::Unlimited,
+            checkpoint: Checkpoint::new(BacklogId::NONE, Source::Index(-1), 0),
+        }
+    }
+
+    pub(super) fn set_checkpoint(&mut self, checkpoint: Checkpoint) {
+        (self.permit, self.checkpoint) = (checkpoint.permit(), checkpoint);
+    }
+
+    /// Makes a transition of the checkpoint, if there is a store.
+    pub(super) fn apply(&mut self, event: Event) {
+        if self.permit != Permit::Unlimited {
+            self.checkpoint.apply(event);
+            self.permit = self.checkpoint.permit();
         }
     }
 
@@ -148,7 +170,7 @@ impl Partition {
 
     /// Returns `true` if there are incomplete records, in memory or in the store.
     pub(super) fn has_records(&self) -> bool {
-        self.appended != self.completed || self.checkpoint.reserved > 0
+        self.appended != self.completed || self.permit.numbered() > 0
     }
 
     pub(super) fn is_idle(&self) -> bool {
@@ -169,8 +191,8 @@ impl Partition {
     /// A broker that knows the producer takes no batch after a gap. One that has lost its records, as in a recreated topic, takes any.
     pub(super) fn confirms_earlier(&self, first: u64, base_offset: i64) -> bool {
         let earlier = first.saturating_sub(self.completed);
-        let has_room = base_offset < 0
-            || base_offset >= self.checkpoint.log_offset.saturating_add_unsigned(earlier);
+        let has_room =
+            base_offset < 0 || base_offset >= self.log_offset.saturating_add_unsigned(earlier);
         !matches!(self.pipeline, Pipeline::Renumbering | Pipeline::Restarting)
             && (earlier == 0 || self.may_be_written && has_room)
     }
@@ -183,12 +205,15 @@ impl Partition {
     pub(super) fn has_attempt(&self) -> bool {
         self.producer.is_valid()
             && (self.queue.tried() > 0
-                || self.checkpoint.reserved > 0 && self.checkpoint.doubt != Doubt::None)
+                || matches!(
+                    self.permit,
+                    Permit::Limited { records: 1.., may_be_written: true, .. }
+                ))
     }
 
     pub(super) fn set_leader(&mut self, leader: Option<NodeId>) {
         if core::mem::replace(&mut self.leader, leader) != leader {
-            self.checkpoint.recheck();
+            self.apply(Event::Interrupted);
             // The new leader gets no batches before the old one has responded. Otherwise, it could refuse one that follows
             // them, and the client would not know where they end.
             if !self.flights.is_empty() && !self.is_draining() {
@@ -209,7 +234,7 @@ impl Partition {
     /// Returns the time of the next batch. It does not linger if it is a retry, if it fills `room`, or during a flush.
     pub(super) fn batch_due_at(&self, is_flushing: bool, room: usize) -> Time {
         let lingers = !(self.queue.is_retry()
-            || self.checkpoint.reserved > 0
+            || self.permit.numbered() > 0
             || is_flushing
             || self.has_full_batch(room));
         self.linger_until.filter(|_| lingers).unwrap_or(0).max(self.retry_at)
@@ -226,7 +251,7 @@ impl Partition {
 
     /// Returns the most records that the next batch can have. No later ones join reserved records, or a retry.
     pub(super) fn batch_len(&self) -> u32 {
-        let end = match (self.checkpoint.reserved, self.queue.is_retry()) {
+        let end = match (self.permit.numbered(), self.queue.is_retry()) {
             (reserved @ 1.., _) => reserved.min(self.queue.len()),
             (0, true) => self.queue.tried(),
             (0, false) => self.queue.len(),
@@ -261,7 +286,7 @@ impl Partition {
     pub(super) fn drop_producer(&mut self, identity: &mut Identity) {
         if core::mem::take(&mut self.producer).is_valid() {
             (self.sequence, self.remembered_until) = (0, 0);
-            self.checkpoint.cancel_reservation();
+            self.apply(Event::Cancel);
             identity.bump();
         }
     }

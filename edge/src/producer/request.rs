@@ -7,7 +7,7 @@ use crate::cluster::profile::PRODUCE_WITH_IDS;
 use crate::connection::MAX_IN_FLIGHT;
 use crate::connection::request::{Api, RequestWriter};
 use crate::context::Context;
-use crate::producer::checkpoint::{Doubt, Findings};
+use crate::producer::checkpoint::Event;
 use crate::producer::flights::RequestId;
 use crate::producer::partition::Partition;
 use crate::producer::record::PartitionId;
@@ -155,7 +155,7 @@ impl Producer<'_> {
 
     /// Returns the size at which the next batch of a partition is full. One whose records are fixed already cannot follow the pace.
     fn batch_size(&self, partition: &Partition) -> u32 {
-        let is_fixed = partition.checkpoint.reserved > 0 || partition.queue.is_retry();
+        let is_fixed = partition.permit.numbered() > 0 || partition.queue.is_retry();
         partition.batch_size.min(if is_fixed { u32::MAX } else { self.pace.limit() })
     }
 
@@ -292,12 +292,9 @@ impl Producer<'_> {
             self.back_off(cx, id);
             return None;
         }
-        let doubt = core::mem::replace(&mut partition.checkpoint.doubt, Doubt::Sent);
-        if partition.flights.is_empty() {
-            partition.checkpoint.earlier_doubt = doubt;
-        }
+        partition.apply(Event::Launched);
         partition.flights.push(request, count);
-        partition.checkpoint.findings = Findings::default();
+
         (partition.has_had_turn, partition.linger_until) = (true, None);
         Some(unsent_size.get() - partition.queue.unsent_size())
     }

@@ -6,7 +6,7 @@ use crate::base::time::Time;
 use crate::connection::response::Response;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::checkpoint::{Doubt, Verdict};
+use crate::producer::checkpoint::findings::Verdict;
 use crate::producer::delivery::precedes_append;
 use crate::producer::flights::RequestId;
 use crate::producer::record::{PartitionId, Target};
@@ -144,7 +144,7 @@ impl Producer<'_> {
                 self.settle(cx, request);
                 continue;
             }
-            if request.is_unread {
+            if request.is_unread && self.is_durable() {
                 self.retract_attempt(id);
             }
             self.handle_batch_lost(cx, id);
@@ -210,8 +210,7 @@ impl Producer<'_> {
         let Some(mut answer) = request.answer.take() else { return };
         let Answer { partition: id, base_offset, log_append_time, record_errors, .. } = answer;
         let Some(partition) = self.partitions.get(id) else { return };
-        let (records, earlier_doubt) =
-            (partition.oldest_batch(), partition.checkpoint.earlier_doubt);
+        let (records, is_resent) = (partition.oldest_batch(), partition.checkpoint.is_resent());
         request.unsettled -= 1;
         if answer.is_old && self.lacks_key(id, &records, answer.error) {
             answer.error = ErrorCode::InvalidRecord;
@@ -223,7 +222,7 @@ impl Producer<'_> {
         if self.is_durable() && base_offset < 0 && precedes_append(answer.error, request.is_by_id) {
             self.retract_attempt(id);
         }
-        let is_new = answer.result().is_ok() && self.is_durable() && earlier_doubt == Doubt::None;
+        let is_new = answer.result().is_ok() && self.is_durable() && !is_resent;
         let is_foreign = is_new && self.is_taken_for_copy(id, log_append_time, request.sent_at);
         let result =
             if is_foreign { Err(ErrorCode::DuplicateSequenceNumber) } else { answer.result() };

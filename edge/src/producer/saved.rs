@@ -2,7 +2,7 @@
 
 /// The state of a value in the store.
 #[derive(Clone, Copy, Default, PartialEq)]
-pub(super) enum Saved {
+pub(crate) enum Saved {
     /// A restart would find the state that memory has.
     #[default]
     Current,

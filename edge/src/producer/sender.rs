@@ -5,6 +5,7 @@ use crate::base::time::{NEVER, Time};
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::Producer;
+use crate::producer::checkpoint::Event;
 use crate::producer::isolation::Isolation;
 use crate::producer::partition::{Partition, Pipeline};
 use crate::schedule::Schedule;
@@ -118,8 +119,9 @@ impl Producer<'_> {
             };
             if self.partitions.get(id).is_some_and(is_wanted)
                 && let Some(partition) = self.partitions.get_mut(id)
-                && !core::mem::replace(&mut partition.checkpoint.wants_reservation, true)
+                && !partition.checkpoint.is_batch_due()
             {
+                partition.apply(Event::BatchDue);
                 cx.wake(Interest::Store);
             }
         }
@@ -128,7 +130,7 @@ impl Producer<'_> {
     /// Returns `true` if the next batch of a partition has its sequence numbers, or can take them.
     pub(super) fn is_numbered(&self, partition: &Partition) -> bool {
         self.producer_of(partition).is_valid()
-            && (partition.checkpoint.reserved > 0 || !self.is_durable())
+            && (partition.permit.numbered() > 0 || !self.is_durable())
     }
 
     /// Returns `true` if a partition has records for a broker, and no earlier batch holds them back.

@@ -3,7 +3,7 @@
 use crate::base::ids::ValueKey;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::checkpoint::{Check, Doubt, Verdict};
+use crate::producer::checkpoint::Event;
 use crate::producer::durable::whereabouts::Owner;
 use crate::producer::record::Target;
 use crate::producer::spool::{CensusState, LostRanges, StoredRecord};
@@ -57,10 +57,12 @@ impl Producer<'_> {
     pub(crate) fn needs_census(&self) -> bool {
         let is_cancelled = |missing, reserved| missing > 0 && reserved == 0;
         self.spool.census == CensusState::Needed
-            || self
-                .partitions
-                .values()
-                .any(|known| is_cancelled(known.checkpoint.missing, known.checkpoint.reserved))
+            || self.partitions.values().any(|known| {
+                is_cancelled(
+                    known.checkpoint.reservation().missing(),
+                    known.checkpoint.reservation().count(),
+                )
+            })
     }
 
     /// Begins a census. Also returns the number from which the store has to be read.
@@ -69,11 +71,10 @@ impl Producer<'_> {
         self.backlogs.values_mut().for_each(|backlog| backlog.begin_census());
         for partition in self.partitions.values_mut() {
             partition.appended = partition.next_to_queue();
-            let loaded =
-                partition.queue.count_before(&self.buffer, partition.checkpoint.reserved_end);
-            partition.checkpoint.missing = partition.checkpoint.reserved.saturating_sub(loaded);
-            partition.checkpoint.cancelled =
-                if partition.checkpoint.reserved == 0 { loaded } else { 0 };
+            let loaded = partition
+                .queue
+                .count_before(&self.buffer, partition.checkpoint.reservation().end());
+            partition.checkpoint.begin_census(loaded);
         }
         let oldest = self.spool.totals.oldest;
         let census = Census { numbering: Numbering::new(oldest), gaps: self.spool.lost.clone() };
@@ -103,22 +104,12 @@ impl Producer<'_> {
             Owner::Partition(id) => self
                 .partitions
                 .get_mut(id)
-                .filter(|known| record.number >= known.checkpoint.next)?,
+                .filter(|known| record.number >= known.checkpoint.progress().next())?,
         };
         partition.appended += 1;
         partition.is_pinned |= matches!(record.target, Some(Target::Index(_)));
-        let checkpoint = &mut partition.checkpoint;
-        if checkpoint.reserved == 0 {
-            checkpoint.cancelled += u32::from(record.number < checkpoint.reserved_end);
-        } else if record.number < checkpoint.reserved_end {
-            match checkpoint.missing.checked_sub(1) {
-                Some(missing) => checkpoint.missing = missing,
-                // A lost record is back, so it is unknown which ones the sequence numbers stand for.
-                None => {
-                    (checkpoint.doubt, checkpoint.check) =
-                        (Doubt::Rejected, Check::Answered(Verdict::UNKNOWN))
-                }
-            }
+        if !partition.checkpoint.count_record(record.number) {
+            partition.apply(Event::RecordReturned);
         }
         Some(())
     }
@@ -137,17 +128,11 @@ impl Producer<'_> {
 
         let mut accounted = totals.refused + totals.discarded;
         let mut has_missing = false;
-        for checkpoint in self.partitions.values_mut().map(|known| &mut known.checkpoint) {
-            accounted +=
-                u64::from(checkpoint.unsaved_delivered) + u64::from(checkpoint.unsaved_refused);
-            if checkpoint.reserved == 0 {
-                // If a reservation was cancelled during the pass, its records were counted like any others.
-                checkpoint.missing = 0;
-            } else if checkpoint.missing > 0 {
+        for partition in self.partitions.values_mut() {
+            accounted += partition.checkpoint.progress().unsaved();
+            if partition.checkpoint.end_census() {
                 has_missing = true;
-                if checkpoint.check == Check::Passed {
-                    checkpoint.check = Check::Pending;
-                }
+                partition.apply(Event::RecordsMissing);
             }
         }
         accounted += self.backlogs.ids().map(|id| self.pending(id)).sum::<u64>();

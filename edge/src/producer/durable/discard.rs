@@ -43,7 +43,8 @@ impl Producer<'_> {
                 && self.partitions_of(*id).all(|known| known.flights.is_empty())
         };
         let id = self.backlogs.ids().find(is_due)?;
-        for partition in self.partitions.values_mut().filter(|known| known.checkpoint.backlog == id)
+        for partition in
+            self.partitions.values_mut().filter(|known| known.checkpoint.backlog() == id)
         {
             while partition.queue.pop(&mut self.buffer).is_some() {}
         }

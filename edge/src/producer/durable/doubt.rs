@@ -4,20 +4,23 @@ use crate::base::wakers::Interest;
 use crate::cluster::topics::TopicTag;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::checkpoint::{Check, Doubt, Search};
+use crate::producer::checkpoint::findings::Search;
+use crate::producer::checkpoint::{Doubt, Event};
 use crate::producer::partition::Partition;
+use crate::producer::permit::{Gate, Permit};
 use crate::producer::record::PartitionId;
-use crate::producer::saved::Saved;
 
 impl Partition {
     /// Returns `true` if the store knows the sequence numbers of the next batch, and it cannot end up in the log twice unnoticed.
     pub(crate) fn is_cleared(&self) -> bool {
-        let checkpoint = &self.checkpoint;
-        // A broker recognizes a batch only if it is whole.
-        let may_repeat = checkpoint.is_recognizable && self.queue.len() >= checkpoint.reserved;
         self.flights.is_empty()
-            && checkpoint.saved == Saved::Current
-            && (checkpoint.check == Check::Passed || may_repeat)
+            && match self.permit {
+                Permit::Limited { gate: Gate::Open, .. } => true,
+                Permit::Limited { gate: Gate::OpenIfWhole, records, .. } => {
+                    self.queue.len() >= records
+                }
+                _ => false,
+            }
     }
 }
 
@@ -34,17 +37,14 @@ impl Producer<'_> {
     /// Begins anew in a topic that was recreated.
     fn follow_topic_id(&mut self, cx: &mut Context<'_>, id: PartitionId) -> Option<()> {
         let partition = self.partitions.get_mut(id).filter(|known| known.flights.is_empty())?;
-        let (old, new) = (partition.checkpoint.topic_tag, cx.topics.tag(partition.topic));
+        let (old, new) = (partition.checkpoint.topic_tag(), cx.topics.tag(partition.topic));
         if new == old || new == TopicTag::NONE {
             return None;
         }
-        partition.checkpoint.topic_tag = new;
         if old != TopicTag::NONE {
-            partition.checkpoint.log_offset = 0;
-            self.give_up_sequence(cx, id);
-        } else if partition.checkpoint.check == Check::Passed {
-            // The offset may be one of an earlier topic.
-            partition.checkpoint.check = Check::Pending;
+            self.give_up_sequence(cx, id, new);
+        } else {
+            partition.apply(Event::TopicIdentified(new));
         }
         Some(())
     }
@@ -54,20 +54,19 @@ impl Producer<'_> {
         let partition = self.partitions.get(id)?;
         let gets_whole =
             partition.queue.len() >= partition.reserved() || self.can_load_reserved(partition);
-        let checkpoint = &mut self.partitions.get_mut(id)?.checkpoint;
-        if now == 0 && checkpoint.reserved_at != 0 && checkpoint.check == Check::Passed {
-            // The next attempt has no timestamp, so brokers can forget it at any moment.
-            (checkpoint.reserved_at, checkpoint.saved) = (0, Saved::Behind);
+        let partition = self.partitions.get_mut(id)?;
+        let reservation = *partition.checkpoint.reservation();
+        if now == 0 && reservation.made_at() != 0 && partition.checkpoint.is_settled() {
+            partition.apply(Event::ClockLost);
             cx.wake(Interest::Store);
         }
-        let age = now.checked_sub(checkpoint.reserved_at).filter(|_| checkpoint.reserved_at != 0);
+        let age = now.checked_sub(reservation.made_at()).filter(|_| reservation.made_at() != 0);
         // The other half allows for clocks that differ.
-        checkpoint.is_recognizable = age
-            .is_some_and(|age| age < self.settings.deduplication_window / 2)
-            && (checkpoint.doubt, checkpoint.check) == (Doubt::Sent, Check::Pending)
-            && checkpoint.missing == 0
+        let is_recognizable = age.is_some_and(|age| age < self.settings.deduplication_window / 2)
+            && reservation.missing() == 0
             && gets_whole
-            && checkpoint.search == Search::default();
+            && partition.search() == Search::default();
+        partition.apply(Event::Aged { is_recognizable });
         Some(())
     }
 
@@ -82,19 +81,20 @@ impl Producer<'_> {
         sent_at: i64,
     ) -> bool {
         let Some(partition) = self.partitions.get_mut(id) else { return false };
-        core::mem::replace(&mut partition.checkpoint.has_create_time, timestamp < 0)
-            && (0..sent_at).contains(&timestamp)
+        let had_create_time = partition.checkpoint.has_create_time();
+        partition.checkpoint.set_create_time(timestamp < 0);
+        had_create_time && (0..sent_at).contains(&timestamp)
     }
 
     /// Takes back an attempt that is surely not in the log.
     pub(crate) fn retract_attempt(&mut self, id: PartitionId) {
         let Some(partition) = self.partitions.get_mut(id) else { return };
-        partition.checkpoint.doubt = partition.checkpoint.earlier_doubt;
-        if partition.checkpoint.doubt == Doubt::None {
+        partition.apply(Event::NotAppended);
+        if partition.checkpoint.doubt() == Doubt::None {
             partition.queue.forget_attempts(&mut self.buffer);
             // After a restart, a reservation is a doubt. Cancelling it after each retry would wear the flash out.
             if partition.failures == 0 {
-                partition.checkpoint.cancel_reservation();
+                partition.apply(Event::Cancel);
             }
         }
     }

@@ -8,6 +8,7 @@
 use crate::base::ids::{BacklogId, ValueKey};
 use crate::context::Context;
 use crate::producer::Producer;
+use crate::producer::checkpoint::Event;
 use crate::producer::durable::census::Numbering;
 use crate::producer::durable::whereabouts::Owner;
 use crate::producer::record::PartitionId;
@@ -112,35 +113,38 @@ impl Producer<'_> {
         let partition =
             self.partitions.get_mut(id).filter(|known| known.appended > known.completed)?;
         let checkpoint = &mut partition.checkpoint;
-        let was_reserved = number < checkpoint.reserved_end;
-        if number < checkpoint.done
+        let was_reserved = number < checkpoint.reservation().end();
+        if number < checkpoint.progress().done()
             || was_reserved && (pass.victim.is_some() || !partition.flights.is_empty())
         {
             return None;
         }
-        if was_reserved && checkpoint.reserved > 0 {
+        if was_reserved && checkpoint.reservation().count() > 0 {
             // The store has to know the new epoch first. Otherwise, later records would get these sequence numbers.
             if partition.has_attempt() {
                 self.distrust(cx, id, 0);
             }
             self.bump_epoch(cx, id);
-            self.partitions.get_mut(id)?.checkpoint.cancel_reservation();
+            self.partitions.get_mut(id)?.apply(Event::Cancel);
             pass.has_cancelled = true;
             return None;
         }
-        if number < checkpoint.next {
-            checkpoint.next = if was_reserved {
-                checkpoint.done
+        if number < checkpoint.progress().next() {
+            let next = if was_reserved {
+                checkpoint.progress().done()
             } else {
-                checkpoint.done.max(checkpoint.reserved_end)
+                checkpoint.progress().done().max(checkpoint.reservation().end())
             };
-            let kept = partition.queue.count_before(&self.buffer, checkpoint.next);
+            checkpoint.progress_mut().set_next(next);
+            let kept = partition.queue.count_before(&self.buffer, checkpoint.progress().next());
             partition.queue.truncate(&mut self.buffer, kept);
             self.spool.lacks_room = false;
         }
         partition.appended -= 1;
-        checkpoint.cancelled = checkpoint.cancelled.saturating_sub(was_reserved.into());
-        let backlog = checkpoint.backlog;
+        if was_reserved {
+            checkpoint.drop_cancelled();
+        }
+        let backlog = checkpoint.backlog();
         self.count_dropped(pass, backlog, number, was_reserved)
     }
 
@@ -180,16 +184,17 @@ impl Producer<'_> {
     pub(super) fn passes_floor(&mut self, id: PartitionId, number: u64) -> bool {
         let Some(partition) = self.partitions.get_mut(id) else { return false };
         let checkpoint = &mut partition.checkpoint;
-        let floor = self.backlogs.get(checkpoint.backlog).map_or(0, |known| known.floor());
-        checkpoint.waits_at_floor = false;
-        if (checkpoint.done.max(checkpoint.reserved_end) + 1..=number).contains(&floor)
+        let floor = self.backlogs.get(checkpoint.backlog()).map_or(0, |known| known.floor());
+        checkpoint.progress_mut().set_waits_at_floor(false);
+        if (checkpoint.progress().done().max(checkpoint.reservation().end()) + 1..=number)
+            .contains(&floor)
             && !checkpoint.is_format_1()
         {
             match partition.queue.first().and_then(|first| self.buffer.number(first)) {
-                Some(first) => checkpoint.waits_at_floor = first < floor,
-                None => checkpoint.skip_to(floor),
+                Some(first) => checkpoint.progress_mut().set_waits_at_floor(first < floor),
+                None => checkpoint.skip_dropped(floor),
             }
         }
-        !checkpoint.waits_at_floor
+        !checkpoint.progress().waits_at_floor()
     }
 }

@@ -25,7 +25,7 @@ impl Backlog {
 impl Producer<'_> {
     pub(super) fn is_short(&self, partition: &Partition) -> bool {
         partition.appended - partition.completed <= SHORT
-            && self.backlogs.get(partition.checkpoint.backlog).is_some_and(Backlog::is_short)
+            && self.backlogs.get(partition.checkpoint.backlog()).is_some_and(Backlog::is_short)
     }
 
     /// Returns the number of bytes that short backlogs may load now, or `None` if they need no pass of their own.

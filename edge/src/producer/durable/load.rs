@@ -6,13 +6,13 @@ use crate::base::bytes::copy;
 use crate::base::ids::BacklogId;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::checkpoint::{Check, Doubt};
+use crate::producer::checkpoint::{Doubt, Event};
 use crate::producer::durable::census::Numbering;
 use crate::producer::durable::whereabouts::Owner;
 use crate::producer::entry::{Entry, State};
 use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Target};
-use crate::producer::saved::Saved;
+
 use crate::producer::spool::{CensusState, StoredRecord};
 use core::ops::ControlFlow;
 
@@ -63,20 +63,20 @@ impl Partition {
     /// accepts them.
     fn accepts_load(&self) -> bool {
         let can_send =
-            (self.leader.is_some() || self.is_new) && self.checkpoint.doubt != Doubt::Migrated;
+            (self.leader.is_some() || self.is_new) && self.checkpoint.doubt() != Doubt::Migrated;
         self.skips_next() || can_send && (!self.keeps_failing() || self.queue.is_empty())
     }
 
     /// Returns `true` if the log surely has the next record to load. It is not known which sequence numbers missing ones had.
     pub(super) fn skips_next(&self) -> bool {
-        matches!(self.checkpoint.check, Check::Skipping(count) if count > self.checkpoint.missing)
+        self.checkpoint.left_to_skip() > self.checkpoint.reservation().missing()
             && self.queue.is_empty()
             && self.has_spilled()
     }
 
     /// Returns `true` if the next record to load already has a sequence number.
     fn loads_reserved(&self) -> bool {
-        self.checkpoint.reserved > self.queue.len() && self.wants_load()
+        self.checkpoint.reservation().count() > self.queue.len() && self.wants_load()
     }
 
     fn takes_next(&self, is_for_reserved: bool) -> bool {
@@ -86,7 +86,7 @@ impl Partition {
     pub(super) fn wants_load(&self) -> bool {
         self.has_spilled()
             && self.accepts_load()
-            && (!self.checkpoint.waits_at_floor || self.queue.is_empty())
+            && (!self.checkpoint.progress().waits_at_floor() || self.queue.is_empty())
     }
 }
 
@@ -152,7 +152,8 @@ impl Producer<'_> {
             {
                 while partition.queue.pop(&mut self.buffer).is_some() {}
                 partition.rewind();
-                partition.checkpoint.next = partition.checkpoint.done;
+                let done = partition.checkpoint.progress().done();
+                partition.checkpoint.progress_mut().set_next(done);
                 self.spool.lacks_room = false;
             }
         }
@@ -200,9 +201,10 @@ impl Producer<'_> {
                 .get(id)
                 .is_some_and(|known| allowance.is_none() || self.is_short(known));
             let Some(partition) = self.partitions.get_mut(id) else { continue };
-            partition.checkpoint.is_loading = takes_part && partition.takes_next(is_for_reserved);
-            if partition.checkpoint.is_loading {
-                (start, takers) = (start.min(partition.checkpoint.next), takers + 1);
+            let is_loading = takes_part && partition.takes_next(is_for_reserved);
+            partition.checkpoint.progress_mut().set_loading(is_loading);
+            if partition.checkpoint.progress().is_loading() {
+                (start, takers) = (start.min(partition.checkpoint.progress().next()), takers + 1);
                 has_format_1 |= partition.checkpoint.is_format_1();
             }
         }
@@ -283,24 +285,21 @@ impl Producer<'_> {
             return Some(());
         };
         let partition = self.partitions.get_mut(id)?;
-        if partition.checkpoint.is_loading {
+        if partition.checkpoint.progress().is_loading() {
             // The pass should have met all of its earlier records.
             self.spool.census = CensusState::Needed;
             return None;
         }
         if !partition.has_records() {
             partition.is_pinned = false;
-            partition.checkpoint.done = record.number;
-            if partition.checkpoint.saved == Saved::Current {
-                partition.checkpoint.reported = record.number;
-            }
+            partition.checkpoint.continue_at(record.number);
         }
         if partition.leader.is_none() {
             cx.topics.invalidate(partition.topic);
         }
         partition.is_pinned |= matches!(record.target, Some(Target::Index(_)));
         if !partition.has_spilled() {
-            partition.checkpoint.next = record.number;
+            partition.checkpoint.progress_mut().set_next(record.number);
             if partition.accepts_load() && self.passes_floor(id, record.number) {
                 self.enqueue_stored(cx, pass, record, id)?;
             }
@@ -323,17 +322,14 @@ impl Producer<'_> {
         id: PartitionId,
     ) -> Option<()> {
         let checkpoint = &self.partitions.get(id)?.checkpoint;
-        if !checkpoint.is_loading || record.number < checkpoint.next {
+        if !checkpoint.progress().is_loading() || record.number < checkpoint.progress().next() {
             return Some(());
         }
-        self.pass_gap(checkpoint.is_format_1() && record.number > checkpoint.next)?;
+        self.pass_gap(checkpoint.is_format_1() && record.number > checkpoint.progress().next())?;
         let partition = self.partitions.get_mut(id)?;
-        if partition.skips_next()
-            && let Check::Skipping(count) = &mut partition.checkpoint.check
-        {
-            *count -= 1;
-            partition.checkpoint.next = record.number + 1;
-            partition.checkpoint.complete(record.number, true);
+        if partition.skips_next() {
+            partition.checkpoint.progress_mut().set_next(record.number + 1);
+            partition.apply(Event::Skipped(record.number));
             partition.advance(true);
             #[cfg(feature = "std")]
             if let Some(index) = record.number.checked_sub(self.outcomes.first()) {
@@ -343,8 +339,9 @@ impl Producer<'_> {
             self.enqueue_stored(cx, pass, record, id)?;
         }
         let partition = self.partitions.get_mut(id)?;
-        partition.checkpoint.is_loading = partition.takes_next(pass.is_for_reserved);
-        pass.takers -= u32::from(!partition.checkpoint.is_loading);
+        let is_loading = partition.takes_next(pass.is_for_reserved);
+        partition.checkpoint.progress_mut().set_loading(is_loading);
+        pass.takers -= u32::from(!partition.checkpoint.progress().is_loading());
         Some(())
     }
 
@@ -374,7 +371,7 @@ impl Producer<'_> {
         copy(record.bytes, bytes);
         *number = record.number.to_ne_bytes();
         self.enqueue(cx, position?, entry, id);
-        self.partitions.get_mut(id)?.checkpoint.next = record.number + 1;
+        self.partitions.get_mut(id)?.checkpoint.progress_mut().set_next(record.number + 1);
         Some(())
     }
 
@@ -390,8 +387,9 @@ impl Producer<'_> {
             backlog.advance_to(pass.reached);
         }
         for checkpoint in self.partitions.values_mut().map(|known| &mut known.checkpoint) {
-            if checkpoint.is_loading && !checkpoint.is_format_1() {
-                checkpoint.next = checkpoint.next.max(pass.reached);
+            if checkpoint.progress().is_loading() && !checkpoint.is_format_1() {
+                let next = checkpoint.progress().next().max(pass.reached);
+                checkpoint.progress_mut().set_next(next);
             }
         }
     }

@@ -6,8 +6,9 @@ use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::ValueKey;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::checkpoint::{Check, Verdict};
-use crate::producer::entry::{Entry, Position, State};
+use crate::producer::checkpoint::findings::Verdict;
+use crate::producer::checkpoint::{Event, State};
+use crate::producer::entry::{self, Entry, Position};
 use crate::producer::record::PartitionId;
 use crate::producer::spool::{CensusState, StoredRecord};
 use core::ops::{ControlFlow, Range};
@@ -39,13 +40,15 @@ impl Producer<'_> {
     pub(crate) fn next_comparison(&self) -> Option<Comparison> {
         self.partitions.iter().find_map(|(partition, known)| {
             let checkpoint = &known.checkpoint;
-            let Check::Answered(Verdict::HasIfEqual { first, count, .. }) = checkpoint.check else {
+            let State::Answered(_, Verdict::HasIfEqual { first, count, .. }) = *checkpoint.state()
+            else {
                 return None;
             };
-            let numbers = checkpoint.done + u64::from(first)..checkpoint.done + u64::from(count);
+            let numbers = checkpoint.progress().done() + u64::from(first)
+                ..checkpoint.progress().done() + u64::from(count);
             Some(Comparison {
                 partition,
-                key: checkpoint.key,
+                key: checkpoint.key(),
                 numbers,
                 digest: Fingerprint::default(),
             })
@@ -59,7 +62,8 @@ impl Producer<'_> {
     ) -> Option<()> {
         let id = comparison.partition;
         let checkpoint = &self.partitions.get(id)?.checkpoint;
-        let Check::Answered(Verdict::HasIfEqual { count, digest, is_exact, .. }) = checkpoint.check
+        let State::Answered(_, Verdict::HasIfEqual { count, digest, is_exact, .. }) =
+            *checkpoint.state()
         else {
             return None;
         };
@@ -67,9 +71,9 @@ impl Producer<'_> {
         let verdict = if is_equal { Verdict::Has { count, is_exact } } else { Verdict::UNKNOWN };
         if is_equal && is_exact {
             // The later records were never sent, so it does not matter if some of them are missing.
-            let checkpoint = &mut self.partitions.get_mut(id)?.checkpoint;
-            (checkpoint.reserved, checkpoint.reserved_end) = (count, comparison.numbers.end);
-            if checkpoint.missing > 0 {
+            let partition = self.partitions.get_mut(id)?;
+            partition.apply(Event::Shorten { count, end: comparison.numbers.end });
+            if partition.checkpoint.reservation().missing() > 0 {
                 self.spool.census = CensusState::Needed;
             }
         }
@@ -81,7 +85,7 @@ impl Producer<'_> {
     pub(crate) fn reserve_scratch(&mut self, partition: PartitionId) {
         let size = self.settings.request_size;
         (1..=4).rev().find_map(|quarters| {
-            self.allocate(Entry::new(State::Scratch { partition }, size / 4 * quarters))
+            self.allocate(Entry::new(entry::State::Scratch { partition }, size / 4 * quarters))
         });
     }
 
@@ -99,7 +103,7 @@ impl Producer<'_> {
     fn find_scratch(&self, partition: PartitionId) -> Option<Position> {
         let mut entries = self.buffer.entries(self.buffer.oldest());
         entries
-            .find(|(_, entry)| entry.state == State::Scratch { partition })
+            .find(|(_, entry)| entry.state == entry::State::Scratch { partition })
             .map(|(position, _)| position)
     }
 }

@@ -61,7 +61,7 @@ impl Producer<'_> {
         self.backlogs.set_topic(id, topic);
         for slot in self.partitions.ids() {
             if let Some(partition) =
-                self.partitions.get_mut(slot).filter(|known| known.checkpoint.backlog == id)
+                self.partitions.get_mut(slot).filter(|known| known.checkpoint.backlog() == id)
             {
                 (partition.topic, partition.is_new) = (topic, false);
                 partition.set_leader(None);

@@ -5,7 +5,8 @@ use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::Producer;
-use crate::producer::checkpoint::{Check, Doubt, Findings, Search, Verdict};
+use crate::producer::checkpoint::findings::{Findings, Search, Verdict};
+use crate::producer::checkpoint::{Doubt, Event, State};
 use crate::producer::identity::ProducerEpoch;
 use crate::producer::partition::Partition;
 use crate::producer::record::PartitionId;
@@ -16,31 +17,28 @@ impl Partition {
     /// Returns the leader, if it has to be asked which records it has.
     pub(crate) fn recovers_at(&self) -> Option<NodeId> {
         self.leader.filter(|_| {
-            self.has_records()
-                && self.checkpoint.check == Check::Pending
-                && !self.checkpoint.is_recognizable
-                && self.flights.is_empty()
+            self.has_records() && self.checkpoint.findings().is_some() && self.flights.is_empty()
         })
     }
 
     pub(crate) fn findings(&self) -> Findings {
-        self.checkpoint.findings
+        self.checkpoint.findings().copied().unwrap_or_default()
     }
 
     pub(crate) fn doubt(&self) -> Doubt {
-        self.checkpoint.doubt
+        self.checkpoint.doubt()
     }
 
     pub(crate) fn reserved(&self) -> u32 {
-        self.checkpoint.reserved
+        self.checkpoint.reservation().count()
     }
 
     pub(crate) fn log_offset(&self) -> i64 {
-        self.checkpoint.log_offset
+        self.log_offset
     }
 
     pub(crate) fn search(&self) -> Search {
-        self.checkpoint.search
+        self.checkpoint.search()
     }
 
     /// Returns the distance from the oldest incomplete record to the one with a sequence number.
@@ -70,7 +68,7 @@ impl Producer<'_> {
         if let Some(partition) =
             self.partitions.get_mut(id).filter(|known| known.doubt() == Doubt::None)
         {
-            partition.checkpoint.log_offset = offset;
+            partition.log_offset = offset;
         }
     }
 
@@ -97,29 +95,29 @@ impl Producer<'_> {
         verdict: Verdict,
     ) {
         if let Some(partition) = self.partitions.get_mut(id) {
-            partition.checkpoint.check = Check::Answered(verdict);
-            partition.checkpoint.findings = Findings::default();
+            partition.apply(Event::Answered(verdict));
             cx.wake(Interest::Store);
         }
     }
 
     pub(crate) fn set_findings(&mut self, id: PartitionId, findings: Findings) {
         if let Some(partition) = self.partitions.get_mut(id) {
-            partition.checkpoint.findings = findings;
+            partition.checkpoint.set_findings(findings);
         }
     }
 
     /// Notes the progress of a recovery: the log has none of the reserved records before `offset`, unless there is a hole.
     pub(crate) fn set_search(&mut self, id: PartitionId, offset: i64, search: Search) {
-        if let Some(Partition { checkpoint, .. }) = self.partitions.get_mut(id) {
-            (checkpoint.log_offset, checkpoint.search) = (offset, search);
+        if let Some(partition) = self.partitions.get_mut(id) {
+            partition.log_offset = offset;
+            partition.checkpoint.set_search(search);
         }
     }
 
     /// Has the store save that progress.
     pub(crate) fn save_search(&mut self, cx: &mut Context<'_>, id: PartitionId) {
         if let Some(partition) = self.partitions.get_mut(id) {
-            partition.checkpoint.saved = Saved::Behind;
+            partition.apply(Event::SearchAdvanced);
             cx.wake(Interest::Store);
         }
     }
@@ -131,18 +129,22 @@ impl Producer<'_> {
 
     fn advance_reservation(&mut self, cx: &mut Context<'_>, id: PartitionId) -> Option<()> {
         let partition = self.partitions.get_mut(id).filter(|known| known.flights.is_empty())?;
-        match partition.checkpoint.check {
-            Check::Passed if partition.checkpoint.wants_reservation => self.reserve(cx, id),
-            Check::Answered(Verdict::Has { count, is_exact }) => {
+        match *partition.checkpoint.state() {
+            State::Idle | State::Reserved | State::Sent if partition.checkpoint.is_batch_due() => {
+                self.reserve(cx, id)
+            }
+            State::Answered(_, Verdict::Has { count, is_exact }) => {
                 self.skip_delivered(cx, id, count, is_exact)
             }
-            Check::Answered(Verdict::Behind) => self.pass_check(cx, id, true),
-            Check::Answered(Verdict::Foreign) => {
+            State::Answered(_, Verdict::Behind) => self.pass_check(cx, id, true),
+            State::Answered(_, Verdict::Foreign) => {
                 self.identity.renounce();
                 self.distrust(cx, id, 0);
                 self.pass_check(cx, id, true)
             }
-            Check::Skipping(count) if !partition.skips_next() => self.end_skipping(cx, id, count),
+            State::Skipping(_, count) if !partition.skips_next() => {
+                self.end_skipping(cx, id, count)
+            }
             _ => None,
         }
     }
@@ -153,7 +155,7 @@ impl Producer<'_> {
         let (partition, current) = (self.partitions.get_mut(id)?, self.identity.current());
         let is_discarded = self
             .backlogs
-            .get(partition.checkpoint.backlog)
+            .get(partition.checkpoint.backlog())
             .is_some_and(|known| known.is_discarded());
         if is_discarded
             || !current.is_valid()
@@ -162,13 +164,12 @@ impl Producer<'_> {
         {
             return None;
         }
-        (partition.checkpoint.wants_reservation, partition.checkpoint.is_uncertain) =
-            (false, false);
+        partition.apply(Event::BatchGone);
         let last = match count < partition.queue.len() {
             true => partition.queue.positions(&self.buffer).nth(count as usize - 1),
             false => partition.queue.last(),
         };
-        partition.checkpoint.reserve(count, self.buffer.number(last?)? + 1);
+        let (end, mut made_at) = (self.buffer.number(last?)? + 1, 0);
         if self.settings.deduplication_window > 0 {
             // Brokers forget a producer by the timestamp of its last batch.
             let backdated = partition
@@ -176,11 +177,9 @@ impl Producer<'_> {
                 .positions(&self.buffer)
                 .filter_map(|position| self.buffer.timestamp(position));
             let oldest = backdated.min().and_then(|millis| (millis as u64 / 1_000).try_into().ok());
-            partition.checkpoint.reserved_at =
-                cx.clock.trusted_seconds().min(oldest.unwrap_or(u32::MAX));
-        } else {
-            partition.checkpoint.reserved_at = 0;
+            made_at = cx.clock.trusted_seconds().min(oldest.unwrap_or(u32::MAX));
         }
+        partition.apply(Event::Reserve { count, end, made_at });
         if partition.producer.id != current.id {
             (partition.producer, partition.sequence) = (current, 0);
         }
@@ -196,17 +195,13 @@ impl Producer<'_> {
         is_exact: bool,
     ) -> Option<()> {
         let partition = self.partitions.get_mut(id)?;
-        let checkpoint = &mut partition.checkpoint;
+        let reservation = *partition.checkpoint.reservation();
         let is_ambiguous =
-            !is_exact && checkpoint.doubt != Doubt::None && count < checkpoint.reserved;
-        if checkpoint.doubt == Doubt::Rejected && count > 0 {
-            // That explains the rejection.
-            checkpoint.doubt = Doubt::Sent;
-        }
-        let loaded = count.saturating_sub(checkpoint.missing).min(partition.queue.len());
-        checkpoint.check = Check::Skipping(count - loaded);
-        let (end, sure) =
-            (partition.completed + u64::from(loaded), count.saturating_sub(checkpoint.missing));
+            !is_exact && partition.doubt() != Doubt::None && count < reservation.count();
+        let sure = count.saturating_sub(reservation.missing());
+        let loaded = sure.min(partition.queue.len());
+        partition.apply(Event::Skip { found: count, left: count - loaded });
+        let end = partition.completed + u64::from(loaded);
         if is_ambiguous {
             self.distrust(cx, id, sure);
         }
@@ -218,14 +213,15 @@ impl Producer<'_> {
 
     /// Deals with the last `count` sequence numbers in the log, which may be those of missing records.
     fn end_skipping(&mut self, cx: &mut Context<'_>, id: PartitionId, count: u32) -> Option<()> {
-        let checkpoint = &mut self.partitions.get_mut(id)?.checkpoint;
+        let partition = self.partitions.get_mut(id)?;
+        let (reserved, missing) =
+            (partition.reserved(), partition.checkpoint.reservation().missing());
         let must_renumber = count > 0
-            || checkpoint.missing > 0
-            || matches!(checkpoint.doubt, Doubt::Rejected | Doubt::Migrated);
-        if count == checkpoint.reserved && count == checkpoint.missing {
-            // They were delivered before the store lost them.
-            checkpoint.unsaved_delivered += core::mem::take(&mut checkpoint.missing);
-        } else if count > 0 && checkpoint.reserved > checkpoint.missing {
+            || missing > 0
+            || matches!(partition.doubt(), Doubt::Rejected | Doubt::Migrated);
+        if count > 0 && count == reserved && count == missing {
+            partition.apply(Event::SkippedMissing);
+        } else if count > 0 && reserved > missing {
             self.distrust(cx, id, 0);
         }
         self.pass_check(cx, id, must_renumber)
@@ -239,23 +235,16 @@ impl Producer<'_> {
         must_renumber: bool,
     ) -> Option<()> {
         let partition = self.partitions.get_mut(id)?;
-        // A migrated partition has yet to learn where the log ends.
-        let is_migrated = partition.doubt() == Doubt::Migrated;
-        partition.checkpoint.check = if is_migrated { Check::Pending } else { Check::Passed };
+        let search = partition.search();
+        partition.apply(Event::Settled);
         partition.rewind();
-        let search = core::mem::take(&mut partition.checkpoint.search);
-        if search != Search::default() {
-            partition.checkpoint.saved = Saved::Behind;
-        }
         if search.end > 0 {
             // If the power fails before the next attempt, the reservation would cost another search.
             partition.queue.forget_attempts(&mut self.buffer);
-            partition.checkpoint.cancel_reservation();
+            partition.apply(Event::Cancel);
         }
         if must_renumber {
             partition.drop_producer(&mut self.identity);
-        } else if partition.reserved() == 0 {
-            partition.checkpoint.doubt = Doubt::None;
         }
         if !partition.has_records() {
             // No acknowledgement will follow.

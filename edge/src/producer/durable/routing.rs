@@ -5,10 +5,10 @@ use crate::base::time::Time;
 use crate::context::Context;
 use crate::producer::Producer;
 use crate::producer::backlog::Origin;
-use crate::producer::checkpoint::{Checkpoint, Source};
+use crate::producer::checkpoint::snapshot::Source;
+use crate::producer::checkpoint::{Checkpoint, Event};
 use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Target};
-use crate::producer::saved::Saved;
 
 /// The number of failures after which a partition no longer holds up its topic's other records. It outlasts a leader election.
 const STUCK: u8 = 10;
@@ -18,8 +18,8 @@ const HEAD_START: Time = 30_000;
 impl Partition {
     /// Returns `true` if a routing with up to `count` partitions can give records of a backlog to this one.
     fn is_routed_by(&self, backlog: BacklogId, count: i32) -> bool {
-        self.checkpoint.backlog == backlog
-            && matches!(self.checkpoint.source, Source::Index(index) if index < count)
+        self.checkpoint.backlog() == backlog
+            && matches!(self.checkpoint.source(), Source::Index(index) if index < count)
     }
 }
 
@@ -78,7 +78,7 @@ impl Producer<'_> {
         // Missing partitions can wait for ever, so they also leave one for a topic that has yet to come.
         let has_missing = || {
             self.partitions.values().any(|known| {
-                let backlog = self.backlogs.get(known.checkpoint.backlog);
+                let backlog = self.backlogs.get(known.checkpoint.backlog());
                 backlog
                     .is_some_and(|backlog| (1..=known.index()).contains(&backlog.routing().count))
             })
@@ -104,10 +104,7 @@ impl Producer<'_> {
             (self.partition_vacancy(backlog, self.has_spare_slot())?, self.backlogs.get(backlog)?);
         let mut partition =
             Partition::new(owner.topic(), Target::Index(index), 0, self.settings.batch_size);
-        partition.checkpoint = Checkpoint {
-            saved: Saved::Behind,
-            ..Checkpoint::new(backlog, Source::Index(index), first)
-        };
+        partition.set_checkpoint(Checkpoint::new(backlog, Source::Index(index), first));
         // Recovery takes the partition that has waited longest, so those of short backlogs come first.
         partition.retry_at = cx.now().saturating_sub(if owner.is_short() { HEAD_START } else { 0 });
         let is_first = self.partitions_at(owner.topic(), partition.target).next().is_none();
@@ -183,9 +180,9 @@ impl Producer<'_> {
         for partition in
             self.partitions.values_mut().filter(|known| known.is_idle() && matches(known))
         {
-            (partition.checkpoint.is_retired, partition.checkpoint.saved) = (true, Saved::Behind);
+            partition.apply(Event::Retire);
             // From now on, only the cursor says that its records are complete.
-            if let Some(backlog) = self.backlogs.get_mut(partition.checkpoint.backlog) {
+            if let Some(backlog) = self.backlogs.get_mut(partition.checkpoint.backlog()) {
                 backlog.save_cursor();
             }
             has_retired = true;
@@ -201,9 +198,10 @@ impl Producer<'_> {
         if let Some(backlog) = self.backlogs.get_mut(id) {
             backlog.retire();
         }
-        for partition in self.partitions.values_mut().filter(|known| known.checkpoint.backlog == id)
+        for partition in
+            self.partitions.values_mut().filter(|known| known.checkpoint.backlog() == id)
         {
-            (partition.checkpoint.is_retired, partition.checkpoint.saved) = (true, Saved::Behind);
+            partition.apply(Event::Retire);
         }
         self.identity.bump();
     }

@@ -2,46 +2,20 @@
 
 use crate::base::ids::{BacklogId, TopicId, ValueKey};
 use crate::base::wakers::Interest;
-use crate::cluster::topics::TopicTag;
+use crate::producer::checkpoint::snapshot::{PartitionSnapshot, Source};
+use crate::producer::checkpoint::{Checkpoint, Doubt, Event};
+
 use crate::context::Context;
 use crate::producer::backlog::{Backlog, BacklogSnapshot};
-use crate::producer::checkpoint::{Check, Checkpoint, Doubt, Search, Source};
 use crate::producer::identity::ProducerEpoch;
 use crate::producer::partition::Partition;
-use crate::producer::record::{PartitionId, Target};
+use crate::producer::record::PartitionId;
 use crate::producer::saved::Saved;
 use crate::producer::spool::Totals;
 use crate::producer::topic::ProducedTopic;
 use crate::producer::{Mode, Producer};
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
-
-/// The fields of a partition that survive a restart.
-pub(crate) struct PartitionSnapshot {
-    pub(crate) backlog: ValueKey,
-    pub(crate) source: Source,
-    pub(crate) target: Target,
-    pub(crate) cluster_changes: u32,
-    pub(crate) producer: ProducerEpoch,
-    pub(crate) sequence: i32,
-    pub(crate) done: u64,
-    pub(crate) reserved: u32,
-    pub(crate) reserved_end: u64,
-    pub(crate) log_offset: i64,
-    pub(crate) is_migrated: bool,
-    pub(crate) is_uncertain: bool,
-    pub(crate) has_create_time: bool,
-    pub(crate) topic_tag: TopicTag,
-    pub(crate) reserved_at: u32,
-    pub(crate) search: Search,
-}
-
-impl PartitionSnapshot {
-    /// Leaves out the fields that only save round trips.
-    pub(crate) fn shorten(&mut self) {
-        (self.topic_tag, self.reserved_at, self.search.end) = (TopicTag::NONE, 0, 0);
-    }
-}
 
 /// A part of the producer that has a value in the store.
 #[derive(Clone, Copy)]
@@ -74,21 +48,22 @@ impl Producer<'_> {
             .partitions
             .ids_after(last)
             .filter_map(|id| Some((id, &self.partitions.get(id)?.checkpoint)));
-        let (id, checkpoint) = later
-            .find(|(_, known)| known.saved == Saved::Behind && known.is_retired == is_retired)?;
+        let (id, checkpoint) = later.find(|(_, known)| {
+            known.saved() == Saved::Behind && known.is_retired() == is_retired
+        })?;
         // Only a partition with missing records can need a census between two passes.
-        (checkpoint.missing == 0).then_some((Part::Partition(id), checkpoint.key))
+        (checkpoint.reservation().missing() == 0).then_some((Part::Partition(id), checkpoint.key()))
     }
 
     pub(crate) fn is_retired(&self, id: PartitionId) -> bool {
-        self.partitions.get(id).is_some_and(|known| known.checkpoint.is_retired)
+        self.partitions.get(id).is_some_and(|known| known.checkpoint.is_retired())
     }
 
     fn unsaved_partition(&self, is_retired: bool) -> Option<(Part, Option<ValueKey>)> {
         let id = self.partitions.position(|known| {
-            known.checkpoint.saved == Saved::Behind && known.checkpoint.is_retired == is_retired
+            known.checkpoint.saved() == Saved::Behind && known.checkpoint.is_retired() == is_retired
         })?;
-        Some((Part::Partition(id), self.partitions.get(id)?.checkpoint.key))
+        Some((Part::Partition(id), self.partitions.get(id)?.checkpoint.key()))
     }
 
     fn unsaved_backlog(&self, is_retired: bool) -> Option<(Part, Option<ValueKey>)> {
@@ -130,36 +105,41 @@ impl Producer<'_> {
         id: PartitionId,
         key: ValueKey,
     ) -> Option<PartitionSnapshot> {
-        let Partition { checkpoint, target, producer, sequence, .. } =
-            self.partitions.get_mut(id)?;
-        if checkpoint.is_retired {
-            if let Some(backlog) = self.backlogs.get_mut(checkpoint.backlog) {
+        let partition = self.partitions.get_mut(id)?;
+        let checkpoint = &mut partition.checkpoint;
+        if checkpoint.is_retired() {
+            if let Some(backlog) = self.backlogs.get_mut(checkpoint.backlog()) {
                 backlog.remove_slot();
             }
             self.partitions.remove(id);
             return None;
         }
-        (checkpoint.key, checkpoint.saved) = (Some(key), Saved::Unsynced);
-        self.spool.totals.delivered +=
-            u64::from(core::mem::take(&mut checkpoint.unsaved_delivered));
-        self.spool.totals.refused += u64::from(core::mem::take(&mut checkpoint.unsaved_refused));
+        let (delivered, refused) = checkpoint.take_unsaved();
+        self.spool.totals.delivered += u64::from(delivered);
+        self.spool.totals.refused += u64::from(refused);
+        partition.apply(Event::Saving(key));
+        let Partition { checkpoint, target, producer, sequence, log_offset, .. } = partition;
         Some(PartitionSnapshot {
-            backlog: self.backlogs.get(checkpoint.backlog)?.key()?,
-            source: checkpoint.source,
+            backlog: self.backlogs.get(checkpoint.backlog())?.key()?,
+            source: checkpoint.source(),
             target: *target,
             cluster_changes: cx.cluster.changes(),
             producer: *producer,
             sequence: *sequence,
-            done: checkpoint.done,
-            reserved: checkpoint.reserved,
-            reserved_end: checkpoint.reserved_end,
-            log_offset: checkpoint.log_offset,
-            is_migrated: checkpoint.doubt == Doubt::Migrated,
-            is_uncertain: checkpoint.is_uncertain,
-            has_create_time: checkpoint.has_create_time,
-            topic_tag: checkpoint.topic_tag,
-            reserved_at: if checkpoint.reserved > 0 { checkpoint.reserved_at } else { 0 },
-            search: checkpoint.search,
+            done: checkpoint.progress().done(),
+            reserved: checkpoint.reservation().count(),
+            reserved_end: checkpoint.reservation().end(),
+            log_offset: *log_offset,
+            is_migrated: checkpoint.doubt() == Doubt::Migrated,
+            is_uncertain: checkpoint.is_uncertain(),
+            has_create_time: checkpoint.has_create_time(),
+            topic_tag: checkpoint.topic_tag(),
+            reserved_at: if checkpoint.reservation().count() > 0 {
+                checkpoint.reservation().made_at()
+            } else {
+                0
+            },
+            search: checkpoint.search(),
         })
     }
 
@@ -174,19 +154,16 @@ impl Producer<'_> {
             }
         }
         for partition in self.partitions.values_mut() {
+            partition.apply(Event::Synced);
             let (has_records, checkpoint) = (partition.has_records(), &mut partition.checkpoint);
-            if checkpoint.saved == Saved::Unsynced {
-                checkpoint.saved.sync();
-                checkpoint.reported = checkpoint.done;
-            }
-            if let Some(backlog) = self.backlogs.get(checkpoint.backlog)
-                && checkpoint.done >= checkpoint.reserved_end
+            if let Some(backlog) = self.backlogs.get(checkpoint.backlog())
+                && checkpoint.progress().done() >= checkpoint.reservation().end()
                 && !checkpoint.is_format_1()
             {
-                checkpoint.skip_to(backlog.floor());
+                checkpoint.skip_dropped(backlog.floor());
             }
-            if !checkpoint.is_format_1() && (has_records || checkpoint.saved != Saved::Current) {
-                oldest = oldest.min(checkpoint.reported);
+            if !checkpoint.is_format_1() && (has_records || checkpoint.saved() != Saved::Current) {
+                oldest = oldest.min(checkpoint.progress().reported());
             }
         }
         let totals = &mut self.spool.totals;
@@ -235,60 +212,37 @@ impl Producer<'_> {
         snapshot: &PartitionSnapshot,
     ) -> Result<(), Limit> {
         let PartitionSnapshot {
-            source,
-            target,
-            producer,
-            sequence,
-            reserved,
-            reserved_end,
-            log_offset,
-            is_uncertain,
-            has_create_time,
-            topic_tag,
-            reserved_at,
-            search,
-            ..
+            source, target, producer, sequence, reserved_end, log_offset, ..
         } = *snapshot;
         let backlog = self.backlogs.with_key(snapshot.backlog);
-        let doubt = match reserved {
-            0 => Doubt::None,
-            _ if snapshot.is_migrated => Doubt::Migrated,
-            _ => Doubt::Sent,
-        };
-        let new = Checkpoint::new(backlog.unwrap_or(BacklogId::NONE), source, snapshot.done);
-        let mut checkpoint = Checkpoint {
-            key: Some(key),
-            reserved,
-            reserved_end,
-            log_offset,
-            doubt,
-            is_uncertain,
-            has_create_time,
-            topic_tag,
-            reserved_at,
-            search,
-            // Only a partition that has had an acknowledgement knows an offset in the log.
-            check: if reserved == 0 && sequence > 0 { Check::Passed } else { Check::Pending },
-            ..new
-        };
+        let mut checkpoint = Checkpoint::restore(backlog.unwrap_or(BacklogId::NONE), key, snapshot);
         match backlog.and_then(|id| self.backlogs.get_mut(id)) {
             // The cursor had passed the reserved records, and each partition that existed then was saved.
             Some(backlog) if source != Source::Format1 => backlog.advance_to(reserved_end),
             Some(_) => {}
-            None => (checkpoint.is_retired, checkpoint.saved) = (true, Saved::Behind),
+            None => checkpoint.apply(Event::Retire),
         }
         let new = Partition::new(TopicId::NONE, target, 0, self.settings.batch_size);
         let is_closed = source != Source::Index(new.index());
         // Format 1 does not say whether its records have asked for the index.
         let is_sticky = self
             .backlogs
-            .get(checkpoint.backlog)
+            .get(checkpoint.backlog())
             .is_some_and(|known| known.routing().sticky == new.index());
         let is_pinned = source == Source::Format1 && !is_sticky;
         let id = self.partitions.vacancy().ok_or(Limit::ProducerPartitions)?;
         self.insert_partition(
             id,
-            Partition { producer, sequence, checkpoint, is_closed, is_pinned, ..new },
+            Partition {
+                producer,
+                sequence,
+                log_offset,
+                permit: checkpoint.permit(),
+                checkpoint,
+                is_closed,
+                is_pinned,
+                ..new
+            },
         );
 
         if snapshot.cluster_changes != cx.cluster.changes() {

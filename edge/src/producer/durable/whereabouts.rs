@@ -2,8 +2,8 @@
 
 use crate::base::ids::{BacklogId, TopicId};
 use crate::producer::Producer;
+use crate::producer::checkpoint::snapshot::Source;
 
-use crate::producer::checkpoint::Source;
 use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Place, Target, Ticket};
 use crate::producer::spool::StoredRecord;
@@ -26,9 +26,9 @@ impl Producer<'_> {
             }
             None => {
                 let owns = |Partition { checkpoint, .. }: &Partition| {
-                    checkpoint.key == key
+                    checkpoint.key() == key
                         && checkpoint.is_format_1()
-                        && record.number >= checkpoint.reported
+                        && record.number >= checkpoint.progress().reported()
                 };
                 self.partitions.position(owns).map(Owner::Partition)
             }
@@ -43,14 +43,15 @@ impl Producer<'_> {
         }
         let partition = self.routed_partition(id, index)?;
         let checkpoint = &self.partitions.get(partition)?.checkpoint;
-        let is_dropped = (checkpoint.reserved_end..backlog.floor()).contains(&number);
-        (number >= checkpoint.reported && !is_dropped).then_some(Owner::Partition(partition))
+        let is_dropped = (checkpoint.reservation().end()..backlog.floor()).contains(&number);
+        (number >= checkpoint.progress().reported() && !is_dropped)
+            .then_some(Owner::Partition(partition))
     }
 
     /// Returns the slot for the records that a backlog routes to `index`.
     pub(super) fn routed_partition(&self, id: BacklogId, index: i32) -> Option<PartitionId> {
         let is_routed = |known: &Partition| {
-            known.checkpoint.backlog == id && known.checkpoint.source == Source::Index(index)
+            known.checkpoint.backlog() == id && known.checkpoint.source() == Source::Index(index)
         };
         let backlog = self.backlogs.get(id)?;
         let found = self
@@ -65,13 +66,13 @@ impl Producer<'_> {
         let topic = self.topic_of(id).unwrap_or(TopicId::NONE);
         self.partitions_in(topic)
             .map(|(_, known)| known)
-            .filter(move |known| known.checkpoint.backlog == id)
+            .filter(move |known| known.checkpoint.backlog() == id)
     }
 
     /// Returns the number of incomplete records of a backlog.
     pub(super) fn pending(&self, id: BacklogId) -> u64 {
         let assigned = |known: &Partition| {
-            known.appended - known.completed + u64::from(known.checkpoint.missing)
+            known.appended - known.completed + u64::from(known.checkpoint.reservation().missing())
         };
         self.backlogs.get(id).map_or(0, |known| known.unassigned())
             + self.partitions_of(id).map(assigned).sum::<u64>()
