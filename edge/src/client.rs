@@ -14,6 +14,7 @@ pub(crate) mod membership;
 mod metadata;
 mod opening;
 pub(crate) mod options;
+mod producer;
 mod reading;
 mod refusal;
 mod rhythm;
@@ -29,6 +30,7 @@ use crate::base::strings::StringRef;
 use crate::base::time::Time;
 use crate::base::timing::Timing;
 use crate::base::wakers::Interest;
+use crate::client::producer::Producer;
 use crate::client::rhythm::Rhythm;
 use crate::client::route::{FirstRequest, Route};
 use crate::connection::login::Login;
@@ -40,11 +42,11 @@ use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
 use crate::group::Member;
 use crate::group::coordinator::GroupRequest;
+use crate::outbox::recovery::RecoveryRequest;
 use crate::persist::journal::JournalState;
-use crate::persist::recovery::RecoveryRequest;
-use crate::producer::Producer;
+use crate::producer::draft::Draft;
 use crate::producer::record::{Record, SendError, Ticket};
-use crate::producer::request::WriteBatches;
+
 use crate::schedule::Schedule;
 use crate::status::cause::{Cause, TlsFault};
 use crate::status::problems::Scope;
@@ -96,8 +98,7 @@ struct StoreHooks {
     recovery: Hooks<RecoveryRequest>,
     /// Takes a slot for a topic from those that the store has borrowed. Returns `true` if the topic has to wait for their names.
     reclaim_topic: fn(&mut Client<'_>, &str, can_wait: bool) -> bool,
-    outcome: fn(&Client<'_>, Ticket) -> Option<Outcome>,
-    write_batches: WriteBatches,
+
     review_doubts: fn(&mut Client<'_>),
     /// Returns `true` once the hints in the store are read.
     poll_recalled: fn(&mut Client<'_>) -> bool,
@@ -166,14 +167,11 @@ impl Client<'_> {
                 return Err(SendError::Full);
             }
         }
-        self.producer.append(&mut self.cx, topic, record, timestamp)
+        self.producer.append(&mut self.cx, topic, &Draft::new(record, timestamp))
     }
 
     pub(crate) fn outcome(&self, ticket: Ticket) -> Option<Outcome> {
-        match self.optional.store {
-            Some(hooks) => (hooks.outcome)(self, ticket),
-            None => self.producer.outcome(ticket),
-        }
+        self.producer.outcome(ticket)
     }
 
     pub(crate) fn is_stored(&self, ticket: Ticket) -> bool {
@@ -185,7 +183,7 @@ impl Client<'_> {
         if self.is_started() && self.producer.is_idle() {
             return Some(self.report());
         }
-        self.producer.release_intake(&mut self.cx);
+
         self.producer.flush(&mut self.cx);
         None
     }
@@ -264,7 +262,7 @@ impl Client<'_> {
     /// Notes how many connections the driver has, and the size of the buffer of each.
     pub(crate) fn set_connections(&mut self, count: usize, request_size: usize) {
         self.has_single_connection = count <= 1;
-        self.producer.set_request_size(request_size);
+        self.producer.sender_mut().set_request_size(request_size);
     }
 
     pub(crate) fn timing(&self) -> &Timing {
@@ -273,11 +271,11 @@ impl Client<'_> {
 
     /// Returns `true` if the next record of a partition needs a larger buffer than that of a connection.
     pub(crate) fn has_oversized_record(&self) -> bool {
-        self.producer.has_oversized_record(&self.cx)
+        self.producer.sender().has_oversized_record(&self.cx)
     }
 
     pub(crate) fn has_unacknowledged_batch(&self) -> bool {
-        self.producer.has_unacknowledged_batch()
+        self.producer.sender().has_unacknowledged_batch()
     }
 
     /// Registers a task until the next such event. Returns `false` if there is no room.
@@ -291,7 +289,7 @@ impl Client<'_> {
         for (_, time) in self.cx.topics.stale().filter(|(topic, _)| self.needs_topic(*topic)) {
             schedule.add_priority(&self.cx, None, time);
         }
-        self.producer.schedule(&self.cx, &mut schedule);
+        self.producer.sender().schedule(&self.cx, &mut schedule);
         if let Some(hooks) = self.optional.store {
             (hooks.recovery.schedule)(self, &mut schedule);
         }
@@ -324,7 +322,7 @@ impl Client<'_> {
 
     /// Returns a number that changes whenever the program gives the connections new work.
     fn work_counter(&self) -> u32 {
-        (self.producer.accepted() as u32)
+        (self.producer.sender().outcomes().accepted() as u32)
             .wrapping_add(self.consumer.work_counter())
             .wrapping_add(self.cx.brokers.generation().into())
     }
@@ -339,7 +337,7 @@ impl Client<'_> {
     fn learn_broker(&mut self, route: &mut Route, node: NodeId) {
         route.recognize(&mut self.cx, node);
         self.cx.brokers.insert(node, &route.advertised, &|node| {
-            self.producer.needs_broker(node)
+            self.producer.sender().needs_broker(node)
                 || self.consumer.needs_broker(node)
                 || self.member.needs_broker(node)
         });
@@ -353,7 +351,7 @@ impl Client<'_> {
         if id.is_empty() || id == self.cx.cluster.id() {
             return;
         }
-        self.producer.save_identity(&mut self.cx);
+        self.producer.outbox_mut().0.save_identity(&mut self.cx);
         if !self.cx.cluster.change_to(id) {
             route.cluster = Some(id);
             return;

@@ -79,6 +79,7 @@ mod context;
 mod driver;
 mod group;
 mod handle;
+mod outbox;
 mod persist;
 mod producer;
 mod schedule;

@@ -1,6 +1,6 @@
 //! Keeps the client's state in a store, and continues after a loss of power.
 //!
-//! The [`journal`] decides what the store does next. If a batch is in doubt, [`recovery`] asks its leader about it.
+//! The [`journal`] decides what the store does next.
 
 mod budget;
 mod caching;
@@ -8,16 +8,11 @@ pub(crate) mod entry;
 pub(crate) mod format1;
 pub(crate) mod hint;
 pub(crate) mod hints;
-mod inquiry;
 mod intake;
 pub(crate) mod journal;
-mod offsets;
 pub(crate) mod operation;
 pub(crate) mod overflow;
 mod recall;
-pub(crate) mod recovery;
-mod scanner;
-mod search;
 pub(crate) mod state;
 pub(crate) mod value;
 mod varint;

@@ -15,7 +15,8 @@ use crate::consumer::request::{ConsumerRequest, MaxWait};
 use crate::consumer::selection::Selection;
 use crate::consumer::subscription::Start;
 use crate::group::HEARTBEAT_INTERVAL;
-use crate::producer::sender::Batches;
+use crate::outbox::load_policy::LoadPolicy;
+use crate::producer::sender::readiness::Batches;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
 use kafka_codec::EventKind;
@@ -221,7 +222,7 @@ fn poll_request(
     if client.awaits_store(Some(node), Batches::All) && !route.owes_fetch(&client.cx) {
         return None;
     }
-    client.rhythm.observe(client.cx.now(), client.producer.accepted_in_run());
+    client.rhythm.observe(client.cx.now(), client.producer.sender().outcomes().accepted_in_run());
     route.work_counter = client.work_counter();
     let max_wait = max_wait(client, route, leave_at.min(schedule.priority_at()));
     let request = client.consumer.poll_request(&mut client.cx, route.id(), node, max_wait, out)?;
@@ -232,10 +233,12 @@ fn poll_request(
 /// Returns the time for which a Fetch request may block a connection that has to be free at `needed_at`.
 fn max_wait(client: &Client<'_>, route: &Route, needed_at: Time) -> MaxWait {
     let Client { cx, producer, consumer, .. } = client;
-    let produce_at = if client.has_store_work() && !producer.is_idle() || producer.is_reloading() {
+    let is_reloading = LoadPolicy::new(producer.outbox(), producer.sender()).is_reloading();
+    let produce_at = if client.has_store_work() && !producer.is_idle() || is_reloading {
         cx.now() + RELOAD_WAIT
     } else {
         producer
+            .sender()
             .next_request_at(route.node(), Batches::All)
             // A batch that is due goes before a Fetch request that is not owed, unless it waits for something else.
             .filter(|time| *time > cx.now() || route.owes_fetch(cx))
@@ -247,8 +250,8 @@ fn max_wait(client: &Client<'_>, route: &Route, needed_at: Time) -> MaxWait {
     // A member does not interrupt a request, so this is the longest that a record or a new partition waits.
     let limit = if client.has_group_connection { limit.min(HEARTBEAT_INTERVAL) } else { limit };
     let longest = limit.min(needed_at.min(produce_at).saturating_sub(cx.now()));
-    let shared = longest.min(SHARED_WAIT.max(producer.linger()));
-    let is_shared = match producer.accepted_in_run() {
+    let shared = longest.min(SHARED_WAIT.max(producer.sender().linger()));
+    let is_shared = match producer.sender().outcomes().accepted_in_run() {
         0 => cx.now() < STARTUP,
         // A member does not give its connection up for a record, since heartbeats keep its waits short.
         _ => consumer.uses_group(),

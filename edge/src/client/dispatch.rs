@@ -1,7 +1,7 @@
 //! Asks the parts for the next request, and routes each response to the part that wrote the request.
 
 use crate::base::time::{NEVER, Time};
-use crate::base::wakers::Interest;
+
 use crate::client::Client;
 use crate::client::metadata::MetadataRequest;
 use crate::client::route::{FirstRequest, Opening, Route};
@@ -9,11 +9,11 @@ use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
 use crate::consumer::request::ConsumerRequest;
 use crate::group::coordinator::GroupRequest;
-use crate::persist::recovery::RecoveryRequest;
+use crate::outbox::recovery::RecoveryRequest;
 use crate::producer::identity::ProducerIdRequest;
-use crate::producer::request::BY_NAME;
-use crate::producer::response::ProduceRequest;
-use crate::producer::sender::Batches;
+
+use crate::producer::sender::readiness::Batches;
+use crate::producer::sender::response::ProduceRequest;
 use crate::schedule::Schedule;
 
 /// A request in flight, in the order of priority.
@@ -49,9 +49,7 @@ impl Request {
         }
         // The choice of partitions waits for the producer id.
         if route.cluster.is_some()
-            && client.is_started()
-            && !client.producer.is_idle()
-            && let Some(request) = client.producer.identity().poll_request(&client.cx, out)
+            && let Some(request) = client.producer.poll_producer_id(&client.cx, out)
         {
             return Some(Self::ProducerId(request));
         }
@@ -124,11 +122,10 @@ impl Request {
         batches: Batches,
         out: &mut RequestWriter<'_>,
     ) -> Option<Self> {
-        let (node, write) =
-            (route.node()?, client.optional.store.map_or(BY_NAME, |hooks| hooks.write_batches));
+        let node = route.node()?;
         client
             .producer
-            .poll_produce(&mut client.cx, node, batches, &mut route.lane, write, out)
+            .poll_produce(&mut client.cx, node, batches, &mut route.lane, out)
             .map(Self::Produce)
     }
 
@@ -149,10 +146,7 @@ impl Request {
         match self {
             Self::Metadata(request) => request.handle_response(client, route, response),
             Self::ProducerId(request) => {
-                if client.producer.identity().handle_response(&mut client.cx, request, response) {
-                    client.producer.redraw_sticky(&mut client.cx);
-                    client.cx.wake(Interest::Store);
-                }
+                client.producer.handle_producer_id(&mut client.cx, request, response)
             }
             Self::Produce(request) => {
                 client.producer.handle_produce(&mut client.cx, request, response)

@@ -4,49 +4,65 @@ use crate::base::ids::{NodeId, TopicId};
 use crate::base::wakers::Interest;
 use crate::client::{Client, Hooks, StoreHooks, opening};
 use crate::consumer::OffsetStore;
+use crate::context::Context;
+use crate::outbox::Inheritance;
+use crate::outbox::recovery::Recovery;
+use crate::outbox::recovery::subjects::Subjects;
 use crate::persist::journal::Journal;
 use crate::persist::state::Survey;
-use crate::producer::request::BY_ID;
-use crate::producer::sender::Batches;
-use crate::producer::spool::Inheritance;
+use crate::producer::sender::readiness::Batches;
 use crate::status::cause::Limit;
 use crate::status::problems::Scope;
 
 static HOOKS: StoreHooks = StoreHooks {
     recovery: Hooks {
-        schedule: |client, schedule| client.producer.schedule_recovery(&client.cx, schedule),
+        schedule: |client, schedule| {
+            let producer = &client.producer;
+            Recovery::schedule(producer.outbox().catalog(), producer.sender(), &client.cx, schedule)
+        },
         poll_request: |client, route, out| {
             let node = route.node()?;
             let is_overtime = route.is_overtime(&client.cx, &client.schedule(Some(node)));
-            let Client { cx, producer, .. } = client;
-            route.recovery.poll_request(cx, producer, node, is_overtime, out)
+            let (cx, mut subjects) = subjects(client);
+            route.recovery.poll_request(cx, &mut subjects, node, is_overtime, out)
         },
         handle_response: |client, route, request, response| {
-            let Client { cx, producer, .. } = client;
-            route.recovery.handle_response(cx, producer, route.node(), request, response);
+            let (cx, mut subjects) = subjects(client);
+            route.recovery.handle_response(cx, &mut subjects, route.node(), request, response);
         },
         forget_cluster: |client| client.journal.forget_cluster(),
     },
     reclaim_topic: |Client { cx, producer, .. }, name, can_wait| loop {
+        let (outbox, sender) = producer.outbox_mut();
         match cx.intern_topic(name.as_bytes()) {
-            Err(Limit::Topics) if producer.return_any_topic(cx) => {}
-            Err(Limit::TopicNames) if !can_wait && producer.return_any_topic(cx) => {}
+            Err(Limit::Topics) if outbox.catalog_mut().return_any_topic(sender, cx) => {}
+            Err(Limit::TopicNames)
+                if !can_wait && outbox.catalog_mut().return_any_topic(sender, cx) => {}
             result => return result == Err(Limit::TopicNames) && cx.topics.lent().next().is_some(),
         }
     },
-    outcome: |client, ticket| client.producer.stored_outcome(ticket),
-    write_batches: BY_ID,
-    review_doubts: |client| client.producer.review_doubts(&mut client.cx),
+
+    review_doubts: |client| {
+        let (outbox, sender) = client.producer.outbox_mut();
+        outbox.review_doubts(sender, &mut client.cx)
+    },
     poll_recalled: |client| client.journal().poll_recalled(),
     trust_hints: |client| client.journal().trust_hints(),
     awaits_batch: opening::awaits_batch,
     first_request: opening::next_request,
 };
 
+fn subjects<'c, 'd>(client: &'c mut Client<'d>) -> (&'c mut Context<'d>, Subjects<'c, 'd>) {
+    let (outbox, sender) = client.producer.outbox_mut();
+    (&mut client.cx, Subjects::new(outbox.catalog_mut(), sender))
+}
+
 impl<'d> Client<'d> {
     pub(crate) fn journal(&mut self) -> Journal<'_, 'd> {
         let Self { journal, cx, producer, consumer, member, .. } = self;
-        Journal::new(journal, cx, producer, consumer, member)
+        producer.attach_store();
+        let (outbox, sender) = producer.outbox_mut();
+        Journal::new(journal, cx, outbox, sender, consumer, member)
     }
 
     /// Starts with a store, after the journal has restored its contents. `member` is the value with the member id.
@@ -91,6 +107,7 @@ impl<'d> Client<'d> {
         self.has_store_work()
             && self
                 .producer
+                .sender()
                 .next_request_at(node, batches)
                 .is_some_and(|time| time <= self.cx.now())
     }
@@ -100,14 +117,16 @@ impl<'d> Client<'d> {
     }
 
     pub(crate) fn begin_discard(&mut self, topic: &str) -> Option<bool> {
-        self.producer.begin_discard(&mut self.cx, topic)
+        let (outbox, sender) = self.producer.outbox_mut();
+        outbox.begin_discard(sender, &mut self.cx, topic)
     }
 
     pub(crate) fn poll_discarded(&self) -> Option<()> {
-        (!self.producer.is_discarding()).then_some(())
+        (!self.producer.outbox().is_discarding(self.producer.sender())).then_some(())
     }
 
     pub(crate) fn decide_inheritance(&mut self, decision: Inheritance) {
-        self.producer.decide_inheritance(&mut self.cx, decision);
+        let (outbox, sender) = self.producer.outbox_mut();
+        outbox.decide_inheritance(sender, &mut self.cx, decision);
     }
 }

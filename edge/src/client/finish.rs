@@ -23,7 +23,7 @@ impl Client<'_> {
             (self.poll_flush().is_some(), self.consumer.poll_processed(&mut self.cx));
         let is_at_risk = match self.producer.is_durable() {
             true => {
-                self.producer.has_unstored()
+                self.producer.outbox().has_unstored(self.producer.sender())
                     || self.journal.has_unsynced()
                     || !is_committed && !self.consumer.uses_group()
             }

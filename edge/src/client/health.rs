@@ -3,7 +3,7 @@
 use crate::base::ids::{Endpoint, NodeId};
 use crate::base::time::Time;
 use crate::client::Client;
-use crate::producer::spool::Totals;
+use crate::outbox::inventory::Totals;
 use crate::status::Status;
 use crate::status::cause::Cause;
 use crate::status::problem::Problem;
@@ -14,7 +14,8 @@ use kafka_codec::ApiKey;
 impl Client<'_> {
     pub(crate) fn status(&self) -> Status {
         let Report { taken, stored, in_flight, delivered, refused, promise, .. } = self.report();
-        let Totals { lost, discarded, uncertain, .. } = *self.producer.totals();
+        let (outbox, sender) = (self.producer.outbox(), self.producer.sender());
+        let Totals { lost, discarded, .. } = *outbox.totals();
         Status {
             taken,
             stored,
@@ -23,11 +24,16 @@ impl Client<'_> {
             refused,
             lost,
             discarded,
-            dropped: self.producer.dropped(),
-            uncertain,
-            held: self.producer.held(),
+            dropped: outbox.inventory().synced_drops(),
+            uncertain: self.producer.uncertain(),
+            held: sender.outcomes().held(),
             cluster_changes: self.cx.cluster.changes(),
-            is_store_full: self.producer.is_store_full(&self.cx, self.journal.is_full()),
+            is_store_full: outbox.intake().is_full(
+                outbox.catalog(),
+                sender,
+                &self.cx,
+                self.journal.is_full(),
+            ),
             promise,
             problem: self.cx.problems.iter().next().map(|problem| self.describe(problem)),
         }
@@ -68,7 +74,7 @@ impl Client<'_> {
     fn awaits_retry(&self, scope: Scope) -> bool {
         match scope {
             Scope::Metadata(topic) => self.needs_topic(topic),
-            Scope::Produce(topic, index) => self.producer.is_failing(topic, index),
+            Scope::Produce(topic, index) => self.producer.sender().is_failing(topic, index),
             Scope::ProducerId => !self.producer.is_idle(),
             Scope::Connection(Endpoint::Broker(_), None) | Scope::Fetch(..) | Scope::Group => true,
             _ => false,
@@ -95,7 +101,7 @@ impl Client<'_> {
     /// Returns `true` if a part has work for a broker, with this API if one is given, or still looks for a leader in its place.
     fn may_need_broker(&self, node: NodeId, api: Option<ApiKey>) -> bool {
         let (produces, consumes) =
-            (self.producer.needs_broker(node), self.consumer.has_work_at(node));
+            (self.producer.sender().needs_broker(node), self.consumer.has_work_at(node));
         let has_work = match api {
             Some(ApiKey::PRODUCE | ApiKey::DESCRIBE_PRODUCERS) => produces,
             // Recovery uses these too.

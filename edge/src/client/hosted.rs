@@ -2,7 +2,8 @@
 
 use crate::base::wakers::Events;
 use crate::client::Client;
-use crate::producer::receipts::Receipt;
+use crate::producer::host::Host;
+use crate::producer::host::receipts::Receipt;
 use crate::producer::record::Ticket;
 use crate::status::report::Outcome;
 
@@ -12,13 +13,16 @@ impl Client<'_> {
     }
 
     /// Lets the consumer allocate a buffer of up to `fetch` bytes. The producer's then shrinks, so that both fit into `total`.
-    pub(crate) fn share_heap(&mut self, total: usize, fetch: usize) {
-        self.producer.share_heap(total, fetch);
+    /// The producer keeps the receipts of `receipts` records.
+    pub(crate) fn set_host(&mut self, total: usize, fetch: usize, receipts: usize) {
+        self.producer.sender_mut().set_host(Host::new(total, fetch, receipts));
     }
 
     /// Lets the table of partitions to send to grow to `capacity` slots.
     pub(crate) fn allow_growth(&mut self, capacity: u16) {
-        self.producer.allow_growth(capacity);
+        let (outbox, sender) = self.producer.outbox_mut();
+        sender.partitions_mut().allow_growth(capacity);
+        outbox.allow_growth(capacity);
     }
 
     /// Has the offsets of processed records committed, without waiting for the interval.
@@ -26,33 +30,41 @@ impl Client<'_> {
         self.consumer.poll_processed(&mut self.cx);
     }
 
-    pub(crate) fn keep_receipts(&mut self, count: usize) {
-        self.producer.keep_receipts(count);
-    }
-
     pub(crate) fn receipt(&self, ticket: Ticket) -> Option<Receipt> {
-        self.producer.receipt(ticket).filter(|_| self.outcome(ticket) == Some(Outcome::Delivered))
+        self.producer
+            .sender()
+            .host()?
+            .receipt(ticket.index())
+            .filter(|_| self.outcome(ticket) == Some(Outcome::Delivered))
     }
 
     /// Returns the outcome of a record for which the program waits, so it does not wait for the sync interval.
     pub(crate) fn poll_outcome(&mut self, ticket: Ticket) -> Option<Outcome> {
-        self.producer.hurry(&mut self.cx, ticket);
+        self.hurry(ticket);
         self.outcome(ticket)
     }
 
-    /// Does the same until the record is stored.
+    /// Returns `Some` once a record for which the program waits is stored, so it does not wait for the sync interval.
     pub(crate) fn poll_stored(&mut self, ticket: Ticket) -> Option<()> {
-        self.producer.hurry(&mut self.cx, ticket);
+        self.hurry(ticket);
         self.is_stored(ticket).then_some(())
+    }
+
+    /// Lets the store take a record at once, since the program waits for it.
+    fn hurry(&mut self, ticket: Ticket) {
+        if self.producer.outbox().intake().is_deferred(ticket.index()) {
+            self.release_intake();
+        }
     }
 
     /// Lets new records wait in memory until the next [`release_intake`](Self::release_intake), or until the program waits for them.
     pub(crate) fn defer_intake(&mut self) {
-        self.producer.defer_intake();
+        self.producer.outbox_mut().0.intake_mut().0.defer();
     }
 
     pub(crate) fn has_deferred_intake(&self) -> bool {
-        self.producer.has_deferred_intake()
+        let newest = self.producer.sender().outcomes().accepted_in_run().checked_sub(1);
+        newest.is_some_and(|index| self.producer.outbox().intake().is_deferred(index))
     }
 
     pub(crate) fn release_intake(&mut self) {

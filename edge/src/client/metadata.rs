@@ -10,7 +10,7 @@ use crate::connection::request::{Api, RequestWriter};
 use crate::connection::response::Response;
 use crate::consumer::FETCH_FROM_FOLLOWER;
 use crate::context::Context;
-use crate::producer::leaders::StickyChoice;
+use crate::producer::sticky::StickyChoice;
 use crate::schedule::Schedule;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
@@ -260,14 +260,16 @@ impl MetadataRequest {
                 self.current.has_leaderless |= leader.is_none();
                 client.cx.topics.set_leader(topic, index, leader);
                 client.consumer.set_leader(topic, index, leader);
-                let is_candidate = client.producer.set_leader(topic, index, leader);
-                if is_candidate && let Some(node) = leader {
-                    let is_shared = client.producer.shares_broker(&client.cx, topic, node);
-                    self.current.sticky.offer(&mut client.cx, index, node, is_shared);
-                }
+                client.producer.set_leader(
+                    &mut client.cx,
+                    topic,
+                    index,
+                    leader,
+                    &mut self.current.sticky,
+                );
             }
             EventKind::I32(MetadataResponsePartition::leader_epoch, epoch) => {
-                client.producer.set_leader_epoch(topic, index, epoch);
+                client.producer.sender_mut().set_leader_epoch(topic, index, epoch);
                 client.consumer.set_leader_epoch(topic, index, epoch);
             }
             EventKind::I32(MetadataResponsePartition::isr_nodes, id)
@@ -319,7 +321,7 @@ impl MetadataRequest {
             }
         }
         let Client { cx, producer, consumer, .. } = client;
-        let missing = producer.missing_partition(topic, count);
+        let missing = producer.sender().missing_partition(topic, count);
         // The metadata is refreshed again once there is a producer id.
         let awaits_id = !cx.random.is_distinct() && count > 1 && !has_leaderless;
         let lacks_leader =

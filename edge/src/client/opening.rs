@@ -9,7 +9,7 @@ use crate::client::Client;
 use crate::client::route::{FirstRequest, Opening, Route};
 use crate::cluster::profile::{FETCH_WITH_IDS, PRODUCE_WITH_IDS};
 use crate::connection::request::RequestWriter;
-use crate::producer::sender::Batches;
+use crate::producer::sender::readiness::Batches;
 use kafka_codec::ApiKey;
 
 /// The longest linger for which the first requests wait, so that they do not go without the batch.
@@ -18,9 +18,10 @@ const SHORT_LINGER: Time = 100;
 /// Returns `true` if there is no batch for a broker yet, and the store or the end of a short linger is about to provide one.
 pub(super) fn awaits_batch(client: &mut Client<'_>, node: NodeId) -> bool {
     let soon = client.cx.now() + SHORT_LINGER;
-    let is_ready = client.producer.poll_ready(&mut client.cx, node, Batches::All);
+    let is_ready = client.producer.poll_ready(&mut client.cx, node);
     let lingers = client
         .producer
+        .sender()
         .next_request_at(Some(node), Batches::All)
         .is_some_and(|time| time > client.cx.now() && time <= soon);
     !is_ready && !client.producer.is_idle() && (lingers || client.has_store_work())
@@ -36,10 +37,11 @@ pub(super) fn next_request(
     if let Some(hooks) = client.optional.consumer {
         (hooks.review_topics)(client);
     }
-    let has_batch = client.producer.poll_ready(&mut client.cx, node, Batches::All);
+    let has_batch = client.producer.poll_ready(&mut client.cx, node);
     let Client { cx, producer, consumer, .. } = &*client;
     let produces_by_id = out.supports(ApiKey::PRODUCE, PRODUCE_WITH_IDS)
         && producer
+            .sender()
             .partitions()
             .values()
             .all(|known| known.leader() != Some(node) || cx.topics.has_uuid(known.topic()));
@@ -49,8 +51,8 @@ pub(super) fn next_request(
             .partitions()
             .all(|known| cx.topics.has_uuid(known.topic()) && !known.needs_lookup_at(node));
     // The later requests of the producer need a proof of the cluster in any case.
-    let needs_proof =
-        route.opening == Opening::Pending && (producer.needs_broker(node) || !fetches_by_id);
+    let needs_proof = route.opening == Opening::Pending
+        && (producer.sender().needs_broker(node) || !fetches_by_id);
     if has_batch && produces_by_id && route.opening != Opening::Asking {
         Some(FirstRequest::Produce)
     } else if needs_proof
@@ -81,6 +83,8 @@ impl Client<'_> {
     /// Returns the room in which none of the first requests for a broker has to be cut short.
     pub(super) fn longest_request(&self, node: Option<NodeId>) -> usize {
         let longest_name = self.cx.topics.ids().map(|topic| self.cx.topic_name(topic).len()).max();
-        self.producer.longest_request(node) + self.client_id.capacity() + longest_name.unwrap_or(0)
+        self.producer.sender().longest_request(node)
+            + self.client_id.capacity()
+            + longest_name.unwrap_or(0)
     }
 }

@@ -9,7 +9,13 @@ impl Client<'_> {
     pub(crate) fn refusal_cause(&self, ticket: Ticket) -> Option<RefusalCause> {
         match self.outcome(ticket)? {
             Outcome::Delivered => None,
-            Outcome::Refused(_) => Some(self.producer.refusal_cause(ticket)),
+            // Only the records that the store has lost are noted elsewhere.
+            Outcome::Refused(_) => self
+                .producer
+                .sender()
+                .outcomes()
+                .refusal_cause(ticket.index())
+                .or(Some(RefusalCause::Lost)),
             Outcome::Unknown => Some(RefusalCause::Unknown),
         }
     }

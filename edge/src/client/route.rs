@@ -7,8 +7,8 @@ use crate::base::wakers::Interest;
 use crate::cluster::address::Address;
 use crate::cluster::brokers::Peer;
 use crate::context::Context;
-use crate::persist::recovery::Recovery;
-use crate::producer::request::Lane;
+use crate::outbox::recovery::Recovery;
+use crate::producer::sender::request::Lane;
 use crate::schedule::Schedule;
 
 /// The broker of a connection, and the state that the parts keep for each connection.

@@ -17,8 +17,8 @@ use crate::client::session::backpressure::Backpressure;
 use crate::cluster::address::Address;
 use crate::connection::response::{ProtocolError, Response};
 use crate::connection::{Completion, Connection};
-use crate::producer::response::ProduceRequest;
-use crate::producer::sender::Batches;
+use crate::producer::sender::readiness::Batches;
+use crate::producer::sender::response::ProduceRequest;
 use crate::schedule::Schedule;
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
@@ -154,7 +154,7 @@ impl Session {
         {
             return Action::Wait(until(client, retry_at));
         }
-        client.producer.begin_linger(client.cx.now(), None);
+        client.producer.sender_mut().begin_linger(client.cx.now(), None);
         let schedule = self.schedule(client);
         if !schedule.needs_connection(&client.cx) || !client.poll_recalled() {
             self.route.stand_by(&mut client.cx);

@@ -4,6 +4,7 @@ use crate::base::fingerprint::Fingerprint;
 use crate::base::managed::ManagedSlice;
 use crate::base::slots::SlotMemory;
 use crate::client::options::Options;
+use crate::client::producer::Producer;
 use crate::client::rhythm::Rhythm;
 use crate::client::{Client, OptionalParts};
 use crate::cluster::topics::TopicMemory;
@@ -13,8 +14,10 @@ use crate::consumer::{Consumer, ConsumerSettings};
 use crate::context::Context;
 use crate::group::Member;
 use crate::group::assignor::Subscribers;
+use crate::outbox::Outbox;
+use crate::outbox::catalog::OutboxMemory;
 use crate::persist::journal::JournalState;
-use crate::producer::{Producer, ProducerMemory, ProducerSettings};
+use crate::producer::sender::{ProducerMemory, ProducerSettings, Sender};
 
 /// The memory that a driver provides. The first three tables have a slot for each topic.
 pub(crate) struct Resources<'d> {
@@ -25,6 +28,7 @@ pub(crate) struct Resources<'d> {
     pub(crate) strings: ManagedSlice<'d, u8>,
     pub(crate) addresses: ManagedSlice<'d, u8>,
     pub(crate) producer: ProducerMemory<'d>,
+    pub(crate) outbox: OutboxMemory<'d>,
     /// The size of the driver's buffer for a request.
     pub(crate) request_size: usize,
 }
@@ -68,10 +72,13 @@ impl Resources<'static> {
                 records: vec![0; records].into(),
                 partitions: vec![Slot::Free; partitions].into(),
                 topics: vec![Slot::Free; topics].into(),
-                backlogs: vec![Slot::Free; topics].into(),
-                indexes: [partitions, partitions, topics, topics]
-                    .map(|slots| vec![Link::NONE; slots].into()),
+                indexes: [(); _].map(|()| vec![Link::NONE; partitions].into()),
                 refusals: Vec::new().into(),
+            },
+            outbox: OutboxMemory {
+                checkpoints: vec![Slot::Free; partitions].into(),
+                backlogs: vec![Slot::Free; topics].into(),
+                indexes: [(); _].map(|()| vec![Link::NONE; topics].into()),
             },
             request_size,
         }
@@ -79,18 +86,25 @@ impl Resources<'static> {
 
     /// Returns the size of the tables and strings that [`allocate`](Self::allocate) creates.
     pub(crate) fn tables_size(topics: usize, partitions: usize) -> usize {
-        let size = |Self { topics, subscriptions, subscribers, consumed, producer, .. }: &Self| {
-            size_of_val(&*topics.slots)
-                + size_of_val(&*topics.index)
-                + size_of_val(&*topics.leaders)
-                + size_of_val(&**subscriptions)
-                + size_of_val(&**subscribers)
-                + size_of_val(&**consumed)
-                + size_of_val(&*producer.partitions)
-                + size_of_val(&*producer.topics)
-                + size_of_val(&*producer.backlogs)
-                + producer.indexes.iter().map(|links| size_of_val(&**links)).sum::<usize>()
-        };
+        let size =
+            |Self { topics, subscriptions, subscribers, consumed, producer, outbox, .. }: &Self| {
+                size_of_val(&*topics.slots)
+                    + size_of_val(&*topics.index)
+                    + size_of_val(&*topics.leaders)
+                    + size_of_val(&**subscriptions)
+                    + size_of_val(&**subscribers)
+                    + size_of_val(&**consumed)
+                    + size_of_val(&*producer.partitions)
+                    + size_of_val(&*producer.topics)
+                    + size_of_val(&*outbox.checkpoints)
+                    + size_of_val(&*outbox.backlogs)
+                    + producer
+                        .indexes
+                        .iter()
+                        .chain(&outbox.indexes)
+                        .map(|links| size_of_val(&**links))
+                        .sum::<usize>()
+            };
         let (topic, partition) = (Self::allocate(0, 0, 1, 0), Self::allocate(0, 0, 0, 1));
         topics * size(&topic)
             + partitions * size(&partition)
@@ -126,8 +140,7 @@ impl<'d> Client<'d> {
             compression: options.compression.with_heap(platform.has_heap),
             request_size: memory.request_size,
             client_id_len: client_id.capacity(),
-            deduplication_window: options.deduplication_window,
-            drops_oldest: options.drop_hooks.is_some(),
+
             spreads_keyless: options.spreads_keyless,
         };
         let consumer = ConsumerSettings {
@@ -147,7 +160,14 @@ impl<'d> Client<'d> {
             cx,
             client_id,
             credentials,
-            producer: Producer::new(producer, memory.producer),
+            producer: Producer::new(
+                Sender::new(producer, memory.producer),
+                Outbox::new(
+                    memory.outbox,
+                    options.deduplication_window,
+                    options.drop_hooks.is_some(),
+                ),
+            ),
             consumer: Consumer::new(consumer, memory.subscriptions, memory.consumed),
             member,
             journal: JournalState::new(device, options.drop_hooks),

@@ -9,8 +9,9 @@ use crate::cluster::topics::{LEADERS_PER_SLOT, TopicMemory};
 use crate::driver::memory::{ADDRESSES, REFUSALS, divide};
 use crate::driver::runner::Runner;
 use crate::handle::Kafka;
-use crate::producer::ProducerMemory;
+use crate::outbox::catalog::OutboxMemory;
 use crate::producer::refusals::Refusal;
+use crate::producer::sender::ProducerMemory;
 use core::array;
 use core::cell::RefCell;
 use core::mem::MaybeUninit;
@@ -54,9 +55,14 @@ pub fn with_arena<'d>(
             records: <&mut [u8]>::default().into(),
             partitions: arena.fill(partitions, Slot::Free).into(),
             topics: arena.fill(partitions, Slot::Free).into(),
-            backlogs: arena.fill(partitions, Slot::Free).into(),
+
             indexes: array::from_fn(|_| arena.fill(partitions, Link::NONE).into()),
             refusals: arena.fill(REFUSALS + 1, Refusal::NONE).into(),
+        },
+        outbox: OutboxMemory {
+            checkpoints: arena.fill(partitions, Slot::Free).into(),
+            backlogs: arena.fill(partitions, Slot::Free).into(),
+            indexes: array::from_fn(|_| arena.fill(partitions, Link::NONE).into()),
         },
         request_size: 0,
     };

@@ -26,7 +26,7 @@ pub use crate::driver::host::consumer::{AsyncConsumer, Consumer};
 pub use crate::driver::host::follower::{AsyncFollower, Follower};
 #[cfg(feature = "rustls")]
 pub use crate::driver::host::tls::{Tls, TlsStream};
-pub use crate::producer::receipts::Receipt;
+pub use crate::producer::host::receipts::Receipt;
 /// The version of `rustls` whose types [`Tls`] takes.
 #[cfg(feature = "rustls")]
 pub use rustls;

@@ -14,11 +14,12 @@ use crate::consumer::subscription::Subscription;
 use crate::driver::runner::Runner;
 use crate::group::assignor::Subscribers;
 use crate::handle::Kafka;
-use crate::producer::ProducerMemory;
-use crate::producer::backlog::Backlog;
-use crate::producer::indexes::INDEXES;
+use crate::outbox::backlog::Backlog;
+use crate::outbox::catalog::OutboxMemory;
+use crate::outbox::checkpoint::Checkpoint;
 use crate::producer::partition::Partition;
 use crate::producer::refusals::Refusal;
+use crate::producer::sender::ProducerMemory;
 use crate::producer::topic::ProducedTopic;
 use core::cell::RefCell;
 use core::mem::ManuallyDrop;
@@ -62,9 +63,11 @@ pub struct Memory<'d, const N: usize, const PARTITIONS: usize = 8, const FOLLOWE
     subscribers: [Slot<Subscribers>; PARTITIONS],
     backlogs: [Slot<Backlog>; PARTITIONS],
     produced: [Slot<Partition>; PARTITIONS],
+    checkpoints: [Slot<Checkpoint>; PARTITIONS],
     consumed: [Slot<AssignedPartition>; FOLLOWED],
     topic_index: [Link; PARTITIONS],
-    producer_indexes: [[Link; PARTITIONS]; INDEXES],
+    producer_indexes: [[Link; PARTITIONS]; 2],
+    outbox_indexes: [[Link; PARTITIONS]; 2],
     leaders: [[Option<NodeId>; LEADERS_PER_SLOT]; PARTITIONS],
     refusals: [Refusal; REFUSALS + 1],
     addresses: [u8; ADDRESSES],
@@ -84,9 +87,11 @@ impl<const N: usize, const PARTITIONS: usize, const FOLLOWED: usize>
             subscribers: [Slot::Free; PARTITIONS],
             backlogs: [Slot::Free; PARTITIONS],
             produced: [Slot::Free; PARTITIONS],
+            checkpoints: [Slot::Free; PARTITIONS],
             consumed: [Slot::Free; FOLLOWED],
             topic_index: [Link::NONE; _],
             producer_indexes: [[Link::NONE; _]; _],
+            outbox_indexes: [[Link::NONE; _]; _],
             leaders: [[None; _]; _],
             refusals: [Refusal::NONE; REFUSALS + 1],
             addresses: [0; ADDRESSES],
@@ -132,9 +137,14 @@ pub fn with_options<'d, const N: usize, const PARTITIONS: usize, const FOLLOWED:
             records: records.into(),
             partitions: memory.produced.as_mut_slice().into(),
             topics: memory.produced_topics.as_mut_slice().into(),
-            backlogs: memory.backlogs.as_mut_slice().into(),
+
             indexes: memory.producer_indexes.each_mut().map(|links| links.as_mut_slice().into()),
             refusals: memory.refusals.as_mut_slice().into(),
+        },
+        outbox: OutboxMemory {
+            checkpoints: memory.checkpoints.as_mut_slice().into(),
+            backlogs: memory.backlogs.as_mut_slice().into(),
+            indexes: memory.outbox_indexes.each_mut().map(|links| links.as_mut_slice().into()),
         },
         request_size: request.len(),
     };

@@ -29,7 +29,7 @@ impl Journal<'_, '_> {
 
     /// Returns the partitions that should have hints.
     fn hinted(&self) -> impl Iterator<Item = Whereabouts> {
-        let produced = self.producer.partitions().values().filter_map(|known| {
+        let produced = self.sender.partitions().values().filter_map(|known| {
             let (topic, index, leader_epoch) = (known.topic(), known.index(), known.leader_epoch());
             Some(Whereabouts {
                 topic,
@@ -49,7 +49,7 @@ impl Journal<'_, '_> {
                 leader_epoch,
             })
         });
-        let slots = self.producer.partitions().len();
+        let slots = self.sender.partitions().len();
         let produced_count = if slots <= MAX_PRODUCED { slots } else { 0 };
         // A topic needs no request only if all of its consumed partitions have hints.
         let has_room = self.consumer.partitions().nth(MAX_HINTS - produced_count).is_none();
@@ -161,8 +161,7 @@ impl Journal<'_, '_> {
                     old.is_some_and(|old| old.digest == hint.digest(host) && !old.is_expired);
                 let fits = || {
                     let bytes = self.hint_bytes(Some(slot)) + self.hint_size(host.len());
-                    Value::Hint(hint).len(self.producer.totals(), host.len())
-                        <= self.state.max_value
+                    Value::Hint(hint).len(self.outbox.totals(), host.len()) <= self.state.max_value
                         && self.has_room_for_hints(demand, bytes)
                 };
                 (!is_current && fits())
@@ -182,9 +181,8 @@ impl Journal<'_, '_> {
         hints.saves = hints.saves.saturating_add(1);
         hints.stored.iter_mut().for_each(|slot| _ = slot.take_if(|old| old.key == key));
         let (hint, host) = self.hint_for(partition)?;
-        let value = Some(Value::Hint(hint)).filter(|value| {
-            value.len(self.producer.totals(), host.len()) <= self.state.max_value
-        })?;
+        let value = Some(Value::Hint(hint))
+            .filter(|value| value.len(self.outbox.totals(), host.len()) <= self.state.max_value)?;
         let (stored, host_len) = (StoredHint::new(key, &hint, host), value::put_name(host, out));
         *self.state.hints.stored.iter_mut().find(|slot| slot.is_none())? = Some(stored);
         Some((value, host_len))

@@ -2,9 +2,9 @@
 
 use crate::base::bytes::copy;
 use crate::base::ids::ValueKey;
+use crate::outbox::record::StoredRecord;
 use crate::persist::varint::{self, MAX_COUNT};
 use crate::producer::record::{Target, split_timestamp};
-use crate::producer::spool::StoredRecord;
 
 /// The room that an entry usually has to have before its record.
 pub(super) const HEADER_LEN: usize = 9;

@@ -4,14 +4,14 @@ use crate::base::bytes::shift;
 use crate::base::ids::ValueKey;
 use crate::cluster::topics::TopicTag;
 use crate::consumer::lineage::Lineage;
+use crate::outbox::backlog::{BacklogSnapshot, Origin, Routing};
+use crate::outbox::checkpoint::findings::Search;
+use crate::outbox::checkpoint::snapshot::{PartitionSnapshot, Source};
+use crate::outbox::inventory::Totals;
 use crate::persist::value::{FREE, OffsetSnapshot, Value};
 use crate::persist::varint::MAX_COUNT;
-use crate::producer::backlog::{BacklogSnapshot, Origin, Routing};
-use crate::producer::checkpoint::findings::Search;
-use crate::producer::checkpoint::snapshot::{PartitionSnapshot, Source};
 use crate::producer::identity::ProducerEpoch;
 use crate::producer::record::Target;
-use crate::producer::spool::Totals;
 
 /// The first key of consumer offsets. Producer slots begin at 1.
 pub(crate) const FIRST_OFFSET_KEY: u16 = 128;

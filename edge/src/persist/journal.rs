@@ -7,16 +7,20 @@ use crate::base::wakers::Interest;
 use crate::consumer::Consumer;
 use crate::context::Context;
 use crate::group::Member;
+use crate::outbox::Outbox;
+use crate::outbox::census::Census;
+use crate::outbox::eviction::Eviction;
+use crate::outbox::format1::Comparison;
+use crate::outbox::load::Load;
+use crate::outbox::load_policy::Pressure;
+use crate::outbox::record::StoredRecord;
+use crate::outbox::snapshot::Part;
 use crate::persist::budget::{Budget, Demand};
 use crate::persist::entry;
 use crate::persist::hints::Hints;
 use crate::persist::operation::{Item, Pass, StoreOp};
-use crate::producer::Producer;
-use crate::producer::durable::eviction::Eviction;
-use crate::producer::durable::load::Pressure;
-use crate::producer::durable::snapshot::Part;
 use crate::producer::record::PartitionId;
-use crate::producer::spool::StoredRecord;
+use crate::producer::sender::Sender;
 use crate::status::cause::{Cause, StoreFault};
 use crate::status::problems::Scope;
 use core::ops::ControlFlow;
@@ -34,7 +38,8 @@ const COMPACT_AFTER: u64 = 4_096;
 pub(crate) struct Journal<'c, 'd> {
     pub(super) state: &'c mut JournalState,
     pub(super) cx: &'c mut Context<'d>,
-    pub(super) producer: &'c mut Producer<'d>,
+    pub(super) outbox: &'c mut Outbox<'d>,
+    pub(super) sender: &'c mut Sender<'d>,
     pub(super) consumer: &'c mut Consumer<'d>,
     pub(super) member: &'c mut Member<'d>,
 }
@@ -136,11 +141,12 @@ impl<'c, 'd> Journal<'c, 'd> {
     pub(crate) fn new(
         state: &'c mut JournalState,
         cx: &'c mut Context<'d>,
-        producer: &'c mut Producer<'d>,
+        outbox: &'c mut Outbox<'d>,
+        sender: &'c mut Sender<'d>,
         consumer: &'c mut Consumer<'d>,
         member: &'c mut Member<'d>,
     ) -> Self {
-        Self { state, cx, producer, consumer, member }
+        Self { state, cx, outbox, sender, consumer, member }
     }
 
     /// Begins a round of operations, and returns the number of records so far. Later ones wait for the next round.
@@ -148,8 +154,8 @@ impl<'c, 'd> Journal<'c, 'd> {
         // Others may have made room on the disk.
         self.recheck_room();
         (self.state.dropping, self.state.run) = (Dropping::Longest, None);
-        self.producer.age_census();
-        self.producer.accepted()
+        self.outbox.inventory_mut().age_census();
+        self.sender.outcomes().accepted()
     }
 
     /// Notes that the store may have more room than before.
@@ -165,7 +171,7 @@ impl<'c, 'd> Journal<'c, 'd> {
         let op = self.next_in_run().or_else(|| self.next_op());
         self.state.run = match op {
             Some(StoreOp::Save(Item::Producer(Part::Partition(last)), _)) => {
-                Some(Run::Partitions { last, is_retired: self.producer.is_retired(last) })
+                Some(Run::Partitions { last, is_retired: self.outbox.is_retired(last) })
             }
             Some(StoreOp::Save(Item::Offset(_), Some(_))) => Some(Run::Offsets),
             _ => None,
@@ -188,7 +194,7 @@ impl<'c, 'd> Journal<'c, 'd> {
         let (item, key) = match (self.state.run?, self.state.saving) {
             (_, Some((item, key))) => (item, Some(key)),
             (Run::Partitions { last, is_retired }, None) => self
-                .producer
+                .outbox
                 .next_unsaved_after(last, is_retired)
                 .map(|(part, key)| (Item::Producer(part), key))?,
             (Run::Offsets, None) => self
@@ -202,25 +208,26 @@ impl<'c, 'd> Journal<'c, 'd> {
     fn next_op(&mut self) -> Option<StoreOp> {
         loop {
             if self.state.unsynced_size > 0 {
-                let limit = MAX_UNSYNCED.max(self.producer.buffer_size() / 4);
+                let limit = MAX_UNSYNCED.max(self.sender.buffer().capacity() / 4);
                 let push = self.next_push().filter(|_| self.state.unsynced_size < limit);
                 return push.or(Some(StoreOp::Sync));
             }
             let (demand, budget) = (self.demand(), &self.state.budget);
             if let Some((needed, wanted)) = budget.next_request(
                 &demand,
-                self.producer.partitions().allocated(),
+                self.sender.partitions().allocated(),
                 self.consumer.capacity(),
             ) {
                 return Some(StoreOp::Reserve { needed, wanted });
             }
             let new_backlogs = budget.new_backlogs(&demand);
             self.state.has_spare_room = budget.has_spare(&demand, 0);
-            self.producer.set_max_partitions(budget.max_partitions(&demand));
+            self.outbox.set_max_partitions(budget.max_partitions(&demand));
             if let Some(op) = self.next_write(&demand).or_else(|| self.next_read()) {
                 return Some(op);
             }
-            if !self.producer.advance_durable(self.cx, new_backlogs) && !self.refuse_oversized() {
+            if !self.outbox.advance(self.sender, self.cx, new_backlogs) && !self.refuse_oversized()
+            {
                 if demand.new_offset.is_none() {
                     self.cx.resolve(Scope::StoredOffsets);
                 } else {
@@ -237,11 +244,12 @@ impl<'c, 'd> Journal<'c, 'd> {
     fn demand(&self) -> Demand {
         let offset = self.consumer.next_unstored_offset().map(Item::Offset);
         Demand {
-            partitions: self.producer.partitions().len(),
+            partitions: self.sender.partitions().len(),
             member_id_len: Some(self.member.id(self.cx).len()).filter(|len| *len > 0),
             new_backlog: self
-                .producer
-                .topic_without_backlog()
+                .outbox
+                .intake()
+                .topic_without_backlog(self.outbox.catalog(), self.sender)
                 .map(|topic| self.cx.topic_name(topic).len()),
             new_offset: offset.map(|item| self.name_len(item)),
         }
@@ -252,7 +260,7 @@ impl<'c, 'd> Journal<'c, 'd> {
     }
 
     fn next_write(&mut self, demand: &Demand) -> Option<StoreOp> {
-        if self.producer.needs_census() {
+        if Census::is_needed(self.outbox.catalog()) {
             // Values and reports depend on its counts.
             return Some(self.begin_census());
         }
@@ -272,7 +280,7 @@ impl<'c, 'd> Journal<'c, 'd> {
         if self.member.has_unsaved_id() {
             return Some(StoreOp::SaveMember);
         }
-        if let Some((part, key)) = self.producer.next_unsaved() {
+        if let Some((part, key)) = self.outbox.next_unsaved(self.sender) {
             let key = if matches!(part, Part::Identity) { self.state.identity_key } else { key };
             return Some(StoreOp::Save(Item::Producer(part), key));
         }
@@ -302,7 +310,7 @@ impl<'c, 'd> Journal<'c, 'd> {
     }
 
     pub(super) fn next_read(&mut self) -> Option<StoreOp> {
-        if let Some((id, key)) = self.producer.poll_unnamed(self.cx) {
+        if let Some((id, key)) = self.outbox.catalog_mut().poll_unnamed(self.sender, self.cx) {
             return Some(StoreOp::LoadName(id, key));
         }
         if let Some(topic) = self.consumer.next_unrestored() {
@@ -311,32 +319,34 @@ impl<'c, 'd> Journal<'c, 'd> {
         if let Some(op) = self.next_recall() {
             return Some(op);
         }
-        if let Some(comparison) = self.producer.next_comparison() {
+        if let Some(comparison) = Comparison::next(self.outbox.catalog()) {
             return Some(StoreOp::Read(Pass::Comparison(comparison), 0));
         }
         let pressure = match self.consumer.wanted_memory() {
             _ if self.state.is_full() && !self.is_dropping() => Pressure::StoreFull,
-            _ if self.producer.is_held_back(self.cx) => Pressure::StoreFull,
+            _ if self.is_held_back() => Pressure::StoreFull,
             Some(_) => Pressure::ConsumerWaiting,
             None => Pressure::Normal,
         };
-        self.producer.poll_load(self.cx, pressure).then(|| {
-            let (load, start) = self.producer.begin_load(self.cx, pressure);
-            StoreOp::Read(Pass::Load(load), start)
-        })
+        let (load, start) = Load::poll(self.outbox, self.sender, self.cx, pressure)?;
+        Some(StoreOp::Read(Pass::Load(load), start))
     }
 
     /// Returns `true` if the next record has found no room in this round, or may not use it.
     pub(super) fn has_no_room(&self) -> bool {
-        self.state.room == Room::Full || self.producer.is_held_back(self.cx)
+        self.state.room == Room::Full || self.is_held_back()
+    }
+
+    /// Returns `true` if the next record has to stay out of the store's reserve.
+    fn is_held_back(&self) -> bool {
+        self.outbox.intake().is_held_back(self.outbox.catalog(), self.sender, self.cx)
     }
 
     fn next_cleanup(&self) -> Option<StoreOp> {
-        let totals = self.producer.totals();
+        let totals = self.outbox.totals();
         let is_full = self.has_no_room();
         let completed = totals.completed();
-        // The store does not know the numbers of entries of format 1.
-        let oldest = if self.producer.has_format_1() { 0 } else { totals.oldest };
+        let oldest = self.outbox.first_needed();
         if is_full && self.state.trimmed_at != Some(completed)
             || completed >= self.state.trimmed_at.unwrap_or(0) + TRIM_AFTER
         {
@@ -346,28 +356,31 @@ impl<'c, 'd> Journal<'c, 'd> {
             totals.stored.saturating_sub(completed),
             completed.saturating_sub(self.state.compacted_at.max(oldest)),
         );
-        let is_pinned = is_full && (self.is_dropping() || !self.producer.is_draining_store());
+        let is_pinned = is_full && (self.is_dropping() || !self.outbox.is_draining(self.sender));
         (garbage >= if is_pinned { 1 } else { pending.max(COMPACT_AFTER) })
             .then_some(StoreOp::Compact)
     }
 
     fn next_push(&self) -> Option<StoreOp> {
         let (number, fits) = self.unpushed()?;
-        let may_push = self.state.room != Room::Full && !self.producer.is_intake_deferred();
-        (fits && may_push && !self.producer.is_held_back(self.cx)).then_some(StoreOp::Push(number))
+        let is_deferred = self.outbox.intake().is_deferred(number - self.sender.outcomes().first());
+        let may_push = self.state.room != Room::Full && !is_deferred;
+        (fits && may_push && !self.is_held_back()).then_some(StoreOp::Push(number))
     }
 
     pub(crate) fn handle_pushed(&mut self) {
         self.state.room = Room::Enough;
-        self.state.unsynced_size += self.producer.handle_pushed(self.cx);
+        let (intake, catalog) = self.outbox.intake_mut();
+        self.state.unsynced_size += intake.handle_pushed(catalog, self.sender, self.cx);
     }
 
     pub(crate) fn set_nearly_full(&mut self, is_nearly_full: bool) {
-        self.producer.set_store_nearly_full(is_nearly_full);
+        self.outbox.intake_mut().0.set_nearly_full(is_nearly_full);
     }
 
     pub(crate) fn handle_full(&mut self) {
-        self.producer.handle_store_full();
+        let (intake, catalog) = self.outbox.intake_mut();
+        intake.handle_full(catalog, self.sender);
         if core::mem::replace(&mut self.state.room, Room::Full) == Room::Enough {
             self.cx.wake(Interest::Status);
         }
@@ -378,12 +391,12 @@ impl<'c, 'd> Journal<'c, 'd> {
         self.state.unsynced_size = 0;
         self.state.budget.invalidate();
         self.consumer.end_store_commits();
-        self.producer.handle_synced(self.cx);
+        self.outbox.handle_synced(self.sender, self.cx);
     }
 
     pub(crate) fn begin_census(&mut self) -> StoreOp {
-        let (census, start) = self.producer.begin_census();
-        StoreOp::Read(Pass::Census(census), start)
+        let census = Census::begin(self.outbox.catalog_mut(), self.sender);
+        StoreOp::Read(Pass::Census(census), self.outbox.first_needed())
     }
 
     /// Takes the next entry of a pass. Breaks if no more are needed.
@@ -391,11 +404,11 @@ impl<'c, 'd> Journal<'c, 'd> {
         let record = entry::decode(entry);
         match pass {
             Pass::Census(census) => {
-                self.producer.count(census, record.as_ref());
+                census.visit(self.outbox.catalog_mut(), self.sender, record.as_ref());
                 ControlFlow::Continue(())
             }
-            Pass::Load(load) => self.producer.load(self.cx, load, record.as_ref()),
-            Pass::Comparison(comparison) => comparison.add(record.as_ref()),
+            Pass::Load(load) => load.visit(self.outbox, self.sender, self.cx, record.as_ref()),
+            Pass::Comparison(comparison) => comparison.visit(record.as_ref()),
             Pass::Eviction(eviction) => {
                 self.state.drop_hooks.map_or(ControlFlow::Break(()), |hooks| {
                     (hooks.visit)(self, eviction, record.as_ref())
@@ -406,9 +419,11 @@ impl<'c, 'd> Journal<'c, 'd> {
 
     pub(crate) fn end_pass(&mut self, pass: &mut Pass) {
         match pass {
-            Pass::Census(census) => self.producer.end_census(self.cx, census),
-            Pass::Load(load) => self.producer.end_load(load),
-            Pass::Comparison(comparison) => _ = self.producer.end_comparison(self.cx, comparison),
+            Pass::Census(census) => census.end(self.outbox.catalog_mut(), self.sender, self.cx),
+            Pass::Load(load) => load.end(self.outbox.catalog_mut()),
+            Pass::Comparison(comparison) => {
+                comparison.end(self.outbox.catalog_mut(), self.sender, self.cx)
+            }
             Pass::Eviction(eviction) => {
                 _ = self.state.drop_hooks.map(|hooks| (hooks.end)(self, eviction))
             }
@@ -419,26 +434,26 @@ impl<'c, 'd> Journal<'c, 'd> {
     /// Returns `true` if [`StoreOp::Trim`] has to stop at an entry.
     pub(crate) fn ends_trim(&self, entry: &[u8]) -> bool {
         entry::decode(entry).is_some_and(|record| match record.target {
-            Some(_) => record.number >= self.producer.totals().oldest,
-            None => self.producer.is_needed(&record),
+            Some(_) => record.number >= self.outbox.totals().oldest,
+            None => self.outbox.is_needed(self.sender, &record),
         })
     }
 
     pub(crate) fn handle_trimmed(&mut self) {
-        self.state.trimmed_at = Some(self.producer.totals().completed());
+        self.state.trimmed_at = Some(self.outbox.totals().completed());
         self.recheck_room();
     }
 
     /// Returns `true` if [`StoreOp::Compact`] has to keep an entry.
     pub(crate) fn survives_compaction(&mut self, entry: &[u8]) -> bool {
         self.state.compacts = Some(true);
-        self.producer.handle_compaction();
-        entry::decode(entry).is_some_and(|record| self.producer.is_needed(&record))
+        self.outbox.inventory_mut().handle_compaction();
+        entry::decode(entry).is_some_and(|record| self.outbox.is_needed(self.sender, &record))
     }
 
     pub(crate) fn handle_compacted(&mut self) {
         self.state.compacts.get_or_insert(false);
-        self.state.compacted_at = self.producer.totals().completed();
+        self.state.compacted_at = self.outbox.totals().completed();
         self.recheck_room();
     }
 

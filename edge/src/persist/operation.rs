@@ -2,12 +2,12 @@
 
 use crate::base::ids::{BacklogId, TopicId, ValueKey};
 use crate::consumer::partition::AssignmentId;
+use crate::outbox::census::Census;
+use crate::outbox::eviction::Eviction;
+use crate::outbox::format1::Comparison;
+use crate::outbox::load::Load;
+use crate::outbox::snapshot::Part;
 use crate::persist::hints::Whereabouts;
-use crate::producer::durable::census::Census;
-use crate::producer::durable::eviction::Eviction;
-use crate::producer::durable::load::Load;
-use crate::producer::durable::migrated::Comparison;
-use crate::producer::durable::snapshot::Part;
 
 /// An operation on the store.
 pub(crate) enum StoreOp {

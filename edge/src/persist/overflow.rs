@@ -1,8 +1,9 @@
 //! Decides what happens once cleaning up makes no more room in a store: records are dropped, or it is noted as full.
 
+use crate::outbox::eviction::Eviction;
+use crate::outbox::snapshot::Part;
 use crate::persist::journal::{DropHooks, Dropping, Journal};
 use crate::persist::operation::{Item, Pass, StoreOp};
-use crate::producer::durable::snapshot::Part;
 
 /// Only [`Options::drop_oldest`](crate::Options::drop_oldest) names this, so other programs contain none of that code.
 pub(crate) static DROP_OLDEST: DropHooks = DropHooks {
@@ -15,7 +16,7 @@ pub(crate) static DROP_OLDEST: DropHooks = DropHooks {
             Dropping::Oldest => true,
             Dropping::Nothing => return None,
         };
-        let begun = journal.producer.begin_eviction(is_strict);
+        let begun = Eviction::begin(journal.outbox.catalog(), journal.sender, is_strict);
         state.dropping = match (&begun, is_strict) {
             (None, _) => Dropping::Nothing,
             (_, true) => Dropping::Oldest,
@@ -24,7 +25,7 @@ pub(crate) static DROP_OLDEST: DropHooks = DropHooks {
         begun.map(|(pass, start)| StoreOp::Read(Pass::Eviction(pass), start))
     },
     visit: |journal, pass, record| {
-        let flow = journal.producer.evict(journal.cx, pass, record);
+        let flow = pass.visit(journal.outbox.catalog_mut(), journal.sender, journal.cx, record);
         // This is saved first, also if the pass fails.
         journal.state.saving =
             pass.unsaved().map(|(id, key)| (Item::Producer(Part::Backlog(id)), key));
@@ -32,7 +33,9 @@ pub(crate) static DROP_OLDEST: DropHooks = DropHooks {
     },
     end: |journal, pass| {
         journal.state.dropping = match journal.state.dropping {
-            _ if journal.producer.end_eviction(journal.cx, pass) => Dropping::Longest,
+            _ if pass.end(journal.outbox.catalog_mut(), journal.sender, journal.cx) => {
+                Dropping::Longest
+            }
             Dropping::Longest => Dropping::Oldest,
             Dropping::Oldest | Dropping::Nothing => Dropping::Nothing,
         };
@@ -42,7 +45,9 @@ pub(crate) static DROP_OLDEST: DropHooks = DropHooks {
 impl Journal<'_, '_> {
     /// Returns the next operation if a record waits for room in the store.
     pub(super) fn next_overflow(&mut self) -> Option<StoreOp> {
-        if !self.has_no_room() || self.producer.next_unpushed().is_none() {
+        if !self.has_no_room()
+            || self.outbox.intake().next_record(self.outbox.catalog(), self.sender).is_none()
+        {
             return None;
         }
         let was_dropping = self.is_dropping();
@@ -52,7 +57,8 @@ impl Journal<'_, '_> {
         // Stored records may use more memory once nothing can be dropped.
         let read = (was_dropping && !self.is_dropping()).then(|| self.next_read()).flatten();
         read.or_else(|| {
-            let (id, key) = self.producer.mark_store_full()?;
+            let (intake, catalog) = self.outbox.intake_mut();
+            let (id, key) = intake.mark_full(catalog, self.sender)?;
             Some(StoreOp::Save(Item::Producer(Part::Backlog(id)), Some(key)))
         })
     }
@@ -60,6 +66,6 @@ impl Journal<'_, '_> {
     /// Returns `true` if dropping records may make room, now or after a response. Loaded records then leave memory for new ones.
     pub(super) fn is_dropping(&self) -> bool {
         self.state.drop_hooks.is_some()
-            && (self.state.dropping != Dropping::Nothing || self.producer.awaits_response())
+            && (self.state.dropping != Dropping::Nothing || self.sender.awaits_response())
     }
 }

@@ -8,13 +8,13 @@ use crate::base::random::Random;
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::cluster::address::Address;
+use crate::outbox::inventory::Totals;
+use crate::outbox::snapshot::Part;
 use crate::persist::hint::Hint;
 use crate::persist::hints::Phase;
 use crate::persist::journal::Journal;
 use crate::persist::operation::{Item, StoreOp};
 use crate::persist::value::{self, Value};
-use crate::producer::durable::snapshot::Part;
-use crate::producer::spool::Totals;
 use crate::status::problems::Scope;
 
 /// The number of records after which metadata has expired, if the time is not known.
@@ -25,7 +25,7 @@ const RECORDS_PER_NEGOTIATION: u64 = 256;
 impl Journal<'_, '_> {
     /// Returns `true` if a connection may open. Otherwise, the store reads the hints first.
     pub(crate) fn poll_recalled(&mut self) -> bool {
-        let (hints, totals) = (&mut self.state.hints, self.producer.totals());
+        let (hints, totals) = (&mut self.state.hints, self.outbox.totals());
         if !core::mem::replace(&mut hints.has_seeded_turn, true) && totals.delivered > 0 {
             // The client's random numbers are the same at each start.
             let mut random = Random::new(self.cx.clock.trusted_seconds());
@@ -46,7 +46,7 @@ impl Journal<'_, '_> {
     /// Notes that a connection has reached the cluster, or has failed soon enough for this run to try others.
     pub(crate) fn trust_hints(&mut self) {
         if core::mem::take(&mut self.state.hints.is_distrusted) {
-            self.producer.save_identity(self.cx);
+            self.outbox.save_identity(self.cx);
         }
     }
 
@@ -83,7 +83,7 @@ impl Journal<'_, '_> {
         value::merge_totals(value, &mut then);
         let keeps_profile = hint.profile.produces_by_id()
             || then.stored / RECORDS_PER_NEGOTIATION
-                == self.producer.totals().stored / RECORDS_PER_NEGOTIATION;
+                == self.outbox.totals().stored / RECORDS_PER_NEGOTIATION;
         let (mut expires_at, topics) = (self.expiry_of(hint, &then), &mut self.cx.topics);
         let (is_expired, is_first) = (expires_at == 0, topics.partition_count(topic) == 0);
         if !is_first {
@@ -114,7 +114,14 @@ impl Journal<'_, '_> {
             self.consumer.set_leader(topic, hint.index, Some(hint.node));
             self.consumer.set_leader_epoch(topic, hint.index, hint.leader_epoch);
         } else {
-            self.producer.recall_leader(topic, hint.partition_count, hint.index, hint.node);
+            self.outbox.recall_leader(
+                self.sender,
+                self.cx,
+                topic,
+                hint.partition_count,
+                hint.index,
+                hint.node,
+            );
         }
         is_expired || !keeps_profile
     }
@@ -126,9 +133,9 @@ impl Journal<'_, '_> {
             now.checked_sub(hint.refreshed_at)
                 .map_or(0, |age| max_age.saturating_sub(Time::from(age) * 1_000))
         } else {
-            let records = self.producer.totals().stored.saturating_sub(then.stored);
+            let records = self.outbox.totals().stored.saturating_sub(then.stored);
             // Stored records stand in for the time, so a run without any has to refresh.
-            if records < RECORDS_PER_REFRESH && !self.producer.is_idle() { max_age } else { 0 }
+            if records < RECORDS_PER_REFRESH && !self.sender.is_idle() { max_age } else { 0 }
         };
         if left == 0 { 0 } else { self.cx.now() + left }
     }
@@ -140,7 +147,9 @@ impl Journal<'_, '_> {
             let (is_recalled, count) =
                 (self.cx.topics.is_recalled(topic), self.cx.topics.partition_count(topic));
             if is_recalled
-                && (self.producer.lacks_leader(topic) || self.consumer.lacks_leader(topic, count))
+                && (self.sender.lacks_leader(topic)
+                    || self.outbox.lacks_leader(topic)
+                    || self.consumer.lacks_leader(topic, count))
             {
                 self.cx.topics.invalidate(topic);
             }
@@ -148,9 +157,9 @@ impl Journal<'_, '_> {
         }
         self.cx.brokers.draw_turn();
         self.state.hints.phase = Phase::Read;
-        if is_used && !self.producer.has_only_new_records() {
+        if is_used && !self.outbox.has_only_new_records(self.sender) {
             self.state.hints.is_distrusted = true;
-            self.producer.save_identity(self.cx);
+            self.outbox.save_identity(self.cx);
             return Some(StoreOp::Save(Item::Producer(Part::Identity), self.state.identity_key));
         }
         None

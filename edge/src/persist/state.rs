@@ -3,6 +3,8 @@
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::{BacklogId, TopicId, ValueKey};
 use crate::consumer::offsets::StoredOffset;
+use crate::outbox::inventory::Totals;
+use crate::outbox::snapshot::Part;
 use crate::persist::budget::Budget;
 use crate::persist::entry::HEADER_LEN;
 use crate::persist::format1::{FIRST_OFFSET_KEY, Slot};
@@ -10,8 +12,6 @@ use crate::persist::hints::Hints;
 use crate::persist::journal::Journal;
 use crate::persist::operation::Item;
 use crate::persist::value::{self, IdentitySnapshot, OffsetSnapshot, Value, ValueBuffer};
-use crate::producer::durable::snapshot::Part;
-use crate::producer::spool::Totals;
 use crate::status::cause::{Cause, Limit, StoreFault};
 
 /// The findings of the first pass through the values.
@@ -37,7 +37,7 @@ impl Journal<'_, '_> {
     ) {
         (self.state.max_value, self.state.hints) = (max_value.min(max_entry), Hints::default());
         (self.state.max_key, self.state.max_entry, self.state.offsets) = (max_key, max_entry, 0);
-        self.producer.begin_restore();
+        self.outbox.begin_restore(self.sender);
         // Offsets may take half of the keys, and partitions and backlogs a quarter each.
         self.consumer.limit(max_key / 2 + 1);
         self.state.budget = Budget::new(value_overhead.into());
@@ -58,7 +58,7 @@ impl Journal<'_, '_> {
             Some(Value::Identity(identity)) => {
                 (self.state.identity_key, survey.device) = (Some(key), identity.device);
                 self.cx.cluster.restore(identity.cluster, identity.cluster_changes);
-                self.producer.restore_identity(self.cx, identity.producer);
+                self.sender.identity_mut().restore(self.cx, identity.producer);
                 self.state.hints.is_distrusted = identity.distrusts_hints;
             }
             Some(Value::Hint(hint)) => self.state.hints.restore(key, &hint, value::name_of(value)),
@@ -67,9 +67,11 @@ impl Journal<'_, '_> {
                     self.state.budget.named_size(value::name_of(value).len());
                 survey.limit = survey
                     .limit
-                    .or(self.producer.restore_backlog(key, value::name_of(value), &backlog).err());
+                    .or(self.outbox.restore_backlog(key, value::name_of(value), &backlog).err());
             }
-            Some(Value::Partition(_)) if survey.partitions == self.producer.capacity() => {
+            Some(Value::Partition(_))
+                if survey.partitions == self.sender.partitions().capacity() =>
+            {
                 survey.limit = Some(Limit::ProducerPartitions)
             }
             Some(Value::Partition(_)) => survey.partitions += 1,
@@ -89,9 +91,10 @@ impl Journal<'_, '_> {
             self.state.budget.offset_bytes += self.state.budget.named_size(name.len());
         }
         match Value::decode(value) {
-            Some(Value::Partition(partition)) => {
-                self.producer.restore_partition(self.cx, key, &partition).map_err(Cause::Limit)
-            }
+            Some(Value::Partition(partition)) => self
+                .outbox
+                .restore_partition(self.sender, self.cx, key, &partition)
+                .map_err(Cause::Limit),
             _ => Ok(()),
         }
     }
@@ -99,10 +102,9 @@ impl Journal<'_, '_> {
     /// Restores the totals, before the second pass. The store has synced the records before `synced_end`, if that is not 0.
     pub(crate) fn restore_totals(&mut self, totals: &Totals, synced_end: u64) {
         // Only a store that knows the numbers of its entries compacts them.
-        self.producer.restore_totals(
-            Totals { stored: totals.stored.max(synced_end), ..*totals },
-            synced_end > 0,
-        );
+        self.outbox
+            .inventory_mut()
+            .restore(Totals { stored: totals.stored.max(synced_end), ..*totals }, synced_end > 0);
     }
 
     /// Starts the producer after the first census. `member` is the value with the member id.
@@ -116,18 +118,19 @@ impl Journal<'_, '_> {
         } else {
             // Without a device id, the store may or may not be a copy.
             if survey.device.is_empty() {
-                self.producer.renounce_id()
+                self.sender.identity_mut().renounce()
             } else {
-                self.producer.disown()
+                self.outbox.disown(self.sender, self.cx)
             }
             if !member_id.is_empty() {
                 self.member.mark_id_unsaved(self.cx);
             }
         }
         if survey.has_lost_values {
-            self.producer.distrust_store(self.cx);
+            self.outbox.distrust_store(self.sender, self.cx);
         }
-        self.producer.start_durable(
+        self.outbox.start(
+            self.sender,
             self.cx,
             self.state.max_entry.saturating_sub(HEADER_LEN),
             self.state.max_key / 4,
@@ -135,7 +138,7 @@ impl Journal<'_, '_> {
     }
 
     pub(crate) fn handle_name(&mut self, id: BacklogId, value: &[u8]) {
-        self.producer.handle_name(self.cx, id, value::name_of(value));
+        self.outbox.catalog_mut().handle_name(self.sender, self.cx, id, value::name_of(value));
     }
 
     /// Returns the offset in a value and the name of its topic, unless it belongs to an earlier cluster.
@@ -215,7 +218,7 @@ impl Journal<'_, '_> {
     /// Returns the size of the name that the value of a new item gets.
     pub(super) fn name_len(&self, item: Item) -> usize {
         let topic = match item {
-            Item::Producer(Part::Backlog(id)) => self.producer.topic_of(id),
+            Item::Producer(Part::Backlog(id)) => self.outbox.topic_of(id),
             Item::Offset(id) => self.consumer.topic_of(id),
             Item::Producer(_) | Item::Hint(_) | Item::Evicted => None,
         };
@@ -253,13 +256,13 @@ impl Journal<'_, '_> {
                 (Value::Free, 0)
             }
         };
-        let is_too_long = value.len(self.producer.totals(), name_len) > self.state.max_value;
+        let is_too_long = value.len(self.outbox.totals(), name_len) > self.state.max_value;
         if let Value::Partition(partition) = &mut value
             && (is_too_long || !self.state.has_spare_room)
         {
             partition.shorten();
         }
-        value.encode(self.producer.totals(), name_len, out)
+        value.encode(self.outbox.totals(), name_len, out)
     }
 
     /// Returns the value of an item and the topic that it names, or `None` if the item is gone.
@@ -268,7 +271,8 @@ impl Journal<'_, '_> {
         Some(match item {
             Item::Producer(Part::Identity) => {
                 self.state.identity_key = Some(key);
-                let (producer, device) = (self.producer.snapshot_identity(), self.state.device);
+                let (producer, device) =
+                    (self.outbox.snapshot_identity(self.sender), self.state.device);
                 (
                     Value::Identity(IdentitySnapshot {
                         producer,
@@ -281,11 +285,11 @@ impl Journal<'_, '_> {
                 )
             }
             Item::Producer(Part::Backlog(id)) => {
-                let (backlog, topic) = self.producer.snapshot_backlog(id, key)?;
+                let (backlog, topic) = self.outbox.snapshot_backlog(self.sender, id, key)?;
                 (Value::Backlog(backlog), topic)
             }
             Item::Producer(Part::Partition(id)) => (
-                Value::Partition(self.producer.snapshot_partition(self.cx, id, key)?),
+                Value::Partition(self.outbox.snapshot_partition(self.sender, self.cx, id, key)?),
                 TopicId::NONE,
             ),
             Item::Hint(_) | Item::Evicted => return None,

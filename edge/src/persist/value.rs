@@ -6,14 +6,14 @@ use crate::base::ids::ValueKey;
 use crate::cluster::topics::TopicTag;
 use crate::consumer::handover::Handover;
 use crate::consumer::lineage::Lineage;
+use crate::outbox::backlog::{BacklogSnapshot, Origin, Routing};
+use crate::outbox::checkpoint::findings::{Listing, Search};
+use crate::outbox::checkpoint::snapshot::{PartitionSnapshot, Source};
+use crate::outbox::inventory::Totals;
 use crate::persist::hint::Hint;
 use crate::persist::varint::{self, MAX_COUNT};
-use crate::producer::backlog::{BacklogSnapshot, Origin, Routing};
-use crate::producer::checkpoint::findings::{Listing, Search};
-use crate::producer::checkpoint::snapshot::{PartitionSnapshot, Source};
 use crate::producer::identity::ProducerEpoch;
 use crate::producer::record::Target;
-use crate::producer::spool::Totals;
 
 /// The key of the member id.
 pub(crate) const MEMBER_KEY: u16 = 0;

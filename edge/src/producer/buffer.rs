@@ -12,7 +12,7 @@ use core::ops::Range;
 ///
 /// The *index* of an entry is the number of those that were appended before. It follows from the entry's place in the ring, so it
 /// takes no memory, except that a compaction leaves a marker for each run of removed entries.
-pub(super) struct RecordBuffer<'d> {
+pub(crate) struct RecordBuffer<'d> {
     bytes: ManagedSlice<'d, u8>,
     /// The offset of the oldest entry.
     start: u32,
@@ -26,15 +26,35 @@ pub(super) struct RecordBuffer<'d> {
     marked: u32,
     /// The indexes from the oldest entry up to the next one.
     indexes: Range<u64>,
+    /// `true` if the last numbered record has found no room, and no entry has been removed since.
+    is_exhausted: bool,
 }
 
 impl<'d> RecordBuffer<'d> {
     pub(super) fn new(bytes: ManagedSlice<'d, u8>) -> Self {
-        Self { bytes, start: 0, end: 0, wrap: None, used: 0, marked: 0, indexes: 0..0 }
+        Self {
+            bytes,
+            start: 0,
+            end: 0,
+            wrap: None,
+            used: 0,
+            marked: 0,
+            indexes: 0..0,
+            is_exhausted: false,
+        }
+    }
+
+    /// Returns `true` if the last numbered record has found no room, and no entry has been removed since.
+    pub(crate) fn is_exhausted(&self) -> bool {
+        self.is_exhausted
+    }
+
+    pub(super) fn set_exhausted(&mut self, is_exhausted: bool) {
+        self.is_exhausted = is_exhausted;
     }
 
     /// Returns the size of the longest record that fits into one of equal `parts` of the buffer.
-    pub(super) fn longest(&self, parts: usize) -> usize {
+    pub(crate) fn longest(&self, parts: usize) -> usize {
         (self.bytes.len() / parts).saturating_sub(Entry::SIZE).min(Entry::MAX_LEN)
     }
 
@@ -83,16 +103,16 @@ impl<'d> RecordBuffer<'d> {
     }
 
     /// Returns `true` if more than this number of eighths of the memory would be used with another `size` bytes.
-    pub(super) fn is_above(&self, eighths: usize, size: usize) -> bool {
+    pub(crate) fn is_above(&self, eighths: usize, size: usize) -> bool {
         self.used as usize + size > self.bytes.len() / 8 * eighths
     }
 
     /// Returns the size of all entries.
-    pub(super) fn used(&self) -> usize {
+    pub(crate) fn used(&self) -> usize {
         self.used as usize
     }
 
-    pub(super) fn capacity(&self) -> usize {
+    pub(crate) fn capacity(&self) -> usize {
         self.bytes.len()
     }
 
@@ -184,11 +204,21 @@ impl<'d> RecordBuffer<'d> {
         self.bytes.get(..end as usize)?.last_chunk().copied().map(u64::from_ne_bytes)
     }
 
+    /// Writes the number of a record, if it has room for one.
+    pub(super) fn set_number(&mut self, position: Position, number: u64) {
+        if self.get(position).is_some_and(|entry| entry.is_numbered)
+            && let Some(bytes) = self.room(position).last_chunk_mut()
+        {
+            *bytes = number.to_ne_bytes();
+        }
+    }
+
     /// Removes an entry, and returns it.
     pub(super) fn remove(&mut self, position: Position) -> Option<Entry> {
         let entry = self.get(position)?;
         self.set(position, Entry { state: State::Removed(1), ..entry });
         self.used -= entry.size();
+        self.is_exhausted = false;
         if self.used == 0 {
             (self.start, self.end, self.wrap, self.marked) = (0, 0, None, 0);
             self.indexes.start = self.indexes.end;

@@ -7,7 +7,7 @@ use core::num::NonZeroU32;
 
 /// The header of a record in the buffer.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) struct Entry {
+pub(crate) struct Entry {
     pub(super) state: State,
     /// The size of the record, with its timestamp.
     pub(super) len: u32,
@@ -15,7 +15,7 @@ pub(super) struct Entry {
     pub(super) ends_batch: bool,
     /// `true` if the record's ticket does not name its partition.
     pub(super) has_topic_ticket: bool,
-    /// `true` if the record is followed by its number in the store or, without one, by the index of its ticket.
+    /// `true` if the record is followed by its number among all that were accepted.
     pub(super) is_numbered: bool,
     /// `true` if the record begins with its own timestamp.
     pub(super) has_timestamp: bool,
@@ -28,13 +28,13 @@ pub(super) struct Entry {
 /// The stages of a record, in their order. It can skip the first.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum State {
-    /// It waits for the store, for the topic's metadata, or for a partition slot.
+    /// It waits for its keeper, for the topic's metadata, or for a partition slot.
     Unpartitioned { topic: TopicId, target: Target },
     /// It is in the queue of its partition.
     Queued { partition: PartitionId, next: Option<Position> },
     /// It stands for this number of removed entries.
     Removed(u32),
-    /// It is no record, but memory that the recovery of a partition has borrowed.
+    /// It is no record, but memory that a keeper has borrowed for a partition.
     Scratch { partition: PartitionId },
 }
 
@@ -45,7 +45,7 @@ pub(super) const GAP: State = State::Removed(0);
 /// The position of an entry in the buffer.
 // Holds the offset plus 1, so that an `Option` packs into 4 bytes.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) struct Position(NonZeroU32);
+pub(crate) struct Position(NonZeroU32);
 
 // The byte with the state and the flags.
 const STATE: u8 = 0b11;

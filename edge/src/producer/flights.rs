@@ -5,7 +5,7 @@ use crate::connection::MAX_IN_FLIGHT;
 
 /// Tells the Produce requests in flight apart.
 #[derive(Clone, Copy, PartialEq)]
-pub(super) struct RequestId {
+pub(crate) struct RequestId {
     pub(super) connection: ConnectionId,
     pub(super) serial: u8,
 }

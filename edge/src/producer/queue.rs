@@ -6,7 +6,7 @@ use crate::producer::record::split_timestamp;
 
 /// A linked list through the record buffer, oldest record first, with a cursor at the next one to send.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Queue {
+pub(crate) struct Queue {
     first: Option<Position>,
     last: Option<Position>,
     unsent: Option<Position>,
@@ -24,11 +24,11 @@ pub(super) struct Queue {
 }
 
 impl Queue {
-    pub(super) fn len(&self) -> u32 {
+    pub(crate) fn len(&self) -> u32 {
         self.len
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.len == 0
     }
 
@@ -36,7 +36,7 @@ impl Queue {
         self.first
     }
 
-    pub(super) fn tried(&self) -> u32 {
+    pub(crate) fn tried(&self) -> u32 {
         self.tried
     }
 
@@ -45,12 +45,8 @@ impl Queue {
     }
 
     /// Returns the number of records that were sent since the last rewind, and are not acknowledged.
-    pub(super) fn sent(&self) -> u32 {
+    pub(crate) fn sent(&self) -> u32 {
         self.sent
-    }
-
-    pub(super) fn unsent(&self) -> Option<Position> {
-        self.unsent
     }
 
     pub(super) fn has_unsent(&self) -> bool {
@@ -81,8 +77,29 @@ impl Queue {
         core::iter::successors(first, |entry| buffer.get(entry.next()?)).map(|entry| entry.len)
     }
 
-    /// Returns the number of records whose number in the store is below `end`.
-    pub(super) fn count_before(&self, buffer: &RecordBuffer<'_>, end: u64) -> u32 {
+    /// Returns the size of the next record to send, or 0 if there is none.
+    pub(super) fn next_size(&self, buffer: &RecordBuffer<'_>) -> u32 {
+        self.unsent_sizes(buffer).next().unwrap_or(0)
+    }
+
+    /// Returns the number of the record at `index`, if records have numbers.
+    pub(crate) fn number_at(&self, buffer: &RecordBuffer<'_>, index: u32) -> Option<u64> {
+        // The last one is found without a walk.
+        let position = if index + 1 == self.len {
+            self.last
+        } else {
+            self.positions(buffer).nth(index as usize)
+        };
+        buffer.number(position?)
+    }
+
+    /// Returns the oldest of the records' own timestamps.
+    pub(crate) fn oldest_timestamp(&self, buffer: &RecordBuffer<'_>) -> Option<i64> {
+        self.positions(buffer).filter_map(|position| buffer.timestamp(position)).min()
+    }
+
+    /// Returns the number of records whose own number is below `end`.
+    pub(crate) fn count_before(&self, buffer: &RecordBuffer<'_>, end: u64) -> u32 {
         self.positions(buffer)
             .take_while(|position| buffer.number(*position).is_some_and(|number| number < end))
             .count() as u32

@@ -49,6 +49,19 @@ pub struct Ticket {
 }
 
 impl Ticket {
+    /// Returns the number of records that this run has accepted before.
+    pub(crate) fn index(self) -> u64 {
+        self.index
+    }
+
+    /// Returns the topic and the target of a record that had no partition when it was accepted.
+    pub(crate) fn destination(self) -> Option<(TopicId, Target)> {
+        match self.place {
+            Place::Unpartitioned(target) => Some((self.topic, target)),
+            Place::Queued { .. } => None,
+        }
+    }
+
     /// Returns the ticket as plain numbers.
     #[doc(hidden)]
     pub fn to_words(self) -> [u64; 3] {
@@ -132,7 +145,7 @@ pub(super) fn has_key(bytes: &[u8], has_timestamp: bool) -> bool {
 
 /// A property of a record for which a broker can reject its batch.
 #[derive(Clone, Copy)]
-pub(super) enum Property {
+pub(crate) enum Property {
     OwnTimestamp,
     Keyless,
 }
@@ -161,7 +174,7 @@ impl Target {
     }
 
     /// Turns a hash into an index, if the number of partitions is known.
-    pub(super) fn resolve(self, partition_count: i32) -> Self {
+    pub(crate) fn resolve(self, partition_count: i32) -> Self {
         match self {
             Self::Hash(hash) if partition_count > 0 => Self::Index(hash % partition_count),
             _ => self,

@@ -3,16 +3,15 @@
 //! The client believes an index only if the record can have that fault: if it has no key, or its own timestamp. A wrong index then
 //! costs requests, but refuses no record that has a key and the client's timestamp.
 
-use crate::producer::Producer;
+use crate::producer::buffer::RecordBuffer;
 use crate::producer::entry::Marks;
-use crate::producer::partition::{Partition, Pipeline};
-use crate::producer::record::{PartitionId, Property, has_key};
-use core::ops::Range;
+use crate::producer::queue::Queue;
+use crate::producer::record::has_key;
 use kafka_codec::ErrorCode;
 
 /// The progress through the `record_errors` of a batch. The partition's queue has the position that belongs to it.
 #[derive(Clone, Copy, Default)]
-pub(super) struct RecordErrors {
+pub(crate) struct RecordErrors {
     /// The index after the last one that was named.
     end: u32,
     state: State,
@@ -33,83 +32,53 @@ impl RecordErrors {
     pub(super) fn checked(self) -> u32 {
         if self.state == State::Used { self.end } else { 0 }
     }
-}
 
-impl Producer<'_> {
-    /// Takes the next `index` in the `record_errors` of a partition's oldest batch in flight, which has failed with `error`.
+    /// Returns `true` if records may have been marked.
+    pub(crate) fn has_marked(self) -> bool {
+        self.state != State::Unused
+    }
+
+    /// Takes the next `index` of an invalid record in the oldest batch of a queue, which has failed with `error`.
+    /// Returns `None` if the index is not believed.
     #[inline(never)]
-    pub(super) fn handle_record_error(
+    pub(super) fn add(
         &mut self,
-        id: PartitionId,
-        errors: &mut RecordErrors,
+        queue: &mut Queue,
+        buffer: &mut RecordBuffer<'_>,
         error: ErrorCode,
         index: i32,
     ) -> Option<()> {
-        // A batch behind one that has failed is sent again anyway.
-        let is_first = |partition: &&mut Partition| partition.pipeline == Pipeline::Open;
-        let queue = &mut self.partitions.get_mut(id).filter(is_first)?.queue;
-        let state = core::mem::replace(&mut errors.state, State::Malformed);
+        let state = core::mem::replace(&mut self.state, State::Malformed);
         if state == State::Malformed {
             return None;
-        } else if errors.end == 0 {
+        } else if self.end == 0 {
             queue.begin_walk();
         }
         let (mut previous, mut named) = (None, None);
         // A negative index is beyond the end of the batch.
-        while errors.end <= index as u32 {
-            previous = named.replace(queue.walk_batch(&self.buffer)?);
-            errors.end += 1;
+        while self.end <= index as u32 {
+            previous = named.replace(queue.walk_batch(buffer)?);
+            self.end += 1;
         }
         let named = named?;
-        let (entry, record) = self.buffer.record(named)?;
+        let (entry, record) = buffer.record(named)?;
         let is_invalid = match error {
             ErrorCode::InvalidRecord => !has_key(record, entry.has_timestamp),
             ErrorCode::InvalidTimestamp if entry.has_timestamp => true,
             // The client's clock may be wrong, which is not the record's fault.
             _ => {
-                errors.state = state;
+                self.state = state;
                 return None;
             }
         };
-        errors.state = State::Used;
+        self.state = State::Used;
         if is_invalid {
-            self.buffer.mark(named, Marks::INVALID, true);
+            buffer.mark(named, Marks::INVALID, true);
         } else {
             // The broker may have a rule of its own. It decides on the record in a batch without others.
-            self.buffer.mark(previous.unwrap_or(named), Marks::ENDS_BATCH, true);
-            self.buffer.mark(named, Marks::ENDS_BATCH, true);
+            buffer.mark(previous.unwrap_or(named), Marks::ENDS_BATCH, true);
+            buffer.mark(named, Marks::ENDS_BATCH, true);
         }
         Some(())
-    }
-
-    /// Takes back the marks of a response unless its batch was given up, since a retry must have the same records.
-    pub(super) fn review_record_errors(&mut self, id: PartitionId, errors: RecordErrors) {
-        if let Some(Partition { queue, pipeline, .. }) = self.partitions.get(id)
-            && errors.state != State::Unused
-            && *pipeline != Pipeline::Renumbering
-        {
-            queue.unmark(&mut self.buffer, Marks::INVALID, 0);
-        }
-    }
-
-    /// Returns `true` if one of these queued `records` of a partition has a `property`.
-    #[inline(never)]
-    pub(super) fn has_record(
-        &self,
-        id: PartitionId,
-        records: &Range<u64>,
-        property: Property,
-    ) -> bool {
-        let has_property = |position| {
-            self.buffer.record(position).is_some_and(|(entry, bytes)| match property {
-                Property::OwnTimestamp => entry.has_timestamp,
-                Property::Keyless => !has_key(bytes, entry.has_timestamp),
-            })
-        };
-        self.partitions.get(id).is_some_and(|partition| {
-            (partition.completed..records.end)
-                .zip(partition.queue.positions(&self.buffer))
-                .any(|(number, position)| number >= records.start && has_property(position))
-        })
     }
 }

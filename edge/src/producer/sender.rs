@@ -1,170 +1,242 @@
-//! Decides when the batch of a partition is due, and whether it may be sent.
+//! Sends the queued records of each partition in batches, with sequence numbers.
+//!
+//! A record gets into the buffer and a queue ([`queueing`]), waits until its batch is due ([`readiness`]), is written to a
+//! [`request`], gets its result from the [`response`], and leaves ([`delivery`]). [`leaders`] follows the cluster's metadata.
 
-use crate::base::ids::NodeId;
-use crate::base::time::{NEVER, Time};
+mod delivery;
+mod leaders;
+mod queueing;
+pub(crate) mod readiness;
+pub(crate) mod request;
+pub(crate) mod response;
+
+use crate::base::ids::TopicId;
+use crate::base::index::IndexMemory;
+use crate::base::managed::ManagedSlice;
+use crate::base::slots::{SlotMemory, Slots};
+use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::context::Context;
-use crate::producer::Producer;
-use crate::producer::checkpoint::Event;
-use crate::producer::isolation::Isolation;
-use crate::producer::partition::{Partition, Pipeline};
-use crate::schedule::Schedule;
+use crate::producer::buffer::RecordBuffer;
+use crate::producer::compression::Compression;
+use crate::producer::host::Host;
+use crate::producer::identity::{Identity, ProducerEpoch};
+use crate::producer::inbox::Inbox;
+use crate::producer::outcomes::Outcomes;
+use crate::producer::pace::Pace;
+use crate::producer::partition::Partition;
+use crate::producer::partition::table::Partitions;
+use crate::producer::record::{PartitionId, Target};
+use crate::producer::refusals::Refusal;
+use crate::producer::topic::ProducedTopic;
+use kafka_codec::record::BATCH_HEADER_LEN;
 
-/// The batches that a connection may send.
+/// The size of a Produce request with one record, besides the record and the names of the client and the topic.
+const REQUEST_OVERHEAD: usize = 60 + BATCH_HEADER_LEN;
+
+/// The records in memory, and the partitions to which they go.
+pub(crate) struct Sender<'d> {
+    settings: ProducerSettings,
+    identity: Identity,
+    buffer: RecordBuffer<'d>,
+    inbox: Inbox,
+    partitions: Partitions<'d>,
+    topics: Slots<'d, TopicId, ProducedTopic>,
+    outcomes: Outcomes<'d>,
+    pace: Pace,
+    phase: Phase,
+    /// `true` if the program waits for room or for all records, so that batches do not linger.
+    is_flushing: bool,
+    host: Option<Host>,
+}
+
+/// The way of a new record to its queue.
 #[derive(Clone, Copy, PartialEq)]
-pub(crate) enum Batches {
-    All,
-    /// One for each partition that has had none. Then the connection moves to another broker.
-    FirstOfTurn,
+enum Phase {
+    /// No keeper has taken charge yet. The record waits without a partition.
+    Waiting,
+    /// The record stays where it is in the buffer, and joins a queue.
+    Direct,
+    /// The keeper takes the record out of the inbox, and queues a copy later.
+    Inbox,
 }
 
-impl Batches {
-    fn include(self, partition: &Partition) -> bool {
-        self == Self::All || !partition.has_had_turn
-    }
+/// The settings of a producer.
+pub(crate) struct ProducerSettings {
+    pub(crate) linger: Time,
+    pub(crate) batch_size: u32,
+    pub(crate) compression: Compression,
+    /// The size of the buffer for a request.
+    pub(crate) request_size: usize,
+    pub(crate) client_id_len: usize,
+    /// `true` if records without a key go to all partitions in turn.
+    pub(crate) spreads_keyless: bool,
 }
 
-impl Producer<'_> {
-    pub(crate) fn schedule(&self, cx: &Context<'_>, schedule: &mut Schedule) {
-        self.schedule_refreshes(cx, schedule);
-        if !cx.random.is_distinct()
-            && !self.identity.current().is_valid()
-            && !self.is_idle()
-            && self.is_started()
-        {
-            // Records without a key get no leader before that.
-            schedule.add(cx, None, self.identity.retry_at());
-        }
-        for partition in self.partitions.values().filter(|known| known.has_records()) {
-            let time = match partition.queue.has_unsent() && partition.leader.is_some() {
-                true => self.batch_due_at(partition),
-                false if partition.retry_at > cx.now() => partition.retry_at,
-                false => NEVER,
-            };
-            // Any broker can give a producer id, and refuse it.
-            schedule.add(cx, partition.leader.filter(|_| !self.identity.is_refused()), time);
-        }
-    }
+/// The memory of a producer.
+pub(crate) struct ProducerMemory<'d> {
+    pub(crate) records: ManagedSlice<'d, u8>,
+    pub(crate) partitions: SlotMemory<'d, Partition>,
+    pub(crate) topics: SlotMemory<'d, ProducedTopic>,
+    /// Each has a link for each partition slot.
+    pub(crate) indexes: [IndexMemory<'d>; 2],
+    pub(crate) refusals: ManagedSlice<'d, Refusal>,
+}
 
-    fn batch_due_at(&self, partition: &Partition) -> Time {
-        partition
-            .batch_due_at(self.is_flushing, self.settings.request_size)
-            .max(self.identity.retry_at())
-    }
-
-    /// Returns the time of the next request for a broker, if there are records to send to it.
-    pub(crate) fn next_request_at(&self, node: Option<NodeId>, batches: Batches) -> Option<Time> {
-        let partitions = self.partitions.values().filter(|known| {
-            known.leader == node && known.queue.has_unsent() && batches.include(known)
-        });
-        partitions.map(|known| self.batch_due_at(known)).min()
-    }
-
-    /// Lets the batches with a known leader begin to linger, so that no connection opens or moves for them before they are
-    /// due. Those for the `connected` broker begin once they could be sent.
-    pub(crate) fn begin_linger(&mut self, now: Time, connected: Option<NodeId>) {
-        for partition in self.partitions.values_mut() {
-            if partition.queue.has_unsent()
-                && partition.leader.is_some()
-                && partition.leader != connected
-            {
-                // Records of an earlier run have waited long enough.
-                let oldest = partition.queue.first().and_then(|first| self.buffer.number(first));
-                let is_old = oldest.is_some_and(|number| number < self.outcomes.first());
-                partition.linger_until.get_or_insert(if is_old {
-                    now
-                } else {
-                    now + self.settings.linger
-                });
-            }
+impl<'d> Sender<'d> {
+    pub(crate) fn new(mut settings: ProducerSettings, memory: ProducerMemory<'d>) -> Self {
+        let room = settings.compression.limit(settings.request_size);
+        settings.batch_size = settings.batch_size.min(room as u32);
+        Self {
+            settings,
+            identity: Identity::default(),
+            buffer: RecordBuffer::new(memory.records),
+            inbox: Inbox::default(),
+            partitions: Partitions::new(memory.partitions, memory.indexes),
+            topics: Slots::new(memory.topics),
+            outcomes: Outcomes::new(memory.refusals),
+            pace: Pace::FIRST,
+            phase: Phase::Waiting,
+            is_flushing: false,
+            host: None,
         }
     }
 
-    /// Returns `true` if a batch for a broker is due and can be sent. Linger begins once nothing else holds a batch back.
-    ///
-    /// A batch that is due takes along those that linger. So the store prepares all of them together.
-    pub(crate) fn poll_ready(
+    /// Starts with a keeper that leaves records in the buffer.
+    pub(super) fn start(&mut self) {
+        self.phase = Phase::Direct;
+    }
+
+    /// Returns `true` once a keeper has taken charge of the records.
+    pub(crate) fn is_started(&self) -> bool {
+        self.phase != Phase::Waiting
+    }
+
+    /// Returns `true` if all records are delivered, refused or held.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.outcomes.is_idle()
+    }
+
+    /// Stops batches from lingering, until the next records complete.
+    pub(crate) fn flush(&mut self, cx: &mut Context<'_>) {
+        if !self.is_idle() && !core::mem::replace(&mut self.is_flushing, true) {
+            cx.wake(Interest::Network);
+        }
+    }
+
+    /// Lets no batch linger, since a record waits for a partition slot.
+    pub(crate) fn handle_lack_of_slots(&mut self, cx: &mut Context<'_>) {
+        if let Some(host) = &mut self.host {
+            host.warn_of_slots(self.partitions.capacity());
+        }
+        self.flush(cx);
+    }
+
+    pub(crate) fn linger(&self) -> Time {
+        self.settings.linger
+    }
+
+    /// Returns the size of the buffer for a request.
+    pub(crate) fn request_size(&self) -> usize {
+        self.settings.request_size
+    }
+
+    /// Sets the size of the buffer for a request, which limits new records.
+    pub(crate) fn set_request_size(&mut self, size: usize) {
+        self.settings.request_size = size;
+    }
+
+    /// Returns the size of the longest record that fits into a request for a topic.
+    pub(crate) fn room_in_request(&self, topic: &[u8]) -> usize {
+        let overhead = REQUEST_OVERHEAD + self.settings.client_id_len + topic.len();
+        self.settings.request_size.saturating_sub(overhead)
+    }
+
+    pub(crate) fn identity(&self) -> &Identity {
+        &self.identity
+    }
+
+    pub(crate) fn identity_mut(&mut self) -> &mut Identity {
+        &mut self.identity
+    }
+
+    /// Returns the producer id and epoch that a partition has, or would get.
+    pub(crate) fn producer_of(&self, partition: &Partition) -> ProducerEpoch {
+        if partition.producer().is_valid() { partition.producer() } else { self.identity.current() }
+    }
+
+    pub(crate) fn outcomes(&self) -> &Outcomes<'d> {
+        &self.outcomes
+    }
+
+    pub(crate) fn outcomes_mut(&mut self) -> &mut Outcomes<'d> {
+        &mut self.outcomes
+    }
+
+    pub(crate) fn buffer(&self) -> &RecordBuffer<'d> {
+        &self.buffer
+    }
+
+    pub(super) fn buffer_mut(&mut self) -> &mut RecordBuffer<'d> {
+        &mut self.buffer
+    }
+
+    pub(crate) fn inbox(&self) -> &Inbox {
+        &self.inbox
+    }
+
+    pub(crate) fn partitions(&self) -> &Partitions<'d> {
+        &self.partitions
+    }
+
+    pub(crate) fn partitions_mut(&mut self) -> &mut Partitions<'d> {
+        &mut self.partitions
+    }
+
+    pub(crate) fn partition_mut(&mut self, id: PartitionId) -> Option<&mut Partition> {
+        self.partitions.get_mut(id)
+    }
+
+    /// Returns a partition and the buffer with its queued records.
+    pub(crate) fn queue_mut(
         &mut self,
-        cx: &mut Context<'_>,
-        node: NodeId,
-        batches: Batches,
-    ) -> bool {
-        let (mut is_ready, mut needs_store, linger_until) =
-            (false, false, cx.now() + self.settings.linger);
-        for id in self.partitions.ids() {
-            let Some(known) =
-                self.partitions.get(id).filter(|known| self.is_open(cx, known, node, batches))
-            else {
-                continue;
-            };
-            let is_numbered = self.is_numbered(known);
-            let Some(partition) = self.partitions.get_mut(id) else { continue };
-            partition.linger_until.get_or_insert(linger_until);
-            if cx.now() >= partition.batch_due_at(self.is_flushing, self.settings.request_size) {
-                (is_ready, needs_store) = (is_ready || is_numbered, needs_store || !is_numbered);
-            }
-        }
-        if needs_store && self.is_durable() {
-            self.request_reservations(cx, node, batches);
-        }
-        is_ready
+        id: PartitionId,
+    ) -> Option<(&mut Partition, &mut RecordBuffer<'d>)> {
+        Some((self.partitions.get_mut(id)?, &mut self.buffer))
     }
 
-    fn request_reservations(&mut self, cx: &mut Context<'_>, node: NodeId, batches: Batches) {
-        for id in self.partitions.ids() {
-            let is_wanted = |known: &Partition| {
-                self.is_open(cx, known, node, batches)
-                    && !self.is_numbered(known)
-                    && known.retry_at <= cx.now()
-            };
-            if self.partitions.get(id).is_some_and(is_wanted)
-                && let Some(partition) = self.partitions.get_mut(id)
-                && !partition.checkpoint.is_batch_due()
-            {
-                partition.apply(Event::BatchDue);
-                cx.wake(Interest::Store);
-            }
-        }
+    /// Returns a partition that has no slot yet. Its first record gets the number `first`.
+    pub(crate) fn new_partition(&self, topic: TopicId, target: Target, first: u64) -> Partition {
+        Partition::new(topic, target, first, self.settings.batch_size)
     }
 
-    /// Returns `true` if the next batch of a partition has its sequence numbers, or can take them.
-    pub(super) fn is_numbered(&self, partition: &Partition) -> bool {
-        self.producer_of(partition).is_valid()
-            && (partition.permit.numbered() > 0 || !self.is_durable())
+    /// Returns the topics to which the program has sent in this run.
+    pub(crate) fn topics(&self) -> &Slots<'d, TopicId, ProducedTopic> {
+        &self.topics
     }
 
-    /// Returns `true` if a partition has records for a broker, and no earlier batch holds them back.
-    pub(super) fn is_open(
-        &self,
-        cx: &Context<'_>,
-        partition: &Partition,
-        node: NodeId,
-        batches: Batches,
-    ) -> bool {
-        if !partition.queue.has_unsent()
-            || partition.leader != Some(node)
-            || !batches.include(partition)
-        {
-            return false;
+    pub(crate) fn topic(&self, id: TopicId) -> ProducedTopic {
+        self.topics.get(id).copied().unwrap_or_default()
+    }
+
+    pub(super) fn topic_mut(&mut self, id: TopicId) -> Option<&mut ProducedTopic> {
+        self.topics.get_mut(id)
+    }
+
+    pub(crate) fn host(&self) -> Option<&Host> {
+        self.host.as_ref()
+    }
+
+    #[cfg(feature = "std")]
+    pub(crate) fn set_host(&mut self, host: Host) {
+        self.host = Some(host);
+    }
+
+    /// Gives up to `len` bytes of the record buffer away for good, but at most half. Returns `None` while records need them.
+    pub(crate) fn cede_memory(&mut self, len: usize) -> Option<ManagedSlice<'d, u8>> {
+        match &self.host {
+            Some(host) => host.cede_memory(&mut self.buffer, len),
+            None => self.buffer.split(len),
         }
-        let is_open = match partition.pipeline {
-            Pipeline::Open => true,
-            Pipeline::InDoubt => partition.queue.is_retry(),
-            Pipeline::Draining | Pipeline::Renumbering | Pipeline::Restarting => false,
-        };
-        let is_safe = if self.is_durable() {
-            partition.is_cleared()
-        } else {
-            // A broker that does not know the producer accepts any batch as the first one, so the first must be acknowledged
-            // before others follow. It can forget a producer whose records have no timestamp at any moment. After a failure, the
-            // next one is likely too, and would waste the batches behind it. A batch that leaves out invalid records has to begin
-            // with the oldest record, since its sequence numbers are not counted.
-            partition.flights.is_empty()
-                || partition.failures == 0
-                    && partition.isolation == Isolation::Off
-                    && cx.clock.unix_time().is_some()
-                    && cx.now() < partition.remembered_until
-        };
-        is_open && is_safe
     }
 }

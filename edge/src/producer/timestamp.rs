@@ -1,17 +1,10 @@
-//! Records with their own timestamp, and what that means for batches and for the broker's memory of the producer.
+//! Records with their own timestamp, and what that means for batches.
 
-use crate::base::time::Time;
-use crate::context::Context;
-use crate::producer::Producer;
-use crate::producer::partition::{PRODUCER_MEMORY, Partition};
-use crate::producer::record::{PartitionId, Property};
-use core::ops::Range;
+use crate::producer::exposure::{MINUTE, PRODUCER_MEMORY};
 use kafka_codec::record::{BATCH_HEADER_LEN, BatchBuilder};
 
 /// The most that a record's length, attributes, timestamp delta and offset delta take in a batch.
 pub(super) const MAX_RECORD_OVERHEAD: usize = 4 + 1 + 10 + 5;
-
-const MINUTE: Time = 60_000;
 
 /// Appends records to a batch, each with its own timestamp or the current time.
 ///
@@ -62,32 +55,5 @@ impl Stamper {
             }
             _ => 0,
         }
-    }
-}
-
-impl Partition {
-    /// Notes a batch that is about to be sent, whose newest timestamp is `age` minutes old.
-    ///
-    /// A broker forgets a producer by the timestamp of its last batch, and any unacknowledged one can become that.
-    pub(super) fn note_batch(&mut self, cx: &Context<'_>, age: u8) {
-        self.batch_age = if self.is_unwritten() { age } else { self.batch_age.max(age) };
-        let until = self.memory_end(cx.now());
-        self.remembered_until = self.remembered_until.min(until);
-        self.recognized_until = match self.may_be_written {
-            true => self.recognized_until.min(until),
-            false => cx.clock.unix_time().map_or(0, |_| until),
-        };
-    }
-
-    /// Returns the time until which a broker that takes one of the unacknowledged batches `now` surely remembers the producer.
-    pub(super) fn memory_end(&self, now: Time) -> Time {
-        now + PRODUCER_MEMORY.saturating_sub(Time::from(self.batch_age) * MINUTE)
-    }
-}
-
-impl Producer<'_> {
-    /// Returns `true` if one of these queued `records` of a partition has its own timestamp.
-    pub(super) fn has_own_timestamp(&self, id: PartitionId, records: &Range<u64>) -> bool {
-        self.has_record(id, records, Property::OwnTimestamp)
     }
 }

@@ -2,11 +2,11 @@
 
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::ValueKey;
+use crate::outbox::inventory::Totals;
 use crate::persist::entry;
 use crate::persist::format1::{FIRST_OFFSET_KEY, Slot};
 use crate::persist::state::Survey;
 use crate::persist::value::{self, MEMBER_KEY, Value};
-use crate::producer::spool::Totals;
 use crate::status::cause::{Cause, Limit, StoreFault};
 use crate::store::worker::{SharedClient, StoreCalls, Worker};
 use core::ops::ControlFlow;

@@ -12,7 +12,7 @@ const LAYERS: [&[&str]; 12] = [
     &["context", "transport"],
     &["schedule", "connection"],
     &["producer", "consumer"],
-    &["group"],
+    &["group", "outbox"],
     &["persist"],
     &["client"],
     &["handle"],
@@ -21,12 +21,17 @@ const LAYERS: [&[&str]; 12] = [
 ];
 
 /// Structs that carry values from one module to another, and have no state of their own.
-const CARRIERS: [&str; 18] = [
+const CARRIERS: [&str; 23] = [
+    "Amount",
+    "Arrival",
     "BacklogSnapshot",
+    "BatchResult",
+    "Completed",
     "ConsumerSettings",
     "Context",
     "Findings",
     "MaxWait",
+    "OutboxMemory",
     "PartitionSnapshot",
     "ProducerEpoch",
     "ProducerMemory",

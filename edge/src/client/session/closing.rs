@@ -7,7 +7,8 @@ use crate::client::dispatch::Request;
 use crate::client::session::{Session, Socket, until};
 use crate::cluster::profile::Profile;
 use crate::connection::response::Response;
-use crate::producer::sender::Batches;
+
+use crate::producer::sender::readiness::Batches;
 use crate::schedule::Schedule;
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
@@ -37,15 +38,12 @@ impl Session {
             return u32::MAX;
         }
         client.producer.review_metadata(&mut client.cx);
-        client.producer.begin_linger(client.cx.now(), None);
-        let batch_at = client.producer.next_request_at(self.route.node(), Batches::All);
+        client.producer.sender_mut().begin_linger(client.cx.now(), None);
+        let batch_at = client.producer.sender().next_request_at(self.route.node(), Batches::All);
         let needed_at = self.needed_at(client).min(batch_at.unwrap_or(NEVER));
-        let recovers = client
-            .producer
-            .partitions()
-            .values()
-            .any(|known| known.recovers_at() == self.route.node());
-        match recovers || self.route.is_obsolete(&client.cx) {
+        match client.producer.needs_connection_now(self.route.node())
+            || self.route.is_obsolete(&client.cx)
+        {
             true => 0,
             false => until(client, needed_at),
         }
@@ -70,9 +68,9 @@ impl Session {
     /// they are always due.
     fn blocks_request(&self, client: &mut Client<'_>) -> bool {
         let now = client.cx.now();
-        client.producer.begin_linger(now, None);
+        client.producer.sender_mut().begin_linger(now, None);
         let mut batches = Schedule::new(&client.cx, self.route.node());
-        client.producer.schedule(&client.cx, &mut batches);
+        client.producer.sender().schedule(&client.cx, &mut batches);
         batches.is_due_without_spare() || self.schedule(client).has_due_priority(now)
     }
 
@@ -110,7 +108,7 @@ impl Session {
             }
             request.handle_response(client, &mut self.route, Response::Lost)
         });
-        client.producer.handle_disconnect(self.route.node());
+        client.producer.handle_disconnect(&mut client.cx, self.route.node());
         let retry_at = failure.map_or(0, |cause| self.handle_failure(client, scope, cause, idle));
         (self.socket, self.backpressure) = (Socket::Closed { retry_at }, Default::default());
         client.cx.brokers.set_retry_at(retry_at);

@@ -72,7 +72,7 @@ impl Session {
             }
         }
         if is_idle {
-            client.producer.begin_linger(now, self.route.node());
+            client.producer.sender_mut().begin_linger(now, self.route.node());
         }
         self.connection
             .send(now, buffer, |out| Request::poll(client, &mut self.route, is_idle, out))

@@ -3,7 +3,7 @@
 use crate::base::ids::ConnectionId;
 use crate::client::Client;
 use crate::client::setup::Resources;
-use crate::producer::receipts::RECEIPT_SIZE;
+use crate::producer::host::receipts::RECEIPT_SIZE;
 use std::io;
 use std::ops::RangeInclusive;
 
@@ -167,8 +167,7 @@ impl Capacities {
 
     pub(super) fn apply(&self, client: &mut Client<'_>) {
         client.set_connections(ConnectionId::COUNT, self.request_size());
-        client.share_heap(self.total, self.fetch);
-        client.keep_receipts(self.limits.receipts);
+        client.set_host(self.total, self.fetch, self.limits.receipts);
         if self.limits.may_grow {
             client.allow_growth(GROWN_PARTITIONS);
         }

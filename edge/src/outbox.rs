@@ -1,0 +1,259 @@
+//! The keeper of records in a store, which delivers them exactly once through power cuts.
+//!
+//! A record goes to the store as it is ([`intake`]), and leaves memory. Once its topic's metadata is known, it is read back and gets
+//! its partition ([`load`], [`routing`]). It gets its sequence number ([`sequencing`]), the sender sends it, and its result is saved
+//! ([`delivery`], [`snapshot`]). If there is no result, the leader is asked ([`recovery`]).
+//!
+//! **Begin with [`checkpoint`]**, which has the states of a batch, and says what is saved before each step.
+//!
+//! Only the store's task assigns records, reserves them and frees slots, and only while all values are synced. So the values
+//! that survive a power cut always agree.
+
+pub(crate) mod backlog;
+pub(crate) mod catalog;
+pub(crate) mod census;
+pub(crate) mod checkpoint;
+mod delivery;
+mod disposal;
+pub(crate) mod eviction;
+pub(crate) mod format1;
+pub(crate) mod intake;
+pub(crate) mod inventory;
+pub(crate) mod load;
+pub(crate) mod load_policy;
+mod lost;
+mod reader;
+pub(crate) mod record;
+pub(crate) mod recovery;
+pub(crate) mod routing;
+mod saved;
+mod sequencing;
+pub(crate) mod snapshot;
+mod stored_partition;
+
+use crate::base::ids::{BacklogId, NodeId, TopicId};
+use crate::context::Context;
+use crate::outbox::backlog::Backlog;
+use crate::outbox::catalog::{Catalog, OutboxMemory, Owner};
+use crate::outbox::format1::is_draining;
+use crate::outbox::intake::Intake;
+use crate::outbox::inventory::{Inventory, Totals};
+use crate::outbox::reader::owner;
+use crate::outbox::record::StoredRecord;
+use crate::outbox::routing::Router;
+use crate::producer::draft::Draft;
+use crate::producer::record::{SendError, Ticket};
+use crate::producer::sender::Sender;
+use crate::status::report::Outcome;
+
+/// The records in a store, from the program's `send` until they are complete.
+pub(crate) struct Outbox<'d> {
+    /// `true` once the store is loaded.
+    is_active: bool,
+    catalog: Catalog<'d>,
+    intake: Intake,
+    router: Router,
+    /// The seconds for which brokers surely recognize a batch after its timestamp, or 0 if the program has not stated that.
+    deduplication_window: u32,
+    /// The program's decision on inherited records, until it is carried out.
+    inheritance: Option<Inheritance>,
+}
+
+/// The program's decision on the records that a cloned store has inherited.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Inheritance {
+    Send,
+    Discard,
+}
+
+impl<'d> Outbox<'d> {
+    /// Returns an outbox that has no store yet. A full store loses its oldest records if the outbox `drops_oldest`.
+    pub(crate) fn new(
+        memory: OutboxMemory<'d>,
+        deduplication_window: u32,
+        drops_oldest: bool,
+    ) -> Self {
+        Self {
+            is_active: false,
+            catalog: Catalog::new(memory),
+            intake: Intake::new(drops_oldest),
+            router: Router::default(),
+            deduplication_window,
+            inheritance: None,
+        }
+    }
+
+    /// Makes room for a checkpoint for each of the `capacity` partitions that the sender may grow to.
+    #[cfg(feature = "std")]
+    pub(crate) fn allow_growth(&mut self, capacity: u16) {
+        self.catalog.allow_growth(capacity);
+    }
+
+    /// Returns `true` once the store is loaded.
+    pub(crate) fn is_active(&self) -> bool {
+        self.is_active
+    }
+
+    pub(crate) fn catalog(&self) -> &Catalog<'d> {
+        &self.catalog
+    }
+
+    pub(crate) fn catalog_mut(&mut self) -> &mut Catalog<'d> {
+        &mut self.catalog
+    }
+
+    pub(crate) fn intake(&self) -> &Intake {
+        &self.intake
+    }
+
+    /// Returns the intake, and the catalog on which it works.
+    pub(crate) fn intake_mut(&mut self) -> (&mut Intake, &mut Catalog<'d>) {
+        (&mut self.intake, &mut self.catalog)
+    }
+
+    pub(crate) fn inventory(&self) -> &Inventory {
+        self.catalog.inventory()
+    }
+
+    pub(crate) fn inventory_mut(&mut self) -> &mut Inventory {
+        self.catalog.inventory_mut()
+    }
+
+    pub(crate) fn totals(&self) -> &Totals {
+        self.catalog.totals()
+    }
+
+    /// Sets the number of partitions for whose values the store has room.
+    pub(crate) fn set_max_partitions(&mut self, count: usize) {
+        self.router.set_max_partitions(count);
+    }
+
+    /// Accepts a record, which the store takes next.
+    pub(crate) fn append(
+        &mut self,
+        sender: &mut Sender<'_>,
+        cx: &mut Context<'_>,
+        topic: &str,
+        draft: &Draft<'_>,
+    ) -> Result<Ticket, SendError> {
+        self.intake.append(&self.catalog, sender, cx, topic, draft)
+    }
+
+    /// Returns `true` if no power cut can take a record away, since the store has it, or has synced its refusal.
+    pub(crate) fn is_stored(&self, sender: &Sender<'_>, ticket: Ticket) -> bool {
+        sender.outcomes().first() + ticket.index() < self.inventory().synced_end()
+    }
+
+    /// Returns `true` if a power cut would take away a record, or an acknowledgement.
+    pub(crate) fn has_unstored(&self, sender: &Sender<'_>) -> bool {
+        self.inventory().synced_end() < sender.outcomes().accepted()
+            || self.next_unsaved(sender).is_some()
+    }
+
+    /// Returns what became of a record, or `None` while it waits.
+    pub(crate) fn outcome(&self, sender: &Sender<'_>, ticket: Ticket) -> Option<Outcome> {
+        let (topic, target) = ticket.destination()?;
+        if self.inventory().synced_drops() != self.totals().dropped {
+            // A power cut would bring the dropped records back.
+            return None;
+        }
+        let number = sender.outcomes().first() + ticket.index();
+        let outcome = match (
+            sender.outcomes().outcome(ticket.index()),
+            self.inventory().lost().outcome(number),
+        ) {
+            (Outcome::Refused(reason), Outcome::Refused(_)) | (_, Outcome::Refused(reason)) => {
+                return Some(Outcome::Refused(reason));
+            }
+            (Outcome::Delivered, outcome) | (outcome, _) => outcome,
+        };
+        let backlog = self.catalog.backlogs().own(topic);
+        let owner =
+            backlog.and_then(|id| Some((id, self.catalog.owner(sender, id, target, number)?)));
+        let is_complete = match (owner, outcome) {
+            (None, _) => true,
+            // The record was refused instead of being pushed, so the backlog's cursor need not have passed it.
+            (Some((_, Owner::Backlog(..))), Outcome::Refused(_)) => true,
+            // No position passes the last record if the store does not have it.
+            (Some((id, _)), Outcome::Unknown) => self.catalog.pending(sender, id) == 0,
+            _ => false,
+        };
+        (is_complete && self.is_stored(sender, ticket)).then_some(outcome)
+    }
+
+    /// Returns `true` if records wait, and all of them are from this run.
+    pub(crate) fn has_only_new_records(&self, sender: &Sender<'_>) -> bool {
+        !sender.is_idle() && self.totals().completed() >= sender.outcomes().first()
+    }
+
+    /// Returns `true` if records are on their way to a broker that takes them.
+    pub(crate) fn is_draining(&self, sender: &Sender<'_>) -> bool {
+        self.catalog.is_draining(sender)
+    }
+
+    /// Returns the number from which the store may have entries that are needed.
+    pub(crate) fn first_needed(&self) -> u64 {
+        // The store does not know the numbers of entries of format 1.
+        if is_draining(&self.catalog) { 0 } else { self.totals().oldest }
+    }
+
+    /// Returns `true` if the store has to keep a record.
+    pub(crate) fn is_needed(&self, sender: &Sender<'_>, record: &StoredRecord<'_>) -> bool {
+        owner(&self.catalog, sender, record).is_some()
+    }
+
+    pub(crate) fn topic_of(&self, id: BacklogId) -> Option<TopicId> {
+        self.catalog.backlogs().get(id).map(Backlog::topic)
+    }
+
+    /// Returns `true` if records of a topic wait for their partitions.
+    pub(crate) fn needs_topic(&self, topic: TopicId) -> bool {
+        self.catalog.backlogs().in_topic(topic).any(|(_, backlog)| backlog.unassigned() > 0)
+    }
+
+    /// Returns `true` if a backlog of a topic knows no leader for its next records.
+    pub(crate) fn lacks_leader(&self, topic: TopicId) -> bool {
+        self.catalog.backlogs().in_topic(topic).any(|(_, backlog)| backlog.candidate().is_none())
+    }
+
+    /// Returns `true` if the records without a key of another topic than `topic` are about to go to a broker.
+    pub(crate) fn shares_broker(&self, topic: TopicId, node: NodeId) -> bool {
+        self.catalog.backlogs().values().any(|backlog| {
+            let is_new = backlog.topic() != topic && backlog.routing().sticky < 0;
+            is_new && backlog.candidate().is_some_and(|(_, leader)| leader == node)
+        })
+    }
+
+    /// Offers the backlogs of a topic a partition for records without a key, and its leader. `None` says that the metadata is unusable.
+    pub(crate) fn set_candidate(&mut self, topic: TopicId, candidate: Option<(i32, NodeId)>) {
+        for backlog in
+            self.catalog.backlogs_mut().values_mut().filter(|backlog| backlog.topic() == topic)
+        {
+            backlog.set_candidate(candidate);
+        }
+    }
+
+    /// Takes the leader that a partition had in the last run, when its topic had `count` partitions.
+    pub(crate) fn recall_leader(
+        &mut self,
+        sender: &mut Sender<'_>,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+        count: i32,
+        index: i32,
+        leader: NodeId,
+    ) {
+        sender.set_leader(&mut self.catalog, cx, topic, index, Some(leader));
+        for backlog in self.catalog.backlogs_mut().values_mut() {
+            // With another count, the routing is newer than the hint, or about to change.
+            if backlog.topic() == topic && backlog.routing().count == count {
+                backlog.set_candidate(Some((index, leader)));
+            }
+        }
+    }
+
+    /// Forgets the leaders of all backlogs, since the cluster was replaced.
+    pub(crate) fn forget_cluster(&mut self) {
+        self.catalog.backlogs_mut().values_mut().for_each(|backlog| backlog.set_candidate(None));
+    }
+}

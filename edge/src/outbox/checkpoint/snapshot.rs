@@ -1,0 +1,43 @@
+//! The value of a partition in the store.
+
+use crate::base::ids::ValueKey;
+use crate::cluster::topics::TopicTag;
+use crate::outbox::checkpoint::findings::Search;
+use crate::producer::identity::ProducerEpoch;
+use crate::producer::record::Target;
+
+/// The fields of a partition that survive a restart.
+pub(crate) struct PartitionSnapshot {
+    pub(crate) backlog: ValueKey,
+    pub(crate) source: Source,
+    pub(crate) target: Target,
+    pub(crate) cluster_changes: u32,
+    pub(crate) producer: ProducerEpoch,
+    pub(crate) sequence: i32,
+    pub(crate) done: u64,
+    pub(crate) reserved: u32,
+    pub(crate) reserved_end: u64,
+    pub(crate) log_offset: i64,
+    pub(crate) is_migrated: bool,
+    pub(crate) is_uncertain: bool,
+    pub(crate) has_create_time: bool,
+    pub(crate) topic_tag: TopicTag,
+    pub(crate) reserved_at: u32,
+    pub(crate) search: Search,
+}
+
+/// The stored records that belong to a partition.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Source {
+    /// Those that the backlog routes to this index.
+    Index(i32),
+    /// Entries of store format 1 with the key of the checkpoint. They have their own numbers.
+    Format1,
+}
+
+impl PartitionSnapshot {
+    /// Leaves out the fields that only save round trips.
+    pub(crate) fn shorten(&mut self) {
+        (self.topic_tag, self.reserved_at, self.search.end) = (TopicTag::NONE, 0, 0);
+    }
+}
