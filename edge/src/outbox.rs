@@ -18,6 +18,7 @@ mod disposal;
 pub(crate) mod eviction;
 pub(crate) mod format1;
 pub(crate) mod intake;
+pub(crate) mod invariants;
 pub(crate) mod inventory;
 pub(crate) mod load;
 pub(crate) mod load_policy;

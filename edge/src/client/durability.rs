@@ -92,6 +92,11 @@ impl<'d> Client<'d> {
         }
     }
 
+    /// Checks in a debug build what must hold after a round of the store.
+    pub(crate) fn assert_invariants(&self) {
+        self.producer.assert_invariants();
+    }
+
     /// Returns `true` if the client has started without a store.
     pub(crate) fn is_volatile(&self) -> bool {
         self.is_started() && !self.producer.is_durable()

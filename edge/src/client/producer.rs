@@ -7,6 +7,7 @@ use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
 use crate::context::Context;
 use crate::outbox::Outbox;
+use crate::outbox::invariants::assert_invariants;
 use crate::outbox::recovery::Recovery;
 use crate::producer::accumulator::Accumulator;
 use crate::producer::draft::Draft;
@@ -104,6 +105,14 @@ impl<'d> Producer<'d> {
     /// Returns `true` if all records that the producer knows are delivered, refused or held.
     pub(super) fn is_idle(&self) -> bool {
         self.sender.is_idle()
+    }
+
+    /// Checks in a debug build what must hold between two calls of the client.
+    pub(super) fn assert_invariants(&self) {
+        if cfg!(debug_assertions) {
+            self.sender.assert_invariants();
+            assert_invariants(&self.outbox, &self.sender);
+        }
     }
 
     /// Returns the sender and its keeper.

@@ -114,6 +114,12 @@ impl Session {
     /// Returns what to do next. A request is written to `buffer`.
     #[inline(never)]
     pub(crate) fn poll(&mut self, client: &mut Client<'_>, now: u64, buffer: &mut [u8]) -> Action {
+        let action = self.next_action(client, now, buffer);
+        client.producer.assert_invariants();
+        action
+    }
+
+    fn next_action(&mut self, client: &mut Client<'_>, now: u64, buffer: &mut [u8]) -> Action {
         client.cx.clock.advance(now);
         client.producer.review_metadata(&mut client.cx);
         if let Some(hooks) = client.optional.store {

@@ -63,4 +63,8 @@ impl Flights {
         }
         self.len = self.len.saturating_sub(1);
     }
+
+    pub(super) fn len(&self) -> u8 {
+        self.len
+    }
 }

@@ -346,4 +346,24 @@ impl Partition {
     pub(super) fn relocate(&mut self, buffer: &mut RecordBuffer<'_>, from: Position, to: Position) {
         self.queue.relocate(buffer, from, to);
     }
+
+    /// Checks what must hold between two calls of the client.
+    pub(super) fn assert_invariants(&self) {
+        let (queue, (_, in_flight)) = (&self.queue, self.flights.records());
+        debug_assert!(u64::from(queue.len()) <= self.waiting(), "a queued record is not announced");
+        debug_assert!(
+            queue.sent() <= queue.len() && queue.tried() <= queue.len(),
+            "a sent record is not queued"
+        );
+        debug_assert!(in_flight <= queue.sent(), "a record in flight is not queued");
+        debug_assert!(self.chosen_at.is_none(), "a chosen batch was not launched");
+        debug_assert!(
+            self.is_in_flight() || !self.is_draining(),
+            "a partition drains without a batch in flight"
+        );
+        debug_assert!(
+            self.permit == Permit::Unlimited || self.flights.len() <= 1,
+            "a permit has several batches in flight"
+        );
+    }
 }

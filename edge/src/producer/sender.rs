@@ -239,4 +239,14 @@ impl<'d> Sender<'d> {
             None => self.buffer.split(len),
         }
     }
+
+    /// Checks what must hold between two calls of the client.
+    pub(crate) fn assert_invariants(&self) {
+        self.partitions.values().for_each(Partition::assert_invariants);
+        let outcomes = &self.outcomes;
+        debug_assert!(
+            outcomes.delivered() + outcomes.refused() <= outcomes.accepted(),
+            "more records complete than were accepted"
+        );
+    }
 }

@@ -96,6 +96,7 @@ pub(crate) async fn catch_up(shared: &impl SharedClient, store: &mut impl StoreC
         shared.journal(|journal| journal.set_nearly_full(worker.store.uses_reserve()));
     }
     shared.journal(|journal| journal.end_round(result));
+    shared.with(|client| client.assert_invariants());
     result.is_ok()
 }
 
