@@ -8,7 +8,7 @@ mod results;
 pub(crate) mod table;
 
 use crate::base::ids::{NodeId, TopicId};
-use crate::base::time::Time;
+use crate::base::time::{NEVER, Time};
 use crate::producer::buffer::RecordBuffer;
 use crate::producer::entry::{Entry, Position};
 use crate::producer::exposure::Exposure;
@@ -67,8 +67,8 @@ pub(crate) struct Partition {
     failures: u8,
     /// The size at which a batch is full.
     batch_size: u32,
-    /// The time until which the next batch waits for more records, once it has begun to wait.
-    linger_until: Option<Time>,
+    /// The time until which the next batch waits for more records, or [`NEVER`] until it has begun to wait.
+    linger_until: Time,
     /// The end of the backoff, for all requests about this partition.
     retry_at: Time,
 }
@@ -116,7 +116,7 @@ impl Partition {
             is_uncertain: false,
             failures: 0,
             batch_size,
-            linger_until: None,
+            linger_until: NEVER,
             retry_at: 0,
         }
     }
@@ -328,7 +328,7 @@ impl Partition {
         self.queue.push(buffer, position, len);
         // In a draining partition, the record joins a retry.
         if begins_batch && !self.is_draining() {
-            self.linger_until = None;
+            self.linger_until = NEVER;
         }
         begins_batch || !was_full && self.has_full_batch(room)
     }

@@ -10,10 +10,29 @@ pub(crate) struct Findings {
     /// `true` if the log is read without asking for the list of producers.
     pub(crate) skips_listing: bool,
     /// The result of DescribeProducers, if it lists the producer.
-    pub(crate) described: Option<Verdict>,
+    pub(crate) described: Option<Described>,
     /// The time of the producer's last batch, or -1.
     pub(crate) last_timestamp: i64,
     pub(crate) log_end: i64,
+}
+
+/// What the producer's last sequence number at the leader means. These are the verdicts that need no look at the log.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Described {
+    /// The log has exactly this number of reserved records.
+    Has(u32),
+    Behind,
+    Foreign,
+}
+
+impl From<Described> for Verdict {
+    fn from(described: Described) -> Self {
+        match described {
+            Described::Has(count) => Self::Has { count, is_exact: true },
+            Described::Behind => Self::Behind,
+            Described::Foreign => Self::Foreign,
+        }
+    }
 }
 
 /// The questions of a recovery, in their order.
@@ -33,7 +52,7 @@ pub(crate) enum Question {
     Log,
 }
 
-/// The progress of a recovery that outlasts its connection, and a restart. The log has been read up to the checkpoint's offset.
+/// The progress of a recovery that outlasts its connection, and a restart. The log has been read up to the partition's log offset.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(crate) struct Search {
     /// The end of the log when the search began, or 0. The batch in doubt was sent before.

@@ -10,7 +10,9 @@ use crate::connection::request::{Api, RequestWriter};
 use crate::connection::response::Response;
 use crate::context::Context;
 use crate::outbox::checkpoint::Doubt;
-use crate::outbox::checkpoint::findings::{Findings, Listing, Question, Search, Verdict};
+use crate::outbox::checkpoint::findings::{
+    Described, Findings, Listing, Question, Search, Verdict,
+};
 use crate::outbox::recovery::offsets::{self, CONSUMER, DEBUGGING_CONSUMER, LATEST};
 use crate::outbox::recovery::search::{LogSearch, fail};
 use crate::outbox::recovery::subjects::Filter;
@@ -290,7 +292,7 @@ impl Inquiry {
             }
             EventKind::I32(ProducerState::last_sequence, last @ 0..) if request.is_own_producer => {
                 findings.described =
-                    Some(verdict_on(partition, request.producer_epoch.cmp(&own.epoch), last))
+                    Some(interpret(partition, request.producer_epoch.cmp(&own.epoch), last))
             }
             EventKind::I64(ProducerState::last_timestamp, time) if request.is_own_producer => {
                 findings.last_timestamp = time
@@ -366,14 +368,12 @@ fn describe_producers(
 }
 
 /// Returns what it means that the leader has the sequence number `last`, in an earlier, the same or a later `epoch`.
-fn verdict_on(partition: StoredPartition<'_>, epoch: Ordering, last: i32) -> Verdict {
+fn interpret(partition: StoredPartition<'_>, epoch: Ordering, last: i32) -> Described {
     match (epoch, u32::try_from(partition.distance_to(last) + 1)) {
-        (Ordering::Less, _) => Verdict::Has { count: 0, is_exact: true },
-        (Ordering::Equal, Ok(count)) if count <= partition.reserved() => {
-            Verdict::Has { count, is_exact: true }
-        }
-        (Ordering::Equal, Err(_)) => Verdict::Behind,
-        _ => Verdict::Foreign,
+        (Ordering::Less, _) => Described::Has(0),
+        (Ordering::Equal, Ok(count)) if count <= partition.reserved() => Described::Has(count),
+        (Ordering::Equal, Err(_)) => Described::Behind,
+        _ => Described::Foreign,
     }
 }
 

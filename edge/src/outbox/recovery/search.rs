@@ -6,7 +6,9 @@ use crate::connection::request::{Api, RequestWriter};
 use crate::connection::response::Response;
 use crate::context::Context;
 use crate::outbox::checkpoint::Doubt;
-use crate::outbox::checkpoint::findings::{Findings, Listing, Question, Search, Verdict};
+use crate::outbox::checkpoint::findings::{
+    Described, Findings, Listing, Question, Search, Verdict,
+};
 use crate::outbox::recovery::offsets::{self, CONSUMER, EARLIEST, READ_UNCOMMITTED};
 use crate::outbox::recovery::scanner::Scanner;
 use crate::outbox::recovery::subjects::Subjects;
@@ -51,7 +53,7 @@ pub(super) struct LogSearch {
 #[derive(Clone, Copy, PartialEq)]
 enum Step {
     /// None, since the leader's list of producers tells the truth.
-    Trust(Verdict),
+    Trust(Described),
     /// Ask for the offset at the time of the producer's last batch.
     FindLastBatch,
     Scan,
@@ -83,12 +85,12 @@ impl LogSearch {
                 && log_end >= start.saturating_add(count.into())
         };
         let step = match described {
-            Some(Verdict::Has { count: count @ 1.., .. }) if !is_confirmed(count) => {
+            Some(Described::Has(count @ 1..)) if !is_confirmed(count) => {
                 let is_far =
                     log_end.saturating_sub(start) > MAX_CONFIRMING_SCAN && last_timestamp >= 0;
                 if is_far { Step::FindLastBatch } else { Step::Scan }
             }
-            Some(verdict) => Step::Trust(verdict),
+            Some(described) => Step::Trust(described),
             None => Step::Scan,
         };
         let mut scanner = Scanner::default();
@@ -262,14 +264,14 @@ impl LogSearch {
         };
         let (findings, search, scanner) = (partition.findings(), partition.search(), &self.scanner);
         let (most, is_described) = match findings.described {
-            Some(Verdict::Has { count, .. }) => (count, true),
+            Some(Described::Has(count)) => (count, true),
             _ => (partition.reserved(), false),
         };
         let (found, doubt) = (scanner.count(), partition.doubt());
         // A partition sends its next batch only after the store has the last acknowledgement.
         let has_last_batch = found > 0 && doubt == Doubt::Sent && !is_described;
         let verdict = match (self.step, found.cmp(&most)) {
-            (Step::Trust(verdict), _) => verdict,
+            (Step::Trust(described), _) => described.into(),
             (_, Ordering::Greater) => Verdict::Foreign,
             (_, Ordering::Equal) => scanner.verdict(doubt, true),
             _ if has_last_batch => scanner.verdict(doubt, true),

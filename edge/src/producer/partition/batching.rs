@@ -1,7 +1,7 @@
 //! Decides when the next batch of a partition is due and which records it has, and builds it.
 
 use crate::base::ids::ConnectionId;
-use crate::base::time::Time;
+use crate::base::time::{NEVER, Time};
 use crate::context::Context;
 use crate::producer::buffer::RecordBuffer;
 use crate::producer::flights::RequestId;
@@ -20,18 +20,24 @@ impl Partition {
 
     /// Lets the next request go out at `time`, without lingering.
     pub(crate) fn schedule_retry(&mut self, time: Time) {
-        (self.retry_at, self.linger_until) = (time, Some(0));
+        (self.retry_at, self.linger_until) = (time, 0);
     }
 
     /// Lets the next batch wait for more records until `time`, unless it has begun to wait already.
     pub(crate) fn begin_linger(&mut self, time: Time) {
-        self.linger_until.get_or_insert(time);
+        if self.linger_until == NEVER {
+            self.linger_until = time;
+        }
     }
 
     /// Returns the time of the next batch. It does not linger if its records are fixed, if it fills `room`, or during a flush.
     pub(crate) fn batch_due_at(&self, is_flushing: bool, room: usize) -> Time {
-        let lingers = !(self.has_fixed_batch() || is_flushing || self.has_full_batch(room));
-        self.linger_until.filter(|_| lingers).unwrap_or(0).max(self.retry_at)
+        let is_ready = self.has_fixed_batch() || is_flushing || self.has_full_batch(room);
+        if is_ready || self.linger_until == NEVER {
+            self.retry_at
+        } else {
+            self.linger_until.max(self.retry_at)
+        }
     }
 
     pub(super) fn has_full_batch(&self, room: usize) -> bool {
@@ -159,7 +165,7 @@ impl Partition {
         let (sent, unsent_size) = self.chosen_at.take()?;
         if let count @ 1.. = self.queue.sent() - sent {
             self.flights.push(request, count);
-            (self.has_had_turn, self.linger_until) = (true, None);
+            (self.has_had_turn, self.linger_until) = (true, NEVER);
         }
         Some(unsent_size.get() - self.queue.unsent_size())
     }

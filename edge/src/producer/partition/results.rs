@@ -185,7 +185,7 @@ impl Partition {
     /// Counts a failure, and holds the next request back accordingly.
     pub(crate) fn back_off(&mut self, cx: &mut Context<'_>) {
         self.count_failure(cx);
-        self.linger_until = Some(0);
+        self.linger_until = 0;
     }
 
     /// Counts a failure, and holds the next request back accordingly. The next batch may still linger.
