@@ -323,12 +323,12 @@ impl Client<'_> {
     /// Returns a number that changes whenever the program gives the connections new work.
     fn work_counter(&self) -> u32 {
         (self.producer.sender().outcomes().accepted() as u32)
-            .wrapping_add(self.consumer.work_counter())
+            .wrapping_add(self.consumer.used().map_or(0, Consumer::work_counter))
             .wrapping_add(self.cx.brokers.generation().into())
     }
 
     fn needs_topic(&self, topic: TopicId) -> bool {
-        self.consumer.is_subscribed(topic)
+        self.consumer.used().is_some_and(|consumer| consumer.is_subscribed(topic))
             || self.member.needs_topic(topic)
             || self.producer.needs_topic(topic)
     }
@@ -338,7 +338,7 @@ impl Client<'_> {
         route.recognize(&mut self.cx, node);
         self.cx.brokers.insert(node, &route.advertised, &|node| {
             self.producer.sender().needs_broker(node)
-                || self.consumer.needs_broker(node)
+                || self.consumer.used().is_some_and(|consumer| consumer.needs_broker(node))
                 || self.member.needs_broker(node)
         });
     }
@@ -372,7 +372,9 @@ impl Client<'_> {
     /// Lets all parts look for another broker, since this one cannot be reached.
     fn forget_broker(&mut self, node: Option<NodeId>) {
         self.producer.forget_broker(&mut self.cx, node);
-        self.consumer.forget_broker(&mut self.cx, node);
+        if let Some(consumer) = self.consumer.used_mut() {
+            consumer.forget_broker(&mut self.cx, node);
+        }
         self.member.forget_broker(&mut self.cx, node);
     }
 }

@@ -36,6 +36,7 @@ pub(crate) mod selection;
 mod sharing;
 pub(crate) mod subscription;
 mod table;
+mod usage;
 
 use crate::base::ids::{ConnectionId, TopicId};
 use crate::base::managed::ManagedSlice;

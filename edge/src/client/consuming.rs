@@ -113,6 +113,7 @@ impl Client<'_> {
             return Err(Cause::InvalidTopicName);
         }
         self.optional.consumer = Some(&HOOKS);
+        self.consumer.mark_used();
         if let Some(hooks) = self.optional.store {
             (hooks.reclaim_topic)(self, name, false);
         }

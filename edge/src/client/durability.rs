@@ -74,7 +74,9 @@ impl<'d> Client<'d> {
 
     /// Lets the consumer read a topic, which had `count` partitions if the store has offsets in it.
     pub(crate) fn handle_offsets_restored(&mut self, topic: TopicId, count: Option<i32>) {
-        self.consumer.end_restore(topic);
+        if let Some(consumer) = self.consumer.used_mut() {
+            consumer.end_restore(topic);
+        }
         if let Some(hooks) = self.optional.consumer {
             // Partitions that were added since then are read from their oldest record on.
             (hooks.assign_topic)(self, topic, count.unwrap_or(0));

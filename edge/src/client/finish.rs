@@ -19,8 +19,10 @@ pub enum PowerOff {
 impl Client<'_> {
     /// Ends the linger of batches, and commits the offsets of processed records.
     pub(crate) fn poll_finish(&mut self) -> PowerOff {
-        let (is_flushed, is_committed) =
-            (self.poll_flush().is_some(), self.consumer.poll_processed(&mut self.cx));
+        let (is_flushed, is_committed) = (
+            self.poll_flush().is_some(),
+            self.consumer.used_mut().is_none_or(|consumer| consumer.poll_processed(&mut self.cx)),
+        );
         let is_at_risk = match self.producer.is_durable() {
             true => {
                 self.producer.outbox().has_unstored(self.producer.sender())
@@ -30,7 +32,8 @@ impl Client<'_> {
             false => !self.producer.is_idle(),
         };
         // A member that has left has nothing to read.
-        let is_read = self.member.has_left_for_good() || self.consumer.is_settled(&self.cx);
+        let is_read = self.member.has_left_for_good()
+            || self.consumer.used().is_none_or(|consumer| consumer.is_settled(&self.cx));
         if is_at_risk {
             PowerOff::Unsafe
         } else if is_flushed && is_committed && is_read {

@@ -100,8 +100,10 @@ impl Client<'_> {
 
     /// Returns `true` if a part has work for a broker, with this API if one is given, or still looks for a leader in its place.
     fn may_need_broker(&self, node: NodeId, api: Option<ApiKey>) -> bool {
-        let (produces, consumes) =
-            (self.producer.sender().needs_broker(node), self.consumer.has_work_at(node));
+        let (produces, consumes) = (
+            self.producer.sender().needs_broker(node),
+            self.consumer.used().is_some_and(|consumer| consumer.has_work_at(node)),
+        );
         let has_work = match api {
             Some(ApiKey::PRODUCE | ApiKey::DESCRIBE_PRODUCERS) => produces,
             // Recovery uses these too.

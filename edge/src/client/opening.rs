@@ -46,10 +46,12 @@ pub(super) fn next_request(
             .values()
             .all(|known| known.leader() != Some(node) || cx.topics.has_uuid(known.topic()));
     let fetches_by_id = out.supports(ApiKey::FETCH, FETCH_WITH_IDS)
-        && consumer.has_work_at(node)
-        && consumer
-            .partitions()
-            .all(|known| cx.topics.has_uuid(known.topic()) && !known.needs_lookup_at(node));
+        && consumer.used().is_some_and(|consumer| {
+            consumer.has_work_at(node)
+                && consumer
+                    .partitions()
+                    .all(|known| cx.topics.has_uuid(known.topic()) && !known.needs_lookup_at(node))
+        });
     // The later requests of the producer need a proof of the cluster in any case.
     let needs_proof = route.opening == Opening::Pending
         && (producer.sender().needs_broker(node) || !fetches_by_id);

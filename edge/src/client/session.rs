@@ -257,8 +257,10 @@ impl Session {
         client.cx.clock.advance(now);
         self.socket = Socket::Open;
         self.connection.resume(client.cx.now());
-        if let Some(node) = self.route.node().filter(|_| client.has_single_connection) {
-            client.consumer.prefer_replica(node);
+        if let Some(node) = self.route.node().filter(|_| client.has_single_connection)
+            && let Some(consumer) = client.consumer.used_mut()
+        {
+            consumer.prefer_replica(node);
         }
         let profile = self.route.node().map(|node| client.cx.brokers.profile(node));
         if let Some(profile) = profile.filter(|profile| profile.is_known()) {

@@ -39,6 +39,8 @@ impl Journal<'_, '_> {
                 leader_epoch,
             })
         });
+        // Without a subscription, a constant 0 lets the optimizer remove the code for consumed partitions.
+        let most = self.consumer.used().map_or(0, |_| MAX_HINTS);
         let consumed = self.consumer.partitions().filter_map(|known| {
             let (node, leader_epoch) = known.source()?;
             Some(Whereabouts {
@@ -52,8 +54,9 @@ impl Journal<'_, '_> {
         let slots = self.sender.partitions().len();
         let produced_count = if slots <= MAX_PRODUCED { slots } else { 0 };
         // A topic needs no request only if all of its consumed partitions have hints.
-        let has_room = self.consumer.partitions().nth(MAX_HINTS - produced_count).is_none();
-        produced.take(produced_count).chain(consumed.take(if has_room { MAX_HINTS } else { 0 }))
+        let has_room =
+            most > 0 && self.consumer.partitions().nth(MAX_HINTS - produced_count).is_none();
+        produced.take(produced_count).chain(consumed.take(if has_room { most } else { 0 }))
     }
 
     /// Returns the hint for a partition and the host name of its broker, if they are known.

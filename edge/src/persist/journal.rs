@@ -199,6 +199,7 @@ impl<'c, 'd> Journal<'c, 'd> {
                 .map(|(part, key)| (Item::Producer(part), key))?,
             (Run::Offsets, None) => self
                 .consumer
+                .used()?
                 .next_changed_offset()
                 .map(|(id, key)| (Item::Offset(id), Some(key)))?,
         };
@@ -242,7 +243,8 @@ impl<'c, 'd> Journal<'c, 'd> {
     }
 
     fn demand(&self) -> Demand {
-        let offset = self.consumer.next_unstored_offset().map(Item::Offset);
+        let offset =
+            self.consumer.used().and_then(Consumer::next_unstored_offset).map(Item::Offset);
         Demand {
             partitions: self.sender.partitions().len(),
             member_id_len: Some(self.member.id(self.cx).len()).filter(|len| *len > 0),
@@ -284,10 +286,10 @@ impl<'c, 'd> Journal<'c, 'd> {
             let key = if matches!(part, Part::Identity) { self.state.identity_key } else { key };
             return Some(StoreOp::Save(Item::Producer(part), key));
         }
-        if let Some((id, key)) = self.consumer.next_changed_offset() {
+        if let Some((id, key)) = self.consumer.used().and_then(Consumer::next_changed_offset) {
             return Some(StoreOp::Save(Item::Offset(id), Some(key)));
         }
-        if self.consumer.has_unchosen_offsets() {
+        if self.consumer.used().is_some_and(Consumer::has_unchosen_offsets) {
             return Some(StoreOp::EvictOffset);
         }
         self.next_new_offset(demand)
@@ -297,7 +299,7 @@ impl<'c, 'd> Journal<'c, 'd> {
 
     /// Saves an offset that has no key yet, or makes room for it.
     fn next_new_offset(&self, demand: &Demand) -> Option<StoreOp> {
-        let id = self.consumer.next_unstored_offset()?;
+        let id = self.consumer.used()?.next_unstored_offset()?;
         let (stored, budget) = (usize::from(self.state.offsets), &self.state.budget);
         if stored >= self.consumer.capacity() || budget.is_exceeded(demand) {
             if let Some(topic) = self.consumer.next_unrestored() {
@@ -313,7 +315,7 @@ impl<'c, 'd> Journal<'c, 'd> {
         if let Some((id, key)) = self.outbox.catalog_mut().poll_unnamed(self.sender, self.cx) {
             return Some(StoreOp::LoadName(id, key));
         }
-        if let Some(topic) = self.consumer.next_unrestored() {
+        if let Some(topic) = self.consumer.used().and_then(Consumer::next_unrestored) {
             return Some(StoreOp::LoadOffsets(topic));
         }
         if let Some(op) = self.next_recall() {
@@ -322,7 +324,7 @@ impl<'c, 'd> Journal<'c, 'd> {
         if let Some(comparison) = Comparison::next(self.outbox.catalog()) {
             return Some(StoreOp::Read(Pass::Comparison(comparison), 0));
         }
-        let pressure = match self.consumer.wanted_memory() {
+        let pressure = match self.consumer.used().and_then(Consumer::wanted_memory) {
             _ if self.state.is_full() && !self.is_dropping() => Pressure::StoreFull,
             _ if self.is_held_back() => Pressure::StoreFull,
             Some(_) => Pressure::ConsumerWaiting,
@@ -390,7 +392,9 @@ impl<'c, 'd> Journal<'c, 'd> {
         self.state.is_push_turn = core::mem::take(&mut self.state.has_unsynced_values);
         self.state.unsynced_size = 0;
         self.state.budget.invalidate();
-        self.consumer.end_store_commits();
+        if let Some(consumer) = self.consumer.used_mut() {
+            consumer.end_store_commits();
+        }
         self.outbox.handle_synced(self.sender, self.cx);
     }
 

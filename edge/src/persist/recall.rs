@@ -110,10 +110,7 @@ impl Journal<'_, '_> {
         if keeps_profile {
             self.cx.brokers.set_profile(hint.node, hint.profile);
         }
-        if hint.is_consumed {
-            self.consumer.set_leader(topic, hint.index, Some(hint.node));
-            self.consumer.set_leader_epoch(topic, hint.index, hint.leader_epoch);
-        } else {
+        if !hint.is_consumed {
             self.outbox.recall_leader(
                 self.sender,
                 self.cx,
@@ -122,6 +119,9 @@ impl Journal<'_, '_> {
                 hint.index,
                 hint.node,
             );
+        } else if let Some(consumer) = self.consumer.used_mut() {
+            consumer.set_leader(topic, hint.index, Some(hint.node));
+            consumer.set_leader_epoch(topic, hint.index, hint.leader_epoch);
         }
         is_expired || !keeps_profile
     }
@@ -149,7 +149,10 @@ impl Journal<'_, '_> {
             if is_recalled
                 && (self.sender.lacks_leader(topic)
                     || self.outbox.lacks_leader(topic)
-                    || self.consumer.lacks_leader(topic, count))
+                    || self
+                        .consumer
+                        .used()
+                        .is_some_and(|consumer| consumer.lacks_leader(topic, count)))
             {
                 self.cx.topics.invalidate(topic);
             }

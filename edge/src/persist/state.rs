@@ -157,6 +157,7 @@ impl Journal<'_, '_> {
         key: ValueKey,
         value: &[u8],
     ) -> Option<i32> {
+        self.consumer.used()?;
         let (OffsetSnapshot { index, partition_count, offset, lineage, handover, .. }, _) =
             self.offset_in(value).filter(|(_, name)| *name == self.cx.topic_name(topic))?;
         let stored = StoredOffset { index, partition_count, offset, lineage, handover };
@@ -198,7 +199,9 @@ impl Journal<'_, '_> {
 
     /// Schedules the removal of a value if it is an offset in a partition that the program no longer reads. Returns `true` in that case.
     pub(crate) fn evict(&mut self, key: ValueKey, value: &[u8]) -> bool {
-        let is_unread = |name| self.consumer.may_evict(self.cx, name, key);
+        let is_unread = |name| {
+            self.consumer.used().is_some_and(|consumer| consumer.may_evict(self.cx, name, key))
+        };
         let Some((_, name)) = self.offset_in(value).filter(|(_, name)| is_unread(*name)) else {
             return false;
         };
@@ -219,7 +222,7 @@ impl Journal<'_, '_> {
     pub(super) fn name_len(&self, item: Item) -> usize {
         let topic = match item {
             Item::Producer(Part::Backlog(id)) => self.outbox.topic_of(id),
-            Item::Offset(id) => self.consumer.topic_of(id),
+            Item::Offset(id) => self.consumer.used().and_then(|consumer| consumer.topic_of(id)),
             Item::Producer(_) | Item::Hint(_) | Item::Evicted => None,
         };
         topic.map_or(0, |topic| self.cx.topic_name(topic).len())
@@ -294,7 +297,7 @@ impl Journal<'_, '_> {
             ),
             Item::Hint(_) | Item::Evicted => return None,
             Item::Offset(id) => {
-                let partition = *self.consumer.begin_store_commit(id, key)?;
+                let partition = *self.consumer.used_mut()?.begin_store_commit(id, key)?;
                 let (topic, index, offset) =
                     (partition.topic(), partition.index(), partition.committing()?);
                 let partition_count = self.consumer.stored_partition_count(self.cx, topic);
