@@ -74,31 +74,37 @@ impl<'d, I: SlotId, T> Slots<'d, I, T> {
         self.capacity = self.capacity.min(capacity);
     }
 
-    /// Returns the id of the first free slot, if there is one.
-    pub(crate) fn vacancy(&self) -> Option<I> {
-        (self.first_free..self.capacity).map(I::from_slot).find(|id| self.get(*id).is_none())
-    }
-
-    pub(crate) fn insert(&mut self, id: I, value: T) {
-        #[cfg(feature = "std")]
-        if let ManagedSlice::Owned(slots) = &mut self.slots
-            && (slots.len()..self.capacity.into()).contains(&id.slot().into())
-        {
-            slots.resize_with(usize::from(id.slot()) + 1, || Slot::Free);
-        }
-        if let Some(slot) = self.slots.get_mut(usize::from(id.slot())) {
-            self.len += u16::from(slot.value().is_none());
-            *slot = Slot::Used(value);
-            self.first_free += u16::from(self.first_free == id.slot());
-            self.end = self.end.max(id.slot() + 1);
+    tuned! {
+        /// Returns the id of the first free slot, if there is one.
+        pub(crate) fn vacancy(&self) -> Option<I> {
+            (self.first_free..self.capacity).map(I::from_slot).find(|id| self.get(*id).is_none())
         }
     }
 
-    pub(crate) fn remove(&mut self, id: I) {
-        if let Some(slot) = self.slots.get_mut(usize::from(id.slot())) {
-            self.len -= u16::from(slot.value().is_some());
-            *slot = Slot::Free;
-            self.first_free = self.first_free.min(id.slot());
+    tuned! {
+        pub(crate) fn insert(&mut self, id: I, value: T) {
+            #[cfg(feature = "std")]
+            if let ManagedSlice::Owned(slots) = &mut self.slots
+                && (slots.len()..self.capacity.into()).contains(&id.slot().into())
+            {
+                slots.resize_with(usize::from(id.slot()) + 1, || Slot::Free);
+            }
+            if let Some(slot) = self.slots.get_mut(usize::from(id.slot())) {
+                self.len += u16::from(slot.value().is_none());
+                *slot = Slot::Used(value);
+                self.first_free += u16::from(self.first_free == id.slot());
+                self.end = self.end.max(id.slot() + 1);
+            }
+        }
+    }
+
+    tuned! {
+        pub(crate) fn remove(&mut self, id: I) {
+            if let Some(slot) = self.slots.get_mut(usize::from(id.slot())) {
+                self.len -= u16::from(slot.value().is_some());
+                *slot = Slot::Free;
+                self.first_free = self.first_free.min(id.slot());
+            }
         }
     }
 
@@ -107,8 +113,10 @@ impl<'d, I: SlotId, T> Slots<'d, I, T> {
         self.end = 0;
     }
 
-    pub(crate) fn get(&self, id: I) -> Option<&T> {
-        self.slots.get(usize::from(id.slot()))?.value()
+    tuned! {
+        pub(crate) fn get(&self, id: I) -> Option<&T> {
+            self.slots.get(usize::from(id.slot()))?.value()
+        }
     }
 
     tuned! {

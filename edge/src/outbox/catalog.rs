@@ -17,6 +17,7 @@ use crate::outbox::stored_partition::StoredPartition;
 use crate::producer::partition::Partition;
 use crate::producer::record::{PartitionId, Target};
 use crate::producer::sender::Sender;
+use kafka_codec::tuned;
 
 /// The state that the values of a store describe.
 ///
@@ -106,13 +107,14 @@ impl<'d> Catalog<'d> {
         }
     }
 
-    #[inline(never)]
-    pub(super) fn get<'p>(
-        &'p self,
-        sender: &'p Sender<'_>,
-        id: PartitionId,
-    ) -> Option<StoredPartition<'p>> {
-        Some(StoredPartition::new(sender.partitions().get(id)?, self.checkpoints.get(id)?))
+    tuned! {
+        pub(super) fn get<'p>(
+            &'p self,
+            sender: &'p Sender<'_>,
+            id: PartitionId,
+        ) -> Option<StoredPartition<'p>> {
+            Some(StoredPartition::new(sender.partitions().get(id)?, self.checkpoints.get(id)?))
+        }
     }
 
     pub(super) fn partitions<'p>(
