@@ -18,6 +18,7 @@ jobs:
           - kfake other-brokers rebalances
           - torture sim tls
           - wide sensor
+          - no-std
           - site fuzz
           - features small tests-32 big-endian
           - hosts wycheproof

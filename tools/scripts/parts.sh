@@ -18,7 +18,7 @@ build_programs() {
     cargo build -q --workspace --all-features --bins --examples
 }
 
-# The formatters and linters. Clippy runs here only on the workspace: the parts for firmware and for the random worlds lint their own crates.
+# The formatters and linters. Clippy runs here only on the workspace: other parts lint the crates outside it.
 part_style() {
     local lock name
     cargo fmt --all -- --check
@@ -102,6 +102,19 @@ part_features() {
     echo "tests without features"
     cargo check -q -p kafka-codec --all-targets
     cargo test -p kafka-codec --lib -- --skip linear::
+}
+
+# The tests in edge/tests/client, which include the recorded traffic, with the client built without `std`, as on a device.
+part_no-std() {
+    local options=(--locked --manifest-path edge/tests/no-std/Cargo.toml) enabled
+    # Any dependency could enable the feature again.
+    enabled=$(cargo tree "${options[@]}" --invert kafka-edge --depth 0 --format '{f}' | sed -n 1p)
+    echo "features of kafka-edge: $enabled"
+    [[ ,$enabled, == *,flash,* && ,$enabled, != *,std,* ]] || { echo "Expected flash, and no std."; return 1; }
+    cargo clippy -q "${options[@]}" --tests -- -D warnings
+    # The traffic is recorded with `std`. This part only compares it.
+    env -u UPDATE_TRAFFIC cargo test "${options[@]}"
+    git grep -A1 -F '#[cfg(feature = "std")]' edge/tests/client | sed -nE 's/^(.*\.rs)- *((mod|fn) \w+).*/skipped: \2 in \1/p'
 }
 
 # What runs on hosts also type-checks for macOS and Windows. Nothing is linked or run there.

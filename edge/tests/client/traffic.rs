@@ -141,7 +141,9 @@ fn cluster(partitions: i32) -> Cluster {
 /// Compares traffic with a file. If it is meant to be different,
 /// `UPDATE_TRAFFIC=1 cargo test -p kafka-edge --test client traffic::` changes the file.
 fn check(name: &str, runs: &[&Run]) {
-    let path = format!("{}/tests/client/traffic/{name}.txt", env!("CARGO_MANIFEST_DIR"));
+    // Without `std`, the manifest is the one in `tests/no-std`.
+    let tests = if cfg!(feature = "std") { "tests" } else { ".." };
+    let path = format!("{}/{tests}/client/traffic/{name}.txt", env!("CARGO_MANIFEST_DIR"));
     let lines = |run: &&Run| run.device.traffic.lines.join("\n") + "\n";
     let found = runs.iter().map(lines).collect::<Vec<_>>().join("\n");
     if std::env::var_os("UPDATE_TRAFFIC").is_some() {
