@@ -249,9 +249,10 @@ part_wide() {
     run_wide 0..2000
 }
 
-# The same in 100,000 worlds.
+# The same in 100,000 worlds, and in 2,000 with the client built with `std`, as on a host.
 part_wide-all() {
     run_wide 0..100000 --jobs "$(nproc)"
+    cargo run -q --release --manifest-path tools/simulation/worlds/Cargo.toml --features std -- 0..2000 --jobs "$(nproc)"
 }
 
 # The flash and RAM of kafka-sensor on a Cortex-M0, and 2,000 random worlds.
