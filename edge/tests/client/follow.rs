@@ -1,6 +1,7 @@
 //! Followers against a simulated cluster.
 
 mod group;
+#[cfg(feature = "std")]
 mod host;
 mod scale;
 

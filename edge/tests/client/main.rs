@@ -15,15 +15,12 @@ mod woken;
 mod backlog;
 mod batches;
 mod cluster;
-#[cfg(feature = "std")]
 mod compression;
 mod connections;
-#[cfg(feature = "std")]
 mod delivery;
 #[cfg(feature = "std")]
 mod embassy_net;
 mod flash;
-#[cfg(feature = "std")]
 mod follow;
 mod foreign;
 #[cfg(feature = "std")]
@@ -32,13 +29,11 @@ mod login;
 mod offline;
 mod progress;
 mod run;
-#[cfg(feature = "std")]
 mod selection;
 mod status;
 mod steps;
 #[cfg(feature = "std")]
 mod stores;
-#[cfg(feature = "std")]
 mod subscribe;
 mod subscriptions;
 mod traffic;

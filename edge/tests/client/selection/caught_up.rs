@@ -3,11 +3,9 @@
 use super::*;
 use embassy_time::with_timeout;
 use embedded_io_async::{ErrorKind, ErrorType};
-use kafka_edge::{Connect, Ram, Record, host};
+use kafka_edge::{Connect, Ram};
 use kafka_sim::{Effect, Fault, Stream};
 use std::io::{Read, Write};
-use std::net::{TcpListener, TcpStream};
-use std::thread;
 
 #[test]
 fn a_follower_is_caught_up_only_after_the_last_record_of_all_partitions() {
@@ -141,7 +139,12 @@ fn an_end_from_before_the_radio_was_off_does_not_count() {
 }
 
 #[test]
+#[cfg(feature = "std")]
 fn a_host_reads_the_partition_of_a_key_until_it_is_caught_up() {
+    use kafka_edge::{Record, host};
+    use std::net::{TcpListener, TcpStream};
+    use std::thread;
+
     let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let settings =
         Settings { brokers: 1, port: address.port(), partitions: 100, ..Settings::default() };
