@@ -1,8 +1,13 @@
 //! The keeper of records in a store, which delivers them exactly once through power cuts.
 //!
+//! A store holds a queue of *entries*, one for each record, and a few keyed *values*: one for the producer id, one for each topic (its
+//! [`backlog`]), and one for each partition (its [`checkpoint`]). What is pushed or saved survives a power cut after the next *sync*.
+//! The *store's task* does all that, as `persist::journal` tells it.
+//!
 //! A record goes to the store as it is ([`intake`]), and leaves memory. Once its topic's metadata is known, it is read back and gets
-//! its partition ([`load`], [`routing`]). It gets its sequence number ([`sequencing`]), the sender sends it, and its result is saved
-//! ([`delivery`], [`snapshot`]). If there is no result, the leader is asked ([`recovery`]).
+//! its partition ([`load`]), which needs one of the sender's few *slots* ([`routing`]). It gets its sequence number ([`sequencing`]),
+//! the sender sends it, and its result is saved ([`delivery`], [`snapshot`]). If there is no result, the leader is asked ([`recovery`]).
+//! After a restart or damage, a [`census`] counts the entries.
 //!
 //! **Begin with [`checkpoint`]**, which has the states of a batch, and says what is saved before each step.
 //!
@@ -36,7 +41,7 @@ use crate::base::ids::{BacklogId, NodeId, TopicId};
 use crate::context::Context;
 use crate::outbox::backlog::Backlog;
 use crate::outbox::catalog::{Catalog, OutboxMemory, Owner};
-use crate::outbox::format1::is_draining;
+use crate::outbox::format1::has_old_entries;
 use crate::outbox::intake::Intake;
 use crate::outbox::inventory::{Inventory, Totals};
 use crate::outbox::reader::owner;
@@ -163,9 +168,11 @@ impl<'d> Outbox<'d> {
             sender.outcomes().outcome(ticket.index()),
             self.inventory().lost().outcome(number),
         ) {
+            // The store has lost the record, so no position will ever pass it. A broker's earlier refusal gives the better reason.
             (Outcome::Refused(reason), Outcome::Refused(_)) | (_, Outcome::Refused(reason)) => {
                 return Some(Outcome::Refused(reason));
             }
+            // `Delivered` only means that a table has nothing on the record, so the other table decides.
             (Outcome::Delivered, outcome) | (outcome, _) => outcome,
         };
         let backlog = self.catalog.backlogs().own(topic);
@@ -188,14 +195,14 @@ impl<'d> Outbox<'d> {
     }
 
     /// Returns `true` if records are on their way to a broker that takes them.
-    pub(crate) fn is_draining(&self, sender: &Sender<'_>) -> bool {
-        self.catalog.is_draining(sender)
+    pub(crate) fn is_delivering(&self, sender: &Sender<'_>) -> bool {
+        self.catalog.is_delivering(sender)
     }
 
     /// Returns the number from which the store may have entries that are needed.
     pub(crate) fn first_needed(&self) -> u64 {
         // The store does not know the numbers of entries of format 1.
-        if is_draining(&self.catalog) { 0 } else { self.totals().oldest }
+        if has_old_entries(&self.catalog) { 0 } else { self.totals().oldest }
     }
 
     /// Returns `true` if the store has to keep a record.

@@ -97,7 +97,7 @@ impl Backlog {
             looked_up: None,
             origin: Origin::Own,
             key: None,
-            saved: Saved::Behind,
+            saved: Saved::Dirty,
             is_discarded: false,
             is_retired: false,
             cursor,
@@ -271,11 +271,11 @@ impl Backlog {
         // In a topic that has shrunk, the records follow those that were redirected.
         let old = self.routing.sticky;
         let sticky = old.checked_rem(count).filter(|_| old >= 0).unwrap_or(candidate);
-        (self.routing, self.saved) = (Routing { count, sticky }, Saved::Behind);
+        (self.routing, self.saved) = (Routing { count, sticky }, Saved::Dirty);
     }
 
     pub(super) fn set_origin(&mut self, origin: Origin) {
-        (self.origin, self.saved) = (origin, Saved::Behind);
+        (self.origin, self.saved) = (origin, Saved::Dirty);
     }
 
     /// Marks the records as discarded. Returns `false` if they already are.
@@ -288,11 +288,11 @@ impl Backlog {
 
     /// Has the cursor saved, since one of the partitions that imply it is about to go.
     pub(super) fn save_cursor(&mut self) {
-        self.saved = Saved::Behind;
+        self.saved = Saved::Dirty;
     }
 
     pub(super) fn retire(&mut self) {
-        (self.is_retired, self.saved) = (true, Saved::Behind);
+        (self.is_retired, self.saved) = (true, Saved::Dirty);
     }
 
     pub(super) fn handle_synced(&mut self) {

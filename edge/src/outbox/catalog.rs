@@ -242,7 +242,7 @@ impl<'d> Catalog<'d> {
     }
 
     /// Returns `true` if records are on their way to a broker that takes them.
-    pub(super) fn is_draining(&self, sender: &Sender<'_>) -> bool {
+    pub(super) fn is_delivering(&self, sender: &Sender<'_>) -> bool {
         self.partitions(sender).any(|partition| {
             !partition.queue().is_empty() && partition.accepts_load() && partition.failures() == 0
         })
@@ -250,12 +250,12 @@ impl<'d> Catalog<'d> {
 
     /// Returns the state of the value with the producer id.
     pub(super) fn identity(&self, sender: &Sender<'_>) -> Saved {
-        if sender.identity().has_changed() { Saved::Behind } else { self.identity }
+        if sender.identity().has_changed() { Saved::Dirty } else { self.identity }
     }
 
     /// Has the value with the producer id saved. It also has the cluster id and the totals.
     pub(super) fn save_identity(&mut self, cx: &mut Context<'_>) {
-        self.identity = Saved::Behind;
+        self.identity = Saved::Dirty;
         cx.wake(Interest::Store);
     }
 
@@ -314,7 +314,7 @@ impl<'d> Catalog<'d> {
     }
 
     /// Reports that the unacknowledged records of a partition, except for the first `known`, may be written twice.
-    pub(super) fn distrust(
+    pub(super) fn count_as_uncertain(
         &mut self,
         sender: &mut Sender<'_>,
         cx: &mut Context<'_>,
@@ -327,7 +327,7 @@ impl<'d> Catalog<'d> {
             return;
         };
         let count = partition.reserved().max(partition.queue().tried()).saturating_sub(known);
-        self.apply(sender, id, Event::Distrusted);
+        self.apply(sender, id, Event::CountedAsUncertain);
         self.risk_duplicates(sender, cx, count.into());
     }
 
@@ -339,7 +339,7 @@ impl<'d> Catalog<'d> {
         id: PartitionId,
     ) {
         if sender.partitions().get(id).is_some_and(Partition::has_attempt) {
-            self.distrust(sender, cx, id, 0);
+            self.count_as_uncertain(sender, cx, id, 0);
         }
         self.drop_sequence(sender, cx, id);
     }

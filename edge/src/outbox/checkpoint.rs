@@ -1,31 +1,36 @@
 //! The states that a stored batch passes on its way to the log, and what is saved before each step.
 //!
-//! A broker recognizes a repeated batch by its producer id, epoch and sequence numbers, but only while it remembers the producer.
-//! Three rules therefore keep a power cut from doubling a record:
+//! Each partition has one value in the store, a [`PartitionSnapshot`]. It has the producer id and epoch, the oldest incomplete record
+//! and its sequence number, the [`Reservation`] of the records that have the next ones, and a log offset before those records. The
+//! records themselves, and the producer id, are synced before a reservation is made.
 //!
-//! 1. **Reserve, sync, send.** A batch leaves only after the store has synced its [`Reservation`], which says which records have
-//!    which sequence numbers. [`Checkpoint::permit`] enforces this: the sender may send nothing while the value is unsaved.
-//! 2. **After a restart, a reservation counts as sent.** Sending itself saves nothing, so [`Checkpoint::restore`] has to assume
-//!    that the log has the batch. The batch is sent again only if the leader surely still recognizes it, or has said that it lacks it.
-//! 3. **Complete, sync, report.** The program learns of an acknowledgement only after the store has synced it. The same value ends
+//! A broker recognizes a repeated batch by its producer id, epoch and sequence numbers, but only while it remembers the producer.
+//! Three rules therefore keep a power cut from doubling a record unnoticed:
+//!
+//! 1. **Reserve, sync, send.** A batch leaves only after the store has synced its reservation. [`Checkpoint::permit`] enforces this:
+//!    the sender may send nothing while the value is unsaved.
+//! 2. **After a restart, a reservation counts as sent.** Sending saves nothing, so [`Checkpoint::restore`] has to assume that the log
+//!    has the batch. Its records are sent again if the leader surely still recognizes them, or surely lacks them. If that cannot be
+//!    found out, they are counted as uncertain first, and the promise becomes "at least once".
+//! 3. **Complete, sync, report.** The program learns of an acknowledgement only after the store has synced it. The same save ends
 //!    the reservation, so a power cut before that leaves the batch in doubt, as under rule 2.
 //!
-//! ```text
-//!  new ─► Locating ───┐
-//!                     │ Answered        Skip             Settled
-//!         Querying ───┴───► Answered ───────► Skipping ───────────► Idle, or Sent if reserved records are left
-//!          ▲  ▲ │ Aged
-//!  restart ┘  │ ▼                          Reserve*           Launched
-//!             │ Resendable          Idle ───────────► Reserved ────────► Sent
-//!             │     │                ▲ ▲                                 │ │
-//!             │     └────────────────┘ └─────────────────────────────────┘ │
-//!             │                Acknowledged, Completed*                    │
-//!             └────────────────────────────────────────────────────────────┘
-//!                                    Interrupted, Rejected
-//! ```
+//! | From | [`Event`] | To | Synced before the partition sends again |
+//! |---|---|---|---|
+//! | **A usual batch** | | | |
+//! | `Idle` | `Reserve` | `Reserved` | The reservation |
+//! | `Reserved` | `Launched` | `Sent` | |
+//! | `Sent`, `Resendable` | `Acknowledged`, `Completed` | `Idle` | The completion |
+//! | **A batch in doubt** | | | |
+//! | `Sent`, or a restart with a reservation | `Interrupted`, `OutOfSequence` | `Querying` | |
+//! | `Querying` | `AgeChecked`, if the batch is young | `Resendable`, and back once it is old | |
+//! | `Querying` | `Concluded` | `Decided` | |
+//! | `Decided` | `Skip` | `Skipping` | The completion of the records that the log has |
+//! | `Skipping` | `Cleared` | `Idle`, or `Sent` if reserved records are left | The end of a search of the log |
+//! | **A new partition, or a new log** | | | |
+//! | `Locating` | `Concluded`, `Skip`, `Cleared` | `Idle` | |
 //!
-//! An event with a star is saved and synced before the partition sends again. [`Checkpoint::apply`] has all transitions, including
-//! the rare ones that the picture leaves out, and is the only function that marks the value as unsaved.
+//! [`Checkpoint::apply`] has all transitions, including the rare ones, and is the only function that marks the value as unsaved.
 
 mod access;
 pub(crate) mod findings;
@@ -51,14 +56,15 @@ pub(crate) enum State {
     Idle,
     /// The oldest records have sequence numbers, and the log surely does not have them.
     Reserved,
-    /// The reserved records were sent, and have no acknowledgement. They may be sent again on the same connection to the same leader.
+    /// The reserved records are in flight, or a recovery has cleared them for another attempt. That holds until the connection ends.
     Sent,
     /// The log may have the reserved records, but the leader surely still recognizes them. So they are sent again as they are.
+    /// Only a program that has set [`Options::producer_id_expiration`](crate::Options::producer_id_expiration) gets here.
     Resendable,
     /// The log may have the reserved records. The leader is asked, and its log is searched if it has forgotten the producer.
     Querying(Doubt, Findings),
-    /// The leader has answered. The store's task acts on the verdict once all values are synced.
-    Answered(Doubt, Verdict),
+    /// The recovery has a verdict. The store's task acts on the verdict once all values are synced.
+    Decided(Doubt, Verdict),
     /// The log has this number of further reserved records. They complete as they are read from the store, without being sent.
     Skipping(Doubt, u32),
     /// The next save frees the slot and the key.
@@ -72,7 +78,7 @@ pub(crate) enum Doubt {
     /// A batch was sent, or may have been before a restart, and is not acknowledged.
     Sent,
     /// The leader did not expect the sequence number or epoch of a batch.
-    Rejected,
+    OutOfSequence,
     /// The records are from store format 1, so the producer id may belong to another cluster.
     Migrated,
 }
@@ -92,24 +98,26 @@ pub(crate) enum Event {
     NotAppended,
     /// The broker has that batch.
     Acknowledged,
-    /// The broker will never accept that batch as it is.
+    /// The broker will never accept the content of that batch.
     Refused,
     /// The broker did not expect the sequence number or the epoch of that batch.
-    Rejected,
-    /// The batch has failed, the connection has closed, or the leader has changed. Earlier answers no longer hold.
+    OutOfSequence,
+    /// The batch has failed, the connection has closed, or the leader has changed.
+    ///
+    /// An unfinished recovery starts again. A verdict stands, since it counts only replicated records.
     Interrupted,
     /// The oldest records are delivered or refused.
     Completed(Completed),
     /// The reserved records lose their sequence numbers.
     Cancel,
     /// The batch in doubt is, or is no longer, young enough for the leader to recognize it.
-    Aged { is_recognizable: bool },
+    AgeChecked { is_recognizable: bool },
     /// The time of day is no longer known, so the next attempt has no timestamp, and brokers can forget it at any moment.
     ClockLost,
     /// A search of the log has made progress that should survive a restart.
     SearchAdvanced,
     /// The recovery has ended with this verdict.
-    Answered(Verdict),
+    Concluded(Verdict),
     /// Only the `count` oldest reserved records, which are those before `end`, were ever sent.
     Shorten { count: u32, end: u64 },
     /// The log has `found` reserved records, of which `left` are not in memory.
@@ -118,10 +126,10 @@ pub(crate) enum Event {
     Skipped(u64),
     /// The records that the store has lost are the rest of those, so they count as delivered.
     SkippedMissing,
-    /// The verdict is carried out.
-    Settled,
+    /// The verdict is carried out, so the partition may send again.
+    Cleared,
     /// The reserved records are counted as uncertain, since they may be written twice.
-    Distrusted,
+    CountedAsUncertain,
     /// The id of the topic has become known.
     TopicIdentified(TopicTag),
     /// The partition continues in another log, since its topic or its cluster was replaced.
@@ -177,7 +185,7 @@ impl Checkpoint {
     pub(super) fn new(backlog: BacklogId, source: Source, first: u64) -> Self {
         Self {
             state: State::asking(Doubt::None),
-            saved: Saved::Behind,
+            saved: Saved::Dirty,
             backlog,
             source,
             key: None,
@@ -241,6 +249,7 @@ impl Checkpoint {
                 self.earlier_doubt = doubt;
                 (self.with_doubt(Doubt::Sent), Save::No)
             }
+            // `with_doubt` would ask the leader where its log ends, which the acknowledgement has just said.
             Event::Acknowledged if matches!(state, State::Resendable) => {
                 (State::Reserved, Save::No)
             }
@@ -259,8 +268,10 @@ impl Checkpoint {
                 (State::asking(doubt), Save::No)
             }
             Event::Refused => (self.with_doubt(Doubt::None), Save::No),
-            Event::Rejected if self.is_settled() => (State::asking(Doubt::Rejected), Save::No),
-            Event::Rejected => (self.with_doubt(Doubt::Rejected), Save::No),
+            Event::OutOfSequence if self.is_cleared() => {
+                (State::asking(Doubt::OutOfSequence), Save::No)
+            }
+            Event::OutOfSequence => (self.with_doubt(Doubt::OutOfSequence), Save::No),
             Event::Interrupted => match state {
                 State::Sent | State::Locating(_) | State::Querying(..) => {
                     (State::asking(doubt), Save::No)
@@ -271,13 +282,13 @@ impl Checkpoint {
                 self.reservation.cancel();
                 self.search = Search::default();
                 (
-                    if self.is_settled() { State::Idle } else { State::asking(Doubt::None) },
+                    if self.is_cleared() { State::Idle } else { State::asking(Doubt::None) },
                     Save::Yes,
                 )
             }
 
             // The recovery of a batch in doubt.
-            Event::Aged { is_recognizable } => match (state, is_recognizable) {
+            Event::AgeChecked { is_recognizable } => match (state, is_recognizable) {
                 (State::Querying(Doubt::Sent, _), true) => (State::Resendable, Save::No),
                 (State::Resendable, false) => (State::asking(Doubt::Sent), Save::No),
                 _ => (state, Save::No),
@@ -287,13 +298,13 @@ impl Checkpoint {
                 (state, Save::Yes)
             }
             Event::SearchAdvanced => (state, Save::Yes),
-            Event::Answered(verdict) => (State::Answered(doubt, verdict), Save::No),
+            Event::Concluded(verdict) => (State::Decided(doubt, verdict), Save::No),
             Event::Shorten { count, end } => {
                 self.reservation.shorten(count, end);
                 (state, Save::No)
             }
             // The records in the log explain the rejection.
-            Event::Skip { found: 1.., left } if doubt == Doubt::Rejected => {
+            Event::Skip { found: 1.., left } if doubt == Doubt::OutOfSequence => {
                 (State::Skipping(Doubt::Sent, left), Save::No)
             }
             Event::Skip { left, .. } => (State::Skipping(doubt, left), Save::No),
@@ -306,17 +317,17 @@ impl Checkpoint {
                 self.progress.count_delivered(self.reservation.take_missing());
                 (state, Save::Yes)
             }
-            Event::Settled => {
-                let has_searched = core::mem::take(&mut self.search) != Search::default();
+            Event::Cleared => {
+                let has_progress = core::mem::take(&mut self.search) != Search::default();
                 // A migrated partition has yet to learn where the log ends.
                 let next = if doubt == Doubt::Migrated {
                     State::asking(doubt)
                 } else {
-                    self.settled(doubt)
+                    self.cleared(doubt)
                 };
-                (next, if has_searched { Save::Yes } else { Save::No })
+                (next, if has_progress { Save::Yes } else { Save::No })
             }
-            Event::Distrusted => {
+            Event::CountedAsUncertain => {
                 self.is_uncertain = true;
                 (state, Save::Yes)
             }
@@ -325,7 +336,7 @@ impl Checkpoint {
             Event::TopicIdentified(tag) => {
                 self.topic_tag = tag;
                 // The known log offset may be one of an earlier topic.
-                (if self.is_settled() { State::asking(doubt) } else { state }, Save::No)
+                (if self.is_cleared() { State::asking(doubt) } else { state }, Save::No)
             }
             Event::LogReplaced(tag) => {
                 self.topic_tag = tag;
@@ -333,9 +344,11 @@ impl Checkpoint {
             }
             Event::Resolved => (state, Save::Yes),
             Event::RecordsMissing => {
-                (if self.is_settled() { State::asking(doubt) } else { state }, Save::No)
+                (if self.is_cleared() { State::asking(doubt) } else { state }, Save::No)
             }
-            Event::RecordReturned => (State::Answered(Doubt::Rejected, Verdict::UNKNOWN), Save::No),
+            Event::RecordReturned => {
+                (State::Decided(Doubt::OutOfSequence, Verdict::UNKNOWN), Save::No)
+            }
 
             // The value in the store.
             Event::Retire => (State::Retired, Save::Yes),
@@ -355,7 +368,7 @@ impl Checkpoint {
             self.state = next;
         }
         if save == Save::Yes {
-            self.saved = Saved::Behind;
+            self.saved = Saved::Dirty;
         }
     }
 
@@ -377,19 +390,19 @@ impl Checkpoint {
     /// Returns the current state with another doubt, and in line with the reservation.
     fn with_doubt(&self, doubt: Doubt) -> State {
         match (self.state, doubt) {
-            (State::Idle | State::Reserved | State::Sent, _) => self.settled(doubt),
+            (State::Idle | State::Reserved | State::Sent, _) => self.cleared(doubt),
             (State::Resendable, Doubt::Sent) => State::Resendable,
             (State::Locating(_) | State::Resendable | State::Querying(..), _) => {
                 State::asking(doubt)
             }
-            (State::Answered(_, verdict), _) => State::Answered(doubt, verdict),
+            (State::Decided(_, verdict), _) => State::Decided(doubt, verdict),
             (State::Skipping(_, left), _) => State::Skipping(doubt, left),
             (State::Retired, _) => State::Retired,
         }
     }
 
-    /// Returns the state for a partition that has nothing to ask its leader.
-    fn settled(&self, doubt: Doubt) -> State {
+    /// Returns the state for a partition that may send without asking its leader.
+    fn cleared(&self, doubt: Doubt) -> State {
         match (self.reservation.count(), doubt) {
             (0, _) => State::Idle,
             (_, Doubt::None) => State::Reserved,

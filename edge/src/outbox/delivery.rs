@@ -74,7 +74,7 @@ impl Catalog<'_> {
         if batch.is_unappended {
             self.retract_attempt(sender, id);
         }
-        let is_foreign = batch.result.is_ok() && self.is_taken_for_copy(id, batch);
+        let is_foreign = batch.result.is_ok() && self.acknowledges_clone(id, batch);
         let awaits_answer = self.checkpoints().get(id).is_some_and(Checkpoint::awaits_answer);
         let Some(partition) = sender.partition_mut(id) else { return };
         debug_assert!(
@@ -109,12 +109,16 @@ impl Catalog<'_> {
                 self.apply(
                     sender,
                     id,
-                    if is_about_sequence(error) { Event::Rejected } else { Event::Interrupted },
+                    if is_about_sequence(error) {
+                        Event::OutOfSequence
+                    } else {
+                        Event::Interrupted
+                    },
                 );
             }
         }
         if is_foreign {
-            self.apply(sender, id, Event::Answered(Verdict::Foreign));
+            self.apply(sender, id, Event::Concluded(Verdict::Foreign));
         }
     }
 
@@ -122,7 +126,7 @@ impl Catalog<'_> {
     ///
     /// In a topic with CreateTime, Kafka names a timestamp only for a duplicate. A topic that has changed to LogAppendTime names one
     /// from after the batch was sent.
-    fn is_taken_for_copy(&mut self, id: PartitionId, batch: &BatchResult) -> bool {
+    fn acknowledges_clone(&mut self, id: PartitionId, batch: &BatchResult) -> bool {
         let Some(checkpoint) = self.checkpoint_mut(id).filter(|checkpoint| !checkpoint.is_resent())
         else {
             return false;
@@ -158,7 +162,7 @@ impl Catalog<'_> {
         }
     }
 
-    /// Gives up the oldest record of a partition, which a broker has rejected.
+    /// Gives up the oldest record of a partition, which a broker has refused.
     fn refuse_first(
         &mut self,
         sender: &mut Sender<'_>,

@@ -53,7 +53,10 @@ impl Eviction {
             catalog.backlogs().iter().max_by_key(|(id, _)| catalog.pending(sender, *id))?;
         let waiting = catalog.all_pending(sender);
         // A response may make room, and its batch cannot be given up before.
-        if waiting == 0 || is_strict && sender.awaits_response() || format1::is_draining(catalog) {
+        if waiting == 0
+            || is_strict && sender.awaits_response()
+            || format1::has_old_entries(catalog)
+        {
             return None;
         }
         let start = catalog.totals().oldest.max(if is_strict { 0 } else { backlog.floor() });

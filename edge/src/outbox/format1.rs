@@ -17,7 +17,7 @@ use crate::producer::sender::Sender;
 use core::ops::{ControlFlow, Range};
 
 /// Returns `true` while entries of format 1 are needed.
-pub(super) fn is_draining(catalog: &Catalog<'_>) -> bool {
+pub(super) fn has_old_entries(catalog: &Catalog<'_>) -> bool {
     catalog.checkpoints().values().any(Checkpoint::is_format_1)
 }
 
@@ -55,7 +55,7 @@ impl Comparison {
     /// Returns the comparison that a verdict waits for, if there is one.
     pub(crate) fn next(catalog: &Catalog<'_>) -> Option<Self> {
         catalog.checkpoints().iter().find_map(|(partition, checkpoint)| {
-            let State::Answered(_, Verdict::HasIfEqual { first, count, .. }) = *checkpoint.state()
+            let State::Decided(_, Verdict::HasIfEqual { first, count, .. }) = *checkpoint.state()
             else {
                 return None;
             };
@@ -86,7 +86,7 @@ impl Comparison {
     ) {
         let id = self.partition;
         let Some(checkpoint) = catalog.checkpoints().get(id) else { return };
-        let State::Answered(_, Verdict::HasIfEqual { count, digest, is_exact, .. }) =
+        let State::Decided(_, Verdict::HasIfEqual { count, digest, is_exact, .. }) =
             *checkpoint.state()
         else {
             return;
@@ -100,7 +100,7 @@ impl Comparison {
             catalog.apply(sender, id, Event::Shorten { count, end: self.numbers.end });
         }
         let verdict = if is_equal { Verdict::Has { count, is_exact } } else { Verdict::UNKNOWN };
-        catalog.apply(sender, id, Event::Answered(verdict));
+        catalog.apply(sender, id, Event::Concluded(verdict));
         cx.wake(Interest::Store);
     }
 }

@@ -1,7 +1,11 @@
 //! Finds out which of the producer's records a leader has.
 //!
-//! A broker forgets producers, and then stores a batch twice, without an error. So a batch in doubt is sent again only after
-//! an [`Inquiry`], which covers all partitions of the broker at once. The few that it leaves open get a [`LogSearch`] each.
+//! A broker forgets producers, and then stores a batch twice, without an error. So unless a batch in doubt is young enough to be
+//! recognized, it is sent again only after an [`Inquiry`], which covers all partitions of the broker at once. The few that it leaves
+//! open get a [`LogSearch`] each.
+//!
+//! A request of an earlier connection can still arrive after the inquiry. The retry has the same sequence numbers, so the broker
+//! drops whichever comes second, as long as it remembers the producer.
 
 mod inquiry;
 mod offsets;
@@ -106,7 +110,7 @@ impl Recovery {
         out: &RequestWriter<'_>,
     ) -> Option<()> {
         let (now, has_asked) = (cx.now(), self.has_asked);
-        // An answer holds only on its connection.
+        // The answers of an unfinished inquiry hold only on their connection.
         let question = |partition: StoredPartition<'_>| {
             if has_asked { partition.findings().question } else { Question::Leadership }
         };

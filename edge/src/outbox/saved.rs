@@ -7,13 +7,13 @@ pub(crate) enum Saved {
     #[default]
     Current,
     /// The value has to be saved.
-    Behind,
+    Dirty,
     /// The value is current after the next sync.
     Unsynced,
 }
 
 impl Saved {
-    /// Notes a sync. A value that has changed again since its save stays behind.
+    /// Notes a sync. A value that has changed again since its save stays dirty.
     pub(super) fn sync(&mut self) {
         if *self == Self::Unsynced {
             *self = Self::Current;

@@ -58,14 +58,14 @@ impl Outbox<'_> {
             {
                 return self.reserve(sender, cx, id);
             }
-            State::Answered(_, Verdict::Has { count, is_exact }) => {
+            State::Decided(_, Verdict::Has { count, is_exact }) => {
                 self.skip_delivered(sender, cx, id, count, is_exact)
             }
-            State::Answered(_, Verdict::Behind) => self.settle(sender, cx, id, true),
-            State::Answered(_, Verdict::Foreign) => {
+            State::Decided(_, Verdict::Behind) => self.end_recovery(sender, cx, id, true),
+            State::Decided(_, Verdict::Foreign) => {
                 sender.identity_mut().renounce();
-                self.catalog.distrust(sender, cx, id, 0);
-                self.settle(sender, cx, id, true)
+                self.catalog.count_as_uncertain(sender, cx, id, 0);
+                self.end_recovery(sender, cx, id, true)
             }
             State::Skipping(_, left) if !partition.skips_next() => {
                 self.end_skipping(sender, cx, id, left)
@@ -75,7 +75,7 @@ impl Outbox<'_> {
         true
     }
 
-    /// Reserves records in memory, so that their batch has the same records after a restart. Returns `false` if it cannot.
+    /// Gives sequence numbers to the oldest loaded records, which the next save makes durable. Returns `false` if it cannot.
     fn reserve(&mut self, sender: &mut Sender<'_>, cx: &Context<'_>, id: PartitionId) -> bool {
         let Some(partition) = self.catalog.get(sender, id) else { return false };
         let backlog = self.catalog.backlogs().get(partition.checkpoint().backlog());
@@ -128,7 +128,7 @@ impl Outbox<'_> {
         let loaded = sure.min(partition.queue().len());
         self.catalog.apply(sender, id, Event::Skip { found, left: found - loaded });
         if is_ambiguous {
-            self.catalog.distrust(sender, cx, id, sure);
+            self.catalog.count_as_uncertain(sender, cx, id, sure);
         }
         if loaded > 0 {
             let completed = sender.complete(cx, id, loaded, Ok(()));
@@ -136,7 +136,7 @@ impl Outbox<'_> {
         }
     }
 
-    /// Deals with the `left` last sequence numbers in the log, which may be those of missing records.
+    /// Ends a recovery once the records that the log has are complete. `left` is 0, unless the store has lost some of them.
     fn end_skipping(
         &mut self,
         sender: &mut Sender<'_>,
@@ -149,29 +149,29 @@ impl Outbox<'_> {
             (partition.reserved(), partition.checkpoint().reservation().missing());
         let must_renumber = left > 0
             || missing > 0
-            || matches!(partition.doubt(), Doubt::Rejected | Doubt::Migrated);
+            || matches!(partition.doubt(), Doubt::OutOfSequence | Doubt::Migrated);
         if left > 0 && left == reserved && left == missing {
             self.catalog.apply(sender, id, Event::SkippedMissing);
         } else if left > 0 && reserved > missing {
-            self.catalog.distrust(sender, cx, id, 0);
+            self.catalog.count_as_uncertain(sender, cx, id, 0);
         }
-        self.settle(sender, cx, id, must_renumber)
+        self.end_recovery(sender, cx, id, must_renumber)
     }
 
     /// Ends the recovery of a partition, so that it sends again.
-    fn settle(
+    fn end_recovery(
         &mut self,
         sender: &mut Sender<'_>,
         cx: &mut Context<'_>,
         id: PartitionId,
         must_renumber: bool,
     ) {
-        let has_searched =
+        let has_scanned =
             self.catalog.get(sender, id).is_some_and(|partition| partition.search().end > 0);
-        self.catalog.apply(sender, id, Event::Settled);
+        self.catalog.apply(sender, id, Event::Cleared);
         let Some((partition, buffer)) = sender.queue_mut(id) else { return };
         partition.rewind();
-        if has_searched {
+        if has_scanned {
             // If the power fails before the next attempt, the reservation would cost another search.
             partition.forget_attempts(buffer);
             self.catalog.apply(sender, id, Event::Cancel);
@@ -188,7 +188,7 @@ impl Outbox<'_> {
         cx.wake(Interest::Network);
     }
 
-    /// Brings the doubts of all partitions up to date with the topic ids and the clock. This precedes each request.
+    /// Brings the doubts of all partitions up to date with the topic ids and the clock. `Session::poll` does this before each request.
     pub(crate) fn review_doubts(&mut self, sender: &mut Sender<'_>, cx: &mut Context<'_>) {
         let now = cx.clock.trusted_seconds();
         for id in sender.partitions().ids() {
@@ -229,8 +229,8 @@ impl Outbox<'_> {
                 && reservation.missing() == 0
                 && checkpoint.search() == Search::default()
                 && LoadPolicy::new(self, sender).gets_whole_batch(partition);
-            self.catalog.apply(sender, id, Event::Aged { is_recognizable });
-        } else if checkpoint.is_settled() && now == 0 && reservation.made_at() != 0 {
+            self.catalog.apply(sender, id, Event::AgeChecked { is_recognizable });
+        } else if checkpoint.is_cleared() && now == 0 && reservation.made_at() != 0 {
             self.catalog.apply(sender, id, Event::ClockLost);
             cx.wake(Interest::Store);
         }

@@ -30,7 +30,7 @@ impl Outbox<'_> {
     /// and the next epoch come before a slot is freed.
     pub(crate) fn next_unsaved(&self, sender: &Sender<'_>) -> Option<(Part, Option<ValueKey>)> {
         let identity =
-            (self.catalog.identity(sender) == Saved::Behind).then_some((Part::Identity, None));
+            (self.catalog.identity(sender) == Saved::Dirty).then_some((Part::Identity, None));
         (self.unsaved_partition(false).or_else(|| self.unsaved_backlog(false)).or(identity))
             .or_else(|| self.unsaved_backlog(true))
             .or_else(|| self.unsaved_partition(true))
@@ -46,7 +46,7 @@ impl Outbox<'_> {
         let mut later =
             checkpoints.ids_after(last).filter_map(|id| Some((id, checkpoints.get(id)?)));
         let (id, checkpoint) = later.find(|(_, checkpoint)| {
-            checkpoint.saved() == Saved::Behind && checkpoint.is_retired() == is_retired
+            checkpoint.saved() == Saved::Dirty && checkpoint.is_retired() == is_retired
         })?;
         // Only a partition with missing records can need a census between two passes.
         (checkpoint.reservation().missing() == 0).then_some((Part::Partition(id), checkpoint.key()))
@@ -59,7 +59,7 @@ impl Outbox<'_> {
     fn unsaved_partition(&self, is_retired: bool) -> Option<(Part, Option<ValueKey>)> {
         let checkpoints = self.catalog.checkpoints();
         let id = checkpoints.position(|checkpoint| {
-            checkpoint.saved() == Saved::Behind && checkpoint.is_retired() == is_retired
+            checkpoint.saved() == Saved::Dirty && checkpoint.is_retired() == is_retired
         })?;
         Some((Part::Partition(id), checkpoints.get(id)?.key()))
     }
@@ -67,7 +67,7 @@ impl Outbox<'_> {
     fn unsaved_backlog(&self, is_retired: bool) -> Option<(Part, Option<ValueKey>)> {
         let backlogs = self.catalog.backlogs();
         let id = backlogs.position(|backlog| {
-            backlog.saved() == Saved::Behind && backlog.is_retired() == is_retired
+            backlog.saved() == Saved::Dirty && backlog.is_retired() == is_retired
         })?;
         Some((Part::Backlog(id), backlogs.get(id)?.key()))
     }

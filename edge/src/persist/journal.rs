@@ -358,7 +358,7 @@ impl<'c, 'd> Journal<'c, 'd> {
             totals.stored.saturating_sub(completed),
             completed.saturating_sub(self.state.compacted_at.max(oldest)),
         );
-        let is_pinned = is_full && (self.is_dropping() || !self.outbox.is_draining(self.sender));
+        let is_pinned = is_full && (self.is_dropping() || !self.outbox.is_delivering(self.sender));
         (garbage >= if is_pinned { 1 } else { pending.max(COMPACT_AFTER) })
             .then_some(StoreOp::Compact)
     }

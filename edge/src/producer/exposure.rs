@@ -1,6 +1,7 @@
 //! Tracks for how long a leader would recognize the retry of a batch, if nobody asks it.
 //!
 //! A broker forgets a producer some time after the newest timestamp in its last batch. From then on, it appends a retry as a new batch.
+//! Only the accumulator relies on this estimate. A keeper that hands out limited permits asks the leader instead.
 
 use crate::base::time::Time;
 use crate::context::Context;

@@ -22,7 +22,7 @@ impl Isolation {
     }
 
     /// Notes that a batch of `count` records was rejected. The response names the invalid ones among the first `checked`.
-    pub(super) fn handle_rejected(&mut self, count: u32, checked: u32) {
+    pub(super) fn handle_refused(&mut self, count: u32, checked: u32) {
         let log2 = |number: u32| (number | 1).ilog2() as u8;
         *self = match (*self, count, checked) {
             (Self::Narrowing(_), ..=1, _) => Self::Widening(0),
@@ -62,7 +62,7 @@ mod tests {
                     isolation.handle_accepted(count);
                     (done, sent) = (done + count, sent + count);
                 } else {
-                    isolation.handle_rejected(count, valid + 1);
+                    isolation.handle_refused(count, valid + 1);
                     isolation.handle_accepted(valid);
                     (done, sent) = (done + valid + 1, sent + count + valid);
                 }

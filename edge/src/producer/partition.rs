@@ -61,7 +61,7 @@ pub(crate) struct Partition {
     chosen_at: Option<(u32, NonZeroU32)>,
     /// `true` if a batch was sent on the current connection to the leader.
     has_had_turn: bool,
-    /// `true` if the unacknowledged records were counted as uncertain.
+    /// `true` if the unacknowledged records were counted as uncertain, under an unlimited permit.
     is_uncertain: bool,
     /// The number of consecutive batches, and connections to the leader, that have failed.
     failures: u8,
@@ -77,7 +77,8 @@ pub(crate) struct Partition {
 #[derive(Clone, Copy, PartialEq)]
 enum Pipeline {
     Open,
-    /// The broker did not expect a batch. Only retries follow, since a later one may show that the broker has both.
+    /// The broker did not expect a batch. Only retries follow, since a later one may show that the broker has both. This
+    /// and `Restarting` need several batches in flight, and so an unlimited permit.
     InDoubt,
     /// A batch has failed. Wait for all responses, then resend from the oldest record.
     Draining,

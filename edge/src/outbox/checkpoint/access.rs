@@ -18,14 +18,14 @@ impl Checkpoint {
         match self.state {
             State::Locating(_) | State::Idle | State::Reserved | State::Retired => Doubt::None,
             State::Sent | State::Resendable => Doubt::Sent,
-            State::Querying(doubt, _) | State::Answered(doubt, _) | State::Skipping(doubt, _) => {
+            State::Querying(doubt, _) | State::Decided(doubt, _) | State::Skipping(doubt, _) => {
                 doubt
             }
         }
     }
 
-    /// Returns `true` if there is nothing to find out from the leader.
-    pub(crate) fn is_settled(&self) -> bool {
+    /// Returns `true` if the partition may send without asking its leader.
+    pub(crate) fn is_cleared(&self) -> bool {
         matches!(self.state, State::Idle | State::Reserved | State::Sent)
     }
 

@@ -38,7 +38,7 @@ impl From<Described> for Verdict {
 /// The questions of a recovery, in their order.
 #[derive(Clone, Copy, Default, PartialEq, PartialOrd)]
 pub(crate) enum Question {
-    /// The high watermark. Only the leader tells it.
+    /// Any offset. An answer proves that the broker is the leader, since a follower also answers the next question.
     #[default]
     Leadership,
     /// The producer's last sequence number.

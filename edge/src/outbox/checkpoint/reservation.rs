@@ -41,8 +41,8 @@ impl Reservation {
 
     /// Reserves the `count` oldest records, which are those before `end`.
     ///
-    /// With `keeps_end`, all records of a cancelled reservation are reserved again. The end then never falls, so it keeps the
-    /// records that the log may have from being dropped.
+    /// The log may have the records of a cancelled reservation, and only the end keeps a full store from dropping them as unsent. So with
+    /// `keeps_end`, the new reservation covers at least those records.
     pub(super) fn make(&mut self, count: u32, end: u64, made_at: u32, keeps_end: bool) {
         let cancelled = core::mem::take(&mut self.cancelled);
         (self.count, self.end) = match keeps_end && cancelled > count && end < self.end {

@@ -38,7 +38,7 @@ impl Intake {
         sender: &Sender<'_>,
     ) -> Option<(BacklogId, ValueKey)> {
         let id = catalog.backlogs().own(oldest(sender)?.topic)?;
-        if catalog.inventory().is_marked_full() || catalog.is_draining(sender) {
+        if catalog.inventory().is_marked_full() || catalog.is_delivering(sender) {
             return None;
         }
         catalog.inventory_mut().mark_full();

@@ -97,7 +97,7 @@ impl<'c, 'd> Subjects<'c, 'd> {
         id: PartitionId,
         verdict: Verdict,
     ) {
-        self.catalog.apply(self.sender, id, Event::Answered(verdict));
+        self.catalog.apply(self.sender, id, Event::Concluded(verdict));
         cx.wake(Interest::Store);
     }
 

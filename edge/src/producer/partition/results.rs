@@ -171,7 +171,7 @@ impl Partition {
         (self.failures, self.pipeline) = (1, Pipeline::Renumbering);
         self.schedule_retry(now);
         if cause != RefusalCause::TooLarge {
-            self.isolation.handle_rejected(count, checked);
+            self.isolation.handle_refused(count, checked);
         }
         if count != 1 && checked == 0 {
             // Smaller batches find the record at fault.
