@@ -259,11 +259,17 @@ impl Journal<'_, '_> {
                 (Value::Free, 0)
             }
         };
-        let is_too_long = value.len(self.outbox.totals(), name_len) > self.state.max_value;
-        if let Value::Partition(partition) = &mut value
-            && (is_too_long || !self.state.has_spare_room)
+        let is_too_long =
+            |value: &Value| value.len(self.outbox.totals(), name_len) > self.state.max_value;
+        if (is_too_long(&value) || !self.state.has_spare_room)
+            && let Value::Partition(partition) = &mut value
         {
             partition.shorten();
+        }
+        if is_too_long(&value)
+            && let Value::Partition(partition) = &mut value
+        {
+            partition.drop_tag();
         }
         value.encode(self.outbox.totals(), name_len, out)
     }

@@ -36,8 +36,17 @@ pub(crate) enum Source {
 }
 
 impl PartitionSnapshot {
-    /// Leaves out the fields that only save round trips.
+    /// Leaves out the fields that only save round trips. The topic tag is one of them while no record is reserved.
     pub(crate) fn shorten(&mut self) {
-        (self.topic_tag, self.reserved_at, self.search.end) = (TopicTag::NONE, 0, 0);
+        (self.reserved_at, self.search.end) = (0, 0);
+        if self.reserved == 0 {
+            self.topic_tag = TopicTag::NONE;
+        }
+    }
+
+    /// Leaves out the topic tag. The log offset may then be one in an earlier topic, so a search from there can miss the batch.
+    pub(crate) fn drop_tag(&mut self) {
+        self.search.has_hole |=
+            core::mem::replace(&mut self.topic_tag, TopicTag::NONE) != TopicTag::NONE;
     }
 }

@@ -1,12 +1,13 @@
 //! Stores with few keys or little room for the client's state.
 
 use super::migration::{entry, value};
-use super::rig::Rig;
+use super::rig::{RESPONSE_LOST, Rig};
 use super::site::Site;
 use super::stores::{Tracked, erased_flash};
 use super::{OPTIONS, assert_values, numbered, sorted};
 use crate::disk::Disk;
 use kafka_edge::{Cause, Promise, Record, Start, StoreFault};
+use kafka_sim::{Release, Settings};
 
 /// Returns a site with `topics`, which have `partitions` each, and the topic `c` with `consumed` partitions.
 fn site_with(topics: &[String], partitions: i32, consumed: i32) -> Site {
@@ -136,4 +137,26 @@ fn offsets_of_an_earlier_firmware_make_room() {
         assert_values(&rig.consume(&mut rig.kafka.follow(&topic[0], Start::Oldest), 1), topic);
         assert_eq!(rig.deliver("c", topic).problem, None);
     }
+}
+
+/// Before Kafka 4.1, a recreated topic takes the next batch, at an offset before the one that the store has saved.
+#[test]
+fn flash_with_little_room_reports_a_batch_in_doubt_in_a_recreated_topic() {
+    let flash = erased_flash::<128>(4);
+    let settings = Settings { release: Release::V3_9, ..Settings::default() };
+    let site = Site::with_settings("a", &[("t", 1)], settings);
+    site.produce("t", 0, &numbered("old", 0..10));
+    let mut rig = Rig::start(&site, flash.open());
+    rig.deliver("t", &numbered("a", 0..1));
+    site.cluster.delete_topic("t");
+    site.cluster.create_topic("t", 1);
+    rig.send("t", &numbered("b", 0..1));
+    rig.interrupt_batch(RESPONSE_LOST);
+    assert_eq!(site.values("t", "b").len(), 1);
+
+    site.produce("t", 0, &numbered("new", 0..20));
+    site.expire_producers();
+    let status = Rig::start(&site, flash.open()).flush();
+    assert_eq!(site.values("t", "b").len(), 2);
+    assert_eq!((status.promise, status.uncertain), (Promise::AtLeastOnce, 1));
 }
