@@ -17,7 +17,24 @@ impl Client {
     pub fn features(self) -> Features {
         use Feature::*;
         let foreign: Features = match self {
-            Self::Edge => Features::all().iter().skip_while(|feature| *feature != Flush).collect(),
+            Self::Edge => {
+                let later = Features::all().iter().skip_while(|feature| *feature != Flush);
+                Features::from_iter(later).without(Features::from_iter([
+                    DropOldest,
+                    OwnTimestamps,
+                    Backdated,
+                    FutureTimestamps,
+                    Geometry,
+                    SmallFlash,
+                    TornFlash,
+                    Damage,
+                    Doubts,
+                    Compaction,
+                    Retention,
+                    FullStore,
+                    MissingKeys,
+                ]))
+            }
             // The features that need one of these are never drawn either.
             Self::Sensor => Features::from_iter([
                 Topics,
@@ -30,6 +47,8 @@ impl Client {
                 Keys,
                 InvalidNames,
                 TlsScheme,
+                FullStore,
+                MissingKeys,
             ]),
         };
         Features::all().without(foreign).possible(self.given())

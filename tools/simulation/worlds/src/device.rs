@@ -57,17 +57,23 @@ impl Device<'_> {
 pub fn boot<T>(
     world: &World,
     network: &Network<'_>,
-    flash: &mut Flash,
+    flash: &Flash,
     login: Login<'_>,
     life: impl FnOnce(Kafka<'_>, Device<'_>) -> T,
 ) -> T {
     clock::set_uptime(world.firmware.uptime);
     with_client(world.firmware.memory, options(world).sasl(login), |kafka, runner| {
         let has_news = Cell::new(false);
-        let driver: Pin<Box<dyn Future<Output = ()>>> = if world.has(Feature::Store) {
-            Box::pin(drive(world, runner, network, flash.store(), &has_news))
-        } else {
-            Box::pin(drive(world, runner, network, Ram, &has_news))
+        let driver: Pin<Box<dyn Future<Output = ()>>> = match flash {
+            _ if !world.has(Feature::Store) => {
+                Box::pin(drive(world, runner, network, Ram, &has_news))
+            }
+            Flash::LargePages(part) => {
+                Box::pin(drive(world, runner, network, part.store(), &has_news))
+            }
+            Flash::SmallPages(part) => {
+                Box::pin(drive(world, runner, network, part.store(), &has_news))
+            }
         };
         let has_news = (!world.has(Feature::Runner)).then_some(&has_news);
         life(kafka, Device { driver, network, task: Task::new(), has_news, alarm: Duration::MAX })
@@ -117,6 +123,7 @@ fn options(world: &World) -> Options<'_> {
     let options = Options::new(&world.firmware.bootstrap)
         .seed(world.seed as u32)
         .linger(world.firmware.linger)
+        .drop_oldest(world.has(Feature::DropOldest))
         .compression(if world.has(Feature::Lz4) { Compression::LZ4 } else { Compression::NONE });
     let options = match world.has(Feature::StatedExpiry) {
         true => options.producer_id_expiration(24 * HOUR, 7 * 24 * HOUR),

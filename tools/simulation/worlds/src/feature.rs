@@ -93,28 +93,28 @@ features! {
     // A sensor that sleeps.
     Sleeps 60 needs Store,
     StatedExpiry 50 needs Store,
-    NoClock 15 needs Store,
+    NoClock 15,
     LongPoll 15 needs Consumer excludes Nat | Outages | Faults,
     // A program that uses `subscribe` instead of `follow`.
     Subscribe 55 needs Consumer,
     ManualCommits 50 needs Subscribe,
     Selections 50 needs Subscribe excludes Group,
-    // From here on, only `kafka-sensor`. Its program.
+    // From here on, `kafka-edge` has only those that `Client::features` names. The program of `kafka-sensor`.
     Flush 50,
     ShortWakes 25,
     FixedPartition 20,
-    DropOldest 25,
+    DropOldest 25 needs Store,
     SmallSearch 10,
     OwnTimestamps 15,
     Backdated 15,
     FutureTimestamps 8,
     // Its flash.
-    Geometry 65,
+    Geometry 65 needs Store,
     ErasesToZero 20,
-    SmallFlash 20,
-    TornFlash 30,
+    SmallFlash 20 needs Store,
+    TornFlash 30 needs Store,
     FlashGlitches 10,
-    Damage 10,
+    Damage 10 needs Store,
     // Its events.
     Doubts 50,
     Unreplicated 30 needs Brokers,
@@ -144,6 +144,9 @@ features! {
     CommandsRecreated 25 needs Commands,
     CommandAcls 15 needs Commands,
     CommandLeaders 35 needs Commands,
+    // Only `kafka-edge`.
+    FullStore 90 needs SmallFlash | DropOldest,
+    MissingKeys 30 needs Compaction,
 }
 
 struct Rule {

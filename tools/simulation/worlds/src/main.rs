@@ -39,6 +39,7 @@ usage: wide FROM..TO [--jobs N]   runs these seeds, and groups the failures
 
 --sensor runs kafka-sensor instead of kafka-edge.
 --only A,B and --without A,B disable features in the seeds that have them.
+--with A,B leaves the seeds that lack one of these features out of a survey.
 --ignore TEXT continues after failures whose kind contains TEXT, where that is possible.";
 
 fn main() -> ExitCode {
@@ -60,6 +61,7 @@ fn command() -> Result<bool, Box<dyn Error>> {
     let only = args.opt_value_from_str("--only")?.unwrap_or_else(Features::all);
     let allowed = only.without(args.opt_value_from_str("--without")?.unwrap_or_default());
     let allowed = allowed.without(Features::all().without(client.features()));
+    let required = args.opt_value_from_str("--with")?.unwrap_or_default();
     let [traces, is_full, shrinks, digests] =
         ["--trace", "--full", "--shrink", "--digests"].map(|flag| args.contains(flag));
     failure::ignore(args.values_from_str("--ignore")?);
@@ -72,7 +74,7 @@ fn command() -> Result<bool, Box<dyn Error>> {
         return Ok(digest::print_all(client, seeds, allowed));
     }
     if !traces && !shrinks {
-        return Ok(survey::survey(client, seeds, allowed, jobs.max(1)));
+        return Ok(survey::survey(client, seeds, allowed, required, jobs.max(1)));
     }
     let allowed = if shrinks { survey::shrink(client, seeds.start, allowed) } else { allowed };
     if traces {

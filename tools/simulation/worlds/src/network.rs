@@ -26,6 +26,7 @@ pub struct Network<'w> {
     /// The number of connections so far.
     opened: Cell<u64>,
     usage: Cell<Usage>,
+    has_produced: Cell<bool>,
 }
 
 /// The traffic of the device.
@@ -38,8 +39,8 @@ pub struct Usage {
 
 impl<'w> Network<'w> {
     pub fn new(world: &'w World, cluster: Cluster) -> Self {
-        let (streams, awaited, opened, usage) = Default::default();
-        Self { world, cluster: cluster.into(), streams, awaited, opened, usage }
+        let (streams, awaited, opened, usage, has_produced) = Default::default();
+        Self { world, cluster: cluster.into(), streams, awaited, opened, usage, has_produced }
     }
 
     /// Resets all connections. Later ones go to `cluster`.
@@ -50,6 +51,11 @@ impl<'w> Network<'w> {
 
     pub fn take_usage(&self) -> Usage {
         self.usage.take()
+    }
+
+    /// Returns `true` if the device has sent a Produce request, or a request after one in flight, since the last call.
+    pub fn take_has_produced(&self) -> bool {
+        self.has_produced.take()
     }
 
     pub fn begin_poll(&self) {
@@ -146,6 +152,7 @@ impl Socket<'_> {
         let len = self.with_stream(|stream| stream.write(&bytes[..room]))?;
         self.network.count(self.tap.send(self.id, &bytes[..len]), len);
         digest::note_traffic(&bytes[..len]);
+        self.network.has_produced.update(|has_produced| has_produced || self.is_producing());
         // A loop that never waits would not return to the oracle.
         assert!(
             self.network.usage.get().requests < 20_000,

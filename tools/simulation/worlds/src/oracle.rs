@@ -103,6 +103,9 @@ impl<'w> Oracle<'w> {
                 live.len() as i64,
             ) {
                 self.ledger.find(topic, partition, &record)?;
+                if self.world.sensor.is_none() {
+                    self.ledger.check_timestamp(&record, site.cluster().timestamp())?;
+                }
                 if live.len() < *former_end {
                     self.ledger.note_reused_offset(&record);
                 }
@@ -115,8 +118,7 @@ impl<'w> Oracle<'w> {
     /// Checks the fates and counts of `kafka-edge` against the logs as they are now.
     pub fn audit(&mut self, site: &Site<'_>, kafka: Kafka<'_>) -> Verdict {
         self.sync(site)?;
-        self.fates.check_fates(&mut self.ledger, kafka)?;
-        self.fates.check_counts(&self.ledger, &kafka.status())
+        self.fates.check(&mut self.ledger, kafka)
     }
 
     pub fn consume(&mut self, site: &Site<'_>, topic: usize, record: &Consumed) -> Verdict {

@@ -10,7 +10,7 @@ use crate::dice::Dice;
 use crate::failure::{Verdict, ensure, fail};
 use crate::feature::Feature;
 use crate::oracle::Oracle;
-use crate::oracle::ledger::{Draft, Route};
+use crate::oracle::ledger::{Draft, FUTURE, Route};
 use crate::task::Task;
 use crate::trace::{short, trace};
 use crate::world::World;
@@ -35,12 +35,13 @@ impl<'w> Outbox<'w> {
         self.queues[topic].len()
     }
 
-    /// Adds records with random routes and sizes.
-    pub fn add_random(&mut self, topic: usize, count: usize) {
+    /// Adds records with random routes, sizes and timestamps. `now` is the Unix time in milliseconds.
+    pub fn add_random(&mut self, topic: usize, count: usize, now: i64) {
         let (spec, max_value) = (&self.world.topics[topic], self.world.firmware.max_value);
         // Other topics pass blocked records only while memory and slots remain.
         let is_blocked = spec.blocks_records();
         let (oversized, keyed) = (self.dice.pick(&[10, 50, 100]), self.dice.pick(&[40, 100]));
+        let timed = self.dice.pick(&[30, 100]);
         for _ in 0..if is_blocked { count.min(2) } else { count } {
             let route = match (self.world.has(Feature::Keys), self.dice.percent(keyed)) {
                 (true, true) => Route::Key(format!("k{}", self.dice.size(1..=50))),
@@ -54,19 +55,32 @@ impl<'w> Outbox<'w> {
                 Some(limit) => self.dice.size(8..=limit - 120),
                 None => self.dice.size(8..=if is_blocked { 20 } else { max_value }),
             };
-            self.add(topic, route, len);
+            let lacks_key = self.world.has(Feature::MissingKeys) && self.dice.percent(15);
+            let route = if lacks_key { route } else { self.add_needed_key(topic, route) };
+            let timestamp = draw_timestamp(self.world, &mut self.dice, now)
+                .filter(|_| self.dice.percent(timed));
+            self.push(topic, route, len, timestamp);
         }
     }
 
+    /// Adds a record that its topic accepts.
     pub fn add(&mut self, topic: usize, route: Route, len: usize) {
+        let route = self.add_needed_key(topic, route);
+        self.push(topic, route, len, None);
+    }
+
+    fn add_needed_key(&mut self, topic: usize, route: Route) -> Route {
+        match route {
+            _ if !self.world.topics[topic].is_compacted => route,
+            Route::Any => Route::Key(format!("k{}", self.dice.size(1..=3))),
+            Route::Partition(index) => Route::Pinned("p".into(), index),
+            _ => route,
+        }
+    }
+
+    fn push(&mut self, topic: usize, route: Route, len: usize, timestamp: Option<i64>) {
         let value = self.dice.pad(format!("#{}-", self.next_id), len);
-        self.queues[topic].push_back(Draft {
-            id: self.next_id,
-            topic,
-            route,
-            value,
-            timestamp: None,
-        });
+        self.queues[topic].push_back(Draft { id: self.next_id, topic, route, value, timestamp });
         self.next_id += 1;
     }
 
@@ -79,18 +93,21 @@ impl<'w> Outbox<'w> {
     ) -> Verdict<bool> {
         let mut has_sent = false;
         for (queue, topic) in self.queues.iter_mut().zip(&self.world.topics) {
-            while let Some(Draft { id, route, value, .. }) = queue.front() {
-                let partition =
-                    if let Route::Partition(index) = route { Some(*index as i32) } else { None };
+            while let Some(Draft { id, route, value, timestamp, .. }) = queue.front() {
+                let partition = if let Route::Partition(index) | Route::Pinned(_, index) = route {
+                    Some(*index as i32)
+                } else {
+                    None
+                };
                 let record =
                     Record { key: route.key(), partition, ..Record::new(value.as_bytes()) };
-                let sent = match task {
-                    Some(task) => {
-                        task.poll(kafka.send(&topic.name, record)).unwrap_or(Err(SendError::Full))
-                    }
-                    None => kafka.try_send(&topic.name, record),
+                let sent = match (task, *timestamp) {
+                    (Some(task), Some(time)) => task.poll(kafka.send_at(&topic.name, record, time)),
+                    (Some(task), None) => task.poll(kafka.send(&topic.name, record)),
+                    (None, Some(time)) => Some(kafka.try_send_at(&topic.name, record, time)),
+                    (None, None) => Some(kafka.try_send(&topic.name, record)),
                 };
-                let ticket = match sent {
+                let ticket = match sent.unwrap_or(Err(SendError::Full)) {
                     Ok(ticket) => ticket,
                     Err(SendError::Full) => break,
                     // A topic that is, or was until a moment ago, missing or forbidden has used up its share.
@@ -108,7 +125,7 @@ impl<'w> Outbox<'w> {
                 };
                 trace!(
                     "send",
-                    "#{id} to {}, {route:?}, {} B: {ticket:?}",
+                    "#{id} to {}, {route:?}, {} B at {timestamp:?}: {ticket:?}",
                     short(&topic.name),
                     value.len()
                 );
@@ -118,6 +135,17 @@ impl<'w> Outbox<'w> {
             }
         }
         Ok(has_sent)
+    }
+}
+
+/// Returns a timestamp for a record, if the world's program sets any. `now` is the Unix time in milliseconds.
+pub fn draw_timestamp(world: &World, dice: &mut Dice, now: i64) -> Option<i64> {
+    if world.has(Feature::FutureTimestamps) && dice.percent(15) {
+        Some(FUTURE)
+    } else if world.has(Feature::Backdated) {
+        Some(now - 1_000 * dice.size(3_600..=3_000_000) as i64)
+    } else {
+        world.has(Feature::OwnTimestamps).then(|| now - dice.below(60_000) as i64)
     }
 }
 

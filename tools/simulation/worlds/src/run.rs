@@ -1,10 +1,12 @@
 //! Plays the story of a world with `kafka-edge`.
 
 mod ending;
+mod incidents;
 
 use crate::clock::{self, MINUTE};
 use crate::device::flash::Flash;
 use crate::device::{self, Device};
+use crate::dice::Dice;
 use crate::failure::{self, Verdict, ensure};
 use crate::feature::Feature;
 use crate::network::Network;
@@ -17,7 +19,7 @@ use crate::task::Task;
 use crate::trace::{self, trace};
 use crate::world::World;
 use crate::world::firmware::USER;
-use kafka_edge::{Kafka, Login, Report};
+use kafka_edge::{Kafka, Login, Report, Trouble};
 use kafka_sim::Fault;
 use std::time::Duration;
 
@@ -35,30 +37,31 @@ pub fn play(world: &World) -> Verdict {
     oracle.sync(&site)?;
     let mut meter = Meter::new(world, Period::Faults, oracle.work());
     let network = Network::new(world, site.cluster().clone());
-    let mut flash =
-        Flash::new(if world.has(Feature::Store) { world.firmware.flash_pages } else { 0 });
+    let (flash, mut dice) = (Flash::new(world), Dice::new(world.seed, "incidents"));
     let wrong_password = "?".repeat(world.firmware.secret.len());
     let login = if world.has(Feature::WrongPassword) {
         Login::plain(USER, &wrong_password)
     } else {
         device::login(world)
     };
-    for (restarts, events) in
-        story::draw(world).split(|event| matches!(event, Event::PowerCut)).enumerate()
-    {
-        let (off, events) = match events {
-            [Event::Off(time), rest @ ..] => (*time, rest),
-            _ => (BOOT_TIME, events),
+    let mut events = story::draw(world).into_iter().peekable();
+    for restarts in 0.. {
+        let off = match events.next_if(|event| matches!(event, Event::Off(_))) {
+            Some(Event::Off(time)) => time,
+            _ => BOOT_TIME,
         };
         site.advance_to(clock::now() + off);
+        flash.power_on();
         trace!("story", "power on");
-        device::boot(world, &network, &mut flash, login, |kafka, device| {
+        let goes_on = device::boot(world, &network, &flash, login, |kafka, device| {
             if !world.has(Feature::NoClock) {
                 kafka.set_time(site.cluster().timestamp());
             }
             let mut life = Life {
                 world,
                 network: &network,
+                flash: &flash,
+                dice: &mut dice,
                 faults: site.cluster().faults(),
                 site: &mut site,
                 oracle: &mut oracle,
@@ -73,12 +76,11 @@ pub fn play(world: &World) -> Verdict {
                 polls: 0,
                 busy_polls: 0,
             };
-            if restarts > 0 && world.has(Feature::Store) {
-                life.resume()?;
-            }
-            events.iter().try_for_each(|event| life.handle(*event))?;
-            life.end()
+            life.run(&mut events, restarts > 0)
         })?;
+        if !goes_on {
+            break;
+        }
     }
     Ok(())
 }
@@ -87,6 +89,8 @@ pub fn play(world: &World) -> Verdict {
 struct Life<'a, 'w, 'd, 't> {
     world: &'w World,
     network: &'a Network<'w>,
+    flash: &'a Flash,
+    dice: &'a mut Dice,
     site: &'a mut Site<'w>,
     oracle: &'a mut Oracle<'w>,
     outbox: &'a mut Outbox<'w>,
@@ -106,10 +110,32 @@ struct Life<'a, 'w, 'd, 't> {
 }
 
 impl Life<'_, '_, '_, '_> {
-    /// Waits until the client has loaded its store.
+    /// Handles events until the power fails. Returns `false` if the story ends first.
+    fn run(&mut self, events: &mut impl Iterator<Item = Event>, is_restart: bool) -> Verdict<bool> {
+        if is_restart && self.world.has(Feature::Store) {
+            self.resume()?;
+            if self.flash.is_torn() {
+                self.meter.disturb();
+                return Ok(true);
+            }
+        }
+        while !self.flash.is_torn() {
+            match events.next() {
+                Some(Event::PowerCut) => break,
+                Some(event) => self.handle(event)?,
+                None => return self.end().map(|()| false),
+            }
+        }
+        self.end().map(|()| true)
+    }
+
+    /// Waits until the client has loaded its store, or the power fails.
     fn resume(&mut self) -> Verdict {
         for _ in 0..MAX_BUSY_POLLS {
             self.device.poll();
+            if self.flash.is_torn() {
+                return Ok(());
+            }
             if self.program.poll(self.kafka.resumed()).is_some() {
                 return self.oracle.fates.resume(&mut self.oracle.ledger, &self.kafka.status());
             }
@@ -136,7 +162,7 @@ impl Life<'_, '_, '_, '_> {
             Event::Polls(count) => self.wait_for_polls(count),
             Event::Change(change) => self.change(change),
             Event::PowerCut | Event::Off(_) => unreachable!("it ends a life"),
-            Event::Sensor(_) => unreachable!("the world has no sensor"),
+            Event::Incident(incident) => self.suffer(incident),
             Event::Calm => self.calm(),
             Event::Settle => self.settle(),
             Event::Sweep => self.sweep(),
@@ -154,7 +180,7 @@ impl Life<'_, '_, '_, '_> {
             (0..count).for_each(|_| self.site.append(topic, None));
         }
         if self.world.topics[topic].is_produced {
-            self.outbox.add_random(topic, count);
+            self.outbox.add_random(topic, count, self.site.cluster().timestamp());
         }
         self.run_program()
     }
@@ -193,6 +219,9 @@ impl Life<'_, '_, '_, '_> {
     fn wait(&mut self, time: Duration) -> Verdict {
         let end = clock::now() + time;
         while self.step(end)? {}
+        if self.flash.is_torn() {
+            return Ok(());
+        }
         let has_work = self.kafka.report().waiting() > 0 || !self.readers.is_empty();
         if !self.site.is_online() && has_work && time > progress::patience(self.world) {
             ensure!(
@@ -200,6 +229,7 @@ impl Life<'_, '_, '_, '_> {
                 "progress: the status does not name an outage",
                 "after {time:.0?}"
             );
+            progress::check_intake(self.world, self.site, self.outbox, self.kafka)?;
         }
         Ok(())
     }
@@ -210,8 +240,12 @@ impl Life<'_, '_, '_, '_> {
         Ok(())
     }
 
-    /// Lets time pass until the driver or the program is woken, and polls it. Returns `false` if `end` comes first.
+    /// Lets time pass until the driver or the program is woken, and polls it. Returns `false` if `end` comes first, or
+    /// the power has failed.
     fn step(&mut self, end: Duration) -> Verdict<bool> {
+        if self.flash.is_torn() {
+            return Ok(false);
+        }
         let (start, records) = (clock::now(), self.oracle.work().records);
         while !self.device.is_due() && !self.program.is_woken() {
             if clock::now() >= end {
@@ -284,6 +318,10 @@ impl Life<'_, '_, '_, '_> {
         let report = self.kafka.report();
         let before = std::mem::replace(&mut self.report, report);
         self.oracle.fates.note_promise(&mut self.oracle.ledger, report.promise);
+        let is_unreachable = matches!(report.trouble, Some(Trouble::Unreachable(_)));
+        self.oracle
+            .fates
+            .note_link(!self.site.is_online() && is_unreachable && report.in_flight == 0);
         if (before.delivered, before.refused) != (report.delivered, report.refused) {
             self.oracle.audit(self.site, self.kafka)?;
         }

@@ -25,7 +25,7 @@ use crate::sensor::commands::Listener;
 use crate::sensor::modem::{Cue, Modem};
 use crate::sensor::wakes::Wake;
 use crate::site::{Loss, Site};
-use crate::story::sensor::Incident;
+use crate::story::incidents::Incident;
 use crate::story::{self, Change, Event};
 use crate::trace::trace;
 use crate::world::World;
@@ -120,8 +120,8 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
             Event::Records { count, .. } => self.send_random(count),
             Event::Wait(time) => self.wait(time),
             Event::Polls(count) => self.run_to(Cue::Operations(count), cuts),
-            Event::Sensor(Incident::Produce) => self.run_to(Cue::Produce, cuts),
-            Event::Sensor(incident) => self.suffer(incident),
+            Event::Incident(Incident::Produce) => self.run_to(Cue::Produce, cuts),
+            Event::Incident(incident) => self.suffer(incident),
             Event::PowerCut if matches!(next, Some(Event::Off(_))) => Ok(()),
             Event::PowerCut => self.restart(BOOT_TIME),
             Event::Off(time) => self.restart(time),

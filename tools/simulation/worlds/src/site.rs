@@ -299,7 +299,7 @@ impl<'w> Site<'w> {
         self.cluster.create_topic(&spec.name, count as i32);
         self.partitions[topic] = count;
         self.set_topic_acls(topic, true);
-        if self.world.has(Feature::Compaction) {
+        if spec.is_compacted {
             self.cluster.configure_topic(&spec.name, "cleanup.policy", "compact,delete");
         }
         if let Some(limit) = spec.max_message_bytes {

@@ -1,13 +1,13 @@
 //! The events of a seed, in their order.
 
 pub mod commands;
-pub mod sensor;
+pub mod incidents;
 
 use crate::clock::{HOUR, MINUTE, SECOND};
 use crate::dice::Dice;
 use crate::feature::Feature;
 use crate::story::commands::CommandChange;
-use crate::story::sensor::Incident;
+use crate::story::incidents::Incident;
 use crate::world::World;
 use kafka_sim::Effect;
 use std::time::Duration;
@@ -32,7 +32,7 @@ pub enum Event {
     /// The power stays off for this time. It follows a power cut.
     Off(Duration),
     Change(Change),
-    Sensor(Incident),
+    Incident(Incident),
     /// The faults end.
     Calm,
     /// All work without an obstacle has to complete.
@@ -68,7 +68,7 @@ pub enum Change {
 }
 
 /// The features that are episodes of a story.
-const EPISODES: [Feature; 33] = {
+const EPISODES: [Feature; 34] = {
     use Feature::*;
     [
         InvalidNames,
@@ -104,6 +104,7 @@ const EPISODES: [Feature; 33] = {
         CommandsRecreated,
         CommandAcls,
         CommandLeaders,
+        FullStore,
     ]
 };
 
@@ -125,7 +126,7 @@ pub fn draw(world: &World) -> Vec<Event> {
         let mut dice = Dice::new(world.seed, &world.topics[topic].name);
         let position = dice.size(1..=1_000);
         // A sensor has one topic at a time.
-        let update = world.sensor.as_ref().map(|_| Event::Sensor(Incident::NewTopic(topic)));
+        let update = world.sensor.as_ref().map(|_| Event::Incident(Incident::NewTopic(topic)));
         let records = Event::Records { topic, count: dice.size(1..=100) };
         episodes.push((position, update.into_iter().chain([records]).collect()));
     }
@@ -198,7 +199,7 @@ impl Episode<'_> {
             Feature::ClusterReplaced => Event::Change(Change::ReplaceCluster),
             Feature::TopicGrows => Event::Change(Change::GrowTopic(topic)),
             Feature::UncleanElections => Event::Change(Change::ElectUnclean(topic)),
-            _ => return self.add_for_sensor(feature, topic),
+            _ => return self.add_incident(feature, topic),
         };
         self.events.push(event);
     }

@@ -25,8 +25,17 @@ struct Outcome {
     failure: Option<Failure>,
 }
 
-/// Runs seeds on `jobs` threads, prints a summary, and returns `true` if all pass.
-pub fn survey(client: Client, seeds: Range<u64>, allowed: Features, jobs: usize) -> bool {
+/// Runs the seeds with the `required` features on `jobs` threads, prints a summary, and returns `true` if all pass.
+pub fn survey(
+    client: Client,
+    seeds: Range<u64>,
+    allowed: Features,
+    required: Features,
+    jobs: usize,
+) -> bool {
+    let seeds = seeds.filter(|seed| {
+        required.without(Features::draw(*seed, allowed, client.given())) == Features::default()
+    });
     let (seeds, outcomes) = (Mutex::new(seeds), Mutex::new(Vec::new()));
     let work = || {
         for seed in std::iter::from_fn(|| seeds.lock().unwrap().next()) {
@@ -87,7 +96,7 @@ fn print_totals(outcomes: &mut [Outcome]) {
     let slowest: Vec<_> = outcomes.iter().take(EXAMPLES).map(|one| (one.seed, one.took)).collect();
     let failed = outcomes.iter().filter(|outcome| outcome.failure.is_some()).count();
     let all = outcomes.len();
-    let mean = outcomes.iter().map(|outcome| outcome.took).sum::<Duration>() / all as u32;
+    let mean = outcomes.iter().map(|outcome| outcome.took).sum::<Duration>() / all.max(1) as u32;
     print(format_args!(
         "\n{failed} of {all} seeds failed; {mean:.1?} a seed; slowest: {slowest:.0?}"
     ));

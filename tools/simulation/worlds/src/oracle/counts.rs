@@ -3,14 +3,11 @@
 use crate::failure::{Verdict, ensure};
 use crate::feature::Feature;
 use crate::oracle::Work;
-use crate::oracle::ledger::{Draft, Entry, Ledger};
+use crate::oracle::ledger::{Draft, Entry, FUTURE, Ledger};
 use crate::trace::trace;
 use crate::world::World;
 use crate::world::sensor::{GEOMETRIES, Setup};
 use kafka_sensor::{Cause, Doubt, Status};
-
-/// A timestamp in 2100, which Kafka 4.4 refuses.
-pub const FUTURE: i64 = 4_102_444_800_000;
 
 /// An upper bound for the bytes that a record takes in flash besides its value and padding.
 const RECORD_OVERHEAD: usize = 24;

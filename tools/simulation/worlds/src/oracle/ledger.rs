@@ -2,12 +2,16 @@
 
 use crate::clock::{self, HOUR, MINUTE};
 use crate::failure::{Verdict, ensure};
+use crate::feature::Feature;
 use crate::oracle::Work;
 use crate::trace::trace;
 use crate::world::World;
 use kafka_sim::Record;
 use std::collections::BTreeMap;
 use std::time::Duration;
+
+/// A timestamp in 2100, which Kafka 4.4 refuses.
+pub const FUTURE: i64 = 4_102_444_800_000;
 
 /// Java's `metadata.max.age.ms`.
 const METADATA_AGE: Duration = Duration::from_secs(300);
@@ -30,6 +34,8 @@ pub struct Ledger<'w> {
     redirected: Vec<usize>,
     /// `true` if the client has reported that a broker may have taken a batch out of turn.
     may_reorder: bool,
+    /// The number of bits that have flipped in the store.
+    flips: u64,
     work: Work,
 }
 
@@ -38,6 +44,10 @@ pub struct Entry {
     pub draft: Draft,
     taken_at: Duration,
     pub is_oversized: bool,
+    /// `true` if a broker may reject the record's timestamp, or its lack of a key.
+    pub is_invalid: bool,
+    /// `true` if a bit may have flipped in the stored record.
+    pub is_damaged: bool,
     /// `true` if the record may go ahead of the Metadata request, by the number of partitions in the store.
     may_go_ahead: bool,
     /// `true` if a power cut has taken the record from the client.
@@ -48,6 +58,13 @@ pub struct Entry {
     has_reused_offset: bool,
     /// The number of copies in the log now.
     copies: usize,
+}
+
+impl Entry {
+    /// Returns `true` if the cluster may refuse the record.
+    pub fn is_refusable(&self) -> bool {
+        self.is_oversized || self.is_invalid
+    }
 }
 
 /// A record of the program. Its value begins with `#`, the id and `-`.
@@ -98,6 +115,7 @@ impl<'w> Ledger<'w> {
             last_sizes: vec![0; world.topics.len()],
             redirected: vec![0; world.topics.len()],
             may_reorder: false,
+            flips: 0,
             work: Work::default(),
         }
     }
@@ -132,10 +150,13 @@ impl<'w> Ledger<'w> {
 
     /// Notes that the client has taken a record.
     pub fn take(&mut self, draft: Draft, may_go_ahead: bool) {
-        let limit = self.world.topics[draft.topic].max_message_bytes;
+        let topic = &self.world.topics[draft.topic];
         self.indexes.insert(draft.id, self.entries.len());
         self.entries.push(Entry {
-            is_oversized: limit.is_some_and(|limit| draft.value.len() > limit),
+            is_oversized: topic.max_message_bytes.is_some_and(|limit| draft.value.len() > limit),
+            is_invalid: draft.timestamp == Some(FUTURE)
+                || topic.is_compacted && draft.route.key().is_none(),
+            is_damaged: false,
             draft,
             taken_at: clock::now(),
             may_go_ahead,
@@ -144,6 +165,19 @@ impl<'w> Ledger<'w> {
             has_reused_offset: false,
             copies: 0,
         });
+    }
+
+    /// Notes that a bit has flipped in the store, and the records that it may have hit.
+    pub fn damage(&mut self, is_hit: impl Fn(&Draft) -> bool) {
+        self.flips += 1;
+        for entry in self.entries.iter_mut().filter(|entry| is_hit(&entry.draft)) {
+            trace!("oracle", "#{} may be damaged", entry.draft.id);
+            entry.is_damaged = true;
+        }
+    }
+
+    pub fn flips(&self) -> u64 {
+        self.flips
     }
 
     /// Notes that the records so far may go to `topic`.
@@ -235,6 +269,25 @@ impl<'w> Ledger<'w> {
             "truth: a record is not on Java's partition",
             "#{id}, {route:?}, sent at {:.0?}, is on {partition}",
             entry.taken_at
+        );
+        Ok(())
+    }
+
+    /// Checks that a record without its own timestamp has the time of an attempt to send it. `now` is the Unix time in milliseconds.
+    pub fn check_timestamp(&self, record: &Record, now: i64) -> Verdict {
+        let entry = self.index_of(record).map(|index| &self.entries[index]);
+        let Some(entry) = entry.filter(|entry| entry.draft.timestamp.is_none()) else {
+            return Ok(());
+        };
+        // Clocks count whole milliseconds.
+        let attempts = now - (clock::now() - entry.taken_at).as_millis() as i64 - 2..=now + 2;
+        let expected = if self.world.has(Feature::NoClock) { -1..=-1 } else { attempts };
+        ensure!(
+            expected.contains(&record.timestamp),
+            "truth: a record has a wrong timestamp",
+            "#{} has {}, not {expected:?}",
+            entry.draft.id,
+            record.timestamp
         );
         Ok(())
     }

@@ -26,7 +26,12 @@ pub fn check_causes(world: &World, kafka: Kafka<'_>) -> Verdict {
             }
             Cause::Refused(ErrorCode::GroupAuthorizationFailed) => &[ForbiddenGroup],
             Cause::Refused(ErrorCode::MessageTooLarge) => &[Oversized],
+            Cause::Refused(ErrorCode::InvalidTimestamp) => &[FutureTimestamps],
+            Cause::Refused(ErrorCode::InvalidRecord) => &[MissingKeys],
+            Cause::RecordsLost => &[Damage],
             Cause::Unreachable(_) | Cause::Disconnected => &[
+                Doubts,
+                FullStore,
                 Faults,
                 Crashes,
                 Outages,
@@ -44,11 +49,9 @@ pub fn check_causes(world: &World, kafka: Kafka<'_>) -> Verdict {
             | Cause::UnsupportedApi
             | Cause::Tls(..)
             | Cause::Unreadable(_) => &[],
-            Cause::StoreFailed
-            | Cause::Store(_)
-            | Cause::RecordsLost
-            | Cause::StateLost
-            | Cause::InheritedRecords => &[],
+            Cause::StoreFailed | Cause::Store(_) | Cause::StateLost | Cause::InheritedRecords => {
+                &[]
+            }
             _ => continue,
         };
         ensure!(
@@ -114,9 +117,22 @@ pub fn unnamed_obstacle(
 
 /// Returns the counts and all problems in one line.
 pub fn describe(kafka: Kafka<'_>) -> String {
-    let kafka_edge::Status { taken, delivered, refused, uncertain, promise, .. } = kafka.status();
+    let kafka_edge::Status {
+        taken,
+        stored,
+        delivered,
+        refused,
+        dropped,
+        lost,
+        uncertain,
+        promise,
+        is_store_full,
+        ..
+    } = kafka.status();
+    let full = if is_store_full { ", full" } else { "" };
     let problems: String = kafka.problems().map(|problem| format!(" [{problem}]")).collect();
     format!(
-        "{taken} taken, {delivered} delivered, {refused} refused, {uncertain} uncertain, {promise:?}{problems}"
+        "{taken} taken, {stored} stored, {delivered} delivered, {refused} refused ({dropped} dropped, {lost} lost), \
+         {uncertain} uncertain, {promise:?}{full}{problems}"
     )
 }

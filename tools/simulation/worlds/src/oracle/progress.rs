@@ -1,8 +1,9 @@
 //! Progress: the work that remains, and the time that it may take.
 
 use crate::clock::{self, MINUTE, SECOND};
+use crate::failure::{Verdict, ensure};
 use crate::feature::Feature;
-use crate::oracle::{Oracle, Work};
+use crate::oracle::{Oracle, Work, problems};
 use crate::program::Outbox;
 use crate::site::Site;
 use crate::trace::short;
@@ -59,7 +60,10 @@ pub fn patience(world: &World) -> Duration {
     let brokers = world.max_brokers as u32;
     let delays: [(&[Feature], Duration); 5] = [
         // A request times out, or a broker is still down.
-        (&[Faults, Crashes, Doubts, Unreplicated, Outages, Nat, SlowLink, Bandwidth], 3 * MINUTE),
+        (
+            &[Faults, Crashes, Doubts, Unreplicated, Outages, FullStore, Nat, SlowLink, Bandwidth],
+            3 * MINUTE,
+        ),
         // Every other attempt goes to the bootstrap list, which has up to five entries. Each takes a backoff, and maybe a timeout.
         (
             &[BrokersRetire, BrokersMove, ClusterReplaced, DeadBootstrap],
@@ -109,6 +113,34 @@ pub fn unwritten(
         let is_late = topics.all(|topic| site.can_write(topic)) && kafka.report().waiting() > 0;
         is_late.then(|| ("completed records count as waiting".into(), String::new()))
     }
+}
+
+/// Checks that a store has taken all records after a long time offline, or is reported as full.
+pub fn check_intake(
+    world: &World,
+    site: &Site<'_>,
+    outbox: &Outbox<'_>,
+    kafka: Kafka<'_>,
+) -> Verdict {
+    let status = kafka.status();
+    let is_held_up = |topic| site.can_write(topic) && outbox.len(topic) > 0;
+    if world.has(Feature::Store)
+        && (status.stored < status.taken || (0..world.topics.len()).any(is_held_up))
+    {
+        ensure!(
+            !world.has(Feature::DropOldest),
+            "progress: the oldest records are not dropped",
+            "{}",
+            problems::describe(kafka)
+        );
+        ensure!(
+            status.is_store_full,
+            "progress: records are not stored",
+            "{}",
+            problems::describe(kafka)
+        );
+    }
+    Ok(())
 }
 
 /// Returns the consumed topics and partitions without an obstacle.

@@ -20,8 +20,9 @@ const PROBE_LEN: usize = 10;
 impl Life<'_, '_, '_, '_> {
     pub(super) fn calm(&mut self) -> Verdict {
         self.site.cluster().clear_faults();
+        self.flash.calm();
         // Brokers come back, and late requests arrive.
-        if self.world.features.any(&[Feature::Faults, Feature::Crashes]) {
+        if self.world.features.any(&[Feature::Faults, Feature::Crashes, Feature::Doubts]) {
             self.wait(41 * SECOND)
         } else {
             Ok(())

@@ -5,7 +5,7 @@ use crate::feature::Feature;
 use crate::run::BOOT_TIME;
 use crate::sensor::Run;
 use crate::sensor::login::Login;
-use crate::story::sensor::Incident;
+use crate::story::incidents::Incident;
 use crate::trace::trace;
 
 impl<const W: usize, const P: usize> Run<'_, W, P> {

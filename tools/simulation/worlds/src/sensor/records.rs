@@ -3,8 +3,8 @@
 use crate::failure::{Verdict, ensure};
 use crate::feature::Feature;
 use crate::oracle::causes;
-use crate::oracle::counts::FUTURE;
 use crate::oracle::ledger::Draft;
+use crate::program::draw_timestamp;
 use crate::sensor::Run;
 use crate::trace::trace;
 use kafka_sensor::Cause;
@@ -19,21 +19,12 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
                 Some(limit) => self.dice.size(8..=limit - 120),
                 None => self.dice.size(8..=self.world.firmware.max_value),
             };
-            let timestamp = self.draw_timestamp().filter(|_| self.dice.percent(timed));
+            let now = self.modem.site.cluster().timestamp();
+            let timestamp = draw_timestamp(self.world, &mut self.dice, now)
+                .filter(|_| self.dice.percent(timed));
             self.send(len, timestamp)?;
         }
         Ok(())
-    }
-
-    fn draw_timestamp(&mut self) -> Option<i64> {
-        let now = self.modem.site.cluster().timestamp();
-        if self.world.has(Feature::FutureTimestamps) && self.dice.percent(15) {
-            Some(FUTURE)
-        } else if self.world.has(Feature::Backdated) {
-            Some(now - 1_000 * self.dice.size(3_600..=3_000_000) as i64)
-        } else {
-            self.world.has(Feature::OwnTimestamps).then(|| now - self.dice.below(60_000) as i64)
-        }
     }
 
     pub(super) fn send(&mut self, len: usize, timestamp: Option<i64>) -> Verdict {

@@ -1,4 +1,4 @@
-//! The changes that aim at the partition of a sensor.
+//! The changes that aim at the partitions to which the device writes.
 
 use crate::clock::SECOND;
 use crate::site::Site;
@@ -32,21 +32,44 @@ impl Site<'_> {
         self.cluster.plan([Fault { lasts, ..Fault::at(ApiKey::PRODUCE, effect) }]);
     }
 
-    /// Compacts a topic. A newer record with the sensor's key can remove its last batch too.
+    /// Compacts a topic. A newer record with the same key can remove the device's last record too.
     pub(super) fn compact(&mut self, topic: usize) {
-        let (name, partition) = (&self.world.topics[topic].name, self.busy_partition(topic));
-        if let Some(setup) = self.world.sensor.as_ref().filter(|_| self.dice.percent(60)) {
-            self.cluster.append(name, partition as i32, Some(setup.key.as_bytes()), b"other");
+        let name = &self.world.topics[topic].name;
+        for partition in self.used_partitions(topic) {
+            let last = self.end_offset(topic, partition).saturating_sub(1);
+            let key = match &self.world.sensor {
+                Some(setup) => Some(setup.key.clone().into_bytes()),
+                None => self
+                    .cluster
+                    .records(name, partition as i32, last as i64)
+                    .pop()
+                    .and_then(|record| record.key),
+            };
+            if let Some(key) = key.filter(|_| self.dice.percent(60)) {
+                self.cluster.append(name, partition as i32, Some(&key), b"other");
+            }
         }
         self.cluster.compact(name);
     }
 
     /// Deletes old records, or all of them, as retention does.
     pub(super) fn delete_records(&mut self, topic: usize) {
-        let (name, partition) = (&self.world.topics[topic].name, self.busy_partition(topic));
-        let end = self.end_offset(topic, partition);
-        let before = end - (self.dice.size(1..=end + 1) - 1);
-        trace!("world", "{}/{partition} begins at {before} of {end}", short(name));
-        self.cluster.delete_records(name, partition as i32, before as i64);
+        let name = &self.world.topics[topic].name;
+        for partition in self.used_partitions(topic) {
+            let end = self.end_offset(topic, partition);
+            let before = end - (self.dice.size(1..=end + 1) - 1);
+            trace!("world", "{}/{partition} begins at {before} of {end}", short(name));
+            self.cluster.delete_records(name, partition as i32, before as i64);
+        }
+    }
+
+    /// Returns the partition of a sensor, or else all that have records.
+    fn used_partitions(&mut self, topic: usize) -> Vec<usize> {
+        if self.world.sensor.is_some() {
+            return vec![self.busy_partition(topic)];
+        }
+        (0..self.partitions[topic])
+            .filter(|partition| self.end_offset(topic, *partition) > 0)
+            .collect()
     }
 }

@@ -20,6 +20,9 @@ pub const MEMORIES: [(usize, usize, usize); 6] = [
     (131_072, 64, 400),
 ];
 
+/// The sizes of a word and of a page of the flash, without and with [`Feature::Geometry`].
+pub const GEOMETRIES: [(usize, usize); 2] = [(4, 4_096), (8, 1_024)];
+
 /// The room in a request for all but names, secrets and values.
 const REQUEST_OVERHEAD: usize = 250;
 
@@ -38,7 +41,8 @@ pub struct Firmware {
     pub uptime: Duration,
     /// The most bytes that the transport moves in one call.
     pub chunk: usize,
-    pub flash_pages: usize,
+    pub flash_size: usize,
+    pub page_size: usize,
     /// The size of the largest value that the program sends.
     pub max_value: usize,
     /// The size of the largest value that other producers send.
@@ -55,6 +59,8 @@ impl Firmware {
         let connections = size(Connections, 2..=3, 1);
         let secret_len = size(LongSecret, 100..=if features.has(Token) { 2_048 } else { 500 }, 8);
         let max_value = size(LargeRecords, 100..=900, 30).max(size(Oversized, 320..=400, 0));
+        // Few records fill the store, which saves real time.
+        let max_value = if features.has(FullStore) { max_value.max(150) } else { max_value };
         let max_foreign_value = size(LongRecords, 1_000..=10_000, max_value);
         let linger = Duration::from_millis(size(Linger, 10..=30_000, 5) as u64);
         let smallest = size(LargeMemory, 2..=MEMORIES.len() - 1, 0);
@@ -79,14 +85,27 @@ impl Firmware {
                 && names <= (bytes / 16).saturating_sub(settings).max(bytes / 32)
                 && request <= bytes / 4 / connections
         };
+        let chunk = dice.pick(&[61, 536, 1_460, 1_460, 4_096]);
+        let page_size = GEOMETRIES[usize::from(features.has(Geometry))].1;
+        let scale = dice.size(8..=24);
+        let is_small = features.any(&[SmallFlash, DropOldest]);
+        // A store needs four pages.
+        let own = if is_small { (scale * 512 + 2_048).max(4 * page_size) } else { scale * 4_096 };
+        // Each consumed partition has a value with the name of its topic.
+        let offsets: usize = topics
+            .iter()
+            .filter(|topic| topic.is_consumed)
+            .map(|topic| topic.max_partitions * (200 + 2 * topic.name.len()))
+            .sum();
         Self {
             memory: (smallest..MEMORIES.len()).find(fits).expect("the largest memory fits"),
             bootstrap,
             connections,
             linger,
             uptime: Duration::from_millis(if features.has(Uptime) { overflow } else { 0 }),
-            chunk: dice.pick(&[61, 536, 1_460, 1_460, 4_096]),
-            flash_pages: dice.size(8..=24) + consumed / 20,
+            chunk,
+            flash_size: (own + offsets).next_multiple_of(page_size),
+            page_size,
             secret: dice.pad(String::new(), secret_len),
             max_value,
             max_foreign_value,
@@ -102,6 +121,7 @@ impl fmt::Display for Firmware {
             f,
             "Memory<{bytes}, {partitions}, {followed}>, {connections} connections, linger {linger:?}, "
         )?;
+        write!(f, "flash of {} B in pages of {} B, ", self.flash_size, self.page_size)?;
         write!(f, "chunks of {chunk} B, secret of {} B, bootstrap {bootstrap:?}", self.secret.len())
     }
 }

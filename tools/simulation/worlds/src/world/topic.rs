@@ -14,6 +14,8 @@ pub struct Topic {
     pub is_produced: bool,
     pub is_consumed: bool,
     pub is_write_only: bool,
+    /// `true` if the cleanup policy includes compaction, so that records need a key.
+    pub is_compacted: bool,
     pub max_message_bytes: Option<usize>,
     pub obstacle: Option<Obstacle>,
 }
@@ -77,6 +79,7 @@ impl Topic {
             is_produced: produces || !is_consumed || obstacle == Some(Obstacle::Unwritable),
             is_consumed,
             is_write_only: features.has(Feature::WriteOnly) && !is_consumed,
+            is_compacted: features.has(Feature::Compaction) && !is_consumed,
             max_message_bytes: (features.has(Feature::Oversized) && is_first).then_some(limit),
             obstacle,
         }
@@ -90,6 +93,7 @@ impl fmt::Display for Topic {
             (self.is_produced, "produced"),
             (self.is_consumed, "consumed"),
             (self.is_write_only, "WRITE only"),
+            (self.is_compacted, "compacted"),
         ];
         uses.iter()
             .filter(|(applies, _)| *applies)

@@ -1,10 +1,10 @@
-//! The episodes that only worlds of `kafka-sensor` have.
+//! The episodes that aim at the store of a device, and at its batches in doubt.
 
 use crate::feature::Feature;
 use crate::story::{Change, Episode, Event};
 use kafka_sim::Effect;
 
-/// Something that happens to a sensor.
+/// Something that happens to a device. Only `kafka-sensor` has glitches, updates and clones.
 #[derive(Clone, Copy, Debug)]
 pub enum Incident {
     /// The device runs until it has sent a Produce request.
@@ -24,18 +24,25 @@ pub enum Incident {
 }
 
 impl Episode<'_> {
-    pub(super) fn add_for_sensor(&mut self, feature: Feature, topic: usize) {
+    pub(super) fn add_incident(&mut self, feature: Feature, topic: usize) {
         let event = match feature {
             Feature::Doubts => return self.doubt(topic),
             Feature::Unreplicated => return self.lag(topic),
+            Feature::FullStore => return self.fill(topic),
+            // The oracle for consumed records expects a log without gaps.
+            Feature::Compaction | Feature::Retention if self.world.topics[topic].is_consumed => {
+                return;
+            }
             Feature::Compaction => Event::Change(Change::Compact(topic)),
             Feature::Retention => Event::Change(Change::DeleteRecords(topic)),
-            Feature::TornFlash => Event::Sensor(Incident::Tear(self.dice.size(1..=60) - 1)),
-            Feature::FlashGlitches => Event::Sensor(Incident::Glitch(self.dice.size(1..=500) - 1)),
-            Feature::Damage => Event::Sensor(Incident::Damage),
-            Feature::BootstrapUpdates => Event::Sensor(Incident::NewBootstrap),
-            Feature::TopicUpdates => Event::Sensor(Incident::NewTopic(topic)),
-            Feature::Clones => Event::Sensor(Incident::Clone),
+            Feature::TornFlash => Event::Incident(Incident::Tear(self.dice.size(1..=60) - 1)),
+            Feature::FlashGlitches => {
+                Event::Incident(Incident::Glitch(self.dice.size(1..=500) - 1))
+            }
+            Feature::Damage => Event::Incident(Incident::Damage),
+            Feature::BootstrapUpdates => Event::Incident(Incident::NewBootstrap),
+            Feature::TopicUpdates => Event::Incident(Incident::NewTopic(topic)),
+            Feature::Clones => Event::Incident(Incident::Clone),
             _ => return self.add_for_commands(feature),
         };
         self.events.push(event);
@@ -48,7 +55,15 @@ impl Episode<'_> {
             self.events.push(Event::Change(Change::SpoilProduce));
         }
         self.produce(topic);
-        self.sleep();
+        // Without a store, only an outage keeps the batch in doubt.
+        let is_outage =
+            self.world.sensor.is_none() && (self.dice.percent(30) || !self.world.has_store());
+        if is_outage {
+            let time = self.dice.seconds(1..=7_200);
+            self.events.extend([Event::Change(Change::Online(false)), Event::Wait(time)]);
+        } else {
+            self.sleep();
+        }
         for feature in [
             OtherProducers,
             Compaction,
@@ -70,6 +85,36 @@ impl Episode<'_> {
                 self.add(feature);
             }
         }
+        if is_outage {
+            self.events.push(Event::Change(Change::Online(true)));
+        }
+    }
+
+    /// Sends more records in an outage than the store has room for. A batch may be in doubt meanwhile.
+    fn fill(&mut self, topic: usize) {
+        use Feature::*;
+        if self.dice.percent(50) {
+            self.produce(topic);
+        }
+        self.events.push(Event::Change(Change::Online(false)));
+        let firmware = &self.world.firmware;
+        // The rest of a larger flash is for the offsets of a consumer.
+        let capacity = firmware.flash_size.min(16_384) / (firmware.max_value / 3 + 30);
+        for _ in 0..self.dice.size(2..=3) {
+            let topics = [topic, self.topic()];
+            let (topic, count) =
+                (self.dice.pick(&topics), self.dice.size(capacity / 4..=capacity / 2));
+            self.events.push(Event::Records { topic, count });
+            let pauses =
+                [Event::Wait(self.dice.seconds(1..=600)), Event::Polls(self.dice.size(50..=2_000))];
+            self.events.push(self.dice.pick(&pauses));
+            for feature in [PowerCuts, TornFlash, Damage, TopicGrows] {
+                if self.dice.percent(40) && self.world.has(feature) {
+                    self.add(feature);
+                }
+            }
+        }
+        self.events.push(Event::Change(Change::Online(true)));
     }
 
     /// Lets the leader take a batch that its followers do not get. Then it may lose its partition.
@@ -90,7 +135,7 @@ impl Episode<'_> {
 
     fn produce(&mut self, topic: usize) {
         let count = self.dice.size(1..=5);
-        self.events.extend([Event::Records { topic, count }, Event::Sensor(Incident::Produce)]);
+        self.events.extend([Event::Records { topic, count }, Event::Incident(Incident::Produce)]);
     }
 
     /// Cuts the power for a moment, for the minutes in which a broker forgets old timestamps, or for days.

@@ -1,0 +1,40 @@
+//! The faults of the flash, and the moment at which a batch is in doubt.
+
+use crate::clock::{self, MINUTE};
+use crate::failure::Verdict;
+use crate::run::Life;
+use crate::story::incidents::Incident;
+use crate::trace::trace;
+
+impl Life<'_, '_, '_, '_> {
+    pub(super) fn suffer(&mut self, incident: Incident) -> Verdict {
+        match incident {
+            Incident::Produce => return self.wait_for_produce(),
+            Incident::Tear(after) => self.flash.plan_tear(after, self.dice),
+            Incident::Damage => self.damage(),
+            _ => unreachable!("only a sensor has {incident:?}"),
+        }
+        Ok(())
+    }
+
+    fn wait_for_produce(&mut self) -> Verdict {
+        let end = clock::now() + MINUTE + 10 * self.world.link.round_trip;
+        self.network.take_has_produced();
+        while self.report.waiting() > 0 && !self.network.take_has_produced() && self.step(end)? {}
+        Ok(())
+    }
+
+    /// Flips a bit in one of the newest records, or anywhere in the store.
+    fn damage(&mut self) {
+        let age = self.dice.size(1..=self.report.waiting() as usize + 2) - 1;
+        let entries = self.oracle.ledger.entries().iter().rev();
+        let victim = entries.filter(|entry| !entry.is_forgotten).nth(age);
+        let value =
+            victim.filter(|_| self.dice.percent(75)).map(|entry| entry.draft.value.as_bytes());
+        if let Some(at) = self.flash.damage(value, self.dice) {
+            trace!("world", "a bit flips at {at:#x}");
+            self.oracle.ledger.damage(|draft| self.flash.is_hit(draft.value.as_bytes(), at));
+            self.meter.disturb();
+        }
+    }
+}
