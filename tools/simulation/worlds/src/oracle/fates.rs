@@ -1,16 +1,21 @@
 //! Truth about what `kafka-edge` reports of produced records: tickets, fates and counts.
 
+use crate::clock;
 use crate::failure::{Verdict, ensure, fail};
 use crate::feature::Feature;
-use crate::oracle::ledger::{Draft, Entry, Ledger};
+use crate::oracle::ledger::{Draft, Entry, Ledger, METADATA_AGE};
 use crate::trace::trace;
 use crate::world::World;
 use kafka_edge::{Fate, Kafka, Outcome, Promise, Reason, RefusalCause, Status, Ticket};
+use std::time::Duration;
 
 /// The number of ranges of refused records that a device remembers.
 const REFUSED_RANGES: u64 = 8;
 /// The number of ranges of lost records that a client remembers.
 const LOST_RANGES: u64 = 4;
+
+/// The number of records after which stored metadata expires on a device without a clock.
+const METADATA_RECORDS: usize = 16;
 
 /// An upper bound for the bytes that a record takes in flash besides its value.
 const RECORD_OVERHEAD: usize = 50;
@@ -22,8 +27,8 @@ pub struct Fates<'w> {
     /// The status at the last power cut.
     last_status: Option<Status>,
     has_reported_at_least_once: bool,
-    /// `true` from a restart with a store until the first record is complete.
-    is_waking: bool,
+    /// The time of the last restart with a store, and the number of records before it.
+    restart: Option<(Duration, usize)>,
     /// The number of refusals that the ledger has counted as work.
     refusals: u64,
     /// The numbers of complete and of dropped records at the last check.
@@ -51,7 +56,7 @@ impl<'w> Fates<'w> {
             states: Vec::new(),
             last_status: None,
             has_reported_at_least_once: false,
-            is_waking: false,
+            restart: None,
             refusals: 0,
             last_counts: (0, 0),
             droppable: 0,
@@ -96,9 +101,24 @@ impl<'w> Fates<'w> {
             "#{}: {ticket:?}",
             draft.id
         );
-        ledger.take(draft, self.is_waking || self.world.has(Feature::NoClock));
+        let may_go_ahead = self.may_go_ahead(ledger, draft.topic);
+        ledger.take(draft, may_go_ahead);
         self.states.push(State::Waiting(ticket));
         Ok(())
+    }
+
+    /// Returns `true` if a new record may be routed by the metadata in the store, as docs/limits.md allows under "Metadata age".
+    fn may_go_ahead(&self, ledger: &Ledger<'_>, topic: usize) -> bool {
+        let Some((time, first)) = self.restart else { return false };
+        // The refresh follows in the round trip of the topic's first batch.
+        let is_refreshed = (first..self.states.len()).any(|index| {
+            ledger.entries()[index].draft.topic == topic
+                && matches!(self.states[index], State::Ended(_, Outcome::Delivered))
+        });
+        let may_be_unexpired = self.world.has(Feature::NoClock)
+            && self.states.len() - first < METADATA_RECORDS
+            && clock::now() < time + METADATA_AGE;
+        !is_refreshed || may_be_unexpired
     }
 
     /// Checks the new fates, and the counts.
@@ -151,7 +171,7 @@ impl<'w> Fates<'w> {
             {
                 let cause = kafka.refusal_cause(ticket);
                 trace!("fate", "#{} {outcome:?} {cause:?}", entry.draft.id);
-                (self.states[index], self.is_waking) = (State::Ended(ticket, outcome), false);
+                self.states[index] = State::Ended(ticket, outcome);
                 dropped.extend((cause == Some(RefusalCause::Dropped)).then_some(index));
                 if !entry.was_written {
                     self.refusals += 1;
@@ -349,7 +369,7 @@ impl<'w> Fates<'w> {
 
     /// Checks what the store has kept over a power cut, and forgets the other records.
     pub fn resume(&mut self, ledger: &mut Ledger<'_>, status: &Status) -> Verdict {
-        self.is_waking = true;
+        self.restart = Some((clock::now(), self.states.len()));
         if let Some(last) = &self.last_status {
             ensure!(
                 status.taken >= last.stored,

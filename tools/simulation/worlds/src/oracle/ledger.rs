@@ -1,6 +1,6 @@
 //! Truth about produced records, for any client: what it has taken, and contents, duplicates, order and partitions in the log.
 
-use crate::clock::{self, HOUR, MINUTE};
+use crate::clock::{self, MINUTE};
 use crate::failure::{Verdict, ensure};
 use crate::feature::Feature;
 use crate::oracle::Work;
@@ -14,7 +14,7 @@ use std::time::Duration;
 pub const FUTURE: i64 = 4_102_444_800_000;
 
 /// Java's `metadata.max.age.ms`.
-const METADATA_AGE: Duration = Duration::from_secs(300);
+pub const METADATA_AGE: Duration = Duration::from_secs(300);
 
 pub struct Ledger<'w> {
     world: &'w World,
@@ -30,6 +30,8 @@ pub struct Ledger<'w> {
     merged_at: Vec<Option<Duration>>,
     /// Each topic's last number of partitions.
     last_sizes: Vec<usize>,
+    /// The partition of each topic to which a record was written last.
+    last_written: Vec<Option<usize>>,
     /// For each topic, the number of entries at the last time that a sensor took its backlog there.
     redirected: Vec<usize>,
     /// `true` if the client has reported that a broker may have taken a batch out of turn.
@@ -48,7 +50,7 @@ pub struct Entry {
     pub is_invalid: bool,
     /// `true` if a bit may have flipped in the stored record.
     pub is_damaged: bool,
-    /// `true` if the record may go ahead of the Metadata request, by the number of partitions in the store.
+    /// `true` if the client may know only the number of partitions that its store has from before a restart.
     may_go_ahead: bool,
     /// `true` if a power cut has taken the record from the client.
     pub is_forgotten: bool,
@@ -113,6 +115,7 @@ impl<'w> Ledger<'w> {
             sizes: vec![BTreeMap::new(); world.topics.len()],
             merged_at: vec![None; world.topics.len()],
             last_sizes: vec![0; world.topics.len()],
+            last_written: vec![None; world.topics.len()],
             redirected: vec![0; world.topics.len()],
             may_reorder: false,
             flips: 0,
@@ -207,6 +210,7 @@ impl<'w> Ledger<'w> {
             return Ok(());
         };
         self.check_partition(&self.entries[index], topic, partition)?;
+        self.last_written[topic] = Some(partition);
         let entry = &mut self.entries[index];
         let Draft { id, route, value, timestamp, .. } = &entry.draft;
         let is_redirected = index < self.redirected[topic];
@@ -218,11 +222,7 @@ impl<'w> Ledger<'w> {
         entry.copies += 1;
         if std::mem::replace(&mut entry.was_written, true) {
             trace!("oracle", "#{id} is written again, at {partition}@{}", record.offset);
-            // Documented: without a store, a batch that stays in doubt until its producer expires may be written twice.
-            if !self.world.has_store() && clock::now() > entry.taken_at + 24 * HOUR {
-                entry.copies = 1;
-            }
-            // Documented: after an unclean election, a sensor's search can begin after its batch.
+            // docs/delivery.md, "kafka-sensor": after an unclean election, a search can begin after its batch.
             if std::mem::take(&mut entry.has_reused_offset) && self.world.sensor.is_some() {
                 entry.copies = entry.copies.saturating_sub(1).max(1);
             }
@@ -253,8 +253,11 @@ impl<'w> Ledger<'w> {
             Route::Key(_) => {
                 let age = METADATA_AGE + MINUTE + 10 * self.world.link.round_trip;
                 let newest = self.sizes[topic].values().max();
+                // docs/limits.md, "Metadata age": only records for the only partition in use go ahead of the refresh.
+                let is_in_use = self.last_written[topic].is_none_or(|last| last == partition);
+                let goes_ahead = entry.may_go_ahead && (is_in_use || self.world.sensor.is_some());
                 let sizes = self.sizes[topic].iter().filter(|(_, until)| {
-                    Some(*until) == newest || entry.may_go_ahead || **until + age > entry.taken_at
+                    Some(*until) == newest || goes_ahead || **until + age > entry.taken_at
                 });
                 // If a topic shrinks, records that have a partition keep it, modulo the new size.
                 let is_folded =

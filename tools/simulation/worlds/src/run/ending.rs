@@ -158,8 +158,10 @@ impl Life<'_, '_, '_, '_> {
     }
 
     pub(super) fn clear(&mut self) -> Verdict {
-        let poll =
-            if self.world.has(Feature::LongPoll) { device::LONG_POLL } else { Duration::ZERO };
+        // docs/limits.md, "Fixed times": an event stays a problem until the first response after its lifetime. If the program
+        // cannot send, that is the response to a Fetch request.
+        let awaits_fetch = self.world.has(Feature::LongPoll) && self.writable_topics().is_empty();
+        let poll = if awaits_fetch { device::LONG_POLL } else { Duration::ZERO };
         let end = clock::now() + EVENT_LIFETIME + poll;
         while self.report.trouble.is_some() && self.step(end)? {}
         if self.report.trouble.is_some() {
