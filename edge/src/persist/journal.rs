@@ -97,7 +97,7 @@ pub(crate) struct DropHooks {
     pub(super) end: fn(&mut Journal<'_, '_>, &Eviction),
 }
 
-/// The records that are dropped next in this round, if the store is full.
+/// The records that are dropped next, if the store is full.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(super) enum Dropping {
     /// Those of the longest backlog that the log surely does not have.
@@ -153,7 +153,11 @@ impl<'c, 'd> Journal<'c, 'd> {
     pub(crate) fn begin_round(&mut self) -> u64 {
         // Others may have made room on the disk.
         self.recheck_room();
-        (self.state.dropping, self.state.run) = (Dropping::Longest, None);
+        self.state.run = None;
+        // Another search for records to drop would find none, and its end would wake the driver for yet another round.
+        if !self.sender.awaits_response() {
+            self.state.dropping = Dropping::Longest;
+        }
         self.outbox.inventory_mut().age_census();
         self.sender.outcomes().accepted()
     }
@@ -371,7 +375,7 @@ impl<'c, 'd> Journal<'c, 'd> {
     }
 
     pub(crate) fn handle_pushed(&mut self) {
-        self.state.room = Room::Enough;
+        (self.state.room, self.state.dropping) = (Room::Enough, Dropping::Longest);
         let (intake, catalog) = self.outbox.intake_mut();
         self.state.unsynced_size += intake.handle_pushed(catalog, self.sender, self.cx);
     }

@@ -2,11 +2,14 @@
 
 use super::{Flash, OPTIONS, Rig, SECOND, cluster, log, reading};
 use crate::chip::{self, Tear};
+use crate::device::Device;
 use crate::disk::Disk;
 use crate::seeds;
 use embassy_futures::poll_once;
 use fastrand::Rng;
-use kafka_edge::{ApiKey, Fate, Options, Outcome, Promise, Reason, Record, Status, Store, Ticket};
+use kafka_edge::{
+    ApiKey, Fate, Memory, Options, Outcome, Promise, Reason, Record, Status, Store, Ticket,
+};
 use kafka_sim::{Cluster, Effect, Fault, Link};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -41,6 +44,13 @@ impl<S: Store> Rig<S> {
     fn fill_store(&mut self) -> usize {
         (0..).find(|number| self.store_now("readings", &reading(*number)).is_none()).unwrap()
     }
+}
+
+/// Returns a device that drops the oldest records, and whose memory takes all readings of its full store in one batch.
+fn with_full_store(cluster: &Cluster, flash: &Flash<4, 512>) -> Rig<impl Store + use<>> {
+    Rig::start(cluster, flash.boot(), OPTIONS).offline().fill_store();
+    let device = Device::new(cluster, Box::leak(Box::new(Memory::<32_768>::new())), DROPPING);
+    Rig { cluster: cluster.clone(), kafka: device.kafka, device, store: flash.boot() }
 }
 
 fn readings(numbers: Range<usize>) -> Vec<String> {
@@ -176,6 +186,23 @@ fn a_missing_topic_does_not_make_send_wait() {
         rig.until(|rig| rig.kafka.try_fate(ticket).is_some());
     }
     assert_eq!(log(&cluster, "readings"), readings(0..300));
+}
+
+#[test]
+fn a_full_store_is_not_searched_again_while_its_records_are_in_flight() {
+    let (cluster, flash) = (cluster(1, 1), Flash::<4, 512>::blank(4));
+    cluster.set_link(Link::default().round_trip(2 * SECOND));
+    let mut rig = with_full_store(&cluster, &flash);
+    rig.until(|rig| rig.kafka.status().in_flight > 0);
+    assert_eq!(rig.store_now("readings", &reading(100)), None);
+
+    // Each search wakes the task of a `Runner`, which then begins another round.
+    flash.chip().bytes_read = 0;
+    rig.keep();
+    let bytes_read = flash.chip().bytes_read;
+    assert!(bytes_read < 512, "{bytes_read}");
+    rig.flush();
+    assert_eq!(log(&cluster, "readings").last(), Some(&reading(100)));
 }
 
 /// A store whose power can fail at any write.
