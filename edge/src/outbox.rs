@@ -159,15 +159,15 @@ impl<'d> Outbox<'d> {
     /// Returns what became of a record, or `None` while it waits.
     pub(crate) fn outcome(&self, sender: &Sender<'_>, ticket: Ticket) -> Option<Outcome> {
         let (topic, target) = ticket.destination()?;
-        if self.inventory().synced_drops() != self.totals().dropped {
+        let (backlog, refusal) =
+            (self.catalog.backlogs().own(topic), sender.outcomes().outcome(ticket.index()));
+        if refusal != Outcome::Delivered && self.inventory().may_undo_drop(backlog, ticket.index())
+        {
             // A power cut would bring the dropped records back.
             return None;
         }
         let number = sender.outcomes().first() + ticket.index();
-        let outcome = match (
-            sender.outcomes().outcome(ticket.index()),
-            self.inventory().lost().outcome(number),
-        ) {
+        let outcome = match (refusal, self.inventory().lost().outcome(number)) {
             // The store has lost the record, so no position will ever pass it. A broker's earlier refusal gives the better reason.
             (Outcome::Refused(reason), Outcome::Refused(_)) | (_, Outcome::Refused(reason)) => {
                 return Some(Outcome::Refused(reason));
@@ -175,7 +175,7 @@ impl<'d> Outbox<'d> {
             // `Delivered` only means that a table has nothing on the record, so the other table decides.
             (Outcome::Delivered, outcome) | (outcome, _) => outcome,
         };
-        let backlog = self.catalog.backlogs().own(topic);
+
         let owner =
             backlog.and_then(|id| Some((id, self.catalog.owner(sender, id, target, number)?)));
         let is_complete = match (owner, outcome) {

@@ -171,6 +171,11 @@ impl Eviction {
         number: u64,
         may_be_written: bool,
     ) {
+        if self.unsaved.is_none() {
+            catalog
+                .inventory_mut()
+                .begin_drops(self.victim, number.saturating_sub(sender.outcomes().first()));
+        }
         let Some(backlog) = catalog.backlog_mut(id) else { return };
         (self.left, self.unsaved) = (self.left - 1, self.unsaved.or(Some(id).zip(backlog.key())));
         match self.victim {

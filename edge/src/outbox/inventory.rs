@@ -1,5 +1,6 @@
 //! Counts the records of a store over its whole life, and knows which gaps in their numbers are no damage.
 
+use crate::base::ids::BacklogId;
 use crate::outbox::lost::LostRanges;
 
 /// The counts of a store's records. They are numbered in the order in which they were accepted.
@@ -10,6 +11,10 @@ pub(crate) struct Inventory {
     /// The numbers of stored and of dropped records at the last sync. The program may know only of those.
     synced_end: u64,
     synced_drops: u64,
+    /// The backlog that has dropped records last, or [`BacklogId::NONE`] if the oldest of all have gone.
+    dropped_backlog: BacklogId,
+    /// No ticket of those records has a lower index.
+    dropped_from: u32,
     /// Before this record, compaction has left gaps that are no damage.
     compacted_end: u64,
     census: CensusAge,
@@ -106,6 +111,19 @@ impl Inventory {
 
     pub(super) fn count_discarded(&mut self, count: u64) {
         self.totals.discarded += count;
+    }
+
+    /// Notes that a pass drops records of a `victim`, or of all backlogs. None has a ticket with an index below `first`.
+    pub(super) fn begin_drops(&mut self, victim: Option<BacklogId>, first: u64) {
+        self.dropped_backlog = victim.unwrap_or(BacklogId::NONE);
+        self.dropped_from = first.try_into().unwrap_or(u32::MAX);
+    }
+
+    /// Returns `true` if a drop that is not synced yet may cover the record of a `backlog` whose ticket has this index.
+    pub(super) fn may_undo_drop(&self, backlog: Option<BacklogId>, index: u64) -> bool {
+        self.synced_drops != self.totals.dropped
+            && index >= self.dropped_from.into()
+            && (self.dropped_backlog == BacklogId::NONE || backlog == Some(self.dropped_backlog))
     }
 
     pub(super) fn count_dropped(&mut self) {

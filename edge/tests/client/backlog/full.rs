@@ -205,6 +205,22 @@ fn a_full_store_is_not_searched_again_while_its_records_are_in_flight() {
     assert_eq!(log(&cluster, "readings").last(), Some(&reading(100)));
 }
 
+#[test]
+fn outcomes_stay_reported_while_other_records_are_dropped() {
+    for writes in 0..100 {
+        let (cluster, flash) = (cluster(1, 1), Flash::<4, 512>::blank(4));
+        let mut rig = Rig::start(&cluster, flash.boot(), DROPPING);
+        let delivered = rig.send("alarms", "fire");
+        rig.flush();
+        rig = rig.offline();
+        let dropped = rig.store_readings(0..50)[0];
+        flash.chip().fault = Some((chip::Fault::Cut(Tear::Partial), writes));
+        while rig.store_now("readings", &reading(50)).is_some() {}
+        let outcomes = [delivered, dropped].map(|ticket| rig.kafka.try_outcome(ticket));
+        assert_eq!(outcomes, [Some(Outcome::Delivered), Some(DROPPED)], "{writes} writes");
+    }
+}
+
 /// A store whose power can fail at any write.
 trait Medium: Sized {
     type Store: Store;
