@@ -118,6 +118,15 @@ impl Census {
             cx.raise(Scope::Damage, Cause::RecordsLost);
         }
         if lost != before.lost {
+            if sender.is_started() {
+                // The status shows lost records at once, and they are among the refused ones.
+                let outcomes = sender.outcomes_mut();
+                outcomes.publish(
+                    outcomes.delivered(),
+                    outcomes.refused() + lost - before.lost,
+                    outcomes.held(),
+                );
+            }
             catalog.save_identity(cx);
         }
     }

@@ -1,6 +1,7 @@
 //! Records that wait: their timestamps, their turn beside a backlog, and a store that is full.
 
 mod alarms;
+mod damage;
 mod full;
 mod timestamps;
 

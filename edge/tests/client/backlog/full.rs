@@ -15,19 +15,19 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::pin::pin;
 
-const DROPPING: Options<'_> = OPTIONS.drop_oldest(true);
+pub(super) const DROPPING: Options<'_> = OPTIONS.drop_oldest(true);
 const DROPPED: Outcome = Outcome::Refused(Reason::Invalid);
 
 impl<S: Store> Rig<S> {
     /// Sends a record, and returns its ticket if it is stored without any help from the network.
-    fn store_now(&mut self, topic: &str, value: &str) -> Option<Ticket> {
+    pub(super) fn store_now(&mut self, topic: &str, value: &str) -> Option<Ticket> {
         let ticket = self.kafka.try_send(topic, Record::new(value.as_bytes())).unwrap();
         self.keep();
         self.kafka.is_stored(ticket).then_some(ticket)
     }
 
     #[track_caller]
-    fn store_readings(&mut self, numbers: Range<usize>) -> Vec<Ticket> {
+    pub(super) fn store_readings(&mut self, numbers: Range<usize>) -> Vec<Ticket> {
         numbers.map(|number| self.store_now("readings", &reading(number)).expect("room")).collect()
     }
 
@@ -47,7 +47,7 @@ impl<S: Store> Rig<S> {
 }
 
 /// Returns a device that drops the oldest records, and whose memory takes all readings of its full store in one batch.
-fn with_full_store(cluster: &Cluster, flash: &Flash<4, 512>) -> Rig<impl Store + use<>> {
+pub(super) fn with_full_store(cluster: &Cluster, flash: &Flash<4, 512>) -> Rig<impl Store + use<>> {
     Rig::start(cluster, flash.boot(), OPTIONS).offline().fill_store();
     let device = Device::new(cluster, Box::leak(Box::new(Memory::<32_768>::new())), DROPPING);
     Rig { cluster: cluster.clone(), kafka: device.kafka, device, store: flash.boot() }

@@ -1,0 +1,25 @@
+//! Stored records that are damaged while the device runs.
+
+use super::{Flash, OPTIONS, Rig, cluster, reading};
+use crate::chip::{Fault, Tear};
+use kafka_edge::Status;
+
+fn damage(flash: &Flash<4, 512>, number: usize) {
+    let at = flash.find(reading(number).as_bytes());
+    flash.chip().bytes[at] ^= 1;
+}
+
+#[test]
+fn a_lost_record_counts_as_refused_before_that_is_saved() {
+    for writes in 0..40 {
+        let (cluster, flash) = (cluster(1, 1), Flash::<4, 512>::blank(8));
+        let mut rig = Rig::start(&cluster, flash.boot(), OPTIONS).offline();
+        rig.store_readings(0..5);
+        damage(&flash, 2);
+        flash.chip().fault = Some((Fault::Cut(Tear::Partial), writes));
+        rig.go_online();
+        rig.until(|rig| rig.kafka.status().lost > 0 || flash.chip().failing > 0);
+        let Status { refused, lost, .. } = rig.kafka.status();
+        assert_eq!(refused, lost, "{writes} writes");
+    }
+}
