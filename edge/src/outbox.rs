@@ -167,7 +167,7 @@ impl<'d> Outbox<'d> {
             return None;
         }
         let number = sender.outcomes().first() + ticket.index();
-        let outcome = match (refusal, self.inventory().lost().outcome(number)) {
+        let outcome = match (refusal, self.inventory().outcome(number)) {
             // The store has lost the record, so no position will ever pass it. A broker's earlier refusal gives the better reason.
             (Outcome::Refused(reason), Outcome::Refused(_)) | (_, Outcome::Refused(reason)) => {
                 return Some(Outcome::Refused(reason));

@@ -98,12 +98,12 @@ impl Census {
             sender,
             self.reader.gap_start(catalog.inventory().compacted_end())..before.stored,
         );
-        let (mut unsaved, mut has_missing) = (0, false);
+        let (mut unsaved, mut missing) = (0, 0);
         for id in sender.partitions().ids() {
             let Some(checkpoint) = catalog.checkpoint_mut(id) else { continue };
             unsaved += checkpoint.progress().unsaved();
-            if checkpoint.end_census() {
-                has_missing = true;
+            if let count @ 1.. = checkpoint.end_census() {
+                missing += u64::from(count);
                 catalog.apply(sender, id, Event::RecordsMissing);
             }
         }
@@ -111,8 +111,8 @@ impl Census {
         catalog.inventory_mut().end_census(incomplete);
 
         let lost = catalog.totals().lost;
-        if lost > before.lost || has_missing {
-            catalog.inventory_mut().set_lost(self.gaps.clone());
+        if lost > before.lost || missing > 0 {
+            catalog.inventory_mut().set_lost(self.gaps.clone(), before.lost, missing);
         }
         if lost > before.lost {
             cx.raise(Scope::Damage, Cause::RecordsLost);

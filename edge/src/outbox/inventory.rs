@@ -2,6 +2,7 @@
 
 use crate::base::ids::BacklogId;
 use crate::outbox::lost::LostRanges;
+use crate::status::report::Outcome;
 
 /// The counts of a store's records. They are numbered in the order in which they were accepted.
 #[derive(Default)]
@@ -19,6 +20,8 @@ pub(crate) struct Inventory {
     compacted_end: u64,
     census: CensusAge,
     lost: LostRanges,
+    /// `true` if `lost` also covers records that were complete before the damage.
+    has_vague_losses: bool,
 }
 
 /// The counts of records over the life of a store. Each value has a copy, and the highest counts hold.
@@ -206,7 +209,19 @@ impl Inventory {
         &self.lost
     }
 
-    pub(super) fn set_lost(&mut self, lost: LostRanges) {
-        self.lost = lost;
+    /// Takes the `gaps` of a census. `before` records were lost before it, and `missing` reserved ones are not counted as lost yet.
+    pub(super) fn set_lost(&mut self, gaps: LostRanges, before: u64, missing: u64) {
+        // A gap does not show which of its records were complete.
+        self.has_vague_losses |=
+            gaps.count() + before > self.lost.count() + self.totals.lost + missing;
+        self.lost = gaps;
+    }
+
+    /// Returns the outcome of a complete record that no broker has refused.
+    pub(super) fn outcome(&self, number: u64) -> Outcome {
+        match self.lost.outcome(number) {
+            Outcome::Refused(_) if self.has_vague_losses => Outcome::Unknown,
+            outcome => outcome,
+        }
     }
 }

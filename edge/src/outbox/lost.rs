@@ -18,6 +18,11 @@ impl LostRanges {
         *old = if old.is_empty() { new } else { old.start.min(new.start)..old.end.max(new.end) };
     }
 
+    /// Returns the number of records in the exact ranges.
+    pub(super) fn count(&self) -> u64 {
+        self.exact.iter().map(|range| range.end - range.start).sum()
+    }
+
     /// Returns the outcome of a record that no broker has refused, once it is complete.
     pub(super) fn outcome(&self, number: u64) -> Outcome {
         if self.exact.iter().any(|range| range.contains(&number)) {

@@ -159,12 +159,12 @@ impl Checkpoint {
         self.reservation.count_record(number)
     }
 
-    /// Returns `true` if the census has not found all reserved records.
-    pub(crate) fn end_census(&mut self) -> bool {
+    /// Returns the number of reserved records that the census has not found.
+    pub(crate) fn end_census(&mut self) -> u32 {
         if self.reservation.count() == 0 {
             // If a reservation was cancelled during the pass, its records were counted like any others.
             self.reservation.take_missing();
         }
-        self.reservation.missing() > 0
+        self.reservation.missing()
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{Flash, OPTIONS, Rig, cluster, reading};
 use crate::chip::{Fault, Tear};
-use kafka_edge::Status;
+use kafka_edge::{Fate, Outcome, Status};
 
 fn damage(flash: &Flash<4, 512>, number: usize) {
     let at = flash.find(reading(number).as_bytes());
@@ -22,4 +22,25 @@ fn a_lost_record_counts_as_refused_before_that_is_saved() {
         let Status { refused, lost, .. } = rig.kafka.status();
         assert_eq!(refused, lost, "{writes} writes");
     }
+}
+
+#[test]
+fn a_delivered_record_is_not_called_lost() {
+    let (cluster, flash) = (cluster(1, 1), Flash::<4, 512>::blank(40));
+    let mut rig = Rig::start(&cluster, flash.boot(), OPTIONS);
+    // This record keeps the later ones in the store.
+    rig.send("missing", "first");
+    let delivered = rig.send("readings", &reading(0));
+    rig.until(|rig| rig.kafka.try_fate(delivered).is_some());
+    rig = rig.offline();
+    let lost = rig.store_readings(1..200)[189];
+    damage(&flash, 0);
+    damage(&flash, 190);
+    rig.go_online();
+    rig.until(|rig| rig.kafka.status().waiting() == 1);
+
+    let outcome = rig.kafka.try_outcome(delivered);
+    assert!(matches!(outcome, Some(Outcome::Delivered | Outcome::Unknown)), "{outcome:?}");
+    assert!(matches!(rig.kafka.try_fate(lost), Some(Fate::Refused(_))));
+    assert_eq!(rig.kafka.status().lost, 1);
 }
