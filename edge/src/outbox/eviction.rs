@@ -94,6 +94,17 @@ impl Eviction {
         {
             return Break(());
         }
+        // The census has not counted a damaged record as lost if it is in memory, so it has to be dropped like any other.
+        if let Some((id, backlog, number)) =
+            visit.gap.into_iter().find_map(|number| self.loaded(catalog, sender, number))
+        {
+            if let Choice::Goes { may_be_written } =
+                self.drop_assigned(catalog, sender, cx, id, number)
+            {
+                self.count(catalog, sender, backlog, number, may_be_written);
+            }
+            return Break(());
+        }
         let backlog = catalog
             .backlogs()
             .with_key(visit.record.owner)
@@ -119,6 +130,24 @@ impl Eviction {
             Choice::Stays => {}
         }
         if self.left == 0 { Break(()) } else { Continue(()) }
+    }
+
+    /// Returns the partition that has the record `number` in memory, and its backlog, if the pass must not skip that record.
+    fn loaded(
+        &self,
+        catalog: &Catalog<'_>,
+        sender: &Sender<'_>,
+        number: u64,
+    ) -> Option<(PartitionId, BacklogId, u64)> {
+        catalog.checkpoints().iter().find_map(|(id, checkpoint)| {
+            let (queue, buffer) = (sender.partitions().get(id)?.queue(), sender.buffer());
+            let is_affected = self.victim.is_none_or(|victim| {
+                victim == checkpoint.backlog() && number >= checkpoint.reservation().end()
+            });
+            (is_affected
+                && queue.count_before(buffer, number + 1) > queue.count_before(buffer, number))
+            .then_some((id, checkpoint.backlog(), number))
+        })
     }
 
     /// Takes the record with this number from the partition `id`, unless it has to stay.
@@ -150,7 +179,8 @@ impl Eviction {
             self.has_cancelled = true;
             return Choice::Stays;
         }
-        if number < checkpoint.progress().next() {
+        let was_loaded = number < checkpoint.progress().next();
+        if was_loaded {
             let next = if was_reserved { done } else { done.max(reservation.end()) };
             checkpoint.progress_mut().set_next(next);
             partition.unqueue_after(buffer, partition.queue().count_before(buffer, next));
@@ -158,6 +188,10 @@ impl Eviction {
         partition.withdraw();
         if was_reserved {
             checkpoint.drop_cancelled();
+        }
+        if was_loaded {
+            // The store may have lost one of the records that have left memory.
+            catalog.inventory_mut().age_census();
         }
         Choice::Goes { may_be_written: was_reserved }
     }

@@ -1,6 +1,7 @@
 //! Stored records that are damaged while the device runs.
 
-use super::{Flash, OPTIONS, Rig, cluster, reading};
+use super::full::DROPPING;
+use super::{Flash, OPTIONS, Rig, cluster, log, reading};
 use crate::chip::{Fault, Tear};
 use kafka_edge::{Fate, Outcome, Status};
 
@@ -43,4 +44,25 @@ fn a_delivered_record_is_not_called_lost() {
     assert!(matches!(outcome, Some(Outcome::Delivered | Outcome::Unknown)), "{outcome:?}");
     assert!(matches!(rig.kafka.try_fate(lost), Some(Fate::Refused(_))));
     assert_eq!(rig.kafka.status().lost, 1);
+}
+
+#[test]
+fn a_damaged_record_in_memory_is_not_called_delivered_when_later_ones_are_dropped() {
+    for number in 1..6 {
+        let (cluster, flash) = (cluster(1, 1), Flash::<4, 512>::blank(8));
+        let mut rig = Rig::start(&cluster, flash.boot(), DROPPING);
+        rig.send("readings", &reading(0));
+        rig.flush();
+        rig = rig.offline();
+        let ticket = rig.store_readings(1..10)[number - 1];
+        damage(&flash, number);
+        for later in 10..150 {
+            rig.store_readings(later..later + 1);
+            assert_ne!(rig.kafka.try_fate(ticket), Some(Fate::Delivered), "reading {number}");
+        }
+        rig.go_online();
+        rig.flush();
+        assert!(matches!(rig.kafka.try_fate(ticket), Some(Fate::Refused(_))), "reading {number}");
+        assert_eq!(rig.kafka.status().delivered, log(&cluster, "readings").len() as u64);
+    }
 }
