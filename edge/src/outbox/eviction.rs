@@ -232,7 +232,10 @@ impl Eviction {
     ) -> bool {
         // Records that linger would be dropped before they are sent.
         sender.flush(cx);
-        catalog.inventory_mut().age_census();
+        // After a pass that has dropped nothing, the next one must get past the gaps without another census.
+        if self.unsaved.is_some() {
+            catalog.inventory_mut().age_census();
+        }
         self.unsaved.is_some() || self.has_cancelled || Census::is_needed(catalog)
     }
 }

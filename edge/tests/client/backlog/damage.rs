@@ -1,9 +1,10 @@
 //! Stored records that are damaged while the device runs.
 
-use super::full::DROPPING;
+use super::full::{DROPPING, with_full_store};
 use super::{Flash, OPTIONS, Rig, cluster, log, reading};
 use crate::chip::{Fault, Tear};
 use kafka_edge::{Fate, Outcome, Status};
+use kafka_sim::Effect;
 
 fn damage(flash: &Flash<4, 512>, number: usize) {
     let at = flash.find(reading(number).as_bytes());
@@ -65,4 +66,15 @@ fn a_damaged_record_in_memory_is_not_called_delivered_when_later_ones_are_droppe
         assert!(matches!(rig.kafka.try_fate(ticket), Some(Fate::Refused(_))), "reading {number}");
         assert_eq!(rig.kafka.status().delivered, log(&cluster, "readings").len() as u64);
     }
+}
+
+#[test]
+fn a_damaged_batch_in_doubt_that_fills_the_store_is_dropped() {
+    let (cluster, flash) = (cluster(1, 1), Flash::<4, 512>::blank(4));
+    let mut rig = with_full_store(&cluster, &flash);
+    rig.interrupt_batch(Effect::CutResponse(0));
+    damage(&flash, 0);
+    // This ends a loop of reads.
+    flash.chip().fault = Some((Fault::Glitch(usize::MAX), 1_000_000));
+    assert!(rig.store_now("readings", &reading(100)).is_some(), "{}", rig.kafka.status());
 }
