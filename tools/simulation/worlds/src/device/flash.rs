@@ -1,6 +1,7 @@
 //! NOR flash in memory, and its faults. The power can fail between its operations, and within them.
 
 use crate::chip::{self, Chip, Fault, Tear};
+use crate::clock;
 use crate::dice::Dice;
 use crate::digest;
 use crate::feature::Feature;
@@ -12,9 +13,13 @@ use embedded_storage_async::nor_flash::{ErrorType, NorFlash, NorFlashErrorKind, 
 use kafka_edge::{FlashStore, Store};
 use std::cell::{Cell, RefMut};
 use std::future::pending;
+use std::time::Duration;
 
 /// An upper bound for the bytes of a record's frame before its value, and for those after it.
 const FRAME_REACH: (usize, usize) = (36, 1);
+
+/// The number of reads without a pause at which the client spins.
+const MAX_READS: usize = 5_000_000;
 
 pub enum Flash {
     LargePages(Part<{ GEOMETRIES[0].0 }, { GEOMETRIES[0].1 }>),
@@ -26,6 +31,8 @@ pub struct Part<const W: usize, const P: usize> {
     model: chip::Flash<W, P>,
     /// A fault that is planned from the next erase on.
     deferred: Cell<Option<(Fault, usize)>>,
+    /// The time of the last read, and the number of reads at that time since the last write.
+    reads: Cell<(Duration, usize)>,
 }
 
 impl Flash {
@@ -109,7 +116,7 @@ impl<const W: usize, const P: usize> Part<W, P> {
         let pages = if world.has(Feature::Store) { world.firmware.flash_size / P } else { 0 };
         let model = chip::Flash::blank(pages);
         model.chip().random.seed(world.seed);
-        Self { model, deferred: Cell::default() }
+        Self { model, deferred: Cell::default(), reads: Cell::default() }
     }
 
     pub fn store(&self) -> impl Store {
@@ -125,6 +132,11 @@ impl<const W: usize, const P: usize> ReadNorFlash for &Part<W, P> {
     const READ_SIZE: usize = <chip::Flash<W, P>>::READ_SIZE;
 
     async fn read(&mut self, offset: u32, bytes: &mut [u8]) -> Result<(), Self::Error> {
+        self.reads.update(|(time, count)| {
+            (clock::now(), if time == clock::now() { count + 1 } else { 0 })
+        });
+        // A loop that never waits would not return to the oracle.
+        assert!(self.reads.get().1 < MAX_READS, "the client reads its store without end");
         self.model.clone().read(offset, bytes).await
     }
 
@@ -153,6 +165,7 @@ impl<const W: usize, const P: usize> NorFlash for &Part<W, P> {
     async fn write(&mut self, offset: u32, bytes: &[u8]) -> Result<(), Self::Error> {
         yield_now().await;
         digest::note_write(offset, bytes);
+        self.reads.take();
         if self.model.clone().write(offset, bytes).await.is_err() {
             trace!("world", "the power fails in a write of {} B at {offset:#x}", bytes.len());
             pending::<()>().await;

@@ -31,9 +31,22 @@ impl Life<'_, '_, '_, '_> {
         let victim = entries.filter(|entry| !entry.is_forgotten).nth(age);
         let value =
             victim.filter(|_| self.dice.percent(75)).map(|entry| entry.draft.value.as_bytes());
+        // A second flip in a value of the client's state would be beyond repair.
+        if value.is_none() && self.oracle.ledger.flips() > 0 {
+            return;
+        }
         if let Some(at) = self.flash.damage(value, self.dice) {
             trace!("world", "a bit flips at {at:#x}");
-            self.oracle.ledger.damage(|draft| self.flash.is_hit(draft.value.as_bytes(), at));
+            // The value of a record that is being written may not be in the flash yet.
+            let entries = self.oracle.ledger.entries().iter().filter(|entry| !entry.is_forgotten);
+            let unstored: Vec<_> = entries
+                .skip(self.report.stored as usize)
+                .filter(|_| value.is_none())
+                .map(|entry| entry.draft.id)
+                .collect();
+            self.oracle.ledger.damage(|draft| {
+                unstored.contains(&draft.id) || self.flash.is_hit(draft.value.as_bytes(), at)
+            });
             self.meter.disturb();
         }
     }
