@@ -4,6 +4,7 @@
 pub(crate) mod file;
 #[cfg(feature = "flash")]
 pub(crate) mod flash;
+mod format1;
 mod info;
 mod pairs;
 pub(crate) mod ram;

@@ -353,8 +353,7 @@ fn passes_floor(
     let checkpoint = partition.checkpoint();
     let floor = catalog.backlogs().get(checkpoint.backlog()).map_or(0, |backlog| backlog.floor());
     let crosses = (checkpoint.progress().done().max(checkpoint.reservation().end()) + 1..=number)
-        .contains(&floor)
-        && !checkpoint.is_format_1();
+        .contains(&floor);
     let oldest = crosses.then(|| partition.queue().number_at(sender.buffer(), 0));
     let waits = oldest.flatten().is_some_and(|oldest| oldest < floor);
     let Some(checkpoint) = catalog.checkpoint_mut(id) else { return false };

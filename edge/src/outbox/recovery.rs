@@ -7,6 +7,7 @@
 //! A request of an earlier connection can still arrive after the inquiry. The retry has the same sequence numbers, so the broker
 //! drops whichever comes second, as long as it remembers the producer.
 
+mod format1;
 mod inquiry;
 mod offsets;
 mod scanner;

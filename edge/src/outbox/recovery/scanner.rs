@@ -1,16 +1,13 @@
 //! Searches a partition's log for the producer's batches, as they arrive in chunks.
 
-use crate::base::bytes::copy;
 use crate::base::fingerprint::Fingerprint;
 use crate::outbox::checkpoint::Doubt;
 use crate::outbox::checkpoint::findings::Verdict;
+use crate::outbox::recovery::format1::BatchDigest;
 use crate::outbox::recovery::subjects::Subjects;
 use crate::producer::record::PartitionId;
 use core::ops::Range;
-use kafka_codec::record::{BATCH_HEADER_LEN, BatchHeader, BatchScanner, Compression, Decompress};
-
-/// The number of bytes of a batch header that the batch's length counts.
-const COUNTED_HEADER_LEN: u32 = BATCH_HEADER_LEN as u32 - 12;
+use kafka_codec::record::{BatchHeader, BatchScanner};
 
 /// A search through a log. Records are counted from the oldest reserved one.
 #[derive(Default)]
@@ -21,11 +18,11 @@ pub(super) struct Scanner {
     pub(super) has_hole: bool,
     /// The last consecutive records of the producer.
     found: Range<u32>,
-    /// Their digest, if they are of store format 1.
+    /// Their digest, if they have to be compared with the stored ones.
     digest: Fingerprint,
     batches: BatchScanner,
     /// The digest with the batch that is arriving, if its records have to be compared.
-    arriving: Option<RecordDigest>,
+    arriving: Option<BatchDigest>,
 }
 
 impl Scanner {
@@ -64,12 +61,7 @@ impl Scanner {
                 self.begin_batch(subjects, id, &header);
             }
             if let Some(digest) = &mut self.arriving {
-                if header.attributes.compression() == Compression::None {
-                    digest.add(body.bytes);
-                } else if let Some(scratch) = subjects.sender_mut().scratch(id) {
-                    let start = (body_len(&header) - body.total()) as usize;
-                    copy(body.bytes, scratch.get_mut(start..).unwrap_or_default());
-                }
+                digest.add(subjects.sender_mut(), id, &header, body.bytes, body.total());
             }
             if body.is_last() {
                 self.end_batch(subjects, id, &header);
@@ -91,16 +83,13 @@ impl Scanner {
                 } else {
                     Fingerprint::default()
                 };
-                self.arriving = Some(RecordDigest {
+                self.arriving = Some(BatchDigest::begin(
+                    subjects.sender_mut(),
+                    id,
+                    header,
                     digest,
-                    skipped: records.start.min(0).unsigned_abs(),
-                    ..RecordDigest::default()
-                });
-                if header.attributes.compression() != Compression::None {
-                    // The batch and its records once fitted into a request together.
-                    let size = subjects.sender().request_size();
-                    subjects.sender_mut().borrow_scratch(id, size);
-                }
+                    records.start,
+                ));
                 return;
             }
             (self.found.end, self.has_hole) = (self.found.end.max(records.end as u32), false);
@@ -114,43 +103,24 @@ impl Scanner {
         id: PartitionId,
         header: &BatchHeader,
     ) {
-        if self.arriving.is_some() {
-            self.has_hole = self.add_to_digest(subjects, id, header).is_none();
+        if let Some(arriving) = &mut self.arriving {
+            // Compaction can have removed some of the records.
+            let records = own_records(subjects, id, header)
+                .filter(|records| records.len() == header.record_count as usize);
+            let compared = records.and_then(|records| {
+                Some((records, arriving.finish(subjects.sender_mut(), id, header)?))
+            });
+            self.has_hole = compared.is_none();
+            if let Some((records, digest)) = compared {
+                if records.start != self.found.end as i32 {
+                    self.found.start = records.start.max(0) as u32;
+                }
+                (self.found.end, self.digest) = (records.end as u32, digest);
+            }
             self.offset = header.last_offset().saturating_add(1);
         }
         self.end_response(subjects, id);
     }
-
-    /// Takes a complete batch of store format 1. Returns `None` if its records cannot be compared.
-    fn add_to_digest(
-        &mut self,
-        subjects: &mut Subjects<'_, '_>,
-        id: PartitionId,
-        header: &BatchHeader,
-    ) -> Option<()> {
-        // Compaction can have removed some.
-        let records = own_records(subjects, id, header)
-            .filter(|records| records.len() == header.record_count as usize)?;
-        let (arriving, mut compression) =
-            (self.arriving.as_mut()?, header.attributes.compression());
-        if compression != Compression::None {
-            let (body, out) = subjects
-                .sender_mut()
-                .scratch(id)?
-                .split_at_mut_checked(body_len(header) as usize)?;
-            let len = compression.decompress(body, out).ok()?;
-            arriving.add(out.get(..len)?);
-        }
-        if records.start != self.found.end as i32 {
-            self.found.start = records.start.max(0) as u32;
-        }
-        (self.found.end, self.digest) = (records.end as u32, arriving.digest);
-        Some(())
-    }
-}
-
-fn body_len(header: &BatchHeader) -> u32 {
-    (header.batch_length as u32).saturating_sub(COUNTED_HEADER_LEN)
 }
 
 /// Returns the records of a batch, if it has the partition's producer id and epoch, and not only complete records.
@@ -167,44 +137,4 @@ fn own_records(
         && header.base_sequence >= 0
         && end > 0)
         .then_some(first..end)
-}
-
-/// Hashes the keys, values and headers of the records in a batch, which is how a store has them.
-#[derive(Default)]
-struct RecordDigest {
-    digest: Fingerprint,
-    /// The number of records that are left out at the start.
-    skipped: u32,
-    /// The number of varints of the record so far. Its length, attributes, timestamp and offset come before its key.
-    varints: u8,
-    shift: u8,
-    /// The zigzag-encoded length of the rest of the record, which is twice that length.
-    left: u32,
-}
-
-impl RecordDigest {
-    fn add(&mut self, bytes: &[u8]) {
-        for &byte in bytes {
-            if self.varints == 0 {
-                self.left |= u32::from(byte & 0x7f).wrapping_shl(self.shift.into());
-                self.shift = self.shift.wrapping_add(7);
-            } else {
-                self.left = self.left.saturating_sub(2);
-            }
-            if self.varints < 4 {
-                self.varints += u8::from(byte < 0x80);
-                continue;
-            }
-            if self.skipped == 0 {
-                self.digest = self.digest.extend(&[byte]);
-            }
-            if self.left == 0 {
-                *self = Self {
-                    digest: self.digest,
-                    skipped: self.skipped.saturating_sub(1),
-                    ..Self::default()
-                };
-            }
-        }
-    }
 }
