@@ -260,7 +260,7 @@ impl Partition {
             self.exposure.set_may_be_written(false);
         }
         if self.queue.tried() == 0 {
-            self.isolation = Isolation::Off;
+            (self.isolation, self.is_uncertain) = (Isolation::Off, false);
             self.keyless_errors.carry_over();
         }
     }

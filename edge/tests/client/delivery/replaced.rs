@@ -101,6 +101,17 @@ fn an_unacknowledged_batch_is_sent_to_the_new_cluster() {
     run(Disk::default());
 }
 
+#[test]
+fn without_a_store_each_replacement_counts_its_unacknowledged_batch() {
+    let mut rig = Rig::start(&Site::new("0", &[("t", 1)]), Ram);
+    for round in 1..=2 {
+        rig.send("t", &numbered(&round.to_string(), 0..3));
+        rig.interrupt_batch(RESPONSE_LOST);
+        rig.go_online(&Site::new(&round.to_string(), &[("t", 1)]));
+        assert_eq!(rig.flush().uncertain, 3 * round);
+    }
+}
+
 /// Moves a device with a backlog of keyed and unkeyed records from a topic with 4 partitions to one with `partitions`.
 fn repartition<S: Store>(partitions: i32, store: S, move_to: impl Fn(&mut Rig<S>, &Site)) {
     let (old, new) = (Site::new("old", &[("t", 4)]), Site::new("new", &[("t", partitions)]));
