@@ -144,7 +144,10 @@ impl Consumer<'_> {
             }
         });
         if !is_committed {
-            cx.wake(Interest::Store);
+            // `Steps` does not sleep while the store may have work.
+            if !self.uses_group() {
+                cx.wake(Interest::Store);
+            }
             cx.wake(Interest::Network);
         }
         is_committed

@@ -289,3 +289,24 @@ fn a_commit_does_not_wait_behind_batches_that_have_no_room() {
     }
     assert_eq!((site.committed(), site.cluster.traffic().connections), (vec![80], connections));
 }
+
+#[test]
+fn a_device_with_a_store_sleeps_while_the_group_commits() {
+    let site = Site::new(Release::V4_4, 1);
+    site.append(1);
+    let kafka = site.start_with(MEMBER, Some(Disk::default()));
+    let mut jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
+    assert_eq!(site.poll(&mut jobs, 2), "assigned 0, 0:0");
+    site.cluster.plan([Fault { lasts: SECOND, ..Fault::at(ApiKey::OFFSET_COMMIT, Effect::Delay) }]);
+
+    // `Site` lets the store work before each step, so this loop calls `try_commit` in between, as a superloop does.
+    let (mut device, disk) = site.devices.borrow_mut().pop().unwrap();
+    let (mut disk, mut steps) = (disk.unwrap(), 0);
+    while jobs.try_commit().is_none() {
+        device.step(SECOND);
+        block_on(device.steps.keep(&mut disk));
+        steps += 1;
+    }
+    assert_eq!(site.committed(), [1]);
+    assert!(steps < 20, "{steps} steps");
+}
