@@ -194,7 +194,12 @@ fn review_topic(client: &mut Client<'_>, topic: TopicId) {
 
 fn poll_room(client: &mut Client<'_>, request: &mut ConsumerRequest) -> usize {
     let (mut room, now) = (client.consumer.poll_room(&mut client.cx, request), client.cx.now());
-    if room == 0 && !client.has_group_connection && client.consumer.give_way_to_commit(request) {
+    if room == 0
+        && !client.has_group_connection
+        // A connection that the commit does not need would fetch the same records again at once.
+        && client.schedule(client.cx.brokers.served_by(request.connection())).has_due_priority(now)
+        && client.consumer.give_way_to_commit(request)
+    {
         room = client.consumer.poll_room(&mut client.cx, request);
     }
     if let node @ Some(_) = client.consumer.paced_broker(now, request) {

@@ -263,6 +263,14 @@ impl<'d> Brokers<'d> {
         self.peers.contains(&Peer::Broker(node))
     }
 
+    /// Returns the broker that a connection serves.
+    pub(crate) fn served_by(&self, connection: ConnectionId) -> Option<NodeId> {
+        match self.peers.get(connection.index())? {
+            Peer::Broker(node) => Some(*node),
+            _ => None,
+        }
+    }
+
     /// Returns `true` if any connection is open, or being opened.
     pub(crate) fn is_connected(&self) -> bool {
         self.peers.iter().any(|peer| matches!(peer, Peer::Unidentified | Peer::Broker(_)))

@@ -90,6 +90,10 @@ impl ConsumerRequest {
         }
     }
 
+    pub(crate) fn connection(&self) -> ConnectionId {
+        self.connection
+    }
+
     /// Returns `true` if the connection may move to another broker afterwards. The first lookup of an offset is followed by a Fetch.
     pub(crate) fn ends_turn(&self) -> bool {
         self.kind == Kind::Fetch || self.is_retry

@@ -1,6 +1,7 @@
 //! Consumers whose program commits, and the membership and commits that they share with followers.
 
 mod commits;
+mod connections;
 mod followers;
 mod membership;
 mod rebalances;
