@@ -7,6 +7,7 @@ use crate::failure::{Verdict, ensure};
 use crate::feature::Feature;
 use crate::network::Usage;
 use crate::oracle::Work;
+use crate::oracle::progress::MAX_CONNECT_TIMEOUT;
 use crate::trace::trace;
 use crate::world::World;
 use crate::world::firmware::MEMORIES;
@@ -18,6 +19,9 @@ const RESOURCES: [&str; 4] = ["connection attempts", "requests", "bytes", "wake-
 
 /// The mean time between retries that a lasting error allows, in seconds.
 const RETRY_INTERVAL: f64 = 4.0;
+
+/// The bytes that a device has for the addresses of brokers. Each takes 8 and its host name.
+const ADDRESS_ROOM: usize = 524;
 
 /// The conditions under which the client works.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -118,26 +122,33 @@ impl<'w> Meter<'w> {
         } else {
             0.0
         };
-        // A connection can still wait for a silent address, long after an outage.
-        let has_too_few = brokers > connections || world.has(Feature::Blackhole) && brokers > 1.0;
-        let moves = if has_too_few { records + polls / 2.0 } else { 0.0 };
+        let moves = if brokers > connections {
+            records + polls / 2.0
+        } else if polls > 0.0 && brokers > 1.0 && world.has(Feature::Blackhole) {
+            // A connection can wait for a silent address until its connect timeout. Meanwhile, the brokers take turns on the others
+            // (docs/limits.md, "Slow links and NATs" and "One connection, many brokers").
+            seconds.min(MAX_CONNECT_TIMEOUT.as_secs_f64()) * (connections - 1.0)
+        } else {
+            0.0
+        };
         let attempts = disturbances * (2.0 + 2.0 * brokers) + retries * connections + moves;
 
         // Only the connections that were opened earn a handshake.
         let (opened, sent) = (self.used[0] as f64, self.used[1] as f64);
         let recovered = if world.has(Feature::Store) { world.partitions() } else { 0 };
         let lookups = disturbances * (10 + 3 * consumed + 2 * recovered) as f64;
-        // Four requests go before each attempt with a stored batch that is in doubt.
-        let attempt = if world.has(Feature::Store) { 5.0 } else { 2.0 };
-        let exchanges = lookups + 4.0 * records + attempt * retries * topics + 2.0 * polls;
-
+        let exchanges = lookups
+            + 4.0 * records
+            + 2.0 * retries * topics
+            + 2.0 * polls
+            + self.inquiries(retries);
         let requests = 8.0 * opened + exchanges;
 
         let names: usize = world.topics.iter().map(|topic| topic.name.len()).sum();
         let handshakes = opened * (1_000 + firmware.secret.len()) as f64;
-        // A connection asks for the cluster id, and may have to look up the address of the next broker.
-        let metadata = (2.0 * opened + records + retries * topics + 5.0 * disturbances)
-            * world.metadata_size as f64;
+        let metadata = (opened + records + retries * topics + 5.0 * disturbances)
+            * world.metadata_size as f64
+            + opened * self.address_lookup_size();
         let envelopes = exchanges.min(sent) * (200 + 2 * names + 80 * consumed) as f64;
         let resent =
             disturbances * (MEMORIES[firmware.memory].0 + firmware.max_foreign_value) as f64;
@@ -145,6 +156,34 @@ impl<'w> Meter<'w> {
             handshakes + metadata + envelopes + resent + 6.0 * work.bytes as f64 + 200.0 * records;
         let wake_ups = 100.0 * disturbances + 4.0 * (opened + sent + records + retries + polls);
         [attempts, requests, bytes, wake_ups]
+    }
+
+    /// Returns the further requests for `retries` of stored batches that are in doubt, and that their topic refuses.
+    ///
+    /// If the power or the link fails before a batch is acknowledged, the client asks the leader in one round trip before it resends
+    /// the batch (docs/fleet.md, "A batch in doubt"). The batch stays in doubt until it is acknowledged (docs/delivery.md).
+    fn inquiries(&self, retries: f64) -> f64 {
+        use Feature::*;
+        let world = self.world;
+        let failures =
+            [PowerCuts, Sleeps, Faults, Crashes, Outages, Nat, BrokersRetire, BrokersMove];
+        let is_refused =
+            world.has(UnwritableTopic) && matches!(self.period, Period::Faults | Period::Obstacle);
+        // That round trip has four requests, and takes the place of a Metadata request.
+        if world.has(Store) && world.features.any(&failures) && is_refused {
+            3.0 * retries
+        } else {
+            0.0
+        }
+    }
+
+    /// Returns the bytes that a connection may spend on looking up the address of the next broker.
+    ///
+    /// That takes a Metadata request only if the addresses do not fit (docs/limits.md, "Memory").
+    fn address_lookup_size(&self) -> f64 {
+        let hosts = self.world.brokers.iter().map(|broker| broker.host.len());
+        let (brokers, host) = (self.world.max_brokers, hosts.max().unwrap_or(0));
+        if brokers * (8 + host) > ADDRESS_ROOM { (60 + brokers * (20 + host)) as f64 } else { 0.0 }
     }
 }
 
@@ -156,12 +195,6 @@ pub fn check_complaints(world: &World, cluster: &Cluster) -> Verdict {
             Reason::Gap { .. } => (
                 "Gap".into(),
                 world.features.any(&[Feature::TopicRecreated, Feature::UncleanElections]),
-            ),
-            // Event Hubs waits 10 seconds longer than the client, which a slow response can use up.
-            Reason::LeftOpen => (
-                "LeftOpen".into(),
-                world.has(Feature::EventHubs)
-                    && world.features.any(&[Feature::SlowLink, Feature::Faults]),
             ),
             // Each of up to five batches in doubt asks whether the broker has it.
             Reason::NoBackoff(_, ErrorCode::OutOfOrderSequenceNumber)
