@@ -1,7 +1,15 @@
 //! Truth about consumed records: contents, offsets, gaps and repetitions.
 
+mod assignment;
+mod choice;
+mod commits;
+
+pub use choice::Choice;
+
 use crate::failure::{Verdict, ensure};
 use crate::feature::Feature;
+use crate::oracle::readings::assignment::{Notice, Role};
+use crate::oracle::readings::commits::Commit;
 use crate::oracle::{Log, Work};
 use crate::program::Consumed;
 use crate::trace::{short, trace};
@@ -11,6 +19,8 @@ use std::ops::Range;
 
 pub struct Readings<'w> {
     world: &'w World,
+    /// By topic.
+    choices: Vec<Choice>,
     /// By topic and partition.
     cursors: Vec<Vec<Cursor>>,
     work: Work,
@@ -18,15 +28,22 @@ pub struct Readings<'w> {
 
 #[derive(Clone, Default)]
 struct Cursor {
-    /// The first offset that the program has never received.
+    /// The first offset that the program has never received, or has to receive again since it is not committed.
     unread: usize,
     /// The offset after the last received record.
     position: usize,
-    /// The number of times that the consumer has a reason to go back.
+    /// The number of times that a follower has a reason to go back.
     rewinds: usize,
+    /// The number of times that any consumer has a reason to go back to the oldest record.
+    resets: usize,
     /// `true` while `Start::Newest` may choose any position.
     is_floating: bool,
     doubt: Option<Doubt>,
+    role: Role,
+    notice: Notice,
+    commit: Commit,
+    /// `true` if `position` follows a record of the current log, so that a commit without an error has to save it.
+    has_polled: bool,
 }
 
 /// Records were destroyed, so the consumer's offset may be one of the old log.
@@ -40,22 +57,34 @@ struct Doubt {
 
 impl<'w> Readings<'w> {
     pub fn new(world: &'w World) -> Self {
-        let cursor = Cursor { is_floating: world.has(Feature::Newest), ..Cursor::default() };
-        let cursors =
-            world.topics.iter().map(|topic| vec![cursor.clone(); topic.max_partitions]).collect();
-        Self { world, cursors, work: Work::default() }
+        let choices: Vec<_> =
+            (0..world.topics.len()).map(|topic| Choice::draw(world, topic)).collect();
+        let cursor = |is_selected| Cursor {
+            is_floating: world.has(Feature::Newest),
+            role: if is_selected { Role::Selected } else { Role::Unselected },
+            ..Cursor::default()
+        };
+        let cursors = (world.topics.iter().zip(&choices))
+            .map(|(topic, choice)| {
+                (0..topic.max_partitions).map(|index| cursor(choice.names(index))).collect()
+            })
+            .collect();
+        Self { world, choices, cursors, work: Work::default() }
     }
 
     pub fn work(&self) -> Work {
         self.work
     }
 
+    /// Returns the next offset that the program has to get, or `usize::MAX` if it needs no more records of the partition.
     pub fn unread(&self, topic: usize, partition: usize) -> usize {
-        self.cursors[topic][partition].unread
+        let cursor = &self.cursors[topic][partition];
+        if cursor.is_due() { cursor.unread } else { usize::MAX }
     }
 
     pub fn is_floating(&self, topic: usize, partition: usize) -> bool {
-        self.cursors[topic][partition].is_floating
+        let cursor = &self.cursors[topic][partition];
+        cursor.is_floating && cursor.is_due()
     }
 
     /// Returns the highest offset that the consumer may have from a destroyed log. Only a record there shows what it has skipped.
@@ -83,6 +112,18 @@ impl<'w> Readings<'w> {
             place()
         );
         let cursor = &mut self.cursors[topic][partition];
+        ensure!(
+            cursor.role != Role::Unselected,
+            "truth: a record of a partition that is not selected is consumed",
+            "{}",
+            place()
+        );
+        ensure!(
+            cursor.notice == Notice::Assigned || !world.has(Feature::Subscribe),
+            "truth: a record of a partition that is not assigned is consumed",
+            "{}",
+            place()
+        );
         if is_destroyed && !(is_live && offset == cursor.unread) {
             // It was on its way.
             return Ok(());
@@ -101,16 +142,26 @@ impl<'w> Readings<'w> {
             cursor.unread
         );
         if offset < cursor.position {
+            let reasons = if offset == 0 && cursor.resets > 0 {
+                &mut cursor.resets
+            } else {
+                &mut cursor.rewinds
+            };
             ensure!(
-                cursor.rewinds > 0,
-                "duplicates: a record is consumed again without a reason",
+                *reasons > 0,
+                if offset < cursor.commit.lowest {
+                    "duplicates: a committed record is consumed again"
+                } else {
+                    "duplicates: a record is consumed again without a reason"
+                },
                 "{}",
                 place()
             );
-            cursor.rewinds -= 1;
+            *reasons = reasons.saturating_sub(1);
+            cursor.commit.lowest = cursor.commit.lowest.min(offset);
         }
         (cursor.unread, cursor.position) = (cursor.unread.max(offset + 1), offset + 1);
-        cursor.is_floating = false;
+        (cursor.is_floating, cursor.has_polled) = (false, true);
         Ok(())
     }
 
@@ -125,7 +176,10 @@ impl<'w> Readings<'w> {
             "truth: records of an intact topic are reported as missed",
             "{records} of {name}"
         );
-        doubts.into_iter().for_each(|doubt| doubt.is_excused = true);
+        // The consumer goes back after such a report, and never forward (docs/delivery.md, "Consumers").
+        if !self.world.has(Feature::Subscribe) {
+            doubts.into_iter().for_each(|doubt| doubt.is_excused = true);
+        }
         Ok(())
     }
 
@@ -140,20 +194,35 @@ impl<'w> Readings<'w> {
     ) {
         let old_end = offsets.end.max(self.stale_offset(topic, partition));
         let cursor = &mut self.cursors[topic][partition];
+        let is_subscribed = self.world.has(Feature::Subscribe);
+        // A restart can return to a committed offset of the earlier log.
+        let oldest = if is_subscribed { cursor.commit.lowest } else { cursor.unread };
         let was_excused =
-            cursor.doubt.is_some_and(|doubt| doubt.is_excused && cursor.unread <= doubt.old_end);
+            cursor.doubt.is_some_and(|doubt| doubt.is_excused && oldest <= doubt.old_end);
         cursor.doubt = Some(Doubt { old_end, cause, is_excused: was_excused || !is_detectable });
         (cursor.unread, cursor.position) =
             (cursor.unread.min(offsets.start), cursor.position.min(offsets.start));
-        cursor.rewinds += 1;
-        cursor.is_floating = self.world.has(Feature::Newest);
+        // Unless the client learns where the logs diverge, it continues at the oldest record (docs/delivery.md, "Consumers").
+        *if is_subscribed { &mut cursor.resets } else { &mut cursor.rewinds } += 1;
+        (cursor.is_floating, cursor.has_polled) = (self.world.has(Feature::Newest), false);
+        cursor.commit.truncate(offsets.start);
+        if let Role::Former { end } = &mut cursor.role {
+            *end = 0;
+        }
     }
 
-    /// Notes that the consumer may return to its committed offsets, or to its start.
+    /// Notes that a follower may return to its committed offsets, or to its start. A `Consumer` has to announce that with events.
     pub fn allow_restart(&mut self) {
+        if self.world.has(Feature::Subscribe) {
+            return;
+        }
         for cursor in self.cursors.iter_mut().flatten() {
             cursor.rewinds += 1;
             cursor.is_floating = self.world.has(Feature::Newest);
         }
+    }
+
+    fn place(&self, topic: usize, partition: usize) -> String {
+        format!("{}/{partition}", short(&self.world.topics[topic].name))
     }
 }

@@ -1,8 +1,11 @@
 //! The part of the program that consumes records.
 
+mod subscriber;
+
 use crate::failure::Verdict;
 use crate::feature::Feature;
 use crate::oracle::Oracle;
+use crate::program::reader::subscriber::{Polled, Subscriber};
 use crate::site::Site;
 use crate::task::Task;
 use crate::trace::trace;
@@ -13,10 +16,17 @@ use kafka_edge::{Follower, Kafka, Next, Start};
 /// A subscription of the program.
 pub struct Reader<'d> {
     topic: usize,
-    follower: Follower<'d>,
+    handle: Handle<'d>,
+    /// `true` until the first call of [`read`](Self::read).
+    is_new: bool,
     buffer: Vec<u8>,
     /// A record of which chunks may be missing, and the size of its value.
     partial: Option<(Consumed, usize)>,
+}
+
+enum Handle<'d> {
+    Follower(Follower<'d>),
+    Subscriber(Subscriber<'d>),
 }
 
 /// A record as the program has received it.
@@ -35,20 +45,28 @@ impl<'d> Reader<'d> {
         consumed
             .map(|(topic, spec)| Self {
                 topic,
-                follower: kafka.follow(&spec.name, start),
+                handle: match world.has(Feature::Subscribe) {
+                    true => Handle::Subscriber(Subscriber::new(world, kafka, topic, start)),
+                    false => Handle::Follower(kafka.follow(&spec.name, start)),
+                },
+                is_new: true,
                 buffer: vec![0; 1_024],
                 partial: None,
             })
             .collect()
     }
 
-    /// Reads all that has arrived. Returns `true` if there was anything.
+    /// Reads all that has arrived. Returns `true` if there was anything, or if a commit has begun or ended.
     pub fn read(
         &mut self,
         task: Option<&Task>,
         site: &Site<'_>,
         oracle: &mut Oracle<'_>,
     ) -> Verdict<bool> {
+        if std::mem::take(&mut self.is_new) && matches!(self.handle, Handle::Subscriber(_)) {
+            oracle.readings.subscribe(self.topic);
+        }
+        oracle.readings.watch_size(site, self.topic);
         let mut has_read = false;
         while site.obstacle(self.topic) != Some(Obstacle::Unpolled)
             && self.read_chunk(task, oracle)?
@@ -57,6 +75,9 @@ impl<'d> Reader<'d> {
                 self.partial.take_if(|(record, len)| record.value.len() >= *len)
             {
                 oracle.consume(site, self.topic, &record)?;
+                if let Handle::Subscriber(subscriber) = &mut self.handle {
+                    subscriber.finish(record.partition as i32, record.offset as i64);
+                }
             }
             has_read = true;
         }
@@ -65,9 +86,12 @@ impl<'d> Reader<'d> {
 
     fn read_chunk(&mut self, task: Option<&Task>, oracle: &mut Oracle<'_>) -> Verdict<bool> {
         if let Some((record, _)) = &mut self.partial {
-            let rest = match task {
-                Some(task) => task.poll(self.follower.rest(&mut self.buffer)),
-                None => self.follower.try_rest(&mut self.buffer),
+            let rest = match (&mut self.handle, task) {
+                (Handle::Follower(follower), Some(task)) => {
+                    task.poll(follower.rest(&mut self.buffer))
+                }
+                (Handle::Follower(follower), None) => follower.try_rest(&mut self.buffer),
+                (Handle::Subscriber(subscriber), _) => subscriber.rest(task, &mut self.buffer),
             };
             match rest {
                 None => return Ok(false),
@@ -83,9 +107,16 @@ impl<'d> Reader<'d> {
             }
             return Ok(true);
         }
-        let next = match task {
-            Some(task) => task.poll(self.follower.next(&mut self.buffer)),
-            None => self.follower.try_next(&mut self.buffer),
+        let next = match (&mut self.handle, task) {
+            (Handle::Follower(follower), Some(task)) => task.poll(follower.next(&mut self.buffer)),
+            (Handle::Follower(follower), None) => follower.try_next(&mut self.buffer),
+            (Handle::Subscriber(subscriber), _) => {
+                match subscriber.poll(task, &mut self.buffer, &mut oracle.readings)? {
+                    Polled::Nothing => None,
+                    Polled::Handled => return Ok(true),
+                    Polled::Next(next) => Some(next),
+                }
+            }
         };
         let (begin, len) = match next {
             None => return Ok(false),

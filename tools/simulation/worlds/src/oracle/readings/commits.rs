@@ -1,0 +1,91 @@
+//! Truth about the commits of a `Consumer`.
+
+use crate::failure::{Verdict, ensure};
+use crate::feature::Feature;
+use crate::oracle::readings::{Cursor, Readings};
+use crate::trace::{short, trace};
+use kafka_edge::Cause;
+
+/// The bounds of the offset that the store or the group has for a partition. They differ while a commit has no result.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Commit {
+    pub(super) lowest: usize,
+    pub(super) highest: usize,
+    /// `true` if an offset is committed for certain, so that `Start::Newest` no longer applies.
+    pub(super) has_start: bool,
+}
+
+impl Commit {
+    pub(super) fn at(offset: usize) -> Self {
+        Self { lowest: offset, highest: offset, has_start: true }
+    }
+
+    /// Notes that the log was destroyed from the offset `end` on.
+    pub(super) fn truncate(&mut self, end: usize) {
+        *self =
+            Self { lowest: self.lowest.min(end), highest: self.highest.min(end), has_start: false };
+    }
+}
+
+impl Readings<'_> {
+    /// Notes a call that commits `offsets`, or else all polled records. Its `result` is `None` while the commit is under way.
+    pub fn commit(
+        &mut self,
+        topic: usize,
+        offsets: Option<&[(i32, i64)]>,
+        result: Option<Result<(), Cause>>,
+    ) -> Verdict {
+        if let Some(result) = result {
+            let name = short(&self.world.topics[topic].name);
+            trace!("consume", "{name}: the commit of {offsets:?} returns {result:?}");
+            self.check_result(result)?;
+        }
+        let (cursors, is_saved) = (&mut self.cursors[topic], result == Some(Ok(())));
+        match (result, offsets) {
+            (Some(Err(Cause::PartitionLost)), _) => {
+                cursors.iter_mut().for_each(|cursor| cursor.has_polled = false);
+            }
+            (Some(Err(Cause::NoOffsetStore | Cause::Selection(_))), _) => {}
+            (_, None) => {
+                cursors.iter_mut().for_each(|cursor| cursor.commit(cursor.position, is_saved));
+            }
+            (_, Some(offsets)) => {
+                for &(partition, offset) in offsets {
+                    cursors[partition as usize].commit(offset as usize, is_saved);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn check_result(&self, result: Result<(), Cause>) -> Verdict {
+        let has_reason = match result {
+            Ok(()) => self.has_offset_store(),
+            Err(Cause::NoOffsetStore) => !self.has_offset_store(),
+            Err(Cause::PartitionLost) => self.may_lose_partitions(),
+            Err(Cause::Refused(_)) => self.world.has(Feature::Group),
+            // The client has lost the partition or gone back in it, and the program has not polled since.
+            Err(Cause::Selection(_)) => self.may_lose_partitions() || self.world.destroys_records(),
+            Err(_) => false,
+        };
+        ensure!(has_reason, "truth: the result of a commit has no reason", "{result:?}");
+        Ok(())
+    }
+
+    pub(super) fn has_offset_store(&self) -> bool {
+        self.world.features.any(&[Feature::Group, Feature::Store])
+    }
+}
+
+impl Cursor {
+    fn commit(&mut self, offset: usize, is_saved: bool) {
+        // Further offsets are those of destroyed records.
+        let offset = offset.min(self.position);
+        if is_saved && self.has_polled {
+            self.commit = Commit::at(offset);
+        } else {
+            self.commit.lowest = self.commit.lowest.min(offset);
+            self.commit.highest = self.commit.highest.max(offset);
+        }
+    }
+}
