@@ -134,6 +134,11 @@ fn options(world: &World) -> Options<'_> {
     } else {
         options
     };
+    // As docs/clusters.md prescribes for this service.
+    let options = match world.has(Feature::EventHubs) {
+        true => options.connections_max_idle(3 * MINUTE),
+        false => options,
+    };
     if world.has(Feature::Group) { options.group_id(GROUP) } else { options }
 }
 
