@@ -8,7 +8,7 @@ use crate::transport::connect::Connect;
 use crate::transport::tls::authority::security::Security;
 use crate::transport::tls::connection::{Connection, Encrypted, cause_of, failure};
 use crate::transport::tls::connector::{MAX_RECORD_LEN, MIN_OUTGOING_LEN, Tls};
-use crate::transport::tls::records::{LastRecord, Records};
+use crate::transport::tls::records::Records;
 use embedded_io_async::Error as _;
 use embedded_tls::{CryptoRngCore, MaxFragmentLength, TlsConfig, TlsContext};
 
@@ -52,17 +52,7 @@ impl<'b, C: Connect, R: CryptoRngCore> Tls<'b, C, R, Authority<'b>> {
         incoming: &'b mut [u8],
         outgoing: &'b mut [u8],
     ) -> Self {
-        let settings = Authority(authority);
-        Self {
-            network,
-            settings,
-            random,
-            incoming,
-            outgoing,
-            origin: None,
-            fault: None,
-            last_record: LastRecord::new(),
-        }
+        Self::from_parts(network, Authority(authority), random, incoming, outgoing)
     }
 }
 

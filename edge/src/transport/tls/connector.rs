@@ -58,6 +58,19 @@ pub struct Tls<'b, C, R, S = &'b [u8]> {
     pub(super) last_record: LastRecord,
 }
 
+impl<'b, C, R, S> Tls<'b, C, R, S> {
+    pub(super) const fn from_parts(
+        network: C,
+        settings: S,
+        random: R,
+        incoming: &'b mut [u8],
+        outgoing: &'b mut [u8],
+    ) -> Self {
+        let (origin, fault, last_record) = (None, None, LastRecord::new());
+        Self { network, settings, random, incoming, outgoing, origin, fault, last_record }
+    }
+}
+
 impl<'b, 's, C: Connect, R: CryptoRngCore> Tls<'b, C, R, Settings<'s>> {
     /// Returns a connector that encrypts the connections of `network`.
     ///
@@ -73,16 +86,7 @@ impl<'b, 's, C: Connect, R: CryptoRngCore> Tls<'b, C, R, Settings<'s>> {
         incoming: &'b mut [u8],
         outgoing: &'b mut [u8],
     ) -> Self {
-        Self {
-            network,
-            settings,
-            random,
-            incoming,
-            outgoing,
-            origin: None,
-            fault: None,
-            last_record: LastRecord::new(),
-        }
+        Self::from_parts(network, settings, random, incoming, outgoing)
     }
 }
 

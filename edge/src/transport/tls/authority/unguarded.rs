@@ -7,7 +7,7 @@ use crate::transport::tls::authority::security::Security;
 use crate::transport::tls::connection::failure;
 use crate::transport::tls::connector::Tls;
 use crate::transport::tls::fault::fault_of;
-use crate::transport::tls::records::{LastRecord, is_closed};
+use crate::transport::tls::records::is_closed;
 use embedded_io_async::Error as _;
 use embedded_tls::{Aes128GcmSha256, CryptoRngCore, TlsConnection, TlsContext, TlsError};
 
@@ -26,16 +26,7 @@ impl<'b, C: Connect, R: CryptoRngCore> Tls<'b, C, R> {
         incoming: &'b mut [u8],
         outgoing: &'b mut [u8],
     ) -> Self {
-        Self {
-            network,
-            settings: authority,
-            random,
-            incoming,
-            outgoing,
-            origin: None,
-            fault: None,
-            last_record: LastRecord::new(),
-        }
+        Self::from_parts(network, authority, random, incoming, outgoing)
     }
 }
 
