@@ -197,10 +197,7 @@ async fn keep_until<S: Store, T>(
         is_stopped.set(true);
         output
     };
-    let rounds = async {
-        if !S::LASTS {
-            return kafka.with(|client| client.start());
-        }
+    let mut rounds = pin!(async {
         loop {
             let is_last = is_stopped.get();
             catch_up(&kafka, store).await;
@@ -211,7 +208,15 @@ async fn keep_until<S: Store, T>(
                 poll_fn(|_| if is_stopped.get() { Poll::Ready(()) } else { Poll::Pending });
             select(stopped, wait_for_work(kafka)).await;
         }
-    };
+    });
+    // A constant in an `async` block would not keep the journal out of a program without a store.
+    let rounds = poll_fn(|task| {
+        if S::LASTS {
+            return rounds.as_mut().poll(task);
+        }
+        kafka.with(|client| client.start());
+        Poll::Ready(())
+    });
     // In this order, the store notices the stop in the same poll.
     with_cloned_waker(pin!(join(network, rounds))).await.0
 }
