@@ -241,16 +241,9 @@ impl<'d> Producer<'d> {
         sender.poll_ready(keeper, cx, node, Batches::All)
     }
 
-    /// Returns `true` if a waiting Fetch request has to give way before the next batch for the broker `node` is due.
-    ///
-    /// With a store, that is so if the leader has to be asked first. Without one, the new connection opens while the batch lingers.
-    pub(super) fn needs_connection_now(&self, node: Option<NodeId>) -> bool {
-        match self.is_durable() {
-            true => Recovery::is_needed_at(self.outbox.catalog(), &self.sender, node),
-            false => self.sender.partitions().values().any(|partition| {
-                partition.leader() == node && partition.has_records() && !partition.is_in_flight()
-            }),
-        }
+    /// Returns `true` if the broker `node` has to be asked about a partition before its next batch.
+    pub(super) fn recovers_at(&self, node: Option<NodeId>) -> bool {
+        self.is_durable() && Recovery::is_needed_at(self.outbox.catalog(), &self.sender, node)
     }
 
     /// Writes the next request for a broker, if a batch is due.

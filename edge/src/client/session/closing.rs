@@ -41,9 +41,7 @@ impl Session {
         client.producer.sender_mut().begin_linger(client.cx.now(), None);
         let batch_at = client.producer.sender().next_request_at(self.route.node(), Batches::All);
         let needed_at = self.needed_at(client).min(batch_at.unwrap_or(NEVER));
-        match client.producer.needs_connection_now(self.route.node())
-            || self.route.is_obsolete(&client.cx)
-        {
+        match client.producer.recovers_at(self.route.node()) || self.route.is_obsolete(&client.cx) {
             true => 0,
             false => until(client, needed_at),
         }
