@@ -3,6 +3,7 @@
 //! The records of a partition that cannot send stay in the store, and a later pass picks them up.
 
 use crate::base::ids::BacklogId;
+use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::outbox::Outbox;
 use crate::outbox::catalog::{Catalog, Owner};
@@ -43,7 +44,7 @@ impl Load {
     ) -> Option<(Self, u64)> {
         let adjusted = LoadPolicy::new(outbox, sender).adjust(pressure);
         if !LoadPolicy::new(outbox, sender).has_room(adjusted) {
-            unload_stalled(&mut outbox.catalog, sender);
+            unload_stalled(&mut outbox.catalog, sender, cx);
         }
         let policy = LoadPolicy::new(outbox, sender);
         if !policy.is_wanted(cx) {
@@ -318,7 +319,7 @@ fn takes_next(partition: StoredPartition<'_>, is_for_reserved: bool) -> bool {
 }
 
 /// Removes the records from memory that cannot be sent at the moment.
-fn unload_stalled(catalog: &mut Catalog<'_>, sender: &mut Sender<'_>) {
+fn unload_stalled(catalog: &mut Catalog<'_>, sender: &mut Sender<'_>, cx: &mut Context<'_>) {
     for id in sender.partitions().ids() {
         let Some(((partition, buffer), checkpoint)) =
             sender.queue_mut(id).zip(catalog.checkpoint_mut(id))
@@ -335,6 +336,7 @@ fn unload_stalled(catalog: &mut Catalog<'_>, sender: &mut Sender<'_>) {
             partition.rewind();
             let progress = checkpoint.progress_mut();
             progress.set_next(progress.done());
+            cx.wake(Interest::Room);
         }
     }
 }

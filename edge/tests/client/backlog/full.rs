@@ -5,15 +5,19 @@ use crate::chip::{self, Tear};
 use crate::device::Device;
 use crate::disk::Disk;
 use crate::seeds;
+use crate::woken::Woken;
 use embassy_futures::poll_once;
 use fastrand::Rng;
 use kafka_edge::{
-    ApiKey, Fate, Memory, Options, Outcome, Promise, Reason, Record, Status, Store, Ticket,
+    ApiKey, Fate, FlashStore, Memory, Options, Outcome, Promise, Reason, Record, Status, Store,
+    Ticket,
 };
 use kafka_sim::{Cluster, Effect, Fault, Link};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::pin::pin;
+use std::sync::Arc;
+use std::task::{Context, Waker};
 
 pub(super) const DROPPING: Options<'_> = OPTIONS.drop_oldest(true);
 const DROPPED: Outcome = Outcome::Refused(Reason::Invalid);
@@ -398,4 +402,21 @@ fn seeds_that_have_found_faults_pass() {
 fn reports_stay_true_if_the_power_fails_at_any_write() {
     let ends = seeds::live(live_seed);
     assert!(ends.iter().filter(|status| status.dropped > 0).count() > ends.len() / 2);
+}
+
+#[test]
+fn a_waiting_send_is_woken_when_stalled_records_leave_memory() {
+    let (cluster, flash) = (cluster(1, 1), Flash::<4, 4_096>::blank(8));
+    let store = FlashStore::<_, 1_024>::new(flash, 0..8 * 4_096);
+    let mut rig = Rig::start(&cluster, store, OPTIONS).offline();
+    let (value, woken) = ("x".repeat(650), Arc::new(Woken::default()));
+    (0..10).for_each(|_| _ = rig.send("readings", &value));
+    rig.go_online();
+    rig.interrupt_batch(Effect::CutRequest);
+
+    let (kafka, waker) = (rig.kafka, Waker::from(woken.clone()));
+    let mut send = pin!(kafka.send("readings", Record::new(value.as_bytes())));
+    let mut is_done = || send.as_mut().poll(&mut Context::from_waker(&waker)).is_ready();
+    assert!(!is_done(), "the loaded records leave room");
+    rig.until(|_| woken.take() && is_done());
 }
