@@ -193,7 +193,8 @@ impl Eviction {
             // The store may have lost one of the records that have left memory.
             catalog.inventory_mut().age_census();
         }
-        Choice::Goes { may_be_written: was_reserved }
+        // A record that may be in the log has counted as uncertain since it lost its sequence number.
+        Choice::Goes { may_be_written: was_reserved && number < catalog.totals().uncertain_end }
     }
 
     /// Completes and counts the record with this number, which the backlog `id` has had.

@@ -420,3 +420,22 @@ fn a_waiting_send_is_woken_when_stalled_records_leave_memory() {
     assert!(!is_done(), "the loaded records leave room");
     rig.until(|_| woken.take() && is_done());
 }
+
+#[test]
+fn a_dropped_record_has_an_unknown_outcome_only_if_it_counts_as_uncertain() {
+    // After one of these numbers of steps, the records have their sequence numbers, and have not left yet.
+    for steps in 0..6 {
+        let mut rig = Rig::start(&cluster(1, 1), Disk::default(), DROPPING);
+        rig.send("readings", "first");
+        rig.flush();
+        let tickets = rig.store_readings(0..5);
+        for _ in 0..steps {
+            rig.device.step(SECOND / 100);
+            rig.keep();
+        }
+        _ = (5..300).all(|number| rig.store_now("readings", &reading(number)).is_some());
+        let is_unknown = |own: &&Ticket| rig.kafka.try_outcome(**own) == Some(Outcome::Unknown);
+        let unknown = tickets.iter().filter(is_unknown).count() as u64;
+        assert_eq!(rig.kafka.status().uncertain, unknown, "{steps} steps");
+    }
+}
