@@ -161,12 +161,14 @@ impl<'d> Outbox<'d> {
         let (topic, target) = ticket.destination()?;
         let (backlog, refusal) =
             (self.catalog.backlogs().own(topic), sender.outcomes().outcome(ticket.index()));
-        if refusal != Outcome::Delivered && self.inventory().may_undo_drop(backlog, ticket.index())
+        let number = sender.outcomes().first() + ticket.index();
+
+        if refusal != Outcome::Delivered
+            && self.inventory().may_undo_drop(backlog, ticket.index(), number)
         {
             // A power cut would bring the dropped records back.
             return None;
         }
-        let number = sender.outcomes().first() + ticket.index();
         let outcome = match (refusal, self.inventory().outcome(number)) {
             // The store has lost the record, so no position will ever pass it. A broker's earlier refusal gives the better reason.
             (Outcome::Refused(reason), Outcome::Refused(_)) | (_, Outcome::Refused(reason)) => {

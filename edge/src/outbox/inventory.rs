@@ -122,11 +122,19 @@ impl Inventory {
         self.dropped_from = first.try_into().unwrap_or(u32::MAX);
     }
 
-    /// Returns `true` if a drop that is not synced yet may cover the record of a `backlog` whose ticket has this index.
-    pub(super) fn may_undo_drop(&self, backlog: Option<BacklogId>, index: u64) -> bool {
+    /// Returns `true` if a drop that is not synced yet may cover a record of a `backlog`, given its ticket's index and its number.
+    pub(super) fn may_undo_drop(
+        &self,
+        backlog: Option<BacklogId>,
+        index: u64,
+        number: u64,
+    ) -> bool {
         self.synced_drops != self.totals.dropped
             && index >= self.dropped_from.into()
-            && (self.dropped_backlog == BacklogId::NONE || backlog == Some(self.dropped_backlog))
+            && match self.dropped_backlog {
+                BacklogId::NONE => number < self.totals.oldest,
+                victim => backlog == Some(victim),
+            }
     }
 
     pub(super) fn count_dropped(&mut self) {

@@ -439,3 +439,18 @@ fn a_dropped_record_has_an_unknown_outcome_only_if_it_counts_as_uncertain() {
         assert_eq!(rig.kafka.status().uncertain, unknown, "{steps} steps");
     }
 }
+
+#[test]
+fn outcomes_stay_reported_while_an_older_batch_in_doubt_is_dropped() {
+    let value = "x".repeat(220);
+    for (in_doubt, writes) in (18..26).flat_map(|count| (0..40).map(move |at| (count, 2 * at))) {
+        let (cluster, flash) = (cluster(1, 1), Flash::<4, 512>::blank(4));
+        let mut rig = Rig::start(&cluster, flash.boot(), DROPPING);
+        rig.store_readings(0..in_doubt);
+        rig.interrupt_batch(Effect::CutResponse(0));
+        let dropped = rig.store_readings(in_doubt..60)[0];
+        flash.chip().fault = Some((chip::Fault::Cut(Tear::Partial), writes));
+        while rig.store_now("readings", &value).is_some() {}
+        assert_eq!(rig.kafka.try_outcome(dropped), Some(DROPPED), "{in_doubt}, {writes} writes");
+    }
+}
