@@ -300,6 +300,11 @@ impl Consumer<'_> {
         cx.wake(Interest::Progress);
     }
 
+    /// Returns `true` if a subscription waits for its topic's number of partitions, and makes no request until then.
+    pub(crate) fn is_unassigned(&self, topic: TopicId) -> bool {
+        self.subscriptions.get(topic).is_some_and(|known| known.partition_count.is_none())
+    }
+
     /// Returns `true` if one of the `count` partitions of a topic has no leader, or one that the group or the program has named.
     pub(crate) fn lacks_leader(&self, topic: TopicId, count: i32) -> bool {
         let is_named = self.offset_store == Some(OffsetStore::Group)

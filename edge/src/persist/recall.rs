@@ -149,10 +149,9 @@ impl Journal<'_, '_> {
             if is_recalled
                 && (self.sender.lacks_leader(topic)
                     || self.outbox.lacks_leader(topic)
-                    || self
-                        .consumer
-                        .used()
-                        .is_some_and(|consumer| consumer.lacks_leader(topic, count)))
+                    || self.consumer.used().is_some_and(|consumer| {
+                        consumer.lacks_leader(topic, count) || consumer.is_unassigned(topic)
+                    }))
             {
                 self.cx.topics.invalidate(topic);
             }

@@ -12,6 +12,7 @@ mod causes;
 mod clones;
 mod crowded;
 mod firmware;
+mod hints;
 mod invalid;
 mod keys;
 mod lost;
