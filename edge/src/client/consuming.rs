@@ -222,6 +222,10 @@ fn poll_request(
     if !client.is_started() || route.fetched_at.is_some() && client.cx.now() >= leave_at {
         return None;
     }
+    let is_needed = !client.has_group_connection && schedule.has_due_priority(client.cx.now());
+    if is_needed && client.consumer.would_drop_response(route.id()) {
+        return None;
+    }
     review_topics(client);
     client.consumer.auto_commit_to_store(&mut client.cx);
     let node = route.node()?;

@@ -1,6 +1,6 @@
 //! The commits that the program asks for, and their results.
 
-use crate::base::ids::TopicId;
+use crate::base::ids::{ConnectionId, TopicId};
 use crate::base::wakers::Interest;
 use crate::consumer::buffer::Arrival;
 use crate::consumer::partition::{AssignedPartition, Commits, Offset};
@@ -84,16 +84,25 @@ impl Consumer<'_> {
     ///
     /// The response blocks the connection until the program reads on, and the program does not while it waits.
     pub(crate) fn give_way_to_commit(&mut self, request: &ConsumerRequest) -> bool {
-        let is_awaited =
-            |known: &AssignedPartition| known.commits() == Commits::Manual && known.needs_commit();
-        let gives_way = self.uses_group()
-            // The program is in the middle of such a batch.
-            && self.buffer.arrival() != Arrival::Streaming
-            && self.partitions().any(is_awaited);
+        let gives_way = self.gives_way_to_commit();
         for partition in self.partitions.values_mut() {
             partition.requested_by.take_if(|user| gives_way && *user == request.connection);
         }
         gives_way
+    }
+
+    /// Returns `true` if a new Fetch response on a connection would find no room, and be dropped for a commit at once.
+    pub(crate) fn would_drop_response(&self, connection: ConnectionId) -> bool {
+        self.buffer_user.is_some_and(|user| user != connection) && self.gives_way_to_commit()
+    }
+
+    fn gives_way_to_commit(&self) -> bool {
+        let is_awaited =
+            |known: &AssignedPartition| known.commits() == Commits::Manual && known.needs_commit();
+        self.uses_group()
+            // The program is in the middle of such a batch.
+            && self.buffer.arrival() != Arrival::Streaming
+            && self.partitions().any(is_awaited)
     }
 
     /// Makes the positions in a topic the offsets to commit.
