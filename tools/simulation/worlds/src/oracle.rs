@@ -45,6 +45,8 @@ pub struct Log {
 pub struct Work {
     pub records: usize,
     pub bytes: usize,
+    /// The bytes that others have written to the produced topics, since the world began.
+    pub foreign_bytes: usize,
 }
 
 impl Work {
@@ -54,11 +56,11 @@ impl Work {
     }
 
     pub fn plus(self, other: Self) -> Self {
-        Self { records: self.records + other.records, bytes: self.bytes + other.bytes }
+        Self { records: self.records + other.records, bytes: self.bytes + other.bytes, ..self }
     }
 
     pub fn since(self, before: Self) -> Self {
-        Self { records: self.records - before.records, bytes: self.bytes - before.bytes }
+        Self { records: self.records - before.records, bytes: self.bytes - before.bytes, ..self }
     }
 }
 

@@ -112,7 +112,9 @@ impl<'w> Outbox<'w> {
                     Err(SendError::Full) => break,
                     // A topic that is, or was until a moment ago, missing or forbidden has used up its share.
                     Err(SendError::Topics)
-                        if topic.blocks_records() || self.world.destroys_records() =>
+                        if topic.blocks_records()
+                            || self.world.destroys_records()
+                            || self.world.has(Feature::AclChanges) =>
                     {
                         break;
                     }

@@ -20,13 +20,16 @@ use crate::trace::{self, trace};
 use crate::world::World;
 use crate::world::firmware::USER;
 use kafka_edge::{Kafka, Login, Report, Trouble};
-use kafka_sim::Fault;
+use kafka_sim::{Effect, Fault};
 use std::time::Duration;
 
 /// The number of polls without time passing or a record completing at which the client spins.
 const MAX_BUSY_POLLS: usize = 30_000;
 /// The number of polls between checks of the cost.
 const COST_INTERVAL: usize = 4_096;
+
+/// The default of a device.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The time for which the device is off.
 pub const BOOT_TIME: Duration = Duration::from_millis(50);
@@ -191,6 +194,9 @@ impl Life<'_, '_, '_, '_> {
         if let Change::Online(is_online) = change {
             self.begin(if is_online { Period::Faults } else { Period::Outage })?;
         }
+        if let Change::Allow(topic, false) = change {
+            self.oracle.ledger.forbid(topic);
+        }
         if let Some(loss) = self.site.apply(change) {
             self.oracle.lose(&loss);
             if let Loss::Cluster = loss {
@@ -291,6 +297,9 @@ impl Life<'_, '_, '_, '_> {
             for _ in fault.count..before.count {
                 trace!("world", "fault {:?} at {:?}, {:?}", fault.effect, fault.api, fault.lasts);
                 self.disturb();
+                if fault.effect == Effect::Delay && fault.lasts >= REQUEST_TIMEOUT {
+                    self.oracle.readings.allow_late_commit();
+                }
             }
         }
         self.faults = faults;

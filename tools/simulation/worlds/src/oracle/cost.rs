@@ -23,6 +23,9 @@ const RETRY_INTERVAL: f64 = 4.0;
 /// The bytes that a device has for the addresses of brokers. Each takes 8 and its host name.
 const ADDRESS_ROOM: usize = 524;
 
+/// The longest backoff after a failed authentication with a password.
+const AUTHENTICATION_BACKOFF: Duration = Duration::from_secs(120);
+
 /// The conditions under which the client works.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Period {
@@ -124,10 +127,9 @@ impl<'w> Meter<'w> {
         };
         let moves = if brokers > connections {
             records + polls / 2.0
-        } else if polls > 0.0 && brokers > 1.0 && world.has(Feature::Blackhole) {
-            // A connection can wait for a silent address until its connect timeout. Meanwhile, the brokers take turns on the others
-            // (docs/limits.md, "Slow links and NATs" and "One connection, many brokers").
-            seconds.min(MAX_CONNECT_TIMEOUT.as_secs_f64()) * (connections - 1.0)
+        } else if polls > 0.0 && brokers > 1.0 {
+            // The brokers take turns on the other connections (docs/limits.md, "One connection, many brokers").
+            seconds.min(self.longest_connection_pause().as_secs_f64()) * (connections - 1.0)
         } else {
             0.0
         };
@@ -152,10 +154,35 @@ impl<'w> Meter<'w> {
         let envelopes = exchanges.min(sent) * (200 + 2 * names + 80 * consumed) as f64;
         let resent =
             disturbances * (MEMORIES[firmware.memory].0 + firmware.max_foreign_value) as f64;
-        let bytes =
-            handshakes + metadata + envelopes + resent + 6.0 * work.bytes as f64 + 200.0 * records;
+        // docs/fleet.md, "A batch in doubt": the leader lists the other producers, and a search passes their records.
+        let searches = if world.has(Feature::Store) { opened.min(disturbances) } else { 0.0 };
+        let recovery = searches * work.foreign_bytes as f64;
+        let bytes = handshakes
+            + metadata
+            + envelopes
+            + resent
+            + recovery
+            + 6.0 * work.bytes as f64
+            + 200.0 * records;
         let wake_ups = 100.0 * disturbances + 4.0 * (opened + sent + records + retries + polls);
         [attempts, requests, bytes, wake_ups]
+    }
+
+    /// Returns the time for which a fault can keep one connection from all brokers.
+    fn longest_connection_pause(&self) -> Duration {
+        use Feature::*;
+        let features = &self.world.features;
+        if self.world.has(Blackhole) {
+            // docs/limits.md, "Slow links and NATs": it waits for a silent address.
+            MAX_CONNECT_TIMEOUT
+        } else if features.any(&[Plain, Scram])
+            && features.any(&[Faults, Crashes, BrokersMove, BrokersRetire])
+        {
+            // docs/limits.md, "Fixed times": it has closed during the authentication.
+            AUTHENTICATION_BACKOFF
+        } else {
+            Duration::ZERO
+        }
     }
 
     /// Returns the further requests for `retries` of stored batches that are in doubt, and that their topic refuses.
@@ -196,6 +223,14 @@ pub fn check_complaints(world: &World, cluster: &Cluster) -> Verdict {
                 "Gap".into(),
                 world.features.any(&[Feature::TopicRecreated, Feature::UncleanElections]),
             ),
+            // docs/limits.md, "Slow links and NATs": the request timeout can grow beyond the idle time of Event Hubs.
+            Reason::LeftOpen
+                if world.has(Feature::EventHubs)
+                    && world.has(Feature::SlowLink)
+                    && world.features.any(&[Feature::Faults, Feature::Doubts]) =>
+            {
+                continue;
+            }
             // Each of up to five batches in doubt asks whether the broker has it.
             Reason::NoBackoff(_, ErrorCode::OutOfOrderSequenceNumber)
                 if world.destroys_records() =>

@@ -37,6 +37,8 @@ pub struct Fates<'w> {
     droppable: usize,
     /// The number of records that were taken before the client noticed the current outage. Later ones cannot be in doubt.
     offline_from: Option<usize>,
+    /// The ids of the records that a power cut has taken from a client without a store, while they waited.
+    interrupted: Vec<usize>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -61,6 +63,7 @@ impl<'w> Fates<'w> {
             last_counts: (0, 0),
             droppable: 0,
             offline_from: None,
+            interrupted: Vec::new(),
         }
     }
 
@@ -164,6 +167,12 @@ impl<'w> Fates<'w> {
         let may_be_unknown = may_be_unknown(ledger, status);
         let mut dropped = Vec::new();
         for index in 0..self.states.len() {
+            if let State::Waiting(ticket) = self.states[index]
+                && ledger.was_forbidden(index)
+                && kafka.refusal_cause(ticket) == Some(RefusalCause::TopicUnavailable)
+            {
+                ledger.note_eviction(index);
+            }
             let entry = &ledger.entries()[index];
             if let State::Waiting(ticket) = self.states[index]
                 && let Some(outcome) =
@@ -199,6 +208,7 @@ impl<'w> Fates<'w> {
             (Reason::Invalid, Some(RefusalCause::Invalid)) => entry.is_invalid,
             (Reason::Invalid, Some(RefusalCause::Dropped)) => index < self.droppable,
             (Reason::Invalid, Some(RefusalCause::Lost)) => entry.is_damaged,
+            (Reason::Invalid, Some(RefusalCause::TopicUnavailable)) => entry.is_evicted,
             (Reason::Invalid, Some(RefusalCause::Unknown)) => {
                 may_be_unknown && self.may_be_given_up(index, entry)
             }
@@ -324,7 +334,9 @@ impl<'w> Fates<'w> {
 
     /// Checks that each duplicate was reported.
     pub fn check_duplicates(&self, ledger: &Ledger<'_>, status: &Status) -> Verdict {
-        let ids = ledger.duplicates();
+        let mut ids = ledger.duplicates();
+        // docs/delivery.md, "Faults": without a store, a retry is reported when its response arrives.
+        ids.retain(|id| !self.interrupted.contains(id));
         ensure!(
             ids.is_empty() || self.has_reported_at_least_once,
             "duplicates: the promise was never AtLeastOnce",
@@ -358,12 +370,14 @@ impl<'w> Fates<'w> {
 
     pub fn cut_power(&mut self, ledger: &mut Ledger<'_>, status: Status) {
         self.last_status = Some(status);
+        if !self.world.has(Feature::Store) {
+            let waiting: Vec<_> = self.waiting(ledger).map(|draft| draft.id).collect();
+            self.interrupted.extend(waiting);
+            ledger.keep(0);
+        }
         for state in &mut self.states {
             let is_refused = matches!(state, State::Refused | State::Ended(_, Outcome::Refused(_)));
             *state = if is_refused { State::Refused } else { State::Old };
-        }
-        if !self.world.has(Feature::Store) {
-            ledger.keep(0);
         }
     }
 
@@ -393,10 +407,11 @@ impl<'w> Fates<'w> {
     }
 }
 
-/// Returns `true` if an outcome can be unknown: ranges have merged (docs/limits.md, "Memory" and "Stores"), or a batch in doubt
-/// was dropped (docs/delivery.md, "A full store").
+/// Returns `true` if an outcome can be unknown: ranges have merged (docs/limits.md, "Memory" and "Stores"), a batch in doubt
+/// was dropped (docs/delivery.md, "A full store"), or damage has also hit records that are not lost ("Refused records").
 fn may_be_unknown(ledger: &Ledger<'_>, status: &Status) -> bool {
     ledger.count(Entry::is_refusable) + status.dropped > REFUSED_RANGES
         || status.lost > LOST_RANGES
+        || ledger.count(|entry| entry.is_damaged) > status.lost
         || status.dropped > 0 && status.uncertain > 0
 }

@@ -16,6 +16,9 @@ pub const FUTURE: i64 = 4_102_444_800_000;
 /// Java's `metadata.max.age.ms`.
 pub const METADATA_AGE: Duration = Duration::from_secs(300);
 
+/// The bytes that a record of another producer takes besides its value: its batch's header, and an entry in the list of producers.
+const FOREIGN_OVERHEAD: usize = 110;
+
 pub struct Ledger<'w> {
     world: &'w World,
     /// In the order in which the client took them.
@@ -34,6 +37,8 @@ pub struct Ledger<'w> {
     last_written: Vec<Option<usize>>,
     /// For each topic, the number of entries at the last time that a sensor took its backlog there.
     redirected: Vec<usize>,
+    /// For each topic, `true` if an ACL has forbidden it at some time.
+    forbidden: Vec<bool>,
     /// `true` if the client has reported that a broker may have taken a batch out of turn.
     may_reorder: bool,
     /// The number of bits that have flipped in the store.
@@ -48,6 +53,8 @@ pub struct Entry {
     pub is_oversized: bool,
     /// `true` if a broker may reject the record's timestamp, or its lack of a key.
     pub is_invalid: bool,
+    /// `true` if the client has evicted the record, since its topic was forbidden.
+    pub is_evicted: bool,
     /// `true` if a bit may have flipped in the stored record.
     pub is_damaged: bool,
     /// `true` if the client may know only the number of partitions that its store has from before a restart.
@@ -65,7 +72,7 @@ pub struct Entry {
 impl Entry {
     /// Returns `true` if the cluster may refuse the record.
     pub fn is_refusable(&self) -> bool {
-        self.is_oversized || self.is_invalid
+        self.is_oversized || self.is_invalid || self.is_evicted
     }
 }
 
@@ -117,6 +124,7 @@ impl<'w> Ledger<'w> {
             last_sizes: vec![0; world.topics.len()],
             last_written: vec![None; world.topics.len()],
             redirected: vec![0; world.topics.len()],
+            forbidden: vec![false; world.topics.len()],
             may_reorder: false,
             flips: 0,
             work: Work::default(),
@@ -147,6 +155,19 @@ impl<'w> Ledger<'w> {
         self.work.add(bytes);
     }
 
+    pub fn forbid(&mut self, topic: usize) {
+        self.forbidden[topic] = true;
+    }
+
+    /// Returns `true` if the client may evict an entry (docs/limits.md, "Missing, forbidden and invalid topics").
+    pub fn was_forbidden(&self, index: usize) -> bool {
+        self.forbidden[self.entries[index].draft.topic]
+    }
+
+    pub fn note_eviction(&mut self, index: usize) {
+        self.entries[index].is_evicted = true;
+    }
+
     pub fn allow_reordering(&mut self) {
         self.may_reorder = true;
     }
@@ -159,6 +180,7 @@ impl<'w> Ledger<'w> {
             is_oversized: topic.max_message_bytes.is_some_and(|limit| draft.value.len() > limit),
             is_invalid: draft.timestamp == Some(FUTURE)
                 || topic.is_compacted && draft.route.key().is_none(),
+            is_evicted: false,
             is_damaged: false,
             draft,
             taken_at: clock::now(),
@@ -207,6 +229,9 @@ impl<'w> Ledger<'w> {
                 "truth: the log has a record that nobody sent",
                 "{record:?}"
             );
+            if self.world.topics[topic].is_produced {
+                self.work.foreign_bytes += record.value.len() + FOREIGN_OVERHEAD;
+            }
             return Ok(());
         };
         self.check_partition(&self.entries[index], topic, partition)?;

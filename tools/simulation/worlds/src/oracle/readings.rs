@@ -42,6 +42,8 @@ struct Cursor {
     role: Role,
     notice: Notice,
     commit: Commit,
+    /// The lowest offset in a request that has timed out, and that the coordinator may have carried out after later ones.
+    late_commit: Option<usize>,
     /// `true` if `position` follows a record of the current log, so that a commit without an error has to save it.
     has_polled: bool,
 }

@@ -167,7 +167,8 @@ impl Cursor {
     /// Expects the uncommitted records again, and allows those whose commit has no result.
     fn return_to_commit(&mut self, is_newest: bool) {
         self.unread = self.unread.min(self.commit.highest);
-        self.position = self.position.min(self.commit.lowest);
+        self.position =
+            self.position.min(self.commit.lowest).min(self.late_commit.unwrap_or(usize::MAX));
         self.is_floating = is_newest && !self.commit.has_start;
     }
 }

@@ -58,6 +58,14 @@ impl Readings<'_> {
         Ok(())
     }
 
+    /// Notes that a broker delays a request beyond its timeout. That can be a commit (docs/delivery.md, "Consumers").
+    pub fn allow_late_commit(&mut self) {
+        for cursor in self.cursors.iter_mut().flatten() {
+            let lowest = cursor.late_commit.unwrap_or(usize::MAX).min(cursor.commit.lowest);
+            cursor.late_commit = self.world.has(Feature::Group).then_some(lowest);
+        }
+    }
+
     fn check_result(&self, result: Result<(), Cause>) -> Verdict {
         let has_reason = match result {
             Ok(()) => self.has_offset_store(),

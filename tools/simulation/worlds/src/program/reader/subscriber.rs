@@ -8,7 +8,7 @@ use crate::oracle::readings::{Choice, Readings};
 use crate::task::Task;
 use crate::trace::trace;
 use crate::world::World;
-use kafka_edge::{Consumer, Event, Kafka, Next, Selection, Start};
+use kafka_edge::{Cause, Consumer, Event, Kafka, Next, Selection, Start};
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -200,7 +200,10 @@ impl<'d> Subscriber<'d> {
         }
         // The program sometimes loses interest in the result, as with a timeout.
         let is_dropped = !has_begun && self.commit_chance > 0 && self.dice.percent(10);
-        if result.is_some() || is_dropped {
+        if result == Some(Err(Cause::PartitionLost)) {
+            // docs/consuming.md, "Commit": poll again. The next partition of a key waits for this commit.
+            self.commit = Some(Commit { offsets: None, is_awaited: false, has_begun: false });
+        } else if result.is_some() || is_dropped {
             self.commit = None;
         }
         Ok(if result.is_some() || !has_begun { Polled::Handled } else { Polled::Nothing })
