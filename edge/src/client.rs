@@ -37,6 +37,7 @@ use crate::connection::login::Login;
 use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
 use crate::connection::sasl::Credentials;
+use crate::consumer::assignment::Assignment;
 use crate::consumer::request::ConsumerRequest;
 use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
@@ -133,7 +134,7 @@ impl Client<'_> {
     }
 
     fn start_consumer(&mut self, without_group: OffsetStore) {
-        self.consumer.start(if self.optional.group.is_some() {
+        self.consumer.assignment_mut().start(if self.optional.group.is_some() {
             OffsetStore::Group
         } else {
             without_group
@@ -323,12 +324,12 @@ impl Client<'_> {
     /// Returns a number that changes whenever the program gives the connections new work.
     fn work_counter(&self) -> u32 {
         (self.producer.sender().outcomes().accepted() as u32)
-            .wrapping_add(self.consumer.used().map_or(0, Consumer::work_counter))
+            .wrapping_add(self.consumer.used_assignment().map_or(0, Assignment::work_counter))
             .wrapping_add(self.cx.brokers.generation().into())
     }
 
     fn needs_topic(&self, topic: TopicId) -> bool {
-        self.consumer.used().is_some_and(|consumer| consumer.is_subscribed(topic))
+        self.consumer.used_assignment().is_some_and(|assignment| assignment.is_subscribed(topic))
             || self.member.needs_topic(topic)
             || self.producer.needs_topic(topic)
     }
@@ -338,7 +339,10 @@ impl Client<'_> {
         route.recognize(&mut self.cx, node);
         self.cx.brokers.insert(node, &route.advertised, &|node| {
             self.producer.sender().needs_broker(node)
-                || self.consumer.used().is_some_and(|consumer| consumer.needs_broker(node))
+                || self
+                    .consumer
+                    .used_assignment()
+                    .is_some_and(|assignment| assignment.routes().needs_broker(node))
                 || self.member.needs_broker(node)
         });
     }
@@ -372,8 +376,8 @@ impl Client<'_> {
     /// Lets all parts look for another broker, since this one cannot be reached.
     fn forget_broker(&mut self, node: Option<NodeId>) {
         self.producer.forget_broker(&mut self.cx, node);
-        if let Some(consumer) = self.consumer.used_mut() {
-            consumer.forget_broker(&mut self.cx, node);
+        if let Some(assignment) = self.consumer.used_assignment_mut() {
+            assignment.routes_mut().forget_broker(&mut self.cx, node);
         }
         self.member.forget_broker(&mut self.cx, node);
     }

@@ -1,99 +1,67 @@
-//! The consumer.
+//! The consumer. It has three parts, of which each uses only those before it:
 //!
-//! This file has its state. [`assignment`] decides which partitions it reads, [`requests`] what it asks a broker for, and
-//! [`position`] where it continues. Records pass through [`fetch`], [`batches`] and [`poll`], in a buffer for which [`sharing`]
-//! and [`pace`] have the rules. [`holds`] and [`seat`] track those that the program works on, [`commit`] takes its commits, and
-//! [`offsets`] passes them on. [`selection`] and [`key`] narrow a subscription to some partitions, [`seeking`] moves and changes them,
-//! [`events`] tells the program which it has, and [`ends`] tells when it is caught up.
+//! - the [`Assignment`] knows the subscriptions, their partitions, and the positions and commits in them;
+//! - the [`Collector`] owns the fetch buffer. It takes arriving batches, and hands their records out;
+//! - the [`Holds`] are the records that the program is working on.
+//!
+//! [`Consumer`] joins them. Toward the brokers, [`requests`] chooses what to ask for, and [`fetch`] writes Fetch requests and reads
+//! their responses. Toward the program, it has [`poll`], [`commit`] and [`seeking`].
 
-mod assignment;
+pub(crate) mod assignment;
 mod batch;
-mod batches;
 mod buffer;
+mod collector;
 pub(crate) mod commit;
 pub(crate) mod decompressor;
-mod ends;
-pub(crate) mod events;
 mod fetch;
 #[cfg(feature = "std")]
 mod fetch_session;
 pub(crate) mod handover;
 mod holds;
-mod key;
 pub(crate) mod lineage;
-pub(crate) mod offsets;
-mod pace;
 pub(crate) mod partition;
 mod poll;
-mod position;
 pub(crate) mod reader;
 pub(crate) mod received;
 pub(crate) mod request;
 pub(crate) mod requests;
+mod routes;
 pub(crate) mod seat;
 mod seeking;
 pub(crate) mod selection;
-mod sharing;
 pub(crate) mod subscription;
 mod table;
-mod usage;
+#[cfg(test)]
+mod tests;
+pub(crate) mod usage;
 
 use crate::base::ids::{ConnectionId, TopicId};
 use crate::base::managed::ManagedSlice;
-use crate::base::slots::{SlotMemory, Slots};
-use crate::base::time::Time;
-use crate::consumer::buffer::FetchBuffer;
+use crate::base::slots::SlotMemory;
+use crate::base::wakers::Interest;
+use crate::cluster::topics::TopicTag;
+use crate::consumer::assignment::Assignment;
+use crate::consumer::collector::Collector;
 use crate::consumer::decompressor::Decompressor;
 #[cfg(feature = "std")]
 use crate::consumer::fetch_session::FetchSessions;
-use crate::consumer::partition::AssignedPartition;
-use crate::consumer::reader::EarlierHolds;
-use crate::consumer::seat::Table;
+use crate::consumer::holds::Holds;
+use crate::consumer::lineage::Lineage;
+use crate::consumer::partition::{AssignedPartition, FetchState};
 use crate::consumer::subscription::Subscription;
-use crate::consumer::table::AssignedPartitions;
 use crate::context::Context;
-use kafka_codec::Uuid;
-use kafka_codec::record::BATCH_HEADER_LEN;
+use crate::status::cause::Cause;
 
 /// The version of Fetch from which in-sync followers serve consumers too (KIP-392).
 pub(crate) const FETCH_FROM_FOLLOWER: u8 = 11;
 
-/// The size of the smallest fetch buffer: a batch header, and the most that a record without a key takes before its value.
-const MIN_BUFFER_SIZE: usize = BATCH_HEADER_LEN + 31;
-
 /// The topics that the program subscribes to, its positions in their partitions, and the records that have arrived.
 pub(crate) struct Consumer<'d> {
-    settings: ConsumerSettings,
-    /// `None` until it is known whether there is a store.
-    offset_store: Option<OffsetStore>,
-    subscriptions: Slots<'d, TopicId, Subscription>,
-    partitions: AssignedPartitions<'d>,
-    buffer: FetchBuffer<'d>,
+    assignment: Assignment<'d>,
+    collector: Collector<'d>,
+    holds: Holds,
     #[cfg(feature = "std")]
     sessions: FetchSessions,
-    /// The connection that is writing to the buffer.
-    buffer_user: Option<ConnectionId>,
-    /// The time until which its response may wait for the program, although the buffer has room.
-    paced_until: Time,
-    /// `true` if that response has given the program a batch.
-    has_new_batches: bool,
-    /// `true` if the program has read most of the last response while it arrived, and that was full.
-    is_quick: bool,
-    /// The time at which the newest Fetch request was sent that has had a response.
-    ends_asked_at: Time,
-    /// Counts how often the program has moved a position or changed its partitions.
-    changes: u8,
-    /// The time at which revoked partitions are given up, even if the program has not finished their records.
-    grace_ends_at: Time,
-    earlier_holds: EarlierHolds,
-    /// The table of seats, once a follower on a device has had a record.
-    seats: Option<&'static Table>,
-    /// The rank of the partition whose offset the store has saved last, until it has synced.
-    saved_rank: u16,
-    /// `true` if the store may have offsets of partitions that their subscription has not chosen.
-    has_unchosen_offsets: bool,
-    /// Follows the partition of a key. A pointer, so that it is linked only if the program selects partitions.
-    key_reviewer: Option<fn(&mut Consumer<'_>, &mut Context<'_>, TopicId)>,
 }
 
 /// The settings of a consumer. Times are in milliseconds.
@@ -128,98 +96,57 @@ impl<'d> Consumer<'d> {
         partitions: SlotMemory<'d, AssignedPartition>,
     ) -> Self {
         Self {
-            settings,
-            offset_store: None,
-            subscriptions: Slots::new(subscriptions),
-            partitions: AssignedPartitions::new(partitions),
-            buffer: FetchBuffer::default(),
+            assignment: Assignment::new(&settings, subscriptions, partitions),
+            collector: Collector::new(&settings),
+            holds: Holds::default(),
             #[cfg(feature = "std")]
             sessions: FetchSessions::default(),
-            buffer_user: None,
-            paced_until: 0,
-            has_new_batches: false,
-            is_quick: false,
-            ends_asked_at: 0,
-            changes: 0,
-            grace_ends_at: 0,
-            earlier_holds: EarlierHolds::new(),
-            seats: None,
-            saved_rank: 0,
-            has_unchosen_offsets: false,
-            key_reviewer: None,
         }
     }
 
-    /// Starts the consumer, unless it has started already.
-    pub(crate) fn start(&mut self, offset_store: OffsetStore) {
-        self.offset_store.get_or_insert(offset_store);
+    pub(crate) fn assignment(&self) -> &Assignment<'d> {
+        &self.assignment
     }
 
-    pub(crate) fn is_started(&self) -> bool {
-        self.offset_store.is_some()
+    pub(crate) fn assignment_mut(&mut self) -> &mut Assignment<'d> {
+        &mut self.assignment
     }
 
-    pub(crate) fn uses_group(&self) -> bool {
-        self.offset_store == Some(OffsetStore::Group)
+    /// Returns the consumer, unless it [surely has no subscription](usage).
+    pub(crate) fn used(&self) -> Option<&Self> {
+        usage::is_marked().then_some(self)
     }
 
-    pub(crate) fn max_wait(&self) -> Time {
-        self.settings.max_wait.into()
+    /// Returns the assignment, unless it surely has no subscription.
+    pub(crate) fn used_assignment(&self) -> Option<&Assignment<'d>> {
+        usage::is_marked().then_some(&self.assignment)
     }
 
-    pub(crate) fn max_poll_interval(&self) -> Time {
-        self.settings.max_poll_interval.into()
+    pub(crate) fn used_assignment_mut(&mut self) -> Option<&mut Assignment<'d>> {
+        usage::is_marked().then_some(&mut self.assignment)
     }
 
-    pub(crate) fn is_subscribed(&self, topic: TopicId) -> bool {
-        self.subscriptions.get(topic).is_some()
+    /// Assigns the chosen partitions of a subscribed topic, which has at least `count`, unless a group does that.
+    pub(crate) fn assign_topic(&mut self, cx: &mut Context<'_>, topic: TopicId, count: i32) {
+        let has_holds = self.holds.has_holds(&self.assignment, topic);
+        self.assignment.assign_topic(cx, topic, count, has_holds);
     }
 
-    /// Returns `true` if the consumer chooses the partitions of a topic itself, and knows their stored offsets.
-    fn may_assign(&self, topic: TopicId) -> bool {
-        self.offset_store == Some(OffsetStore::Nowhere)
-            || self.subscriptions.get(topic).is_some_and(|known| known.is_restored)
-    }
-
-    /// Moves to another partition if the subscription to a topic is that of a key, and that is due.
-    fn review_choice(&mut self, cx: &mut Context<'_>, topic: TopicId) {
-        if let Some(review) = self.key_reviewer {
-            review(self, cx, topic);
+    /// Gives up all positions and records, since the cluster was replaced.
+    pub(crate) fn forget_cluster(&mut self, cx: &mut Context<'_>) {
+        self.assignment.forget_cluster(cx);
+        for topic in self.assignment.subscriptions.ids() {
+            self.collector.drop_records(&mut self.assignment, cx, topic);
         }
-    }
-
-    pub(crate) fn topics(&self) -> impl Iterator<Item = TopicId> {
-        self.subscriptions.iter().map(|(topic, _)| topic)
-    }
-
-    /// Returns the subscribed topic with this id. The search begins at the `last` one, since responses keep the order of requests.
-    pub(crate) fn topic_with_id(
-        &self,
-        cx: &Context<'_>,
-        id: Uuid,
-        last: TopicId,
-    ) -> Option<TopicId> {
-        let mut topics = self.subscriptions.ids_from(last);
-        topics.find(|topic| cx.topics.uuid(*topic) == id && self.is_subscribed(*topic))
-    }
-
-    /// Returns all partitions, sorted by their topics and indexes.
-    pub(crate) fn partitions(&self) -> impl Iterator<Item = &AssignedPartition> {
-        self.partitions.values()
-    }
-
-    pub(crate) fn partitions_of(&self, topic: TopicId) -> impl Iterator<Item = &AssignedPartition> {
-        self.partitions.of(topic)
     }
 
     /// Returns the largest size for the fetch buffer, as long as the consumer needs one and has none.
     pub(crate) fn wanted_memory(&self) -> Option<usize> {
-        let is_waiting = self.buffer.capacity() == 0 && self.topics().next().is_some();
-        is_waiting.then_some(MIN_BUFFER_SIZE.max(self.settings.buffer_size as usize))
+        self.collector.wanted_memory().filter(|_| self.assignment.topics().next().is_some())
     }
 
     pub(crate) fn set_memory(&mut self, memory: ManagedSlice<'d, u8>) {
-        self.buffer = FetchBuffer::new(memory);
+        self.collector.set_memory(memory);
     }
 
     /// Empties the fetch buffer, and reserves it as scratch memory for a connection. Returns `false` if it is not available.
@@ -229,31 +156,65 @@ impl<'d> Consumer<'d> {
         cx: &mut Context<'_>,
         connection: ConnectionId,
     ) -> bool {
-        if self.buffer.capacity() == 0 || self.buffer_user.is_some_and(|user| user != connection) {
-            // The response that has the buffer may wait for room.
-            self.subscriptions.ids().for_each(|topic| self.drop_records(cx, topic));
-            return false;
-        }
-        self.buffer.reset();
-        for subscription in self.subscriptions.values_mut() {
-            (subscription.cursor, subscription.long_record) = (None, None);
-        }
-        self.buffer_user = Some(connection);
-        true
+        self.collector.reserve_scratch(&mut self.assignment, cx, connection)
     }
 
-    pub(crate) fn scratch(&mut self) -> &mut [u8] {
-        self.buffer.memory()
-    }
-
-    /// Lends the scratch memory to a function that also changes the consumer.
-    pub(crate) fn with_scratch(&mut self, f: impl FnOnce(&mut Self, &[u8])) {
-        let mut buffer = core::mem::take(&mut self.buffer);
-        f(self, buffer.memory());
-        self.buffer = buffer;
+    /// Returns that memory, and the assignment to which its contents apply.
+    pub(crate) fn scratch(&mut self) -> (&mut [u8], &mut Assignment<'d>) {
+        (self.collector.scratch(), &mut self.assignment)
     }
 
     pub(crate) fn release_scratch(&mut self) {
-        self.buffer_user = None;
+        self.collector.release_scratch();
+    }
+
+    /// Begins again in the topics whose id has changed.
+    pub(crate) fn review_topic_ids(&mut self, cx: &mut Context<'_>) {
+        for topic in self.assignment.topics() {
+            if self.assignment.contradicts_hint(cx, topic)
+                && !self.assignment.awaits_topic_id(cx, topic)
+            {
+                cx.topics.invalidate(topic);
+                cx.wake(Interest::Network);
+            }
+        }
+        for topic in cx.topics.ids() {
+            let tag = cx.topics.tag(topic);
+            if tag != TopicTag::NONE && !self.assignment.contradicts_hint(cx, topic) {
+                self.retag(cx, topic, tag);
+            }
+        }
+    }
+
+    /// Gives the positions in a topic its tag, and begins again where they had another one.
+    fn retag(&mut self, cx: &mut Context<'_>, topic: TopicId, tag: TopicTag) {
+        for rank in self.assignment.partitions.ranks_of(topic) {
+            let Some(partition) = self
+                .assignment
+                .partitions
+                .at_mut(rank)
+                .filter(|known| known.lineage.topic() != tag)
+            else {
+                continue;
+            };
+            let id = partition.id();
+            let is_recreated = partition.lineage.topic() != TopicTag::NONE
+                && partition.state != FetchState::AwaitingCommitted;
+            partition.lineage = Lineage::new(tag, partition.lineage.leader_epoch());
+            if is_recreated {
+                self.collector.drop_records(&mut self.assignment, cx, topic);
+                self.assignment.restart(cx, id, 0, Cause::TopicRecreated);
+            }
+        }
+    }
+
+    /// Returns `true` if all subscriptions are caught up, and the program has processed their records.
+    pub(crate) fn is_settled(&self, cx: &Context<'_>) -> bool {
+        let has_place = self.assignment.offset_store() != Some(OffsetStore::Nowhere);
+        self.assignment.topics().all(|topic| {
+            self.assignment.is_caught_up(cx, topic)
+                && !self.holds.has_holds(&self.assignment, topic)
+        }) && !(has_place
+            && self.assignment.partitions().any(AssignedPartition::has_uncommitted_records))
     }
 }

@@ -180,7 +180,7 @@ impl<'d> Member<'d> {
     fn depart(&mut self, cx: &mut Context<'_>, consumer: &mut Consumer<'_>, reason: Departure) {
         self.departure = Some(reason);
         self.rejoin(cx, consumer);
-        consumer.end_grace();
+        consumer.assignment_mut().end_grace();
         cx.wake(Interest::Network);
     }
 
@@ -263,7 +263,7 @@ impl<'d> Member<'d> {
         self.stage = Stage::Stable;
         self.heartbeat_at = cx.now() + self.heartbeat_interval;
         self.session_ends_at = self.asked_at + self.session();
-        consumer.auto_commit_to_group();
+        consumer.assignment_mut().auto_commit_to_group();
         cx.wake(Interest::Network);
     }
 
@@ -300,7 +300,7 @@ impl<'d> Member<'d> {
     /// Gives up all partitions in good order, to join again. Heartbeats continue while the program finishes its work.
     fn rejoin(&mut self, cx: &mut Context<'_>, consumer: &mut Consumer<'_>) {
         self.is_reconciled = false;
-        consumer.revoke_all(cx);
+        consumer.assignment_mut().revoke_all(cx);
     }
 
     /// Notes that the coordinator has let the member go.
@@ -322,7 +322,7 @@ impl<'d> Member<'d> {
     fn handle_fenced(&mut self, cx: &mut Context<'_>, consumer: &mut Consumer<'_>) {
         self.stage = Stage::Unjoined;
         self.id.clear();
-        consumer.release_all(cx);
+        consumer.assignment_mut().release_all(cx);
     }
 
     /// Acts on the error code of a response from the coordinator, which can be [`ErrorCode::None`].
@@ -374,7 +374,7 @@ impl<'d> Member<'d> {
                     if self.protocol == Protocol::Consumer && self.stage != Stage::Leaving =>
                 {
                     self.stage = Stage::Unjoined;
-                    consumer.release_all(cx);
+                    consumer.assignment_mut().release_all(cx);
                 }
                 Remedy::Rejoin => self.handle_fenced(cx, consumer),
                 _ => {}

@@ -14,6 +14,7 @@ use crate::consumer::reader::Reader;
 use crate::consumer::request::{ConsumerRequest, MaxWait};
 use crate::consumer::selection::Selection;
 use crate::consumer::subscription::Start;
+use crate::consumer::usage;
 use crate::group::HEARTBEAT_INTERVAL;
 use crate::outbox::load_policy::LoadPolicy;
 use crate::producer::sender::readiness::Batches;
@@ -62,7 +63,7 @@ impl Client<'_> {
         let topic = self
             .begin_subscribe(name)
             .inspect_err(|cause| self.cx.raise(Scope::Subscribe, *cause))?;
-        let result = self.consumer.follow(&mut self.cx, topic, start);
+        let result = self.consumer.assignment_mut().follow(&mut self.cx, topic, start);
         self.end_follow(topic, result)
     }
 
@@ -94,7 +95,7 @@ impl Client<'_> {
 
     pub(crate) fn detach(&mut self, reader: &Reader) {
         if let Some(topic) = reader.topic() {
-            self.consumer.detach(&mut self.cx, topic);
+            self.consumer.assignment_mut().detach(&mut self.cx, topic);
         }
     }
 
@@ -113,7 +114,7 @@ impl Client<'_> {
             return Err(Cause::InvalidTopicName);
         }
         self.optional.consumer = Some(&HOOKS);
-        self.consumer.mark_used();
+        usage::mark();
         if let Some(hooks) = self.optional.store {
             (hooks.reclaim_topic)(self, name, false);
         }
@@ -128,7 +129,14 @@ impl Client<'_> {
         commits: Commits,
     ) -> Result<bool, Cause> {
         let is_member = self.has_group();
-        self.consumer.select(&mut self.cx, topic, selection, commits, is_member, hash_key)
+        self.consumer.assignment_mut().select(
+            &mut self.cx,
+            topic,
+            selection,
+            commits,
+            is_member,
+            hash_key,
+        )
     }
 
     /// Acts on the consumer's `result`, which is `true` if the subscription is new.
@@ -153,12 +161,12 @@ impl Client<'_> {
     /// Returns the topic with this name, if the program has subscribed to it.
     pub(crate) fn subscribed_topic(&self, name: &str) -> Option<TopicId> {
         let topic = self.cx.topics.find(&self.cx.strings, Fingerprint::of(name.as_bytes()));
-        topic.filter(|topic| self.consumer.is_subscribed(*topic))
+        topic.filter(|topic| self.consumer.assignment().is_subscribed(*topic))
     }
 
     /// Notes that the driver has stopped, so that records can arrive unnoticed.
     pub(crate) fn handle_stop(&mut self) {
-        self.consumer.forget_ends();
+        self.consumer.assignment_mut().forget_ends();
     }
 
     /// Moves memory from the producer to the consumer, once no records are in it.
@@ -179,11 +187,11 @@ fn review_topics(client: &mut Client<'_>) {
 /// Lets old metadata of a topic expire, and assigns its partitions.
 fn review_topic(client: &mut Client<'_>, topic: TopicId) {
     let Client { cx, consumer, member, .. } = client;
-    if consumer.is_subscribed(topic) || member.needs_topic(topic) {
+    if consumer.assignment().is_subscribed(topic) || member.needs_topic(topic) {
         let slack = if cx.topics.is_recalled(topic) {
             0
         } else {
-            cx.timing.metadata_slack(consumer.max_wait())
+            cx.timing.metadata_slack(consumer.assignment().max_wait())
         };
         if cx.clock.now() >= cx.topics.expires_at(topic).saturating_add(slack) {
             cx.topics.invalidate(topic);
@@ -227,7 +235,7 @@ fn poll_request(
         return None;
     }
     review_topics(client);
-    client.consumer.auto_commit_to_store(&mut client.cx);
+    client.consumer.assignment_mut().auto_commit_to_store(&mut client.cx);
     let node = route.node()?;
     if client.awaits_store(Some(node), Batches::All) && !route.owes_fetch(&client.cx) {
         return None;
@@ -256,7 +264,7 @@ fn max_wait(client: &Client<'_>, route: &Route, needed_at: Time) -> MaxWait {
             .unwrap_or(NEVER)
     };
     // Until the broker has responded, it may be the wrong one.
-    let limit = if route.cluster.is_some() { consumer.max_wait() } else { 0 };
+    let limit = if route.cluster.is_some() { consumer.assignment().max_wait() } else { 0 };
     // A member does not interrupt a request, so this is the longest that a record or a new partition waits.
     let limit = if client.has_group_connection { limit.min(HEARTBEAT_INTERVAL) } else { limit };
     let longest = limit.min(needed_at.min(produce_at).saturating_sub(cx.now()));
@@ -264,7 +272,7 @@ fn max_wait(client: &Client<'_>, route: &Route, needed_at: Time) -> MaxWait {
     let is_shared = match producer.sender().outcomes().accepted_in_run() {
         0 => cx.now() < STARTUP,
         // A member does not give its connection up for a record, since heartbeats keep its waits short.
-        _ => consumer.uses_group(),
+        _ => consumer.assignment().uses_group(),
     };
     let quiet =
         if is_shared || !producer.is_idle() { 0 } else { client.rhythm.quiet_time(cx.now()) };

@@ -74,8 +74,8 @@ impl<'d> Client<'d> {
 
     /// Lets the consumer read a topic, which had `count` partitions if the store has offsets in it.
     pub(crate) fn handle_offsets_restored(&mut self, topic: TopicId, count: Option<i32>) {
-        if let Some(consumer) = self.consumer.used_mut() {
-            consumer.end_restore(topic);
+        if let Some(assignment) = self.consumer.used_assignment_mut() {
+            assignment.end_restore(topic);
         }
         if let Some(hooks) = self.optional.consumer {
             // Partitions that were added since then are read from their oldest record on.

@@ -21,13 +21,15 @@ impl Client<'_> {
     pub(crate) fn poll_finish(&mut self) -> PowerOff {
         let (is_flushed, is_committed) = (
             self.poll_flush().is_some(),
-            self.consumer.used_mut().is_none_or(|consumer| consumer.poll_processed(&mut self.cx)),
+            self.consumer
+                .used_assignment_mut()
+                .is_none_or(|assignment| assignment.poll_processed(&mut self.cx)),
         );
         let is_at_risk = match self.producer.is_durable() {
             true => {
                 self.producer.outbox().has_unstored(self.producer.sender())
                     || self.journal.has_unsynced()
-                    || !is_committed && !self.consumer.uses_group()
+                    || !is_committed && !self.consumer.assignment().uses_group()
             }
             false => !self.producer.is_idle(),
         };

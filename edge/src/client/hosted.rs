@@ -27,7 +27,7 @@ impl Client<'_> {
 
     /// Has the offsets of processed records committed, without waiting for the interval.
     pub(crate) fn commit_processed(&mut self) {
-        self.consumer.poll_processed(&mut self.cx);
+        self.consumer.assignment_mut().poll_processed(&mut self.cx);
     }
 
     pub(crate) fn receipt(&self, ticket: Ticket) -> Option<Receipt> {

@@ -259,8 +259,8 @@ impl MetadataRequest {
                 let leader = NodeId::new(id);
                 self.current.has_leaderless |= leader.is_none();
                 client.cx.topics.set_leader(topic, index, leader);
-                if let Some(consumer) = client.consumer.used_mut() {
-                    consumer.set_leader(topic, index, leader);
+                if let Some(assignment) = client.consumer.used_assignment_mut() {
+                    assignment.routes_mut().set_leader(topic, index, leader);
                 }
                 client.producer.set_leader(
                     &mut client.cx,
@@ -272,15 +272,22 @@ impl MetadataRequest {
             }
             EventKind::I32(MetadataResponsePartition::leader_epoch, epoch) => {
                 client.producer.sender_mut().set_leader_epoch(topic, index, epoch);
-                if let Some(consumer) = client.consumer.used_mut() {
-                    consumer.set_leader_epoch(topic, index, epoch);
+                if let Some(assignment) = client.consumer.used_assignment_mut() {
+                    assignment.routes_mut().set_leader_epoch(topic, index, epoch);
                 }
             }
             EventKind::I32(MetadataResponsePartition::isr_nodes, id)
                 if self.prefers_local_replica =>
             {
-                if let Some((node, consumer)) = NodeId::new(id).zip(client.consumer.used_mut()) {
-                    consumer.add_replica(topic, index, node, route.node() == Some(node));
+                if let Some((node, assignment)) =
+                    NodeId::new(id).zip(client.consumer.used_assignment_mut())
+                {
+                    assignment.routes_mut().add_replica(
+                        topic,
+                        index,
+                        node,
+                        route.node() == Some(node),
+                    );
                 }
             }
             EventKind::ArrayEnd(field) if field == MetadataResponseTopic::partitions => {
@@ -310,8 +317,10 @@ impl MetadataRequest {
         let ListedTopic { error, partition_count: count, has_leaderless, sticky, .. } =
             core::mem::take(&mut self.current);
         let error = ErrorCode::from_code(error);
-        self.has_subscribed |=
-            client.consumer.used().is_some_and(|consumer| consumer.is_subscribed(topic));
+        self.has_subscribed |= client
+            .consumer
+            .used_assignment()
+            .is_some_and(|assignment| assignment.is_subscribed(topic));
         client.producer.handle_metadata(&mut client.cx, topic, count, &sticky);
         if error == ErrorCode::None && count > 0 {
             if client.cx.topics.partition_count(topic) != count {
@@ -320,10 +329,10 @@ impl MetadataRequest {
             let expires_at = client.cx.now() + client.cx.timing.metadata_max_age();
             client.cx.topics.set_partition_count(topic, count, expires_at);
             self.has_topics = true;
-            if let Some((hooks, consumer)) =
-                client.optional.consumer.zip(client.consumer.used_mut())
+            if let Some((hooks, assignment)) =
+                client.optional.consumer.zip(client.consumer.used_assignment_mut())
             {
-                consumer.handle_metadata(&mut client.cx, topic, count);
+                assignment.handle_metadata(&mut client.cx, topic, count);
                 (hooks.assign_topic)(client, topic, count);
             }
         }
@@ -332,7 +341,9 @@ impl MetadataRequest {
         // The metadata is refreshed again once there is a producer id.
         let awaits_id = !cx.random.is_distinct() && count > 1 && !has_leaderless;
         let lacks_leader = !awaits_id && producer.lacks_leader(topic)
-            || consumer.used().is_some_and(|consumer| consumer.lacks_leader(topic, count));
+            || consumer
+                .used_assignment()
+                .is_some_and(|assignment| assignment.lacks_leader(topic, count));
         let error = match error {
             ErrorCode::None if count <= 0 || lacks_leader && has_leaderless => {
                 ErrorCode::LeaderNotAvailable

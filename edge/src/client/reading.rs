@@ -1,8 +1,8 @@
 //! The calls of the program's consumers and followers.
 
 use crate::client::Client;
+use crate::consumer::assignment::events::PolledEvent;
 use crate::consumer::commit::Done;
-use crate::consumer::events::PolledEvent;
 use crate::consumer::reader::Reader;
 use crate::consumer::received::Polled;
 use crate::consumer::selection::Selection;
@@ -43,8 +43,10 @@ impl Client<'_> {
         out: &mut [u8],
     ) -> Option<Option<PolledEvent>> {
         let (topic, polled) = (reader.topic()?, self.poll_event(reader, out));
-        (polled.is_some() || self.is_caught_up(reader) || self.consumer.awaits_commit(topic))
-            .then_some(polled)
+        (polled.is_some()
+            || self.is_caught_up(reader)
+            || self.consumer.assignment().awaits_commit(topic))
+        .then_some(polled)
     }
 
     /// Copies the next chunk of a long record to `out`, if it has arrived, and returns its size.
@@ -96,23 +98,25 @@ impl Client<'_> {
     }
 
     pub(crate) fn is_caught_up(&self, reader: &Reader) -> bool {
-        reader.topic().is_some_and(|topic| self.consumer.is_caught_up(&self.cx, topic))
+        reader.topic().is_some_and(|topic| self.consumer.assignment().is_caught_up(&self.cx, topic))
     }
 
     /// Returns the partition of a topic that the client reads after `last`, or the first one.
     pub(crate) fn next_partition(&self, reader: &Reader, last: Option<i32>) -> Option<i32> {
-        self.consumer.next_partition(reader.topic()?, last.unwrap_or(-1).checked_add(1)?)
+        self.consumer
+            .assignment()
+            .next_partition(reader.topic()?, last.unwrap_or(-1).checked_add(1)?)
     }
 
     pub(crate) fn position(&self, reader: &Reader, index: i32) -> Option<i64> {
-        self.consumer.position(reader.topic()?, index)
+        self.consumer.assignment().position(reader.topic()?, index)
     }
 
     pub(crate) fn partition_lag(&self, reader: &Reader, index: i32) -> Option<u64> {
-        self.consumer.partition_lag(reader.topic()?, index)
+        self.consumer.assignment().partition_lag(reader.topic()?, index)
     }
 
     pub(crate) fn lag(&self, reader: &Reader) -> Option<u64> {
-        self.consumer.lag(&self.cx, reader.topic()?)
+        self.consumer.assignment().lag(&self.cx, reader.topic()?)
     }
 }

@@ -1,19 +1,153 @@
-//! Decides which partitions the consumer reads, and from which brokers.
+//! Decides which partitions the consumer reads.
+//!
+//! [`position`] finds where it continues in them, [`offsets`] tracks their commits, and [`ends`] tells how far they are read.
+//! [`key`] follows the partition of a key, and [`events`] tells the program of changes.
 
-use crate::base::ids::{NodeId, TopicId};
+mod ends;
+pub(crate) mod events;
+mod key;
+pub(crate) mod offsets;
+mod position;
+
+use crate::base::ids::TopicId;
+use crate::base::slots::{SlotMemory, Slots};
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::consumer::partition::{
     AssignedPartition, Commits, EARLIEST, FetchState, Notice, Ownership, UNKNOWN_INDEX,
 };
+use crate::consumer::selection::{Partitions, Selection};
 use crate::consumer::subscription::{Choice, Loss, Start, StartAt, Subscription};
-use crate::consumer::{Consumer, OffsetStore};
+use crate::consumer::table::AssignedPartitions;
+use crate::consumer::{ConsumerSettings, OffsetStore};
 use crate::context::Context;
 use crate::status::cause::{Cause, Limit, SelectionFault};
 use crate::status::problems::Scope;
-use kafka_codec::ErrorCode;
+use kafka_codec::{ErrorCode, Uuid};
 
-impl Consumer<'_> {
+/// The subscriptions, and the partitions that the consumer reads for them.
+pub(crate) struct Assignment<'d> {
+    pub(super) subscriptions: Slots<'d, TopicId, Subscription>,
+    pub(super) partitions: AssignedPartitions<'d>,
+    /// `None` until it is known whether there is a store.
+    offset_store: Option<OffsetStore>,
+    max_wait: u32,
+    commit_interval: u32,
+    max_poll_interval: u32,
+    /// The time at which revoked partitions are given up, even if the program has not finished their records.
+    grace_ends_at: Time,
+    /// The time at which the newest Fetch request was sent that has had a response.
+    ends_asked_at: Time,
+    /// The rank of the partition whose offset the store has saved last, until it has synced.
+    saved_rank: u16,
+    /// `true` if the store may have offsets of partitions that their subscription has not chosen.
+    has_unchosen_offsets: bool,
+    /// Counts how often the program has moved a position or changed its partitions.
+    changes: u8,
+    /// Follows the partition of a key. A pointer, so that it is linked only if the program selects partitions.
+    key_reviewer: Option<fn(&mut Assignment<'_>, &mut Context<'_>, TopicId, has_holds: bool)>,
+}
+
+impl<'d> Assignment<'d> {
+    pub(super) fn new(
+        settings: &ConsumerSettings,
+        subscriptions: SlotMemory<'d, Subscription>,
+        partitions: SlotMemory<'d, AssignedPartition>,
+    ) -> Self {
+        Self {
+            subscriptions: Slots::new(subscriptions),
+            partitions: AssignedPartitions::new(partitions),
+            offset_store: None,
+            max_wait: settings.max_wait,
+            commit_interval: settings.commit_interval,
+            max_poll_interval: settings.max_poll_interval,
+            grace_ends_at: 0,
+            ends_asked_at: 0,
+            saved_rank: 0,
+            has_unchosen_offsets: false,
+            changes: 0,
+            key_reviewer: None,
+        }
+    }
+
+    pub(super) fn offset_store(&self) -> Option<OffsetStore> {
+        self.offset_store
+    }
+
+    /// Starts the consumer, unless it has started already.
+    pub(crate) fn start(&mut self, offset_store: OffsetStore) {
+        self.offset_store.get_or_insert(offset_store);
+    }
+
+    pub(crate) fn is_started(&self) -> bool {
+        self.offset_store.is_some()
+    }
+
+    pub(crate) fn uses_group(&self) -> bool {
+        self.offset_store == Some(OffsetStore::Group)
+    }
+
+    pub(crate) fn max_wait(&self) -> Time {
+        self.max_wait.into()
+    }
+
+    pub(crate) fn max_poll_interval(&self) -> Time {
+        self.max_poll_interval.into()
+    }
+
+    pub(crate) fn is_subscribed(&self, topic: TopicId) -> bool {
+        self.subscriptions.get(topic).is_some()
+    }
+
+    /// Returns `true` if the consumer chooses the partitions of a topic itself, and knows their stored offsets.
+    pub(super) fn may_assign(&self, topic: TopicId) -> bool {
+        self.offset_store == Some(OffsetStore::Nowhere)
+            || self.subscriptions.get(topic).is_some_and(|known| known.is_restored)
+    }
+
+    pub(crate) fn topics(&self) -> impl Iterator<Item = TopicId> {
+        self.subscriptions.iter().map(|(topic, _)| topic)
+    }
+
+    /// Returns the subscribed topic with this id. The search begins at the `last` one, since responses keep the order of requests.
+    pub(crate) fn topic_with_id(
+        &self,
+        cx: &Context<'_>,
+        id: Uuid,
+        last: TopicId,
+    ) -> Option<TopicId> {
+        let mut topics = self.subscriptions.ids_from(last);
+        topics.find(|topic| cx.topics.uuid(*topic) == id && self.is_subscribed(*topic))
+    }
+
+    /// Returns all partitions, sorted by their topics and indexes.
+    pub(crate) fn partitions(&self) -> impl Iterator<Item = &AssignedPartition> {
+        self.partitions.values()
+    }
+
+    pub(crate) fn partitions_of(&self, topic: TopicId) -> impl Iterator<Item = &AssignedPartition> {
+        self.partitions.of(topic)
+    }
+
+    /// Notes that the program has moved a position or changed its partitions.
+    pub(super) fn note_change(&mut self) {
+        self.changes = self.changes.wrapping_add(1);
+    }
+
+    /// Returns a number that changes whenever the program wants other records.
+    pub(crate) fn work_counter(&self) -> u32 {
+        self.topics().count() as u32 + u32::from(self.changes)
+    }
+
+    /// Returns the partitions, for questions about their brokers.
+    pub(crate) fn routes(&self) -> &AssignedPartitions<'d> {
+        &self.partitions
+    }
+
+    pub(crate) fn routes_mut(&mut self) -> &mut AssignedPartitions<'d> {
+        &mut self.partitions
+    }
+
     /// Subscribes to all partitions of a topic, with automatic commits. Returns `false` if the consumer is subscribed to them already.
     pub(crate) fn follow(
         &mut self,
@@ -33,11 +167,77 @@ impl Consumer<'_> {
         Ok(true)
     }
 
+    /// Subscribes to the chosen partitions of a topic, which take their slots at once. Returns `false` if the consumer is subscribed
+    /// to them already. `hash_of` is the producer's hash of keys.
+    pub(crate) fn select(
+        &mut self,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+        selection: &Selection<'_>,
+        commits: Commits,
+        is_member: bool,
+        hash_of: fn(&[u8]) -> i32,
+    ) -> Result<bool, Cause> {
+        selection.check(is_member).map_err(Cause::Selection)?;
+        let (choice, indexes) = match selection.partitions {
+            Partitions::All => (Choice::All, [].as_slice()),
+            Partitions::Listed(list) => (Choice::Listed, list),
+            Partitions::OfKey(key) => {
+                (Choice::Key { hash: hash_of(key), count: 0 }, [UNKNOWN_INDEX].as_slice())
+            }
+        };
+        if let Some(known) = self.subscriptions.get(topic) {
+            let is_same = match (known.choice, choice) {
+                (Choice::Key { hash: old, .. }, Choice::Key { hash: new, .. }) => old == new,
+                (Choice::Listed, Choice::Listed) => self.has_exactly(topic, indexes),
+                (old, new) => old == new,
+            };
+            return if known.commits != commits {
+                Err(Cause::Selection(SelectionFault::InUse))
+            } else if is_same {
+                Ok(false)
+            } else {
+                Err(Cause::Selection(SelectionFault::Conflict))
+            };
+        }
+        // The other subscriptions of a member may give their slots up.
+        let slots =
+            if is_member { self.partitions.capacity() } else { self.partitions.vacancies() };
+        if commits == Commits::Manual && slots == 0 {
+            return Err(Cause::Limit(Limit::ConsumerPartitions));
+        }
+        for &index in indexes {
+            if self.partitions.find_mut(topic, index).is_none()
+                && self.partitions.add(topic, index, selection.start.position(), commits).is_none()
+            {
+                self.partitions.remove_if(cx, |known| known.topic() == topic);
+                return Err(Cause::Limit(Limit::ConsumerPartitions));
+            }
+        }
+        self.key_reviewer =
+            Some(|assignment, cx, topic, has_holds| assignment.review_key(cx, topic, has_holds));
+        self.subscriptions.insert(topic, Subscription::new(choice, selection.start, commits));
+        cx.topics.invalidate(topic);
+        Ok(true)
+    }
+
+    /// Returns `true` if these partitions of a topic have slots, and no others.
+    fn has_exactly(&self, topic: TopicId, indexes: &[i32]) -> bool {
+        indexes.iter().all(|index| self.partitions.find(topic, *index).is_some())
+            && self.partitions.of(topic).all(|known| indexes.contains(&known.index()))
+    }
+
     /// Assigns the chosen partitions of a subscribed topic, which has at least `count`, unless a group does that.
     ///
     /// If all are chosen and there are too few slots from the start, the program gets no records of the topic. If partitions are
     /// added later, it continues without those.
-    pub(crate) fn assign_topic(&mut self, cx: &mut Context<'_>, topic: TopicId, count: i32) {
+    pub(super) fn assign_topic(
+        &mut self,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+        count: i32,
+        has_holds: bool,
+    ) {
         let (may_assign, is_in_doubt) = (self.may_assign(topic), self.contradicts_hint(cx, topic));
         let Some(subscription) = self.subscriptions.get_mut(topic) else { return };
         // This runs before each Fetch request, so the program learns of a partition before its records.
@@ -52,7 +252,7 @@ impl Consumer<'_> {
                 // The hint can be of an earlier topic with more partitions, so only a broker moves the key.
                 cx.topics.invalidate(topic);
             }
-            return self.review_choice(cx, topic);
+            return self.review_choice(cx, topic, has_holds);
         }
         if !may_assign || count <= subscription.partition_count.unwrap_or(0) {
             return;
@@ -71,6 +271,33 @@ impl Consumer<'_> {
         if let Some(subscription) = self.subscriptions.get_mut(topic) {
             subscription.partition_count = Some(count);
         }
+    }
+
+    /// Replaces the partitions of a subscribed topic with these, for which there must be slots.
+    pub(super) fn assign_listed(&mut self, cx: &mut Context<'_>, topic: TopicId, indexes: &[i32]) {
+        let Some(subscription) = self.subscriptions.get_mut(topic) else { return };
+        subscription.choice = Choice::Listed;
+        let (position, commits) = (subscription.start.position(), subscription.commits);
+        self.partitions.update(topic, |partition| partition.ownership = Ownership::Unconfirmed);
+        for &index in indexes {
+            if let Some(kept) = self.partitions.find_mut(topic, index) {
+                kept.ownership = Ownership::Owned;
+            }
+        }
+        let is_left = |known: &AssignedPartition| known.ownership == Ownership::Unconfirmed;
+        self.has_unchosen_offsets |=
+            self.partitions.of(topic).any(|known| is_left(known) && known.key.is_some());
+        self.partitions.remove_if(cx, is_left);
+        for &index in indexes {
+            if self.partitions.find(topic, index).is_none()
+                && let Some(added) = self.partitions.add(topic, index, position, commits)
+            {
+                added.wants_commit = true;
+                cx.topics.invalidate(topic);
+            }
+        }
+        cx.resolve(Scope::Assign(topic));
+        cx.wake(Interest::Store);
     }
 
     fn add_partition(
@@ -178,7 +405,7 @@ impl Consumer<'_> {
     }
 
     /// Gives up all positions, since the cluster was replaced.
-    pub(crate) fn forget_cluster(&mut self, cx: &mut Context<'_>) {
+    pub(super) fn forget_cluster(&mut self, cx: &mut Context<'_>) {
         self.note_losses(&|_| true);
         let choice_of =
             |topic| self.subscriptions.get(topic).map(|known| (known.choice, known.start));
@@ -195,7 +422,6 @@ impl Consumer<'_> {
             }
         }
         for topic in self.subscriptions.ids() {
-            self.drop_records(cx, topic);
             cx.resolve(Scope::Assign(topic));
         }
         for subscription in self.subscriptions.values_mut() {
@@ -204,75 +430,6 @@ impl Consumer<'_> {
                 *count = 0;
             }
         }
-    }
-
-    pub(crate) fn set_leader(&mut self, topic: TopicId, index: i32, leader: Option<NodeId>) {
-        if let Some(partition) = self.partitions.find_mut(topic, index) {
-            (partition.leader, partition.read_replica) = (leader, leader);
-            partition.followers = [None; 2];
-        }
-    }
-
-    pub(crate) fn set_leader_epoch(&mut self, topic: TopicId, index: i32, epoch: i32) {
-        if let Some(partition) = self.partitions.find_mut(topic, index)
-            && partition.leader_epoch != epoch
-        {
-            // The response to a request in flight would be taken for one of this epoch.
-            (partition.leader_epoch, partition.requested_by) = (epoch, None);
-            // An election explains why a follower has refused a request.
-            partition.leader_requests = 0;
-        }
-    }
-
-    /// Notes an in-sync replica of a partition, and reads from it if it `is_connected` and no follower has refused lately.
-    pub(crate) fn add_replica(
-        &mut self,
-        topic: TopicId,
-        index: i32,
-        node: NodeId,
-        is_connected: bool,
-    ) {
-        let Some(partition) = self.partitions.find_mut(topic, index) else { return };
-        if is_connected && partition.leader_requests == 0 {
-            partition.read_replica = Some(node);
-        }
-        if partition.leader != Some(node)
-            && let Some(free) = partition.followers.iter_mut().find(|slot| slot.is_none())
-        {
-            *free = Some(node);
-        }
-    }
-
-    /// Reads from the broker that the only connection has reached, wherever that is known to be in sync.
-    // Inlining this takes more flash.
-    #[inline(never)]
-    pub(crate) fn prefer_replica(&mut self, node: NodeId) {
-        let may_move =
-            |known: &AssignedPartition| known.leader.is_some() && known.leader_requests == 0;
-        for partition in self.partitions.values_mut().filter(|known| may_move(known)) {
-            if partition.leader == Some(node) || partition.followers.contains(&Some(node)) {
-                partition.read_replica = Some(node);
-            }
-        }
-    }
-
-    /// Stops using a broker, since it cannot be reached.
-    pub(crate) fn forget_broker(&mut self, cx: &mut Context<'_>, node: Option<NodeId>) {
-        for partition in
-            self.partitions.values_mut().filter(|known| node.is_some() && known.uses(node))
-        {
-            (partition.leader, partition.read_replica) = (None, None);
-            partition.back_off(cx);
-        }
-    }
-
-    /// Returns `true` if the next request of a partition goes to a broker.
-    pub(crate) fn has_work_at(&self, node: NodeId) -> bool {
-        self.partitions().any(|known| known.broker() == Some(node))
-    }
-
-    pub(crate) fn needs_broker(&self, node: NodeId) -> bool {
-        self.partitions().any(|known| known.uses(Some(node)))
     }
 
     /// Ends a Metadata response for a topic with `count` partitions. A topic that was recreated can have fewer than before.

@@ -28,11 +28,15 @@ impl Consumer<'_> {
     pub(crate) fn poll_done(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<Done> {
         let Some(topic) = reader.topic() else { return Some(Done::Committed) };
         self.mark_processed(cx, reader);
-        let has_place = !matches!(self.offset_store, None | Some(OffsetStore::Nowhere));
-        if has_place && (!self.poll_committed(cx, topic) || self.has_earlier_hold(reader, topic)) {
+        let has_place =
+            !matches!(self.assignment.offset_store(), None | Some(OffsetStore::Nowhere));
+        if has_place
+            && (!self.poll_committed(cx, topic)
+                || self.holds.has_earlier_hold(&self.assignment, reader, topic))
+        {
             return None;
         }
-        Some(match self.subscriptions.get_mut(topic)?.report_loss() {
+        Some(match self.assignment.subscriptions.get_mut(topic)?.report_loss() {
             Loss::None => {
                 cx.resolve(Scope::Done(topic));
                 Done::Committed
@@ -53,9 +57,9 @@ impl Consumer<'_> {
         offsets: Option<&[(i32, i64)]>,
     ) -> Option<Result<(), Cause>> {
         let topic = reader.topic()?;
-        if self.offset_store? == OffsetStore::Nowhere {
+        if self.assignment.offset_store()? == OffsetStore::Nowhere {
             return Some(Err(Cause::NoOffsetStore));
-        } else if self.subscriptions.get_mut(topic)?.report_loss() != Loss::None {
+        } else if self.assignment.subscriptions.get_mut(topic)?.report_loss() != Loss::None {
             return Some(Err(Cause::PartitionLost));
         }
         match offsets {
@@ -66,17 +70,19 @@ impl Consumer<'_> {
                 }
             }
         }
-        let refusal = core::mem::take(&mut self.subscriptions.get_mut(topic)?.commit_error);
+        let refusal =
+            core::mem::take(&mut self.assignment.subscriptions.get_mut(topic)?.commit_error);
         if self.poll_committed(cx, topic) {
             return Some(Ok(()));
         }
-        if !self.uses_group() {
+        if !self.assignment.uses_group() {
             let mut problems = cx.problems.iter();
             let failure =
                 problems.find(|(scope, _)| matches!(scope, Scope::Store | Scope::StoredOffsets));
             return failure.map(|(_, cause)| Err(cause));
         }
-        let is_failing = self.partitions.of(topic).any(|known| known.commit_failures > 0);
+        let is_failing =
+            self.assignment.partitions.of(topic).any(|known| known.commit_failures > 0);
         (is_failing && refusal != 0).then(|| Err(Cause::Refused(ErrorCode::from_code(refusal))))
     }
 
@@ -85,7 +91,7 @@ impl Consumer<'_> {
     /// The response blocks the connection until the program reads on, and the program does not while it waits.
     pub(crate) fn give_way_to_commit(&mut self, request: &ConsumerRequest) -> bool {
         let gives_way = self.gives_way_to_commit();
-        for partition in self.partitions.values_mut() {
+        for partition in self.assignment.partitions.values_mut() {
             partition.requested_by.take_if(|user| gives_way && *user == request.connection);
         }
         gives_way
@@ -93,22 +99,22 @@ impl Consumer<'_> {
 
     /// Returns `true` if a new Fetch response on a connection would find no room, and be dropped for a commit at once.
     pub(crate) fn would_drop_response(&self, connection: ConnectionId) -> bool {
-        self.buffer_user.is_some_and(|user| user != connection) && self.gives_way_to_commit()
+        self.collector.is_taken_by_other(connection) && self.gives_way_to_commit()
     }
 
     fn gives_way_to_commit(&self) -> bool {
         let is_awaited =
             |known: &AssignedPartition| known.commits() == Commits::Manual && known.needs_commit();
-        self.uses_group()
+        self.assignment.uses_group()
             // The program is in the middle of such a batch.
-            && self.buffer.arrival() != Arrival::Streaming
-            && self.partitions().any(is_awaited)
+            && self.collector.buffer().arrival() != Arrival::Streaming
+            && self.assignment.partitions().any(is_awaited)
     }
 
     /// Makes the positions in a topic the offsets to commit.
     fn choose_positions(&mut self, cx: &mut Context<'_>, reader: &Reader, topic: TopicId) {
         self.mark_processed(cx, reader);
-        self.partitions.update(topic, |partition| {
+        self.assignment.partitions.update(topic, |partition| {
             if partition.position >= 0 {
                 partition.commit_limit = Offset::new(partition.position);
             }
@@ -121,13 +127,14 @@ impl Consumer<'_> {
         topic: TopicId,
         offsets: &[(i32, i64)],
     ) -> Result<(), SelectionFault> {
-        let long_record = self.subscriptions.get(topic).and_then(|known| known.long_record);
+        let long_record =
+            self.assignment.subscriptions.get(topic).and_then(|known| known.long_record);
         for &(index, offset) in offsets {
             if index < 0 || offset < 0 {
                 return Err(SelectionFault::Negative);
             }
             let partition =
-                self.partitions.find(topic, index).ok_or(SelectionFault::NotAssigned)?;
+                self.assignment.partitions.find(topic, index).ok_or(SelectionFault::NotAssigned)?;
             // The position passes a long record only at its end.
             let long_record = long_record.filter(|long| long.partition == partition.id());
             if offset > long_record.map_or(partition.position, |long| long.offset.saturating_add(1))
@@ -136,7 +143,7 @@ impl Consumer<'_> {
             }
         }
         for &(index, offset) in offsets {
-            if let Some(partition) = self.partitions.find_mut(topic, index) {
+            if let Some(partition) = self.assignment.partitions.find_mut(topic, index) {
                 partition.commit_limit = Offset::new(offset);
             }
         }
@@ -146,7 +153,7 @@ impl Consumer<'_> {
     /// Has the processed records of a topic committed. Returns `true` once they are.
     fn poll_committed(&mut self, cx: &mut Context<'_>, topic: TopicId) -> bool {
         let mut is_committed = true;
-        self.partitions.update(topic, |partition| {
+        self.assignment.partitions.update(topic, |partition| {
             is_committed &= partition.sought.is_none();
             if partition.needs_commit() {
                 (partition.wants_commit, is_committed) = (true, false);
@@ -154,7 +161,7 @@ impl Consumer<'_> {
         });
         if !is_committed {
             // `Steps` does not sleep while the store may have work.
-            if !self.uses_group() {
+            if !self.assignment.uses_group() {
                 cx.wake(Interest::Store);
             }
             cx.wake(Interest::Network);

@@ -4,7 +4,6 @@ use crate::base::ids::{NodeId, TopicId};
 use crate::base::time::Time;
 use crate::cluster::profile::FETCH_WITH_IDS;
 use crate::connection::request::{Api, RequestWriter};
-use crate::consumer::partition::{AssignedPartition, Kind};
 use crate::consumer::request::{ConsumerRequest, MaxWait};
 use crate::consumer::{Consumer, FETCH_FROM_FOLLOWER};
 use crate::context::Context;
@@ -12,8 +11,8 @@ use kafka_codec::api::fetch::{
     AbortedTransaction, FetchPartition, FetchRequest, FetchResponse, FetchTopic,
     FetchableTopicResponse, PartitionData,
 };
-use kafka_codec::pinned::{self, StrBytes};
-use kafka_codec::{ErrorCode, EventKind, compose};
+use kafka_codec::pinned::StrBytes;
+use kafka_codec::{ErrorCode, EventKind, compose, pinned};
 
 /// The longest wait of a request that leaves out a topic, which the program may poll at any time.
 const MAX_PARTIAL_WAIT: Time = 10_000;
@@ -37,22 +36,6 @@ const fn api<const FIRST: u8, const LAST: u8>() -> Api<FetchRequest<'static>, FI
 }
 
 impl Consumer<'_> {
-    /// Returns the topics of a request with their partitions, both in the order of their turns.
-    pub(super) fn requested(
-        &self,
-        request: &ConsumerRequest,
-    ) -> impl Iterator<Item = (TopicId, impl Iterator<Item = &AssignedPartition>)> {
-        let partitions = move |topic| {
-            let ranks = self.partitions.ranks_from(topic, request.first);
-            ranks
-                .filter_map(|rank| self.partitions.at(rank))
-                .filter(|known| request.includes(known) && known.is_listed)
-        };
-        (self.subscriptions.ids_from(request.topic))
-            .filter(move |topic| partitions(*topic).next().is_some())
-            .map(move |topic| (topic, partitions(topic)))
-    }
-
     pub(super) fn write_fetch(
         &mut self,
         cx: &Context<'_>,
@@ -62,24 +45,25 @@ impl Consumer<'_> {
         out: &mut RequestWriter<'_>,
     ) {
         let max_wait_ms = self.wait(cx, request, node, max_wait) as i32;
-        let max_bytes = self.fetch_size() as i32;
+        let max_bytes = self.collector.fetch_size() as i32;
         let (session_id, session_epoch) =
             self.begin_session(request, node, out).unwrap_or(NO_SESSION);
-        let topics = pinned::from_iter(self.requested(request).map(|(topic, partitions)| {
-            let partitions = pinned::from_iter(partitions.map(|partition| {
-                compose!(FetchPartition {
-                    partition: partition.index(),
-                    current_leader_epoch: partition.leader_epoch,
-                    fetch_offset: partition.fetch_offset(),
-                    partition_max_bytes: max_bytes,
+        let topics =
+            pinned::from_iter(self.assignment.requested(request).map(|(topic, partitions)| {
+                let partitions = pinned::from_iter(partitions.map(|partition| {
+                    compose!(FetchPartition {
+                        partition: partition.index(),
+                        current_leader_epoch: partition.leader_epoch,
+                        fetch_offset: partition.fetch_offset(),
+                        partition_max_bytes: max_bytes,
+                    })
+                }));
+                compose!(FetchTopic {
+                    topic: StrBytes(cx.topic_name(topic)),
+                    topic_id: cx.topics.uuid(topic),
+                    partitions,
                 })
             }));
-            compose!(FetchTopic {
-                topic: StrBytes(cx.topic_name(topic)),
-                topic_id: cx.topics.uuid(topic),
-                partitions,
-            })
-        }));
         let body = compose!(FetchRequest {
             max_wait_ms,
             min_bytes: 1,
@@ -96,15 +80,6 @@ impl Consumer<'_> {
         }
     }
 
-    /// Returns `true` if a partition of a topic is about to get its first response, and records of others could come before that.
-    pub(super) fn lacks_ends(&self, topic: TopicId) -> bool {
-        self.partitions.ranks_of(topic).len() > 1
-            && self
-                .partitions
-                .of(topic)
-                .any(|known| known.end.is_none() && known.leader.is_some() && known.failures == 0)
-    }
-
     /// Returns the time for which a broker may wait. That holds up its partitions that the request does not have.
     fn wait(
         &self,
@@ -116,16 +91,21 @@ impl Consumer<'_> {
         if request.seeks_end {
             return 0;
         }
-        let left_out =
-            self.partitions().filter(|known| known.uses(Some(node)) && !request.includes(known));
+        let left_out = self
+            .assignment
+            .partitions()
+            .filter(|known| known.uses(Some(node)) && !request.includes(known));
         // The longer the program has left a topic unread, the less it minds.
-        let shortest = left_out.map(|known| self.neglected_for(cx, known.topic())).min();
+        let shortest = left_out
+            .map(|known| self.collector.neglected_for(&self.assignment, cx, known.topic()))
+            .min();
         let wait = shortest.map_or(max_wait.complete, |time| {
             time.min(MAX_PARTIAL_WAIT).max(max_wait.partial).min(max_wait.complete)
         });
 
         // A topic is not caught up until its metadata is refreshed.
-        let refreshes = cx.topics.stale().filter(|(topic, _)| self.is_subscribed(*topic));
+        let refreshes =
+            cx.topics.stale().filter(|(topic, _)| self.assignment.is_subscribed(*topic));
         refreshes.fold(wait, |wait, (_, time)| wait.min(time.saturating_sub(cx.now())))
     }
 
@@ -135,19 +115,22 @@ impl Consumer<'_> {
         cx: &mut Context<'_>,
         request: &mut ConsumerRequest,
     ) -> usize {
-        // After a rebalance has begun, the response need not wait for the buffer, and hold up the batches behind it.
-        request.is_void |= self.buffer_user.is_some_and(|user| user != request.connection)
-            && !self.partitions().any(|known| request.includes(known));
-        if request.kind != Kind::Fetch || request.is_void {
-            return usize::MAX;
-        }
-        match self.buffer_user {
-            None => self.begin_response(cx, request),
-            Some(user) if user != request.connection => return 0,
-            Some(_) => {}
-        }
-        self.resume_batch(cx, request);
-        self.buffer.room()
+        self.collector.poll_room(&mut self.assignment, cx, request)
+    }
+
+    /// Returns the broker of a response that should wait until the program has read the buffered records.
+    pub(crate) fn paced_broker(&self, now: Time, request: &ConsumerRequest) -> Option<NodeId> {
+        self.collector.paced_broker(&self.assignment, now, request)
+    }
+
+    /// Lets the buffer take the rest of the current response.
+    pub(crate) fn stop_pacing(&mut self) {
+        self.collector.stop_pacing();
+    }
+
+    /// Returns the time at which to abandon a response that holds up other topics. The program has not read it `since` then.
+    pub(crate) fn yield_at(&self, request: &ConsumerRequest, since: Time) -> Time {
+        self.collector.yield_at(&self.assignment, request, since)
     }
 
     pub(super) fn handle_fetch_field(
@@ -164,14 +147,17 @@ impl Consumer<'_> {
             }
             EventKind::Str(FetchableTopicResponse::topic, chunk) => request.handle_name(cx, chunk),
             EventKind::Uuid(FetchableTopicResponse::topic_id, uuid) => {
-                request.topic = self.topic_with_id(cx, uuid, request.topic).unwrap_or(TopicId::NONE)
+                request.topic =
+                    self.assignment.topic_with_id(cx, uuid, request.topic).unwrap_or(TopicId::NONE)
             }
             EventKind::I32(PartitionData::partition_index, index) => {
-                request.handle_index(&self.partitions, index);
-                self.buffer.forget_aborted();
+                request.handle_index(&self.assignment.partitions, index);
+                self.collector.begin_partition();
             }
             EventKind::I16(PartitionData::error_code, code) => {
-                let Some(partition) = request.current(&mut self.partitions) else { return };
+                let Some(partition) = request.current(&mut self.assignment.partitions) else {
+                    return;
+                };
                 partition.has_had_turn |= !request.has_records;
                 match ErrorCode::from_code(code) {
                     ErrorCode::None => partition.succeed(cx),
@@ -181,26 +167,19 @@ impl Consumer<'_> {
             // The last stable offset follows, unless the broker has none.
             EventKind::I64(PartitionData::high_watermark, end)
             | EventKind::I64(PartitionData::last_stable_offset, end @ 0..) => {
-                self.handle_end(cx, request, end)
+                self.assignment.handle_end(cx, request, end)
             }
             EventKind::I64(AbortedTransaction::producer_id, id) => request.aborted_producer = id,
             EventKind::I64(AbortedTransaction::first_offset, offset) => {
-                while !self.buffer.has_room_for_aborted() && !self.buffer.is_clear() {
-                    if !self.make_room(cx, request.topic) {
-                        // The partition is fetched again once the buffer has room.
-                        request.partition = None;
-                        return;
-                    }
-                }
-                self.buffer.add_aborted(request.aborted_producer, offset)
+                self.collector.handle_aborted(&mut self.assignment, cx, request, offset)
             }
             EventKind::Records(PartitionData::records, chunk) => {
                 request.records_left = chunk.left;
                 request.has_records |= !chunk.bytes.is_empty();
                 if !request.has_records && chunk.is_last() {
-                    self.handle_no_batches(cx, request);
+                    self.assignment.handle_no_batches(cx, request);
                 }
-                self.handle_records(cx, request, chunk);
+                self.collector.handle_records(&mut self.assignment, cx, request, chunk);
             }
             _ => {}
         }
@@ -218,9 +197,15 @@ impl Consumer<'_> {
     ) -> Option<(i32, i32)> {
         const FETCH_WITH_SESSIONS: u8 = 7;
         // A fleet of small devices would use up the sessions of a broker.
-        out.version(&FETCH)
-            .filter(|version| *version >= FETCH_WITH_SESSIONS && self.buffer.is_large())?;
-        self.sessions.begin(request, node, self.fetch_size(), &mut self.partitions)
+        out.version(&FETCH).filter(|version| {
+            *version >= FETCH_WITH_SESSIONS && self.collector.buffer().is_large()
+        })?;
+        self.sessions.begin(
+            request,
+            node,
+            self.collector.fetch_size(),
+            &mut self.assignment.partitions,
+        )
     }
 
     /// Takes the error of a Fetch response, and returns that of its partitions.
@@ -231,7 +216,7 @@ impl Consumer<'_> {
         mut error: ErrorCode,
     ) -> ErrorCode {
         if self.sessions.end(request.connection, &mut error) {
-            self.renew_ends(cx, request);
+            self.assignment.renew_ends(cx, request);
         }
         error
     }
@@ -287,6 +272,7 @@ mod tests {
         let mut consumer = Consumer::new(settings, vec![].into(), vec![Slot::Free].into());
         consumer.set_memory(vec![0; 200].into());
         let first = consumer
+            .assignment
             .partitions
             .add(cx.intern_topic(b"readings").unwrap(), 0, 0, Commits::Automatic)
             .unwrap();
@@ -297,7 +283,7 @@ mod tests {
             (EventKind::I32(PartitionData::partition_index, 1), false),
         ] {
             consumer.handle_fetch_field(&mut cx, &mut request, &field);
-            assert_eq!(consumer.buffer.is_aborted(&batch), Some(is_aborted));
+            assert_eq!(consumer.collector.buffer().is_aborted(&batch), Some(is_aborted));
         }
     }
 }

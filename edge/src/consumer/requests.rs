@@ -36,7 +36,7 @@ impl Consumer<'_> {
     pub(crate) fn schedule(&self, cx: &Context<'_>, schedule: &mut Schedule) {
         // Drivers ask for each read from a socket, and then all partitions are usually in flight.
         let mut gate = None;
-        for partition in self.partitions.idle() {
+        for partition in self.assignment.partitions.idle() {
             let gate = *gate.get_or_insert_with(|| self.gate(cx));
             if let Some(time) = self.request_at(cx, partition, gate) {
                 let broker = partition.broker();
@@ -54,13 +54,17 @@ impl Consumer<'_> {
     fn gate(&self, cx: &Context<'_>) -> Gate {
         // While the end of a partition has to be looked up, the records until then are skipped. After a seek, the records
         // of other partitions could hold the lookup up.
-        let may_fetch = !self.partitions.idle().any(|known| {
+        let may_fetch = !self.assignment.partitions.idle().any(|known| {
             (known.position == LATEST || known.sought.is_some())
                 && known.failures == 0
                 && known.leader.is_some()
                 && self.wants_request(cx, known, false)
         });
-        Gate { busy_until: self.busy_until(), may_fetch, may_read_ahead: self.is_almost_read() }
+        Gate {
+            busy_until: self.collector.busy_until(&self.assignment),
+            may_fetch,
+            may_read_ahead: self.collector.is_almost_read(&self.assignment),
+        }
     }
 
     /// Returns the time of a partition's next request, if it wants one.
@@ -85,30 +89,35 @@ impl Consumer<'_> {
         partition: &AssignedPartition,
         reads_ahead: bool,
     ) -> bool {
-        let Some(subscription) = self.subscriptions.get(partition.topic()) else { return false };
-        let is_assigned = match self.offset_store {
+        let Some(subscription) = self.assignment.subscriptions.get(partition.topic()) else {
+            return false;
+        };
+        let is_assigned = match self.assignment.offset_store() {
             Some(OffsetStore::Group) => !partition.is_revoked() && !partition.awaits_committed(),
             // The offset of a key comes with a number of partitions, before the rest of the store is loaded.
-            _ => subscription.partition_count.is_some() && self.may_assign(partition.topic()),
+            _ => {
+                subscription.partition_count.is_some()
+                    && self.assignment.may_assign(partition.topic())
+            }
         };
         // The initial position is committed before any record is read. Otherwise, a restart could choose a later one.
         // A group that refuses commits is reported, and does not stop a follower.
         let is_anchored = partition.committed >= 0
             || partition.commit_failures > 0 && partition.commits() == Commits::Automatic
-            || self.offset_store == Some(OffsetStore::Nowhere);
+            || self.assignment.offset_store() == Some(OffsetStore::Nowhere);
         // A long poll would hold up the other partition of a key.
         let is_leaving = subscription.awaits_swap(partition, cx.now())
             && partition.is_at_end()
-            && cx.now() < self.ends_expire_at(cx);
+            && cx.now() < self.assignment.ends_expire_at(cx);
         let has_room =
             (subscription.wants_records() || reads_ahead) && subscription.admits(partition.id());
         is_assigned
             && (is_anchored || partition.next_request() != Kind::Fetch)
             && partition.requested_by.is_none()
             && (has_room || partition.sought.is_some())
-            && self.buffer.capacity() > 0
+            && self.collector.buffer().capacity() > 0
             && !is_leaving
-            && !self.awaits_topic_id(cx, partition.topic())
+            && !self.assignment.awaits_topic_id(cx, partition.topic())
     }
 
     fn is_due(
@@ -131,24 +140,25 @@ impl Consumer<'_> {
         max_wait: MaxWait,
         out: &mut RequestWriter<'_>,
     ) -> Option<ConsumerRequest> {
-        self.expire_ends(cx);
-        self.skip_unsupported_validation(node, out);
+        self.assignment.expire_ends(cx);
+        self.assignment.skip_unsupported_validation(node, out);
         let gate = self.gate(cx);
-        let due = self.partitions().filter(|known| self.is_due(cx, known, node, gate));
+        let due = self.assignment.partitions().filter(|known| self.is_due(cx, known, node, gate));
         let first =
             *due.min_by_key(|known| (known.has_had_turn, known.next_request() == Kind::Fetch))?;
         if first.has_had_turn {
-            let at_broker = self.partitions.values_mut().filter(|known| known.uses(Some(node)));
+            let at_broker =
+                self.assignment.partitions.values_mut().filter(|known| known.uses(Some(node)));
             at_broker.for_each(|partition| partition.has_had_turn = false);
         }
         let mut request = ConsumerRequest::new(connection, &first, cx.now());
         self.add_partitions(cx, &request, node, gate, out);
-        request.is_small = self.lacks_ends(request.topic);
-        request.seeks_end = request.kind == Kind::Fetch && self.seeks_end(&request);
+        request.is_small = self.assignment.lacks_ends(request.topic);
+        request.seeks_end = request.kind == Kind::Fetch && self.assignment.seeks_end(&request);
         match request.kind {
             Kind::Fetch => self.write_fetch(cx, &request, node, max_wait, out),
-            Kind::ListOffsets => self.write_list_offsets(cx, &request, out),
-            Kind::OffsetForLeaderEpoch => self.write_validation(cx, &request, out),
+            Kind::ListOffsets => self.assignment.write_list_offsets(cx, &request, out),
+            Kind::OffsetForLeaderEpoch => self.assignment.write_validation(cx, &request, out),
         }
         Some(request)
     }
@@ -163,17 +173,18 @@ impl Consumer<'_> {
         out: &RequestWriter<'_>,
     ) {
         let mut len = BODY_LEN;
-        for topic in self.subscriptions.ids_from(request.topic) {
+        for topic in self.assignment.subscriptions.ids_from(request.topic) {
             // A request names all of its topics by id, or none.
             if cx.topics.has_uuid(topic) != cx.topics.has_uuid(request.topic) {
                 continue;
             }
             let mut topic_len = TOPIC_LEN + cx.topic_name(topic).len();
-            for rank in self.partitions.ranks_from(topic, request.first) {
-                let is_ready = self.partitions.at(rank).is_some_and(|known| {
+            for rank in self.assignment.partitions.ranks_from(topic, request.first) {
+                let is_ready = self.assignment.partitions.at(rank).is_some_and(|known| {
                     known.next_request() == request.kind && self.is_due(cx, known, node, gate)
                 });
-                let Some(partition) = self.partitions.at_mut(rank).filter(|_| is_ready) else {
+                let Some(partition) = self.assignment.partitions.at_mut(rank).filter(|_| is_ready)
+                else {
                     continue;
                 };
                 len += core::mem::take(&mut topic_len) + PARTITION_LEN;
@@ -200,21 +211,25 @@ impl Consumer<'_> {
             (Response::Field(field), Kind::Fetch) => {
                 return self.handle_fetch_field(cx, request, field);
             }
-            (Response::Field(field), _) => return self.handle_lookup_field(cx, request, field),
+            (Response::Field(field), _) => {
+                return self.assignment.handle_lookup_field(cx, request, field);
+            }
             (Response::Complete(error), Kind::Fetch) => self.end_session(cx, request, error),
             // The partitions that are left have got neither an offset nor an error.
             (Response::Complete(_), _) => ErrorCode::OffsetNotAvailable,
             (Response::Lost, _) => ErrorCode::None,
         };
         let reads_ahead = matches!(response, Response::Complete(ErrorCode::None))
-            && self.end_response(cx, request);
-        for partition in self.partitions.values_mut().filter(|known| request.includes(known)) {
+            && self.collector.end_response(&mut self.assignment, cx, request);
+        for partition in
+            self.assignment.partitions.values_mut().filter(|known| request.includes(known))
+        {
             partition.requested_by = None;
             partition.reads_ahead &= request.kind != Kind::Fetch;
             partition.has_had_turn |= partition.id() == request.first;
             if request.has_first_end
                 && partition.is_at_end()
-                && !(reads_ahead && self.buffer.is_large())
+                && !(reads_ahead && self.collector.buffer().is_large())
             {
                 partition.retry_at = cx.now() + PAUSE_AT_END;
             }
@@ -223,12 +238,9 @@ impl Consumer<'_> {
             }
         }
         if reads_ahead {
-            self.allow_read_ahead();
+            self.collector.allow_read_ahead(&mut self.assignment);
         }
-        if self.buffer_user.take_if(|user| *user == request.connection).is_some() {
-            self.abandon_batch(cx);
-            self.buffer.forget_aborted();
-        }
+        self.collector.release(&mut self.assignment, cx, request.connection);
         if request.seeks_end || request.has_records {
             cx.wake(Interest::Progress);
         }

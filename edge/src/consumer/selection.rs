@@ -1,11 +1,7 @@
 //! The partitions that a program chooses, and where it starts in them.
 
-use crate::base::ids::TopicId;
-use crate::consumer::Consumer;
-use crate::consumer::partition::{Commits, UNKNOWN_INDEX};
-use crate::consumer::subscription::{Choice, Start, StartAt, Subscription};
-use crate::context::Context;
-use crate::status::cause::{Cause, Limit, SelectionFault};
+use crate::consumer::subscription::{Start, StartAt};
+use crate::status::cause::SelectionFault;
 
 /// The partitions of a topic to read, and the record to start at. [`Kafka::subscribe`](crate::Kafka::subscribe) takes it.
 ///
@@ -21,12 +17,12 @@ use crate::status::cause::{Cause, Limit, SelectionFault};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct Selection<'s> {
-    partitions: Partitions<'s>,
-    start: StartAt,
+    pub(super) partitions: Partitions<'s>,
+    pub(super) start: StartAt,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Partitions<'s> {
+pub(super) enum Partitions<'s> {
     All,
     Listed(&'s [i32]),
     OfKey(&'s [u8]),
@@ -104,66 +100,5 @@ impl Default for Selection<'_> {
 impl From<Start> for Selection<'_> {
     fn from(start: Start) -> Self {
         Self::new().start(start)
-    }
-}
-
-impl Consumer<'_> {
-    /// Subscribes to the chosen partitions of a topic, which take their slots at once. Returns `false` if the consumer is subscribed
-    /// to them already. `hash_of` is the producer's hash of keys.
-    pub(crate) fn select(
-        &mut self,
-        cx: &mut Context<'_>,
-        topic: TopicId,
-        selection: &Selection<'_>,
-        commits: Commits,
-        is_member: bool,
-        hash_of: fn(&[u8]) -> i32,
-    ) -> Result<bool, Cause> {
-        selection.check(is_member).map_err(Cause::Selection)?;
-        let (choice, indexes) = match selection.partitions {
-            Partitions::All => (Choice::All, [].as_slice()),
-            Partitions::Listed(list) => (Choice::Listed, list),
-            Partitions::OfKey(key) => {
-                (Choice::Key { hash: hash_of(key), count: 0 }, [UNKNOWN_INDEX].as_slice())
-            }
-        };
-        if let Some(known) = self.subscriptions.get(topic) {
-            let is_same = match (known.choice, choice) {
-                (Choice::Key { hash: old, .. }, Choice::Key { hash: new, .. }) => old == new,
-                (Choice::Listed, Choice::Listed) => self.has_exactly(topic, indexes),
-                (old, new) => old == new,
-            };
-            return if known.commits != commits {
-                Err(Cause::Selection(SelectionFault::InUse))
-            } else if is_same {
-                Ok(false)
-            } else {
-                Err(Cause::Selection(SelectionFault::Conflict))
-            };
-        }
-        // The other subscriptions of a member may give their slots up.
-        let slots =
-            if is_member { self.partitions.capacity() } else { self.partitions.vacancies() };
-        if commits == Commits::Manual && slots == 0 {
-            return Err(Cause::Limit(Limit::ConsumerPartitions));
-        }
-        for &index in indexes {
-            if self.partitions.find_mut(topic, index).is_none()
-                && self.partitions.add(topic, index, selection.start.position(), commits).is_none()
-            {
-                self.partitions.remove_if(cx, |known| known.topic() == topic);
-                return Err(Cause::Limit(Limit::ConsumerPartitions));
-            }
-        }
-        self.key_reviewer = Some(|consumer, cx, topic| consumer.review_key(cx, topic));
-        self.subscriptions.insert(topic, Subscription::new(choice, selection.start, commits));
-        cx.topics.invalidate(topic);
-        Ok(true)
-    }
-
-    /// Returns `true` if these partitions of a topic have slots, and no others.
-    fn has_exactly(&self, topic: TopicId, indexes: &[i32]) -> bool {
-        indexes.iter().all(|index| self.partitions.find(topic, *index).is_some())
-            && self.partitions.of(topic).all(|known| indexes.contains(&known.index()))
     }
 }

@@ -12,7 +12,7 @@ use crate::context::Context;
 use core::ops::Range;
 
 /// The partitions that the consumer reads.
-pub(super) struct AssignedPartitions<'d> {
+pub(crate) struct AssignedPartitions<'d> {
     /// A slot that is vacant again has a partition of [`TopicId::NONE`].
     slots: Slots<'d, AssignmentSlot, AssignedPartition>,
     len: u16,

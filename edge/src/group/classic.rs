@@ -73,9 +73,12 @@ impl Member<'_> {
         connection: ConnectionId,
         out: &mut RequestWriter<'_>,
     ) -> Option<ClassicRequest> {
-        if self.stage == Stage::Stable && !self.is_reconciled && !consumer.has_revoked() {
+        if self.stage == Stage::Stable
+            && !self.is_reconciled
+            && !consumer.assignment().has_revoked()
+        {
             self.rejoin(cx, consumer);
-            if !consumer.has_revoked() {
+            if !consumer.assignment().has_revoked() {
                 self.stage = Stage::Unjoined;
             }
             cx.wake(Interest::Network);
@@ -117,7 +120,7 @@ impl Member<'_> {
 
     /// Returns the time in which the member rejoins. It learns of a rebalance only at a heartbeat, which can take a session.
     fn rebalance_timeout(&self, cx: &Context<'_>, consumer: &Consumer<'_>) -> Time {
-        consumer.max_poll_interval().max(self.session_timeout(cx).into())
+        consumer.assignment().max_poll_interval().max(self.session_timeout(cx).into())
     }
 
     /// Writes JoinGroup. The response comes once all members have joined.
@@ -128,8 +131,9 @@ impl Member<'_> {
         out: &mut RequestWriter<'_>,
     ) -> ClassicRequest {
         let metadata = pinned::in_place(|room| {
-            let topics =
-                pinned::from_iter(consumer.topics().map(|topic| StrBytes(cx.topic_name(topic))));
+            let topics = pinned::from_iter(
+                consumer.assignment().topics().map(|topic| StrBytes(cx.topic_name(topic))),
+            );
             encode_embedded::<ConsumerProtocolSubscription<'_>>(
                 compose!(ConsumerProtocolSubscription { topics }),
                 room,
@@ -158,7 +162,7 @@ impl Member<'_> {
         members_len: usize,
         out: &mut RequestWriter<'_>,
     ) -> Option<ClassicRequest> {
-        let stashed = consumer.scratch().get(..members_len).unwrap_or_default();
+        let stashed = consumer.scratch().0.get(..members_len).unwrap_or_default();
         let assignments = pinned::from_fn(|assignments| {
             for (id, topics) in members(stashed) {
                 let assignment = pinned::in_place(|room| {
@@ -203,7 +207,7 @@ impl Member<'_> {
                 // Only the leader gets these.
                 EventKind::Str(JoinGroupResponseMember::member_id, chunk)
                 | EventKind::Bytes(JoinGroupResponseMember::metadata, chunk) => {
-                    stash(consumer.scratch(), members_len, chunk);
+                    stash(consumer.scratch().0, members_len, chunk);
                 }
                 _ => {}
             },
@@ -216,7 +220,7 @@ impl Member<'_> {
             }
             (Sync { assignment_len }, Response::Field(field)) => {
                 if let EventKind::Bytes(SyncGroupResponse::assignment, chunk) = *field {
-                    stash(consumer.scratch(), assignment_len, chunk);
+                    stash(consumer.scratch().0, assignment_len, chunk);
                 }
             }
             (Sync { assignment_len }, Response::Complete(error)) => {
@@ -250,7 +254,7 @@ impl Member<'_> {
         self.stage = Stage::Syncing { members_len, deadline };
         self.assignor.clear();
         cx.resolve(Scope::GroupLeader);
-        let Some(stashed) = consumer.scratch().get(..members_len) else {
+        let Some(stashed) = consumer.scratch().0.get(..members_len) else {
             return self.resign(cx, consumer, Limit::FetchBuffer);
         };
         let added = members(stashed).try_for_each(|(_, topics)| {
@@ -269,20 +273,19 @@ impl Member<'_> {
         consumer: &mut Consumer<'_>,
         assignment_len: usize,
     ) {
-        if assignment_len > consumer.scratch().len() {
+        if assignment_len > consumer.scratch().0.len() {
             return self.resign(cx, consumer, Limit::FetchBuffer);
         }
-        consumer.begin_assignment(cx);
-        consumer.with_scratch(|consumer, scratch| {
-            let assignment = unstash(&mut scratch.get(..assignment_len).unwrap_or_default());
-            for assigned in partitions_of(assignment.unwrap_or_default()) {
-                let Ok(topic) = cx.intern_topic(assigned.topic.as_bytes()) else { continue };
-                for index in assigned.partitions {
-                    consumer.assign(cx, topic, index);
-                }
+        let (scratch, assignment) = consumer.scratch();
+        assignment.begin_assignment(cx);
+        let stashed = unstash(&mut scratch.get(..assignment_len).unwrap_or_default());
+        for assigned in partitions_of(stashed.unwrap_or_default()) {
+            let Ok(topic) = cx.intern_topic(assigned.topic.as_bytes()) else { continue };
+            for index in assigned.partitions {
+                assignment.assign(cx, topic, index);
             }
-        });
-        consumer.end_assignment(cx);
+        }
+        assignment.end_assignment(cx);
         // The session begins with the end of the rebalance.
         self.asked_at = cx.now();
         self.renew(cx, consumer);

@@ -61,10 +61,10 @@ impl Member<'_> {
             Stage::Stable | Stage::Syncing { .. } => self.epoch,
         };
         // The coordinator expects the list of partitions only after the member has released the revoked ones.
-        let is_full =
-            epoch == JOIN_EPOCH || epoch > 0 && !self.is_reconciled && !consumer.has_revoked();
-        let names = consumer.topics().map(|topic| StrBytes(cx.topic_name(topic)));
-        let owned = |topic| consumer.partitions_of(topic);
+        let is_full = epoch == JOIN_EPOCH
+            || epoch > 0 && !self.is_reconciled && !consumer.assignment().has_revoked();
+        let names = consumer.assignment().topics().map(|topic| StrBytes(cx.topic_name(topic)));
+        let owned = |topic| consumer.assignment().partitions_of(topic);
         let topics = cx.topics.ids().filter(|topic| owned(*topic).next().is_some()).map(|topic| {
             let partitions = pinned::from_iter(owned(topic).map(|known| known.index()));
             compose!(OwnedPartitions { topic_id: cx.topics.uuid(topic), partitions })
@@ -74,7 +74,11 @@ impl Member<'_> {
             group_id: StrBytes(cx.strings.get(self.group_id)),
             member_id: StrBytes(self.id.get(cx)),
             member_epoch: epoch,
-            rebalance_timeout_ms: if is_full { consumer.max_poll_interval() as i32 } else { -1 },
+            rebalance_timeout_ms: if is_full {
+                consumer.assignment().max_poll_interval() as i32
+            } else {
+                -1
+            },
             subscribed_topic_names: Nullable(is_full.then_some(pinned::from_iter(names))),
             topic_partitions: Nullable(is_full.then_some(pinned::from_iter(topics))),
         });
@@ -125,10 +129,10 @@ impl Member<'_> {
             return self.abort_join();
         }
         if request.has_assignment {
-            consumer.end_assignment(cx);
+            consumer.assignment_mut().end_assignment(cx);
         }
         self.is_reconciled |= request.is_full;
-        self.is_reconciled &= !request.has_new_partitions && !consumer.has_revoked();
+        self.is_reconciled &= !request.has_new_partitions && !consumer.assignment().has_revoked();
         self.epoch = request.epoch;
         self.heartbeat_interval = match Time::try_from(request.interval) {
             Ok(interval @ 1..) => interval,
@@ -155,20 +159,24 @@ impl HeartbeatRequest {
                 self.interval = interval
             }
             EventKind::Array(field, _) if field == Assignment::topic_partitions => {
-                consumer.begin_assignment(cx);
+                consumer.assignment_mut().begin_assignment(cx);
                 self.has_assignment = true;
             }
             EventKind::Uuid(TopicPartitions::topic_id, uuid) => {
-                self.topic = consumer.topic_with_id(cx, uuid, self.topic.unwrap_or(TopicId::NONE));
+                self.topic = consumer.assignment().topic_with_id(
+                    cx,
+                    uuid,
+                    self.topic.unwrap_or(TopicId::NONE),
+                );
                 if self.topic.is_none() && !self.has_unknown_topic {
                     // The topic was recreated, or its metadata has not arrived yet.
-                    consumer.topics().for_each(|topic| cx.topics.invalidate(topic));
+                    consumer.assignment().topics().for_each(|topic| cx.topics.invalidate(topic));
                     (self.has_new_partitions, self.has_unknown_topic) = (true, true);
                 }
             }
             EventKind::I32(TopicPartitions::partitions, index) => {
                 if let Some(topic) = self.topic {
-                    self.has_new_partitions |= consumer.assign(cx, topic, index);
+                    self.has_new_partitions |= consumer.assignment_mut().assign(cx, topic, index);
                 }
             }
             _ => {}

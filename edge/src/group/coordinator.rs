@@ -57,24 +57,25 @@ impl Member<'_> {
 
     /// Returns the time of the next request, for a connection to `node`.
     fn next_request_at(&self, consumer: &Consumer<'_>, node: Option<NodeId>) -> Time {
-        let has_work = consumer.topics().next().is_some() || self.departure.is_some();
-        if !has_work || !consumer.is_started() || self.has_left() {
+        let has_work = consumer.assignment().topics().next().is_some() || self.departure.is_some();
+        if !has_work || !consumer.assignment().is_started() || self.has_left() {
             return NEVER;
         }
         let is_settled =
             self.stage == Stage::Stable && self.is_reconciled && self.departure.is_none();
-        let mut time = if self.coordinator.is_none() || !is_settled && !consumer.has_revoked() {
-            0
-        } else if node == self.coordinator {
-            self.heartbeat_at
-        } else {
-            self.heartbeat_at + SKIPPED_HEARTBEATS * self.heartbeat_interval
-        };
-        for partition in consumer.partitions() {
+        let mut time =
+            if self.coordinator.is_none() || !is_settled && !consumer.assignment().has_revoked() {
+                0
+            } else if node == self.coordinator {
+                self.heartbeat_at
+            } else {
+                self.heartbeat_at + SKIPPED_HEARTBEATS * self.heartbeat_interval
+            };
+        for partition in consumer.assignment().partitions() {
             if partition.awaits_committed() {
                 time = 0;
             }
-            time = time.min(consumer.coordinator_due_at(partition).unwrap_or(NEVER));
+            time = time.min(consumer.assignment().coordinator_due_at(partition).unwrap_or(NEVER));
         }
         time.max(self.paused_until)
     }
@@ -100,8 +101,9 @@ impl Member<'_> {
         if self.coordinator != node {
             return None;
         }
-        if let Some(reason) =
-            self.departure.filter(|_| consumer.partitions().any(|known| !known.is_revoked()))
+        if let Some(reason) = self
+            .departure
+            .filter(|_| consumer.assignment().partitions().any(|known| !known.is_revoked()))
         {
             // A response has brought partitions since the member began to leave.
             self.depart(cx, consumer, reason);
@@ -111,11 +113,11 @@ impl Member<'_> {
             if let Some(request) = self.poll_offset_commit(cx, consumer, out) {
                 return Some(GroupRequest::Offsets(request));
             }
-            consumer.release_revoked(cx);
+            consumer.assignment_mut().release_revoked(cx);
             if let Some(request) = self.poll_offset_fetch(cx, consumer, out) {
                 return Some(GroupRequest::Offsets(request));
             }
-            if consumer.has_revoked() {
+            if consumer.assignment().has_revoked() {
                 return None;
             }
             if self.departure.is_some() && !self.id.is_empty() {

@@ -30,10 +30,10 @@ impl Member<'_> {
     ) -> Time {
         if cx.now() >= self.session_ends_at {
             self.session_ends_at = NEVER;
-            if consumer.partitions().next().is_some() {
+            if consumer.assignment().partitions().next().is_some() {
                 // The next request shows whether the coordinator still knows the member.
                 self.is_reconciled = false;
-                consumer.release_all(cx);
+                consumer.assignment_mut().release_all(cx);
                 cx.raise(Scope::Group, Cause::SessionExpired);
                 cx.wake(Interest::Network);
             }
@@ -57,7 +57,8 @@ impl Member<'_> {
                 return NEVER;
             }
         };
-        self.half_ends_at = cx.now() + MIN_REACTION.max(consumer.max_poll_interval() / 2);
+        self.half_ends_at =
+            cx.now() + MIN_REACTION.max(consumer.assignment().max_poll_interval() / 2);
         self.half_ends_at
     }
 }

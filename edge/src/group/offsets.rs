@@ -77,9 +77,12 @@ impl Member<'_> {
         out: &mut RequestWriter<'_>,
     ) -> Option<OffsetsRequest> {
         let mut room = self.room(cx, out);
-        consumer.begin_group_commit(cx.now(), |topic| room.take(cx, topic));
+        consumer.assignment_mut().begin_group_commit(cx.now(), |topic| room.take(cx, topic));
         let chosen = |topic| {
-            consumer.partitions_of(topic).filter_map(|known| Some((known, known.committing()?)))
+            consumer
+                .assignment()
+                .partitions_of(topic)
+                .filter_map(|known| Some((known, known.committing()?)))
         };
         let request = OffsetsRequest::new(room.first?);
         let topics = cx.topics.ids().filter(|topic| chosen(*topic).next().is_some()).map(|topic| {
@@ -115,12 +118,17 @@ impl Member<'_> {
         consumer: &Consumer<'_>,
         out: &mut RequestWriter<'_>,
     ) -> Option<OffsetsRequest> {
-        let first = consumer.partitions().find(|known| known.awaits_committed())?.topic();
+        let first =
+            consumer.assignment().partitions().find(|known| known.awaits_committed())?.topic();
         let mut room = self.room(cx, out);
         let topics = pinned::from_fn(|topics| {
             for topic in cx.topics.ids() {
-                let waiting =
-                    || consumer.partitions_of(topic).filter(|known| known.awaits_committed());
+                let waiting = || {
+                    consumer
+                        .assignment()
+                        .partitions_of(topic)
+                        .filter(|known| known.awaits_committed())
+                };
                 let count = waiting().take_while(|_| room.take(cx, topic)).count();
                 let indexes = waiting().take(count).map(|known| known.index());
                 if count > 0 {
@@ -196,10 +204,14 @@ impl OffsetsRequest {
                     // The member rejoins without a backoff, and commits before that. So these attempts have to count.
                     error @ ErrorCode::RebalanceInProgress => {
                         self.error = Some(error);
-                        consumer.end_group_commit(cx, self.topic, self.index, error);
+                        consumer
+                            .assignment_mut()
+                            .end_group_commit(cx, self.topic, self.index, error);
                     }
                     error if is_about_group(error) => self.error = Some(error),
-                    error => consumer.end_group_commit(cx, self.topic, self.index, error),
+                    error => consumer
+                        .assignment_mut()
+                        .end_group_commit(cx, self.topic, self.index, error),
                 }
             }
             EventKind::I32(OffsetFetchResponsePartition::partition_index, index) => {
@@ -219,7 +231,7 @@ impl OffsetsRequest {
                     ErrorCode::None => {
                         let topic = self.stamp.topic(cx).unwrap_or(cx.topics.tag(self.topic));
                         cx.wake(Interest::Progress);
-                        consumer.set_committed(
+                        consumer.assignment_mut().set_committed(
                             self.topic,
                             self.index,
                             self.offset,

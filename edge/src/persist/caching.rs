@@ -40,8 +40,8 @@ impl Journal<'_, '_> {
             })
         });
         // Without a subscription, a constant 0 lets the optimizer remove the code for consumed partitions.
-        let most = self.consumer.used().map_or(0, |_| MAX_HINTS);
-        let consumed = self.consumer.partitions().filter_map(|known| {
+        let most = self.consumer.used_assignment().map_or(0, |_| MAX_HINTS);
+        let consumed = self.consumer.assignment().partitions().filter_map(|known| {
             let (node, leader_epoch) = known.source()?;
             Some(Whereabouts {
                 topic: known.topic(),
@@ -54,8 +54,8 @@ impl Journal<'_, '_> {
         let slots = self.sender.partitions().len();
         let produced_count = if slots <= MAX_PRODUCED { slots } else { 0 };
         // A topic needs no request only if all of its consumed partitions have hints.
-        let has_room =
-            most > 0 && self.consumer.partitions().nth(MAX_HINTS - produced_count).is_none();
+        let has_room = most > 0
+            && self.consumer.assignment().partitions().nth(MAX_HINTS - produced_count).is_none();
         produced.take(produced_count).chain(consumed.take(if has_room { most } else { 0 }))
     }
 
@@ -151,7 +151,9 @@ impl Journal<'_, '_> {
     /// Saves a hint that is new or has changed.
     pub(super) fn next_hint_save(&self, demand: &Demand) -> Option<StoreOp> {
         let hints = &self.state.hints;
-        if hints.saves >= MAX_SAVES || self.cx.cluster.id().is_empty() || self.consumer.uses_group()
+        if hints.saves >= MAX_SAVES
+            || self.cx.cluster.id().is_empty()
+            || self.consumer.assignment().uses_group()
         {
             return None;
         }

@@ -5,6 +5,7 @@ use crate::base::ids::ValueKey;
 use crate::base::random::longest_backoff;
 use crate::base::wakers::Interest;
 use crate::consumer::Consumer;
+use crate::consumer::assignment::Assignment;
 use crate::context::Context;
 use crate::group::Member;
 use crate::outbox::Outbox;
@@ -203,7 +204,7 @@ impl<'c, 'd> Journal<'c, 'd> {
                 .map(|(part, key)| (Item::Producer(part), key))?,
             (Run::Offsets, None) => self
                 .consumer
-                .used()?
+                .used_assignment()?
                 .next_changed_offset()
                 .map(|(id, key)| (Item::Offset(id), Some(key)))?,
         };
@@ -221,7 +222,7 @@ impl<'c, 'd> Journal<'c, 'd> {
             if let Some((needed, wanted)) = budget.next_request(
                 &demand,
                 self.sender.partitions().allocated(),
-                self.consumer.capacity(),
+                self.consumer.assignment().capacity(),
             ) {
                 return Some(StoreOp::Reserve { needed, wanted });
             }
@@ -247,8 +248,11 @@ impl<'c, 'd> Journal<'c, 'd> {
     }
 
     fn demand(&self) -> Demand {
-        let offset =
-            self.consumer.used().and_then(Consumer::next_unstored_offset).map(Item::Offset);
+        let offset = self
+            .consumer
+            .used_assignment()
+            .and_then(Assignment::next_unstored_offset)
+            .map(Item::Offset);
         Demand {
             partitions: self.sender.partitions().len(),
             member_id_len: Some(self.member.id(self.cx).len()).filter(|len| *len > 0),
@@ -290,10 +294,12 @@ impl<'c, 'd> Journal<'c, 'd> {
             let key = if matches!(part, Part::Identity) { self.state.identity_key } else { key };
             return Some(StoreOp::Save(Item::Producer(part), key));
         }
-        if let Some((id, key)) = self.consumer.used().and_then(Consumer::next_changed_offset) {
+        if let Some((id, key)) =
+            self.consumer.used_assignment().and_then(Assignment::next_changed_offset)
+        {
             return Some(StoreOp::Save(Item::Offset(id), Some(key)));
         }
-        if self.consumer.used().is_some_and(Consumer::has_unchosen_offsets) {
+        if self.consumer.used_assignment().is_some_and(Assignment::has_unchosen_offsets) {
             return Some(StoreOp::EvictOffset);
         }
         self.next_new_offset(demand)
@@ -303,12 +309,12 @@ impl<'c, 'd> Journal<'c, 'd> {
 
     /// Saves an offset that has no key yet, or makes room for it.
     fn next_new_offset(&self, demand: &Demand) -> Option<StoreOp> {
-        let id = self.consumer.used()?.next_unstored_offset()?;
+        let id = self.consumer.used_assignment()?.next_unstored_offset()?;
         let (stored, budget) = (usize::from(self.state.offsets), &self.state.budget);
-        if stored >= self.consumer.capacity() || budget.is_exceeded(demand) {
-            if let Some(topic) = self.consumer.next_unrestored() {
+        if stored >= self.consumer.assignment().capacity() || budget.is_exceeded(demand) {
+            if let Some(topic) = self.consumer.assignment().next_unrestored() {
                 return Some(StoreOp::LoadOffsets(topic));
-            } else if stored > self.consumer.stored_offsets() {
+            } else if stored > self.consumer.assignment().stored_offsets() {
                 return Some(StoreOp::EvictOffset);
             }
         }
@@ -319,7 +325,7 @@ impl<'c, 'd> Journal<'c, 'd> {
         if let Some((id, key)) = self.outbox.catalog_mut().poll_unnamed(self.sender, self.cx) {
             return Some(StoreOp::LoadName(id, key));
         }
-        if let Some(topic) = self.consumer.used().and_then(Consumer::next_unrestored) {
+        if let Some(topic) = self.consumer.used_assignment().and_then(Assignment::next_unrestored) {
             return Some(StoreOp::LoadOffsets(topic));
         }
         if let Some(op) = self.next_recall() {
@@ -396,8 +402,8 @@ impl<'c, 'd> Journal<'c, 'd> {
         self.state.is_push_turn = core::mem::take(&mut self.state.has_unsynced_values);
         self.state.unsynced_size = 0;
         self.state.budget.invalidate();
-        if let Some(consumer) = self.consumer.used_mut() {
-            consumer.end_store_commits();
+        if let Some(assignment) = self.consumer.used_assignment_mut() {
+            assignment.end_store_commits();
         }
         self.outbox.handle_synced(self.sender, self.cx);
     }

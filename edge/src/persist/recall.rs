@@ -35,7 +35,7 @@ impl Journal<'_, '_> {
         if hints.phase == Phase::Unread {
             // A group needs more versions than a hint has.
             let is_usable = !hints.is_distrusted
-                && !self.consumer.uses_group()
+                && !self.consumer.assignment().uses_group()
                 && !self.cx.problems.contains(Scope::Store);
             hints.phase = if is_usable { Phase::Wanted } else { Phase::Over };
             self.cx.wake(Interest::Store);
@@ -119,9 +119,9 @@ impl Journal<'_, '_> {
                 hint.index,
                 hint.node,
             );
-        } else if let Some(consumer) = self.consumer.used_mut() {
-            consumer.set_leader(topic, hint.index, Some(hint.node));
-            consumer.set_leader_epoch(topic, hint.index, hint.leader_epoch);
+        } else if let Some(assignment) = self.consumer.used_assignment_mut() {
+            assignment.routes_mut().set_leader(topic, hint.index, Some(hint.node));
+            assignment.routes_mut().set_leader_epoch(topic, hint.index, hint.leader_epoch);
         }
         is_expired || !keeps_profile
     }
@@ -149,8 +149,8 @@ impl Journal<'_, '_> {
             if is_recalled
                 && (self.sender.lacks_leader(topic)
                     || self.outbox.lacks_leader(topic)
-                    || self.consumer.used().is_some_and(|consumer| {
-                        consumer.lacks_leader(topic, count) || consumer.is_unassigned(topic)
+                    || self.consumer.used_assignment().is_some_and(|assignment| {
+                        assignment.lacks_leader(topic, count) || assignment.is_unassigned(topic)
                     }))
             {
                 self.cx.topics.invalidate(topic);

@@ -2,7 +2,7 @@
 
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::{BacklogId, TopicId, ValueKey};
-use crate::consumer::offsets::StoredOffset;
+use crate::consumer::assignment::offsets::StoredOffset;
 use crate::outbox::inventory::Totals;
 use crate::outbox::snapshot::Part;
 use crate::persist::budget::Budget;
@@ -39,7 +39,7 @@ impl Journal<'_, '_> {
         (self.state.max_key, self.state.max_entry, self.state.offsets) = (max_key, max_entry, 0);
         self.outbox.begin_restore(self.sender);
         // Offsets may take half of the keys, and partitions and backlogs a quarter each.
-        self.consumer.limit(max_key / 2 + 1);
+        self.consumer.assignment_mut().limit(max_key / 2 + 1);
         self.state.budget = Budget::new(value_overhead.into());
     }
 
@@ -157,11 +157,14 @@ impl Journal<'_, '_> {
         key: ValueKey,
         value: &[u8],
     ) -> Option<i32> {
-        self.consumer.used()?;
+        self.consumer.used_assignment()?;
         let (OffsetSnapshot { index, partition_count, offset, lineage, handover, .. }, _) =
             self.offset_in(value).filter(|(_, name)| *name == self.cx.topic_name(topic))?;
         let stored = StoredOffset { index, partition_count, offset, lineage, handover };
-        self.consumer.restore_partition(self.cx, topic, key, &stored).then_some(partition_count)
+        self.consumer
+            .assignment_mut()
+            .restore_partition(self.cx, topic, key, &stored)
+            .then_some(partition_count)
     }
 
     pub(crate) fn max_key(&self) -> u16 {
@@ -200,7 +203,9 @@ impl Journal<'_, '_> {
     /// Schedules the removal of a value if it is an offset in a partition that the program no longer reads. Returns `true` in that case.
     pub(crate) fn evict(&mut self, key: ValueKey, value: &[u8]) -> bool {
         let is_unread = |name| {
-            self.consumer.used().is_some_and(|consumer| consumer.may_evict(self.cx, name, key))
+            self.consumer
+                .used_assignment()
+                .is_some_and(|assignment| assignment.may_evict(self.cx, name, key))
         };
         let Some((_, name)) = self.offset_in(value).filter(|(_, name)| is_unread(*name)) else {
             return false;
@@ -213,7 +218,7 @@ impl Journal<'_, '_> {
 
     /// Counts an eviction. One that makes room also counts if it has found no offset, so that the search ends.
     pub(crate) fn end_eviction(&mut self) {
-        if self.state.saving.is_some() || !self.consumer.end_evictions() {
+        if self.state.saving.is_some() || !self.consumer.assignment_mut().end_evictions() {
             self.state.offsets = self.state.offsets.saturating_sub(1);
         }
     }
@@ -222,7 +227,9 @@ impl Journal<'_, '_> {
     pub(super) fn name_len(&self, item: Item) -> usize {
         let topic = match item {
             Item::Producer(Part::Backlog(id)) => self.outbox.topic_of(id),
-            Item::Offset(id) => self.consumer.used().and_then(|consumer| consumer.topic_of(id)),
+            Item::Offset(id) => {
+                self.consumer.used_assignment().and_then(|assignment| assignment.topic_of(id))
+            }
             Item::Producer(_) | Item::Hint(_) | Item::Evicted => None,
         };
         topic.map_or(0, |topic| self.cx.topic_name(topic).len())
@@ -303,10 +310,12 @@ impl Journal<'_, '_> {
             ),
             Item::Hint(_) | Item::Evicted => return None,
             Item::Offset(id) => {
-                let partition = *self.consumer.used_mut()?.begin_store_commit(id, key)?;
+                let partition =
+                    *self.consumer.used_assignment_mut()?.begin_store_commit(id, key)?;
                 let (topic, index, offset) =
                     (partition.topic(), partition.index(), partition.committing()?);
-                let partition_count = self.consumer.stored_partition_count(self.cx, topic);
+                let partition_count =
+                    self.consumer.assignment().stored_partition_count(self.cx, topic);
                 (
                     Value::Offset(OffsetSnapshot {
                         index,

@@ -26,7 +26,7 @@ impl Session {
         let is_kept = self.is_encrypted && client.rhythm.is_brief(self.connection.hold());
         !is_kept
             && self.connection.held_until() > client.cx.now() + client.cx.timing.turn()
-            && !client.consumer.uses_group()
+            && !client.consumer.assignment().uses_group()
     }
 
     /// Returns the time until the connection has to close, since a Fetch request waits while the program has new work.

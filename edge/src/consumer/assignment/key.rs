@@ -7,11 +7,12 @@
 use crate::base::ids::TopicId;
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
+use crate::consumer::OffsetStore;
+use crate::consumer::assignment::Assignment;
 use crate::consumer::handover::Handover;
 use crate::consumer::lineage::Lineage;
 use crate::consumer::partition::{AssignedPartition, Commits, EARLIEST, Offset, UNKNOWN_INDEX};
 use crate::consumer::subscription::{Choice, Subscription};
-use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
 
 /// Returns the partition of a key's hash, if the number of partitions is known.
@@ -32,19 +33,36 @@ impl Subscription {
     }
 
     /// Returns `true` if the other partition of the key has to be read after this one.
-    pub(super) fn awaits_swap(&self, partition: &AssignedPartition, now: Time) -> bool {
+    pub(in crate::consumer) fn awaits_swap(
+        &self,
+        partition: &AssignedPartition,
+        now: Time,
+    ) -> bool {
         partition.handover.is_some_and(|handover| {
             handover.owes_visit || now >= handover.ends_at || self.is_outgrown()
         })
     }
 }
 
-impl Consumer<'_> {
+impl Assignment<'_> {
+    /// Moves to another partition if the subscription to a topic is that of a key, and that is due. That waits while the program
+    /// `has_holds` in the topic.
+    pub(in crate::consumer) fn review_choice(
+        &mut self,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+        has_holds: bool,
+    ) {
+        if let Some(review) = self.key_reviewer {
+            review(self, cx, topic, has_holds);
+        }
+    }
+
     /// Chooses the partition of a topic's key, and moves on to its other one when that is due.
-    pub(super) fn review_key(&mut self, cx: &mut Context<'_>, topic: TopicId) {
+    pub(super) fn review_key(&mut self, cx: &mut Context<'_>, topic: TopicId, has_holds: bool) {
         if self.may_assign(topic) {
             self.locate_key(cx, topic);
-            if self.swap_partitions(cx, topic).is_some() {
+            if !has_holds && self.swap_partitions(cx, topic).is_some() {
                 self.locate_key(cx, topic);
             }
         }
@@ -80,7 +98,7 @@ impl Consumer<'_> {
         let handover = old.handover.filter(|_| subscription.awaits_swap(&old, cx.now()))?;
         // A topic that was recreated can lack the partition.
         let is_read = old.is_at_end() || old.index() >= count;
-        if !is_read || !subscription.is_drained() || self.has_holds(topic) {
+        if !is_read || !subscription.is_drained() {
             return None;
         }
         if old.commits() == Commits::Manual {

@@ -1,16 +1,13 @@
 //! Decides which of the arriving batches the program gets.
 
-use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
-use crate::consumer::Consumer;
+use crate::consumer::assignment::Assignment;
 use crate::consumer::batch::{Origin, end_offset, size_of_batch};
 use crate::consumer::buffer::Arrival;
+use crate::consumer::collector::Collector;
 use crate::consumer::partition::AssignedPartition;
 use crate::consumer::request::ConsumerRequest;
 use crate::context::Context;
-use crate::status::cause::Cause;
-use crate::status::problems::Scope;
-use core::ops::Range;
 use kafka_codec::record::{
     BATCH_HEADER_LEN, BatchHeader, Compression, ControlRecord, ControlType, RecordBatch,
 };
@@ -19,10 +16,11 @@ use kafka_codec::{BatchFault, Chunk, ErrorKind, Result};
 /// The number of times that a corrupt batch is fetched before it is skipped.
 const MAX_CORRUPTIONS: u8 = 10;
 
-impl Consumer<'_> {
+impl Collector<'_> {
     /// Takes a chunk of the batches of a partition.
-    pub(super) fn handle_records(
+    pub(in crate::consumer) fn handle_records(
         &mut self,
+        assignment: &mut Assignment<'_>,
         cx: &mut Context<'_>,
         request: &ConsumerRequest,
         chunk: Chunk<'_>,
@@ -32,11 +30,16 @@ impl Consumer<'_> {
             // More arrives only after the program has read this.
             cx.wake(Interest::Progress);
         }
-        self.resume_batch(cx, request);
+        self.resume_batch(assignment, cx, request);
     }
 
     /// Takes the arriving batch as far as the bytes and the room allow.
-    pub(super) fn resume_batch(&mut self, cx: &mut Context<'_>, request: &ConsumerRequest) {
+    pub(super) fn resume_batch(
+        &mut self,
+        assignment: &mut Assignment<'_>,
+        cx: &mut Context<'_>,
+        request: &ConsumerRequest,
+    ) {
         let left = request.records_left as usize;
         let Some(header) = self.buffer.header() else {
             if left == 0 {
@@ -46,14 +49,14 @@ impl Consumer<'_> {
             return;
         };
         let handled = match self.buffer.arrival() {
-            Arrival::Header => self.open_batch(cx, request, &header),
-            Arrival::Compressed if self.receiver(request).is_none() => None,
-            Arrival::Compressed if self.make_room(cx, request.topic) => {
-                self.publish_batch(cx, request, &header)
+            Arrival::Header => self.open_batch(assignment, cx, request, &header),
+            Arrival::Compressed if receiver(assignment, request).is_none() => None,
+            Arrival::Compressed if self.make_room(assignment, cx, request.topic) => {
+                self.publish_batch(assignment, cx, request, &header)
             }
             _ => Some(()),
         };
-        if handled.and_then(|()| self.close_batch(cx, request, &header)).is_none() {
+        if handled.and_then(|()| self.close_batch(assignment, cx, request, &header)).is_none() {
             // The partition's later batches are fetched again, too.
             self.buffer.discard(left);
             if left == 0 {
@@ -62,25 +65,20 @@ impl Consumer<'_> {
         }
     }
 
-    /// Returns the partition that a response is at, if it takes batches.
-    fn receiver(&mut self, request: &ConsumerRequest) -> Option<&mut AssignedPartition> {
-        let subscription = self.subscriptions.get(request.topic)?;
-        (request.current(&mut self.partitions))
-            .filter(|known| !known.is_revoked() && subscription.admits(known.id()))
-    }
-
     /// Decides about the arriving batch, whose header is complete. Returns `None` to drop the rest of the partition's batches.
     fn open_batch(
         &mut self,
+        assignment: &mut Assignment<'_>,
         cx: &mut Context<'_>,
         request: &ConsumerRequest,
         header: &BatchHeader,
     ) -> Option<()> {
-        let (origin, fetch_offset) = (request.origin()?, self.receiver(request)?.fetch_offset());
+        let (origin, fetch_offset) =
+            (request.origin()?, receiver(assignment, request)?.fetch_offset());
         let Some(size) = size_of_batch(header) else {
             // A message from before Kafka 0.11. It is not known where it ends.
             let end = header.base_offset.saturating_add(1);
-            self.skip_arriving(cx, origin, end, ErrorKind::Batch(BatchFault::Magic));
+            self.skip_arriving(assignment, cx, origin, end, ErrorKind::Batch(BatchFault::Magic));
             return None;
         };
         let missing =
@@ -93,26 +91,26 @@ impl Consumer<'_> {
         if end_offset(header) <= fetch_offset {
             self.buffer.discard(missing);
         } else if header.record_count <= 0 || is_control && is_large || is_aborted == Some(true) {
-            self.receiver(request)?.handle_fetched(end_offset(header));
+            receiver(assignment, request)?.handle_fetched(end_offset(header));
             self.buffer.discard(missing);
         } else if is_aborted.is_none()
             || is_large && is_compressed && !may_enlarge
             || self.buffer.longest() == 0
         {
             let reason = ErrorKind::BufferTooSmall { need: size as u32 };
-            self.skip_arriving(cx, origin, end_offset(header), reason)?;
+            self.skip_arriving(assignment, cx, origin, end_offset(header), reason)?;
             self.buffer.discard(missing);
         } else {
             loop {
                 self.buffer.enlarge(if may_enlarge { size } else { 0 });
                 if self.buffer.accept(origin, missing).is_some()
-                    || !self.make_room(cx, origin.topic)
+                    || !self.make_room(assignment, cx, origin.topic)
                 {
                     break;
                 }
             }
             if self.buffer.arrival() == Arrival::Streaming {
-                self.subscriptions.get_mut(origin.topic)?.add_batch(0, cx.now());
+                assignment.subscriptions.get_mut(origin.topic)?.add_batch(0, cx.now());
             }
         }
         Some(())
@@ -121,6 +119,7 @@ impl Consumer<'_> {
     /// Acts on the arriving batch if all of it is here. Returns `None` to drop the rest of the partition's batches.
     fn close_batch(
         &mut self,
+        assignment: &mut Assignment<'_>,
         cx: &mut Context<'_>,
         request: &ConsumerRequest,
         header: &BatchHeader,
@@ -133,10 +132,10 @@ impl Consumer<'_> {
             _ => return self.buffer.finish().ok(),
         };
         let Err(error) = checked else {
-            let partition = self.receiver(request)?;
+            let partition = receiver(assignment, request)?;
             partition.corruptions = 0;
             return match arrival {
-                Arrival::Kept => self.publish_batch(cx, request, header),
+                Arrival::Kept => self.publish_batch(assignment, cx, request, header),
                 _ => {
                     partition.handle_fetched(end_offset(header));
                     Some(())
@@ -146,16 +145,16 @@ impl Consumer<'_> {
         let origin = request.origin()?;
         if arrival == Arrival::Streaming {
             // The program gets these records again, also if it restarts now.
-            let partition = self.partitions.get_mut(origin.partition)?;
+            let partition = assignment.partitions.get_mut(origin.partition)?;
             (partition.position, partition.wants_commit) = (partition.fetched, true);
             cx.wake(Interest::Store);
-            self.drop_records(cx, origin.topic);
+            self.drop_records(assignment, cx, origin.topic);
         }
-        let partition = self.partitions.get_mut(origin.partition)?;
+        let partition = assignment.partitions.get_mut(origin.partition)?;
         partition.corruptions = partition.corruptions.saturating_add(1);
         partition.back_off(cx);
         if partition.corruptions >= MAX_CORRUPTIONS {
-            self.skip_arriving(cx, origin, end_offset(header), error.kind);
+            self.skip_arriving(assignment, cx, origin, end_offset(header), error.kind);
         }
         None
     }
@@ -163,19 +162,19 @@ impl Consumer<'_> {
     /// Lets the program read the arriving batch, all of which is here, unless it has to wait for room to be decompressed.
     fn publish_batch(
         &mut self,
+        assignment: &mut Assignment<'_>,
         cx: &mut Context<'_>,
         request: &ConsumerRequest,
         header: &BatchHeader,
     ) -> Option<()> {
-        let origin = self.receiver(request).and(request.origin())?;
+        let origin = receiver(assignment, request).and(request.origin())?;
         if header.attributes.is_control() {
             if self.buffer.whole().and_then(|batch| is_abort(&batch)).unwrap_or(false) {
                 self.buffer.end_aborted(header);
             }
         } else {
             while header.attributes.compression() != Compression::None
-                && let Err(error) =
-                    self.buffer.decompress(self.settings.decompressor, self.max_batch())
+                && let Err(error) = self.buffer.decompress(self.decompressor, self.max_batch())
             {
                 if error.needed().is_none() || self.buffer.is_clear() {
                     let size = size_of_batch(header).unwrap_or(0);
@@ -186,33 +185,33 @@ impl Consumer<'_> {
                     }
                     let need = error.needed().map(|need| need.saturating_add(size) as u32);
                     let reason = need.map_or(error.kind, |need| ErrorKind::BufferTooSmall { need });
-                    self.skip_arriving(cx, origin, end_offset(header), reason)?;
+                    self.skip_arriving(assignment, cx, origin, end_offset(header), reason)?;
                     return self.buffer.finish().ok();
-                } else if !self.make_room(cx, origin.topic) {
+                } else if !self.make_room(assignment, cx, origin.topic) {
                     return Some(());
                 }
             }
             let start = self.buffer.publish(origin)?;
-            self.subscriptions.get_mut(origin.topic)?.add_batch(start, cx.now());
+            assignment.subscriptions.get_mut(origin.topic)?.add_batch(start, cx.now());
             self.has_new_batches = true;
             cx.wake(Interest::Progress);
         }
-        self.receiver(request)?.handle_fetched(end_offset(header));
+        receiver(assignment, request)?.handle_fetched(end_offset(header));
         self.buffer.finish().ok()
     }
 
     /// Returns the size of the largest batch that is decompressed, if there is room.
     fn max_batch(&self) -> usize {
         #[cfg(feature = "std")]
-        return self.settings.max_decompressed as usize;
+        return self.max_decompressed as usize;
         #[cfg(not(feature = "std"))]
         usize::MAX
     }
 
     /// Forgets the arriving batch at the end of a response. The program can still read the complete records of a streamed one.
-    pub(super) fn abandon_batch(&mut self, cx: &mut Context<'_>) {
+    pub(super) fn abandon_batch(&mut self, assignment: &mut Assignment<'_>, cx: &mut Context<'_>) {
         if let Some((batch, _)) = self.buffer.streamed()
-            && let Some(subscription) = self.subscriptions.get_mut(batch.origin.topic)
+            && let Some(subscription) = assignment.subscriptions.get_mut(batch.origin.topic)
         {
             let most = if subscription.long_record.is_some() { 0 } else { i32::MAX };
             if !self.buffer.cut_stream(most) && batch.has_records() {
@@ -227,6 +226,7 @@ impl Consumer<'_> {
     /// can be evicted, and then the batch would be counted twice.
     fn skip_arriving(
         &mut self,
+        assignment: &mut Assignment<'_>,
         cx: &mut Context<'_>,
         origin: Origin,
         end: i64,
@@ -239,33 +239,19 @@ impl Consumer<'_> {
         {
             return None;
         }
-        let start = self.partitions.get(origin.partition)?.fetch_offset();
-        self.skip_unreadable(cx, origin, start..end, reason)
+        let start = assignment.partitions.get(origin.partition)?.fetch_offset();
+        assignment.skip_unreadable(cx, origin, start..end, reason)
     }
+}
 
-    /// Skips records of a partition, and tells the program.
-    pub(super) fn skip_unreadable(
-        &mut self,
-        cx: &mut Context<'_>,
-        origin: Origin,
-        offsets: Range<i64>,
-        reason: ErrorKind,
-    ) -> Option<()> {
-        let partition = self.partitions.get_mut(origin.partition)?;
-        partition.handle_fetched(offsets.end);
-        partition.corruptions = 0;
-        cx.raise(Scope::Decode(origin.topic, partition.index()), Cause::Unreadable(reason));
-        let count = offsets.end.saturating_sub(offsets.start).max(0);
-        self.add_missed(cx, origin.topic, count as u64);
-        Some(())
-    }
-
-    pub(super) fn add_missed(&mut self, cx: &mut Context<'_>, topic: TopicId, count: u64) {
-        let Some(subscription) = self.subscriptions.get_mut(topic) else { return };
-        (subscription.has_gap, subscription.missed) =
-            (true, subscription.missed.saturating_add(count));
-        cx.wake(Interest::Progress);
-    }
+/// Returns the partition that a response is at, if it takes batches.
+fn receiver<'a>(
+    assignment: &'a mut Assignment<'_>,
+    request: &ConsumerRequest,
+) -> Option<&'a mut AssignedPartition> {
+    let subscription = assignment.subscriptions.get(request.topic)?;
+    (request.current(&mut assignment.partitions))
+        .filter(|known| !known.is_revoked() && subscription.admits(known.id()))
 }
 
 /// Returns `true` if a control batch ends an aborted transaction.

@@ -7,17 +7,20 @@ use crate::base::ids::{NodeId, TopicId};
 use crate::base::wakers::Interest;
 use crate::cluster::topics::TopicTag;
 use crate::connection::request::{Api, RequestWriter};
-use crate::consumer::Consumer;
+use crate::consumer::assignment::Assignment;
+use crate::consumer::batch::Origin;
 use crate::consumer::fetch::READ_COMMITTED;
-use crate::consumer::lineage::Lineage;
 use crate::consumer::partition::{
     AssignedPartition, AssignmentId, EARLIEST, FetchState, Kind, LATEST, Offset, REQUESTED,
 };
+use crate::consumer::received::Polled;
 use crate::consumer::request::ConsumerRequest;
-use crate::consumer::subscription::StartAt;
+use crate::consumer::subscription::{StartAt, Subscription};
 use crate::context::Context;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
+use core::ops::Range;
+use kafka_codec::ErrorKind;
 use kafka_codec::api::list_offsets::{
     ListOffsetsPartition, ListOffsetsPartitionResponse, ListOffsetsRequest, ListOffsetsResponse,
     ListOffsetsTopic, ListOffsetsTopicResponse,
@@ -26,8 +29,8 @@ use kafka_codec::api::offset_for_leader_epoch::{
     EpochEndOffset, OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse,
     OffsetForLeaderPartition, OffsetForLeaderTopic, OffsetForLeaderTopicResult,
 };
-use kafka_codec::pinned::{self, StrBytes};
-use kafka_codec::{ErrorCode, EventKind, compose};
+use kafka_codec::pinned::StrBytes;
+use kafka_codec::{ErrorCode, EventKind, compose, pinned};
 
 /// The replica id of a consumer.
 const CONSUMER: i32 = -1;
@@ -38,8 +41,24 @@ static LIST_OFFSETS: Api<ListOffsetsRequest<'_>, 2, 5> =
 static OFFSET_FOR_LEADER_EPOCH: Api<OffsetForLeaderEpochRequest<'_>, 2, 3> =
     Api::new().throttle(OffsetForLeaderEpochResponse::throttle_time_ms.id());
 
-impl Consumer<'_> {
-    pub(super) fn write_list_offsets(
+impl Assignment<'_> {
+    /// Returns the topics of a request with their partitions, both in the order of their turns.
+    pub(in crate::consumer) fn requested(
+        &self,
+        request: &ConsumerRequest,
+    ) -> impl Iterator<Item = (TopicId, impl Iterator<Item = &AssignedPartition>)> {
+        let partitions = move |topic| {
+            let ranks = self.partitions.ranks_from(topic, request.first);
+            ranks
+                .filter_map(|rank| self.partitions.at(rank))
+                .filter(|known| request.includes(known) && known.is_listed)
+        };
+        (self.subscriptions.ids_from(request.topic))
+            .filter(move |topic| partitions(*topic).next().is_some())
+            .map(move |topic| (topic, partitions(topic)))
+    }
+
+    pub(in crate::consumer) fn write_list_offsets(
         &self,
         cx: &Context<'_>,
         request: &ConsumerRequest,
@@ -80,7 +99,7 @@ impl Consumer<'_> {
     }
 
     /// Asks where the epochs end in which the positions were valid.
-    pub(super) fn write_validation(
+    pub(in crate::consumer) fn write_validation(
         &self,
         cx: &Context<'_>,
         request: &ConsumerRequest,
@@ -101,7 +120,11 @@ impl Consumer<'_> {
     }
 
     /// Takes the positions at a leader for valid if it cannot be asked.
-    pub(super) fn skip_unsupported_validation(&mut self, node: NodeId, out: &RequestWriter<'_>) {
+    pub(in crate::consumer) fn skip_unsupported_validation(
+        &mut self,
+        node: NodeId,
+        out: &RequestWriter<'_>,
+    ) {
         if out.version(&OFFSET_FOR_LEADER_EPOCH).is_none() {
             let led = self.partitions.values_mut().filter(|known| known.leader == Some(node));
             led.for_each(|partition| partition.confirm_epoch());
@@ -109,7 +132,7 @@ impl Consumer<'_> {
     }
 
     /// Takes a field of a ListOffsets or OffsetForLeaderEpoch response.
-    pub(super) fn handle_lookup_field(
+    pub(in crate::consumer) fn handle_lookup_field(
         &mut self,
         cx: &mut Context<'_>,
         request: &mut ConsumerRequest,
@@ -232,45 +255,10 @@ impl Consumer<'_> {
         (end == partition.position).then(|| self.forget_long_record(topic, id))?
     }
 
-    /// Begins again in the topics whose id has changed.
-    pub(crate) fn review_topic_ids(&mut self, cx: &mut Context<'_>) {
-        for topic in self.topics() {
-            if self.contradicts_hint(cx, topic) && !self.awaits_topic_id(cx, topic) {
-                cx.topics.invalidate(topic);
-                cx.wake(Interest::Network);
-            }
-        }
-        for topic in cx.topics.ids() {
-            let tag = cx.topics.tag(topic);
-            if tag != TopicTag::NONE && !self.contradicts_hint(cx, topic) {
-                self.retag(cx, topic, tag);
-            }
-        }
-    }
-
-    /// Gives the positions in a topic its tag, and begins again where they had another one.
-    fn retag(&mut self, cx: &mut Context<'_>, topic: TopicId, tag: TopicTag) {
-        for rank in self.partitions.ranks_of(topic) {
-            let Some(partition) =
-                self.partitions.at_mut(rank).filter(|known| known.lineage.topic() != tag)
-            else {
-                continue;
-            };
-            let id = partition.id();
-            let is_recreated = partition.lineage.topic() != TopicTag::NONE
-                && partition.state != FetchState::AwaitingCommitted;
-            partition.lineage = Lineage::new(tag, partition.lineage.leader_epoch());
-            if is_recreated {
-                self.drop_records(cx, topic);
-                self.restart(cx, id, 0, Cause::TopicRecreated);
-            }
-        }
-    }
-
     /// Returns `true` if the id of a topic is only a hint from the store, and a position has another one.
     ///
     /// Either of them can be left over from before the topic was recreated, so only a broker can tell which is right.
-    pub(super) fn contradicts_hint(&self, cx: &Context<'_>, topic: TopicId) -> bool {
+    pub(in crate::consumer) fn contradicts_hint(&self, cx: &Context<'_>, topic: TopicId) -> bool {
         let tag = cx.topics.tag(topic);
         let differs = |known: &AssignedPartition| {
             known.lineage.topic() != TopicTag::NONE && known.lineage.topic() != tag
@@ -281,14 +269,14 @@ impl Consumer<'_> {
     }
 
     /// Returns `true` if the partitions of a topic wait for a Metadata response to tell which log they are in.
-    pub(super) fn awaits_topic_id(&self, cx: &Context<'_>, topic: TopicId) -> bool {
+    pub(in crate::consumer) fn awaits_topic_id(&self, cx: &Context<'_>, topic: TopicId) -> bool {
         cx.topics.is_recalled(topic)
             && cx.topics.stale().any(|(stale, _)| stale == topic)
             && self.contradicts_hint(cx, topic)
     }
 
     /// Goes back to an offset, since the records from there on were replaced, and tells the program.
-    fn restart(
+    pub(in crate::consumer) fn restart(
         &mut self,
         cx: &mut Context<'_>,
         id: AssignmentId,
@@ -303,5 +291,62 @@ impl Consumer<'_> {
         cx.wake(Interest::Network);
         self.add_missed(cx, topic, 0);
         self.forget_long_record(topic, id)
+    }
+
+    fn add_missed(&mut self, cx: &mut Context<'_>, topic: TopicId, count: u64) {
+        let Some(subscription) = self.subscriptions.get_mut(topic) else { return };
+        (subscription.has_gap, subscription.missed) =
+            (true, subscription.missed.saturating_add(count));
+        cx.wake(Interest::Progress);
+    }
+
+    /// Skips records of a partition, and tells the program.
+    pub(in crate::consumer) fn skip_unreadable(
+        &mut self,
+        cx: &mut Context<'_>,
+        origin: Origin,
+        offsets: Range<i64>,
+        reason: ErrorKind,
+    ) -> Option<()> {
+        let partition = self.partitions.get_mut(origin.partition)?;
+        partition.handle_fetched(offsets.end);
+        partition.corruptions = 0;
+        cx.raise(Scope::Decode(origin.topic, partition.index()), Cause::Unreadable(reason));
+        let count = offsets.end.saturating_sub(offsets.start).max(0);
+        self.add_missed(cx, origin.topic, count as u64);
+        Some(())
+    }
+
+    pub(in crate::consumer) fn take_missed(&mut self, topic: TopicId) -> Option<Polled> {
+        let subscription = self.subscriptions.get_mut(topic).filter(|known| known.has_gap)?;
+        subscription.has_gap = false;
+        Some(Polled::Missed(core::mem::take(&mut subscription.missed)))
+    }
+
+    /// Lets a long record of a partition end early if it waits to be fetched again, since the log no longer has it.
+    pub(in crate::consumer) fn forget_long_record(
+        &mut self,
+        topic: TopicId,
+        id: AssignmentId,
+    ) -> Option<()> {
+        let subscription = self.subscriptions.get_mut(topic)?;
+        subscription
+            .long_record
+            .take_if(|long| long.partition == id && long.needs_refetch)
+            .map(drop)
+    }
+
+    /// Moves the positions in a topic past the batches that were skipped, once the program has taken all before them and knows
+    /// what it has missed.
+    pub(in crate::consumer) fn pass_skipped(&mut self, topic: TopicId) {
+        if !self.subscriptions.get(topic).is_some_and(Subscription::is_drained) {
+            return;
+        }
+        // The unread records of a revoked partition are dropped, and left to its next owner.
+        self.partitions.update(topic, |partition| {
+            if !partition.is_revoked() {
+                partition.position = partition.fetch_offset();
+            }
+        });
     }
 }

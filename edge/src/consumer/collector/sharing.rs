@@ -5,14 +5,15 @@
 
 use crate::base::ids::TopicId;
 use crate::base::time::{NEVER, Time};
-use crate::consumer::Consumer;
+use crate::consumer::assignment::Assignment;
 use crate::consumer::buffer::{MAX_FETCH, SPEEDUP};
+use crate::consumer::collector::Collector;
 use crate::consumer::request::ConsumerRequest;
 use crate::consumer::subscription::Subscription;
 use crate::context::Context;
 
 /// The time in which the program is expected to read the records that have arrived.
-pub(super) const HOLD: Time = 1_000;
+pub(in crate::consumer) const HOLD: Time = 1_000;
 
 impl Subscription {
     /// Returns the time for which unread records are safe. It doubles with each eviction, so that a rare reader gets them too.
@@ -21,25 +22,25 @@ impl Subscription {
     }
 }
 
-impl Consumer<'_> {
-    /// Returns the subscriptions with unread records.
-    fn holders(&self) -> impl Iterator<Item = (TopicId, &Subscription)> {
-        self.subscriptions.iter().filter(|(_, known)| known.cursor.is_some())
-    }
-
+impl Collector<'_> {
     /// Returns the time before which no request is sent, since the program is about to want more of a topic.
-    pub(super) fn busy_until(&self) -> Time {
-        self.holders().map(|(_, known)| known.arrived_at + HOLD).max().unwrap_or(0)
+    pub(in crate::consumer) fn busy_until(&self, assignment: &Assignment<'_>) -> Time {
+        holders(assignment).map(|(_, known)| known.arrived_at + HOLD).max().unwrap_or(0)
     }
 
     /// Returns the time for which the program has left the records of a topic unread.
-    pub(super) fn neglected_for(&self, cx: &Context<'_>, topic: TopicId) -> Time {
-        let neglected = self.subscriptions.get(topic).filter(|known| !known.wants_records());
+    pub(in crate::consumer) fn neglected_for(
+        &self,
+        assignment: &Assignment<'_>,
+        cx: &Context<'_>,
+        topic: TopicId,
+    ) -> Time {
+        let neglected = assignment.subscriptions.get(topic).filter(|known| !known.wants_records());
         neglected.map_or(0, |known| cx.now() - known.arrived_at)
     }
 
     /// Returns the number of bytes to ask for. Unread records may keep half of the buffer.
-    pub(super) fn fetch_size(&self) -> usize {
+    pub(in crate::consumer) fn fetch_size(&self) -> usize {
         if self.is_quick {
             return SPEEDUP * MAX_FETCH;
         }
@@ -47,17 +48,27 @@ impl Consumer<'_> {
     }
 
     /// Returns the time at which to abandon a response that holds up other topics. The program has not read it `since` then.
-    pub(crate) fn yield_at(&self, request: &ConsumerRequest, since: Time) -> Time {
+    pub(in crate::consumer) fn yield_at(
+        &self,
+        assignment: &Assignment<'_>,
+        request: &ConsumerRequest,
+        since: Time,
+    ) -> Time {
         let blocks_others = self.buffer_user == Some(request.connection)
-            && self.subscriptions.values().any(Subscription::wants_records);
-        let patience = self.holders().map(|(_, known)| known.patience()).max();
+            && assignment.subscriptions.values().any(Subscription::wants_records);
+        let patience = holders(assignment).map(|(_, known)| known.patience()).max();
         patience.filter(|_| blocks_others).map_or(NEVER, |patience| since + patience)
     }
 
     /// Frees some room for a batch of `topic`. Returns `false` if the program has to read records first.
-    pub(super) fn make_room(&mut self, cx: &Context<'_>, topic: TopicId) -> bool {
-        let has_own = self.holders().any(|(id, _)| id == topic);
-        let others = self.holders().filter(|(id, _)| *id != topic);
+    pub(super) fn make_room(
+        &mut self,
+        assignment: &mut Assignment<'_>,
+        cx: &Context<'_>,
+        topic: TopicId,
+    ) -> bool {
+        let has_own = holders(assignment).any(|(id, _)| id == topic);
+        let others = holders(assignment).filter(|(id, _)| *id != topic);
         // Moving batches that are about to be read would take more time than it saves.
         if others
             .map(|(_, known)| known.arrived_at + HOLD)
@@ -66,14 +77,21 @@ impl Consumer<'_> {
         {
             return false;
         }
-        self.evict(cx, topic, self.buffer.usable() / 2) || !has_own && self.evict(cx, topic, 0)
+        self.evict(assignment, cx, topic, self.buffer.usable() / 2)
+            || !has_own && self.evict(assignment, cx, topic, 0)
     }
 
     /// Compacts the buffer, and drops the batches of other topics that would not begin before `end`. Returns `false` if that frees nothing.
-    pub(super) fn evict(&mut self, cx: &Context<'_>, topic: TopicId, end: usize) -> bool {
-        self.subscriptions.values_mut().for_each(|subscription| subscription.cursor = None);
+    pub(super) fn evict(
+        &mut self,
+        assignment: &mut Assignment<'_>,
+        cx: &Context<'_>,
+        topic: TopicId,
+        end: usize,
+    ) -> bool {
+        assignment.subscriptions.values_mut().for_each(|subscription| subscription.cursor = None);
         self.buffer.compact(|batch, start| {
-            let Some(subscription) = self.subscriptions.get_mut(batch.origin.topic) else {
+            let Some(subscription) = assignment.subscriptions.get_mut(batch.origin.topic) else {
                 return false;
             };
             let is_safe = batch.origin.topic == topic
@@ -83,7 +101,7 @@ impl Consumer<'_> {
                 subscription.cursor.get_or_insert(start as u32);
                 return true;
             }
-            if let Some(partition) = self.partitions.get_mut(batch.origin.partition) {
+            if let Some(partition) = assignment.partitions.get_mut(batch.origin.partition) {
                 partition.fetched = partition.fetched.min(batch.header.base_offset);
                 // A request in flight may have asked for the records after these.
                 partition.requested_by = None;
@@ -94,4 +112,11 @@ impl Consumer<'_> {
             false
         })
     }
+}
+
+/// Returns the subscriptions with unread records.
+fn holders<'a>(
+    assignment: &'a Assignment<'_>,
+) -> impl Iterator<Item = (TopicId, &'a Subscription)> {
+    assignment.subscriptions.iter().filter(|(_, known)| known.cursor.is_some())
 }

@@ -4,16 +4,15 @@
 
 use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
-use crate::consumer::partition::{AssignedPartition, Commits, Notice, UNKNOWN_INDEX};
-use crate::consumer::reader::Reader;
+use crate::consumer::OffsetStore;
+use crate::consumer::assignment::Assignment;
+use crate::consumer::partition::{AssignedPartition, Notice, UNKNOWN_INDEX};
 use crate::consumer::received::{Event, Polled};
-use crate::consumer::subscription::Loss;
-use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
-use crate::status::cause::{Cause, Limit, SelectionFault};
+use crate::status::cause::{Cause, Limit};
 
 /// The value of [`Subscription::events_from`](crate::consumer::subscription::Subscription::events_from) while no event is due.
-pub(super) const NO_EVENTS: i32 = i32::MAX;
+pub(in crate::consumer) const NO_EVENTS: i32 = i32::MAX;
 
 /// An [`Event`] that does not borrow the program's buffer yet.
 pub(crate) enum PolledEvent {
@@ -41,28 +40,7 @@ impl AssignedPartition {
     }
 }
 
-impl Consumer<'_> {
-    /// Gives a subscription to its only handle. If an earlier one has left records uncommitted, this one gets them again.
-    pub(crate) fn attach(&mut self, cx: &mut Context<'_>, topic: TopicId) -> Result<(), Cause> {
-        let subscription = self.subscriptions.get_mut(topic).filter(|known| known.handles == 0);
-        let subscription = subscription.ok_or(Cause::Selection(SelectionFault::InUse))?;
-        debug_assert!(subscription.commits == Commits::Manual);
-        (subscription.handles, subscription.loss, subscription.events_from) = (1, Loss::None, 0);
-        let mut has_moved = subscription.long_record.is_some();
-        self.partitions.update(topic, |partition| {
-            if let Some(limit) =
-                partition.commit_limit.filter(|limit| limit.get() != partition.position)
-            {
-                partition.rewind(limit.get());
-                has_moved = true;
-            }
-        });
-        if has_moved {
-            self.drop_records(cx, topic);
-        }
-        Ok(())
-    }
-
+impl Assignment<'_> {
     /// Notes that the handle of a subscription is gone, so that no rebalance waits for it.
     pub(crate) fn detach(&mut self, cx: &mut Context<'_>, topic: TopicId) {
         if let Some(subscription) = self.subscriptions.get_mut(topic) {
@@ -70,25 +48,6 @@ impl Consumer<'_> {
             subscription.hold = None;
         }
         self.forget_notices(cx, topic);
-    }
-
-    /// Returns the next change of the assignment, or else copies the next record to `out`.
-    pub(crate) fn poll_event(
-        &mut self,
-        cx: &mut Context<'_>,
-        reader: &mut Reader,
-        out: &mut [u8],
-    ) -> Option<PolledEvent> {
-        let topic = reader.topic()?;
-        self.begin_poll(cx, reader);
-        if let Some(event) = self.next_change(cx, topic) {
-            return Some(PolledEvent::Other(event));
-        }
-        self.take_next(cx, reader, topic, out).map(PolledEvent::Next).or_else(|| {
-            // A key may have moved.
-            self.subscriptions.get_mut(topic)?.events_from = 0;
-            self.next_change(cx, topic).map(PolledEvent::Other)
-        })
     }
 
     /// Returns `true` if a key has moved, and its next partition waits until the program commits the records of the last one.
@@ -99,7 +58,11 @@ impl Consumer<'_> {
         self.offset_store == Some(OffsetStore::Store) && self.partitions.of(topic).any(is_left)
     }
 
-    fn next_change(&mut self, cx: &mut Context<'_>, topic: TopicId) -> Option<Event<'static>> {
+    pub(in crate::consumer) fn next_change(
+        &mut self,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+    ) -> Option<Event<'static>> {
         let (uses_group, may_assign) = (self.uses_group(), self.may_assign(topic));
         let has_place = self.offset_store != Some(OffsetStore::Nowhere);
         let subscription = self.subscriptions.get_mut(topic)?;

@@ -9,58 +9,78 @@
 
 use crate::base::ids::NodeId;
 use crate::base::time::Time;
-use crate::consumer::Consumer;
+use crate::consumer::assignment::Assignment;
 use crate::consumer::buffer::{Arrival, MAX_FETCH, SPEEDUP, WINDOW};
+use crate::consumer::collector::Collector;
+use crate::consumer::collector::sharing::HOLD;
 use crate::consumer::request::ConsumerRequest;
-use crate::consumer::sharing::HOLD;
 use crate::context::Context;
 
-impl Consumer<'_> {
+impl Collector<'_> {
     /// Gives the buffer to the response to a Fetch request.
-    pub(super) fn begin_response(&mut self, cx: &Context<'_>, request: &ConsumerRequest) {
+    pub(super) fn begin_response(
+        &mut self,
+        assignment: &mut Assignment<'_>,
+        cx: &Context<'_>,
+        request: &ConsumerRequest,
+    ) {
         (self.buffer_user, self.paced_until) = (Some(request.connection), cx.now() + HOLD);
         self.has_new_batches = false;
-        if self.buffer.used() > WINDOW && self.is_almost_read() {
-            self.evict(cx, request.topic, usize::MAX);
+        if self.buffer.used() > WINDOW && self.is_almost_read(assignment) {
+            self.evict(assignment, cx, request.topic, usize::MAX);
         }
     }
 
     /// Returns the broker of a response that should wait until the program has read the buffered records.
-    pub(crate) fn paced_broker(&self, now: Time, request: &ConsumerRequest) -> Option<NodeId> {
+    pub(in crate::consumer) fn paced_broker(
+        &self,
+        assignment: &Assignment<'_>,
+        now: Time,
+        request: &ConsumerRequest,
+    ) -> Option<NodeId> {
         let is_paced = self.buffer.used() > WINDOW
             && now < self.paced_until
             && self.buffer.arrival() == Arrival::Header
             && self.buffer_user == Some(request.connection)
             // Otherwise, the program may be waiting for a topic that comes later in the response.
-            && (self.subscriptions.values())
+            && (assignment.subscriptions.values())
                 .all(|known| known.cursor.is_some() && now < known.arrived_at + HOLD);
-        is_paced.then(|| self.partitions.get(request.first)?.broker())?
+        is_paced.then(|| assignment.partitions.get(request.first)?.broker())?
     }
 
     /// Lets the buffer take the rest of the current response.
-    pub(crate) fn stop_pacing(&mut self) {
+    pub(in crate::consumer) fn stop_pacing(&mut self) {
         self.paced_until = 0;
     }
 
     /// Returns `true` if the buffer is large, and has so few unread records that another response may follow them.
-    pub(super) fn is_almost_read(&self) -> bool {
-        let mut cursors = self.subscriptions.values().filter_map(|known| known.cursor);
+    pub(in crate::consumer) fn is_almost_read(&self, assignment: &Assignment<'_>) -> bool {
+        let mut cursors = assignment.subscriptions.values().filter_map(|known| known.cursor);
         self.buffer.is_large() && cursors.all(|start| self.buffer.is_near_end(start as usize))
     }
 
     /// Lets all partitions be fetched before the buffer is empty. While one broker is read ahead, it never is.
-    pub(super) fn allow_read_ahead(&mut self) {
-        for partition in self.partitions.values_mut().filter(|known| known.requested_by.is_none()) {
-            partition.reads_ahead =
-                self.subscriptions.get(partition.topic()).is_some_and(|known| !known.is_paused);
+    pub(in crate::consumer) fn allow_read_ahead(&mut self, assignment: &mut Assignment<'_>) {
+        for partition in
+            assignment.partitions.values_mut().filter(|known| known.requested_by.is_none())
+        {
+            partition.reads_ahead = assignment
+                .subscriptions
+                .get(partition.topic())
+                .is_some_and(|known| !known.is_paused);
         }
     }
 
     /// Acts on a Fetch response that is complete. Returns `true` if it has brought records, and left others behind.
-    pub(super) fn end_response(&mut self, cx: &Context<'_>, request: &ConsumerRequest) -> bool {
+    pub(in crate::consumer) fn end_response(
+        &mut self,
+        assignment: &mut Assignment<'_>,
+        cx: &Context<'_>,
+        request: &ConsumerRequest,
+    ) -> bool {
         let is_behind = self.buffer_user == Some(request.connection)
             && self.has_new_batches
-            && self.seeks_end(request);
+            && assignment.seeks_end(request);
         // At this pace, the larger response has to end in time too.
         let reserve = if self.is_quick { 0 } else { HOLD - HOLD / SPEEDUP as Time };
         self.is_quick = is_behind

@@ -1,18 +1,18 @@
 //! Tracks which offsets have to be committed, and which ones the store or the group has.
 
 use crate::base::ids::{TopicId, ValueKey};
-
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
+use crate::consumer::OffsetStore;
+use crate::consumer::assignment::Assignment;
+use crate::consumer::assignment::key::partition_of;
 use crate::consumer::handover::Handover;
-use crate::consumer::key::partition_of;
 use crate::consumer::lineage::Lineage;
 use crate::consumer::partition::{
     AssignedPartition, AssignmentId, Commits, EARLIEST, FetchState, Notice, Offset, REQUESTED,
     UNKNOWN_INDEX,
 };
 use crate::consumer::subscription::Choice;
-use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
@@ -30,7 +30,7 @@ pub(crate) struct StoredOffset {
     pub(crate) handover: Option<Handover>,
 }
 
-impl Consumer<'_> {
+impl Assignment<'_> {
     /// Has the offsets of all processed records committed. Returns `true` once they are.
     pub(crate) fn poll_processed(&mut self, cx: &mut Context<'_>) -> bool {
         self.subscriptions.ids().for_each(|topic| self.pass_skipped(topic));
@@ -57,7 +57,7 @@ impl Consumer<'_> {
             if cx.now() >= partition.next_commit_at && partition.committed != partition.processed()
             {
                 partition.wants_commit = true;
-                partition.next_commit_at = cx.now() + Time::from(self.settings.commit_interval);
+                partition.next_commit_at = cx.now() + Time::from(self.commit_interval);
                 cx.wake(Interest::Store);
             }
         }
@@ -291,7 +291,7 @@ impl Consumer<'_> {
 
 impl AssignedPartition {
     /// Returns the offset to commit. After a restart, the program gets a record again that it has not processed.
-    pub(super) fn processed(&self) -> i64 {
+    fn processed(&self) -> i64 {
         match self.commit_limit.map(Offset::get) {
             Some(limit) if self.commits() == Commits::Manual => limit,
             // The target is not stored. Until it is an offset, a restart goes back to the last commit, and skips nothing.
@@ -302,20 +302,20 @@ impl AssignedPartition {
         }
     }
 
-    pub(super) fn lower_commit_limit(&mut self, offset: i64) {
+    pub(in crate::consumer) fn lower_commit_limit(&mut self, offset: i64) {
         self.commit_limit =
             Offset::new(self.commit_limit.map_or(offset, |limit| limit.get().min(offset)));
     }
 
     /// Returns `true` if there is an offset to commit, and the store or the group may have another one.
-    pub(super) fn needs_commit(&self) -> bool {
+    pub(in crate::consumer) fn needs_commit(&self) -> bool {
         let offset = self.processed();
         offset >= 0
             && (offset != self.committed || self.committing().is_some_and(|other| other != offset))
     }
 
     /// Returns `true` if the program has got a record that a restart would bring again.
-    pub(super) fn has_uncommitted_records(&self) -> bool {
+    pub(in crate::consumer) fn has_uncommitted_records(&self) -> bool {
         self.last_polled.is_some_and(|last| last.get() >= self.committed)
     }
 
@@ -328,7 +328,7 @@ impl AssignedPartition {
     }
 
     /// Returns the time at which the offset is committed to the group, if it has to be.
-    pub(crate) fn group_commit_at(&self) -> Option<Time> {
+    pub(super) fn group_commit_at(&self) -> Option<Time> {
         let is_wanted = if self.is_revoked() {
             self.commit_failures < FINAL_COMMIT_ATTEMPTS
         } else {

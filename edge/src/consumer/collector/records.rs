@@ -1,0 +1,280 @@
+//! Reads the records of the buffered batches.
+
+use crate::base::bytes::copy;
+use crate::base::ids::TopicId;
+use crate::base::wakers::Interest;
+use crate::consumer::assignment::Assignment;
+use crate::consumer::batch::{Batch, end_offset};
+use crate::consumer::buffer::Arrival;
+use crate::consumer::collector::Collector;
+use crate::consumer::partition::AssignmentId;
+use crate::consumer::received::{Copied, Polled};
+use crate::consumer::subscription::LongRecord;
+use crate::context::Context;
+use crate::status::cause::Cause;
+use crate::status::problems::Scope;
+use kafka_codec::record::{BATCH_HEADER_LEN, Record, RecordStart};
+use kafka_codec::{Error, ErrorKind};
+
+/// The largest size of the length that follows a record's key.
+const MAX_VALUE_LENGTH_LEN: usize = 5;
+
+impl Collector<'_> {
+    /// Copies the oldest unread record of a topic to `out`, and calls `hold` with its partition and offset.
+    // Within a caller, the compiler may copy the first round of the loop, which takes 250 bytes of flash.
+    #[inline(never)]
+    pub(in crate::consumer) fn read_next(
+        &mut self,
+        assignment: &mut Assignment<'_>,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+        out: &mut [u8],
+        mut hold: impl FnMut(&mut Assignment<'_>, AssignmentId, i64),
+    ) -> Option<Polled> {
+        loop {
+            let is_streaming = self.buffer.arrival() == Arrival::Streaming;
+            let longest = if is_streaming { self.buffer.longest() } else { usize::MAX };
+            let (batch, bytes) = self.buffer.batch_at(cursor(assignment, topic)?)?;
+            let id = batch.origin.partition;
+            let Some(partition) =
+                assignment.partitions.get_mut(id).filter(|known| !known.is_revoked())
+            else {
+                self.skip_batch(assignment, cx, batch);
+                continue;
+            };
+            let RecordStart { record, value_at, value_len, len: size } =
+                match begin_record(&batch, bytes) {
+                    Ok(start) => start,
+                    Err(error) if is_streaming && needs_more(&error, longest) => return None,
+                    Err(error) => {
+                        let start = partition.position.max(batch.header.base_offset);
+                        let offsets = start..end_offset(&batch.header);
+                        let reason = match error.kind {
+                            // The batch has these bytes, but the buffer cannot hold them at once.
+                            ErrorKind::Truncated { need, .. }
+                                if is_streaming && need as usize <= batch.left() =>
+                            {
+                                let around = (BATCH_HEADER_LEN + MAX_VALUE_LENGTH_LEN) as u32;
+                                ErrorKind::BufferTooSmall { need: need.saturating_add(around) }
+                            }
+                            kind => kind,
+                        };
+                        assignment.skip_unreadable(cx, batch.origin, offsets, reason);
+                        self.skip_batch(assignment, cx, batch);
+                        return assignment.take_missed(topic);
+                    }
+                };
+            let Record { offset, timestamp, .. } = record;
+            if offset < partition.position {
+                self.pass(assignment, cx, batch, size, 1);
+                continue;
+            }
+            let most = size.min(out.len()).min(longest);
+            if bytes.len() < most {
+                return None;
+            }
+            let is_whole = most == size;
+            let len = if is_whole { size } else { most.min(value_at + value_len) };
+            copy(bytes.get(..len).unwrap_or_default(), out);
+            let copied = Copied { partition: partition.index(), offset, timestamp, len };
+            hold(assignment, id, offset);
+            let subscription = assignment.subscriptions.get_mut(topic)?;
+            if !is_whole && let Some(given) = len.checked_sub(value_at) {
+                subscription.long_record = Some(LongRecord {
+                    partition: id,
+                    offset,
+                    len: value_len as u32,
+                    given: given as u32,
+                    tail: (size - value_at - value_len) as u32,
+                    needs_refetch: false,
+                });
+                self.pass(assignment, cx, batch, len, 0);
+                return Some(Polled::Long(copied, value_len));
+            }
+            subscription.evictions = 0;
+            assignment.partitions.get_mut(id)?.position = offset.saturating_add(1);
+            self.pass(assignment, cx, batch, size, 1);
+            if is_whole {
+                return Some(Polled::Record(copied));
+            }
+            // There is no room for the key.
+            let reason = ErrorKind::BufferTooSmall { need: value_at as u32 };
+            cx.raise(Scope::Decode(topic, copied.partition), Cause::Unreadable(reason));
+            return Some(Polled::Missed(1));
+        }
+    }
+
+    pub(in crate::consumer) fn read_chunk(
+        &mut self,
+        assignment: &mut Assignment<'_>,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+        out: &mut [u8],
+    ) -> Option<usize> {
+        let Some(mut long) = assignment.subscriptions.get(topic)?.long_record else {
+            return Some(0);
+        };
+        let wanted = out.len().min((long.len - long.given) as usize);
+        if wanted == 0 {
+            self.end_long_record(assignment, cx, topic);
+            return Some(0);
+        }
+        if long.needs_refetch && !self.find_again(assignment, cx, topic, long)? {
+            assignment.forget_long_record(topic, long.partition);
+            return Some(0);
+        }
+        let (batch, bytes) = self.buffer.batch_at(cursor(assignment, topic)?)?;
+        let len = copy(bytes.get(..wanted).unwrap_or(bytes), out);
+        self.pass(assignment, cx, batch, len, 0);
+        (long.given, long.needs_refetch) = (long.given + len as u32, false);
+        assignment.subscriptions.get_mut(topic)?.long_record = Some(long);
+        (len > 0).then_some(len)
+    }
+
+    /// Finds a long record that is being fetched again, and skips the part that the program has. Returns `false` if the
+    /// record or its partition is gone, and `None` until that is known.
+    fn find_again(
+        &mut self,
+        assignment: &mut Assignment<'_>,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+        long: LongRecord,
+    ) -> Option<bool> {
+        let partition =
+            assignment.partitions.get(long.partition).filter(|known| !known.is_revoked());
+        let has_passed = partition.is_none_or(|known| known.fetched > long.offset);
+        loop {
+            let Some((batch, bytes)) =
+                cursor(assignment, topic).and_then(|at| self.buffer.batch_at(at))
+            else {
+                return has_passed.then_some(false);
+            };
+            let RecordStart { record, value_at, value_len, len } = match begin_record(&batch, bytes)
+            {
+                Ok(start) => start,
+                Err(error) => {
+                    let is_streaming = self.buffer.arrival() == Arrival::Streaming;
+                    return (!is_streaming || !needs_more(&error, self.buffer.longest()))
+                        .then_some(false);
+                }
+            };
+            if record.offset < long.offset {
+                self.pass(assignment, cx, batch, len, 1);
+                continue;
+            }
+            let is_same = record.offset == long.offset
+                && [value_len, len - value_at - value_len]
+                    == [long.len as usize, long.tail as usize];
+            if is_same {
+                self.pass(assignment, cx, batch, value_at + long.given as usize, 0);
+            }
+            return Some(is_same);
+        }
+    }
+
+    /// Continues after the long record of a topic, if there is one.
+    pub(in crate::consumer) fn end_long_record(
+        &mut self,
+        assignment: &mut Assignment<'_>,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+    ) -> Option<()> {
+        let subscription = assignment.subscriptions.get_mut(topic)?;
+        let long = subscription.long_record.take()?;
+        subscription.evictions = 0;
+        if !long.needs_refetch {
+            let (batch, _) = self.buffer.batch_at(cursor(assignment, topic)?)?;
+            self.pass(assignment, cx, batch, (long.len - long.given + long.tail) as usize, 1);
+        }
+        assignment.partitions.get_mut(long.partition)?.position = long.offset.saturating_add(1);
+        Some(())
+    }
+
+    /// Drops all unread records of a topic. Those that the log still has are fetched again.
+    pub(in crate::consumer) fn drop_records(
+        &mut self,
+        assignment: &mut Assignment<'_>,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+    ) {
+        while let Some((batch, _)) =
+            cursor(assignment, topic).and_then(|at| self.buffer.batch_at(at))
+        {
+            if let Some(partition) = assignment.partitions.get_mut(batch.origin.partition) {
+                partition.fetched = partition.fetched.min(batch.header.base_offset);
+                partition.requested_by = None;
+            }
+            self.skip_batch(assignment, cx, batch);
+        }
+        if let Some(subscription) = assignment.subscriptions.get_mut(topic) {
+            subscription.long_record = None;
+        }
+        cx.wake(Interest::Progress);
+    }
+
+    fn skip_batch(&mut self, assignment: &mut Assignment<'_>, cx: &mut Context<'_>, batch: Batch) {
+        self.pass(assignment, cx, batch, 0, batch.header.record_count);
+        self.buffer.cut_stream(0);
+    }
+
+    /// Moves past the next `len` bytes of a batch, in which this number of `records` end.
+    fn pass(
+        &mut self,
+        assignment: &mut Assignment<'_>,
+        cx: &mut Context<'_>,
+        batch: Batch,
+        len: usize,
+        records: i32,
+    ) {
+        let topic = batch.origin.topic;
+        if self.buffer.read(batch, len, records)
+            && let Some(subscription) = assignment.subscriptions.get_mut(topic)
+        {
+            subscription.cursor =
+                self.buffer.batches(topic, batch.start).next().map(|next| next.start as u32);
+            let may_read_ahead = |next| {
+                self.buffer_user.is_none()
+                    && !self.buffer.is_near_end(batch.start)
+                    && self.buffer.is_near_end(next as usize)
+            };
+            if subscription.cursor.is_none_or(may_read_ahead) {
+                cx.wake(Interest::Network);
+            }
+        }
+    }
+
+    /// Lets more records of a topic arrive, since the program has read what it can.
+    pub(in crate::consumer) fn ask_for_more(
+        &mut self,
+        assignment: &mut Assignment<'_>,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+    ) {
+        let Some(subscription) = assignment.subscriptions.get_mut(topic) else { return };
+        subscription.is_paused = false;
+        if subscription.cursor.is_some() {
+            self.buffer.pull();
+        }
+        cx.wake(Interest::Network);
+    }
+}
+
+/// Returns the start of the batch with the oldest unread record of a topic.
+fn cursor(assignment: &Assignment<'_>, topic: TopicId) -> Option<usize> {
+    Some(assignment.subscriptions.get(topic)?.cursor? as usize)
+}
+
+/// Reads the beginning of the next record in a batch, given the unread bytes that have arrived.
+fn begin_record<'b>(batch: &Batch, bytes: &'b [u8]) -> kafka_codec::Result<RecordStart<'b>> {
+    let start = batch.header.begin_record(bytes)?;
+    if start.len > batch.left() {
+        let (length, remaining) = (start.len as u32, batch.left() as u32);
+        return Err(Error::new(ErrorKind::LengthBeyondEnd { length, remaining }, 0));
+    }
+    Ok(start)
+}
+
+/// Returns `true` if a record can be read once more of it has arrived. The buffer has room for `most` bytes.
+fn needs_more(error: &Error, most: usize) -> bool {
+    matches!(error.kind, ErrorKind::Truncated { need, .. } if need as usize <= most)
+}
