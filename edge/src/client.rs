@@ -37,7 +37,7 @@ use crate::connection::login::Login;
 use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
 use crate::connection::sasl::Credentials;
-use crate::consumer::assignment::Assignment;
+
 use crate::consumer::request::ConsumerRequest;
 use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
@@ -53,6 +53,7 @@ use crate::status::cause::{Cause, TlsFault};
 use crate::status::problems::Scope;
 use crate::status::report::{Outcome, Report};
 use core::task::Waker;
+use kafka_codec::EventKind;
 use kafka_codec::session::is_valid_topic_name;
 
 /// The state that the connections, the store and the handles of a client share.
@@ -124,6 +125,17 @@ struct ConsumerHooks {
     assign_topic: fn(&mut Client<'_>, TopicId, i32),
     /// Assigns the partitions of all topics, finds those that were recreated, and lets old metadata expire.
     review_topics: fn(&mut Client<'_>),
+    /// Takes a field of a partition in a Metadata response.
+    handle_partition_field: fn(&mut Client<'_>, &Route, TopicId, index: i32, &EventKind<'_>),
+    /// Ends the Metadata response for a topic, given its number of partitions.
+    handle_metadata: fn(&mut Client<'_>, TopicId, i32),
+    /// Returns `true` if a partition of a topic has no leader, given their number.
+    lacks_leader: fn(&Client<'_>, TopicId, i32) -> bool,
+    work_counter: fn(&Client<'_>) -> u32,
+    needs_broker: fn(&Consumer<'_>, NodeId) -> bool,
+    has_work_at: fn(&Client<'_>, NodeId) -> bool,
+    prefer_replica: fn(&mut Client<'_>, NodeId),
+    forget_broker: fn(&mut Client<'_>, Option<NodeId>),
 }
 
 impl Client<'_> {
@@ -324,12 +336,12 @@ impl Client<'_> {
     /// Returns a number that changes whenever the program gives the connections new work.
     fn work_counter(&self) -> u32 {
         (self.producer.sender().outcomes().accepted() as u32)
-            .wrapping_add(self.consumer.used_assignment().map_or(0, Assignment::work_counter))
+            .wrapping_add(self.optional.consumer.map_or(0, |hooks| (hooks.work_counter)(self)))
             .wrapping_add(self.cx.brokers.generation().into())
     }
 
     fn needs_topic(&self, topic: TopicId) -> bool {
-        self.consumer.used_assignment().is_some_and(|assignment| assignment.is_subscribed(topic))
+        self.consumer.assignment().is_subscribed(topic)
             || self.member.needs_topic(topic)
             || self.producer.needs_topic(topic)
     }
@@ -340,9 +352,9 @@ impl Client<'_> {
         self.cx.brokers.insert(node, &route.advertised, &|node| {
             self.producer.sender().needs_broker(node)
                 || self
+                    .optional
                     .consumer
-                    .used_assignment()
-                    .is_some_and(|assignment| assignment.routes().needs_broker(node))
+                    .is_some_and(|hooks| (hooks.needs_broker)(&self.consumer, node))
                 || self.member.needs_broker(node)
         });
     }
@@ -376,8 +388,8 @@ impl Client<'_> {
     /// Lets all parts look for another broker, since this one cannot be reached.
     fn forget_broker(&mut self, node: Option<NodeId>) {
         self.producer.forget_broker(&mut self.cx, node);
-        if let Some(assignment) = self.consumer.used_assignment_mut() {
-            assignment.routes_mut().forget_broker(&mut self.cx, node);
+        if let Some(hooks) = self.optional.consumer {
+            (hooks.forget_broker)(self, node);
         }
         self.member.forget_broker(&mut self.cx, node);
     }

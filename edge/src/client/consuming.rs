@@ -1,7 +1,7 @@
 //! Connects the consumer to the other parts. A program contains it only if it subscribes to a topic.
 
 use crate::base::fingerprint::Fingerprint;
-use crate::base::ids::TopicId;
+use crate::base::ids::{NodeId, TopicId};
 use crate::base::time::{NEVER, Time};
 use crate::base::wakers::Interest;
 use crate::client::rhythm::SHARED_WAIT;
@@ -22,6 +22,7 @@ use crate::status::cause::Cause;
 use crate::status::problems::Scope;
 use kafka_codec::EventKind;
 use kafka_codec::api::fetch::PartitionData;
+use kafka_codec::api::metadata::MetadataResponsePartition;
 use kafka_codec::record::hash_key;
 use kafka_codec::session::is_valid_topic_name;
 
@@ -55,6 +56,21 @@ static HOOKS: ConsumerHooks = ConsumerHooks {
     },
     assign_topic: |client, topic, count| client.consumer.assign_topic(&mut client.cx, topic, count),
     review_topics,
+    handle_partition_field,
+    handle_metadata: |client, topic, count| {
+        client.consumer.assignment_mut().handle_metadata(&mut client.cx, topic, count);
+        client.consumer.assign_topic(&mut client.cx, topic, count);
+    },
+    lacks_leader: |client, topic, count| client.consumer.assignment().lacks_leader(topic, count),
+    work_counter: |client| client.consumer.assignment().work_counter(),
+    needs_broker: |consumer, node| consumer.assignment().routes().needs_broker(node),
+    has_work_at: |client, node| client.consumer.assignment().routes().has_work_at(node),
+    prefer_replica: |client, node| {
+        client.consumer.assignment_mut().routes_mut().prefer_replica(node)
+    },
+    forget_broker: |client, node| {
+        client.consumer.assignment_mut().routes_mut().forget_broker(&mut client.cx, node)
+    },
 };
 
 impl Client<'_> {
@@ -176,6 +192,30 @@ impl Client<'_> {
         {
             self.consumer.set_memory(memory);
         }
+    }
+}
+
+fn handle_partition_field(
+    client: &mut Client<'_>,
+    route: &Route,
+    topic: TopicId,
+    index: i32,
+    field: &EventKind<'_>,
+) {
+    let routes = client.consumer.assignment_mut().routes_mut();
+    match *field {
+        EventKind::I32(MetadataResponsePartition::leader_id, id) => {
+            routes.set_leader(topic, index, NodeId::new(id))
+        }
+        EventKind::I32(MetadataResponsePartition::leader_epoch, epoch) => {
+            routes.set_leader_epoch(topic, index, epoch)
+        }
+        EventKind::I32(MetadataResponsePartition::isr_nodes, id) => {
+            if let Some(node) = NodeId::new(id) {
+                routes.add_replica(topic, index, node, route.node() == Some(node));
+            }
+        }
+        _ => {}
     }
 }
 

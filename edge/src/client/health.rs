@@ -102,9 +102,7 @@ impl Client<'_> {
     fn may_need_broker(&self, node: NodeId, api: Option<ApiKey>) -> bool {
         let (produces, consumes) = (
             self.producer.sender().needs_broker(node),
-            self.consumer
-                .used_assignment()
-                .is_some_and(|assignment| assignment.routes().has_work_at(node)),
+            self.optional.consumer.is_some_and(|hooks| (hooks.has_work_at)(self, node)),
         );
         let has_work = match api {
             Some(ApiKey::PRODUCE | ApiKey::DESCRIBE_PRODUCERS) => produces,

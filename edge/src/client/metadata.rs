@@ -251,6 +251,12 @@ impl MetadataRequest {
         field: &EventKind<'_>,
     ) {
         let index = self.current.index;
+        let is_replica = matches!(*field, EventKind::I32(MetadataResponsePartition::isr_nodes, _));
+        if let Some(hooks) =
+            client.optional.consumer.filter(|_| self.prefers_local_replica || !is_replica)
+        {
+            (hooks.handle_partition_field)(client, route, topic, index, field);
+        }
         match *field {
             EventKind::I32(MetadataResponsePartition::partition_index, index) => {
                 self.current.index = index
@@ -259,9 +265,6 @@ impl MetadataRequest {
                 let leader = NodeId::new(id);
                 self.current.has_leaderless |= leader.is_none();
                 client.cx.topics.set_leader(topic, index, leader);
-                if let Some(assignment) = client.consumer.used_assignment_mut() {
-                    assignment.routes_mut().set_leader(topic, index, leader);
-                }
                 client.producer.set_leader(
                     &mut client.cx,
                     topic,
@@ -272,23 +275,6 @@ impl MetadataRequest {
             }
             EventKind::I32(MetadataResponsePartition::leader_epoch, epoch) => {
                 client.producer.sender_mut().set_leader_epoch(topic, index, epoch);
-                if let Some(assignment) = client.consumer.used_assignment_mut() {
-                    assignment.routes_mut().set_leader_epoch(topic, index, epoch);
-                }
-            }
-            EventKind::I32(MetadataResponsePartition::isr_nodes, id)
-                if self.prefers_local_replica =>
-            {
-                if let Some((node, assignment)) =
-                    NodeId::new(id).zip(client.consumer.used_assignment_mut())
-                {
-                    assignment.routes_mut().add_replica(
-                        topic,
-                        index,
-                        node,
-                        route.node() == Some(node),
-                    );
-                }
             }
             EventKind::ArrayEnd(field) if field == MetadataResponseTopic::partitions => {
                 self.complete(client, topic)
@@ -317,10 +303,7 @@ impl MetadataRequest {
         let ListedTopic { error, partition_count: count, has_leaderless, sticky, .. } =
             core::mem::take(&mut self.current);
         let error = ErrorCode::from_code(error);
-        self.has_subscribed |= client
-            .consumer
-            .used_assignment()
-            .is_some_and(|assignment| assignment.is_subscribed(topic));
+        self.has_subscribed |= client.consumer.assignment().is_subscribed(topic);
         client.producer.handle_metadata(&mut client.cx, topic, count, &sticky);
         if error == ErrorCode::None && count > 0 {
             if client.cx.topics.partition_count(topic) != count {
@@ -329,21 +312,19 @@ impl MetadataRequest {
             let expires_at = client.cx.now() + client.cx.timing.metadata_max_age();
             client.cx.topics.set_partition_count(topic, count, expires_at);
             self.has_topics = true;
-            if let Some((hooks, assignment)) =
-                client.optional.consumer.zip(client.consumer.used_assignment_mut())
-            {
-                assignment.handle_metadata(&mut client.cx, topic, count);
-                (hooks.assign_topic)(client, topic, count);
+            if let Some(hooks) = client.optional.consumer {
+                (hooks.handle_metadata)(client, topic, count);
             }
         }
-        let Client { cx, producer, consumer, .. } = client;
+        let consumer_lacks_leader = client
+            .optional
+            .consumer
+            .is_some_and(|hooks| (hooks.lacks_leader)(client, topic, count));
+        let Client { cx, producer, .. } = client;
         let missing = producer.sender().missing_partition(topic, count);
         // The metadata is refreshed again once there is a producer id.
         let awaits_id = !cx.random.is_distinct() && count > 1 && !has_leaderless;
-        let lacks_leader = !awaits_id && producer.lacks_leader(topic)
-            || consumer
-                .used_assignment()
-                .is_some_and(|assignment| assignment.lacks_leader(topic, count));
+        let lacks_leader = !awaits_id && producer.lacks_leader(topic) || consumer_lacks_leader;
         let error = match error {
             ErrorCode::None if count <= 0 || lacks_leader && has_leaderless => {
                 ErrorCode::LeaderNotAvailable

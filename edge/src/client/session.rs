@@ -258,9 +258,9 @@ impl Session {
         self.socket = Socket::Open;
         self.connection.resume(client.cx.now());
         if let Some(node) = self.route.node().filter(|_| client.has_single_connection)
-            && let Some(assignment) = client.consumer.used_assignment_mut()
+            && let Some(hooks) = client.optional.consumer
         {
-            assignment.routes_mut().prefer_replica(node);
+            (hooks.prefer_replica)(client, node);
         }
         let profile = self.route.node().map(|node| client.cx.brokers.profile(node));
         if let Some(profile) = profile.filter(|profile| profile.is_known()) {
