@@ -6,7 +6,6 @@ pub(crate) mod config;
 mod consuming;
 mod dispatch;
 mod durability;
-pub(crate) mod finish;
 mod health;
 #[cfg(feature = "std")]
 mod hosted;
@@ -16,7 +15,6 @@ mod opening;
 pub(crate) mod options;
 mod producer;
 mod reading;
-mod refusal;
 mod rhythm;
 mod route;
 pub(crate) mod session;
@@ -32,7 +30,7 @@ use crate::base::timing::Timing;
 use crate::base::wakers::Interest;
 use crate::client::producer::Producer;
 use crate::client::rhythm::Rhythm;
-use crate::client::route::{FirstRequest, Route};
+use crate::client::route::{FirstRequest, Opening, Route};
 use crate::connection::login::Login;
 use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
@@ -51,7 +49,7 @@ use crate::producer::record::{Record, SendError, Ticket};
 use crate::schedule::Schedule;
 use crate::status::cause::{Cause, TlsFault};
 use crate::status::problems::Scope;
-use crate::status::report::{Outcome, Report};
+use crate::status::report::{Outcome, RefusalCause, Report};
 use core::task::Waker;
 use kafka_codec::EventKind;
 use kafka_codec::session::is_valid_topic_name;
@@ -185,6 +183,21 @@ impl Client<'_> {
 
     pub(crate) fn outcome(&self, ticket: Ticket) -> Option<Outcome> {
         self.producer.outcome(ticket)
+    }
+
+    /// Returns `None` if the record is delivered or still waits.
+    pub(crate) fn refusal_cause(&self, ticket: Ticket) -> Option<RefusalCause> {
+        match self.outcome(ticket)? {
+            Outcome::Delivered => None,
+            // Only the records that the store has lost are noted elsewhere.
+            Outcome::Refused(_) => self
+                .producer
+                .sender()
+                .outcomes()
+                .refusal_cause(ticket.index())
+                .or(Some(RefusalCause::Lost)),
+            Outcome::Unknown => Some(RefusalCause::Unknown),
+        }
     }
 
     pub(crate) fn is_stored(&self, ticket: Ticket) -> bool {
@@ -357,6 +370,23 @@ impl Client<'_> {
                     .is_some_and(|hooks| (hooks.needs_broker)(&self.consumer, node))
                 || self.member.needs_broker(node)
         });
+    }
+
+    /// Notes that a connection has reached the cluster that the client knows, since a broker has recognized a topic id.
+    fn confirm_cluster(&mut self, route: &mut Route) {
+        if route.cluster.is_none() && route.opening != Opening::None {
+            route.cluster = Some(self.cx.cluster.id());
+            self.cx.brokers.handle_reached();
+            self.trust_hints();
+        }
+    }
+
+    /// Returns the room in which none of the first requests for a broker has to be cut short.
+    fn longest_request(&self, node: Option<NodeId>) -> usize {
+        let longest_name = self.cx.topics.ids().map(|topic| self.cx.topic_name(topic).len()).max();
+        self.producer.sender().longest_request(node)
+            + self.client_id.capacity()
+            + longest_name.unwrap_or(0)
     }
 
     /// Notes the id of the cluster that a connection has reached, which is empty if it has none. If it replaces another one,

@@ -7,14 +7,13 @@ mod refusal;
 
 use crate::base::wakers::Interest;
 use crate::client::Client;
-use crate::client::finish::PowerOff;
 use crate::connection::login::Login;
 use crate::outbox::Inheritance;
 use crate::producer::record::{Record, SendError, Ticket};
 use crate::status::Status;
 use crate::status::cause::Cause;
 use crate::status::problem::Problem;
-use crate::status::report::{Fate, Outcome, Report};
+use crate::status::report::{Fate, Outcome, PowerOff, Report};
 use core::cell::{RefCell, RefMut};
 use core::future::poll_fn;
 use core::task::{Poll, Waker};

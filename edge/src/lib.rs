@@ -88,7 +88,6 @@ mod store;
 mod transport;
 
 pub use client::config::Config;
-pub use client::finish::PowerOff;
 pub use client::membership::Group;
 pub use client::options::Options;
 pub use connection::login::Login;
@@ -111,7 +110,7 @@ pub use producer::record::{Record, SendError, Ticket};
 pub use status::Status;
 pub use status::cause::{Cause, Limit, SelectionFault, StoreFault, TlsFault};
 pub use status::problem::{Activity, Problem};
-pub use status::report::{Fate, Outcome, Promise, Reason, RefusalCause, Report, Trouble};
+pub use status::report::{Fate, Outcome, PowerOff, Promise, Reason, RefusalCause, Report, Trouble};
 #[cfg(feature = "std")]
 pub use store::file::FileStore;
 #[cfg(feature = "flash")]

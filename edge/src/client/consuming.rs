@@ -1,30 +1,19 @@
 //! Connects the consumer to the other parts. A program contains it only if it subscribes to a topic.
 
-use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::{NodeId, TopicId};
 use crate::base::time::{NEVER, Time};
-use crate::base::wakers::Interest;
 use crate::client::rhythm::SHARED_WAIT;
 use crate::client::route::Route;
 use crate::client::{Client, ConsumerHooks, Hooks};
 use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
-use crate::consumer::partition::Commits;
-use crate::consumer::reader::Reader;
 use crate::consumer::request::{ConsumerRequest, MaxWait};
-use crate::consumer::selection::Selection;
-use crate::consumer::subscription::Start;
-use crate::consumer::usage;
 use crate::group::HEARTBEAT_INTERVAL;
 use crate::outbox::load_policy::LoadPolicy;
 use crate::producer::sender::readiness::Batches;
-use crate::status::cause::Cause;
-use crate::status::problems::Scope;
 use kafka_codec::EventKind;
 use kafka_codec::api::fetch::PartitionData;
 use kafka_codec::api::metadata::MetadataResponsePartition;
-use kafka_codec::record::hash_key;
-use kafka_codec::session::is_valid_topic_name;
 
 /// The time for which a Fetch request may wait if the store is about to provide records to send.
 const RELOAD_WAIT: Time = 10;
@@ -32,7 +21,7 @@ const RELOAD_WAIT: Time = 10;
 /// The time after the start of the device in which the program is likely to send its first record.
 const STARTUP: Time = 60_000;
 
-static HOOKS: ConsumerHooks = ConsumerHooks {
+pub(super) static HOOKS: ConsumerHooks = ConsumerHooks {
     requests: Hooks {
         schedule: |client, schedule| client.consumer.schedule(&client.cx, schedule),
         poll_request,
@@ -73,128 +62,6 @@ static HOOKS: ConsumerHooks = ConsumerHooks {
     },
 };
 
-impl Client<'_> {
-    /// Subscribes to all partitions of a topic, with automatic commits. A failure becomes a problem.
-    pub(crate) fn follow(&mut self, name: &str, start: Start) -> Result<TopicId, Cause> {
-        let topic = self
-            .begin_subscribe(name)
-            .inspect_err(|cause| self.cx.raise(Scope::Subscribe, *cause))?;
-        let result = self.consumer.assignment_mut().follow(&mut self.cx, topic, start);
-        self.end_follow(topic, result)
-    }
-
-    /// Subscribes to the chosen partitions of a topic, with automatic commits. A failure becomes a problem.
-    pub(crate) fn follow_with(
-        &mut self,
-        name: &str,
-        selection: &Selection<'_>,
-    ) -> Result<TopicId, Cause> {
-        let topic = self
-            .begin_subscribe(name)
-            .inspect_err(|cause| self.cx.raise(Scope::Subscribe, *cause))?;
-        let result = self.select(topic, selection, Commits::Automatic);
-        self.end_follow(topic, result)
-    }
-
-    /// Subscribes to the chosen partitions of a topic, with manual commits. [`detach`](Self::detach) ends the handle.
-    pub(crate) fn subscribe(
-        &mut self,
-        name: &str,
-        selection: &Selection<'_>,
-    ) -> Result<Reader, Cause> {
-        let topic = self.begin_subscribe(name)?;
-        let is_new = self.select(topic, selection, Commits::Manual)?;
-        self.consumer.attach(&mut self.cx, topic)?;
-        self.end_subscribe(topic, is_new, Commits::Manual);
-        Ok(Reader::new(Some(topic)))
-    }
-
-    pub(crate) fn detach(&mut self, reader: &Reader) {
-        if let Some(topic) = reader.topic() {
-            self.consumer.assignment_mut().detach(&mut self.cx, topic);
-        }
-    }
-
-    #[cfg(feature = "std")]
-    pub(crate) fn drop_follower(&mut self, reader: &Reader) {
-        self.consumer.drop_follower(&mut self.cx, reader);
-    }
-
-    pub(crate) fn has_other_holds(&self, reader: &Reader) -> bool {
-        self.consumer.has_other_holds(reader)
-    }
-
-    /// Returns the topic with this name, unless the name is invalid or there is no room for it.
-    fn begin_subscribe(&mut self, name: &str) -> Result<TopicId, Cause> {
-        if !is_valid_topic_name(name.as_bytes()) {
-            return Err(Cause::InvalidTopicName);
-        }
-        self.optional.consumer = Some(&HOOKS);
-        usage::mark();
-        if let Some(hooks) = self.optional.store {
-            (hooks.reclaim_topic)(self, name, false);
-        }
-        self.cx.intern_topic(name.as_bytes()).map_err(Cause::Limit)
-    }
-
-    /// Returns `true` if the subscription is new.
-    fn select(
-        &mut self,
-        topic: TopicId,
-        selection: &Selection<'_>,
-        commits: Commits,
-    ) -> Result<bool, Cause> {
-        let is_member = self.has_group();
-        self.consumer.assignment_mut().select(
-            &mut self.cx,
-            topic,
-            selection,
-            commits,
-            is_member,
-            hash_key,
-        )
-    }
-
-    /// Acts on the consumer's `result`, which is `true` if the subscription is new.
-    fn end_follow(
-        &mut self,
-        topic: TopicId,
-        result: Result<bool, Cause>,
-    ) -> Result<TopicId, Cause> {
-        let is_new = result.inspect_err(|cause| self.cx.raise(Scope::Select(topic), *cause))?;
-        self.end_subscribe(topic, is_new, Commits::Automatic);
-        Ok(topic)
-    }
-
-    fn end_subscribe(&mut self, topic: TopicId, is_new: bool, commits: Commits) {
-        self.member.handle_subscribe(is_new, commits);
-        review_topic(self, topic);
-        self.provide_fetch_buffer();
-        self.cx.wake(Interest::Network);
-        self.cx.wake(Interest::Store);
-    }
-
-    /// Returns the topic with this name, if the program has subscribed to it.
-    pub(crate) fn subscribed_topic(&self, name: &str) -> Option<TopicId> {
-        let topic = self.cx.topics.find(&self.cx.strings, Fingerprint::of(name.as_bytes()));
-        topic.filter(|topic| self.consumer.assignment().is_subscribed(*topic))
-    }
-
-    /// Notes that the driver has stopped, so that records can arrive unnoticed.
-    pub(crate) fn handle_stop(&mut self) {
-        self.consumer.assignment_mut().forget_ends();
-    }
-
-    /// Moves memory from the producer to the consumer, once no records are in it.
-    pub(super) fn provide_fetch_buffer(&mut self) {
-        if let Some(memory) =
-            self.consumer.wanted_memory().and_then(|len| self.producer.cede_memory(len))
-        {
-            self.consumer.set_memory(memory);
-        }
-    }
-}
-
 fn handle_partition_field(
     client: &mut Client<'_>,
     route: &Route,
@@ -225,7 +92,7 @@ fn review_topics(client: &mut Client<'_>) {
 }
 
 /// Lets old metadata of a topic expire, and assigns its partitions.
-fn review_topic(client: &mut Client<'_>, topic: TopicId) {
+pub(super) fn review_topic(client: &mut Client<'_>, topic: TopicId) {
     let Client { cx, consumer, member, .. } = client;
     if consumer.assignment().is_subscribed(topic) || member.needs_topic(topic) {
         let slack = if cx.topics.is_recalled(topic) {

@@ -94,6 +94,12 @@ impl<'d> Client<'d> {
         }
     }
 
+    pub(super) fn trust_hints(&mut self) {
+        if let Some(hooks) = self.optional.store {
+            (hooks.trust_hints)(self);
+        }
+    }
+
     /// Checks in a debug build what must hold after a round of the store.
     pub(crate) fn assert_invariants(&self) {
         self.producer.assert_invariants();

@@ -1,4 +1,4 @@
-//! Describes the client's problems, and decides when that of a connection is over.
+//! Describes the client's work and its problems, and decides when the problem of a connection is over.
 
 use crate::base::ids::{Endpoint, NodeId};
 use crate::base::time::Time;
@@ -8,7 +8,7 @@ use crate::status::Status;
 use crate::status::cause::Cause;
 use crate::status::problem::Problem;
 use crate::status::problems::Scope;
-use crate::status::report::Report;
+use crate::status::report::{PowerOff, Report};
 use kafka_codec::ApiKey;
 
 impl Client<'_> {
@@ -36,6 +36,34 @@ impl Client<'_> {
             ),
             promise,
             problem: self.cx.problems.iter().next().map(|problem| self.describe(problem)),
+        }
+    }
+
+    /// Ends the linger of batches, and commits the offsets of processed records.
+    pub(crate) fn poll_finish(&mut self) -> PowerOff {
+        let (is_flushed, is_committed) = (
+            self.poll_flush().is_some(),
+            self.consumer
+                .used_assignment_mut()
+                .is_none_or(|assignment| assignment.poll_processed(&mut self.cx)),
+        );
+        let is_at_risk = match self.producer.is_durable() {
+            true => {
+                self.producer.outbox().has_unstored(self.producer.sender())
+                    || self.journal.has_unsynced()
+                    || !is_committed && !self.consumer.assignment().uses_group()
+            }
+            false => !self.producer.is_idle(),
+        };
+        // A member that has left has nothing to read.
+        let is_read = self.member.has_left_for_good()
+            || self.consumer.used().is_none_or(|consumer| consumer.is_settled(&self.cx));
+        if is_at_risk {
+            PowerOff::Unsafe
+        } else if is_flushed && is_committed && is_read {
+            PowerOff::Done
+        } else {
+            PowerOff::Safe
         }
     }
 

@@ -74,33 +74,3 @@ fn review_timers(client: &mut Client<'_>) -> Time {
     cx.raise(Scope::Rebalance, Cause::Rebalancing);
     time
 }
-
-impl Client<'_> {
-    pub(crate) fn has_group(&self) -> bool {
-        self.optional.group.is_some()
-    }
-
-    /// Acts on the member's timers, which also run while all connections wait. Returns the milliseconds until the next one.
-    ///
-    /// A driver calls this again at that time, and whenever there is work for the network.
-    pub(crate) fn poll_timers(&mut self, counter: u64) -> u32 {
-        let Some(hooks) = self.optional.group else { return u32::MAX };
-        let now = self.advance(counter);
-        (hooks.review_timers)(self).saturating_sub(now).try_into().unwrap_or(u32::MAX)
-    }
-
-    /// Leaves the group, if there is one. Returns `Some` once the coordinator knows that.
-    pub(crate) fn poll_leave(&mut self) -> Option<()> {
-        let has_left = self.optional.group.is_none()
-            || self.member.poll_leave(&mut self.cx, &mut self.consumer);
-        has_left.then_some(())
-    }
-
-    /// Begins to leave the group, if there is one, without committing the records that the program has not processed.
-    #[cfg(feature = "std")]
-    pub(crate) fn abandon_group(&mut self) {
-        if self.optional.group.is_some() {
-            self.member.abandon(&mut self.cx, &mut self.consumer);
-        }
-    }
-}

@@ -65,28 +65,3 @@ pub(super) fn next_request(
         fetches_by_id.then_some(FirstRequest::Fetch)
     }
 }
-
-impl Client<'_> {
-    /// Notes that a connection has reached the cluster that the client knows, since a broker has recognized a topic id.
-    pub(super) fn confirm_cluster(&mut self, route: &mut Route) {
-        if route.cluster.is_none() && route.opening != Opening::None {
-            route.cluster = Some(self.cx.cluster.id());
-            self.cx.brokers.handle_reached();
-            self.trust_hints();
-        }
-    }
-
-    pub(super) fn trust_hints(&mut self) {
-        if let Some(hooks) = self.optional.store {
-            (hooks.trust_hints)(self);
-        }
-    }
-
-    /// Returns the room in which none of the first requests for a broker has to be cut short.
-    pub(super) fn longest_request(&self, node: Option<NodeId>) -> usize {
-        let longest_name = self.cx.topics.ids().map(|topic| self.cx.topic_name(topic).len()).max();
-        self.producer.sender().longest_request(node)
-            + self.client_id.capacity()
-            + longest_name.unwrap_or(0)
-    }
-}

@@ -1,15 +1,143 @@
-//! The calls of the program's consumers and followers.
+//! The calls of the program's consumers and followers: subscribe, read, commit, and leave the group.
 
-use crate::client::Client;
+use crate::base::fingerprint::Fingerprint;
+use crate::base::ids::TopicId;
+use crate::base::wakers::Interest;
+use crate::client::{Client, consuming};
 use crate::consumer::assignment::events::PolledEvent;
 use crate::consumer::commit::Done;
+use crate::consumer::partition::Commits;
 use crate::consumer::reader::Reader;
 use crate::consumer::received::Polled;
 use crate::consumer::selection::Selection;
-use crate::consumer::subscription::StartAt;
+use crate::consumer::subscription::{Start, StartAt};
+use crate::consumer::usage;
 use crate::status::cause::Cause;
+use crate::status::problems::Scope;
+use kafka_codec::record::hash_key;
+use kafka_codec::session::is_valid_topic_name;
 
 impl Client<'_> {
+    /// Subscribes to all partitions of a topic, with automatic commits. A failure becomes a problem.
+    pub(crate) fn follow(&mut self, name: &str, start: Start) -> Result<TopicId, Cause> {
+        let topic = self
+            .begin_subscribe(name)
+            .inspect_err(|cause| self.cx.raise(Scope::Subscribe, *cause))?;
+        let result = self.consumer.assignment_mut().follow(&mut self.cx, topic, start);
+        self.end_follow(topic, result)
+    }
+
+    /// Subscribes to the chosen partitions of a topic, with automatic commits. A failure becomes a problem.
+    pub(crate) fn follow_with(
+        &mut self,
+        name: &str,
+        selection: &Selection<'_>,
+    ) -> Result<TopicId, Cause> {
+        let topic = self
+            .begin_subscribe(name)
+            .inspect_err(|cause| self.cx.raise(Scope::Subscribe, *cause))?;
+        let result = self.select(topic, selection, Commits::Automatic);
+        self.end_follow(topic, result)
+    }
+
+    /// Subscribes to the chosen partitions of a topic, with manual commits. [`detach`](Self::detach) ends the handle.
+    pub(crate) fn subscribe(
+        &mut self,
+        name: &str,
+        selection: &Selection<'_>,
+    ) -> Result<Reader, Cause> {
+        let topic = self.begin_subscribe(name)?;
+        let is_new = self.select(topic, selection, Commits::Manual)?;
+        self.consumer.attach(&mut self.cx, topic)?;
+        self.end_subscribe(topic, is_new, Commits::Manual);
+        Ok(Reader::new(Some(topic)))
+    }
+
+    pub(crate) fn detach(&mut self, reader: &Reader) {
+        if let Some(topic) = reader.topic() {
+            self.consumer.assignment_mut().detach(&mut self.cx, topic);
+        }
+    }
+
+    #[cfg(feature = "std")]
+    pub(crate) fn drop_follower(&mut self, reader: &Reader) {
+        self.consumer.drop_follower(&mut self.cx, reader);
+    }
+
+    pub(crate) fn has_other_holds(&self, reader: &Reader) -> bool {
+        self.consumer.has_other_holds(reader)
+    }
+
+    /// Returns the topic with this name, unless the name is invalid or there is no room for it.
+    fn begin_subscribe(&mut self, name: &str) -> Result<TopicId, Cause> {
+        if !is_valid_topic_name(name.as_bytes()) {
+            return Err(Cause::InvalidTopicName);
+        }
+        self.optional.consumer = Some(&consuming::HOOKS);
+        usage::mark();
+        if let Some(hooks) = self.optional.store {
+            (hooks.reclaim_topic)(self, name, false);
+        }
+        self.cx.intern_topic(name.as_bytes()).map_err(Cause::Limit)
+    }
+
+    /// Returns `true` if the subscription is new.
+    fn select(
+        &mut self,
+        topic: TopicId,
+        selection: &Selection<'_>,
+        commits: Commits,
+    ) -> Result<bool, Cause> {
+        let is_member = self.has_group();
+        self.consumer.assignment_mut().select(
+            &mut self.cx,
+            topic,
+            selection,
+            commits,
+            is_member,
+            hash_key,
+        )
+    }
+
+    /// Acts on the consumer's `result`, which is `true` if the subscription is new.
+    fn end_follow(
+        &mut self,
+        topic: TopicId,
+        result: Result<bool, Cause>,
+    ) -> Result<TopicId, Cause> {
+        let is_new = result.inspect_err(|cause| self.cx.raise(Scope::Select(topic), *cause))?;
+        self.end_subscribe(topic, is_new, Commits::Automatic);
+        Ok(topic)
+    }
+
+    fn end_subscribe(&mut self, topic: TopicId, is_new: bool, commits: Commits) {
+        self.member.handle_subscribe(is_new, commits);
+        consuming::review_topic(self, topic);
+        self.provide_fetch_buffer();
+        self.cx.wake(Interest::Network);
+        self.cx.wake(Interest::Store);
+    }
+
+    /// Returns the topic with this name, if the program has subscribed to it.
+    pub(crate) fn subscribed_topic(&self, name: &str) -> Option<TopicId> {
+        let topic = self.cx.topics.find(&self.cx.strings, Fingerprint::of(name.as_bytes()));
+        topic.filter(|topic| self.consumer.assignment().is_subscribed(*topic))
+    }
+
+    /// Notes that the driver has stopped, so that records can arrive unnoticed.
+    pub(crate) fn handle_stop(&mut self) {
+        self.consumer.assignment_mut().forget_ends();
+    }
+
+    /// Moves memory from the producer to the consumer, once no records are in it.
+    pub(super) fn provide_fetch_buffer(&mut self) {
+        if let Some(memory) =
+            self.consumer.wanted_memory().and_then(|len| self.producer.cede_memory(len))
+        {
+            self.consumer.set_memory(memory);
+        }
+    }
+
     /// Copies the next record of a follower to `out`, if it has arrived.
     pub(crate) fn poll_record(&mut self, reader: &mut Reader, out: &mut [u8]) -> Option<Polled> {
         self.begin_poll();
@@ -118,5 +246,33 @@ impl Client<'_> {
 
     pub(crate) fn lag(&self, reader: &Reader) -> Option<u64> {
         self.consumer.assignment().lag(&self.cx, reader.topic()?)
+    }
+
+    pub(crate) fn has_group(&self) -> bool {
+        self.optional.group.is_some()
+    }
+
+    /// Acts on the member's timers, which also run while all connections wait. Returns the milliseconds until the next one.
+    ///
+    /// A driver calls this again at that time, and whenever there is work for the network.
+    pub(crate) fn poll_timers(&mut self, counter: u64) -> u32 {
+        let Some(hooks) = self.optional.group else { return u32::MAX };
+        let now = self.advance(counter);
+        (hooks.review_timers)(self).saturating_sub(now).try_into().unwrap_or(u32::MAX)
+    }
+
+    /// Leaves the group, if there is one. Returns `Some` once the coordinator knows that.
+    pub(crate) fn poll_leave(&mut self) -> Option<()> {
+        let has_left = self.optional.group.is_none()
+            || self.member.poll_leave(&mut self.cx, &mut self.consumer);
+        has_left.then_some(())
+    }
+
+    /// Begins to leave the group, if there is one, without committing the records that the program has not processed.
+    #[cfg(feature = "std")]
+    pub(crate) fn abandon_group(&mut self) {
+        if self.optional.group.is_some() {
+            self.member.abandon(&mut self.cx, &mut self.consumer);
+        }
     }
 }

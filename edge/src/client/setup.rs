@@ -36,7 +36,7 @@ pub(crate) struct Resources<'d> {
 /// The defaults that depend on the kind of machine.
 pub(crate) struct Platform {
     fetch_max_wait: u32,
-    commit_interval: u32,
+    commit_interval: u16,
     has_heap: bool,
 }
 

@@ -32,7 +32,7 @@ pub(crate) struct Assignment<'d> {
     /// `None` until it is known whether there is a store.
     offset_store: Option<OffsetStore>,
     max_wait: u32,
-    commit_interval: u32,
+    commit_interval: u16,
     max_poll_interval: u32,
     /// The time at which revoked partitions are given up, even if the program has not finished their records.
     grace_ends_at: Time,

@@ -10,7 +10,6 @@ mod futures;
 mod handle;
 mod limits;
 mod reading;
-mod refusal;
 mod socket;
 mod storing;
 mod threads;

@@ -200,3 +200,17 @@ impl fmt::Display for Trouble {
         }
     }
 }
+
+/// The effect of a loss of power at this moment. [`Kafka::try_finish`](crate::Kafka::try_finish) returns it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+pub enum PowerOff {
+    /// Records, acknowledgements or offsets are only in memory. With a store, this ends as soon as that has caught up, unless it
+    /// is full or fails.
+    Unsafe,
+    /// Nothing is lost, and the next start continues the work.
+    Safe,
+    /// No work is left: all records are delivered or refused, the program has consumed its topics to their end, and the
+    /// offsets are committed.
+    Done,
+}

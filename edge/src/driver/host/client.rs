@@ -10,7 +10,7 @@ use crate::producer::record::{Record, SendError, Ticket};
 use crate::status::Status;
 use crate::status::cause::Cause;
 use crate::status::problem::Problem;
-use crate::status::report::{Fate, Outcome, Report};
+use crate::status::report::{Fate, Outcome, RefusalCause, Report};
 use crate::store::worker::SharedClient;
 use std::fmt;
 use std::hash::{BuildHasher, RandomState};
@@ -132,6 +132,23 @@ impl Client {
     #[doc(alias("delivery report", "ack", "dr_msg_cb"))]
     pub fn outcome(&self, ticket: Ticket) -> Outcome {
         self.0.wait(Interest::Progress, |client| client.poll_outcome(ticket))
+    }
+
+    /// Returns the cause for which a record was refused, or `None` if it is delivered or still waits. It does not wait.
+    ///
+    /// ```no_run
+    /// use kafka_edge::{Record, host::Client};
+    ///
+    /// let kafka = Client::new("localhost:9092");
+    /// let ticket = kafka.send("orders", Record::keyed(b"4711", b"paid"))?;
+    /// kafka.flush();
+    /// if let Some(cause) = kafka.refusal_cause(ticket) {
+    ///     eprintln!("order 4711 was refused: {cause:?}");
+    /// }
+    /// # Ok::<(), kafka_edge::SendError>(())
+    /// ```
+    pub fn refusal_cause(&self, ticket: Ticket) -> Option<RefusalCause> {
+        self.shared().with(|client| client.refusal_cause(ticket))
     }
 
     /// Does the same as [`outcome`](Self::outcome) without waiting.
