@@ -28,9 +28,6 @@ const MAX_BUSY_POLLS: usize = 30_000;
 /// The number of polls between checks of the cost.
 const COST_INTERVAL: usize = 4_096;
 
-/// The default of a device.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
-
 /// The time for which the device is off.
 pub const BOOT_TIME: Duration = Duration::from_millis(50);
 
@@ -78,6 +75,7 @@ pub fn play(world: &World) -> Verdict {
                 traced_status: String::new(),
                 polls: 0,
                 busy_polls: 0,
+                silences: 0,
             };
             life.run(&mut events, restarts > 0)
         })?;
@@ -106,6 +104,8 @@ struct Life<'a, 'w, 'd, 't> {
     report: Report,
     /// The planned faults after the last poll.
     faults: Vec<Fault>,
+    /// The number of requests that a broker has left without a response.
+    silences: u32,
     traced_status: String,
     polls: usize,
     /// The number of polls since time has passed or a record has completed.
@@ -194,8 +194,8 @@ impl Life<'_, '_, '_, '_> {
         if let Change::Online(is_online) = change {
             self.begin(if is_online { Period::Faults } else { Period::Outage })?;
         }
-        if let Change::Allow(topic, false) = change {
-            self.oracle.ledger.forbid(topic);
+        if let Change::Allow(topic, false) | Change::DeleteTopic(topic) = change {
+            self.oracle.ledger.note_unavailable(topic);
         }
         if let Some(loss) = self.site.apply(change) {
             self.oracle.lose(&loss);
@@ -297,7 +297,8 @@ impl Life<'_, '_, '_, '_> {
             for _ in fault.count..before.count {
                 trace!("world", "fault {:?} at {:?}, {:?}", fault.effect, fault.api, fault.lasts);
                 self.disturb();
-                if fault.effect == Effect::Delay && fault.lasts >= REQUEST_TIMEOUT {
+                self.silences += u32::from(fault.effect == Effect::Silence);
+                if fault.effect == Effect::Delay && fault.lasts >= progress::REQUEST_TIMEOUT {
                     self.oracle.readings.allow_late_commit();
                 }
             }

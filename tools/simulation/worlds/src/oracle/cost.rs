@@ -192,8 +192,17 @@ impl<'w> Meter<'w> {
     fn inquiries(&self, retries: f64) -> f64 {
         use Feature::*;
         let world = self.world;
-        let failures =
-            [PowerCuts, Sleeps, Faults, Crashes, Outages, Nat, BrokersRetire, BrokersMove];
+        let failures = [
+            PowerCuts,
+            TornFlash,
+            Sleeps,
+            Faults,
+            Crashes,
+            Outages,
+            Nat,
+            BrokersRetire,
+            BrokersMove,
+        ];
         let is_refused =
             world.has(UnwritableTopic) && matches!(self.period, Period::Faults | Period::Obstacle);
         // That round trip has four requests, and takes the place of a Metadata request.

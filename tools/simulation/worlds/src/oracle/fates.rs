@@ -168,7 +168,7 @@ impl<'w> Fates<'w> {
         let mut dropped = Vec::new();
         for index in 0..self.states.len() {
             if let State::Waiting(ticket) = self.states[index]
-                && ledger.was_forbidden(index)
+                && ledger.was_unavailable(index)
                 && kafka.refusal_cause(ticket) == Some(RefusalCause::TopicUnavailable)
             {
                 ledger.note_eviction(index);

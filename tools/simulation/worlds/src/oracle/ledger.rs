@@ -37,8 +37,8 @@ pub struct Ledger<'w> {
     last_written: Vec<Option<usize>>,
     /// For each topic, the number of entries at the last time that a sensor took its backlog there.
     redirected: Vec<usize>,
-    /// For each topic, `true` if an ACL has forbidden it at some time.
-    forbidden: Vec<bool>,
+    /// For each topic, `true` if it was forbidden or deleted at some time.
+    unavailable: Vec<bool>,
     /// `true` if the client has reported that a broker may have taken a batch out of turn.
     may_reorder: bool,
     /// The number of bits that have flipped in the store.
@@ -53,7 +53,7 @@ pub struct Entry {
     pub is_oversized: bool,
     /// `true` if a broker may reject the record's timestamp, or its lack of a key.
     pub is_invalid: bool,
-    /// `true` if the client has evicted the record, since its topic was forbidden.
+    /// `true` if the client has evicted the record, since its topic was forbidden or missing.
     pub is_evicted: bool,
     /// `true` if a bit may have flipped in the stored record.
     pub is_damaged: bool,
@@ -124,7 +124,7 @@ impl<'w> Ledger<'w> {
             last_sizes: vec![0; world.topics.len()],
             last_written: vec![None; world.topics.len()],
             redirected: vec![0; world.topics.len()],
-            forbidden: vec![false; world.topics.len()],
+            unavailable: vec![false; world.topics.len()],
             may_reorder: false,
             flips: 0,
             work: Work::default(),
@@ -155,13 +155,13 @@ impl<'w> Ledger<'w> {
         self.work.add(bytes);
     }
 
-    pub fn forbid(&mut self, topic: usize) {
-        self.forbidden[topic] = true;
+    pub fn note_unavailable(&mut self, topic: usize) {
+        self.unavailable[topic] = true;
     }
 
     /// Returns `true` if the client may evict an entry (docs/limits.md, "Missing, forbidden and invalid topics").
-    pub fn was_forbidden(&self, index: usize) -> bool {
-        self.forbidden[self.entries[index].draft.topic]
+    pub fn was_unavailable(&self, index: usize) -> bool {
+        self.unavailable[self.entries[index].draft.topic]
     }
 
     pub fn note_eviction(&mut self, index: usize) {

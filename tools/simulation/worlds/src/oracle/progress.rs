@@ -14,6 +14,9 @@ use std::time::Duration;
 /// The round trips of a new connection up to its first acknowledgement, with SCRAM and recovery.
 const ROUND_TRIPS: u32 = 10;
 
+/// The request timeout of a device, before a slow link adds to it.
+pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
+
 /// The time for which the client waits for a silent address, once that has happened often.
 pub const MAX_CONNECT_TIMEOUT: Duration = Duration::from_secs(135);
 
@@ -29,6 +32,14 @@ impl<'w> Deadline<'w> {
     pub fn new(world: &'w World, work: Work) -> Self {
         let start = (clock::now(), work);
         Self { world, start, last_progress: start, patience: patience(world) }
+    }
+
+    /// Adds the time by which `count` timeouts have lengthened the next one, beyond what [`patience`] has for it.
+    ///
+    /// It doubles with each, up to 10 minutes (docs/limits.md, "Slow links and NATs").
+    pub fn after_timeouts(self, count: u32) -> Self {
+        let timeout = (REQUEST_TIMEOUT * (1 << count.min(6))).min(10 * MINUTE);
+        Self { patience: self.patience + timeout.saturating_sub(3 * MINUTE), ..self }
     }
 
     /// Returns the deadline, given the work so far. Each completed record earns a visit to a broker.

@@ -40,7 +40,8 @@ impl Life<'_, '_, '_, '_> {
 
     /// Runs until nothing remains, or fails at the deadline.
     fn pursue(&mut self, mut remainder: impl FnMut(&mut Self) -> Remainder) -> Verdict {
-        let mut deadline = Deadline::new(self.world, self.oracle.work());
+        let mut deadline =
+            Deadline::new(self.world, self.oracle.work()).after_timeouts(self.silences);
         let start = clock::now();
         self.run_program()?;
         while let Some((kind, detail)) = remainder(self) {
