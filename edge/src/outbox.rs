@@ -50,7 +50,7 @@ use crate::outbox::routing::Router;
 use crate::producer::draft::Draft;
 use crate::producer::record::{SendError, Ticket};
 use crate::producer::sender::Sender;
-use crate::status::report::Outcome;
+use crate::status::report::{Outcome, RefusalCause};
 
 /// The records in a store, from the program's `send` until they are complete.
 pub(crate) struct Outbox<'d> {
@@ -163,7 +163,8 @@ impl<'d> Outbox<'d> {
             (self.catalog.backlogs().own(topic), sender.outcomes().outcome(ticket.index()));
         let number = sender.outcomes().first() + ticket.index();
 
-        if refusal != Outcome::Delivered
+        let cause = sender.outcomes().refusal_cause(ticket.index());
+        if matches!(cause, Some(RefusalCause::Dropped | RefusalCause::Unknown))
             && self.inventory().may_undo_drop(backlog, ticket.index(), number)
         {
             // A power cut would bring the dropped records back.

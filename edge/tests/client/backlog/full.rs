@@ -9,8 +9,8 @@ use crate::woken::Woken;
 use embassy_futures::poll_once;
 use fastrand::Rng;
 use kafka_edge::{
-    ApiKey, Fate, FlashStore, Memory, Options, Outcome, Promise, Reason, Record, Status, Store,
-    Ticket,
+    ApiKey, Fate, FlashStore, Memory, Options, Outcome, Promise, Reason, Record, RefusalCause,
+    Status, Store, Ticket,
 };
 use kafka_sim::{Cluster, Effect, Fault, Link};
 use std::collections::BTreeMap;
@@ -452,5 +452,25 @@ fn outcomes_stay_reported_while_an_older_batch_in_doubt_is_dropped() {
         flash.chip().fault = Some((chip::Fault::Cut(Tear::Partial), writes));
         while rig.store_now("readings", &value).is_some() {}
         assert_eq!(rig.kafka.try_outcome(dropped), Some(DROPPED), "{in_doubt}, {writes} writes");
+    }
+}
+
+#[test]
+fn a_refusal_stays_reported_while_older_records_are_dropped() {
+    for writes in 0..100 {
+        let (cluster, flash) = (cluster(1, 2), Flash::<4, 512>::blank(4));
+        let mut rig = Rig::start(&cluster, flash.boot(), DROPPING);
+        // The topic has no such partition, so this record stays the oldest.
+        _ = rig.kafka.try_send("readings", Record { partition: Some(7), ..Record::new(b"old") });
+        let refused = rig.send_at("readings", "early", cluster.timestamp() + 86_400_000);
+        rig.until(|rig| rig.kafka.try_outcome(refused).is_some());
+        rig = rig.offline();
+        flash.chip().fault = Some((chip::Fault::Cut(Tear::Partial), writes));
+        while rig.store_now("readings", &reading(0)).is_some() {}
+        assert_eq!(
+            rig.kafka.refusal_cause(refused),
+            Some(RefusalCause::Invalid),
+            "{writes} writes"
+        );
     }
 }
