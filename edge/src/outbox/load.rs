@@ -393,7 +393,7 @@ fn poll_routable(
         return true;
     }
     let goes_ahead = record.number >= sender.outcomes().first()
-        && catalog.partitions_of(sender, id).all(|partition| partition.index() == index);
+        && catalog.partitions_of(sender, id).map(|partition| partition.index()).eq([index]);
     if is_expired || !goes_ahead {
         cx.topics.invalidate(topic);
     }

@@ -1,10 +1,10 @@
 //! Restarts with a store that has hints, and lacks the values that usually come with them.
 
-use super::numbered;
 use super::rig::Rig;
 use super::site::Site;
 use super::stores::erased_flash;
-use kafka_edge::Start;
+use super::{OPTIONS, java_partition, numbered};
+use kafka_edge::{Record, Start};
 use kafka_sim::Link;
 
 #[test]
@@ -24,5 +24,26 @@ fn a_consumer_reads_after_a_power_cut_at_any_time_of_its_first_run() {
         let mut rig = Rig::start(&site, flash.open());
         let mut follower = rig.kafka.follow("t", Start::Oldest);
         assert_eq!(rig.consume(&mut follower, 2), numbered("a", 0..2), "{steps} steps");
+    }
+}
+
+#[test]
+fn a_key_waits_for_metadata_after_a_restart_if_its_topic_has_no_partition_in_use() {
+    for key in numbered("k", 0..10) {
+        let (site, flash) = (Site::new("a", &[("t", 2), ("u", 2)]), erased_flash::<4_096>(8));
+        // The second topic takes both slots.
+        let mut rig = Rig::unloaded::<4_096, 2, 1>(&site, flash.open(), OPTIONS);
+        rig.deliver("t", &numbered("a", 0..1));
+        for partition in [Some(0), Some(1)] {
+            rig.send_record("u", Record { partition, ..Record::new(b"other") });
+            rig.flush();
+        }
+
+        site.cluster.add_partitions("t", 5);
+        let mut rig = Rig::start(&site, flash.open());
+        rig.send_record("t", Record::keyed(key.as_bytes(), b"new"));
+        rig.flush();
+        let count = site.cluster.partitions("t");
+        assert!(site.partition("t", java_partition(&key, count)).contains(&"new".into()), "{key}");
     }
 }
