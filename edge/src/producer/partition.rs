@@ -201,7 +201,7 @@ impl Partition {
         self.leader_epoch
     }
 
-    pub(super) fn set_leader_epoch(&mut self, epoch: i32) {
+    pub(crate) fn set_leader_epoch(&mut self, epoch: i32) {
         self.leader_epoch = epoch;
     }
 

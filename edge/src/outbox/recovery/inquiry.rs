@@ -243,6 +243,12 @@ impl Inquiry {
                 request.partition =
                     Some(slots.find(|(id, _)| subjects.get(*id).is_some_and(needs_answer))?.0);
             }
+            // Later requests then fail after an election, which can truncate the log that the earlier answers describe.
+            EventKind::I32(ListOffsetsPartitionResponse::leader_epoch, epoch @ 0..)
+                if question == Question::Leadership =>
+            {
+                subjects.learn_leader_epoch(request.partition?, epoch)
+            }
             _ => {
                 let id = request.partition?;
                 // Its recovery may have been overtaken since the last field.

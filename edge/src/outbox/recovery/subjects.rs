@@ -101,6 +101,15 @@ impl<'c, 'd> Subjects<'c, 'd> {
         cx.wake(Interest::Store);
     }
 
+    /// Sets the leader epoch of a partition that has none from metadata.
+    pub(super) fn learn_leader_epoch(&mut self, id: PartitionId, epoch: i32) {
+        if let Some(partition) =
+            self.sender.partition_mut(id).filter(|known| known.leader_epoch() < 0)
+        {
+            partition.set_leader_epoch(epoch);
+        }
+    }
+
     /// Holds the next request of a partition back until `time`.
     pub(super) fn postpone(&mut self, id: PartitionId, time: Time) {
         if let Some(partition) = self.sender.partition_mut(id) {
