@@ -80,7 +80,9 @@ impl Budget {
     ) -> Option<(usize, usize)> {
         let needed = self.needed(demand);
         let typical = (2 + produced + consumed) * self.named_size(TYPICAL_NAME_LEN);
-        let wanted = typical.max(needed) + produced * self.unnamed_size();
+        let partitions = produced * self.unnamed_size();
+        // Partitions get none of the last eighth.
+        let wanted = (typical + partitions).max((needed + partitions) / 7 * 8);
         (self.reserved_for != Some(needed)).then_some((needed, wanted))
     }
 
@@ -129,5 +131,22 @@ impl Budget {
         // An eighth stays free, so that flash is not erased for each save.
         let spare = (self.room - self.room / 8).saturating_sub(self.needed(demand));
         1 + spare / self.unnamed_size()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_wanted_room_gives_each_slot_a_value_however_large_the_offsets_are() {
+        let demand =
+            Demand { partitions: 0, member_id_len: None, new_backlog: None, new_offset: None };
+        for offset_bytes in [0, 1_000, 30_000, 1_000_000] {
+            let mut budget = Budget { offset_bytes, ..Budget::new(8) };
+            let (needed, wanted) = budget.next_request(&demand, 8, 400).unwrap();
+            budget.handle_reserved(needed, wanted);
+            assert!(budget.max_partitions(&demand) >= 8, "{offset_bytes} bytes");
+        }
     }
 }
