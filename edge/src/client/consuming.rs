@@ -150,9 +150,7 @@ fn poll_request(
     client.rhythm.observe(client.cx.now(), client.producer.sender().outcomes().accepted_in_run());
     route.work_counter = client.work_counter();
     let max_wait = max_wait(client, route, leave_at.min(schedule.priority_at()));
-    let request = client.consumer.poll_request(&mut client.cx, route.id(), node, max_wait, out)?;
-    out.allow_hold(max_wait.complete);
-    Some(request)
+    client.consumer.poll_request(&mut client.cx, route.id(), node, max_wait, out)
 }
 
 /// Returns the time for which a Fetch request may block a connection that has to be free at `needed_at`.

@@ -44,7 +44,8 @@ impl Consumer<'_> {
         max_wait: MaxWait,
         out: &mut RequestWriter<'_>,
     ) {
-        let max_wait_ms = self.wait(cx, request, node, max_wait) as i32;
+        let wait = self.wait(cx, request, node, max_wait);
+        out.allow_hold(wait);
         let max_bytes = self.collector.fetch_size() as i32;
         let (session_id, session_epoch) =
             self.begin_session(request, node, out).unwrap_or(NO_SESSION);
@@ -65,7 +66,7 @@ impl Consumer<'_> {
                 })
             }));
         let body = compose!(FetchRequest {
-            max_wait_ms,
+            max_wait_ms: wait as i32,
             min_bytes: 1,
             max_bytes: if request.is_small { max_bytes.min(FIRST_FETCH) } else { max_bytes },
             isolation_level: READ_COMMITTED,

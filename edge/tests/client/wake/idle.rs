@@ -3,7 +3,7 @@
 use super::sensor::{Awake, Sensor};
 use super::{DAY, MINUTE, OPTIONS, SECOND, one_broker};
 use kafka_edge::{Follower, Options, Start};
-use kafka_sim::Cluster;
+use kafka_sim::{Cluster, Link};
 use std::time::Duration;
 
 fn listen(options: Options<'_>, program: impl Fn(&Cluster, &mut Awake<'_>, &mut Follower<'_>)) {
@@ -87,5 +87,26 @@ fn a_topic_that_was_left_unread_does_not_wait_for_a_long_poll() {
             count += std::iter::from_fn(|| firmware.try_next(&mut [0; 100]).map(drop)).count();
             count == 40
         }));
+    });
+}
+
+#[test]
+fn a_reading_does_not_close_a_connection_whose_fetch_request_does_not_wait() {
+    listen(OPTIONS.fetch_max_wait(5 * MINUTE), |cluster, awake, commands| {
+        awake.work(MINUTE);
+        cluster.set_link(Link::default().round_trip(SECOND / 2));
+        (0..40).for_each(|_| cluster.append("commands", 0, None, &[7; 90]));
+        let mut count = 0;
+        let mut read = || {
+            count += std::iter::from_fn(|| commands.try_next(&mut [0; 100]).map(drop)).count();
+            count
+        };
+        // From the second response on, the consumer knows that it is behind, and its requests have no wait.
+        assert!(awake.within(2 * SECOND, |_| read() > 1));
+        awake.within(SECOND / 10, |_| read() > 40);
+        awake.measure();
+        assert!(awake.within(10 * SECOND, |_| read() == 40));
+        awake.deliver();
+        assert_eq!(awake.cost.connections, 0);
     });
 }
