@@ -4,6 +4,7 @@ use crate::clock::{self, MINUTE};
 use crate::failure::{Verdict, ensure};
 use crate::feature::Feature;
 use crate::oracle::Work;
+use crate::oracle::progress::MAX_CONNECT_TIMEOUT;
 use crate::trace::trace;
 use crate::world::World;
 use kafka_sim::Record;
@@ -276,7 +277,9 @@ impl<'w> Ledger<'w> {
             Route::Any => true,
             Route::Partition(index) | Route::Pinned(_, index) => *index == partition,
             Route::Key(_) => {
-                let age = METADATA_AGE + MINUTE + 10 * self.world.link.round_trip;
+                // docs/limits.md, "Metadata age": the client does not know the time while it waits for a silent address.
+                let silence = MAX_CONNECT_TIMEOUT * u32::from(self.world.has(Feature::Blackhole));
+                let age = METADATA_AGE + MINUTE.max(silence) + 10 * self.world.link.round_trip;
                 let newest = self.sizes[topic].values().max();
                 // docs/limits.md, "Metadata age": only records for the only partition in use go ahead of the refresh.
                 let is_in_use = self.last_written[topic].is_none_or(|last| last == partition);

@@ -48,7 +48,9 @@ impl<'w> Deadline<'w> {
             self.last_progress = (clock::now(), work);
         }
         let done = work.since(self.start.1);
-        let earned = (visit(self.world) + self.world.firmware.linger) * done.records as u32
+        let earned = (visit(self.world) + self.world.firmware.linger)
+            * done.records as u32
+            * attempts(self.world)
             + self.world.link.transfer_time(4 * done.bytes);
         (self.start.0 + earned).min(self.last_progress.0) + self.patience
     }
@@ -95,7 +97,17 @@ pub fn patience(world: &World) -> Duration {
     // With a store, the client asks about each partition before its first batch.
     let partitions: usize = world.topics.iter().map(|topic| topic.max_partitions).sum();
     let checks = if world.has(Store) { 2 * partitions as u32 } else { 0 };
-    MINUTE + recovery + (2 * brokers + 2) * visit(world) + checks * world.link.round_trip
+    MINUTE
+        + recovery
+        + (2 * brokers + 2) * visit(world) * attempts(world)
+        + checks * world.link.round_trip
+}
+
+/// Returns the number of times that a batch may have to be sent until one of its records is complete.
+///
+/// docs/delivery.md, "Invalid records in a batch": before Kafka 2.4, a missing key takes eight attempts, and then a bisection.
+fn attempts(world: &World) -> u32 {
+    if world.has(Feature::Kafka2_1) && world.has(Feature::MissingKeys) { 16 } else { 1 }
 }
 
 /// Work that is not done, as the kind and the detail of a failure.

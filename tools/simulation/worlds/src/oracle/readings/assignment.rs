@@ -169,6 +169,6 @@ impl Cursor {
         self.unread = self.unread.min(self.commit.highest);
         self.position =
             self.position.min(self.commit.lowest).min(self.late_commit.unwrap_or(usize::MAX));
-        self.is_floating = is_newest && !self.commit.has_start;
+        (self.is_floating, self.has_polled) = (is_newest && !self.commit.has_start, false);
     }
 }
