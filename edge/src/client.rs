@@ -36,8 +36,9 @@ use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
 use crate::connection::sasl::Credentials;
 
+use crate::consumer::Consumer;
 use crate::consumer::request::ConsumerRequest;
-use crate::consumer::{Consumer, OffsetStore};
+use crate::consumer::settings::OffsetStore;
 use crate::context::Context;
 use crate::group::Member;
 use crate::group::coordinator::GroupRequest;

@@ -29,6 +29,7 @@ mod routes;
 pub(crate) mod seat;
 mod seeking;
 pub(crate) mod selection;
+pub(crate) mod settings;
 pub(crate) mod subscription;
 mod table;
 #[cfg(test)]
@@ -42,13 +43,14 @@ use crate::base::wakers::Interest;
 use crate::cluster::topics::TopicTag;
 use crate::consumer::assignment::Assignment;
 use crate::consumer::collector::Collector;
-use crate::consumer::decompressor::Decompressor;
 #[cfg(feature = "std")]
 use crate::consumer::fetch_session::FetchSessions;
 use crate::consumer::holds::Holds;
 use crate::consumer::lineage::Lineage;
 use crate::consumer::partition::{AssignedPartition, FetchState};
+use crate::consumer::settings::{ConsumerSettings, OffsetStore};
 use crate::consumer::subscription::Subscription;
+use crate::consumer::usage::is_marked;
 use crate::context::Context;
 use crate::status::cause::Cause;
 
@@ -62,31 +64,6 @@ pub(crate) struct Consumer<'d> {
     holds: Holds,
     #[cfg(feature = "std")]
     sessions: FetchSessions,
-}
-
-/// The settings of a consumer. Times are in milliseconds.
-pub(crate) struct ConsumerSettings {
-    /// The largest size of the fetch buffer.
-    pub(crate) buffer_size: u32,
-    /// The longest time for which a broker may wait for records.
-    pub(crate) max_wait: u32,
-    /// The time between two automatic commits to a store.
-    pub(crate) commit_interval: u16,
-    /// The time that the program has to finish its work in a rebalance.
-    pub(crate) max_poll_interval: u32,
-    pub(crate) decompressor: Decompressor,
-    /// The size of the largest batch that is decompressed.
-    #[cfg(feature = "std")]
-    pub(crate) max_decompressed: u32,
-}
-
-/// The place to which offsets are committed.
-#[derive(Clone, Copy, PartialEq)]
-pub(crate) enum OffsetStore {
-    Nowhere,
-    Store,
-    /// The group, which also assigns the partitions.
-    Group,
 }
 
 impl<'d> Consumer<'d> {
@@ -114,16 +91,16 @@ impl<'d> Consumer<'d> {
 
     /// Returns the consumer, unless it [surely has no subscription](usage).
     pub(crate) fn used(&self) -> Option<&Self> {
-        usage::is_marked().then_some(self)
+        is_marked().then_some(self)
     }
 
     /// Returns the assignment, unless it surely has no subscription.
     pub(crate) fn used_assignment(&self) -> Option<&Assignment<'d>> {
-        usage::is_marked().then_some(&self.assignment)
+        is_marked().then_some(&self.assignment)
     }
 
     pub(crate) fn used_assignment_mut(&mut self) -> Option<&mut Assignment<'d>> {
-        usage::is_marked().then_some(&mut self.assignment)
+        is_marked().then_some(&mut self.assignment)
     }
 
     /// Assigns the chosen partitions of a subscribed topic, which has at least `count`, unless a group does that.

@@ -3,7 +3,7 @@
 use crate::base::ids::{NodeId, TopicId};
 use crate::base::wakers::Interest;
 use crate::client::{Client, Hooks, StoreHooks, opening};
-use crate::consumer::OffsetStore;
+use crate::consumer::settings::OffsetStore;
 use crate::context::Context;
 use crate::outbox::Inheritance;
 use crate::outbox::recovery::Recovery;

@@ -3,7 +3,8 @@
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
-use crate::client::{Client, consuming};
+use crate::client::Client;
+use crate::client::consuming::{HOOKS, review_topic};
 use crate::consumer::assignment::events::PolledEvent;
 use crate::consumer::commit::Done;
 use crate::consumer::partition::Commits;
@@ -73,7 +74,7 @@ impl Client<'_> {
         if !is_valid_topic_name(name.as_bytes()) {
             return Err(Cause::InvalidTopicName);
         }
-        self.optional.consumer = Some(&consuming::HOOKS);
+        self.optional.consumer = Some(&HOOKS);
         usage::mark();
         if let Some(hooks) = self.optional.store {
             (hooks.reclaim_topic)(self, name, false);
@@ -112,7 +113,7 @@ impl Client<'_> {
 
     fn end_subscribe(&mut self, topic: TopicId, is_new: bool, commits: Commits) {
         self.member.handle_subscribe(is_new, commits);
-        consuming::review_topic(self, topic);
+        review_topic(self, topic);
         self.provide_fetch_buffer();
         self.cx.wake(Interest::Network);
         self.cx.wake(Interest::Store);

@@ -17,9 +17,9 @@ use crate::consumer::partition::{
     AssignedPartition, Commits, EARLIEST, FetchState, Notice, Ownership, UNKNOWN_INDEX,
 };
 use crate::consumer::selection::{Partitions, Selection};
+use crate::consumer::settings::{ConsumerSettings, OffsetStore};
 use crate::consumer::subscription::{Choice, Loss, Start, StartAt, Subscription};
 use crate::consumer::table::AssignedPartitions;
-use crate::consumer::{ConsumerSettings, OffsetStore};
 use crate::context::Context;
 use crate::status::cause::{Cause, Limit, SelectionFault};
 use crate::status::problems::Scope;

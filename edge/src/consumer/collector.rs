@@ -11,12 +11,12 @@ mod sharing;
 use crate::base::ids::ConnectionId;
 use crate::base::managed::ManagedSlice;
 use crate::base::time::Time;
-use crate::consumer::ConsumerSettings;
 use crate::consumer::assignment::Assignment;
 use crate::consumer::buffer::FetchBuffer;
 use crate::consumer::decompressor::Decompressor;
 use crate::consumer::partition::Kind;
 use crate::consumer::request::ConsumerRequest;
+use crate::consumer::settings::ConsumerSettings;
 use crate::context::Context;
 use kafka_codec::record::BATCH_HEADER_LEN;
 

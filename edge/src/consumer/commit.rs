@@ -2,12 +2,13 @@
 
 use crate::base::ids::{ConnectionId, TopicId};
 use crate::base::wakers::Interest;
+use crate::consumer::Consumer;
 use crate::consumer::buffer::Arrival;
 use crate::consumer::partition::{AssignedPartition, Commits, Offset};
 use crate::consumer::reader::Reader;
 use crate::consumer::request::ConsumerRequest;
+use crate::consumer::settings::OffsetStore;
 use crate::consumer::subscription::Loss;
-use crate::consumer::{Consumer, OffsetStore};
 use crate::context::Context;
 use crate::status::cause::{Cause, SelectionFault};
 use crate::status::problems::Scope;

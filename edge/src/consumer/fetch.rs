@@ -250,8 +250,8 @@ mod tests {
     use super::*;
     use crate::base::ids::ConnectionId;
     use crate::base::slots::Slot;
-    use crate::consumer::ConsumerSettings;
     use crate::consumer::partition::Commits;
+    use crate::consumer::settings::ConsumerSettings;
     use kafka_codec::record::{BatchBuilder, BatchHeader, BatchOptions};
 
     #[test]

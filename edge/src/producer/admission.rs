@@ -57,7 +57,7 @@ impl<'a> Rejections<'a> {
         match self.of(topic, target) {
             0 => Ok(()),
             _ if !crowding() => Ok(()),
-            ..PATIENCE => Err(SendError::Full),
+            1..PATIENCE => Err(SendError::Full),
             // Otherwise, a task that sends to several topics would wait for ever.
             _ => Err(SendError::Topics),
         }

@@ -86,7 +86,8 @@ fn imports<'m>(modules: &'m Modules, name: &str) -> BTreeSet<&'m str> {
         let module = modules.keys().filter(is_prefix).max_by_key(|module| module.len());
         module.unwrap_or_else(|| panic!("{name} imports through lib.rs")).as_str()
     };
-    code.split("crate::").skip(1).map(resolve).collect()
+    // A visibility is no import.
+    code.replace("pub(in crate::", "").split("crate::").skip(1).map(resolve).collect()
 }
 
 /// Returns the top-level module that contains a module.

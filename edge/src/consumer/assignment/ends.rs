@@ -5,10 +5,10 @@
 use crate::base::ids::TopicId;
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
-use crate::consumer::OffsetStore;
 use crate::consumer::assignment::Assignment;
 use crate::consumer::partition::{AssignedPartition, Offset, Ownership};
 use crate::consumer::request::ConsumerRequest;
+use crate::consumer::settings::OffsetStore;
 use crate::consumer::subscription::Choice;
 use crate::context::Context;
 use crate::status::problems::Scope;

@@ -4,10 +4,10 @@
 
 use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
-use crate::consumer::OffsetStore;
 use crate::consumer::assignment::Assignment;
 use crate::consumer::partition::{AssignedPartition, Notice, UNKNOWN_INDEX};
 use crate::consumer::received::{Event, Polled};
+use crate::consumer::settings::OffsetStore;
 use crate::context::Context;
 use crate::status::cause::{Cause, Limit};
 

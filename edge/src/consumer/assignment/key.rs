@@ -7,11 +7,11 @@
 use crate::base::ids::TopicId;
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
-use crate::consumer::OffsetStore;
 use crate::consumer::assignment::Assignment;
 use crate::consumer::handover::Handover;
 use crate::consumer::lineage::Lineage;
 use crate::consumer::partition::{AssignedPartition, Commits, EARLIEST, Offset, UNKNOWN_INDEX};
+use crate::consumer::settings::OffsetStore;
 use crate::consumer::subscription::{Choice, Subscription};
 use crate::context::Context;
 

@@ -3,7 +3,6 @@
 use crate::base::ids::{TopicId, ValueKey};
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
-use crate::consumer::OffsetStore;
 use crate::consumer::assignment::Assignment;
 use crate::consumer::assignment::key::partition_of;
 use crate::consumer::handover::Handover;
@@ -12,6 +11,7 @@ use crate::consumer::partition::{
     AssignedPartition, AssignmentId, Commits, EARLIEST, FetchState, Notice, Offset, REQUESTED,
     UNKNOWN_INDEX,
 };
+use crate::consumer::settings::OffsetStore;
 use crate::consumer::subscription::Choice;
 use crate::context::Context;
 use crate::status::cause::Cause;
