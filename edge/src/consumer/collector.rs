@@ -113,7 +113,7 @@ impl<'d> Collector<'d> {
         cx: &mut Context<'_>,
         request: &mut ConsumerRequest,
     ) -> usize {
-        // After a rebalance has begun, the response need not wait for the buffer, and hold up the batches behind it.
+        // After a rebalance has begun, the response need not wait for the buffer, and hold up the batches after it.
         request.is_void |= self.is_taken_by_other(request.connection)
             && !assignment.partitions().any(|known| request.includes(known));
         if request.kind != Kind::Fetch || request.is_void {

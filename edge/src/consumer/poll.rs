@@ -24,13 +24,13 @@ impl Consumer<'_> {
         self.take_next(cx, reader, topic, out)
     }
 
-    pub(super) fn begin_poll(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
+    fn begin_poll(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
         self.mark_processed(cx, reader);
         let subscription = self.assignment.subscriptions.get_mut(reader.topic()?)?;
         (subscription.loss == Loss::Reported).then(|| subscription.loss = Loss::None)
     }
 
-    pub(super) fn take_next(
+    fn take_next(
         &mut self,
         cx: &mut Context<'_>,
         reader: &mut Reader,
@@ -121,7 +121,7 @@ impl Consumer<'_> {
     }
 
     /// Notes that the program has processed the last record of a handle.
-    pub(crate) fn mark_processed(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
+    pub(super) fn mark_processed(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
         let topic = reader.topic()?;
         self.collect_dropped(cx, topic, !reader.has_polled);
         if self.assignment.subscriptions.get(topic)?.hold.is_none_or(|newest| reader.owns(&newest))
@@ -146,7 +146,7 @@ impl Consumer<'_> {
     }
 
     /// Ends the holds of a topic's dropped followers. Their records come again, unless the followers `are_replaced`.
-    pub(super) fn collect_dropped(
+    fn collect_dropped(
         &mut self,
         cx: &mut Context<'_>,
         topic: TopicId,

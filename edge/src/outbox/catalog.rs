@@ -91,7 +91,7 @@ impl<'d> Catalog<'d> {
         &self.checkpoints
     }
 
-    /// Returns a checkpoint for a change that is no transition. Those go through [`apply`](Self::apply).
+    /// Returns a checkpoint for a change that is no transition. Transitions use [`apply`](Self::apply).
     pub(super) fn checkpoint_mut(&mut self, id: PartitionId) -> Option<&mut Checkpoint> {
         self.checkpoints.get_mut(id)
     }

@@ -1,4 +1,4 @@
-//! What holds for the outbox between any two calls of the client. ARCHITECTURE.md gives the reasons.
+//! The invariants of the outbox, which hold between any two calls of the client. ARCHITECTURE.md gives the reasons.
 
 use crate::outbox::Outbox;
 use crate::outbox::census::Census;

@@ -1,4 +1,4 @@
-//! What the program may know about its records.
+//! The counts and outcomes of records, as far as the program may know them.
 
 use crate::base::managed::ManagedSlice;
 use crate::base::wakers::Interest;

@@ -1,4 +1,4 @@
-//! What a recovery has found out about the reserved records of a partition.
+//! The findings of a recovery about the reserved records of a partition.
 
 /// The leader's answers about a partition on the current connection.
 #[derive(Clone, Copy, Default)]
@@ -16,7 +16,7 @@ pub(crate) struct Findings {
     pub(crate) log_end: i64,
 }
 
-/// What the producer's last sequence number at the leader means. These are the verdicts that need no look at the log.
+/// The meaning of the producer's last sequence number at the leader. These are the verdicts that need no look at the log.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Described {
     /// The log has exactly this number of reserved records.

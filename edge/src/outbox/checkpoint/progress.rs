@@ -1,4 +1,4 @@
-//! How far a partition has come through its stored records.
+//! The position of a partition in its stored records.
 
 use crate::producer::permit::Completed;
 
