@@ -20,8 +20,8 @@ pub(crate) struct Inventory {
     compacted_end: u64,
     census: CensusAge,
     lost: LostRanges,
-    /// `true` if `lost` also covers records that were complete before the damage.
-    has_vague_losses: bool,
+    /// A bit for each range of `lost` that can also cover records that were complete, or in memory, before the damage.
+    vague_losses: u8,
 }
 
 /// The counts of records over the life of a store. Each value has a copy, and the highest counts hold.
@@ -220,16 +220,37 @@ impl Inventory {
     /// Takes the `gaps` of a census. `before` records were lost before it, and `missing` reserved ones are not counted as lost yet.
     pub(super) fn set_lost(&mut self, gaps: LostRanges, before: u64, missing: u64) {
         // A gap does not show which of its records were complete.
-        self.has_vague_losses |=
-            gaps.count() + before > self.lost.count() + self.totals.lost + missing;
+        if self.vague_losses != 0
+            || gaps.count() + before > self.lost.count() + self.totals.lost + missing
+        {
+            self.vague_losses |= gaps.changes_since(&self.lost);
+        }
         self.lost = gaps;
     }
 
     /// Returns the outcome of a complete record that no broker has refused.
     pub(super) fn outcome(&self, number: u64) -> Outcome {
-        match self.lost.outcome(number) {
-            Outcome::Refused(_) if self.has_vague_losses => Outcome::Unknown,
-            outcome => outcome,
+        self.lost.outcome(number, self.vague_losses)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::status::report::Reason;
+
+    #[test]
+    fn a_lost_record_stays_refused_if_a_later_gap_has_complete_records() {
+        let (mut inventory, mut gaps) = (Inventory::default(), LostRanges::default());
+        for (gap, before) in [(33..34, 0), (40..45, 1)] {
+            gaps.add(gap);
+            inventory.totals.lost += 1;
+            inventory.set_lost(gaps.clone(), before, 0);
+            assert_eq!(inventory.outcome(33), Outcome::Refused(Reason::Invalid));
         }
+        assert_eq!(
+            [39, 40].map(|number| inventory.outcome(number)),
+            [Outcome::Delivered, Outcome::Unknown]
+        );
     }
 }

@@ -23,14 +23,19 @@ impl LostRanges {
         self.exact.iter().map(|range| range.end - range.start).sum()
     }
 
-    /// Returns the outcome of a record that no broker has refused, once it is complete.
-    pub(super) fn outcome(&self, number: u64) -> Outcome {
-        if self.exact.iter().any(|range| range.contains(&number)) {
-            Outcome::Refused(Reason::Invalid)
-        } else if self.rest.contains(&number) {
-            Outcome::Unknown
-        } else {
-            Outcome::Delivered
+    /// Returns a bit for each exact range that is new, or has grown.
+    pub(super) fn changes_since(&self, old: &Self) -> u8 {
+        let pairs = self.exact.iter().zip(&old.exact).rev();
+        pairs.fold(0, |bits, (new, old)| bits << 1 | u8::from(new != old))
+    }
+
+    /// Returns the outcome of a record that no broker has refused, once it is complete. `vague` has a bit for each exact range
+    /// whose records may not all be lost.
+    pub(super) fn outcome(&self, number: u64, vague: u8) -> Outcome {
+        match self.exact.iter().position(|range| range.contains(&number)) {
+            Some(index) if vague >> index & 1 == 0 => Outcome::Refused(Reason::Invalid),
+            None if !self.rest.contains(&number) => Outcome::Delivered,
+            _ => Outcome::Unknown,
         }
     }
 }
