@@ -6,7 +6,7 @@ use crate::oracle::Oracle;
 use crate::site::Site;
 use crate::world::World;
 use crate::world::topic::Obstacle;
-use kafka_edge::{Cause, ErrorCode, Kafka, Limit};
+use kafka_edge::{Cause, ErrorCode, Kafka, Limit, StoreFault};
 
 /// Checks that the world can have the cause of each problem.
 pub fn check_causes(world: &World, kafka: Kafka<'_>) -> Verdict {
@@ -49,6 +49,8 @@ pub fn check_causes(world: &World, kafka: Kafka<'_>) -> Verdict {
             | Cause::UnsupportedApi
             | Cause::Tls(..)
             | Cause::Unreadable(_) => &[],
+            // docs/delivery.md, "Faults": new offsets wait while records have the room.
+            Cause::Store(StoreFault::NoRoomForValues) if world.has(Consumer) => &[FullStore],
             Cause::StoreFailed | Cause::Store(_) | Cause::StateLost | Cause::InheritedRecords => {
                 &[]
             }

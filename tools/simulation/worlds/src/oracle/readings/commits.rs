@@ -4,7 +4,7 @@ use crate::failure::{Verdict, ensure};
 use crate::feature::Feature;
 use crate::oracle::readings::{Cursor, Readings};
 use crate::trace::{short, trace};
-use kafka_edge::Cause;
+use kafka_edge::{Cause, StoreFault};
 
 /// The bounds of the offset that the store or the group has for a partition. They differ while a commit has no result.
 #[derive(Clone, Copy, Default)]
@@ -74,6 +74,8 @@ impl Readings<'_> {
             Err(Cause::Refused(_)) => self.world.has(Feature::Group),
             // The client has lost the partition or gone back in it, and the program has not polled since.
             Err(Cause::Selection(_)) => self.may_lose_partitions() || self.world.destroys_records(),
+            // docs/consuming.md, "Commit": new offsets wait while records have the room.
+            Err(Cause::Store(StoreFault::NoRoomForValues)) => self.world.has(Feature::FullStore),
             Err(_) => false,
         };
         ensure!(has_reason, "truth: the result of a commit has no reason", "{result:?}");
