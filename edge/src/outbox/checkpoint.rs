@@ -20,7 +20,7 @@
 //! | **A usual batch** | | | |
 //! | `Idle` | `Reserve` | `Reserved` | The reservation |
 //! | `Reserved` | `Launched` | `Sent` | |
-//! | `Sent`, `Resendable` | `Acknowledged`, `Completed` | `Idle` | The completion |
+//! | `Sent` or `Resendable` | `Acknowledged`, then `Completed` | `Idle` | The completion |
 //! | **A batch in doubt** | | | |
 //! | `Sent`, or a restart with a reservation | `Interrupted`, `OutOfSequence` | `Querying` | |
 //! | `Querying` | `AgeChecked`, if the batch is young | `Resendable`, and back once it is old | |

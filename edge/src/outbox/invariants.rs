@@ -59,7 +59,7 @@ fn assert_partition(partition: StoredPartition<'_>) {
     if checkpoint.saved() == Saved::Current {
         debug_assert!(
             progress.reported() == progress.done() && progress.unsaved() == 0,
-            "a completion is never saved"
+            "a synced checkpoint has an unreported completion"
         );
     }
 }
