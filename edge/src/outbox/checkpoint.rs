@@ -169,7 +169,7 @@ pub(crate) struct Checkpoint {
     is_batch_due: bool,
     /// `true` if the reserved records were counted as uncertain.
     is_uncertain: bool,
-    /// `true` if the last new batch has got no timestamp from the broker.
+    /// `true` if the last new batch has got no timestamp from the broker, so that a timestamp for the next one reveals a clone.
     has_create_time: bool,
 }
 

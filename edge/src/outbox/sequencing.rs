@@ -166,14 +166,19 @@ impl Outbox<'_> {
         id: PartitionId,
         must_renumber: bool,
     ) {
-        let has_scanned =
+        let has_scan_progress =
             self.catalog.get(sender, id).is_some_and(|partition| partition.search().end > 0);
         self.catalog.apply(sender, id, Event::Cleared);
         let Some((partition, buffer)) = sender.queue_mut(id) else { return };
         partition.rewind();
-        if has_scanned {
-            // If the power fails before the next attempt, the reservation would cost another search.
+        if has_scan_progress {
+            // If the power fails before the next attempt, the reservation would cost another search. In a log that grows faster
+            // than a wake can read, the batch would then never be sent.
             partition.forget_attempts(buffer);
+            // A request from an earlier connection can still arrive, so a duplicate of the next batch is no sign of a clone.
+            if let Some(checkpoint) = self.catalog.checkpoint_mut(id) {
+                checkpoint.set_create_time(false);
+            }
             self.catalog.apply(sender, id, Event::Cancel);
         }
         if must_renumber {

@@ -171,3 +171,21 @@ fn wakes_of_a_second_complete_a_search() {
     assert!((0..40).any(wake));
     assert_eq!(log(&cluster, 0), [0, 1]);
 }
+
+#[test]
+fn a_request_that_arrives_after_the_search_is_not_taken_for_that_of_a_clone() {
+    // One of these delays ends between the search and the retry.
+    for tenths in 0..30 {
+        let cluster = one_broker();
+        cluster.add_producers(TOPIC, 0, 2_000);
+        let mut sensor = Sensor::new(&cluster, OPTIONS);
+        sensor.wake();
+        cluster.append(TOPIC, 0, None, b"other");
+        let lasts = MINUTE + 5 * SECOND + tenths * SECOND / 10;
+        cluster.plan([Fault { lasts, ..Fault::at(ApiKey::PRODUCE, Effect::Delay) }]);
+        sensor.lose_acknowledgement();
+        count_short_wakes(&mut sensor, || ());
+        cluster.advance(MINUTE);
+        assert_eq!(log(&cluster, 0), [0, 1], "{lasts:?}");
+    }
+}
