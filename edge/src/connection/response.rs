@@ -107,6 +107,7 @@ impl ResponseDecoder {
                     if field.id() == self.api.throttle =>
                 {
                     self.throttled_until = now + time.clamp(0, MAX_THROTTLE) as Time;
+                    on_field(&event.kind);
                 }
                 (Section::Body, &EventKind::I16(field, code)) if field.id() == self.api.error => {
                     self.error = code

@@ -66,6 +66,8 @@ pub(super) struct SearchRequest {
     /// The result of ListOffsets, or the offset that Fetch asks for.
     offset: i64,
     error: i16,
+    /// `true` if a Fetch request has exceeded a quota.
+    is_throttled: bool,
 }
 
 impl LogSearch {
@@ -141,7 +143,7 @@ impl LogSearch {
             });
             out.write(cx, &FETCH, request);
         }
-        Some(SearchRequest { offset, error: 0 })
+        Some(SearchRequest { offset, error: 0, is_throttled: false })
     }
 
     /// Breaks once the search is over.
@@ -178,9 +180,12 @@ impl LogSearch {
             (Response::Field(&EventKind::I64(ListOffsetsPartitionResponse::offset, offset)), _) => {
                 request.offset = offset
             }
+            (Response::Field(&EventKind::I32(FetchResponse::throttle_time_ms, 1..)), _) => {
+                request.is_throttled = true
+            }
             (Response::Field(_) | Response::Lost, _) => {}
             (Response::Complete(_), ErrorCode::None) => {
-                return self.advance(cx, subjects, request.offset);
+                return self.advance(cx, subjects, request);
             }
             (Response::Complete(_), ErrorCode::OffsetOutOfRange) if self.step == Step::Scan => {
                 self.step = Step::FindLogStart
@@ -235,9 +240,9 @@ impl LogSearch {
         &mut self,
         cx: &mut Context<'_>,
         subjects: &mut Subjects<'_, '_>,
-        offset: i64,
+        request: &SearchRequest,
     ) -> ControlFlow<()> {
-        let scanner = &mut self.scanner;
+        let (scanner, offset) = (&mut self.scanner, request.offset);
         match core::mem::replace(&mut self.step, Step::Scan) {
             Step::FindLastBatch => {
                 scanner.offset = offset.max(scanner.offset);
@@ -246,7 +251,8 @@ impl LogSearch {
             Step::FindLogStart if offset > scanner.offset => {
                 (scanner.offset, scanner.has_hole) = (offset, true)
             }
-            Step::Scan if scanner.offset > offset => {}
+            // Kafka leaves the records out of a throttled response, so the same offset is fetched again after the pause.
+            Step::Scan if scanner.offset > offset || request.is_throttled => {}
             // The rest of the log was truncated or compacted away.
             _ => (scanner.offset, scanner.has_hole) = (self.scan_end, true),
         }

@@ -189,3 +189,16 @@ fn a_request_that_arrives_after_the_search_is_not_taken_for_that_of_a_clone() {
         assert_eq!(log(&cluster, 0), [0, 1], "{lasts:?}");
     }
 }
+
+#[test]
+fn a_throttled_fetch_is_not_taken_for_a_hole_in_the_log() {
+    let cluster = one_broker();
+    let mut sensor = in_doubt(&cluster, OPTIONS, true, true);
+    cluster.advance(2 * DAY);
+    sensor.boot(|awake| {
+        awake.throttled_fetches = 3;
+        awake.deliver();
+        assert_eq!((awake.kafka.status().promise, log(&cluster, 0)), (Promise::Once, vec![0, 1]));
+        assert_eq!(awake.throttled_fetches, 0);
+    });
+}

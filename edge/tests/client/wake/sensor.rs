@@ -26,6 +26,8 @@ pub(crate) struct Sensor<'o> {
 pub(crate) struct Awake<'d> {
     pub(crate) kafka: Kafka<'d>,
     pub(crate) cost: Cost,
+    /// The number of Fetch requests that exceed the quota. The simulator has no quotas.
+    pub(crate) throttled_fetches: u32,
     steps: Steps<'d>,
     store: Option<FlashStore<Flash<4, 4096>, 128>>,
     cluster: Cluster,
@@ -65,6 +67,7 @@ impl<'o> Sensor<'o> {
         program(&mut Awake {
             kafka,
             cost: Cost::default(),
+            throttled_fetches: 0,
             steps,
             store: self.has_store.then(|| FlashStore::new(self.flash.clone(), 0..0x10000)),
             cluster: self.cluster.clone(),
@@ -175,6 +178,14 @@ impl Awake<'_> {
         }
         if step.write > 0 {
             self.cost.add_write(&buffer[..step.write], std::mem::take(&mut self.has_read));
+        }
+        if let [_, _, _, _, 0, 1, 0, 7..=11, a, b, c, d, ..] = buffer[..step.write]
+            && self.throttled_fetches > 0
+        {
+            self.throttled_fetches -= 1;
+            // The size, the correlation id and the throttle time. There is no error, no session and no topic.
+            self.unread = [&[0, 0, 0, 18, a, b, c, d, 0, 0, 0, 200][..], &[0; 10]].concat();
+            return;
         }
         let Some(stream) = self.stream.as_mut().filter(|_| self.unread.is_empty()) else {
             return self.cluster.advance(pause);
