@@ -59,8 +59,6 @@ pub(crate) struct Outbox<'d> {
     catalog: Catalog<'d>,
     intake: Intake,
     router: Router,
-    /// The seconds for which brokers surely recognize a batch after its timestamp, or 0 if the program has not stated that.
-    deduplication_window: u32,
     /// The program's decision on inherited records, until it is carried out.
     inheritance: Option<Inheritance>,
 }
@@ -74,17 +72,12 @@ pub(crate) enum Inheritance {
 
 impl<'d> Outbox<'d> {
     /// Returns an outbox that has no store yet. A full store loses its oldest records if the outbox `drops_oldest`.
-    pub(crate) fn new(
-        memory: OutboxMemory<'d>,
-        deduplication_window: u32,
-        drops_oldest: bool,
-    ) -> Self {
+    pub(crate) fn new(memory: OutboxMemory<'d>, drops_oldest: bool) -> Self {
         Self {
             is_active: false,
             catalog: Catalog::new(memory),
             intake: Intake::new(drops_oldest),
             router: Router::default(),
-            deduplication_window,
             inheritance: None,
         }
     }

@@ -31,6 +31,7 @@ pub(crate) struct TimingSettings {
     pub(crate) backoff: u32,
     pub(crate) max_backoff: u32,
     pub(crate) metadata_max_age: u32,
+    pub(crate) deduplication_window: u32,
 }
 
 impl TimingSettings {
@@ -42,6 +43,7 @@ impl TimingSettings {
         backoff: 0,
         max_backoff: 0,
         metadata_max_age: 0,
+        deduplication_window: 0,
     };
 }
 
@@ -107,6 +109,13 @@ impl Timing {
 
     pub(crate) fn metadata_max_age(&self) -> Time {
         or(self.settings.metadata_max_age, METADATA_MAX_AGE).into()
+    }
+
+    /// Returns the time for which brokers surely recognize a batch after its timestamp, if the program has stated their expiration.
+    pub(crate) fn recognition_time(&self) -> Option<u32> {
+        let window = self.settings.deduplication_window;
+        // The other half allows for clocks that differ.
+        (window > 0).then_some(window / 2)
     }
 
     /// Returns the time for which a consumer goes on with expired metadata, so that refreshes cost less than its long polls.

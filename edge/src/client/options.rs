@@ -63,8 +63,6 @@ pub struct Options<'o> {
     pub(super) fetch_max_wait: u32,
     /// In milliseconds.
     pub(super) max_poll_interval: u32,
-    /// In seconds, or 0 if it is not known.
-    pub(super) deduplication_window: u32,
     pub(super) timing: TimingSettings,
     pub(super) seed: u32,
     pub(super) device_id: &'o [u8],
@@ -95,7 +93,6 @@ impl<'o> Options<'o> {
             fetch_max_bytes: u32::MAX,
             fetch_max_wait: 0,
             max_poll_interval: 5 * 60_000,
-            deduplication_window: 0,
             timing: TimingSettings::DEFAULT,
             seed: DEFAULT_SEED,
             device_id: &[],
@@ -205,20 +202,20 @@ impl<'o> Options<'o> {
     }
 
     /// States how long the cluster recognizes a batch: the brokers' `producer.id.expiration.ms`, which defaults to a day, and the
-    /// shortest time for which the topics keep a record, by `retention.ms` and `retention.bytes`. By default, the client assumes nothing.
+    /// shortest time for which the topics keep a record, by `retention.ms` and `retention.bytes`. By default, neither is known.
     ///
     /// If the power or the link fails before a batch is acknowledged, a client with a store asks the leader about it. That needs READ,
     /// and downloads the partition's producers. Within half of the shorter time, it sends the batch again instead, provided
     /// that the program has [set the time](crate::Kafka::set_time). If either time is overstated, or the clock is wrong by hours, records
     /// can be written twice unnoticed.
+    ///
+    /// A client without a store always sends the batch again. It counts the records as uncertain after that half, or after an hour if
+    /// that is earlier.
     #[doc(alias("producer.id.expiration.ms"))]
     pub const fn producer_id_expiration(self, expiration: Duration, retention: Duration) -> Self {
         let (expiration, retention) = (millis(expiration), millis(retention));
-        Self {
-            deduplication_window: if expiration < retention { expiration } else { retention }
-                / 1_000,
-            ..self
-        }
+        let deduplication_window = if expiration < retention { expiration } else { retention };
+        Self { timing: TimingSettings { deduplication_window, ..self.timing }, ..self }
     }
 
     /// Sets `request.timeout.ms`, the time in which a broker has to begin a response, or to continue it. The time for which the

@@ -163,11 +163,7 @@ impl<'d> Client<'d> {
             credentials,
             producer: Producer::new(
                 Sender::new(producer, memory.producer),
-                Outbox::new(
-                    memory.outbox,
-                    options.deduplication_window,
-                    options.drop_hooks.is_some(),
-                ),
+                Outbox::new(memory.outbox, options.drop_hooks.is_some()),
             ),
             consumer: Consumer::new(consumer, memory.subscriptions, memory.consumed),
             member,

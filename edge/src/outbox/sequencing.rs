@@ -95,7 +95,7 @@ impl Outbox<'_> {
             return false;
         };
         let mut made_at = 0;
-        if self.deduplication_window > 0 {
+        if cx.timing.recognition_time().is_some() {
             // Brokers forget a producer by the timestamp of its last batch.
             let backdated = queue
                 .oldest_timestamp(sender.buffer())
@@ -229,8 +229,8 @@ impl Outbox<'_> {
             (partition.checkpoint(), partition.checkpoint().reservation());
         if checkpoint.awaits_answer() {
             let age = now.checked_sub(reservation.made_at()).filter(|_| reservation.made_at() != 0);
-            // The other half of the window allows for clocks that differ.
-            let is_recognizable = age.is_some_and(|age| age < self.deduplication_window / 2)
+            let max_age = cx.timing.recognition_time().map_or(0, |millis| millis / 1_000);
+            let is_recognizable = age.is_some_and(|age| age < max_age)
                 && reservation.missing() == 0
                 && checkpoint.search() == Search::default()
                 && LoadPolicy::new(self, sender).gets_whole_batch(partition);

@@ -6,7 +6,8 @@
 use crate::base::time::Time;
 use crate::context::Context;
 
-/// The time for which a broker surely remembers a producer, from the newest timestamp in its last batch.
+/// The time for which a broker is assumed to remember a producer, from the newest timestamp in its last batch. The program can
+/// state a shorter one.
 pub(super) const PRODUCER_MEMORY: Time = 60 * MINUTE;
 
 pub(super) const MINUTE: Time = 60_000;
@@ -48,7 +49,7 @@ impl Exposure {
     /// Any unacknowledged batch can become the last one in the log, so the most backdated one counts.
     pub(super) fn note_batch(&mut self, cx: &Context<'_>, age: u8, follows: bool) {
         self.batch_age = if follows || self.may_be_written { self.batch_age.max(age) } else { age };
-        let until = self.memory_end(cx.now());
+        let until = self.memory_end(cx);
         self.remembered_until = self.remembered_until.min(until);
         self.recognized_until = match self.may_be_written {
             true => self.recognized_until.min(until),
@@ -56,8 +57,8 @@ impl Exposure {
         };
     }
 
-    pub(super) fn note_acknowledgement(&mut self, now: Time) {
-        self.remembered_until = self.memory_end(now);
+    pub(super) fn note_acknowledgement(&mut self, cx: &Context<'_>) {
+        self.remembered_until = self.memory_end(cx);
     }
 
     /// Notes that the next batch has an epoch that the leader has not seen.
@@ -65,8 +66,10 @@ impl Exposure {
         self.remembered_until = 0;
     }
 
-    /// Returns the time until which a broker that takes one of the unacknowledged batches `now` surely remembers the producer.
-    fn memory_end(&self, now: Time) -> Time {
-        now + PRODUCER_MEMORY.saturating_sub(Time::from(self.batch_age) * MINUTE)
+    /// Returns the time until which a broker that takes one of the unacknowledged batches now surely remembers the producer.
+    fn memory_end(&self, cx: &Context<'_>) -> Time {
+        let memory =
+            cx.timing.recognition_time().map_or(Time::MAX, Time::from).min(PRODUCER_MEMORY);
+        cx.now() + memory.saturating_sub(Time::from(self.batch_age) * MINUTE)
     }
 }

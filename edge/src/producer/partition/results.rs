@@ -148,9 +148,9 @@ impl Partition {
     }
 
     /// Notes that the broker has the `count` oldest records, the last batch of which begins at `base_offset`.
-    pub(crate) fn handle_accepted(&mut self, now: Time, count: u32, base_offset: i64) {
+    pub(crate) fn handle_accepted(&mut self, cx: &Context<'_>, count: u32, base_offset: i64) {
         self.log_offset = base_offset.saturating_add(count.into());
-        self.exposure.note_acknowledgement(now);
+        self.exposure.note_acknowledgement(cx);
         self.isolation.handle_accepted(count);
         self.failures = 0;
         if self.pipeline == Pipeline::InDoubt {

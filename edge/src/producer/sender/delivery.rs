@@ -24,7 +24,7 @@ impl Sender<'_> {
     ) -> Completed {
         if let Some(partition) = self.partitions.get_mut(id) {
             let count = batch.records.end.saturating_sub(partition.completed());
-            partition.handle_accepted(cx.now(), count as u32, base_offset);
+            partition.handle_accepted(cx, count as u32, base_offset);
             cx.resolve(partition.scope());
         }
         self.complete_batch(cx, id, batch.records.clone(), base_offset, Ok(()))

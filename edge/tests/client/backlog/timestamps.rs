@@ -186,6 +186,23 @@ fn a_broker_that_forgets_a_backdated_producer_causes_no_false_promise() {
 }
 
 #[test]
+fn a_retry_without_a_store_is_uncertain_after_the_stated_expiration() {
+    for (minutes, promise) in [(10, Promise::AtLeastOnce), (1_440, Promise::OnceWhileRunning)] {
+        let (cluster, expiration) = (cluster(1, 1), minutes * 60 * SECOND);
+        let options = OPTIONS.producer_id_expiration(expiration, 100 * expiration);
+        let mut rig = Rig::start(&cluster, Ram, options);
+        rig.send_at("readings", "20.5", cluster.timestamp());
+        rig.interrupt_batch(Effect::CutRequest);
+        // The client cannot tell this record from a first copy of its own.
+        cluster.append("readings", 0, None, b"20.5");
+        cluster.advance(1_200 * SECOND);
+        rig.go_online();
+        rig.flush();
+        assert_eq!(rig.kafka.status().promise, promise);
+    }
+}
+
+#[test]
 fn only_recent_batches_are_pipelined() {
     for (age, is_pipelined) in [(HOUR / 6, true), (2 * DAY, false)] {
         let cluster = cluster(1, 1);
