@@ -70,6 +70,8 @@ mod clusters {}
 #[doc = include_str!("../../docs/tls.md")]
 mod tls_guide {}
 
+// `producer` sends batches, `outbox` tracks stored records, `persist` orders the saves, and `store` does the I/O.
+// `outbox::checkpoint` explains what happens in a power cut.
 mod base;
 mod client;
 mod cluster;

@@ -1,4 +1,4 @@
-//! The keeper of records in a store, which delivers them exactly once through power cuts.
+//! The keeper of records in a store. Despite power cuts, it writes each record once, or counts it as uncertain before it resends it.
 //!
 //! A store holds a queue of *entries*, one for each record, and a few keyed *values*: one for the producer id, one for each topic (its
 //! [`backlog`]), and one for each partition (its [`checkpoint`]). What is pushed or saved survives a power cut after the next *sync*.

@@ -313,20 +313,20 @@ impl<'d> Catalog<'d> {
         }
     }
 
-    /// Reports that the unacknowledged records of a partition, except for the first `known`, may be written twice.
+    /// Reports that the unacknowledged records of a partition, except for the first `confirmed`, may be written twice.
     pub(super) fn count_as_uncertain(
         &mut self,
         sender: &mut Sender<'_>,
         cx: &mut Context<'_>,
         id: PartitionId,
-        known: u32,
+        confirmed: u32,
     ) {
         let Some(partition) =
             self.get(sender, id).filter(|partition| !partition.checkpoint().is_uncertain())
         else {
             return;
         };
-        let count = partition.reserved().max(partition.queue().tried()).saturating_sub(known);
+        let count = partition.reserved().max(partition.queue().tried()).saturating_sub(confirmed);
         self.apply(sender, id, Event::CountedAsUncertain);
         self.risk_duplicates(sender, cx, count.into());
     }

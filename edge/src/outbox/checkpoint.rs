@@ -12,21 +12,24 @@
 //! 2. **After a restart, a reservation counts as sent.** Sending saves nothing, so [`Checkpoint::restore`] has to assume that the log
 //!    has the batch. Its records are sent again if the leader surely still recognizes them, or surely lacks them. If that cannot be
 //!    found out, they are counted as uncertain first, and the promise becomes "at least once".
-//! 3. **Complete, sync, report.** The program learns of an acknowledgement only after the store has synced it. The same save ends
-//!    the reservation, so a power cut before that leaves the batch in doubt, as under rule 2.
+//! 3. **Complete, sync, report.** The program learns of an acknowledgement only after the store has synced it. The same save takes
+//!    the records out of the reservation, so a power cut before that leaves the batch in doubt, as under rule 2.
+//!
+//! The rules rely on a log that keeps its offsets, and on a request arriving soon or never. `docs/delivery.md` lists the exceptions.
 //!
 //! | From | [`Event`] | To | Synced before the partition sends again |
 //! |---|---|---|---|
 //! | **A usual batch** | | | |
 //! | `Idle` | `Reserve` | `Reserved` | The reservation |
 //! | `Reserved` | `Launched` | `Sent` | |
-//! | `Sent` or `Resendable` | `Acknowledged`, then `Completed` | `Idle` | The completion |
+//! | `Sent` or `Resendable` | `Acknowledged`, then `Completed` | `Idle`, or `Reserved` if the batch had no room for all reserved records | The completion |
 //! | **A batch in doubt** | | | |
 //! | `Sent`, or a restart with a reservation | `Interrupted`, `OutOfSequence` | `Querying` | |
 //! | `Querying` | `AgeChecked`, if the batch is young | `Resendable`, and back once it is old | |
 //! | `Querying` | `Concluded` | `Decided` | |
 //! | `Decided` | `Skip` | `Skipping` | The completion of the records that the log has |
 //! | `Skipping` | `Cleared` | `Idle`, or `Sent` if reserved records are left | The end of a search of the log |
+//! | `Sent`, after a search has read batches of others, or for a new epoch | `Cancel` | `Idle` | The end of the reservation |
 //! | **A new partition, or a new log** | | | |
 //! | `Locating` | `Concluded`, `Skip`, `Cleared` | `Idle` | |
 //!
@@ -76,7 +79,7 @@ pub(crate) enum State {
 pub(crate) enum Doubt {
     None,
     /// A batch was sent, or may have been before a restart, and is not acknowledged.
-    Sent,
+    Unacknowledged,
     /// The leader did not expect the sequence number or epoch of a batch.
     OutOfSequence,
     /// The records are from store format 1, so the producer id may belong to another cluster.
@@ -203,11 +206,11 @@ impl Checkpoint {
     /// Returns the checkpoint that was saved under `key` before a restart.
     pub(super) fn restore(backlog: BacklogId, key: ValueKey, saved: &PartitionSnapshot) -> Self {
         let state = match (saved.reserved, saved.sequence) {
-            // Only a partition that has had an acknowledgement knows an offset in the log.
+            // A sequence number above 0 shows that a batch was delivered, so the saved log offset is valid.
             (0, 1..) => State::Idle,
             (0, _) => State::asking(Doubt::None),
             _ if saved.is_migrated => State::asking(Doubt::Migrated),
-            _ => State::asking(Doubt::Sent),
+            _ => State::asking(Doubt::Unacknowledged),
         };
         Self {
             state,
@@ -247,8 +250,9 @@ impl Checkpoint {
             Event::Launched => {
                 debug_assert!(self.permit().allows_batch(), "a batch has left without a permit");
                 self.earlier_doubt = doubt;
-                (self.with_doubt(Doubt::Sent), Save::No)
+                (self.with_doubt(Doubt::Unacknowledged), Save::No)
             }
+            // `Completed` follows at once, so the new state describes the reserved records that were not in the batch.
             // `with_doubt` would ask the leader where its log ends, which the acknowledgement has just said.
             Event::Acknowledged if matches!(state, State::Resendable) => {
                 (State::Reserved, Save::No)
@@ -261,7 +265,7 @@ impl Checkpoint {
 
             // Failures.
             Event::NotAppended => (self.with_doubt(self.earlier_doubt), Save::No),
-            Event::Refused if self.awaits_answer() => {
+            Event::Refused if self.needs_leader_check() => {
                 // Brokers check a batch before they look for duplicates, so only the leader can tell whether an earlier attempt
                 // has passed. Without its time, the batch is no longer resendable.
                 self.reservation.forget_time();
@@ -289,8 +293,8 @@ impl Checkpoint {
 
             // The recovery of a batch in doubt.
             Event::AgeChecked { is_recognizable } => match (state, is_recognizable) {
-                (State::Querying(Doubt::Sent, _), true) => (State::Resendable, Save::No),
-                (State::Resendable, false) => (State::asking(Doubt::Sent), Save::No),
+                (State::Querying(Doubt::Unacknowledged, _), true) => (State::Resendable, Save::No),
+                (State::Resendable, false) => (State::asking(Doubt::Unacknowledged), Save::No),
                 _ => (state, Save::No),
             },
             Event::ClockLost => {
@@ -305,7 +309,7 @@ impl Checkpoint {
             }
             // The records in the log explain the rejection.
             Event::Skip { found: 1.., left } if doubt == Doubt::OutOfSequence => {
-                (State::Skipping(Doubt::Sent, left), Save::No)
+                (State::Skipping(Doubt::Unacknowledged, left), Save::No)
             }
             Event::Skip { left, .. } => (State::Skipping(doubt, left), Save::No),
             Event::Skipped(number) => {
@@ -376,7 +380,8 @@ impl Checkpoint {
     pub(super) fn permit(&self) -> Permit {
         let gate = match (self.saved, self.state) {
             (Saved::Current, State::Idle | State::Reserved | State::Sent) => Gate::Open,
-            // A broker recognizes a batch only if it has the same records.
+            // A broker recognizes a batch only if it has the same records, so all of them have to be in memory. If the retry
+            // still ends at another record, the broker rejects it, and the leader is queried.
             (Saved::Current, State::Resendable) => Gate::OpenIfWhole,
             _ => Gate::Closed,
         };
@@ -391,7 +396,7 @@ impl Checkpoint {
     fn with_doubt(&self, doubt: Doubt) -> State {
         match (self.state, doubt) {
             (State::Idle | State::Reserved | State::Sent, _) => self.cleared(doubt),
-            (State::Resendable, Doubt::Sent) => State::Resendable,
+            (State::Resendable, Doubt::Unacknowledged) => State::Resendable,
             (State::Locating(_) | State::Resendable | State::Querying(..), _) => {
                 State::asking(doubt)
             }

@@ -75,7 +75,8 @@ impl Catalog<'_> {
             self.retract_attempt(sender, id);
         }
         let is_foreign = batch.result.is_ok() && self.acknowledges_clone(id, batch);
-        let awaits_answer = self.checkpoints().get(id).is_some_and(Checkpoint::awaits_answer);
+        let needs_leader_check =
+            self.checkpoints().get(id).is_some_and(Checkpoint::needs_leader_check);
         let Some(partition) = sender.partition_mut(id) else { return };
         debug_assert!(
             batch.records.start == partition.completed(),
@@ -93,7 +94,7 @@ impl Catalog<'_> {
             // The leader has changed meanwhile, and the new one is asked in any case.
             _ if partition.is_draining() => {}
             // The refusal counts only once a recovery has shown that no earlier attempt has passed.
-            (Err(_), Some(_)) if awaits_answer => {
+            (Err(_), Some(_)) if needs_leader_check => {
                 partition.drain();
                 self.apply(sender, id, Event::Refused);
             }

@@ -8,7 +8,7 @@ use crate::context::Context;
 use crate::outbox::Outbox;
 use crate::outbox::catalog::{Catalog, Owner};
 use crate::outbox::checkpoint::Event;
-use crate::outbox::load_policy::{LoadPolicy, Pressure};
+use crate::outbox::load_policy::{LoadPolicy, LoadShare};
 use crate::outbox::reader::Reader;
 use crate::outbox::record::StoredRecord;
 use crate::outbox::stored_partition::StoredPartition;
@@ -21,8 +21,8 @@ pub(crate) struct Load {
     reader: Reader,
     /// Gaps before this record are taken for compaction, unless the store reports damage.
     compacted_end: u64,
-    pressure: Pressure,
-    /// In an express pass, the number of bytes that may still be loaded, whatever the pressure is.
+    share: LoadShare,
+    /// In an express pass, the number of bytes that may still be loaded, whatever the share is.
     allowance: Option<usize>,
     /// `true` if the pass ends with the reserved records, since new records must find room in memory.
     is_for_reserved: bool,
@@ -40,9 +40,9 @@ impl Load {
         outbox: &mut Outbox<'_>,
         sender: &mut Sender<'_>,
         cx: &mut Context<'_>,
-        pressure: Pressure,
+        share: LoadShare,
     ) -> Option<(Self, u64)> {
-        let adjusted = LoadPolicy::new(outbox, sender).adjust(pressure);
+        let adjusted = LoadPolicy::new(outbox, sender).adjust(share);
         if !LoadPolicy::new(outbox, sender).has_room(adjusted) {
             unload_stalled(&mut outbox.catalog, sender, cx);
         }
@@ -56,18 +56,18 @@ impl Load {
             sender.flush(cx);
             allowance?;
         }
-        Some(Self::begin(outbox, sender, cx, pressure, allowance))
+        Some(Self::begin(outbox, sender, cx, share, allowance))
     }
 
     fn begin(
         outbox: &mut Outbox<'_>,
         sender: &Sender<'_>,
         cx: &Context<'_>,
-        pressure: Pressure,
+        share: LoadShare,
         allowance: Option<usize>,
     ) -> (Self, u64) {
         let policy = LoadPolicy::new(outbox, sender);
-        let (loads_reserved, pressure) = (policy.loads_reserved(), policy.adjust(pressure));
+        let (loads_reserved, share) = (policy.loads_reserved(), policy.adjust(share));
         let is_for_reserved = loads_reserved && outbox.intake.drops_oldest() && allowance.is_none();
         let (mut start, mut takers, mut has_format_1) = (outbox.catalog.totals().stored, 0, false);
         for id in outbox.catalog.backlogs().ids() {
@@ -104,7 +104,7 @@ impl Load {
             } else {
                 outbox.catalog.inventory().compacted_end()
             },
-            pressure,
+            share,
             allowance,
             is_for_reserved,
             takers,
@@ -163,8 +163,8 @@ impl Load {
         }
         let is_routable = poll_routable(catalog, sender, cx, record, backlog, index);
         let slot = is_routable.then(|| {
-            let known = catalog.routed_partition(sender, backlog, index);
-            known.or_else(|| {
+            let routed = catalog.routed_partition(sender, backlog, index);
+            routed.or_else(|| {
                 router.add_partition(catalog, sender, cx, backlog, index, record.number)
             })
         });
@@ -272,10 +272,10 @@ impl Load {
         if !passes_floor(&mut outbox.catalog, sender, id, record.number) {
             return Continue(());
         }
-        if !self.allowance.map_or_else(
-            || LoadPolicy::new(outbox, sender).has_room(self.pressure),
-            |left| left > 0,
-        ) {
+        if !self
+            .allowance
+            .map_or_else(|| LoadPolicy::new(outbox, sender).has_room(self.share), |left| left > 0)
+        {
             return Break(());
         }
         let Some(size) =

@@ -17,15 +17,15 @@ const STUCK: u8 = 10;
 /// Express passes load records while those of short backlogs take less than one of this number of parts of the buffer.
 const EXPRESS_PARTS: usize = 8;
 
-/// The other demands on the buffer, as the eighths of it that loaded records may use.
+/// The eighths of the buffer that loaded records may use.
 #[derive(Clone, Copy)]
-pub(crate) enum Pressure {
+pub(crate) enum LoadShare {
     /// The consumer waits for its share of the memory.
-    ConsumerWaiting = 1,
+    Smallest = 1,
     /// New records need room on their way to the store.
     Normal = 2,
-    /// New records wait until stored ones are delivered.
-    StoreFull = 6,
+    /// New records wait until stored ones are delivered, or a batch in doubt has to be loaded whole.
+    Largest = 6,
 }
 
 /// The rules for loading, applied to the current state.
@@ -69,35 +69,35 @@ impl<'a> LoadPolicy<'a> {
         self.partitions().any(StoredPartition::loads_reserved)
     }
 
-    /// Returns the pressure that holds for the next pass, if the other parts ask for `pressure`.
-    pub(super) fn adjust(self, pressure: Pressure) -> Pressure {
+    /// Returns the share that holds for the next pass, if the other parts ask for `share`.
+    pub(super) fn adjust(self, share: LoadShare) -> LoadShare {
         // A broker recognizes a batch only if it is sent again whole.
         if self.outbox.intake.lacks_backlog() || self.loads_reserved() {
-            Pressure::StoreFull
+            LoadShare::Largest
         } else {
-            pressure
+            share
         }
     }
 
     /// Returns `true` if a partition has all of its reserved records in memory, or the next pass loads further ones.
     pub(super) fn gets_whole_batch(self, partition: StoredPartition<'_>) -> bool {
         partition.queue().len() >= partition.reserved()
-            || partition.loads_reserved() && self.has_room(Pressure::StoreFull)
+            || partition.loads_reserved() && self.has_room(LoadShare::Largest)
     }
 
     /// Returns `true` if another record may be loaded.
-    pub(super) fn has_room(self, pressure: Pressure) -> bool {
+    pub(super) fn has_room(self, share: LoadShare) -> bool {
         let buffer = self.sender.buffer();
         // New records do not count, since a program that always has some would otherwise stop all deliveries.
         !buffer.is_exhausted()
-            && self.sender.queued_size() <= buffer.capacity() / 8 * pressure as usize
-            && !buffer.is_above(Pressure::StoreFull as usize, 0)
+            && self.sender.queued_size() <= buffer.capacity() / 8 * share as usize
+            && !buffer.is_above(LoadShare::Largest as usize, 0)
     }
 
     /// Returns `true` if stored records follow as soon as those in flight have made room, whichever broker they are for.
     pub(crate) fn is_reloading(self) -> bool {
         self.catalog().backlogs().values().any(|backlog| backlog.unassigned() > 0)
-            && !self.has_room(Pressure::Normal)
+            && !self.has_room(LoadShare::Normal)
             && self
                 .sender
                 .partitions()

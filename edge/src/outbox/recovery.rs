@@ -81,8 +81,9 @@ impl Recovery {
         catalog.partitions(sender).any(|partition| partition.recovers_at() == node)
     }
 
-    /// Writes the next request, if a partition that `node` leads needs recovery. Each turn has at least one inquiry and one
-    /// search, but no further partition begins either in overtime.
+    /// Writes the next request, if a partition that `node` leads needs recovery.
+    ///
+    /// If it `is_overtime`, the connection is due at another broker, so only its first inquiry and its first search may begin.
     pub(crate) fn poll_request(
         &mut self,
         cx: &mut Context<'_>,

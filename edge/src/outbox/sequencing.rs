@@ -24,8 +24,10 @@ impl Outbox<'_> {
         new_backlogs: usize,
     ) -> bool {
         debug_assert!(
-            self.next_unsaved(sender).is_none(),
-            "a change would mix with an unsaved one"
+            self.catalog.identity(sender) == Saved::Current
+                && self.catalog.backlogs().values().all(|value| value.saved() == Saved::Current)
+                && self.catalog.checkpoints().values().all(|value| value.saved() == Saved::Current),
+            "a change would mix with one that is not synced"
         );
         self.advance_discard(sender)
             || sender
@@ -103,6 +105,7 @@ impl Outbox<'_> {
             made_at = cx.clock.trusted_seconds().min(backdated.unwrap_or(u32::MAX));
         }
         self.catalog.apply(sender, id, Event::Reserve { count, end: last + 1, made_at });
+        // A partition keeps its epoch when another one raises the current epoch. Only a new producer id makes it begin at 0.
         if let Some(partition) =
             sender.partition_mut(id).filter(|partition| partition.producer().id != current.id)
         {
@@ -227,7 +230,7 @@ impl Outbox<'_> {
         let Some(partition) = self.catalog.get(sender, id) else { return };
         let (checkpoint, reservation) =
             (partition.checkpoint(), partition.checkpoint().reservation());
-        if checkpoint.awaits_answer() {
+        if checkpoint.needs_leader_check() {
             let age = now.checked_sub(reservation.made_at()).filter(|_| reservation.made_at() != 0);
             let max_age = cx.timing.recognition_time().map_or(0, |millis| millis / 1_000);
             let is_recognizable = age.is_some_and(|age| age < max_age)

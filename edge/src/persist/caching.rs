@@ -29,23 +29,24 @@ impl Journal<'_, '_> {
 
     /// Returns the partitions that should have hints.
     fn hinted(&self) -> impl Iterator<Item = Whereabouts> {
-        let produced = self.sender.partitions().values().filter_map(|known| {
-            let (topic, index, leader_epoch) = (known.topic(), known.index(), known.leader_epoch());
+        let produced = self.sender.partitions().values().filter_map(|partition| {
+            let (topic, index, leader_epoch) =
+                (partition.topic(), partition.index(), partition.leader_epoch());
             Some(Whereabouts {
                 topic,
                 index,
                 is_consumed: false,
-                node: known.leader()?,
+                node: partition.leader()?,
                 leader_epoch,
             })
         });
         // Without a subscription, a constant 0 lets the optimizer remove the code for consumed partitions.
         let most = self.consumer.used_assignment().map_or(0, |_| MAX_HINTS);
-        let consumed = self.consumer.assignment().partitions().filter_map(|known| {
-            let (node, leader_epoch) = known.source()?;
+        let consumed = self.consumer.assignment().partitions().filter_map(|partition| {
+            let (node, leader_epoch) = partition.source()?;
             Some(Whereabouts {
-                topic: known.topic(),
-                index: known.index(),
+                topic: partition.topic(),
+                index: partition.index(),
                 is_consumed: true,
                 node,
                 leader_epoch,
@@ -85,17 +86,17 @@ impl Journal<'_, '_> {
     /// Returns the slot for a hint: its own, a free one, or one of a partition that is not in use.
     fn slot_for(&self, hint: &Hint) -> Option<usize> {
         let stored = &self.state.hints.stored;
-        let is_used = |known: &StoredHint| {
+        let is_used = |stored: &StoredHint| {
             self.hinted()
                 .filter_map(|other| self.hint_for(other))
-                .any(|(other, _)| known.is_about(&other))
+                .any(|(other, _)| stored.is_about(&other))
         };
         let find = |matches: &dyn Fn(&StoredHint) -> bool| {
             stored.iter().position(|slot| slot.as_ref().is_some_and(matches))
         };
-        find(&|known| known.is_about(hint))
+        find(&|stored| stored.is_about(hint))
             .or_else(|| stored.iter().position(Option::is_none))
-            .or_else(|| find(&|known| !is_used(known)))
+            .or_else(|| find(&|stored| !is_used(stored)))
     }
 
     /// Returns the bytes that the stored hints take, besides that in `slot`.
@@ -103,8 +104,8 @@ impl Journal<'_, '_> {
         let others =
             self.state.hints.stored.iter().enumerate().filter(|(index, _)| Some(*index) != slot);
         others
-            .filter_map(|(_, known)| *known)
-            .map(|known| self.hint_size(known.host_len.into()))
+            .filter_map(|(_, stored)| *stored)
+            .map(|stored| self.hint_size(stored.host_len.into()))
             .sum()
     }
 

@@ -92,7 +92,7 @@ impl Hints {
     }
 
     pub(super) fn has_key(&self, key: ValueKey) -> bool {
-        self.stored.iter().flatten().any(|known| known.key == key)
+        self.stored.iter().flatten().any(|hint| hint.key == key)
     }
 }
 

@@ -13,7 +13,7 @@ use crate::outbox::census::Census;
 use crate::outbox::eviction::Eviction;
 use crate::outbox::format1::Comparison;
 use crate::outbox::load::Load;
-use crate::outbox::load_policy::Pressure;
+use crate::outbox::load_policy::LoadShare;
 use crate::outbox::record::StoredRecord;
 use crate::outbox::snapshot::Part;
 use crate::persist::budget::{Budget, Demand};
@@ -224,7 +224,7 @@ impl<'c, 'd> Journal<'c, 'd> {
                 self.sender.partitions().allocated(),
                 self.consumer.assignment().capacity(),
             ) {
-                return Some(StoreOp::Reserve { needed, wanted });
+                return Some(StoreOp::ReserveRoom { needed, wanted });
             }
             let new_backlogs = budget.new_backlogs(&demand);
             self.state.has_spare_room = budget.has_spare(&demand, 0);
@@ -334,13 +334,13 @@ impl<'c, 'd> Journal<'c, 'd> {
         if let Some(comparison) = Comparison::next(self.outbox.catalog()) {
             return Some(StoreOp::Read(Pass::Comparison(comparison), 0));
         }
-        let pressure = match self.consumer.used().and_then(Consumer::wanted_memory) {
-            _ if self.state.is_full() && !self.is_dropping() => Pressure::StoreFull,
-            _ if self.is_held_back() => Pressure::StoreFull,
-            Some(_) => Pressure::ConsumerWaiting,
-            None => Pressure::Normal,
+        let share = match self.consumer.used().and_then(Consumer::wanted_memory) {
+            _ if self.state.is_full() && !self.is_dropping() => LoadShare::Largest,
+            _ if self.is_held_back() => LoadShare::Largest,
+            Some(_) => LoadShare::Smallest,
+            None => LoadShare::Normal,
         };
-        let (load, start) = Load::poll(self.outbox, self.sender, self.cx, pressure)?;
+        let (load, start) = Load::poll(self.outbox, self.sender, self.cx, share)?;
         Some(StoreOp::Read(Pass::Load(load), start))
     }
 

@@ -12,7 +12,7 @@ use crate::persist::hints::Whereabouts;
 /// An operation on the store.
 pub(crate) enum StoreOp {
     /// Ask for room for values.
-    Reserve {
+    ReserveRoom {
         needed: usize,
         wanted: usize,
     },

@@ -58,7 +58,7 @@ impl Journal<'_, '_> {
         for topic in self.cx.topics.ids() {
             let scope = self.scope_of(topic).pack() as u32;
             let mut stored = self.state.hints.stored.iter().flatten();
-            if let Some(hint) = stored.find(|known| known.scope == scope && !known.is_read) {
+            if let Some(hint) = stored.find(|hint| hint.scope == scope && !hint.is_read) {
                 return Some(StoreOp::LoadHint(topic, hint.key));
             }
         }
@@ -72,8 +72,10 @@ impl Journal<'_, '_> {
             }
             _ => true,
         };
-        for known in self.state.hints.stored.iter_mut().flatten().filter(|known| known.key == key) {
-            (known.is_read, known.is_expired) = (true, is_expired);
+        for stored in
+            self.state.hints.stored.iter_mut().flatten().filter(|stored| stored.key == key)
+        {
+            (stored.is_read, stored.is_expired) = (true, is_expired);
         }
     }
 

@@ -346,7 +346,7 @@ fn partition_of(fields: &[u64; MAX_FIELDS]) -> Option<PartitionSnapshot> {
         reserved_at,
         search_end,
     ] = *fields;
-    let listings = [Listing::Wanted, Listing::Interrupted, Listing::Lacking];
+    let listings = [Listing::Wanted, Listing::Unfinished, Listing::Lacking];
     let listing = listings.get((flags >> LISTING_SHIFT & 3) as usize).copied().unwrap_or_default();
     Some(PartitionSnapshot {
         cluster_changes: changes as u32,

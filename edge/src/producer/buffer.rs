@@ -282,12 +282,12 @@ impl<'d> RecordBuffer<'d> {
     }
 
     pub(super) fn index_of(&self, position: Position) -> Option<u64> {
-        self.indexed().find(|(_, known)| *known == position).map(|(index, _)| index)
+        self.indexed().find(|(_, other)| *other == position).map(|(index, _)| index)
     }
 
     /// Returns `true` if the entry with this index has not been removed.
     pub(super) fn contains(&self, index: u64) -> bool {
-        self.indexed().find(|(known, _)| *known >= index).is_some_and(|(known, _)| known == index)
+        self.indexed().find(|(other, _)| *other >= index).is_some_and(|(other, _)| other == index)
     }
 
     /// Moves all entries together. Calls `moved` with the buffer, and the old and the new position of each entry, in their

@@ -34,7 +34,7 @@ impl StickyChoice {
 
     /// Returns the partition and its leader, for a topic with `count` partitions.
     pub(crate) fn chosen(&self, cx: &Context<'_>, count: i32) -> Option<(i32, NodeId)> {
-        // Without a distinct seed, all devices would draw the same one.
+        // All devices would draw the same partition if their seeds were equal.
         self.chosen.filter(|_| cx.random.is_distinct() || count == 1)
     }
 }

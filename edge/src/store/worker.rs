@@ -130,7 +130,7 @@ impl<C: SharedClient, S: StoreCalls> Worker<'_, C, S> {
     pub(super) async fn execute(&mut self, op: &mut StoreOp) -> Result<(), Cause> {
         let shared = self.shared;
         match *op {
-            StoreOp::Reserve { needed, wanted } => {
+            StoreOp::ReserveRoom { needed, wanted } => {
                 let room = self.store.reserve(needed, wanted).await?;
                 shared.journal(|journal| journal.handle_reserved(needed, room));
             }

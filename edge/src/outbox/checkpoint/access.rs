@@ -17,7 +17,7 @@ impl Checkpoint {
     pub(crate) fn doubt(&self) -> Doubt {
         match self.state {
             State::Locating(_) | State::Idle | State::Reserved | State::Retired => Doubt::None,
-            State::Sent | State::Resendable => Doubt::Sent,
+            State::Sent | State::Resendable => Doubt::Unacknowledged,
             State::Querying(doubt, _) | State::Decided(doubt, _) | State::Skipping(doubt, _) => {
                 doubt
             }
@@ -30,7 +30,7 @@ impl Checkpoint {
     }
 
     /// Returns `true` if the leader has yet to say what it has, in a recovery or in the response to a resent batch.
-    pub(crate) fn awaits_answer(&self) -> bool {
+    pub(crate) fn needs_leader_check(&self) -> bool {
         matches!(self.state, State::Locating(_) | State::Resendable | State::Querying(..))
     }
 

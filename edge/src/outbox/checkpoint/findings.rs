@@ -16,7 +16,7 @@ pub(crate) struct Findings {
     pub(crate) log_end: i64,
 }
 
-/// The meaning of the producer's last sequence number at the leader. These are the verdicts that need no look at the log.
+/// The meaning of the producer's last sequence number at the leader. The log may have to confirm `Has`.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Described {
     /// The log has exactly this number of reserved records.
@@ -68,8 +68,8 @@ pub(crate) enum Listing {
     /// It is asked for next.
     #[default]
     Wanted = 0,
-    /// It is long, and has broken off. The log is read instead, since that makes progress in any time.
-    Interrupted = 1,
+    /// It is long, and its end has not arrived. The next connection reads the log instead, since a search can be resumed.
+    Unfinished = 1,
     /// It does not have the producer.
     Lacking = 2,
 }

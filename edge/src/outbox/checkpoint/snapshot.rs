@@ -11,17 +11,24 @@ pub(crate) struct PartitionSnapshot {
     pub(crate) backlog: ValueKey,
     pub(crate) source: Source,
     pub(crate) target: Target,
+    /// The number of times that the cluster had been replaced when this was saved.
     pub(crate) cluster_changes: u32,
     pub(crate) producer: ProducerEpoch,
+    /// The sequence number of the oldest incomplete record.
     pub(crate) sequence: i32,
+    /// All records of the partition before this number are complete.
     pub(crate) done: u64,
+    /// The number of records that have sequence numbers, and may be in the log.
     pub(crate) reserved: u32,
+    /// The number after that of the newest record that is or was reserved.
     pub(crate) reserved_end: u64,
+    /// The offset at which a search for the reserved records begins.
     pub(crate) log_offset: i64,
     pub(crate) is_migrated: bool,
     pub(crate) is_uncertain: bool,
     pub(crate) has_create_time: bool,
     pub(crate) topic_tag: TopicTag,
+    /// A Unix time in seconds that no timestamp of the reserved records is before, or 0.
     pub(crate) reserved_at: u32,
     pub(crate) search: Search,
 }

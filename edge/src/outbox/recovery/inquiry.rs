@@ -129,7 +129,9 @@ impl Inquiry {
     fn first_findings(&self, partition: StoredPartition<'_>) -> Findings {
         let skips_listing = match partition.search().listing {
             Listing::Wanted => false,
-            Listing::Interrupted => self.sees_unreplicated && partition.doubt() == Doubt::Sent,
+            Listing::Unfinished => {
+                self.sees_unreplicated && partition.doubt() == Doubt::Unacknowledged
+            }
             Listing::Lacking => true,
         };
         match (partition.findings().question, partition.doubt()) {
@@ -243,7 +245,8 @@ impl Inquiry {
                 request.partition =
                     Some(slots.find(|(id, _)| subjects.get(*id).is_some_and(needs_answer))?.0);
             }
-            // Later requests then fail after an election, which can truncate the log that the earlier answers describe.
+            // An election can truncate the log that the answers describe. With this epoch, it makes the ListOffsets requests fail
+            // that are written from now on.
             EventKind::I32(ListOffsetsPartitionResponse::leader_epoch, epoch @ 0..)
                 if question == Question::Leadership =>
             {
@@ -306,7 +309,7 @@ impl Inquiry {
             EventKind::I32(ProducerState::coordinator_epoch, _) => {
                 request.listed = request.listed.saturating_add(1);
                 if request.listed == LONG_LISTING {
-                    set_listing(subjects, id, Listing::Interrupted);
+                    set_listing(subjects, id, Listing::Unfinished);
                     subjects.save_search(cx, id);
                 }
             }

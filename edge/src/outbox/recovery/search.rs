@@ -52,7 +52,7 @@ pub(super) struct LogSearch {
 /// The next request.
 #[derive(Clone, Copy, PartialEq)]
 enum Step {
-    /// None, since the leader's list of producers tells the truth.
+    /// No request is needed, since the DescribeProducers response decides the verdict.
     Trust(Described),
     /// Ask for the offset at the time of the producer's last batch.
     FindLastBatch,
@@ -96,7 +96,8 @@ impl LogSearch {
             None => Step::Scan,
         };
         let mut scanner = Scanner::default();
-        // A log that ends before the start was truncated or recreated, and can have the batch anywhere.
+        // A log that ends before the start was truncated or recreated, and can have the batch anywhere. A truncation goes
+        // unnoticed if the log has grown past the start again, since the store has no leader epoch for that offset.
         (scanner.offset, scanner.has_hole) =
             (start, search.has_hole || (1..start).contains(&log_end));
         let scan_end = if search.end > 0 { search.end.min(log_end) } else { log_end };
@@ -212,7 +213,7 @@ impl LogSearch {
         let listing = match search.listing {
             Listing::Lacking => Listing::Lacking,
             _ if self.scanner.offset % SCANS_PER_LISTING == 0 => Listing::Wanted,
-            _ => Listing::Interrupted,
+            _ => Listing::Unfinished,
         };
         subjects.set_log_offset(self.id, self.scanner.offset);
         subjects.set_search(
@@ -231,7 +232,7 @@ impl LogSearch {
     /// Returns `true` if no further batch in the log can change the result.
     fn is_decided(&self, subjects: &Subjects<'_, '_>) -> bool {
         let is_absent = self.scanner.offset >= self.scan_end && !self.scanner.has_hole;
-        subjects.get(self.id).is_some_and(|partition| partition.doubt() == Doubt::Sent)
+        subjects.get(self.id).is_some_and(|partition| partition.doubt() == Doubt::Unacknowledged)
             && (is_absent || self.scanner.count() > 0)
     }
 
@@ -275,7 +276,7 @@ impl LogSearch {
         };
         let (found, doubt) = (scanner.count(), partition.doubt());
         // A partition sends its next batch only after the store has the last acknowledgement.
-        let has_last_batch = found > 0 && doubt == Doubt::Sent && !is_described;
+        let has_last_batch = found > 0 && doubt == Doubt::Unacknowledged && !is_described;
         let verdict = match (self.step, found.cmp(&most)) {
             (Step::Trust(described), _) => described.into(),
             (_, Ordering::Greater) => Verdict::Foreign,

@@ -104,7 +104,7 @@ impl<'c, 'd> Subjects<'c, 'd> {
     /// Sets the leader epoch of a partition that has none from metadata.
     pub(super) fn learn_leader_epoch(&mut self, id: PartitionId, epoch: i32) {
         if let Some(partition) =
-            self.sender.partition_mut(id).filter(|known| known.leader_epoch() < 0)
+            self.sender.partition_mut(id).filter(|partition| partition.leader_epoch() < 0)
         {
             partition.set_leader_epoch(epoch);
         }
