@@ -41,7 +41,7 @@ use crate::base::ids::{BacklogId, NodeId, TopicId};
 use crate::context::Context;
 use crate::outbox::backlog::Backlog;
 use crate::outbox::catalog::{Catalog, OutboxMemory, Owner};
-use crate::outbox::format1::has_old_entries;
+use crate::outbox::format1::first_to_read;
 use crate::outbox::intake::Intake;
 use crate::outbox::inventory::{Inventory, Totals};
 use crate::outbox::reader::owner;
@@ -197,8 +197,7 @@ impl<'d> Outbox<'d> {
 
     /// Returns the number from which the store may have entries that are needed.
     pub(crate) fn first_needed(&self) -> u64 {
-        // The store does not know the numbers of entries of format 1.
-        if has_old_entries(&self.catalog) { 0 } else { self.totals().oldest }
+        first_to_read(self.catalog.checkpoints().values(), self.totals().oldest)
     }
 
     /// Returns `true` if the store has to keep a record.

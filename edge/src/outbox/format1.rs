@@ -3,6 +3,9 @@
 //! Its entries name their partition instead of a backlog, and each partition numbers its own. They get a checkpoint with
 //! [`Source::Format1`](crate::outbox::checkpoint::snapshot::Source), and are then sent like any others. The format has no cluster id,
 //! so its producer id may belong to somebody else: records in the log count only if a [`Comparison`] finds them equal.
+//!
+//! The only entry point is `store::format1`, which creates those checkpoints. It leaves the entries in place, since a full store has no
+//! room to rewrite them. A client without such a checkpoint has neither that source nor `Doubt::Migrated`.
 
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::ValueKey;
@@ -19,6 +22,20 @@ use core::ops::{ControlFlow, Range};
 /// Returns `true` while entries of format 1 are needed.
 pub(super) fn has_old_entries(catalog: &Catalog<'_>) -> bool {
     catalog.checkpoints().values().any(Checkpoint::is_format_1)
+}
+
+/// Returns the number from which the store has to be read for the records from `first` on, and for all of those `checkpoints`.
+pub(super) fn first_to_read<'c>(
+    mut checkpoints: impl Iterator<Item = &'c Checkpoint>,
+    first: u64,
+) -> u64 {
+    // The store does not know the numbers of entries of format 1.
+    if checkpoints.any(Checkpoint::is_format_1) { 0 } else { first }
+}
+
+/// Returns `true` if entries of format 1 are missing before a record. Those of a partition have consecutive numbers.
+pub(super) fn follows_gap(checkpoint: &Checkpoint, record: &StoredRecord<'_>) -> bool {
+    checkpoint.is_format_1() && record.number > checkpoint.progress().next()
 }
 
 /// Returns the partition of an entry of format 1, or `None` if its record is complete.

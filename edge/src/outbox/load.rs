@@ -8,6 +8,7 @@ use crate::context::Context;
 use crate::outbox::Outbox;
 use crate::outbox::catalog::{Catalog, Owner};
 use crate::outbox::checkpoint::Event;
+use crate::outbox::format1;
 use crate::outbox::load_policy::{LoadPolicy, LoadShare};
 use crate::outbox::reader::Reader;
 use crate::outbox::record::StoredRecord;
@@ -69,7 +70,7 @@ impl Load {
         let policy = LoadPolicy::new(outbox, sender);
         let (loads_reserved, share) = (policy.loads_reserved(), policy.adjust(share));
         let is_for_reserved = loads_reserved && outbox.intake.drops_oldest() && allowance.is_none();
-        let (mut start, mut takers, mut has_format_1) = (outbox.catalog.totals().stored, 0, false);
+        let (mut start, mut takers) = (outbox.catalog.totals().stored, 0);
         for id in outbox.catalog.backlogs().ids() {
             let policy = LoadPolicy::new(outbox, sender);
             let can_assign = if allowance.is_some() {
@@ -92,7 +93,6 @@ impl Load {
             checkpoint.progress_mut().set_loading(is_loading);
             if is_loading {
                 (start, takers) = (start.min(checkpoint.progress().next()), takers + 1);
-                has_format_1 |= checkpoint.is_format_1();
             }
         }
         let start = start.max(outbox.catalog.totals().oldest);
@@ -111,8 +111,9 @@ impl Load {
             reached: start,
             is_cut_short: false,
         };
-        // The store does not know the numbers of entries of format 1.
-        (pass, if has_format_1 { 0 } else { start })
+        let checkpoints = outbox.catalog.checkpoints().values();
+        let loading = checkpoints.filter(|checkpoint| checkpoint.progress().is_loading());
+        (pass, format1::first_to_read(loading, start))
     }
 
     /// Takes an entry, which is `None` if it is damaged. Breaks if no more are wanted.
@@ -238,9 +239,9 @@ impl Load {
         if !checkpoint.progress().is_loading() || record.number < checkpoint.progress().next() {
             return Continue(());
         }
-        // In format 1, the records of a partition have consecutive numbers.
-        let follows_gap = checkpoint.is_format_1() && record.number > checkpoint.progress().next();
-        if follows_gap && !outbox.catalog.inventory_mut().accounts_for_gap() {
+        if format1::follows_gap(checkpoint, record)
+            && !outbox.catalog.inventory_mut().accounts_for_gap()
+        {
             return Break(());
         }
         if skips {
