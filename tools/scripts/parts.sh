@@ -243,10 +243,12 @@ part_fuzz() {
     done
 }
 
-# The client in 2,000 random worlds: truth, progress and cost.
+# The client in 2,000 random worlds: truth, progress and cost. In the first 1,000, it also sends and stores the recorded bytes.
 part_wide() {
     cargo clippy -q --locked --manifest-path tools/simulation/worlds/Cargo.toml -- -D warnings
-    run_wide 0..2000
+    run_wide 0..1000 --digests | diff tools/simulation/worlds/reference.txt - ||
+        { echo "These seeds fail, or differ from the reference. See tools/simulation/worlds/README.md."; return 1; }
+    run_wide 1000..2000
 }
 
 # The same in 100,000 worlds, and in 2,000 with the client built with `std`, as on a host.
