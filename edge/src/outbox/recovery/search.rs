@@ -32,6 +32,12 @@ const SAVE_INTERVAL: RangeInclusive<u16> = 50..=1_000;
 /// The average number of interrupted scans after which the list is asked for again. The offset stands in for a random number.
 const SCANS_PER_LISTING: i64 = 5;
 
+/// The time for which a scan waits for a quota after it has advanced. By default, a broker measures rates over 11 seconds.
+///
+/// A broker never serves a batch that exceeds the quota for that whole window. A scan that has not advanced on its connection does not
+/// wait at all, since a device with short wakes would never reach the end of the wait.
+const QUOTA_WAIT: Time = 30_000;
+
 /// The number of records in a log from which only the last batch is confirmed, if the leader knows its time.
 const MAX_CONFIRMING_SCAN: i64 = 10_000;
 
@@ -47,6 +53,8 @@ pub(super) struct LogSearch {
     scanner: Scanner,
     next_save_at: Time,
     save_interval: u16,
+    /// The time from which a throttled response ends the scan.
+    quota_deadline: Time,
 }
 
 /// The next request.
@@ -101,7 +109,7 @@ impl LogSearch {
         (scanner.offset, scanner.has_hole) =
             (start, search.has_hole || (1..start).contains(&log_end));
         let scan_end = if search.end > 0 { search.end.min(log_end) } else { log_end };
-        Self { id, step, scan_end, scanner, next_save_at: 0, save_interval: 0 }
+        Self { id, step, scan_end, scanner, next_save_at: 0, save_interval: 0, quota_deadline: 0 }
     }
 
     /// Returns the partition, unless its recovery at the broker `node` has been overtaken.
@@ -208,9 +216,12 @@ impl LogSearch {
         let is_fruitless = |partition: &StoredPartition<'_>| {
             partition.findings().described.is_none() && self.scanner.count() == 0
         };
-        let search = subjects.get(self.id).filter(is_fruitless)?.search();
+        let partition = subjects.get(self.id).filter(is_fruitless)?;
+        if self.scanner.offset > partition.log_offset() {
+            self.quota_deadline = cx.now() + QUOTA_WAIT;
+        }
         // Now and then the list gets another chance, since it may have broken off by accident.
-        let listing = match search.listing {
+        let listing = match partition.search().listing {
             Listing::Lacking => Listing::Lacking,
             _ if self.scanner.offset % SCANS_PER_LISTING == 0 => Listing::Wanted,
             _ => Listing::Unfinished,
@@ -252,9 +263,10 @@ impl LogSearch {
             Step::FindLogStart if offset > scanner.offset => {
                 (scanner.offset, scanner.has_hole) = (offset, true)
             }
+            Step::Scan if scanner.offset > offset => {}
             // Kafka leaves the records out of a throttled response, so the same offset is fetched again after the pause.
-            Step::Scan if scanner.offset > offset || request.is_throttled => {}
-            // The rest of the log was truncated or compacted away.
+            Step::Scan if request.is_throttled && cx.now() < self.quota_deadline => {}
+            // The rest of the log was truncated or compacted away, or the quota is too low to read it.
             _ => (scanner.offset, scanner.has_hole) = (self.scan_end, true),
         }
         self.try_conclude(cx, subjects)

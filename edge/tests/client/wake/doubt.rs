@@ -190,15 +190,40 @@ fn a_request_that_arrives_after_the_search_is_not_taken_for_that_of_a_clone() {
     }
 }
 
+/// Returns a sensor that the broker has forgotten, and whose batch in doubt is in the second response of a search.
+fn forgotten(cluster: &Cluster) -> Sensor<'static> {
+    let mut sensor = Sensor::new(cluster, OPTIONS);
+    sensor.wake();
+    (0..100).for_each(|_| cluster.append(TOPIC, 0, None, &[0; 1_000]));
+    sensor.lose_acknowledgement();
+    cluster.advance(2 * DAY);
+    sensor
+}
+
 #[test]
 fn a_throttled_fetch_is_not_taken_for_a_hole_in_the_log() {
     let cluster = one_broker();
-    let mut sensor = in_doubt(&cluster, OPTIONS, true, true);
-    cluster.advance(2 * DAY);
-    sensor.boot(|awake| {
-        awake.throttled_fetches = 3;
+    forgotten(&cluster).boot(|awake| {
+        awake.throttled_fetches = 1..50;
         awake.deliver();
         assert_eq!((awake.kafka.status().promise, log(&cluster, 0)), (Promise::Once, vec![0, 1]));
-        assert_eq!(awake.throttled_fetches, 0);
+        assert_eq!(awake.cost.count(ApiKey::FETCH), 51);
     });
+}
+
+#[test]
+fn a_quota_that_never_serves_the_next_batch_ends_the_search() {
+    for (wakes, length) in [(1, MINUTE), (2, 5 * SECOND)] {
+        let mut sensor = forgotten(&one_broker());
+        for wake in 0..wakes {
+            sensor.boot(|awake| {
+                awake.throttled_fetches = usize::from(wake == 0)..usize::MAX;
+                awake.work(length);
+            });
+        }
+        sensor.boot(|awake| {
+            awake.work(SECOND / 100);
+            assert_eq!((awake.kafka.status().delivered, awake.kafka.status().uncertain), (2, 1));
+        });
+    }
 }

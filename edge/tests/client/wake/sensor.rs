@@ -9,6 +9,7 @@ use kafka_edge::{
 };
 use kafka_sim::{Cluster, Stream};
 use std::io::{ErrorKind, Read, Write};
+use std::ops::Range;
 use std::time::Duration;
 
 pub(crate) struct Sensor<'o> {
@@ -26,8 +27,8 @@ pub(crate) struct Sensor<'o> {
 pub(crate) struct Awake<'d> {
     pub(crate) kafka: Kafka<'d>,
     pub(crate) cost: Cost,
-    /// The number of Fetch requests that exceed the quota. The simulator has no quotas.
-    pub(crate) throttled_fetches: u32,
+    /// The Fetch requests of this wake that exceed a quota, counted from 0. The simulator has no quotas.
+    pub(crate) throttled_fetches: Range<usize>,
     steps: Steps<'d>,
     store: Option<FlashStore<Flash<4, 4096>, 128>>,
     cluster: Cluster,
@@ -67,7 +68,7 @@ impl<'o> Sensor<'o> {
         program(&mut Awake {
             kafka,
             cost: Cost::default(),
-            throttled_fetches: 0,
+            throttled_fetches: 0..0,
             steps,
             store: self.has_store.then(|| FlashStore::new(self.flash.clone(), 0..0x10000)),
             cluster: self.cluster.clone(),
@@ -180,9 +181,8 @@ impl Awake<'_> {
             self.cost.add_write(&buffer[..step.write], std::mem::take(&mut self.has_read));
         }
         if let [_, _, _, _, 0, 1, 0, 7..=11, a, b, c, d, ..] = buffer[..step.write]
-            && self.throttled_fetches > 0
+            && self.throttled_fetches.contains(&(self.cost.count(ApiKey::FETCH) - 1))
         {
-            self.throttled_fetches -= 1;
             // The size, the correlation id and the throttle time. There is no error, no session and no topic.
             self.unread = [&[0, 0, 0, 18, a, b, c, d, 0, 0, 0, 200][..], &[0; 10]].concat();
             return;
@@ -217,6 +217,10 @@ impl Cost {
             self.flights.last_mut().unwrap().push(ApiKey(i16::from_be_bytes([high, low])));
             bytes = &bytes[4 + u32::from_be_bytes([a, b, c, d]) as usize..];
         }
+    }
+
+    pub(crate) fn count(&self, api: ApiKey) -> usize {
+        self.flights.iter().flatten().filter(|other| **other == api).count()
     }
 
     pub(crate) fn has(&self, api: ApiKey) -> bool {
