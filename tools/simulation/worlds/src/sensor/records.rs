@@ -53,7 +53,9 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
             result.err().map_or(Ok(()), |cause| causes::check(self.world, cause))?;
             let draft =
                 Draft { id, topic: self.image.topic, route: self.setup.route(), value, timestamp };
-            self.counts.take(&mut self.oracle.ledger, draft, result.is_ok());
+            // A real `send` does not return if the power fails while it writes the mark.
+            let is_confirmed = result.is_ok() && !self.board.is_torn();
+            self.counts.take(&mut self.oracle.ledger, draft, is_confirmed);
         }
         Ok(())
     }
