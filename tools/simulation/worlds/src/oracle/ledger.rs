@@ -258,10 +258,12 @@ impl<'w> Ledger<'w> {
         let newest = self.newest.entry((topic, partition, route.clone())).or_default();
         // A request from before a power cut can arrive late. A broker that has lost the producer's records can take a batch out of
         // turn, which the client then reports and sends again.
+        // docs/delivery.md, "kafka-sensor": a damaged record of a batch in doubt is not sent again, and counts as uncertain.
+        let is_abandoned = entry.is_damaged && self.world.sensor.is_some();
         let is_ordered = *route != Route::Any
             && !entry.is_forgotten
             && Some(entry.taken_at) > self.merged_at[topic]
-            && !(self.world.destroys_records() && self.may_reorder);
+            && !(self.world.destroys_records() && (self.may_reorder || is_abandoned));
         ensure!(
             !is_ordered || *id >= *newest,
             "order: a record was overtaken",

@@ -42,8 +42,10 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
     fn damage(&mut self) {
         let age = self.dice.size(1..=self.status().waiting as usize + 2) - 1;
         let Some(entry) = self.oracle.ledger.entries().iter().rev().nth(age) else { return };
+        let id = entry.draft.id;
         if self.board.damage(entry.draft.value.as_bytes()) {
-            trace!("world", "#{} is damaged", entry.draft.id);
+            trace!("world", "#{id} is damaged");
+            self.oracle.ledger.damage(|draft| draft.id == id);
             self.counts.note_damage();
         }
     }
