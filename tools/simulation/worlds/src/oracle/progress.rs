@@ -20,6 +20,9 @@ pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 /// The time for which the client waits for a silent address, once that has happened often.
 pub const MAX_CONNECT_TIMEOUT: Duration = Duration::from_secs(135);
 
+/// The longest backoff of `kafka-sensor`, with its jitter.
+const MAX_SENSOR_BACKOFF: Duration = Duration::from_secs(41);
+
 /// The time by which the client has to complete its work, or at least the next record.
 pub struct Deadline<'w> {
     world: &'w World,
@@ -40,6 +43,13 @@ impl<'w> Deadline<'w> {
     pub fn after_timeouts(self, count: u32) -> Self {
         let timeout = (REQUEST_TIMEOUT * (1 << count.min(6))).min(10 * MINUTE);
         Self { patience: self.patience + timeout.saturating_sub(3 * MINUTE), ..self }
+    }
+
+    /// Adds the time for a sensor to try each of `addresses`, in turns with a party that keeps the backoff at its longest.
+    ///
+    /// See docs/delivery.md, "Commands". One more turn is for the backoff that is running.
+    pub fn in_turns(self, addresses: u32) -> Self {
+        Self { patience: self.patience + 2 * (addresses + 1) * MAX_SENSOR_BACKOFF, ..self }
     }
 
     /// Returns the deadline, given the work so far. Each completed record earns a visit to a broker.

@@ -17,7 +17,7 @@ use std::time::Duration;
 /// The size of the values that only probe the way to the log.
 const PROBE_LEN: usize = 10;
 
-impl<const W: usize, const P: usize> Run<'_, W, P> {
+impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
     pub(super) fn calm(&mut self) -> Verdict {
         self.modem.site.cluster().clear_faults();
         self.board.calm();
@@ -40,9 +40,21 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
         self.pursue("a record is not delivered", |run| run.status().waiting == 0)
     }
 
+    fn deadline(&self) -> Deadline<'w> {
+        let deadline = Deadline::new(self.world, self.work());
+        let is_blocked = self.has_obstacle()
+            || !causes::command_obstacles(self.world, &self.modem.site).is_empty();
+        if self.world.commands.is_none() || !is_blocked {
+            return deadline;
+        }
+        let entries = self.setup.bootstraps[self.image.bootstrap].split(',').count();
+        // The stored leader is an address too.
+        deadline.in_turns(entries as u32 + 1)
+    }
+
     /// Wakes the device until `is_done` holds, or fails at the deadline.
     fn pursue(&mut self, kind: &str, is_done: impl Fn(&Self) -> bool) -> Verdict {
-        let (start, mut deadline) = (clock::now(), Deadline::new(self.world, self.work()));
+        let (start, mut deadline) = (clock::now(), self.deadline());
         while !is_done(self) {
             ensure!(
                 clock::now() < deadline.update(self.work()),
