@@ -256,10 +256,11 @@ impl<'w> Ledger<'w> {
         }
         self.work.add(value.len());
         let newest = self.newest.entry((topic, partition, route.clone())).or_default();
+        // docs/delivery.md, "kafka-sensor": a sensor gives up a batch in doubt if one of its records is damaged, and counts it as
+        // uncertain. The old request can still arrive, after a truncation has made the broker forget the sensor's newer epoch.
+        let is_abandoned = entry.is_damaged && self.world.sensor.is_some();
         // A request from before a power cut can arrive late. A broker that has lost the producer's records can take a batch out of
         // turn, which the client then reports and sends again.
-        // docs/delivery.md, "kafka-sensor": a damaged record of a batch in doubt is not sent again, and counts as uncertain.
-        let is_abandoned = entry.is_damaged && self.world.sensor.is_some();
         let is_ordered = *route != Route::Any
             && !entry.is_forgotten
             && Some(entry.taken_at) > self.merged_at[topic]

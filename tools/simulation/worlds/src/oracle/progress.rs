@@ -45,11 +45,13 @@ impl<'w> Deadline<'w> {
         Self { patience: self.patience + timeout.saturating_sub(3 * MINUTE), ..self }
     }
 
-    /// Adds the time for a sensor to try each of `addresses`, in turns with a party that keeps the backoff at its longest.
+    /// Adds the time for a sensor to try `addresses` while its readings or its commands keep failing.
     ///
-    /// See docs/delivery.md, "Commands". One more turn is for the backoff that is running.
-    pub fn in_turns(self, addresses: u32) -> Self {
-        Self { patience: self.patience + 2 * (addresses + 1) * MAX_SENSOR_BACKOFF, ..self }
+    /// The two take turns and share a backoff, so each address takes two backoffs (docs/delivery.md, "Commands").
+    pub fn with_shared_backoff(self, addresses: u32) -> Self {
+        // A round may be under way already.
+        let rounds = addresses + 1;
+        Self { patience: self.patience + rounds * 2 * MAX_SENSOR_BACKOFF, ..self }
     }
 
     /// Returns the deadline, given the work so far. Each completed record earns a visit to a broker.

@@ -40,6 +40,7 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
         self.pursue("a record is not delivered", |run| run.status().waiting == 0)
     }
 
+    /// Returns the deadline for progress. An obstacle to the readings or the commands also delays the other.
     fn deadline(&self) -> Deadline<'w> {
         let deadline = Deadline::new(self.world, self.work());
         let is_blocked = self.has_obstacle()
@@ -49,7 +50,7 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
         }
         let entries = self.setup.bootstraps[self.image.bootstrap].split(',').count();
         // The stored leader is an address too.
-        deadline.in_turns(entries as u32 + 1)
+        deadline.with_shared_backoff(entries as u32 + 1)
     }
 
     /// Wakes the device until `is_done` holds, or fails at the deadline.
