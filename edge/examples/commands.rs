@@ -5,7 +5,7 @@ mod network;
 
 use embassy_executor::Spawner;
 use flash::Flash;
-use kafka_edge::{Config, Event, FlashStore, Kafka, Memory, Start, Tcp};
+use kafka_edge::{Event, FlashStore, Kafka, Memory, Options, Start, Tcp};
 use network::Network;
 use static_cell::ConstStaticCell;
 
@@ -13,7 +13,8 @@ static MEMORY: ConstStaticCell<Memory<4096>> = ConstStaticCell::new(Memory::new(
 
 #[embassy_executor::main]
 async fn main(spawner: Spawner) {
-    let (kafka, mut runner) = kafka_edge::new(MEMORY.take(), Config::new("localhost:9092"));
+    let options = Options::new("localhost:9092");
+    let (kafka, mut runner) = kafka_edge::with_options(MEMORY.take(), options);
     spawner.spawn(obey(kafka).unwrap());
     let store = FlashStore::<_, 128>::new(Flash::open("gate.flash"), 0..0x4000);
     runner.run(Tcp::new(Network, Network), store).await

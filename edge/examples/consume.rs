@@ -7,7 +7,7 @@
 //! `consume --bootstrap HOST:PORT[,..] --topic T [--group G] [--from-beginning] [--count N] [--state FILE]`
 
 use kafka_edge::host::{Client, Consumer};
-use kafka_edge::{Cause, Config, Event, FileStore, Group, Start};
+use kafka_edge::{Cause, Event, FileStore, Options, Start};
 use std::error::Error;
 use std::io::Write;
 use std::process::ExitCode;
@@ -24,11 +24,13 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
     let mut count = arguments.opt_value_from_str("--count")?.unwrap_or(u64::MAX);
     let state: Option<String> = arguments.opt_value_from_str("--state")?;
 
-    let group = group.as_deref().map_or(Group::NONE, Group::new);
-    let config = Config { group, ..Config::new(&brokers) };
+    let mut options = Options::new(&brokers);
+    if let Some(group) = &group {
+        options = options.group_id(group);
+    }
     let kafka = match state {
-        Some(path) => Client::with_store(config, FileStore::open(path)?),
-        None => Client::with_config(config),
+        Some(path) => Client::builder(options).store(FileStore::open(path)?).start(),
+        None => Client::builder(options).start(),
     };
     let mut records = kafka.subscribe(&topic, start)?;
     let mut committed_at = Instant::now();

@@ -7,7 +7,7 @@ mod network;
 use embassy_executor::Spawner;
 use embassy_time::{Instant, Timer};
 use kafka_edge::host::Client;
-use kafka_edge::{Config, Event, Kafka, Memory, Ram, Record, Start, Tcp};
+use kafka_edge::{Event, Kafka, Memory, Options, Ram, Record, Start, Tcp};
 use kafka_sim::{Settings, serve};
 use network::Network;
 use static_cell::ConstStaticCell;
@@ -21,7 +21,7 @@ async fn main(spawner: Spawner) {
     let broker = env::args().nth(1).unwrap_or_else(simulate).leak();
     thread::spawn(|| command(broker));
 
-    let (kafka, mut runner) = kafka_edge::new(MEMORY.take(), Config::new(broker));
+    let (kafka, mut runner) = kafka_edge::with_options(MEMORY.take(), Options::new(broker));
     spawner.spawn(measure(kafka).unwrap());
     spawner.spawn(obey(kafka).unwrap());
     runner.run_until(Tcp::new(Network, Network), Ram, Timer::after_secs(4)).await;
@@ -66,7 +66,7 @@ async fn measure(kafka: Kafka<'static>) {
         let reading = format!("{}.{} degrees", 20 + number / 10 % 5, number % 10);
         kafka.send("demo-readings", Record::new(reading.as_bytes())).await.unwrap();
         if number % 10 == 0 {
-            say(&format!("readings: {}", kafka.report()));
+            say(&format!("readings: {}", kafka.status()));
         }
         Timer::after_millis(100).await;
     }

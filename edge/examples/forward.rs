@@ -60,18 +60,18 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
             break;
         }
     }
-    let (taken, stopped_at) = (kafka.report().taken, Instant::now());
-    while kafka.report().stored < taken && stopped_at.elapsed() < GRACE {
+    let (taken, stopped_at) = (kafka.status().taken, Instant::now());
+    while kafka.status().stored < taken && stopped_at.elapsed() < GRACE {
         thread::sleep(TICK);
     }
 
     monitor.update(&kafka);
-    let report = kafka.report();
+    let status = kafka.status();
     let (unstored, refused) =
-        (taken.saturating_sub(report.stored), report.refused - before.refused);
+        (taken.saturating_sub(status.stored), status.refused - before.refused);
     eprintln!(
         "{} lines wait for the next run, {refused} were refused, {unstored} not stored",
-        report.waiting().saturating_sub(unstored)
+        status.waiting().saturating_sub(unstored)
     );
     if reader.is_finished() {
         reader.join().map_err(|_| "the reader has panicked")?.map_err(|error| error.to_string())?;

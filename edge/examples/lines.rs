@@ -7,10 +7,11 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     for line in std::io::stdin().lines() {
         kafka.send("lines", Record::new(line?.as_bytes()))?;
     }
-    let report = kafka.flush();
-    println!("{report}");
-    if report.refused > 0 {
-        return Err(kafka.status().to_string().into());
+    kafka.flush();
+    let status = kafka.status();
+    println!("{status}");
+    if status.refused > 0 {
+        return Err(status.to_string().into());
     }
     Ok(())
 }

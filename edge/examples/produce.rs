@@ -6,7 +6,7 @@
 //! `produce --bootstrap HOST:PORT[,..] --topic T [--partition N] --input FILE [--state FILE]`
 
 use kafka_edge::host::Client;
-use kafka_edge::{Config, FileStore, Record};
+use kafka_edge::{FileStore, Options, Record};
 use std::error::Error;
 use std::fs::File;
 use std::io::{BufRead, BufReader};
@@ -20,9 +20,10 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
     let input: String = arguments.value_from_str("--input")?;
     let state: Option<String> = arguments.opt_value_from_str("--state")?;
 
+    let builder = Client::builder(Options::new(&brokers));
     let kafka = match state {
-        Some(path) => Client::with_store(Config::new(&brokers), FileStore::open(path)?),
-        None => Client::new(&brokers),
+        Some(path) => builder.store(FileStore::open(path)?).start(),
+        None => builder.start(),
     };
     let taken = kafka.resumed().taken as usize;
     for (number, line) in (1..).zip(BufReader::new(File::open(input)?).split(b'\n')).skip(taken) {
@@ -37,10 +38,11 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
 
 /// Waits for the lines that were taken. Returns `code`, unless some were refused.
 fn finish(kafka: &Client, mut code: ExitCode) -> ExitCode {
-    let report = kafka.flush();
-    println!("{} acknowledged", report.delivered);
-    if report.refused > 0 {
-        eprintln!("{} refused", report.refused);
+    kafka.flush();
+    let status = kafka.status();
+    println!("{} acknowledged", status.delivered);
+    if status.refused > 0 {
+        eprintln!("{} refused", status.refused);
         code = ExitCode::FAILURE;
     }
     if code == ExitCode::FAILURE {

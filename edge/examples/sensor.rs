@@ -7,7 +7,7 @@ mod network;
 use embassy_executor::Spawner;
 use embassy_time::{Duration, Ticker, WithTimeout};
 use flash::Flash;
-use kafka_edge::{Config, FlashStore, Kafka, Memory, Record, Tcp};
+use kafka_edge::{FlashStore, Kafka, Memory, Options, Record, Tcp};
 use network::Network;
 use static_cell::ConstStaticCell;
 
@@ -15,7 +15,8 @@ static MEMORY: ConstStaticCell<Memory<4096>> = ConstStaticCell::new(Memory::new(
 
 #[embassy_executor::main]
 async fn main(spawner: Spawner) {
-    let (kafka, mut runner) = kafka_edge::new(MEMORY.take(), Config::new("localhost:9092"));
+    let options = Options::new("localhost:9092");
+    let (kafka, mut runner) = kafka_edge::with_options(MEMORY.take(), options);
     spawner.spawn(measure(kafka).unwrap());
     // On a device, pass the driver of its flash, and an `EmbassyTcp`.
     let store = FlashStore::<_, 128>::new(Flash::open("sensor.flash"), 0..0x10000);
@@ -32,7 +33,7 @@ async fn measure(kafka: Kafka<'static>) {
         if sent.with_timeout(Duration::from_millis(500)).await.is_err() {
             println!("no room for reading {reading}");
         }
-        println!("{:?}", kafka.report());
+        println!("{}", kafka.status());
         second.next().await;
     }
 }

@@ -6,7 +6,7 @@ use board::Modem;
 use core::cell::RefCell;
 use critical_section::Mutex;
 use heapless::Deque;
-use kafka_edge::{Config, Line, Memory, Record};
+use kafka_edge::{Line, Memory, Options, Record};
 use static_cell::ConstStaticCell;
 
 static MEMORY: ConstStaticCell<Memory<4096>> = ConstStaticCell::new(Memory::new());
@@ -24,13 +24,14 @@ fn next_reading() -> Option<u32> {
 
 fn main() {
     board::start_timer(on_timer_interrupt);
-    let (kafka, runner) = kafka_edge::new(MEMORY.take(), Config::new("localhost:9092"));
+    let options = Options::new("localhost:9092");
+    let (kafka, runner) = kafka_edge::with_options(MEMORY.take(), options);
     let (mut steps, mut modem, mut outgoing) = (runner.into_steps(), Modem::default(), [0; 256]);
     loop {
         while let Some(reading) = next_reading() {
             // The reading is left out if the memory is full, after minutes without a network.
             let _ = kafka.try_send("readings", Record::new(&reading.to_be_bytes()));
-            println!("{}", kafka.report());
+            println!("{}", kafka.status());
         }
         if let Some(is_connected) = modem.event() {
             steps.connected(board::now(), is_connected);

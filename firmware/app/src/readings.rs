@@ -3,7 +3,7 @@
 use crate::settings::{INTERVAL_MS, TOPIC};
 use defmt::{Display2Format, error, info};
 use embassy_time::Timer;
-use kafka_edge::{Kafka, Record, Report};
+use kafka_edge::{Kafka, Record, Status};
 
 #[embassy_executor::task]
 pub async fn measure(kafka: Kafka<'static>, device: heapless::String<23>) {
@@ -18,7 +18,7 @@ pub async fn measure(kafka: Kafka<'static>, device: heapless::String<23>) {
             Ok(_) => reading += 1,
             Err(cause) => error!("reading {} is not taken: {}", reading, Display2Format(&cause)),
         }
-        let Report { taken, stored, delivered, .. } = kafka.report();
+        let Status { taken, stored, delivered, .. } = kafka.status();
         info!("readings: {} taken, {} stored, {} delivered", taken, stored, delivered);
         Timer::after_millis(INTERVAL_MS).await;
     }

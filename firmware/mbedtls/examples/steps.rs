@@ -2,7 +2,7 @@
 
 mod host;
 
-use kafka_edge::{Cause, Config, Event, Line, Memory, Record, Start};
+use kafka_edge::{Cause, Event, Line, Memory, Options, Record, Start};
 use kafka_mbedtls::{Settings, Tunnel};
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::TcpStream;
@@ -14,7 +14,7 @@ fn main() -> host::Result<()> {
     let start = Instant::now();
 
     let mut memory: Memory<4096> = Memory::new();
-    let (kafka, runner) = kafka_edge::new(&mut memory, Config::new(&brokers));
+    let (kafka, runner) = kafka_edge::with_options(&mut memory, Options::new(&brokers));
     let mut steps = runner.into_steps();
     steps.set_encrypted(true);
     steps.set_time(start.elapsed(), host::unix_ms());
@@ -52,7 +52,7 @@ fn main() -> host::Result<()> {
 
         while let Some(event) = readings.try_poll(&mut [0; 64]) {
             if matches!(event, Event::Record(record) if record.value == value.as_bytes()) {
-                println!("{}, and read back", kafka.report());
+                println!("{}, and read back", kafka.status());
                 return Ok(());
             }
         }
