@@ -53,7 +53,7 @@ impl<'d> Kafka<'d> {
     /// Accepts a record. If there is no room, waits until there is.
     ///
     /// The client sends the record later, and retries without a limit. To know when the cluster has it, pass the ticket to
-    /// [`fate`](Self::fate). If there is a store, it gets the record shortly after this returns. To know when a loss of power
+    /// [`outcome`](Self::outcome). If there is a store, it gets the record shortly after this returns. To know when a loss of power
     /// cannot take it away any more, pass the ticket to [`stored`](Self::stored).
     ///
     /// # Errors
@@ -129,16 +129,22 @@ impl<'d> Kafka<'d> {
     /// Waits for the delivery report of a record: until the cluster has acknowledged it, or refuses it for good.
     ///
     /// It never calls a refused record delivered. It calls one refused whose [`outcome`](Self::outcome) is unknown.
+    ///
+    /// New programs should prefer [`outcome`](Self::outcome).
     pub async fn fate(&self, ticket: Ticket) -> Fate {
         self.outcome(ticket).await.into()
     }
 
     /// Does the same as [`fate`](Self::fate) without waiting.
+    ///
+    /// New programs should prefer [`try_outcome`](Self::try_outcome).
     pub fn try_fate(&self, ticket: Ticket) -> Option<Fate> {
         self.try_outcome(ticket).map(Fate::from)
     }
 
-    /// Does the same as [`fate`](Self::fate), but tells if the client [no longer knows](Outcome::Unknown) what became of the record.
+    /// Waits for the delivery report of a record: until the cluster has acknowledged it, or refuses it for good.
+    ///
+    /// The outcome is [`Unknown`](Outcome::Unknown) if the client no longer knows what became of the record.
     #[doc(alias("delivery report", "ack", "dr_msg_cb"))]
     pub async fn outcome(&self, ticket: Ticket) -> Outcome {
         self.wait(|client| client.outcome(ticket)).await
@@ -271,11 +277,15 @@ impl<'d> Kafka<'d> {
     }
 
     /// Returns a summary of the [`status`](Self::status).
+    ///
+    /// New programs should prefer the full [`status`](Self::status).
     pub fn report(&self) -> Report {
         self.with(|client| client.report())
     }
 
     /// Waits until the report is different from `seen`.
+    ///
+    /// New programs should prefer [`status_changed`](Self::status_changed).
     pub async fn changed(&self, seen: Report) -> Report {
         self.wait_for(Interest::Status, |client| {
             Some(client.report()).filter(|report| *report != seen)

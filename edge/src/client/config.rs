@@ -6,7 +6,9 @@ use crate::connection::login::Login;
 use crate::producer::compression::Compression;
 use core::time::Duration;
 
-/// The basic settings of a client, as a struct. It converts into [`Options`], the only type that gets new settings.
+/// The basic settings of a client, as a struct.
+///
+/// New programs should prefer [`Options`], the only type that gets new settings. A `Config` converts into it.
 ///
 /// ```
 /// use kafka_edge::Config;

@@ -9,6 +9,8 @@ use core::fmt;
 
 /// A consumer group. Its members share the partitions of the topics to which they subscribe.
 ///
+/// New programs should prefer [`Options::group_id`](crate::Options::group_id).
+///
 /// ```
 /// use kafka_edge::{Config, Group};
 ///

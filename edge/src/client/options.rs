@@ -165,7 +165,7 @@ impl<'o> Options<'o> {
     /// Sets the largest size to which a fetched batch may decompress. Defaults to 64 MiB, and is limited to 1,000 MB.
     ///
     /// If a batch does not fit into the [fetch buffer](Self::fetch_max_bytes), `host::Client` takes more memory until the program has
-    /// read it. A batch above this size is skipped: the consumer gets [`Next::Missed`](crate::Next::Missed), and the client reports
+    /// read it. A batch above this size is skipped: the consumer gets [`Event::Missed`](crate::Event::Missed), and the client reports
     /// [`Cause::Unreadable`](crate::Cause::Unreadable) with the size that it needs.
     #[cfg(feature = "std")]
     pub const fn max_decompressed_size(self, bytes: u32) -> Self {

@@ -13,17 +13,17 @@ use kafka_codec::{Error, ErrorKind, SessionFault};
 /// A SASL mechanism with its credentials.
 ///
 /// ```
-/// use kafka_edge::{Config, Login};
+/// use kafka_edge::{Login, Options};
 ///
 /// # let mut generator = fastrand::Rng::new();
 /// // From the random number generator of the device.
 /// let mut random = [0; 16];
 /// generator.fill(&mut random);
 /// let login = Login::scram_sha256("sensor-7", "secret", random);
-/// let config = Config { login, ..Config::new("broker.local:9092") };
+/// let options = Options::new("broker.local:9092").sasl(login);
 /// ```
 ///
-/// If authentication fails, [`Report::trouble`](crate::Report::trouble) says so, and the client retries after a backoff of one
+/// If authentication fails, [`Status::problem`](crate::Status::problem) says so, and the client retries after a backoff of one
 /// to two minutes, or as soon as the program calls [`Kafka::set_login`](crate::Kafka::set_login). A
 /// [token](Self::oauth_bearer) has the usual backoff instead. A program contains only the mechanisms that it names.
 #[doc(alias("SASL", "authentication", "credentials"))]

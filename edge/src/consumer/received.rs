@@ -48,6 +48,8 @@ pub enum Event<'b> {
 }
 
 /// A record, or a gap between records, that a [`Follower`](crate::Follower) has read.
+///
+/// New programs should prefer a [`Consumer`](crate::Consumer), whose poll returns an [`Event`].
 // Not an error for long records. A loop with `?` would end at the same record after each restart.
 #[derive(Clone, Copy, Debug)]
 pub enum Next<'b> {

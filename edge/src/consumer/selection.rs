@@ -59,7 +59,7 @@ impl<'s> Selection<'s> {
 
     /// Starts at this offset in each partition.
     ///
-    /// If the topic has deleted the record, the consumer gets [`Next::Missed`](crate::Next::Missed) first. If the log ends before
+    /// If the topic has deleted the record, the consumer gets [`Event::Missed`](crate::Event::Missed) first. If the log ends before
     /// `offset`, the client starts at its end, and reports `OffsetOutOfRange`.
     pub const fn start_offset(self, offset: i64) -> Self {
         Self { start: StartAt::Offset(offset), ..self }

@@ -81,7 +81,7 @@ pub enum StartAt {
     /// The next record that is written, once the client has asked the leader.
     #[doc(alias = "seekToEnd")]
     Newest,
-    /// The record with this offset. If the topic has deleted it, the consumer gets [`Next::Missed`](crate::Next::Missed) first. If the
+    /// The record with this offset. If the topic has deleted it, the consumer gets [`Event::Missed`](crate::Event::Missed) first. If the
     /// log ends before it, the client continues at the end, and reports `OffsetOutOfRange`.
     Offset(i64),
     /// The first record whose timestamp is at least this, in milliseconds since 1970. If there is none, the end of the log.

@@ -46,12 +46,12 @@ pub(super) const REFUSALS: usize = 8;
 /// An empty memory is all zeros. So in a `static`, it takes no flash:
 ///
 /// ```
-/// use kafka_edge::{Config, Memory};
+/// use kafka_edge::{Memory, Options};
 /// use static_cell::ConstStaticCell;
 ///
 /// static MEMORY: ConstStaticCell<Memory<4096>> = ConstStaticCell::new(Memory::new());
 ///
-/// let (kafka, runner) = kafka_edge::new(MEMORY.take(), Config::new("broker.local:9092"));
+/// let (kafka, runner) = kafka_edge::with_options(MEMORY.take(), Options::new("broker.local:9092"));
 /// ```
 #[doc(alias = "buffer.memory")]
 pub struct Memory<'d, const N: usize, const PARTITIONS: usize = 8, const FOLLOWED: usize = 8> {
@@ -108,7 +108,9 @@ impl<const N: usize, const PARTITIONS: usize, const FOLLOWED: usize> Default
     }
 }
 
-/// Starts a client with the basic settings. Otherwise like [`with_options`].
+/// Starts a client with the basic settings.
+///
+/// New programs should prefer [`with_options`], which takes all settings.
 pub fn new<'d, const N: usize, const PARTITIONS: usize, const FOLLOWED: usize>(
     memory: &'d mut Memory<'d, N, PARTITIONS, FOLLOWED>,
     config: Config<'_>,

@@ -17,7 +17,7 @@ use embedded_io_async::ErrorKind;
 /// with `try_`:
 ///
 /// ```
-/// use kafka_edge::{Config, Line, Memory, Record};
+/// use kafka_edge::{Line, Memory, Options, Record};
 /// # use std::time::Duration;
 /// # #[derive(Default)]
 /// # struct Modem;
@@ -33,7 +33,7 @@ use embedded_io_async::ErrorKind;
 /// # let (now, mut modem) = (|| Duration::ZERO, Modem::default());
 ///
 /// let mut memory: Memory<4096> = Memory::new();
-/// let (kafka, runner) = kafka_edge::new(&mut memory, Config::new("broker.local:9092"));
+/// let (kafka, runner) = kafka_edge::with_options(&mut memory, Options::new("broker.local:9092"));
 /// let mut steps = runner.into_steps();
 /// let mut outgoing = [0; 256];
 /// loop {

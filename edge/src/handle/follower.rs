@@ -19,6 +19,8 @@ const DROP_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A consumer that commits automatically. [`Kafka::follow`] returns it.
 ///
+/// New programs should prefer [`Kafka::subscribe`].
+///
 /// Each poll marks the record before it as processed. So a program that collects several records before it processes them needs a
 /// [`Consumer`](crate::Consumer).
 #[doc(alias("enable.auto.commit", "auto.commit.interval.ms"))]
@@ -31,6 +33,8 @@ pub struct Follower<'d> {
 
 impl<'d> Kafka<'d> {
     /// Subscribes to a topic like [`subscribe`](Self::subscribe), and returns a consumer that commits automatically.
+    ///
+    /// New programs should prefer [`subscribe`](Self::subscribe), with which the program decides when to commit.
     ///
     /// ```
     /// use kafka_edge::{Kafka, Next, Start};
@@ -59,6 +63,8 @@ impl<'d> Kafka<'d> {
     }
 
     /// Subscribes like [`follow`](Self::follow), to chosen partitions, or from an offset or a time on.
+    ///
+    /// New programs should prefer [`subscribe`](Self::subscribe), which also takes a [`Selection`].
     ///
     /// The follower gets no records if there are too few slots, or if the selection is [refused](crate::SelectionFault), as in a
     /// group. The client reports that.

@@ -8,10 +8,10 @@ impl Kafka<'_> {
     /// Returns the cause for which a record was refused, or `None` if it is delivered or still waits. It does not wait.
     ///
     /// ```
-    /// use kafka_edge::{Fate, Kafka, RefusalCause, Ticket};
+    /// use kafka_edge::{Kafka, Outcome, RefusalCause, Ticket};
     ///
     /// async fn was_dropped(kafka: Kafka<'_>, ticket: Ticket) -> bool {
-    ///     kafka.fate(ticket).await != Fate::Delivered
+    ///     kafka.outcome(ticket).await != Outcome::Delivered
     ///         && kafka.refusal_cause(ticket) == Some(RefusalCause::Dropped)
     /// }
     /// ```

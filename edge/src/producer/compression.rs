@@ -8,9 +8,9 @@ use kafka_codec::record;
 /// A codec for batches.
 ///
 /// ```
-/// use kafka_edge::{Compression, Config};
+/// use kafka_edge::{Compression, Options};
 ///
-/// let config = Config { compression: Compression::LZ4, ..Config::new("broker.local:9092") };
+/// let options = Options::new("broker.local:9092").compression(Compression::LZ4);
 /// ```
 ///
 /// Each codec has a Cargo feature, such as `lz4`. A program contains only the codec that it names, even if other features

@@ -92,7 +92,7 @@ pub enum SelectionFault {
     InGroup,
     /// The client has already subscribed to the topic with other partitions or another key. That subscription continues.
     Conflict,
-    /// The consumer does not read the partition in which it is to [seek](crate::Follower::seek), or its subscription has failed.
+    /// The consumer does not read the partition in which it is to [seek](crate::Consumer::seek), or its subscription has failed.
     NotAssigned,
     /// The topic already has a consumer, and one of the two would commit the records of the other. Only followers share a topic.
     InUse,

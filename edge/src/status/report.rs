@@ -4,6 +4,8 @@ use core::fmt;
 use kafka_codec::ErrorCode;
 
 /// The delivery report of a record.
+///
+/// New programs should prefer [`Outcome`].
 #[doc(alias = "delivery report")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
@@ -42,6 +44,8 @@ impl From<Outcome> for Fate {
 }
 
 /// The reason why a record was given up.
+///
+/// A [`RefusalCause`] has more detail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Reason {
@@ -81,6 +85,8 @@ impl RefusalCause {
 }
 
 /// The work of a client so far, and its delivery guarantee: a summary of its [`Status`](crate::Status).
+///
+/// New programs should prefer [`Kafka::status`](crate::Kafka::status), which has more counts and the whole problem.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Report {
@@ -139,6 +145,8 @@ pub enum Promise {
 }
 
 /// The reason why a client cannot work: a summary of a [`Cause`](crate::Cause). The client tries again by itself.
+///
+/// New programs should prefer [`Problem`](crate::Problem), which also says what fails and where.
 ///
 /// Some reasons are usual for a moment, and go away: for example, a topic that is being created is unknown at first.
 #[doc(alias = "error")]

@@ -45,7 +45,8 @@ pub struct Builder<'o, S = Ram> {
 }
 
 impl<'o, S: Store + Send + 'static> Builder<'o, S> {
-    /// Keeps records in a store until the cluster has them, as [`Client::with_store`] does.
+    /// Keeps records in a store until the cluster has them, and sends each once, even if the process is killed. A new record is
+    /// [stored](Client::stored) within the [sync interval](Self::sync_interval), by default a second.
     pub fn store<T: Store + Send + 'static>(self, store: T) -> Builder<'o, T> {
         let Self { options, limits, sync_interval, security, .. } = self;
         Builder { options, store, limits, sync_interval, security }
@@ -119,7 +120,7 @@ impl<'o, S: Store + Send + 'static> Builder<'o, S> {
     /// interval spares an SD card. With zero, the store takes each record as soon as it can.
     ///
     /// The first record after an idle time of this length does not wait. Neither do records while the program waits in
-    /// [`stored`](Client::stored), [`fate`](Client::fate) or [`flush`](Client::flush), or once several megabytes have collected.
+    /// [`stored`](Client::stored), [`outcome`](Client::outcome) or [`flush`](Client::flush), or once several megabytes have collected.
     #[doc(alias("fsync", "flush.ms"))]
     pub fn sync_interval(mut self, interval: Duration) -> Self {
         self.sync_interval = interval;
@@ -190,6 +191,8 @@ impl Client {
     /// Returns a client that keeps records in a store until the cluster has them, and sends each once, even if the process
     /// is killed. A new record is [stored](Self::stored) within the [sync interval](Builder::sync_interval), by default a second.
     ///
+    /// New programs should prefer [`builder`](Self::builder) with [`Builder::store`].
+    ///
     /// ```no_run
     /// use kafka_edge::{Config, FileStore, Record, host::Client};
     ///
@@ -207,11 +210,15 @@ impl Client {
     }
 
     /// Does the same as [`new`](Self::new) with other settings.
+    ///
+    /// New programs should prefer [`builder`](Self::builder), which takes [`Options`].
     pub fn with_config(config: Config<'_>) -> Self {
         Self::builder(config.into()).start()
     }
 
     /// Returns a client that encrypts its connections.
+    ///
+    /// New programs should prefer [`builder`](Self::builder) with [`Builder::tls`].
     ///
     /// `store` keeps records until the cluster has them, as for [`with_store`](Self::with_store). Without one, pass
     /// [`Ram`].

@@ -36,7 +36,7 @@ const DROP_TIMEOUT: Duration = Duration::from_secs(1);
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 ///
-/// If the client is dropped, it delivers its records, but waits for a second at most. Without a [store](Self::with_store),
+/// If the client is dropped, it delivers its records, but waits for a second at most. Without a [store](crate::host::Builder::store),
 /// the others are lost. It then waits up to another second for the store to be released. To choose the time, call
 /// [`close`](Self::close).
 #[doc(alias("Producer", "KafkaProducer"))]
@@ -119,16 +119,22 @@ impl Client {
     }
 
     /// Waits for the delivery report of a record: until the cluster has acknowledged it, or refuses it for good.
+    ///
+    /// New programs should prefer [`outcome`](Self::outcome).
     pub fn fate(&self, ticket: Ticket) -> Fate {
         self.outcome(ticket).into()
     }
 
     /// Does the same as [`fate`](Self::fate) without waiting.
+    ///
+    /// New programs should prefer [`try_outcome`](Self::try_outcome).
     pub fn try_fate(&self, ticket: Ticket) -> Option<Fate> {
         self.try_outcome(ticket).map(Fate::from)
     }
 
-    /// Does the same as [`fate`](Self::fate), but tells if the client [no longer knows](Outcome::Unknown) what became of the record.
+    /// Waits for the delivery report of a record: until the cluster has acknowledged it, or refuses it for good.
+    ///
+    /// The outcome is [`Unknown`](Outcome::Unknown) if the client no longer knows what became of the record.
     #[doc(alias("delivery report", "ack", "dr_msg_cb"))]
     pub fn outcome(&self, ticket: Ticket) -> Outcome {
         self.0.wait(Interest::Progress, |client| client.poll_outcome(ticket))
@@ -159,11 +165,11 @@ impl Client {
     /// Returns the partition and the offset of a delivered record. It does not wait.
     ///
     /// ```no_run
-    /// use kafka_edge::{Fate, Record, host::Client};
+    /// use kafka_edge::{Outcome, Record, host::Client};
     ///
     /// let kafka = Client::new("localhost:9092");
     /// let ticket = kafka.send("orders", Record::keyed(b"4711", b"paid"))?;
-    /// if kafka.fate(ticket) == Fate::Delivered && let Some(receipt) = kafka.receipt(ticket) {
+    /// if kafka.outcome(ticket) == Outcome::Delivered && let Some(receipt) = kafka.receipt(ticket) {
     ///     println!("partition {}, offset {:?}", receipt.partition, receipt.offset);
     /// }
     /// # Ok::<(), kafka_edge::SendError>(())
@@ -291,6 +297,8 @@ impl Client {
     }
 
     /// Returns a summary of the [`status`](Self::status).
+    ///
+    /// New programs should prefer the full [`status`](Self::status).
     pub fn report(&self) -> Report {
         self.0.with(|client| client.report())
     }

@@ -17,6 +17,8 @@ use std::time::Duration;
 
 /// A consumer that commits automatically. [`Client::follow`] returns it.
 ///
+/// New programs should prefer [`Client::subscribe`].
+///
 /// Each poll marks the record before it as processed. So a program that collects several records before it processes them needs a
 /// [`Consumer`](crate::host::Consumer).
 #[doc(alias("enable.auto.commit", "auto.commit.interval.ms"))]
@@ -25,6 +27,8 @@ pub struct Follower<'c> {
 }
 
 /// A [`Follower`] for a task. [`Client::follow_async`] returns it.
+///
+/// New programs should prefer [`Client::subscribe_async`].
 ///
 /// # Cancellation
 /// Its futures are `Send`, and can be dropped at any time. No record is lost.
@@ -35,6 +39,8 @@ pub struct AsyncFollower<'c> {
 /// # Automatic commits
 impl Client {
     /// Subscribes to a topic, and returns a consumer that commits automatically, like [`Kafka::follow`](crate::Kafka::follow).
+    ///
+    /// New programs should prefer [`subscribe`](Self::subscribe), with which the program decides when to commit.
     ///
     /// ```no_run
     /// use kafka_edge::{Next, Start, host::Client};
@@ -52,16 +58,22 @@ impl Client {
     }
 
     /// Subscribes like [`follow`](Self::follow), to chosen partitions, or from an offset or a time on.
+    ///
+    /// New programs should prefer [`subscribe`](Self::subscribe), which also takes a [`Selection`].
     pub fn follow_with(&self, topic: &str, selection: Selection<'_>) -> Follower<'_> {
         Follower { handle: self.follower(|client| client.follow_with(topic, &selection)) }
     }
 
     /// Subscribes like [`follow`](Self::follow), and returns a follower whose calls return futures.
+    ///
+    /// New programs should prefer [`subscribe_async`](Self::subscribe_async).
     pub fn follow_async(&self, topic: &str, start: Start) -> AsyncFollower<'_> {
         AsyncFollower { handle: self.follow(topic, start).handle }
     }
 
     /// Subscribes like [`follow_with`](Self::follow_with), and returns a follower whose calls return futures.
+    ///
+    /// New programs should prefer [`subscribe_async`](Self::subscribe_async), which also takes a [`Selection`].
     pub fn follow_with_async(&self, topic: &str, selection: Selection<'_>) -> AsyncFollower<'_> {
         AsyncFollower { handle: self.follow_with(topic, selection).handle }
     }

@@ -11,7 +11,7 @@ use crate::status::report::{Fate, Outcome, Report};
 /// For a timeout, use that of the executor.
 ///
 /// ```no_run
-/// use kafka_edge::{Fate, Record, SendError, host::Client};
+/// use kafka_edge::{Outcome, Record, SendError, host::Client};
 /// use std::sync::Arc;
 ///
 /// #[tokio::main]
@@ -22,9 +22,9 @@ use crate::status::report::{Fate, Outcome, Report};
 ///     Ok(())
 /// }
 ///
-/// async fn measure(kafka: Arc<Client>) -> Result<Fate, SendError> {
+/// async fn measure(kafka: Arc<Client>) -> Result<Outcome, SendError> {
 ///     let ticket = kafka.send_async("readings", Record::new(b"20.5")).await?;
-///     Ok(kafka.fate_async(ticket).await)
+///     Ok(kafka.outcome_async(ticket).await)
 /// }
 /// ```
 ///
@@ -57,6 +57,8 @@ impl Client {
     }
 
     /// Does the same as [`fate`](Self::fate) without blocking the thread.
+    ///
+    /// New programs should prefer [`outcome_async`](Self::outcome_async).
     pub async fn fate_async(&self, ticket: Ticket) -> Fate {
         self.outcome_async(ticket).await.into()
     }

@@ -52,6 +52,8 @@ impl Client {
     }
 
     /// Does the same as [`fate`](Self::fate), but returns `None` if the record still waits after `timeout`.
+    ///
+    /// New programs should prefer [`outcome_timeout`](Self::outcome_timeout).
     #[must_use]
     pub fn fate_timeout(&self, ticket: Ticket, timeout: Duration) -> Option<Fate> {
         self.outcome_timeout(ticket, timeout).map(Fate::from)

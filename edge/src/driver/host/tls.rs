@@ -46,10 +46,10 @@ impl Tls {
     /// Trusts only some CAs. `certificates` are theirs, in PEM.
     ///
     /// ```no_run
-    /// use kafka_edge::{Config, Ram, host::{Client, Tls}};
+    /// use kafka_edge::{Options, host::{Client, Tls}};
     ///
     /// let tls = Tls::with_authorities(&std::fs::read("authority.pem")?)?;
-    /// let kafka = Client::with_tls(Config::new("kafka.example.com:9093"), tls, Ram);
+    /// let kafka = Client::builder(Options::new("kafka.example.com:9093")).tls(tls).start();
     /// # Ok::<(), std::io::Error>(())
     /// ```
     ///
