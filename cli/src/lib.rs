@@ -1,6 +1,14 @@
 //! The parts of the program `kafka-codec` that use no files, terminals or sockets, so that they also run in browsers.
 //!
-//! They read captured traffic and pasted bytes, and convert messages and records between bytes and JSON. Programs that
+//! ```
+//! use kafka_codec_cli::{hex, paste};
+//!
+//! // The API key and version of a request, as Node.js prints them.
+//! let bytes = paste::parse("<Buffer 00 12 00 03>").unwrap();
+//! assert_eq!(hex::print(&bytes), "00120003");
+//! ```
+//!
+//! The modules read captured traffic and pasted bytes, and convert messages and records between bytes and JSON. Programs that
 //! only print messages can use `kafka_codec::inspect` instead.
 
 pub mod compressed;

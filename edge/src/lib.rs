@@ -1,11 +1,26 @@
-//! A Kafka client for devices.
+//! A Kafka client for devices. It needs no operating system and no allocator.
 //!
-//! It needs no operating system and no allocator. It is an idempotent producer with `acks=all`, and with a [`Store`] it stays one
-//! through losses of power. [`Status::promise`] is its delivery guarantee. It is also a consumer, alone or in a consumer group.
+//! ```
+//! use kafka_edge::{Connect, Memory, Options, Outcome, Ram, Record, SendError};
+//!
+//! async fn send_reading(network: impl Connect) -> Result<Outcome, SendError> {
+//!     let mut memory: Memory<4096> = Memory::new();
+//!     let options = Options::new("broker.local:9092").client_id("boiler-7");
+//!     let (kafka, mut runner) = kafka_edge::with_options(&mut memory, options);
+//!     let deliver = async {
+//!         let ticket = kafka.send("readings", Record::new(b"20.5")).await?;
+//!         Ok(kafka.outcome(ticket).await)
+//!     };
+//!     // The runner connects, sends and retries until `deliver` is ready.
+//!     runner.run_until(network, Ram, deliver).await
+//! }
+//! ```
+//!
+//! The client is an idempotent producer with `acks=all`, and with a [`Store`] it stays one through losses of power.
+//! [`Status::promise`] is its delivery guarantee. It is also a consumer, alone or in a consumer group.
 //!
 //! - [`Kafka`] is the handle that tasks use to [produce](Kafka::send) records and to [subscribe](Kafka::subscribe) to topics.
-//! - [`Consumer`] [polls](Consumer::poll) a topic for records, and [commits](Consumer::commit) their offsets. A [`Follower`] commits
-//!   automatically.
+//! - [`Consumer`] [polls](Consumer::poll) a topic for records, and [commits](Consumer::commit) their offsets.
 //! - [`Runner`] does the work, on any executor and any network stack. [`Steps`] is for programs without an executor.
 //! - [`Memory`] is all the memory that the client uses, besides its future.
 //! - [`Options`] are its settings, such as [SASL](Login) and the [backoff](Options::retry_backoff), and [`Status`] says
@@ -13,8 +28,8 @@
 //!
 //! On Linux, macOS and Windows, programs can also use `host::Client`, which does without async code.
 //!
-//! The search box knows Kafka's names, such as `linger.ms` and `commit`. The manual is in `docs` in the repository: `settings.md` maps
-//! the settings of Java and librdkafka, and `delivery.md` has the guarantee for each fault.
+//! The search box knows Kafka's names, such as `linger.ms` and `commit`. The manual is in the repository: `docs/reference.md` has
+//! the settings and limits, and `docs/delivery.md` has the guarantee for each fault.
 //!
 //! # Features
 //! No feature is enabled by default.

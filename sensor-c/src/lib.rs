@@ -1,5 +1,16 @@
 //! The C interface of `kafka-sensor`. README.md is its guide, and the comments of public items become those of the header.
 //!
+//! ```c
+//! /* One wake: store a reading in flash, then deliver all readings that wait. */
+//! static uint64_t memory[(KAFKA_SENSOR_STATE_SIZE + 512) / 8];
+//! const kafka_sensor_config config = {.bootstrap = "broker.local:9092", .topic = "readings", .key = "boiler-7", .key_size = 8};
+//! kafka_sensor *sensor;
+//! if (kafka_sensor_open(&sensor, memory, sizeof memory, &config, &board_flash) == KAFKA_SENSOR_OK) {
+//!     kafka_sensor_send(sensor, "20.5", 4);
+//!     kafka_sensor_flush(sensor, &board_modem, 60000);
+//! }
+//! ```
+//!
 //! Each function checks its arguments, and passes them to the sensor. The module `pointers` checks the caller's pointers.
 #![cfg_attr(panic = "abort", no_std)]
 
