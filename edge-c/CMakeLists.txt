@@ -1,5 +1,20 @@
-# Builds kafka-edge and kafka-sensor for C, by itself or with add_subdirectory(). README.md and ../sensor-c/README.md list the
-# variables and targets.
+# Builds kafka-edge and kafka-sensor for C, by itself or with add_subdirectory().
+#
+# The targets are kafka_edge::kafka_edge, its transports kafka_edge::socket and kafka_edge::mbedtls, and kafka_edge::sensor.
+# Besides the options below, these variables choose how the libraries are built:
+#
+#   KAFKA_EDGE_CODECS               The codecs that kafka-edge can write and read: gzip;snappy;lz4;zstd
+#   KAFKA_EDGE_FLASH_PAGE_SIZE      The page of its store, a multiple of what the chip erases: 4096
+#   KAFKA_EDGE_FLASH_WORD_SIZE      The word, up to 32 bytes and a multiple of what the chip writes: 8
+#   KAFKA_EDGE_FLASH_BUFFER_SIZE    The store's buffer, which limits the size of a record: 1024
+#   KAFKA_SENSOR_FLASH_PAGE_SIZE    The page of kafka-sensor's store, a power of two: 4096
+#   KAFKA_SENSOR_FLASH_WORD_SIZE    Its word, a power of two up to 32: 8
+#   KAFKA_EDGE_RUST_TARGET          The Rust target, if CMake cannot derive it from the C compiler
+#   KAFKA_EDGE_RUST_TOOLCHAIN       Another toolchain of rustup than the default one
+#   KAFKA_EDGE_BUILD_CORE           Builds Rust's core library with -Zbuild-std=core: OFF
+#   KAFKA_EDGE_SYSTEM_BUILTINS      Takes memcpy() and the like from the C toolchain: ON. On Arm, turn it off if the C
+#                                   library lacks __aeabi_memcpy(), which Newlib and Picolibc have
+#   KAFKA_EDGE_CARGO_DIR            Cargo's build directory: one within CMake's
 cmake_minimum_required(VERSION 3.20)
 
 file(STRINGS "${CMAKE_CURRENT_LIST_DIR}/../Cargo.toml" version REGEX "^version = " LIMIT_COUNT 1)

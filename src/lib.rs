@@ -1,79 +1,54 @@
 //! Encodes and decodes the messages of the Apache Kafka protocol, without `std`, an allocator or `unsafe`.
 //!
-//! This firmware replaces the settings of a topic, and reads a response of any size through 64 bytes. It needs the
-//! features `embedded-io` and `defmt`:
+//! Every request and response of Kafka 3.9 and 4.4 is a struct in [`api`]. Three rules choose how to read one:
+//!
+//! 1. A message that fits in your buffer is a [`Message`], which borrows the buffer.
+//! 2. A few fields of a large one are a [`capture!`], which keeps them in bounded containers.
+//! 3. All of a large one is a [`Decoder`], which takes chunks of any size and returns an [`Event`] for each field.
 //!
 //! ```
-//! # #[cfg(all(feature = "embedded-io", feature = "defmt"))]
-//! # mod firmware {
-//! use embedded_io::{Read, Write};
-//! use kafka_codec::api::{alter_configs::*, constants::ConfigResource};
-//! use kafka_codec::capture::{TruncatedString, heapless::String};
-//! use kafka_codec::{Connection, ErrorCode, Pinned, compose, pinned::from_iter, session::io::Result};
+//! use kafka_codec::api::find_coordinator::FindCoordinatorResponse;
+//! use kafka_codec::capture::{Capture, heapless::String};
+//! use kafka_codec::{Decoder, Message};
 //!
-//! const ALTER_CONFIGS: Pinned<AlterConfigsRequest<'_>, 2> = Pinned::NEWEST;
-//!
-//! fn configure<T: Read + Write>(socket: T, settings: &[(String<32>, String<32>)]) -> Result<(), T::Error> {
-//!     let (mut incoming, mut outgoing) = ([0; 64], [0; 256]);
-//!     let mut kafka = Connection::new(socket, "gateway", &mut incoming, &mut outgoing);
-//!     let configs = settings.iter().map(|(name, value)| {
-//!         compose!(AlterableConfig { name: name.as_str(), value: Some(value.as_str()) })
-//!     });
-//!     let topic = compose!(AlterConfigsResource {
-//!         resource_type: ConfigResource::TOPIC,
-//!         resource_name: "readings",
-//!         configs: from_iter(configs),
-//!     });
-//!     let sent = kafka.send_pinned(ALTER_CONFIGS, compose!(AlterConfigsRequest { resources: [topic] }))?;
-//!
-//!     let (mut code, mut reason) = (-1, TruncatedString::<48>::default());
-//!     kafka.walk(sent, |event| {
-//!         code = event.get(AlterConfigsResourceResponse::error_code).unwrap_or(code);
-//!         event.append(AlterConfigsResourceResponse::error_message, &mut reason)?;
-//!         Ok(())
-//!     })?;
-//!     Ok(ErrorCode::check(code).inspect_err(|code| defmt::warn!("{}: {}", code, reason))?)
+//! kafka_codec::capture! {
+//!     struct Coordinator: FindCoordinatorResponse { host: String<32> }
 //! }
-//! # }
-//! ```
-//!
-//! Every request and response of Kafka 3.9 and 4.4 is a struct in [`api`]. Without a connection, [`Message`] encodes it
-//! into a buffer of yours, and decodes it to a struct that borrows the buffer:
-//!
-//! ```
-//! use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic};
-//! use kafka_codec::{Array, Message};
 //!
 //! # fn main() -> kafka_codec::Result<()> {
-//! let request = MetadataRequest {
-//!     topics: Some(Array::Items(&[MetadataRequestTopic {
-//!         name: Some("readings"),
-//!         ..Default::default()
-//!     }])),
-//!     ..Default::default()
-//! };
-//! let mut buffer = [0; 64];
-//! let len = request.encode(12, &mut buffer)?;
-//! assert_eq!(MetadataRequest::decode(12, &buffer[..len])?, request);
+//! let response = FindCoordinatorResponse { host: "kafka-1", port: 9092, ..Default::default() };
+//! let (version, mut buffer) = (3, [0; 64]);
+//! let len = response.encode(version, &mut buffer)?;
+//! let body = &buffer[..len];
+//!
+//! assert_eq!(FindCoordinatorResponse::decode(version, body)?, response);
+//!
+//! assert_eq!(Coordinator::decode(version, body)?.host, "kafka-1");
+//!
+//! let (mut decoder, mut port) = (Decoder::new(&FindCoordinatorResponse::SCHEMA, version, len)?, None);
+//! for mut chunk in body.chunks(5) {
+//!     while let Some(event) = decoder.next(&mut chunk)? {
+//!         port = event.get(FindCoordinatorResponse::port).or(port);
+//!     }
+//! }
+//! decoder.finish()?;
+//! assert_eq!(port, Some(9092));
 //! # Ok(())
 //! # }
 //! ```
 //!
-//! The number 12 is the version of the message. Fields that a version lacks are at their defaults after decoding.
-//! Encoding fails if such a field has another value, unless Kafka's schema marks the field as ignorable.
+//! Fields that a version lacks are at their defaults after decoding. Encoding fails if such a field has another value,
+//! unless Kafka's schema marks the field as ignorable.
 //!
-//! # What to use for which job
+//! # Other jobs
 //! `docs/performance.md` in the repository has the speed of these, and their flash on a microcontroller.
 //!
 //! | Job | Use |
 //! |---|---|
 //! | Talk to a broker | `Connection`, with the feature `std` or `embedded-io`; [`session`] does the same without I/O |
-//! | Write messages, and read those that fit into memory | [`Message`] |
 //! | Write messages from iterators and containers of your own | [`compose!`], [`capture!`] |
 //! | Link only the versions that are known at compile time | [`Pinned`]; `Connection::send_pinned` |
 //! | Name the numbers of Kafka's enumerations | [`api::constants`] |
-//! | Read messages of any size, in chunks of any size | [`Decoder`], one [`Event`] at a time |
-//! | Read only a few fields of a message of any size | [`capture!`] |
 //! | Change messages on their way, as proxies do | [`transcode`], [`Transcoder`]; [`patch`] to replace only numbers |
 //! | Write a message field by field, without a struct of all its fields | [`Encoder`] |
 //! | Read and write records, compressed or not | [`record`] |

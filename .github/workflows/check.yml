@@ -12,7 +12,7 @@ jobs:
         # Together, these are `./check.sh all`, `kfake` and `oldest`.
         parts:
           - tests verify
-          - style docs package
+          - style docs links package
           - api semver
           - drift oracle broker
           - kfake other-brokers rebalances

@@ -70,20 +70,25 @@ mod gateway {}
 #[doc = include_str!("../../docs/consuming.md")]
 mod consuming {}
 
-/// Compiles the example of the page about settings.
+/// Compiles the example of the reference.
 #[cfg(all(doctest, feature = "lz4"))]
-#[doc = include_str!("../../docs/settings.md")]
-mod settings {}
+#[doc = include_str!("../../docs/reference.md")]
+mod reference {}
 
-/// Compiles the settings for managed clusters.
+/// Compiles the example of the guide for devices.
+#[cfg(all(doctest, feature = "embassy-net", feature = "flash"))]
+#[doc = include_str!("../../docs/device.md")]
+mod device {}
+
+/// Compiles the example of the page about fleets.
+#[cfg(doctest)]
+#[doc = include_str!("../../docs/fleet.md")]
+mod fleet {}
+
+/// Compiles the examples of the page about TLS and SASL.
 #[cfg(all(doctest, feature = "rustls", feature = "tls-rsa"))]
-#[doc = include_str!("../../docs/clusters.md")]
-mod clusters {}
-
-/// Compiles the examples of the page about TLS.
-#[cfg(all(doctest, feature = "tls-rsa"))]
-#[doc = include_str!("../../docs/tls.md")]
-mod tls_guide {}
+#[doc = include_str!("../../docs/connecting.md")]
+mod connecting {}
 
 // `producer` sends batches, `outbox` tracks stored records, `persist` orders the saves, and `store` does the I/O.
 // `outbox::checkpoint` explains what happens in a power cut.

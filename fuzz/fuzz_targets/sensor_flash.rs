@@ -31,7 +31,7 @@ const EXTREMES: [&[u8]; 8] = [
     &u64::MAX.to_le_bytes(),
 ];
 
-// The layout of a frame, as sensor/FORMAT.md specifies it.
+// The layout of a frame, as docs/spec/sensor-format.md specifies it.
 const UNIT: usize = 8;
 const MAGIC: u8 = 0xb1;
 const HEADER_LEN: usize = 8;

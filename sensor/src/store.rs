@@ -1,4 +1,4 @@
-//! The store in flash: two rings with a copy of the state each, and one with the records. See `FORMAT.md`.
+//! The store in flash: two rings with a copy of the state each, and one with the records. See `docs/spec/sensor-format.md`.
 
 mod chip;
 mod frame;

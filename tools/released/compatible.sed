@@ -30,7 +30,7 @@ s/^(impl<R> defmt::traits::Format for kafka_codec::session::Sent<R>) where .*/\1
     s/-> (kafka_codec::session::io::Result<.*ErrorType>::Error>)/-> kafka_codec::session::io::Typed<impl core::future::future::Future, \1>/
 }
 
-# The exception to the promise: docs/upgrading.md has the form of argument that no longer compiles.
+# The exception to the promise: CHANGELOG.md#upgrade has the form of argument that no longer compiles.
 /AsyncConnection<'_, T, N>::login\(/s/&mut dyn (kafka_codec::session::sasl::Mechanism)/\&mut impl \1 + ?core::marker::Sized/
 
 # `Tls` has an atomic flag. Stable Rust cannot name `Freeze`, and only a shared reference in a constant needs it. A connector

@@ -154,9 +154,17 @@ part_docs() {
     # Without features, a link to something that a feature adds is broken.
     RUSTDOCFLAGS="-D warnings" cargo doc -p kafka-codec --no-deps
     RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --all-features
-    # The command in docs/codec.md says which feature an item needs.
+    # As on docs.rs, where each item names the feature that it needs.
     RUSTDOCFLAGS="--cfg docsrs -D warnings" cargo +nightly doc --all-features --no-deps --target-dir "$CARGO_TARGET_DIR/reference"
     grep -q 'crate feature <code>std</code>' "$CARGO_TARGET_DIR/reference/doc/kafka_codec/struct.OwnedMessage.html"
+}
+
+# Each link between the Markdown files leads to a file and a heading, and so does each page that the code names.
+part_links() {
+    local page='(docs(/spec)?/[a-z-]+|\b[a-z-]+(/[a-z-]+)*/README|CHANGELOG)\.md(#[a-z0-9-]+)?'
+    git ls-files -z --cached --others --exclude-standard '*.md' | xargs -0 lychee --offline --include-fragments --no-progress
+    git grep -hoE --untracked "$page" -- ':!*.md' | sort -u | sed "s|^|file://$PWD/|" |
+        lychee --offline --include-fragments --no-progress -
 }
 
 # Nothing needs an operating system, or atomics that a target lacks. With these features there are also all

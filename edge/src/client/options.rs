@@ -31,7 +31,7 @@ use core::time::Duration;
 ///
 /// These settings are fixed: `acks=all`, `enable.idempotence=true`, `isolation.level=read_committed` and
 /// `allow.auto.create.topics=true`. The client retries without a limit.
-/// `docs/settings.md` in the repository has all settings of Java and librdkafka, including the fixed and the unsupported ones.
+/// `docs/reference.md` in the repository has all settings of Java and librdkafka, including the fixed and the unsupported ones.
 #[doc(alias(
     "ProducerConfig",
     "ConsumerConfig",

@@ -41,7 +41,7 @@ pub(super) const REFUSALS: usize = 8;
 /// has records of that many topics, so a new topic may have to wait until those of an earlier firmware are delivered.
 ///
 /// Only partitions that have records to send at the same time need a slot each. If the program consumes no topic, `FOLLOWED` can be 0.
-/// `docs/firmware.md` in the repository has the sizes of the slots.
+/// `docs/device.md` in the repository has the sizes of the slots.
 ///
 /// An empty memory is all zeros. So in a `static`, it takes no flash:
 ///

@@ -1,4 +1,4 @@
-//! The entries of a store: one record each. `docs/store-format.md` specifies them.
+//! The entries of a store: one record each. `docs/spec/store-format.md` specifies them.
 
 use crate::base::bytes::copy;
 use crate::base::ids::ValueKey;

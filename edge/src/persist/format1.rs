@@ -1,4 +1,4 @@
-//! The values of store format 1, and what they become. `docs/store-format.md` specifies them.
+//! The values of store format 1, and what they become. `docs/spec/store-format.md` specifies them.
 
 use crate::base::bytes::shift;
 use crate::base::ids::ValueKey;

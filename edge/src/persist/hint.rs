@@ -1,4 +1,4 @@
-//! The metadata of one partition, as a store caches it. `docs/store-format.md` specifies the value.
+//! The metadata of one partition, as a store caches it. `docs/spec/store-format.md` specifies the value.
 
 use crate::base::fingerprint::Fingerprint;
 use crate::base::ids::NodeId;

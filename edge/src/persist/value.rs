@@ -1,4 +1,4 @@
-//! The values of store format 2. `docs/store-format.md` specifies them.
+//! The values of store format 2. `docs/spec/store-format.md` specifies them.
 
 use crate::base::bytes::copy;
 use crate::base::fingerprint::Fingerprint;

@@ -192,7 +192,7 @@ pub enum TlsFault {
     /// their certificates if these and the names of the CAs that they trust take more than 16 KB.
     SplitHandshake,
     /// `Tls` for devices cannot decode the broker's handshake, which happens if that lists a key exchange group or a signature
-    /// scheme that `embedded-tls` does not know. The defaults of OpenSSL 4 have such. `docs/tls.md` has the server's setting.
+    /// scheme that `embedded-tls` does not know. The defaults of OpenSSL 4 have such. `docs/connecting.md` has the server's setting.
     UnknownGroupOrScheme,
 }
 

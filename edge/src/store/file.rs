@@ -1,4 +1,4 @@
-//! A store in a file. `docs/file-format.md` specifies the formats.
+//! A store in a file. `docs/spec/file-format.md` specifies the formats.
 
 mod blank;
 mod cache;

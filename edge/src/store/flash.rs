@@ -1,4 +1,4 @@
-//! A store in flash. docs/flash-format.md specifies its format.
+//! A store in flash. docs/spec/flash-format.md specifies its format.
 
 mod checksum;
 mod chip;

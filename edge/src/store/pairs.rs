@@ -1,4 +1,4 @@
-//! Keeps two values under each key of a store that has only the required methods. `docs/store-format.md` specifies that.
+//! Keeps two values under each key of a store that has only the required methods. `docs/spec/store-format.md` specifies that.
 
 use crate::base::bytes::{copy, shift};
 use core::ops::Range;

@@ -1,7 +1,7 @@
 //! TLS 1.3 for devices, by `embedded-tls` and `rustls-webpki`, without an allocator.
 //!
 //! [`Tls`] wraps another connector. Its [`Settings`] name the trusted CAs, the algorithms and the client certificate.
-//! `docs/tls.md` in the repository has the sizes, and says what to do about each [`TlsFault`](crate::TlsFault).
+//! `docs/connecting.md` in the repository has the sizes, and says what to do about each [`TlsFault`](crate::TlsFault).
 
 mod algorithm;
 mod authority;

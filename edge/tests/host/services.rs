@@ -1,4 +1,4 @@
-//! What `docs/clusters.md` says about hosts.
+//! What `docs/connecting.md#managed-clusters` says about hosts.
 
 use crate::broker::{Broker, wait_until};
 use kafka_edge::host::Client;

@@ -1,4 +1,4 @@
-//! The state that a sensor saves besides its records. `FORMAT.md` lists the same fields in the same order.
+//! The state that a sensor saves besides its records. `docs/spec/sensor-format.md` lists the same fields in the same order.
 
 use core::slice::IterMut;
 use heapless::String;

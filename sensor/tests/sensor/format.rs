@@ -1,4 +1,4 @@
-//! The bytes of `FORMAT.md`, and data that is not the sensor's.
+//! The bytes of `docs/spec/sensor-format.md`, and data that is not the sensor's.
 
 use crate::chip::{Fault, Flash, Tear};
 use crate::flash::Blocking;

@@ -49,7 +49,7 @@ impl Flaw {
     }
 }
 
-// The positions of numbers in the value of a partition, as in `docs/store-format.md`.
+// The positions of numbers in the value of a partition, as in `docs/spec/store-format.md`.
 const PRODUCER_ID: usize = 9;
 pub(crate) const SEQUENCE: usize = 11;
 const DONE: usize = 15;

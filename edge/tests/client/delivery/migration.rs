@@ -1,4 +1,4 @@
-//! Stores with client data of format 1, built from `docs/store-format.md`. They have no cluster id.
+//! Stores with client data of format 1, built from `docs/spec/store-format.md`. They have no cluster id.
 
 use super::rig::Rig;
 use super::site::{KEY, Producer, Site};

@@ -8,7 +8,7 @@ use crc::{CRC_32_ISCSI, Crc};
 use kafka_edge::{FlashError, Store};
 use std::ops::{ControlFlow, Range};
 
-/// Writes a page as docs/flash-format.md specifies it.
+/// Writes a page as docs/spec/flash-format.md specifies it.
 pub(crate) fn write_page<const W: usize>(
     page: &mut [u8],
     number: u32,

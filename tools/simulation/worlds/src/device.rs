@@ -134,7 +134,7 @@ fn options(world: &World) -> Options<'_> {
     } else {
         options
     };
-    // As docs/clusters.md prescribes for this service.
+    // As docs/connecting.md#managed-clusters prescribes for this service.
     let options = match world.has(Feature::EventHubs) {
         true => options.connections_max_idle(3 * MINUTE),
         false => options,

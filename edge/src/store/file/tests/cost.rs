@@ -64,7 +64,7 @@ fn a_long_backlog_that_moves_keeps_long_segments() {
     assert!(disk.file().len() < 3_000_000, "{}", disk.file().len());
 }
 
-/// With `--nocapture`, this prints the table in `docs/file-format.md`.
+/// With `--nocapture`, this prints the table in `docs/spec/file-format.md`.
 #[test]
 fn a_sync_writes_few_pages_besides_its_entries() {
     const PER_SECOND: u64 = 50;

@@ -128,7 +128,7 @@ impl<'w> Meter<'w> {
         let moves = if brokers > connections {
             records + polls / 2.0
         } else if polls > 0.0 && brokers > 1.0 {
-            // The brokers take turns on the other connections (docs/limits.md, "One connection, many brokers").
+            // The brokers take turns on the other connections (docs/reference.md#connections).
             seconds.min(self.longest_connection_pause().as_secs_f64()) * (connections - 1.0)
         } else {
             0.0
@@ -154,7 +154,7 @@ impl<'w> Meter<'w> {
         let envelopes = exchanges.min(sent) * (200 + 2 * names + 80 * consumed) as f64;
         let resent =
             disturbances * (MEMORIES[firmware.memory].0 + firmware.max_foreign_value) as f64;
-        // docs/fleet.md, "A batch in doubt": the leader lists the other producers, and a search passes their records.
+        // docs/delivery.md#a-batch-in-doubt: the leader lists the other producers, and a search passes their records.
         let searches = if world.has(Feature::Store) { opened.min(disturbances) } else { 0.0 };
         let recovery = searches * work.foreign_bytes as f64;
         let bytes = handshakes
@@ -173,12 +173,12 @@ impl<'w> Meter<'w> {
         use Feature::*;
         let features = &self.world.features;
         if self.world.has(Blackhole) {
-            // docs/limits.md, "Slow links and NATs": it waits for a silent address.
+            // docs/reference.md#slow-links: it waits for a silent address.
             MAX_CONNECT_TIMEOUT
         } else if features.any(&[Plain, Scram])
             && features.any(&[Faults, Crashes, BrokersMove, BrokersRetire])
         {
-            // docs/limits.md, "Fixed times": it has closed during the authentication.
+            // docs/reference.md#connections: it has closed during the authentication.
             AUTHENTICATION_BACKOFF
         } else {
             Duration::ZERO
@@ -188,7 +188,7 @@ impl<'w> Meter<'w> {
     /// Returns the further requests for `retries` of stored batches that are in doubt, and that their topic refuses.
     ///
     /// If the power or the link fails before a batch is acknowledged, the client asks the leader in one round trip before it resends
-    /// the batch (docs/fleet.md, "A batch in doubt"). The batch stays in doubt until it is acknowledged (docs/delivery.md).
+    /// the batch (docs/delivery.md#a-batch-in-doubt). The batch stays in doubt until it is acknowledged (docs/delivery.md).
     fn inquiries(&self, retries: f64) -> f64 {
         use Feature::*;
         let world = self.world;
@@ -215,7 +215,7 @@ impl<'w> Meter<'w> {
 
     /// Returns the bytes that a connection may spend on looking up the address of the next broker.
     ///
-    /// That takes a Metadata request only if the addresses do not fit (docs/limits.md, "Memory").
+    /// That takes a Metadata request only if the addresses do not fit (docs/reference.md#capacities).
     fn address_lookup_size(&self) -> f64 {
         let hosts = self.world.brokers.iter().map(|broker| broker.host.len());
         let (brokers, host) = (self.world.max_brokers, hosts.max().unwrap_or(0));
@@ -232,7 +232,7 @@ pub fn check_complaints(world: &World, cluster: &Cluster) -> Verdict {
                 "Gap".into(),
                 world.features.any(&[Feature::TopicRecreated, Feature::UncleanElections]),
             ),
-            // docs/limits.md, "Slow links and NATs": the request timeout can grow beyond the idle time of Event Hubs.
+            // docs/reference.md#slow-links: the request timeout can grow beyond the idle time of Event Hubs.
             Reason::LeftOpen
                 if world.has(Feature::EventHubs)
                     && world.has(Feature::SlowLink)

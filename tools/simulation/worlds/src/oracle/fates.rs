@@ -110,7 +110,7 @@ impl<'w> Fates<'w> {
         Ok(())
     }
 
-    /// Returns `true` if a new record may be routed by the metadata in the store, as docs/limits.md allows under "Metadata age".
+    /// Returns `true` if a new record may be routed by the metadata in the store, as docs/reference.md#metadata-age allows.
     fn may_go_ahead(&self, ledger: &Ledger<'_>, topic: usize) -> bool {
         let Some((time, first)) = self.restart else { return false };
         // The refresh follows in the round trip of the topic's first batch.
@@ -214,7 +214,7 @@ impl<'w> Fates<'w> {
             }
             _ => false,
         };
-        // docs/delivery.md, "Faults": a damaged record is lost and refused, also if it was in a batch in doubt.
+        // docs/delivery.md#other-faults: a damaged record is lost and refused, also if it was in a batch in doubt.
         let is_lost_in_doubt = cause == Some(RefusalCause::Lost)
             && !matches!(self.states[index], State::Ended(_, Outcome::Delivered));
         let kind = match outcome {
@@ -272,7 +272,7 @@ impl<'w> Fates<'w> {
         let reported = self.states.iter().filter(is_delivered).count() as u64;
         let refusable = ledger.count(|entry| entry.is_refusable() && !entry.was_written);
         let damaged = ledger.count(|entry| entry.is_damaged).min(ledger.flips());
-        // docs/delivery.md, "A full store" and "Faults": the log may have a record in doubt that is dropped or damaged.
+        // docs/delivery.md#a-batch-in-doubt: the log may have a record in doubt that is dropped or damaged.
         let given_up_in_doubt = uncertain.min(dropped)
             + lost.min(ledger.count(|entry| entry.is_damaged && entry.was_written));
         let is_revived = |(entry, state): (&Entry, &State)| {
@@ -315,7 +315,7 @@ impl<'w> Fates<'w> {
         Ok(())
     }
 
-    /// Checks that a client with a store gives up exactly-once only for a fault that docs/delivery.md lists under "Faults".
+    /// Checks that a client with a store gives up exactly-once only for a fault that docs/delivery.md lists.
     fn check_uncertain(&self, status: &Status) -> Verdict {
         use Feature::*;
         let lacks_read = self.world.features.any(&[WriteOnly, UnreadableTopic, AclChanges]);
@@ -335,7 +335,7 @@ impl<'w> Fates<'w> {
     /// Checks that each duplicate was reported.
     pub fn check_duplicates(&self, ledger: &Ledger<'_>, status: &Status) -> Verdict {
         let mut ids = ledger.duplicates();
-        // docs/delivery.md, "Faults": without a store, a retry is reported when its response arrives.
+        // docs/delivery.md#without-a-store: without a store, a retry is reported when its response arrives.
         ids.retain(|id| !self.interrupted.contains(id));
         ensure!(
             ids.is_empty() || self.has_reported_at_least_once,
@@ -407,8 +407,8 @@ impl<'w> Fates<'w> {
     }
 }
 
-/// Returns `true` if an outcome can be unknown: ranges have merged (docs/limits.md, "Memory" and "Stores"), a batch in doubt
-/// was dropped (docs/delivery.md, "A full store"), or damage has also hit records that are not lost ("Refused records").
+/// Returns `true` if an outcome can be unknown: ranges have merged (docs/reference.md#capacities), a batch in doubt
+/// was dropped (docs/delivery.md#a-full-store), or damage has also hit records that are not lost (docs/delivery.md#refused-records).
 fn may_be_unknown(ledger: &Ledger<'_>, status: &Status) -> bool {
     ledger.count(Entry::is_refusable) + status.dropped > REFUSED_RANGES
         || status.lost > LOST_RANGES

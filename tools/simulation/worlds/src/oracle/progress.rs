@@ -39,7 +39,7 @@ impl<'w> Deadline<'w> {
 
     /// Adds the time by which `count` timeouts have lengthened the next one, beyond what [`patience`] has for it.
     ///
-    /// It doubles with each, up to 10 minutes (docs/limits.md, "Slow links and NATs").
+    /// It doubles with each, up to 10 minutes (docs/reference.md#slow-links).
     pub fn after_timeouts(self, count: u32) -> Self {
         let timeout = (REQUEST_TIMEOUT * (1 << count.min(6))).min(10 * MINUTE);
         Self { patience: self.patience + timeout.saturating_sub(3 * MINUTE), ..self }
@@ -47,7 +47,7 @@ impl<'w> Deadline<'w> {
 
     /// Adds the time for a sensor to try `addresses` while its readings or its commands keep failing.
     ///
-    /// The two take turns and share a backoff, so each address takes two backoffs (docs/delivery.md, "Commands").
+    /// The two take turns and share a backoff, so each address takes two backoffs (sensor/README.md#limits).
     pub fn with_shared_backoff(self, addresses: u32) -> Self {
         // A round may be under way already.
         let rounds = addresses + 1;
@@ -117,7 +117,7 @@ pub fn patience(world: &World) -> Duration {
 
 /// Returns the number of times that a batch may have to be sent until one of its records is complete.
 ///
-/// docs/delivery.md, "Invalid records in a batch": before Kafka 2.4, a missing key takes eight attempts, and then a bisection.
+/// docs/delivery.md#refused-records: before Kafka 2.4, a missing key takes eight attempts, and then a bisection.
 fn attempts(world: &World) -> u32 {
     if world.has(Feature::Kafka2_1) && world.has(Feature::MissingKeys) { 16 } else { 1 }
 }

@@ -58,7 +58,7 @@ impl Readings<'_> {
         Ok(())
     }
 
-    /// Notes that a broker delays a request beyond its timeout. That can be a commit (docs/delivery.md, "Consumers").
+    /// Notes that a broker delays a request beyond its timeout. That can be a commit (docs/consuming.md#limits).
     pub fn allow_late_commit(&mut self) {
         for cursor in self.cursors.iter_mut().flatten() {
             let lowest = cursor.late_commit.unwrap_or(usize::MAX).min(cursor.commit.lowest);
@@ -74,7 +74,7 @@ impl Readings<'_> {
             Err(Cause::Refused(_)) => self.world.has(Feature::Group),
             // The client has lost the partition or gone back in it, and the program has not polled since.
             Err(Cause::Selection(_)) => self.may_lose_partitions() || self.world.destroys_records(),
-            // docs/consuming.md, "Commit": new offsets wait while records have the room.
+            // docs/consuming.md#commit: new offsets wait while records have the room.
             Err(Cause::Store(StoreFault::NoRoomForValues)) => self.world.has(Feature::FullStore),
             Err(_) => false,
         };
