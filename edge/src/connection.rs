@@ -1,4 +1,7 @@
 //! One connection to a broker, without I/O: its handshake, its requests in flight, and their timeouts.
+//!
+//! The handshake is `api_versions`, and then `sasl` with a mechanism from `login`. `request` frames requests, and `response`
+//! decodes responses as their bytes arrive.
 
 mod api_versions;
 pub(crate) mod login;

@@ -52,6 +52,11 @@
 //! [`Runner::run`] needs a time driver for `embassy-time`, which your board support has. On a host, enable the features `std`
 //! and `generic-queue-64` of `embassy-time`, and `std` of `critical-section`. Under tokio, use tokio's timers in your own
 //! code: directly in `block_on`, those of `embassy-time` can fill their queue, and then the task spins.
+//!
+//! # Logging
+//! With `std`, the client logs through `log`, under targets that begin with `kafka_edge`. Otherwise it logs through `defmt`, if
+//! that feature is enabled. Each problem is logged at `warn`, each attempt to connect and its backoff at `info`, and the setup time
+//! of a connection at `debug`. Credentials and the contents of records are never logged.
 #![cfg_attr(not(feature = "std"), no_std)]
 #![allow(async_fn_in_trait, reason = "drivers of devices run on one thread")]
 
@@ -90,7 +95,10 @@ mod fleet {}
 #[doc = include_str!("../../docs/connecting.md")]
 mod connecting {}
 
-// `producer` sends batches, `outbox` tracks stored records, `persist` orders the saves, and `store` does the I/O.
+// From the bottom up: `base` has the building blocks, `status` the problems, and `cluster` the brokers and topics. `context`
+// bundles these three for the parts. `connection` speaks to one broker, and `schedule` chooses the next. `producer` sends batches,
+// `consumer` fetches them, `group` is the member of a consumer group, `outbox` tracks stored records, and `persist` orders the
+// saves. `client` joins the parts, and `handle` has the program's calls. `store`, `transport` and `driver` do the I/O.
 // `outbox::checkpoint` explains what happens in a power cut.
 mod base;
 mod client;

@@ -1,4 +1,9 @@
 //! The time and the broker of a connection's next work.
+//!
+//! If more brokers have work than there are connections, they take turns in the order of their node ids. A turn begins once the
+//! connection is set up, and ends early if the broker has no more work. It is extended until each partition with a batch due has
+//! sent one and the consumer has had a response, so that every turn makes progress on any link. Requests for the group's
+//! coordinator do not wait for its turn.
 
 use crate::base::ids::NodeId;
 use crate::base::time::{NEVER, Time};

@@ -1,4 +1,7 @@
 //! The client's account of its work.
+//!
+//! `problems` keeps the current problems. `problem`, `cause` and `report` have the public types that describe them and the outcomes
+//! of records.
 
 pub(crate) mod cause;
 pub(crate) mod problem;

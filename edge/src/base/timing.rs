@@ -9,6 +9,8 @@ const SESSION_TIMEOUT: u32 = 45_000;
 const BACKOFF: u32 = 100;
 const MAX_BACKOFF: u32 = 10_000;
 const METADATA_MAX_AGE: u32 = 5 * 60_000;
+/// The shortest turn of a connection at a broker. A slow link lengthens it to the setup time, so that connecting takes at most about
+/// half of the time.
 const TURN: u32 = 1_000;
 /// The least number of full Fetch waits between two refreshes of a consumer's metadata, by default.
 const FETCHES_PER_REFRESH: Time = 6;

@@ -31,7 +31,10 @@ use core::time::Duration;
 ///
 /// These settings are fixed: `acks=all`, `enable.idempotence=true`, `isolation.level=read_committed` and
 /// `allow.auto.create.topics=true`. The client retries without a limit.
-/// `docs/reference.md` in the repository has all settings of Java and librdkafka, including the fixed and the unsupported ones.
+/// `docs/reference.md` in the repository maps the settings of Java and librdkafka, and lists the fixed and the unsupported ones.
+///
+/// A time is capped at 24 days, as in Kafka. Default timeouts and backoffs adapt to the link, but a value that the program sets
+/// does not.
 #[doc(alias(
     "ProducerConfig",
     "ConsumerConfig",
@@ -77,6 +80,10 @@ impl<'o> Options<'o> {
     /// Commas or white space separate the entries. The port defaults to 9092, and an IPv6 address is written as `[::1]:9092`. An
     /// entry may begin with a scheme, such as `PLAINTEXT://`. With `SSL://` or `SASL_SSL://`, the client connects only
     /// [with TLS](crate::Cause::TlsRequired).
+    ///
+    /// A malformed entry is reported as [`Cause::InvalidAddress`](crate::Cause::InvalidAddress), and the client tries the next. In
+    /// an outage, it alternates between this list and the brokers that it knows. A list that contains `@` or `=` may hold a
+    /// password, so its entries need a port, and problems do not show them.
     #[doc(alias = "bootstrap.servers")]
     pub const fn new(bootstrap_servers: &'o str) -> Self {
         Self {
@@ -182,7 +189,8 @@ impl<'o> Options<'o> {
     }
 
     /// Sets `fetch.max.bytes`, the size of the buffer for fetched records. The first [subscription](crate::Kafka::subscribe) takes it
-    /// from the memory for records to send. Defaults to, and is limited by, half of that.
+    /// from the memory for records to send. Defaults to, and is limited by, half of that. On a host, it can take up to half of
+    /// the memory limit.
     ///
     /// A size below 92 bytes counts as 92, which holds a batch header and the beginning of a record with a short key.
     #[doc(alias("fetch.max.bytes", "max.partition.fetch.bytes", "inbox"))]
@@ -196,6 +204,7 @@ impl<'o> Options<'o> {
     ///
     /// A waiting request blocks its connection. So the client shortens the wait while the program sends often, and otherwise
     /// reconnects for a record. With TLS, it does so only if the wait is longer than the default: a record waits for a shorter one.
+    /// A member of a group does not reconnect, since its heartbeats keep the waits short.
     #[doc(alias("fetch.max.wait.ms", "fetch.wait.max.ms", "long poll"))]
     pub const fn fetch_max_wait(self, time: Duration) -> Self {
         Self { fetch_max_wait: positive_millis(time), ..self }
@@ -222,6 +231,7 @@ impl<'o> Options<'o> {
     /// client lets it wait on purpose, as for new records, does not count. After a timeout, the client reconnects and retries.
     ///
     /// Defaults to 15 seconds plus twice the longest recent wait. That doubles with each timeout, up to 10 minutes.
+    /// Brokers get two thirds of this setting, or 10 seconds by default, to replicate a batch.
     #[doc(alias("request.timeout.ms", "socket.timeout.ms"))]
     pub const fn request_timeout(mut self, time: Duration) -> Self {
         self.timing.request_timeout = positive_millis(time);

@@ -1,4 +1,7 @@
 //! Tells a driver what to do with one socket: when to open it and where, what to write, and when to close it.
+//!
+//! `flight` writes the requests that share a round trip, `backpressure` measures how long a response waits for the program, and
+//! `closing` ends a connection. `threaded` has the calls that only hosts need.
 
 mod backpressure;
 mod closing;

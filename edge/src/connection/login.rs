@@ -61,6 +61,7 @@ impl<'c> Login<'c> {
     ///
     /// The password is hashed thousands of times, which is slow on a microcontroller. The client does that in short steps, between
     /// which other tasks run.
+    /// As in Kafka, the number of iterations has to be 4,096 to 16,384, or authentication fails.
     #[doc(alias = "SCRAM-SHA-256")]
     #[cfg(feature = "scram")]
     pub const fn scram_sha256(username: &'c str, password: &'c str, random: [u8; 16]) -> Self {

@@ -1,5 +1,9 @@
 //! A client for programs with an operating system. Threads do its work, and its calls block or return futures.
 
+// `builder` divides the memory by `limits`, and starts the threads. Each `connection` runs one session over a `socket` from
+// `dialer`, and `storing` runs the store through `worker`. `threads` has the lock. The client only records events under it, and
+// `waiters` are woken once it is free. The public calls are in `client`, `timeouts`, `futures`, `consumer` and `follower`; the last
+// two share `handle` and `reading`.
 mod builder;
 mod client;
 mod connection;

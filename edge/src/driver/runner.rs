@@ -105,6 +105,8 @@ impl<'d> Runner<'d> {
     ///
     /// Larger records that were accepted or stored before this call are still delivered: the client uses only the first
     /// network until it has sent them, and has no batch in flight.
+    ///
+    /// If more brokers have work than there are connections, they take turns.
     pub async fn run_on<C: Connect, const N: usize>(
         &mut self,
         mut networks: [C; N],

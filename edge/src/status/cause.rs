@@ -20,6 +20,9 @@ pub enum Cause {
     TimedOut,
     /// The connection was closed, or the broker has sent something that is not a response. If this happens each time, the
     /// broker may expect TLS, SASL or another client certificate.
+    ///
+    /// Some servers close without a TLS alert: those written in Go at a plaintext request, and nginx at a client certificate that
+    /// it refuses.
     Disconnected,
     /// A broker has refused a request with this error.
     Refused(ErrorCode),
@@ -133,6 +136,8 @@ pub enum Limit {
     /// The slots for partitions to produce to: `PARTITIONS`.
     ProducerPartitions,
     /// The slots for partitions to consume: `FOLLOWED`, and at most 256 with a store that has only the required methods.
+    ///
+    /// A topic that does not fit is not read. In a group, or if the topic has grown, only its excess partitions are not read.
     ConsumerPartitions,
     /// The room for a longer user name or password than the client has started with. They share it with the names of topics.
     Credentials,
@@ -154,45 +159,91 @@ pub enum Limit {
 }
 
 /// The reason why TLS has failed.
+///
+/// Records wait, and the client retries after a backoff. The start of a handshake and the headers of TLS records are not
+/// authenticated, so damage on the link can show as a misleading fault. Act on a fault that recurs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
 pub enum TlsFault {
     /// The broker's certificate is not from a trusted CA.
+    ///
+    /// Trust the CA at the top of the broker's chain, and check that the broker sends its intermediates. `Tls` for devices also
+    /// reports this if a CA's RSA key is not of 2,048 to 4,096 bits.
     UnknownCa,
     /// The broker's certificate is for another host name, or it has none for this one.
+    ///
+    /// Connect by a name that the certificate lists, and check that it also lists the broker's `advertised.listeners`.
     WrongName,
     /// The broker's certificate has expired, or is not valid yet.
+    ///
+    /// Check the client's clock, which is set in milliseconds, and then the dates of all certificates in the chain. An expired
+    /// cross-certificate can hide that the root is not trusted.
     Expired,
     /// The broker's certificate is not accepted, for another reason or for one that the TLS library does not tell.
+    ///
+    /// Check that the certificate is of X.509 version 3, is valid for servers and is issued by a CA, and that the broker has its
+    /// key. Issue a self-signed certificate with `CA:FALSE`: hosts refuse one that is marked as a CA, even if they trust it.
     BadCertificate,
     /// Any other failure of the protocol.
+    ///
+    /// If it recurs, read the broker's log, and on a host also that of the client. A device reports this once if a broker updates
+    /// its TLS keys, and then reconnects.
     Other,
     /// The broker's host name has more than 64 bytes, which `Tls::with_authority` cannot verify.
+    ///
+    /// Use `Tls::with_settings` instead.
     NameTooLong,
     /// A TLS record does not fit into its buffer. Brokers may send up to 16,640 bytes in one.
+    ///
+    /// Give the buffer `incoming` that many bytes. With `Tls::with_settings`, `outgoing` needs at least 512, and 128 more than the
+    /// client certificate.
     BufferTooSmall,
     /// The client and the broker have no TLS version in common. `Tls` for devices has only 1.3.
+    ///
+    /// Enable TLS 1.3 in the broker's `ssl.enabled.protocols`, or use Mbed TLS, which also has 1.2.
     ProtocolVersion,
     /// The broker's certificates, cipher suites or key exchange need an algorithm that the client does not have. Some servers
     /// with only TLS 1.2 say the same.
+    ///
+    /// On a host, check that the broker's `ssl.cipher.suites` has AES-GCM or ChaCha20, and that it accepts the type of the client's
+    /// key.
+    ///
+    /// On a device, use `Tls::with_settings`, and name `P256`, `P384` and `RSA`. If that does not help, check that the trusted CA
+    /// is the current one, and that the broker has TLS 1.3 with `TLS_AES_128_GCM_SHA256` and a key exchange on P-256.
     UnsupportedAlgorithm,
     /// The broker has closed the connection, or sent something else than TLS, in reply to the first message. A plaintext
     /// port does that, and so does a load balancer without a broker behind it.
+    ///
+    /// Check that the port is that of a TLS listener. A Java broker whose key is on P-521 also closes without a reply.
     NoHandshake,
     /// The broker has asked for a client certificate, and has sent an alert when it got none.
+    ///
+    /// Add one with `client_certificate` of `tls::Settings` or `host::Tls`.
     ClientCertificateRequired,
     /// The broker has sent an alert when it got the client certificate.
+    ///
+    /// Check the certificate's dates, that the key belongs to it, and that the brokers trust its issuer.
     ClientCertificateRefused,
     /// The key of the client certificate has failed to sign.
+    ///
+    /// Check the secure element or TPM that holds the key.
     SigningFailed,
     /// The program requires that dates are checked, and has not [set the time](crate::Kafka::set_time).
+    ///
+    /// Set the time, for example from SNTP or a real-time clock.
     TimeUnknown,
     /// A handshake message of the broker does not end within its record, and `Tls` for devices cannot join records. Brokers split
     /// their certificates if these and the names of the CAs that they trust take more than 16 KB.
+    ///
+    /// Give the listener a truststore with only the CAs of its clients, since the JVM's default one is too large, or shorten its
+    /// chain. A proxy has to send TLS records of the full size.
     SplitHandshake,
     /// `Tls` for devices cannot decode the broker's handshake, which happens if that lists a key exchange group or a signature
-    /// scheme that `embedded-tls` does not know. The defaults of OpenSSL 4 have such. `docs/connecting.md` has the server's setting.
+    /// scheme that `embedded-tls` does not know, as OpenSSL 4 does by default.
+    ///
+    /// Shorten the server's lists as `docs/connecting.md` in the repository shows, or use Mbed TLS. If the server has its own
+    /// settings for these lists, change those, since they override OpenSSL's file.
     UnknownGroupOrScheme,
 }
 

@@ -121,6 +121,7 @@ impl<C: Connect> Connect for &mut C {
 ///
 /// If a name has an IPv4 and an IPv6 address, and the first fails or is silent for 3 seconds, the connector tries the other. It
 /// then keeps to the family that has worked, until an attempt fails or a connection ends before the broker has served it.
+/// Pass the connector as `&mut` to keep that choice from one [`run_until`](crate::Runner::run_until) to the next.
 ///
 /// With `embassy-net`, use `EmbassyTcp` instead. The `TcpClient` of version 0.9 cannot close connections, so brokers keep them for
 /// 10 minutes, and without its feature `proto-ipv6` it panics if a host is given as an IPv6 address.

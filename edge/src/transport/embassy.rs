@@ -27,6 +27,7 @@ const RST_TIMEOUT: Duration = Duration::from_millis(500);
 ///
 /// A connection ends with FIN. It is reset if it has unread or unacknowledged bytes, or if the broker does not close its side
 /// within 2 seconds. Dropping the connector itself sends nothing, so stop with [`run_until`](crate::Runner::run_until).
+/// The stack's task has to keep running until that call returns.
 ///
 /// Host names resolve as for [`Tcp`](crate::Tcp), beginning with IPv4 if the stack has such an address. Without the feature
 /// `proto-ipv6` of `embassy-net`, an IPv6 address fails with [`ErrorKind::Unsupported`]. By default, smoltcp keeps one address of

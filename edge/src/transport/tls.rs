@@ -1,8 +1,13 @@
 //! TLS 1.3 for devices, by `embedded-tls` and `rustls-webpki`, without an allocator.
 //!
 //! [`Tls`] wraps another connector. Its [`Settings`] name the trusted CAs, the algorithms and the client certificate.
-//! `docs/connecting.md` in the repository has the sizes, and says what to do about each [`TlsFault`](crate::TlsFault).
+//! `docs/connecting.md` in the repository has the costs and the limits. Each [`TlsFault`](crate::TlsFault) says what to do about
+//! it.
 
+// A handshake starts in `connector`. `records` checks the header of each record before `embedded-tls` reads it, and `provider`
+// gives that library random numbers, the client certificate with its `signer`, and the `verifier`, which checks the broker with
+// `algorithm` and `rsa`. `connection` and `fault` turn errors into causes. `authority` is `Tls::with_authority`, which has another
+// verifier.
 mod algorithm;
 mod authority;
 mod connection;

@@ -14,6 +14,7 @@ use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
 
 /// The longest time for which a response waits at once for the program to read records.
+/// The connection then closes, and the rest is fetched again.
 const MAX_STALL: Time = 60_000;
 /// The shortest idle time after which a NAT or a broker may have dropped a connection.
 const MIN_NAT_TIMEOUT: Time = 10_000;

@@ -66,7 +66,10 @@ impl<'o, S: Store + Send + 'static> Builder<'o, S> {
     /// [subscription](Client::subscribe) takes up to half of it for fetched records, which is also the size of the largest record that is
     /// not [long](crate::Event::Long). Each consumer has its own copy of the record that it returns, which does not count.
     ///
-    /// `docs/gateway.md` in the repository has the parts, and the least limit. Smaller [requests](Self::max_request_size) lower that.
+    /// With the defaults, code, tables and connections take about 21 MiB, and a store 6 MiB. The rest is for records, of which
+    /// waiting ones take at most 24 MiB with a store, or four requests if that is more. The least limit is about 27 MiB, or 33 MiB
+    /// with a store, and smaller [requests](Self::max_request_size) lower it. A batch that does not fit into the fetch buffer takes
+    /// up to [`Options::max_decompressed_size`] on top.
     /// The client uses at most 2 GB each for waiting and for fetched records.
     #[doc(alias("buffer.memory", "queue.buffering.max.kbytes", "queued.max.messages.kbytes"))]
     pub fn memory_limit(mut self, bytes: usize) -> Self {

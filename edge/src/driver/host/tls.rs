@@ -1,4 +1,7 @@
 //! TLS for hosts.
+//!
+//! `pem` reads certificates and keys, and `stream` is one connection. `fault` explains its errors, with what `client_auth` has
+//! recorded.
 
 mod client_auth;
 mod fault;
@@ -26,6 +29,11 @@ use std::time::Duration;
 /// or TLS fails in another way, the status has a [`TlsFault`]. The crate `log` gets the details.
 ///
 /// For other settings, such as revocation lists, convert a [`ClientConfig`] of [`host::rustls`](crate::host::rustls).
+/// One with your own certificate resolver can also renew the client certificate without a restart.
+///
+/// # Java keystores
+/// Certificates and keys have to be in PEM. `keytool -list -rfc -keystore FILE` prints the certificates of a JKS file in that form.
+/// For a key, convert the file with `keytool -importkeystore` and `-deststoretype PKCS12`, and then with `openssl pkcs12`.
 #[doc(alias = "SSL")]
 #[derive(Clone, Debug)]
 pub struct Tls(Arc<ClientConfig>);

@@ -1,4 +1,6 @@
 //! TLS with small buffers, for brokers whose certificates come directly from one CA.
+//!
+//! `security` verifies the broker, and `unguarded` is the deprecated `Tls::new`.
 
 mod security;
 mod unguarded;
@@ -37,7 +39,8 @@ impl<'b, C: Connect, R: CryptoRngCore> Tls<'b, C, R, Authority<'b>> {
     ///
     /// # Certificates
     /// The CA and the brokers need keys on the curve P-256. A host name has at most 64 bytes. It is one of the first three DNS
-    /// names of the certificate, or its common name if there are none. Dates are never checked. For anything more, use
+    /// names of the certificate, or its common name if there are none. IP addresses in the certificate do not count. The broker's
+    /// certificates have at most 4,096 bytes. Dates are never checked, and there is no client certificate. For anything more, use
     /// [`with_settings`](Self::with_settings).
     ///
     /// # Memory

@@ -14,6 +14,8 @@ use sha2::{Sha256, Sha384, Sha512};
 ///
 /// It more than doubles the stack of a handshake. The arithmetic is that of `rsa_heapless`, a fork of RustCrypto's `rsa` that
 /// has not been audited. Its version is pinned, and it only verifies: it never sees a secret.
+///
+/// All keys are computed at 4,096 bits, so shorter ones are no faster.
 pub const RSA: Algorithm = Algorithm(&[
     pkcs1::<Sha256>(alg_id::RSA_PKCS1_SHA256),
     pkcs1::<Sha384>(alg_id::RSA_PKCS1_SHA384),

@@ -10,9 +10,13 @@ use rustls_pki_types::{CertificateDer, alg_id};
 /// A broker has to own a certificate that lists its host name or IP address among the subject alternative names, and that
 /// leads to a trusted CA through the intermediates that it sends. Revocation is not checked.
 ///
+/// The common name does not count. A chain can have up to six intermediates. As in rustls, it is refused if it has a name
+/// constraint on directory names, or a critical extension that `rustls-webpki` does not know, such as certificate policies.
+///
 /// # Dates
 /// Once the program has [set the time](crate::Kafka::set_time), certificates have to be valid at that time. Before, an expired
 /// one is accepted, unless the program calls [`require_time`](Self::require_time).
+/// Dates are checked at each handshake, so a connection stays open when its certificate expires.
 pub struct Settings<'b> {
     pub(super) trust: Trust<'b>,
     pub(super) identity: Option<Identity<'b>>,
@@ -37,6 +41,8 @@ impl<'b> Settings<'b> {
     ///
     /// `algorithms` have to cover the keys of the brokers, and of each CA up to the trusted one: [`P256`](crate::tls::P256),
     /// `P384` with the feature `tls-p384`, and `RSA` with `tls-rsa`.
+    /// `openssl s_client -connect HOST:PORT` prints the types of the keys after `PKEY`. Always name `P256`: the handshake offers
+    /// ECDSA first, so a server with several certificates sends its ECDSA one.
     ///
     /// # Errors
     /// If a list is empty, or an element of `roots` is not one certificate in DER.

@@ -41,6 +41,8 @@ pub struct PrivateKey(SigningKey);
 impl PrivateKey {
     /// Decodes a key in DER, in the format of PKCS #8 or SEC 1.
     ///
+    /// `openssl pkey -in device.key -outform der -out device.key.der` converts one from PEM.
+    ///
     /// # Errors
     /// [`SettingsError::InvalidKey`] if it is in PEM, encrypted, or not on P-256.
     pub fn from_der(der: &[u8]) -> Result<Self, SettingsError> {
