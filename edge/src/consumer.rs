@@ -6,6 +6,10 @@
 //!
 //! [`Consumer`] joins them. Toward the brokers, [`requests`] chooses what to ask for, and [`fetch`] writes Fetch requests and reads
 //! their responses. Toward the program, it has [`poll`], [`commit`] and [`seeking`].
+//!
+//! A [`subscription`] is a topic with the program's [`selection`], and each [`partition`] of it has a slot in the [`table`]. [`routes`]
+//! chooses the broker to read from, and `fetch_session` leaves quiet partitions out of requests. A [`reader`] is one of the program's
+//! handles, and its [`seat`] shows whether a follower still exists. [`usage`] lets the linker drop the code for stored offsets.
 
 pub(crate) mod assignment;
 mod batch;

@@ -1,6 +1,10 @@
 //! Membership in a consumer group.
 //!
 //! This file has the member's state and its transitions. [`coordinator`] decides which request comes next.
+//!
+//! The two protocols are [`classic`], whose leader runs the [`assignor`], and [`consumer_protocol`]. [`member_id`] keeps the member's
+//! id, and [`liveness`] ends a membership that has expired. [`offsets`] commits and fetches offsets, which a [`stamp`] ties to their
+//! topic id.
 
 pub(crate) mod assignor;
 mod classic;

@@ -1,4 +1,7 @@
 //! The handle that tasks use.
+//!
+//! A handle only locks the client and delegates. This file has [`Kafka`], and [`refusal`] has its `refusal_cause`. The handles of a
+//! subscription are in [`consumer`] and [`follower`], and their common calls in [`reading`].
 
 pub(crate) mod consumer;
 pub(crate) mod follower;
@@ -54,7 +57,8 @@ impl<'d> Kafka<'d> {
     ///
     /// The client sends the record later, and retries without a limit. To know when the cluster has it, pass the ticket to
     /// [`outcome`](Self::outcome). If there is a store, it gets the record shortly after this returns. To know when a loss of power
-    /// cannot take it away any more, pass the ticket to [`stored`](Self::stored).
+    /// cannot take it away any more, pass the ticket to [`stored`](Self::stored). Records are stored in the order in which they
+    /// are accepted.
     ///
     /// # Errors
     /// - [`SendError::TooLarge`] if the record does not fit into the client's memory.

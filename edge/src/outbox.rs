@@ -9,6 +9,10 @@
 //! the sender sends it, and its result is saved ([`delivery`], [`snapshot`]). If there is no result, the leader is asked ([`recovery`]).
 //! After a restart or damage, a [`census`] counts the entries.
 //!
+//! The [`catalog`] knows the owner of each record, and the [`inventory`] has the counts. [`load_policy`] lets a short backlog pass
+//! a long one. [`eviction`] drops records from a full store, [`disposal`] handles discarded and inherited ones, and [`format1`]
+//! drains those of release 0.1.0.
+//!
 //! **Begin with [`checkpoint`]**, which has the states of a batch, and says what is saved before each step.
 //!
 //! Only the store's task assigns records, reserves them and frees slots, and only while all values are synced. So the values

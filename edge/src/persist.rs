@@ -1,6 +1,10 @@
 //! Keeps the client's state in a store, and continues after a loss of power.
 //!
-//! The [`journal`] decides what the store does next.
+//! The [`journal`] chooses the store's next [`operation`]. [`intake`] turns records into entries, and [`overflow`] decides what
+//! happens in a full store. [`state`] carries the state of the parts to values and back, within the [`budget`]. [`caching`] saves
+//! metadata as [`hints`], and [`recall`] uses them at the next start.
+//!
+//! The stored bytes are defined in [`entry`], [`value`], [`hint`] and [`varint`], and those of release 0.1.0 in [`format1`].
 
 mod budget;
 mod caching;

@@ -2,6 +2,13 @@
 //!
 //! The [`sender`] turns the queued records of each partition into Produce requests. A [`keeper`] above it accepts records, gives them
 //! their partitions, and decides what the result of a batch means. The keeper of records in memory is the [`accumulator`].
+//!
+//! A [`record`] waits as an [`entry`] in the [`buffer`], and joins the [`queue`] of its [`partition`]. [`outcomes`] and [`refusals`]
+//! remember what became of it.
+//!
+//! Some rules have a file of their own. [`admission`] limits the room of missing and forbidden topics, and [`pace`] the size of a
+//! request. [`timestamp`] handles records with their own time, and [`exposure`] estimates for how long a broker recognizes a retry.
+//! [`record_errors`], [`isolation`] and [`keyless`] find the invalid records of a rejected batch. `host` has what only a host needs.
 
 pub(crate) mod accumulator;
 pub(crate) mod admission;

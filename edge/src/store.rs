@@ -1,4 +1,8 @@
 //! The contract of a store.
+//!
+//! The stores are in `flash` and `file`, and [`ram`] stands for none. [`restore`] starts a client from its store, after [`format1`] has
+//! migrated the values of release 0.1.0, and the [`worker`] makes the calls that the journal asks for. [`pairs`] doubles the keys of a
+//! store that has only the required methods.
 
 #[cfg(feature = "std")]
 pub(crate) mod file;
@@ -29,6 +33,16 @@ use core::ops::ControlFlow;
 ///
 /// The required methods are enough. A store that overrides the others reads less, syncs less often, holds more values, and
 /// does not fill up while one record cannot be delivered. A wrapper around another store should forward all of them.
+///
+/// # A minimal store
+/// A store with only the required methods gives the same delivery guarantee, as long as it keeps what it has synced. The client calls
+/// [`save`](Self::save) twice for each batch. Such a store has these limits:
+///
+/// - A lost record is counted only if a later record or value shows that it existed.
+/// - A record that cannot be delivered keeps all later ones in the store, until the store is full.
+/// - [`Options::drop_oldest`](crate::Options::drop_oldest) drops the oldest records of all topics, not those of the longest backlog.
+/// - Up to 127 topics can have waiting records, and 256 partitions can be consumed. Up to 127 partitions send at a time, and
+///   further ones take turns.
 pub trait Store {
     /// The error of the device.
     type Error: Debug;

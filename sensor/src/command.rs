@@ -29,7 +29,7 @@ pub enum Skip {
     Corrupt,
     /// The record's value is null.
     Tombstone,
-    /// The commands up to this offset were deleted before the device confirmed them.
+    /// The commands up to this offset were deleted before the device confirmed them. Gaps from compaction are not reported.
     Deleted,
     /// The topic or the cluster was replaced. Reading starts again at the oldest command.
     Recreated,

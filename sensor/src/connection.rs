@@ -4,6 +4,8 @@
 //! the cluster was replaced. Any other wake first asks for what [`Connection::next_step`] finds missing.
 //!
 //! A connection serves one [`Party`] at a time. If both have the same leader, the Fetch for commands rides along with Produce.
+//!
+//! [`request`] writes the requests, [`response`] reads the responses, and [`reader`] does both for commands.
 
 mod reader;
 mod request;

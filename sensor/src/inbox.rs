@@ -1,6 +1,8 @@
 //! The place in the partition of the commands: what was read, what the program has taken, and what it has confirmed.
 //!
 //! A request is sent only while the buffer is empty, so all commands in it belong to the same log.
+//!
+//! [`fetch`] reads the commands from a response, and the [`queue`] keeps them in the program's buffer.
 
 mod fetch;
 mod queue;

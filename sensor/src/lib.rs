@@ -2,6 +2,17 @@
 #![no_std]
 #![deny(clippy::indexing_slicing, clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 
+// The modules from the top down. Each uses only those after it, which `tests/sensor/layers.rs` checks.
+//
+// - `commands`: the public type for commands.
+// - `modem`: the blocking loop.
+// - `sensor`: the public type, which connects, backs off and reports.
+// - `connection`: the requests and responses on one connection.
+// - `route`: the next address.
+// - `inbox`: the offset of the commands, and their buffer.
+// - `outbox`: the guarantee, with the states of the batch and the counts.
+// - `store`: the records and the state, in rings of pages.
+// - `config`, `command`, `status` and `time`: plain public types.
 mod command;
 mod commands;
 mod config;

@@ -2,6 +2,8 @@
 //!
 //! There is at most one batch, and it has the oldest waiting records. `Sensor::advance` saves its sequence numbers
 //! before it is sent. They never get other records: a batch that ends without an acknowledgement raises the epoch.
+//!
+//! [`build`] writes the batch from flash into the request, and [`search`] looks for a batch in doubt in the log.
 
 mod build;
 mod search;

@@ -1,4 +1,6 @@
 //! The public type, without I/O.
+//!
+//! [`wake`] opens and closes the connections, and waits between them.
 
 mod wake;
 
@@ -79,6 +81,10 @@ impl<'a, F: NorFlash> Sensor<'a, F> {
     /// The region needs four pages, or up to 20 if they are as small as 128 bytes. Pass `&mut flash` to keep the driver, for
     /// example to call [`erase`](crate::erase) after an error.
     ///
+    /// The flash may have words of 1 to 32 bytes, and may erase to `0xff` or to zero. Pages below 1 KiB waste room and wear out sooner.
+    /// A wake reads the start of every page and the newest pages several times, which is hundreds of KB with thousands of pages, or
+    /// with pages of 128 KiB.
+    ///
     /// # Errors
     /// - [`Cause::InvalidBootstrap`], [`Cause::InvalidTopic`] or [`Cause::BufferTooSmall`] if the settings cannot work.
     /// - [`Cause::InvalidRegion`], [`Cause::ForeignData`], [`Cause::NewerFormat`] or [`Cause::Flash`] if the store cannot
@@ -121,6 +127,8 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
     }
 
     /// Stores a record, which gets the time of sending as its timestamp. It is in flash when this returns `Ok`.
+    ///
+    /// If the broker rejects the time of sending, records go without a timestamp until none waits.
     ///
     /// # Errors
     /// - [`Cause::Full`] or [`Cause::TooLarge`] if the record was not stored.

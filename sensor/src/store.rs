@@ -1,4 +1,6 @@
 //! The store in flash: two rings with a copy of the state each, and one with the records. See `docs/spec/sensor-format.md`.
+//!
+//! [`state`] defines the saved state. A [`ring`] holds entries, [`frame`] encodes them, and [`chip`] calls the driver.
 
 mod chip;
 mod frame;

@@ -1,4 +1,6 @@
 //! Batches that have arrived, until the program has read their records.
+//!
+//! [`aborted`] keeps the aborted transactions at the end of the buffer, and `enlargement` grows the buffer of a host for one batch.
 
 mod aborted;
 #[cfg(feature = "std")]

@@ -6,6 +6,7 @@ use crate::status::cause::SelectionFault;
 /// The partitions of a topic to read, and the record to start at. [`Kafka::subscribe`](crate::Kafka::subscribe) takes it.
 ///
 /// It defaults to all partitions, from their oldest records on. A committed offset takes precedence over the start.
+/// Only the selected partitions take slots, and a store forgets the offsets of the topic's other partitions.
 ///
 /// ```
 /// use kafka_edge::{Selection, Start};
@@ -48,6 +49,10 @@ impl<'s> Selection<'s> {
     /// The consumer gets all records of that partition, so compare [their keys](crate::Received::key). If the topic grows and the
     /// key moves, the client finishes the old partition, and reads the new one from its oldest record. That needs no second slot.
     /// If the topic grows again before the device has caught up, records in the partition in between may not be read.
+    ///
+    /// Producers with old metadata still write to the old partition, so the client returns to it until it has run for six minutes
+    /// or restarted eight times. Such late records arrive out of order. If the key moves back to a partition that the client has given
+    /// up, the consumer gets its records again.
     pub const fn key(self, key: &'s [u8]) -> Self {
         Self { partitions: Partitions::OfKey(key), ..self }
     }

@@ -17,7 +17,7 @@ use kafka_codec::api::find_coordinator::{FindCoordinatorRequest, FindCoordinator
 use kafka_codec::pinned::StrBytes;
 use kafka_codec::{ErrorCode, EventKind, compose};
 
-/// The number of heartbeats that are skipped before a connection leaves another broker for one. A session lasts nine.
+/// The number of heartbeats that may be missed while the connection serves another broker. The session times out after nine.
 const SKIPPED_HEARTBEATS: Time = 2;
 
 /// The time for which other connections leave FindCoordinator to the one that has sent it.

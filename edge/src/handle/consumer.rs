@@ -41,6 +41,9 @@ impl<'d> Kafka<'d> {
     /// Each partition needs a slot in the client's [`Memory`](crate::Memory), so leave some free for partitions that are added later.
     /// If the topic turns out to have too many, the consumer gets [`Event::Error`].
     ///
+    /// Subscribe to all topics at the start. If there is no room for a new offset, the client overwrites the stored offset of a topic
+    /// that is not subscribed at that time, without a report.
+    ///
     /// Consumers of different topics are independent: one that is slow, or not polled at all, delays the others by about a second
     /// at a time, or for as long as it keeps reading one batch that is larger than the buffer.
     ///
@@ -121,6 +124,8 @@ impl Consumer<'_> {
     }
 
     /// Commits all records that the consumer has polled. Returns `Ok` once the group or the store has the offsets.
+    ///
+    /// The commit includes a [long](Event::Long) record, whether or not the program has read its rest.
     ///
     /// Each commit to a store writes to it, so commit batches of records if they are frequent. Without a network, a commit to a
     /// group waits until the session expires.

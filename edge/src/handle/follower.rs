@@ -22,7 +22,12 @@ const DROP_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// New programs should prefer [`Kafka::subscribe`].
 ///
 /// Each poll marks the record before it as processed. So a program that collects several records before it processes them needs a
-/// [`Consumer`](crate::Consumer).
+/// [`Consumer`](crate::Consumer), or it loses them in a crash.
+///
+/// [`done`](Self::done) also marks the last record as processed, and so does [`Kafka::leave`] in a group. The client
+/// commits processed records at intervals, and before it gives a partition up. A follower gets no events about partitions, and stays in
+/// its group without polls. Call `done` before it goes idle, since its last record otherwise holds a rebalance up for
+/// [`max_poll_interval`](crate::Options::max_poll_interval).
 #[doc(alias("enable.auto.commit", "auto.commit.interval.ms"))]
 pub struct Follower<'d> {
     pub(super) kafka: Kafka<'d>,
@@ -56,7 +61,12 @@ impl<'d> Kafka<'d> {
     /// If that one is dropped, the topic's next poll decides: a follower that has never polled replaces it and continues after its
     /// record, and any other one goes back to that record.
     ///
-    /// `docs/limits.md` in the repository says how many followers can share topics.
+    /// # Limits
+    /// The client tells up to 16 followers of a program apart, or 1,024 with the feature `std`. Further ones work, but must not share a
+    /// topic, since any poll of it marks their record as processed. On a core without compare-and-swap, such as a Cortex-M0, followers must
+    /// not share a topic if two clients can interrupt each other.
+    ///
+    /// Without the feature `std`, at most three followers can work on a record, besides the latest one of each topic. Further ones wait.
     #[doc(alias = "consume")]
     pub fn follow(&self, topic: &str, start: Start) -> Follower<'d> {
         Follower::new(*self, self.with(|client| client.follow(topic, start)).ok())
@@ -150,7 +160,8 @@ impl Follower<'_> {
     /// wears out. After a loss of power, the program gets the records since the last commit again.
     ///
     /// This waits while another follower of the topic works on an earlier record, and while the group refuses the commit. It also
-    /// returns if a partition was lost before its commit. The client then reports [`Cause::PartitionLost`].
+    /// returns if a partition was lost before its commit. The client then reports [`Cause::PartitionLost`]. A task with several followers
+    /// of one topic has to call this in the order of their records. With neither a group nor a store, it commits nothing and returns at once.
     ///
     /// # Cancellation
     /// The future can be dropped at any time.

@@ -32,6 +32,10 @@ macro_rules! reading_calls {
             /// It is `false` until each partition has had a Fetch response, and again after newer records, a failure, a stop of the
             /// [`Runner`](crate::Runner), or about a minute without a response. [`Steps`](crate::Steps) learns how much time has passed
             /// only in `poll`, so call that first. A member of a group is not caught up while it has no partition of the topic.
+            ///
+            /// The end of a partition is that of the broker that responds, and an in-sync replica can learn it a moment after the leader. A
+            /// response without any batch also counts as the end, since compaction can remove all of them. A broker whose read from
+            /// tiered storage times out sends such a response too.
             #[doc(alias("enable.partition.eof", "EOF"))]
             pub fn is_caught_up(&self) -> bool {
                 self.kafka.with(|client| client.is_caught_up(&self.reader))

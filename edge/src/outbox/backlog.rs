@@ -1,4 +1,6 @@
 //! The stored records of one topic.
+//!
+//! The [`table`] finds a backlog by its topic or its key.
 
 pub(crate) mod table;
 

@@ -1,4 +1,6 @@
 //! Knows the owner of each incomplete record in the store: a backlog until it has a partition, and then that partition.
+//!
+//! [`names`] finds the topics of the backlogs.
 
 mod names;
 

@@ -34,6 +34,9 @@
 //! | `Locating` | `Concluded`, `Skip`, `Cleared` | `Idle` | |
 //!
 //! [`Checkpoint::apply`] has all transitions, including the rare ones, and is the only function that marks the value as unsaved.
+//!
+//! The parts of a checkpoint are its [`progress`] in the stored records, its [`reservation`], and the [`findings`] of a recovery.
+//! [`snapshot`] is its value in the store, and [`access`] has the methods that are no transitions.
 
 mod access;
 pub(crate) mod findings;

@@ -1,6 +1,8 @@
 //! Hands new records to the store, in the order in which they were accepted.
 //!
 //! They wait in the sender's inbox until then, and leave memory as they are pushed.
+//!
+//! [`headroom`] decides which records may use the reserve of a nearly full store.
 
 mod headroom;
 

@@ -1,4 +1,4 @@
-//! The invariants of the outbox, which hold between any two calls of the client. ARCHITECTURE.md gives the reasons.
+//! The invariants of the outbox, which hold between any two calls of the client. ARCHITECTURE.md lists them with their purpose.
 
 use crate::outbox::Outbox;
 use crate::outbox::census::Census;

@@ -6,6 +6,10 @@
 //!
 //! A request of an earlier connection can still arrive after the inquiry. The retry has the same sequence numbers, so the broker
 //! drops whichever comes second, as long as it remembers the producer.
+//!
+//! Both the [`inquiry`] and the [`search`] see the partitions as [`subjects`], and write their ListOffsets requests with [`offsets`].
+//! The [`scanner`] finds the producer's batches in a log, and [`format1`] hashes them for a comparison with the records of release
+//! 0.1.0.
 
 mod format1;
 mod inquiry;

@@ -6,6 +6,7 @@ use crate::base::ids::{NodeId, TopicId, ValueKey};
 use crate::persist::hint::Hint;
 use kafka_codec::Uuid;
 
+/// The number of partitions whose leaders a store remembers. A client that uses more asks for metadata after each start.
 pub(super) const MAX_HINTS: usize = 8;
 
 /// The hints in the store.

@@ -1,6 +1,8 @@
 //! The extras of a producer on a host: it shares a heap with the consumer, keeps receipts, and has a buffer larger than the caches.
 //!
 //! All records in its buffer have numbers. `no_host.rs` stands in for this file on a device.
+//!
+//! [`receipts`] keeps the partitions and offsets of recent records, and [`runs`] keeps the records of a long queue together.
 
 pub(crate) mod receipts;
 mod runs;

@@ -4,7 +4,8 @@
 
 use kafka_codec::ErrorCode;
 
-/// The number of consecutive CORRUPT_MESSAGE errors for batches with a keyless record that are taken for damage.
+/// The number of consecutive CORRUPT_MESSAGE errors for batches with a keyless record that are taken for damage. With the
+/// default backoff, these retries take about 10 seconds. A link that damages one more batch in a row gets a valid record refused.
 const TOLERATED: u8 = 7;
 
 /// The most errors that still count for records that have yet to be sent. The topic may no longer be compacted by then, so a

@@ -1,11 +1,13 @@
 //! Keeps Produce requests as small as the link needs.
 //!
 //! A request counts only once all of it has arrived. One that takes longer than a timeout, or than the link lasts, would be sent again
-//! and again.
+//! and again. So the size follows the measured speed, and a request takes at most two turns of its connection.
 
 use crate::base::time::Time;
 
+/// The lowest limit, however slow the link is.
 const MIN_SIZE: u32 = 16 << 10;
+/// The limit until a response has shown the speed of the link.
 const FIRST_SIZE: u32 = 128 << 10;
 /// The largest size unless a program asks for requests above 1 MiB. Event Hubs closes the connection above 1,046,528 bytes.
 const USUAL_MAX_SIZE: u32 = 1_000_000;

@@ -1,4 +1,11 @@
 //! A store in a file. `docs/spec/file-format.md` specifies the formats.
+//!
+//! The [`container`] is a file of the current format. It has a [`header`], a [`journal`] and a [`table`] of segments, and [`frame`]
+//! encodes their contents. [`occupancy`] tracks the addresses of the segments, and [`cache`] keeps those that were read last. All I/O
+//! passes through the [`medium`] to the [`disk`].
+//!
+//! When a file is opened, `detect` recognizes its format, [`blank`] starts a new store, and [`migration`] replaces one that [`format1`]
+//! reads.
 
 mod blank;
 mod cache;

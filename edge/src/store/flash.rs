@@ -1,4 +1,10 @@
 //! A store in flash. docs/spec/flash-format.md specifies its format.
+//!
+//! Two chains of pages hold the data: the [`queue`] has the entries, each with a [`rank`], and [`values`] has the values, with an
+//! [`index`]. Both take their pages from the [`pool`], as [`space`] allows, and [`compaction`] merges pages with few needed entries.
+//!
+//! [`page`] and [`frame`] define the bytes, a [`cursor`] reads and appends frames, and [`chip`] calls the driver. At the start,
+//! [`survey`] reads the page headers, and [`recovery`] completes interrupted operations. [`legacy`] reads the pages of format 1.
 
 mod checksum;
 mod chip;
@@ -43,6 +49,9 @@ use embedded_storage_async::nor_flash::NorFlash;
 ///
 /// If the range holds a newer format, or only a part of a store, all calls fail and leave it untouched until
 /// [`erase`](Self::erase). A later version of the program may move the end of the range up.
+///
+/// If the program sends to several topics, the last free page is kept for topics with fewer than eight stored records, so that an alarm
+/// finds room beside a backlog. A store with fewer than eight pages of records keeps a third of that page.
 ///
 /// `N` is the size of the buffer. A record can have about `N` - 25 bytes, with its key, and must fit in a page. A later version of
 /// the program must not have a smaller `N`, as it could not read the records of this one. If the page size sets

@@ -1,4 +1,4 @@
-//! Each module uses only those below it, as the README lists them.
+//! Each module uses only those below it, in the order of `LAYERS`, which begins with the lowest.
 
 use std::fs;
 use std::path::Path;

@@ -16,7 +16,7 @@ use crate::context::Context;
 pub(in crate::consumer) const HOLD: Time = 1_000;
 
 impl Subscription {
-    /// Returns the time for which unread records are safe. It doubles with each eviction, so that a rare reader gets them too.
+    /// Returns the time for which unread records are safe. It doubles with each eviction, up to 64 s, so that a rare reader gets them too.
     fn patience(&self) -> Time {
         HOLD << self.evictions.min(6)
     }

@@ -2,6 +2,8 @@
 //!
 //! The newest segment may be *open*: the table gives it more room than its entries take so far, so that a push does not
 //! change the journal.
+//!
+//! [`recover`] creates or opens a container, [`space`] places its segments, and [`compact`] copies entries within it.
 
 mod compact;
 mod recover;

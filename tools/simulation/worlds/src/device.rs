@@ -1,4 +1,6 @@
 //! A client from one start to the next power cut.
+//!
+//! [`flash`] is its flash with the faults, and [`superloop`] drives `Steps`.
 
 pub mod flash;
 mod superloop;

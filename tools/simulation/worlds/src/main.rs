@@ -1,4 +1,11 @@
 //! Runs `kafka-edge` or `kafka-sensor` in random worlds, and checks truth, progress and cost. See `README.md`.
+//!
+//! A seed draws a [`feature`] set, a [`world`] and a [`story`]. [`run`] plays the story with `kafka-edge`, whose [`program`] runs on a
+//! [`device`], and [`sensor`] plays it with `kafka-sensor`. The client reaches the cluster, or [`site`], through the [`network`], and
+//! the [`oracle`] judges it. [`survey`] runs many seeds, `trace` prints the timeline of one, and [`digest`] has the checksums for
+//! `reference.txt`.
+//!
+//! An *obstacle* is a lasting cause that holds up work, such as a missing topic or a wrong password.
 
 #[allow(dead_code, reason = "the tests of `kafka-edge` use the rest")]
 #[path = "../../../../edge/tests/support/chip.rs"]

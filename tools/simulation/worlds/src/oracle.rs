@@ -1,4 +1,8 @@
 //! Keeps a copy of the cluster's logs, and compares the client's reports with it.
+//!
+//! For both clients, the [`ledger`] checks the records in the log, [`progress`] the deadlines, and [`cost`] the traffic. For
+//! `kafka-edge`, [`fates`] checks the reports about produced records, [`readings`] the consumed ones, and [`problems`] the status. For
+//! `kafka-sensor`, [`counts`], [`commands`] and [`causes`] check these three.
 
 pub mod causes;
 pub mod commands;

@@ -1,4 +1,6 @@
 //! Plays the story of a world with `kafka-edge`.
+//!
+//! [`incidents`] plays the faults of the flash, and [`ending`] the end that all stories share.
 
 mod ending;
 mod incidents;

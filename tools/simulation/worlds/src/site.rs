@@ -1,4 +1,6 @@
 //! The cluster of a world, and its changes.
+//!
+//! [`logs`] changes the partitions to which the device writes, and [`commands`] the one from which a sensor reads.
 
 pub mod commands;
 mod logs;

@@ -1,4 +1,6 @@
 //! The events of a seed, in their order.
+//!
+//! [`incidents`] has the episodes that aim at the store and at batches in doubt, and [`commands`] those around a sensor's commands.
 
 pub mod commands;
 pub mod incidents;

@@ -188,7 +188,7 @@ impl<'w> Meter<'w> {
     /// Returns the further requests for `retries` of stored batches that are in doubt, and that their topic refuses.
     ///
     /// If the power or the link fails before a batch is acknowledged, the client asks the leader in one round trip before it resends
-    /// the batch (docs/delivery.md#a-batch-in-doubt). The batch stays in doubt until it is acknowledged (docs/delivery.md).
+    /// the batch (docs/delivery.md#a-batch-in-doubt). The batch stays in doubt until its acknowledgement is saved.
     fn inquiries(&self, retries: f64) -> f64 {
         use Feature::*;
         let world = self.world;

@@ -214,7 +214,8 @@ impl<'w> Fates<'w> {
             }
             _ => false,
         };
-        // docs/delivery.md#other-faults: a damaged record is lost and refused, also if it was in a batch in doubt.
+        // docs/delivery.md#other-faults: a damaged record is lost. If it was in a batch in doubt, the log may have it all the same
+        // (docs/delivery.md#a-batch-in-doubt).
         let is_lost_in_doubt = cause == Some(RefusalCause::Lost)
             && !matches!(self.states[index], State::Ended(_, Outcome::Delivered));
         let kind = match outcome {
@@ -408,7 +409,7 @@ impl<'w> Fates<'w> {
 }
 
 /// Returns `true` if an outcome can be unknown: ranges have merged (docs/reference.md#capacities), a batch in doubt
-/// was dropped (docs/delivery.md#a-full-store), or damage has also hit records that are not lost (docs/delivery.md#refused-records).
+/// was dropped, or damage has also hit records that are not lost (docs/delivery.md#refused-records).
 fn may_be_unknown(ledger: &Ledger<'_>, status: &Status) -> bool {
     ledger.count(Entry::is_refusable) + status.dropped > REFUSED_RANGES
         || status.lost > LOST_RANGES

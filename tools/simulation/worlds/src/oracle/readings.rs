@@ -1,4 +1,7 @@
 //! Truth about consumed records: contents, offsets, gaps and repetitions.
+//!
+//! [`choice`] has the partitions that the program selects. [`assignment`] checks which ones a `Consumer` reads, and [`commits`] what it
+//! commits.
 
 mod assignment;
 mod choice;

@@ -201,7 +201,7 @@ impl<'d> Subscriber<'d> {
         // The program sometimes loses interest in the result, as with a timeout.
         let is_dropped = !has_begun && self.commit_chance > 0 && self.dice.percent(10);
         if result == Some(Err(Cause::PartitionLost)) {
-            // docs/consuming.md#chosen-partitions: poll again. The next partition of a key waits for this commit.
+            // docs/consuming.md#commit: poll again. The next partition of a key waits for this commit (#chosen-partitions).
             self.commit = Some(Commit { offsets: None, is_awaited: false, has_begun: false });
         } else if result.is_some() || is_dropped {
             self.commit = None;
