@@ -2,6 +2,10 @@
 //!
 //! [`constants`] names the numbers in fields such as `resource_type` and `isolation_level`.
 
+// Besides the modules of the APIs, `header` has the headers of frames, `data` the messages without an API key, and
+// `registry` the table of all messages. The records in `cluster_metadata` are not in that table, so callers pass them
+// to `inspect`.
+
 pub mod add_offsets_to_txn;
 pub mod add_partitions_to_txn;
 pub mod add_raft_voter;

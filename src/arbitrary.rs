@@ -27,6 +27,8 @@
     allow(rustdoc::broken_intra_doc_links)
 )]
 
+// `strategy` adapts the generator in this file to proptest.
+
 #[cfg(feature = "proptest")]
 mod strategy;
 

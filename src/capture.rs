@@ -24,6 +24,9 @@
 //!
 //! A struct for a request can also be [sent](crate::AsMessage), so a program can keep its settings in one.
 
+// `declare` has the macro, whose code calls `keep` and reads events through `cursor`. `values`, `text`, `array` and
+// `tags` each keep one kind of field, and `growing` adds the containers of the standard library.
+
 mod array;
 mod cursor;
 mod declare;

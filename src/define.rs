@@ -4,6 +4,8 @@
 //! The right-hand side of a field is an ordinary `const` expression of type [`Spec`], so the
 //! compiler reports a mistake as a type error at the right place.
 
+// `spec` has the properties that a field can have, and `support` the functions that the generated code calls.
+
 mod spec;
 #[doc(hidden)]
 pub mod support;

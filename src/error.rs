@@ -3,6 +3,8 @@
 //! An [`Error`] is `Copy` and takes at most 24 bytes. Instead of text, it contains the kind with its numbers,
 //! the byte offset and the field.
 
+// `text` has the texts of errors, `code` the error codes of brokers, and `remedy` what a client does after each code.
+
 mod code;
 mod remedy;
 mod text;

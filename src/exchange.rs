@@ -4,6 +4,8 @@
 //! An [`Exchange`] finds the messages in the bytes of both sides, and the request of each response. It
 //! takes a fixed amount of memory, does no I/O, and also lets messages pass that are newer than this crate.
 
+// `addresses` finds the addresses of brokers in responses.
+
 mod addresses;
 
 pub use addresses::{AddressPart, Addresses};

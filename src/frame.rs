@@ -31,6 +31,9 @@
 //! # }
 //! ```
 
+// `encode` writes frames. `incoming` reads the start of a response in chunks, and `request` that of a request.
+// `respond` and `refuse` write a server's responses.
+
 mod encode;
 mod incoming;
 #[cfg(feature = "names")]

@@ -21,6 +21,10 @@
 //! `core::fmt`, and does not allocate. Truncated or malformed bytes are printed up to the first error, which
 //! [`Subject::check`] returns.
 
+// `tree`, `layout`, `json`, `grammar` and `schema` each print one form, and `printer` prints a long log in parts.
+// `seen` pairs events with their schemas, `batch`, `log` and `payload` look into records and bytes, and `secret` finds
+// what to mask. `smallest` writes the examples. `name` and `width` help with text.
+
 mod batch;
 mod grammar;
 mod json;

@@ -1,6 +1,8 @@
 //! Tests that reading, skipping, capturing and copying a message take time in proportion to its size,
 //! whatever bytes it contains.
 
+// `inputs` generates the messages.
+
 #![allow(
     dead_code,
     unused_imports,

@@ -4,6 +4,10 @@
 //! [`Message::decode`] checks the whole message once. Arrays are decoded again while the caller iterates
 //! over them, which cannot fail. Only the module `owned` allocates.
 
+// The generated code calls `reading` and `writing` for each field, and these look it up with `fields`. `values`,
+// `array`, `option` and `tags` each read and write one kind of field. `uuid` parses ids from text, and `owned` keeps a
+// message in a vector.
+
 mod array;
 mod fields;
 mod option;

@@ -36,6 +36,8 @@
 //! Prefer `compose!` in firmware. The checks of a struct's other fields disappear only if the compiler sees that they
 //! have their defaults, which takes a struct that is built in the function that encodes it.
 
+// `compose` has the macro, and `source` the values that its fields can have.
+
 mod compose;
 mod source;
 

@@ -46,6 +46,13 @@
 //! | a compressed batch | [`RecordBatch::compress_into`], which writes a compressed copy of a batch to another buffer |
 //! | messages of magic 0 and 1 | [`LegacyBuilder`], [`LegacyMessage::compress_messages`] |
 
+// The parts:
+// - The format: `header`, `field`, `item`, `crc`, and compression in `codec`.
+// - Reading from memory: `batches`, `batch`, `iter` with its fast path `plain`, and `legacy`.
+// - Reading in chunks: `decoder`, `event`, `scanner` and `partial`.
+// - Consuming: `reader`, `aborted`, `control` and `control_value`.
+// - Producing: `builder`, `legacy_builder`, `packed`, `produce`, and the partitioner in `key`.
+
 mod aborted;
 mod batch;
 mod batches;

@@ -4,6 +4,9 @@
 //! [`structure!`](crate::structure!) build them at compile time. Nothing here reads or writes
 //! messages.
 
+// `message`, `structure` and `field` have the three levels of a schema. `kind`, `versions` and `default` are properties
+// of a field. `ids` identifies structures and fields, and `api_key` the APIs.
+
 mod api_key;
 mod default;
 mod field;

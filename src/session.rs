@@ -10,6 +10,14 @@
 //! flight. When its response arrives late, the session skips it, and each later call still gets the response to
 //! its own request.
 
+// The parts:
+// - Requests in flight: `in_flight`, `sent`, `window` and `throttle`.
+// - Versions: `negotiation` fills `ranges`, from which `choice` picks with the help of `topics`. `own` has the APIs
+//   that Kafka lacks.
+// - SASL: `login` has the exchange, and `sasl` the mechanisms.
+// - Buffers and transports: `buffered`, `buffer`, `submit`, `tasks` and `io`.
+// - Syntax: `bootstrap` and `topic_name`.
+
 pub mod bootstrap;
 mod buffer;
 mod buffered;

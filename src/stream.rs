@@ -4,6 +4,9 @@
 //! An [`Encoder`] writes a message value by value. [`transcode`] and [`Transcoder`] copy a message with
 //! changes. [`patch`] overwrites values of fixed size in place.
 
+// `decoder`, `encoder`, `transcode` and `patch` each do one of these jobs. `event` and `chunk` have the values that
+// pass between them.
+
 mod chunk;
 mod decoder;
 mod encoder;

@@ -7,6 +7,8 @@
 //! kafka_codec_fast"`. This is not a cargo feature, since any dependency could then turn it on for the
 //! whole program.
 
+// `fast` and `small` are the two variants, of which one is compiled.
+
 #[macro_use]
 #[cfg_attr(
     any(

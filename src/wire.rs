@@ -6,6 +6,10 @@
 //! error contains the size that the buffer should have. Reading and writing take time in proportion to the
 //! number of bytes, and never panic or allocate.
 
+// `reader` and `writer` are the core, and `context` and `version_set` tell them the version. `varint`, `length` and
+// `utf8` handle parts of values, `skip` passes whole ones, and `fault` finds the exact error after typed decoding has
+// failed. `copy` and `shift` move bytes.
+
 mod context;
 mod copy;
 mod fault;

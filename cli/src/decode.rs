@@ -24,6 +24,13 @@ use std::process::ExitCode;
 /// A request contains its API and version, and record batches are recognised by their checksum. For other
 /// bytes, use `--response` or `--body`. If the bytes are malformed, they are printed up to the first fault. An
 /// error message then describes the fault, and the exit code is 1.
+///
+/// A list of numbers is decimal, unless it has letters or padding such as `00`, or only hex makes its first four
+/// bytes the size of the rest. Groups of digits without offsets are read from left to right, so do not use
+/// `od -An -x`.
+///
+/// A log is printed while it is read, and only its largest decompressed batch has to fit in memory. The output ends at
+/// a length that leads to no batch, or to one of more than 128 MiB.
 #[derive(clap::Args, Debug)]
 pub(crate) struct Args {
     /// API of a response, by name or key. For a request, check that its header has this API and version

@@ -18,7 +18,8 @@ use std::process::ExitCode;
 /// "..."}]`.
 ///
 /// To make a log segment from the output of `decode --records --as json`: kafka-codec encode --records <records.json |
-/// xxd -r -p >00000000.log. The records are the same, but the bytes of compressed batches can differ.
+/// xxd -r -p >00000000.log. The records are the same, but the bytes of compressed batches can differ. Masked secrets
+/// are refused, so decode with `--show-secrets`.
 #[derive(clap::Args, Debug)]
 pub(crate) struct Args {
     /// Message (`MetadataRequest`), API (`Metadata`) or API key (`3`)

@@ -23,6 +23,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 /// groups. The summary names signs of trouble, such as records that are sent again, and requests that Kafka 4.4 does not
 /// accept.
 ///
+/// Reads VLANs and tunnels: VXLAN, Geneve, IP-in-IP, GRE, ERSPAN, MPLS, GTP-U, PPPoE and TZSP. If a tunnel exceeds the
+/// MTU, capture without a filter, since a filter by port keeps only the first fragment. A connection that is captured
+/// before and after NAT appears twice. After a PROXY header, the client has the address in that header.
+///
 /// To watch live traffic: tcpdump -U -w - port 9092 | kafka-codec pcap -
 #[derive(clap::Args, Debug)]
 pub(crate) struct Args {

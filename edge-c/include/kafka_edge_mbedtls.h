@@ -3,7 +3,8 @@
  * A transport for kafka_edge.h that adds TLS to any other, with Mbed TLS 2.28, 3.6 or 4.
  *
  * It never waits for the network, so a program sleeps as it does with the inner transport. The computations of a
- * handshake run within kafka_edge_process(). It uses the heap of Mbed TLS only while a connection exists.
+ * handshake run within kafka_edge_process(). It uses the heap of Mbed TLS only while a connection exists. With
+ * the default record size, allow about 40 KB, and 60 KB during a handshake.
  *
  * Names: The broker's certificate must be for the host in the bootstrap list or in `advertised.listeners`. From 3.5
  * on, Mbed TLS compares an IP address with the certificate's IP addresses. Older versions ignore those, so the

@@ -8,6 +8,11 @@
  *
  * If a name has several addresses, the transport tries them in turn. It also moves on to the next one after a
  * connection that has received nothing, or that the peer has ended.
+ *
+ * lwIP defines close() and send() as macros. In a file that includes its headers, call the members of a transport as
+ * `(transport.close)(context)`.
+ *
+ * The transport does not use Zephyr's TLS sockets, whose connect() can block for the whole handshake.
  */
 
 #ifndef KAFKA_EDGE_SOCKET_H

@@ -77,6 +77,9 @@ impl Store for FlashStore<Driver, BUFFER_SIZE> {
 /// A record with its key and headers can then have about 25 bytes less than the CMake variable KAFKA_EDGE_FLASH_BUFFER_SIZE, by
 /// default 1,024.
 ///
+/// A store that was written with another page or word size stays untouched, and the status has KAFKA_EDGE_ERROR_STORE_REGION. A
+/// store from Rust opens in C, and the reverse, if these sizes are those of its `NorFlash`.
+///
 /// Ownership: `flash` is copied. The client uses its context and the region until kafka_edge_close().
 /// Threads: One at a time.
 #[unsafe(no_mangle)]

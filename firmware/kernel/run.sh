@@ -4,7 +4,8 @@
 #
 #   firmware/kernel/run.sh
 #
-# For what it needs, see README.md.
+# Needs an x86_64 host, binutils, qemu-system-x86, a JDK, Maven, and nightly Rust with rust-src. `./check.sh kernel`
+# installs them.
 set -euo pipefail
 cd "$(dirname "$0")"
 cluster=$PWD/../../tools/scripts/cluster

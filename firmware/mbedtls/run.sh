@@ -4,7 +4,8 @@
 #   firmware/mbedtls/run.sh [TEST]      all tests, or those whose names contain TEST
 #   firmware/mbedtls/run.sh cortex-m    only builds the connector and Mbed TLS for thumbv7em-none-eabihf
 #
-# For what it needs, see README.md.
+# Needs clang, libclang, CMake, make, openssl, a JDK and Maven, which `./check.sh mbedtls` installs. `cortex-m` needs
+# nightly Rust with rust-src.
 set -euo pipefail
 cd "$(dirname "$0")"
 if [ "${1-}" = cortex-m ]; then

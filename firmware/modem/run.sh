@@ -4,7 +4,12 @@
 #
 #   firmware/modem/run.sh
 #
-# SEED repeats the random choices of an earlier run, though not its timing. For the tools that this needs, see README.md.
+# SEED repeats the random choices of an earlier run, though not its timing.
+# Needs CMake, arm-none-eabi-gcc with newlib, Rust's target thumbv6m-none-eabi, qemu-system-arm, openssl, a JDK and Maven.
+#
+# QEMU writes a word and erases a page in one step, so the bench tears these itself: it stops the device before the
+# operation, and changes a random part of the bits. It does not imitate bits that read differently each time, the baud
+# rate, or the timing of RTS and CTS.
 set -euo pipefail
 fail() { echo "run.sh: $*" >&2; exit 1; }
 

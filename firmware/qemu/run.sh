@@ -5,7 +5,9 @@
 #
 #   firmware/qemu/run.sh [READINGS]    1,000 by default
 #
-# MECHANISM is PLAIN by default, or SCRAM-SHA-256 or SCRAM-SHA-512. For the tools that this needs, see README.md.
+# MECHANISM is PLAIN by default, or SCRAM-SHA-256 or SCRAM-SHA-512.
+# Needs binutils, qemu-system-arm, openssl, python3, a JDK, Maven, defmt-print, and nightly Rust with rust-src.
+# `./check.sh device` installs them.
 set -euo pipefail
 cd "$(dirname "$0")"
 readings=${1:-1000}

@@ -16,6 +16,9 @@
 //! # }
 //! ```
 
+// The submodules group the records by subject: `brokers`, `controllers`, `markers`, `security`, `settings` and
+// `topics`.
+
 mod brokers;
 mod controllers;
 mod markers;

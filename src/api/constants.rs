@@ -34,6 +34,8 @@
 //! | Codecs, also those of client metrics | [`Compression`](crate::record::Compression) |
 //! | Types of control records | [`ControlType`](crate::record::ControlType) |
 
+// The submodules group the constants by subject: `cluster`, `configs`, `groups`, `partitions` and `security`.
+
 // `cargo drift` reads the constants from these files, so each is one line with a decimal number.
 mod cluster;
 mod configs;

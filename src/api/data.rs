@@ -1,5 +1,7 @@
 //! Messages without an API key, which are stored in logs or contained in other messages.
 
+// Each submodule is named after the messages that it defines.
+
 /// Entry in the index of aborted transactions of a log segment.
 pub mod aborted_txn;
 /// Records of consumer groups that brokers manage.

@@ -90,6 +90,7 @@ impl Frame<'_, RequestHeader<'_>> {
     /// # Errors
     /// - The errors of `fill`. The byte offset counts from the start of `buffer`.
     /// - The errors of [`Encoder::finish`]. If the buffer is too small, the error contains a sufficient size.
+    ///   A retry runs `fill` again, so keep side effects, such as appending to a log, outside it.
     pub fn respond_with<'b>(
         &self,
         buffer: &'b mut [u8],

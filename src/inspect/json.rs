@@ -4,6 +4,8 @@
 //! Omits fields that the version lacks, tagged fields that the bytes do not contain, and unknown tagged
 //! fields.
 
+// `records` prints the records of a field, and `part` a part of a log.
+
 mod part;
 mod records;
 

@@ -3,6 +3,9 @@
 //! The message is decoded twice: first to measure the columns, then to print them. A `+` after the size means
 //! that the part is incomplete, since the bytes end early or are malformed.
 
+// `walk` turns events into rows, `records` adds those of batches, and `out` passes them on. `guide` draws the branches,
+// `value` formats types and values, and `columns` places the columns.
+
 mod columns;
 mod guide;
 mod out;

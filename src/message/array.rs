@@ -1,5 +1,7 @@
 //! Arrays: elements to encode, or checked bytes whose elements are decoded during iteration.
 
+// `field_type` reads and writes an array, and `iter` iterates over its elements.
+
 mod field_type;
 mod iter;
 

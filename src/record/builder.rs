@@ -4,6 +4,8 @@
 //! header, which [`finish`](BatchBuilder::finish) writes. A record that does not fit leaves the batch
 //! unchanged.
 
+// `in_place` lets the caller write a value into the batch, and `rebuild` builds a batch that replaces another.
+
 mod in_place;
 mod rebuild;
 

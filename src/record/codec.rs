@@ -4,6 +4,13 @@
 //! that does not fit. Each codec has its own Cargo feature. If the feature is off,
 //! [`Compression::decompress`] and the methods of batches return [`BatchFault::Codec`].
 
+// The parts:
+// - The formats: `gzip` with `deflate`, `inflate` and `split`; `lz4` with `lz4_block`; `snappy` with `snappy_block`;
+//   and `zstd`.
+// - Shared by compressors: `repeats`, `search` and `prefix` find matches, and `code_lengths` and `bit_writer` encode
+//   them.
+// - Shared by decompressors: `bit_reader` and `copy`, and for input in chunks `unpacker` and `window`.
+
 #[cfg(any(feature = "gzip", feature = "zstd"))]
 mod bit_reader;
 #[cfg(any(feature = "gzip", feature = "zstd"))]

@@ -4,6 +4,9 @@
 //! response, and [`StreamedRecords`] those of a response that is read in chunks. Records of all formats are
 //! returned as [`Record`]s, so callers do not see how they were stored.
 
+// `transactions` remembers the aborted transactions. `streamed` reads a response in chunks, with `parts` to join a
+// record, and `unpack` for compressed batches.
+
 mod parts;
 mod streamed;
 mod transactions;

@@ -43,6 +43,9 @@
 //! After an error code of the broker, [`ErrorCode::remedy`](crate::ErrorCode::remedy) tells what to do next: send the
 //! same request again, wait, find another broker, or give up.
 
+// `connection` moves the bytes, `requests` has the methods of both types of connections, and `tcp` the sockets of the
+// standard library. `keep` copies a response into a vector, and `typed` gives the result of a future its type.
+
 #[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
 mod connection;
 #[cfg(feature = "std")]

@@ -4,6 +4,8 @@
 //! [`Plain`] sends the password in clear text. `Scram` (feature `scram`) proves that the client knows the
 //! password without sending it. [`OauthBearer`] sends a token.
 
+// PLAIN is in this file, SCRAM in `scram`, and OAUTHBEARER in `oauth`.
+
 mod oauth;
 #[cfg(feature = "scram")]
 mod scram;

@@ -5,6 +5,9 @@
 //! value of fixed size, the decoder keeps a copy of the first bytes, at most 15. An [`Event`] gets its field,
 //! level and byte range from the decoder, and therefore borrows the decoder.
 
+// `quick` reads the most frequent events, `step` all others, and `payload` the bytes of their values. `pass` skips many
+// fields at once, `tolerant` accepts tagged fields of other versions, and `same` compares decoders.
+
 mod pass;
 mod payload;
 mod quick;

@@ -5,6 +5,9 @@
 //! The encoder counts the bytes that do not fit, so that the error contains a sufficient buffer size. The
 //! message is complete only after [`Encoder::finish`].
 
+// Each public method calls a function of `step`. `value` has the values to write, `payload` writes long ones in chunks,
+// `events` copies those of a decoder, and `patch` corrects sizes and counts.
+
 mod events;
 mod patch;
 mod payload;

@@ -6,11 +6,34 @@ use crate::schema::{FieldSchema, MessageSchema};
 /// The strictness of decoding.
 ///
 /// Encoding is always strict.
+///
+/// Both modes have the limits of Kafka 4.4: 32,767 bytes in a string, 1,000,000 elements in an array, and 10,000 tagged
+/// fields in a structure. Like Java, both refuse a tagged field that exists only in other versions of the message. To
+/// read a broker that sends one, use [`Decoder::next_tolerant`](crate::Decoder::next_tolerant).
+///
+/// The mode does not affect records. Their varints may be longer than needed, but a length below -1, a varint with too
+/// many bits, and bytes left over are errors.
+///
+/// # Differences from Java
+/// - Java replaces bytes that are not UTF-8 with U+FFFD. Typed decoding refuses such a string, since a borrowed `&str`
+///   cannot be changed. Lenient events have the original bytes, and copies keep them.
+/// - Java reads unknown tagged fields with numbers of 2^31 - 1 and above, but fails to write them. This crate writes
+///   them unchanged.
+/// - If a known tagged field occurs twice, typed decoding drops the first value, as Java does. Copying events fails if
+///   that value has unknown tagged fields out of order, since it is written before the second one arrives.
+/// - The limits also apply to versions that exist only in Kafka 3.9. Its classes have no such limits, and read a
+///   negative number of tagged fields as 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Mode {
     /// Accepts only bytes that Kafka's Java classes write. An accepted message therefore encodes to the same
-    /// bytes again. Use this mode to test programs that write messages.
+    /// bytes again. Use this mode to test programs that write messages. It requires:
+    ///
+    /// - varints that are no longer than needed
+    /// - 0 or 1 for a `bool`, and 1 or 255 as the marker before a nullable structure
+    /// - strings in UTF-8
+    /// - tagged fields in ascending order, with their exact size, and without their default value
+    /// - no bytes after the end of the message
     Strict,
     /// Accepts everything that Kafka's Java classes accept. This is the default, and the right mode for
     /// everything that comes from a network, since other clients write, for example:
@@ -18,7 +41,9 @@ pub enum Mode {
     /// - varints that are longer than needed
     /// - a `bool` that is neither 0 nor 1, which means `true`
     /// - tagged fields that have their default value or are out of order
-    /// - bytes after the end of a message
+    /// - bytes after the end of a message, as librdkafka adds to Metadata requests. Typed decoding and captures skip
+    ///   them. A decoder returns them as [`Trailing`](crate::stream::EventKind::Trailing), so that a proxy can copy
+    ///   them.
     #[default]
     Lenient,
 }

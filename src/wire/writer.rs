@@ -1,5 +1,7 @@
 //! Writes values to the caller's buffer.
 
+// `deferred` writes values whose length or count is known only afterwards.
+
 mod deferred;
 
 use super::{

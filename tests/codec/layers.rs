@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-/// The modules from the lowest layer to the highest. ARCHITECTURE.md describes them.
+/// The modules from the lowest layer to the highest. The documentation of each describes it.
 const LAYERS: [&str; 18] = [
     "tuning",
     "steps",

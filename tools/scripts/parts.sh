@@ -67,7 +67,7 @@ part_publish() {
     part_semver
 }
 
-# The tests run 97 % of the core's lines.
+# The tests run 97 % of the core's lines. `cargo llvm-cov --workspace --all-features --html` shows the lines that no test runs.
 part_coverage() {
     export CARGO_TARGET_DIR+=/coverage
     # Optimization would hide lines.
@@ -359,7 +359,7 @@ part_torture() {
 part_sim() {
     cargo test --workspace --all-features --test simulator probes::
     tools/conformance/clients/test
-    # README shows it.
+    # The demo runs to its end.
     build_programs
     "$CARGO_TARGET_DIR/debug/examples/demo" | grep 'the device obeys "cool"'
 }

@@ -1,4 +1,5 @@
-/* Prints how much of its memory a client keeps for itself, and fails if that is more than README.md says. */
+/* Prints how much of its memory a client keeps for itself, and fails if that is above a ceiling. The comment of
+ * kafka_edge_init() states these ceilings, except for those of single slots. */
 #include <kafka_edge_socket.h>
 #include <stdio.h>
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-/// The modules from the lowest layer to the highest. Those of one layer do not use each other. ARCHITECTURE.md describes them.
+/// The modules from the lowest layer to the highest. Those of one layer do not use each other.
 const LAYERS: [&[&str]; 12] = [
     &["base"],
     &["status"],

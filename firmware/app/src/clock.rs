@@ -1,4 +1,7 @@
 //! The time of day, by SNTP. TLS checks certificates against it, and records get it as their timestamp.
+//!
+//! SNTP is not authenticated, so an attacker on the network can make an expired certificate pass, but not an untrusted
+//! one.
 
 use crate::settings::{TIME_PORT, TIME_SERVER};
 use core::net::SocketAddr;

@@ -1,4 +1,7 @@
 //! The task that measures. Replace its counter with your own readings.
+//!
+//! A record's timestamp is the time at which it is sent. For the time of the measurement, use `send_at`. When the store
+//! is full, the next reading waits. To keep the newest readings instead, set `Options::drop_oldest`.
 
 use crate::settings::{INTERVAL_MS, TOPIC};
 use defmt::{Display2Format, error, info};

@@ -1,4 +1,8 @@
 //! The sensor on an ESP32-C3. It has been built, but not run on hardware.
+//!
+//! It needs 4 MB of flash, and an open or WPA2 network on 2.4 GHz. The store is the partition `readings` in
+//! `partitions.csv`, which flash encryption does not cover. To discard the stored readings, run `espflash erase-parts
+//! --partition-table partitions.csv readings`.
 #![no_std]
 #![no_main]
 

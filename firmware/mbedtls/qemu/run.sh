@@ -5,7 +5,8 @@
 #
 #   firmware/mbedtls/qemu/run.sh [CONNECTIONS]    for each server, 10 by default and at least 4
 #
-# For the tools that this needs, see ../README.md.
+# Needs the same as ../run.sh, qemu-system-arm, and Rust's target thumbv7em-none-eabihf. Heap and stack are high-water
+# marks in painted memory, so they include fragmentation.
 set -euo pipefail
 cd "$(dirname "$0")"
 connections=${1:-10}

@@ -1,10 +1,22 @@
 /*
- * One TLS connection through a Quectel BG95, in buffer access mode. It has run only against an imitation: see
- * ../README.md.
+ * One TLS connection through a Quectel BG95, in buffer access mode. It has run only against an imitation.
  *
  * The driver assumes nothing about the modem's state at its start or after a failure. So the microcontroller may reset
  * at any moment while the modem keeps running. A call may exceed its timeout by about two seconds, since it finishes
  * the command that it has begun.
+ *
+ * The BG95's own manuals were not available, so the driver and the imitation follow Quectel's manuals for the BG96:
+ * - SSL AT Commands Manual 1.0: QSSLCFG, QSSLOPEN, QSSLSEND, QSSLRECV (1,500 bytes), QSSLCLOSE, +QSSLURC and the error
+ *   codes. It gives both 1,460 and 1,500 bytes as the limit of a send.
+ * - TCP/IP AT Commands Manual 1.0: QICSGP, QIACT (150 s), QIDEACT (40 s), pdpdeact, and a new context after five
+ *   failures.
+ * - AT Commands Manual 2.2: ATE, IFC, CEREG, CGREG, RDY, and the response time of 300 ms.
+ *
+ * The settings "sni" and "checkhost" are in none of these, but open-source drivers for Quectel's modems use them. If
+ * the modem rejects one, the driver does not connect.
+ *
+ * The driver also assumes that a send with a length ends only after that number of bytes, that the modem discards input
+ * during a slow command, and that received data stays readable after "closed".
  */
 
 #ifndef BG95_H

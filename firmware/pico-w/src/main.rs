@@ -1,4 +1,8 @@
 //! The sensor on a Raspberry Pi Pico W. It has been built, but not run on hardware.
+//!
+//! It needs an open, WPA2 or WPA3 network on 2.4 GHz. Without a debug probe, choose the runner `picotool` in
+//! `.cargo/config.toml`, which shows no log. Expect a TLS handshake to take several seconds, since a Cortex-M0+ has no
+//! long multiplication.
 #![no_std]
 #![no_main]
 

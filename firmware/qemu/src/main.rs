@@ -1,4 +1,6 @@
 //! The sensor on a board that QEMU emulates, and that often loses its power.
+//!
+//! For another board, start with this file, and replace the other files in `src` with the drivers of that board.
 #![no_std]
 #![no_main]
 

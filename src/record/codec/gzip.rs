@@ -1,5 +1,7 @@
 //! gzip (RFC 1952).
 
+// `header` has the header. `pieces` decompresses input that arrives in chunks, and `stream` content of any size.
+
 mod header;
 mod pieces;
 mod stream;

@@ -1,5 +1,7 @@
 //! The LZ4 frame format.
 
+// `pieces` decompresses frames that arrive in chunks.
+
 mod pieces;
 
 pub(super) use pieces::Pieces;

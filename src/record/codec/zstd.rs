@@ -1,5 +1,9 @@
 //! Zstandard (RFC 8878, KIP-110).
 
+// Decoding goes from `frame` through `block` to `literals` and `sequences`, which use `huffman`, `fse` and
+// `backward_bits`, and ends in `output`. `encoder` gets its blocks from `splitter` and `matcher`, and writes them with
+// the modules whose names end in `_encoder`. Both directions use `codes` and `distances`.
+
 mod backward_bits;
 mod block;
 mod codes;

@@ -126,7 +126,6 @@ macro_rules! requests {
             ///
             /// `request` is the result of [`compose!`](crate::compose!), or a reference to the struct of the message or to
             /// one of [`capture!`](crate::capture!). The last takes more flash, since it links the [`Encoder`].
-            /// The [crate's first example](crate) uses this method.
             ///
             /// The request is sent even if the version cannot identify its topics. A broker that lacks the version closes
             /// the connection.

@@ -4,6 +4,19 @@
 //! `cargo run --release -p kafka-codec-benches` only measures this codec. The peers are in
 //! `peers/`, a separate workspace, so that their dependencies stay out of this one. The program
 //! there adds its cases to those of this library, and also calls [`main`].
+//!
+//! The name of a case has its input, its job and its codec, as in `metadata/visit/kafka-codec`. `--help` lists the
+//! options.
+//!
+//! - `decode` only checks a message, and `visit` also sums all its fields. `encode` writes to an existing buffer.
+//! - A job that ends in `-pinned` names its version at compile time. It is compared with peers that take it as an
+//!   argument.
+//! - `walk` reads all events, `walk-visit` also sums them, and `walk-64` gets chunks of 64 bytes.
+//! - An input such as `key-2h-far-100b-x10000` is a batch: with keys, 2 headers, distant timestamps, values of 100
+//!   bytes and 10,000 records. Its `visit` includes the CRC, and `build` writes it.
+//! - For `decompress`, all codecs read the output of this one.
+//!
+//! Instructions do not show the time: `rep movsb` counts once for each byte, and valgrind has no AVX-512.
 
 #[macro_use]
 pub mod visit;

@@ -1,4 +1,15 @@
-//! Measures `kafka-edge` beside librdkafka on a real broker, and prints a table. `README.md` describes the cases.
+//! Measures `kafka-edge` beside librdkafka on a real broker, and prints a table. The script `run` starts it.
+//!
+//! `README.md` has the method, and the module `cases` the workloads. The measurements have these bounds:
+//!
+//! - A producer first delivers a record to another topic, so it starts connected and with a producer id, but without
+//!   the metadata of the measured topics. Its time ends with the last acknowledgement. Consumers and backlogs are
+//!   measured from the creation of the client.
+//! - librdkafka's consumer is given its partitions and offsets, whereas `kafka-edge` looks up both.
+//! - A producer's delay runs from when a record is due until the broker appends it, in whole milliseconds. A consumer's
+//!   delay runs from when another process sends the record.
+//! - The bytes that a process writes can be several times too high, since Linux counts a whole folio of the page cache
+//!   for each changed block. Those of the block device include its journal, but also all other processes.
 
 mod broker;
 mod cases;

@@ -5,6 +5,9 @@
 //! Each peer is used in the fastest way that its documentation shows. It decodes from `Bytes` if
 //! that avoids copies, and from a slice otherwise. It encodes the values that it has decoded from
 //! the same bytes, into a buffer that is reused.
+//!
+//! nisshi-sans-io is left out, since it reads and writes only whole frames, and its dependencies take longer to build
+//! than all others.
 
 /// Implements the sum for types that only one peer has.
 macro_rules! visit_own { ($($t:ty: |$sum:ident, $value:ident| $add:expr;)*) => {

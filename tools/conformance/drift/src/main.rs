@@ -2,6 +2,26 @@
 //!
 //! Prints each difference that is not in the list of intended ones. The exit code is 1 if there are
 //! any. With `--intended`, also prints the intended differences with their reasons.
+//!
+//! Maven downloads the jars of the release. The tool reads their schema files, and asks their classes for error codes,
+//! header versions and constants.
+//!
+//! # Adopting a release
+//! CONTRIBUTING.md has the steps for the definitions. These steps follow:
+//!
+//! 1. Add each intended difference to `intended/list.rs` with its reason, or to `RENAMED` there if only a name has
+//!    changed. An entry that no longer applies is an error. The tool sees only the definitions in `for_each_message!`,
+//!    so the fields and versions of new structs in a submodule such as `v5` are intended differences too.
+//! 2. For a new enumeration, add a type to the codec's `src/api/constants/`, its Java class to `constants/classes.rs`
+//!    here, and its fields to `tests/codec/constants.rs`. List a new constant as intended for the older releases, and a
+//!    constant that no class defines with its source.
+//! 3. Reword the descriptions that the tool reports for sharing eight words in a row with Kafka's texts.
+//! 4. If the tool stops at a new property of the schema files, find out what it means for the encoding, and add it to
+//!    `kafka.rs`.
+//! 5. Set `NEWEST` in `compare.rs` to the release's number. Add the release to the intended differences that still
+//!    apply, and to `part_drift` in `tools/scripts/parts.sh`. Update the counts in `tests/codec/definitions.rs`.
+//!
+//! A new error code makes `./check.sh semver` warn that `ErrorCode::Unknown` has moved, which is harmless.
 
 mod compare;
 mod constants;

@@ -3,6 +3,8 @@
 //!
 //! Each line has the name of a case, the bytes in hexadecimal, and their content as text, separated
 //! by tabs.
+//!
+//! `tools/conformance/oracle/compare` runs both programs.
 
 mod refusals;
 

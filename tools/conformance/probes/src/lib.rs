@@ -14,6 +14,8 @@
 //! settings of the brokers.
 //!
 //! To record the answers of a release, run `KAFKA_CODEC_RECORD=1 tools/conformance/broker answer_as_recorded`.
+//!
+//! `./check.sh sim` compares the simulator with these files, and `./check.sh broker` compares real brokers with them.
 
 mod answer;
 mod consumers;

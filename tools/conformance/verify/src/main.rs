@@ -1,4 +1,5 @@
-//! Checks that known bytes are decoded and encoded correctly, in every way that the codec has.
+//! Checks that known bytes are decoded and encoded correctly, in every way that the codec has:
+//! `kafka-codec-verify [--verdicts] FILE...`.
 //!
 //! The files have one JSON object in each line: a vector (the body of a message, optionally with its
 //! JSON), a capture (a frame without its size) or, with `--verdicts`, a changed body with the result of

@@ -1,6 +1,6 @@
-//! Runs the signature vectors of Project Wycheproof through the verifiers of TLS on devices.
+//! Runs the signature vectors of Project Wycheproof through the verifiers of TLS on devices: `./check.sh wycheproof`.
 //!
-//! A signature has to pass if it is valid and docs/connecting.md lists its key length and parameters. Every other one has to fail,
+//! A signature has to pass if it is valid, and devices support its key length and parameters. Every other one has to fail,
 //! including those that Wycheproof merely calls acceptable.
 
 use kafka_edge::tls::{P256, P384, RSA};
