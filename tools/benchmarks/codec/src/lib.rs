@@ -45,7 +45,7 @@ Measures the cases whose name, such as metadata/visit/kafka-codec, contains one 
   --instructions   instructions only, which takes a second
   --shapes=TEXT    records in those of all 216 shapes whose names contain TEXT, instead of 14 shapes
   --growth         messages of 1 KB to 10 MB: cost for each byte
-  --markdown       the table against the best peer, for the README
+  --markdown       the table against the best peer, for the manual
   --check          fail where this codec takes more than its budget, or allocates
   --write-budgets  make what is measured the budgets
 ";
