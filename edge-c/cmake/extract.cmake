@@ -6,8 +6,10 @@ execute_process(COMMAND "${AR}" t "${ARCHIVE}" OUTPUT_VARIABLE members COMMAND_E
 string(REGEX MATCH "kafka_(edge|sensor)_c[^\r\n]*\\.o" object "${members}")
 execute_process(COMMAND "${AR}" x "${ARCHIVE}" "${object}" COMMAND_ERROR_IS_FATAL ANY)
 if(OBJCOPY)
-    # Nothing unwinds, and Zephyr's linker script for RISC-V has no place for this section.
-    execute_process(COMMAND "${OBJCOPY}" --remove-section=.eh_frame "${object}" COMMAND_ERROR_IS_FATAL ANY)
+    # Nothing unwinds, and Zephyr's linker script for RISC-V has no place for .eh_frame. GCC's objects for firmware lack
+    # .note.GNU-stack, and its linker warns of an executable stack if only some objects have that.
+    execute_process(COMMAND "${OBJCOPY}" --remove-section=.eh_frame --remove-section=.note.GNU-stack "${object}"
+        COMMAND_ERROR_IS_FATAL ANY)
 endif()
 file(REMOVE "${COPY}")
 execute_process(COMMAND "${AR}" rcs "${COPY}" "${object}" COMMAND_ERROR_IS_FATAL ANY)
