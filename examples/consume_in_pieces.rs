@@ -20,7 +20,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let offset = options.first().map_or(Ok(0), |text| text.parse())?;
     let mut left = options.get(1).map_or(Ok(1), |text| text.parse())?;
 
-    // This uses larger buffers. The example `capture` finds the leader with small ones.
+    // This uses larger buffers. docs/codec.md finds the leader with small ones.
     let (leader, topic_id) = leader::find(broker, topic)?;
 
     let (mut for_connection, mut for_record) = ([0; 512], [0; 512]);

@@ -35,6 +35,9 @@ int main(int argc, char **argv) {
     }
     kafka_sensor_status status;
     kafka_sensor_get_status(sensor, &status);
+    if (result == KAFKA_SENSOR_ERROR_BROKER) {
+        fprintf(stderr, "`kafka-codec errors %d` explains it\n", status.detail);
+    }
     printf("%lu delivered, %lu waiting\n", (unsigned long)status.delivered, (unsigned long)status.waiting);
     return result < 0; /* The power may go, also after an error. */
 }

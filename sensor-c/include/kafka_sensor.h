@@ -345,7 +345,7 @@ typedef struct kafka_sensor_flash {
      */
     void *context;
     /**
-     * The size of the region: four or more times KAFKA_SENSOR_FLASH_PAGE_SIZE, or up to 20 times if that is as small as 128.
+     * The size of the region: at least four times KAFKA_SENSOR_FLASH_PAGE_SIZE. Pages below 1,024 need more, such as 20 of 128.
      */
     uint32_t size;
     /**
@@ -586,7 +586,7 @@ int kafka_sensor_send_at(struct kafka_sensor *sensor,
  * KAFKA_SENSOR_OK means that no record waits. The status shows whether some were refused or lost. An error is the reason why records
  * still wait after `timeout_ms`. They stay in flash for the next call.
  *
- * Choose a timeout of ten round trips or more. Retries back off within a call, from 128 ms to about 35 s, but each call tries at
+ * Choose a timeout of ten round trips or more. Retries back off within a call, from 128 ms to at most 41 s, but each call tries at
  * once. So pause between calls that fail.
  *
  * Ownership: `modem` is borrowed.

@@ -24,7 +24,7 @@ const WORD_SIZE: usize = setting(option_env!("KAFKA_SENSOR_FLASH_WORD_SIZE"), 8)
 pub struct Flash {
     /// Passed to each callback. It may be NULL.
     pub context: *mut c_void,
-    /// The size of the region: four or more times KAFKA_SENSOR_FLASH_PAGE_SIZE, or up to 20 times if that is as small as 128.
+    /// The size of the region: at least four times KAFKA_SENSOR_FLASH_PAGE_SIZE. Pages below 1,024 need more, such as 20 of 128.
     pub size: u32,
     /// The smallest size that the chip can erase.
     pub page_size: u32,

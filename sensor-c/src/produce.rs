@@ -45,7 +45,7 @@ pub unsafe extern "C" fn kafka_sensor_send_at(
 /// KAFKA_SENSOR_OK means that no record waits. The status shows whether some were refused or lost. An error is the reason why records
 /// still wait after `timeout_ms`. They stay in flash for the next call.
 ///
-/// Choose a timeout of ten round trips or more. Retries back off within a call, from 128 ms to about 35 s, but each call tries at
+/// Choose a timeout of ten round trips or more. Retries back off within a call, from 128 ms to at most 41 s, but each call tries at
 /// once. So pause between calls that fail.
 ///
 /// Ownership: `modem` is borrowed.

@@ -44,7 +44,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
     /// Choose a timeout of ten round trips or more. A usual wake needs two, with connecting. After a fault, a wake of less than
     /// six, besides those of TLS and SASL, may make no progress.
     ///
-    /// Retries back off within a call, from 128 ms to about 35 s, but each call tries at once. So pause between calls that fail.
+    /// Retries back off within a call, from 128 ms to at most 41 s, but each call tries at once. So pause between calls that fail.
     ///
     /// `Ok` means that no record waits. The [`status`](Self::status) shows whether some were refused or lost.
     ///
