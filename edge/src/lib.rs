@@ -81,7 +81,7 @@ mod consuming {}
 mod reference {}
 
 /// Compiles the example of the guide for devices.
-#[cfg(all(doctest, feature = "embassy-net", feature = "flash"))]
+#[cfg(all(doctest, feature = "defmt", feature = "embassy-net", feature = "flash"))]
 #[doc = include_str!("../../docs/device.md")]
 mod device {}
 
