@@ -1,14 +1,19 @@
 //! Both directions of a connection between a client and a broker, for programs that stand in between, such as
 //! proxies, or that watch the traffic.
 //!
-//! An [`Exchange`] finds the messages in the bytes of both sides, and the request of each response. It
+//! A [`Gateway`] is a whole proxy for one connection, in a few KB of RAM. It passes frames of any size, replaces the addresses
+//! of brokers, and can filter topics.
+//!
+//! An [`Exchange`] only finds the messages in the bytes of both sides, and the request of each response. It
 //! takes a fixed amount of memory, does no I/O, and also lets messages pass that are newer than this crate.
 
-// `addresses` finds the addresses of brokers in responses.
+// `addresses` finds the addresses of brokers in responses, and `gateway` replaces them in frames of any size.
 
 mod addresses;
+mod gateway;
 
 pub use addresses::{AddressPart, Addresses};
+pub use gateway::{Gateway, Pipe, Stop, StopReason};
 
 use crate::error::{Error, ErrorKind, Result, SessionFault};
 use crate::frame::{

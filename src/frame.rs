@@ -60,12 +60,12 @@ use core::ops::Range;
 pub const SIZE: Range<usize> = 0..4;
 
 /// The byte ranges of the fields at the start of every request header.
-mod fixed {
+pub(crate) mod fixed {
     use core::ops::Range;
 
     pub(super) const API_KEY: Range<usize> = 0..2;
-    pub(super) const API_VERSION: Range<usize> = API_KEY.end..API_KEY.end + 2;
-    pub(super) const CORRELATION_ID: Range<usize> = API_VERSION.end..API_VERSION.end + 4;
+    pub(crate) const API_VERSION: Range<usize> = API_KEY.end..API_KEY.end + 2;
+    pub(crate) const CORRELATION_ID: Range<usize> = API_VERSION.end..API_VERSION.end + 4;
 }
 
 /// Takes the next frame of at most `max` bytes from the start of `input`, and returns it without its size.

@@ -21,4 +21,5 @@ pub use encoder::{Encoder, Value, ValueType};
 pub(crate) use event::error_in;
 pub use event::{Event, EventKind};
 pub use patch::patch;
+pub(crate) use patch::place_for;
 pub use transcode::{Edit, Transcoder, transcode};

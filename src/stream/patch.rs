@@ -62,7 +62,7 @@ pub fn patch<'v>(
 
 /// Returns the range of bytes that `value` has to overwrite, or an error if it cannot replace the value of
 /// the event.
-fn place_for(value: &Value<'_>, event: &Event<'_, '_>) -> Result<Range<usize>> {
+pub(crate) fn place_for(value: &Value<'_>, event: &Event<'_, '_>) -> Result<Range<usize>> {
     let size = usize::from(value.kind().size());
     // The span of a tagged field begins with its tag and size.
     let end = event.span().end;

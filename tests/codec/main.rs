@@ -16,6 +16,7 @@ mod encoder;
 mod events;
 mod exchange;
 mod frame;
+mod gateway;
 mod inspect;
 mod io;
 mod layers;

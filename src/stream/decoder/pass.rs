@@ -3,7 +3,7 @@
 
 use super::{Decoder, IN_TAGS, NO_SKIP, Step, UNDER_TAG};
 use crate::error::{Error, ErrorKind};
-use crate::schema::FieldSchema;
+use crate::schema::{FieldId, FieldSchema};
 use crate::steps;
 use crate::stream::EventKind;
 use crate::wire::Reader;
@@ -150,6 +150,12 @@ impl Decoder {
     pub(crate) fn refuse(&mut self, kind: ErrorKind, offset: u32) -> Error {
         self.fail(kind, self.offset().wrapping_sub(offset));
         self.failure()
+    }
+
+    /// Starts a new decoder after the field `last` of the message, whose first `len` bytes the caller has read itself.
+    pub(crate) fn start_after(&mut self, last: FieldId, len: usize) {
+        (self.at.index, self.step) = (last.index(), Step::Field);
+        self.left = self.left.saturating_sub(len as u32);
     }
 
     /// Returns `true` if the whole message has been read. A message without fields and bytes is complete

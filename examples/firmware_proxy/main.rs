@@ -1,0 +1,88 @@
+//! A gateway for firmware, which runs on a computer here. Clients need to reach only the gateway, which has a port for each
+//! broker:
+//!
+//!     cargo run --release --example firmware_proxy --features std,registry -- localhost:9092 --topics plant.
+//!
+//! Then connect clients to `127.0.0.1:19000`. They can use only the topics whose names begin with `plant.`.
+//!
+//! Copy `proxy.rs` to your firmware, and implement its trait `Network` for your TCP stack, as `computer.rs` does.
+
+mod computer;
+pub mod proxy;
+
+use computer::Computer;
+use kafka_codec::exchange::Gateway;
+use kafka_codec::schema::ApiSchema;
+use kafka_codec::{ApiKey, api};
+use proxy::{Brokers, Slot};
+use std::process::ExitCode;
+
+const USAGE: &str = "\
+usage: firmware_proxy HOST:PORT [OPTION]...
+
+  HOST:PORT         the address of one broker
+  --host HOST       the address at which clients find the gateway, 127.0.0.1 by default
+  --port PORT       the port that leads to that broker, 19000 by default. All brokers get the ports after it
+  --topics PREFIX   allows only the topics whose names begin with PREFIX
+  --apis basic      passes only the 17 APIs of producers, consumer groups and SASL";
+
+/// The most ports, and the most connections. A client opens up to two connections to each broker.
+const PORTS: usize = 256;
+const CONNECTIONS: usize = 500;
+
+struct Settings {
+    broker: (String, u16),
+    host: String,
+    port: u16,
+    prefix: Option<String>,
+    find: fn(ApiKey) -> Option<ApiSchema>,
+}
+
+fn main() -> ExitCode {
+    let Some(Settings { broker, host, port, prefix, find }) = settings() else {
+        eprintln!("{USAGE}");
+        return ExitCode::FAILURE;
+    };
+    let allows = |topic: &str| prefix.as_ref().is_some_and(|prefix| topic.starts_with(prefix));
+    let mut buffers = vec![[0; 4096]; CONNECTIONS];
+    let gateways = buffers.iter_mut().map(|buffer| match prefix {
+        Some(_) => Gateway::new(find, &host, buffer).only_topics(&allows),
+        None => Gateway::new(find, &host, buffer),
+    });
+    let mut slots: Vec<_> = gateways.map(Slot::new).collect();
+
+    let mut network = Computer::new(&host);
+    let Some(mut brokers) = Brokers::<PORTS>::new(&mut network, port, &broker.0, broker.1) else {
+        eprintln!("cannot lead port {port} to {}", broker.0);
+        return ExitCode::FAILURE;
+    };
+    println!("clients can connect to {host}:{port}");
+    loop {
+        let is_busy = proxy::poll(&mut network, &mut brokers, &mut slots);
+        network.end_round(!is_busy);
+    }
+}
+
+/// Returns the settings from the arguments, or `None` if one of them is wrong.
+fn settings() -> Option<Settings> {
+    let mut arguments = std::env::args().skip(1);
+    let address = arguments.next()?;
+    let (host, port) = address.rsplit_once(':')?;
+    let mut settings = Settings {
+        broker: (host.trim_matches(['[', ']']).into(), port.parse().ok()?),
+        host: "127.0.0.1".into(),
+        port: 19_000,
+        prefix: None,
+        find: api::find_api,
+    };
+    while let Some(name) = arguments.next() {
+        match (name.as_str(), arguments.next()?) {
+            ("--host", host) => settings.host = host,
+            ("--port", port) => settings.port = port.parse().ok().filter(|port| *port != 0)?,
+            ("--topics", prefix) => settings.prefix = Some(prefix),
+            ("--apis", apis) if apis == "basic" => settings.find = proxy::find_basic_api,
+            _ => return None,
+        }
+    }
+    Some(settings)
+}

@@ -1,0 +1,311 @@
+//! A [`Gateway`] passes frames of any size between a client and a broker, through one small buffer.
+
+// This file begins each frame, and pairs responses with requests. `pipe` is the buffer of one direction, and `transit`
+// takes a frame through it. For each event, `editor` applies the `change` that `redirect` or `filter` decides on, and
+// `outgoing` keeps the size of the frame true. `policy` has what the program has chosen, and `stop` the errors.
+
+mod change;
+mod editor;
+mod filter;
+mod outgoing;
+mod pipe;
+mod policy;
+mod redirect;
+mod stop;
+mod transit;
+
+pub use pipe::Pipe;
+pub use stop::{Stop, StopReason};
+
+use crate::error::ErrorCode;
+use crate::frame::fixed::{API_VERSION, CORRELATION_ID};
+use crate::frame::{RequestIds, SIZE, answered_version, check_size};
+use crate::schema::{ApiKey, ApiSchema, Role};
+use crate::stream::{Event, Value};
+use heapless::Deque;
+use pipe::Room;
+use policy::{Policy, Program};
+use transit::Transit;
+
+/// Passes both directions of one connection between a client and a broker, and replaces the addresses of brokers with its
+/// own. Frames can have any size. The gateway does no I/O, and works in one buffer, for which 4,096 bytes are enough.
+///
+/// The program copies bytes between its sockets and the two [`Pipe`]s, and calls [`advance`](Self::advance) after each
+/// read or write. It must never wait for one socket only, since either peer may have to write before it reads again.
+/// `docs/proxies.md` in the repository has the loops for blocking and async sockets.
+///
+/// ```
+/// use kafka_codec::api::find_coordinator::{FindCoordinatorRequest, FindCoordinatorResponse};
+/// use kafka_codec::exchange::Gateway;
+/// use kafka_codec::{ApiKey, Message, Request};
+///
+/// # fn main() -> Result<(), Box<dyn std::error::Error>> {
+/// # let request = b"\0\0\0\x0d\0\x0a\0\0\0\0\0\x07\xff\xff\0\x01g";
+/// # let response = b"\0\0\0\x11\0\0\0\x07\0\0\0\0\0\x01\0\x01b\0\0\x23\x84";
+/// let find_api = |key| (key == ApiKey::FIND_COORDINATOR).then_some(FindCoordinatorRequest::API);
+/// let port_of = |broker: i32, _host: &str, _port: i32| u16::try_from(broker).ok()?.checked_add(19_000);
+/// let mut buffer = [0; 4096];
+/// let mut gateway: Gateway = Gateway::new(find_api, "gateway.local", &mut buffer);
+///
+/// gateway.requests.space()[..request.len()].copy_from_slice(request);
+/// gateway.requests.received(request.len());
+/// gateway.advance(port_of, |_| Ok(None))?;
+/// assert_eq!(gateway.requests.output(), request);
+/// gateway.requests.sent(request.len());
+///
+/// gateway.responses.space()[..response.len()].copy_from_slice(response);
+/// gateway.responses.received(response.len());
+/// gateway.advance(port_of, |_| Ok(None))?;
+/// let coordinator = FindCoordinatorResponse::decode(0, &gateway.responses.output()[8..])?;
+/// assert_eq!((coordinator.host, coordinator.port), ("gateway.local", 19_001));
+/// # Ok(())
+/// # }
+/// ```
+///
+/// At most `N` requests are in flight. Further ones wait in the client's socket.
+///
+/// # What changes
+/// - Each address that [`Addresses`](super::Addresses) finds is replaced or removed. Those in Metadata, FindCoordinator and
+///   DescribeCluster are replaced. Those of new leaders (KIP-951) are removed, so clients look them up in the metadata.
+///   Configs, DescribeQuorum and the texts of errors can still reveal addresses.
+/// - ApiVersions responses are lowered to the versions that pass. An API that does not pass gets the maximum version -1.
+/// - If a response is too large to wait in the buffer, its size leaves before all changes are known. It is then padded with
+///   an unknown tagged field or, in versions without tagged fields, with zeros after its end. Sarama rejects these zeros.
+///
+/// # What stops it
+/// The gateway writes no responses of its own. If a frame cannot pass, `advance` returns a [`Stop`], and the program closes
+/// both connections. The peer may have received the start of that frame, but never its last byte, so a broker does not
+/// carry out a refused request.
+///
+/// Version 0 of SaslHandshake never passes, since the frames after it have no header.
+#[doc(alias = "proxy")]
+pub struct Gateway<'b, const N: usize = 8> {
+    /// The bytes from the client to the broker.
+    pub requests: Pipe<'b>,
+    /// The bytes from the broker to the client.
+    pub responses: Pipe<'b>,
+    /// The frames that are passing.
+    request: Option<Transit>,
+    response: Option<Transit>,
+    // Not an `Exchange`, which needs a whole header in the buffer, and overlooks a response that is missing.
+    in_flight: Deque<RequestIds, N>,
+    policy: Policy<'b>,
+    stop: Option<Stop>,
+}
+
+/// The ids in a [`Stop`] that belongs to no request.
+const NO_REQUEST: RequestIds =
+    RequestIds { api_key: ApiKey::NONE, api_version: -1, correlation_id: 0 };
+
+/// The number of bytes after its size that tell the schema of a request: its API key, version and correlation id.
+const REQUEST_START: usize = CORRELATION_ID.end;
+/// The same for a response: its correlation id, and the error code that tells the version of an ApiVersions response.
+const RESPONSE_START: usize = size_of::<i32>() + size_of::<i16>();
+
+impl<'b, const N: usize> Gateway<'b, N> {
+    /// Returns the gateway for a new connection. Clients find all brokers at `host`, each on its own port.
+    ///
+    /// Only the APIs that `find` returns can pass, and only their schemas are linked. `api::find_api`, with the feature
+    /// `registry`, returns all. Addresses are found only in this crate's definitions, and not in a program's own.
+    ///
+    /// A quarter of `buffer` is for requests, and the rest for responses. With 1,024 bytes, any valid host or name of a topic
+    /// fits. A larger buffer takes fewer reads and writes, and passes more brokers without padding.
+    pub fn new(find: fn(ApiKey) -> Option<ApiSchema>, host: &'b str, buffer: &'b mut [u8]) -> Self {
+        const { assert!(N > 0, "a gateway needs room for one request in flight") };
+        let quarter = buffer.len() / 4;
+        let (requests, responses) = buffer.split_at_mut_checked(quarter).unwrap_or_default();
+        Self {
+            requests: Pipe::new(requests, 0),
+            // Only responses can grow.
+            responses: Pipe::new(responses, (quarter / 2).max(editor::max_growth(host))),
+            request: None,
+            response: None,
+            in_flight: Deque::new(),
+            policy: Policy { find, host, allows: None },
+            stop: None,
+        }
+    }
+
+    /// Adds a filter, with which clients can use only the topics for whose names `allows` returns `true`.
+    ///
+    /// **It protects the records of other topics.** Clients cannot write or read them, look up or commit their offsets, or
+    /// create, delete or configure those topics.
+    ///
+    /// - A request that names a forbidden topic stops the gateway, even if it also names allowed ones. So does a Fetch response
+    ///   with one, since a fetch session can contain topics that the request does not name.
+    /// - Metadata requests are the exception, from version 4 on. They pass with automatic creation turned off for all their
+    ///   topics. In the response, a forbidden topic has the error `TopicAuthorizationFailed`, which clients report. Its
+    ///   partitions are removed, unless that would add zeros after the end of the message.
+    /// - What the filter cannot check does not pass: other APIs and versions than those below, unknown tagged fields in
+    ///   requests, and names that are not UTF-8. So it hides configs, ACLs, share groups, and all that Kafka adds later.
+    ///
+    /// | Passes | APIs, with their newest version |
+    /// |---|---|
+    /// | With allowed topics | Produce 12, Fetch 12, ListOffsets 11, Metadata 13, OffsetCommit 9, OffsetFetch 9, OffsetForLeaderEpoch 4, AddPartitionsToTxn 3, TxnOffsetCommit 5, CreateTopics 7, DeleteTopics 5 |
+    /// | With any subscription or assignment | JoinGroup 9, SyncGroup 5, ConsumerGroupHeartbeat 1 |
+    /// | Always | ApiVersions 5, SaslHandshake 1, SaslAuthenticate 2, FindCoordinator 6, Heartbeat 4, LeaveGroup 5, InitProducerId 5, AddOffsetsToTxn 4, EndTxn 5, DescribeCluster 2 |
+    ///
+    /// **It does not protect the rest.** Clients can list the names and ids of all topics, and read all offsets that a group
+    /// has committed. They can join any group, and use any transactional id, so they can disturb the consumers of a forbidden
+    /// topic, and end the transactions of its producers. They can create allowed topics with any settings, and delete them,
+    /// unless `find` leaves those APIs out. Use the broker's ACLs against these.
+    #[must_use]
+    pub fn only_topics(mut self, allows: &'b (dyn Fn(&str) -> bool + Sync)) -> Self {
+        self.policy.allows = Some(allows);
+        self
+    }
+
+    /// Turns the input of both pipes into output, and frees the space of output that has been sent. Call this after each
+    /// [`received`](Pipe::received) and [`sent`](Pipe::sent), before waiting for the sockets again.
+    ///
+    /// `route` gets the id, host and port of each broker whose address is replaced. It returns the port on which the program
+    /// accepts clients for that broker. A broker's address can change, so keep the latest.
+    ///
+    /// `inspect` gets each event of the body of each request and response, as the peer has sent it. It returns `Ok(None)` to
+    /// keep the value, `Ok(Some(..))` to overwrite a number, `bool` or UUID, or an error to refuse the frame. Strings, bytes
+    /// and records can come in chunks. The gateway's own changes overrule those of `inspect`.
+    ///
+    /// # Errors
+    /// The cause for which the program has to close both connections. Each later call returns it again.
+    pub fn advance(
+        &mut self,
+        mut route: impl FnMut(i32, &str, i32) -> Option<u16>,
+        mut inspect: impl FnMut(&Event<'_, '_>) -> Result<Option<Value<'static>>, ErrorCode>,
+    ) -> Result<(), Stop> {
+        self.advance_with(&mut Program { route: &mut route, inspect: &mut inspect })
+    }
+
+    /// Forgets the connection, and keeps the buffer and the settings for the next one.
+    pub fn reset(&mut self) {
+        self.requests.reset();
+        self.responses.reset();
+        self.in_flight.clear();
+        (self.request, self.response, self.stop) = (None, None, None);
+    }
+
+    fn advance_with(&mut self, program: &mut Program<'_>) -> Result<(), Stop> {
+        if self.stop.is_none() {
+            // Responses come first, since they let waiting requests pass.
+            self.stop =
+                self.pass_responses(program).and_then(|()| self.pass_requests(program)).err();
+        }
+        self.stop.map_or(Ok(()), Err)
+    }
+
+    fn pass_requests(&mut self, program: &mut Program<'_>) -> Result<(), Stop> {
+        check_lengths(&self.requests, Role::Request)?;
+        loop {
+            if let Some(transit) = &mut self.request {
+                let is_done = transit.pass(&mut self.requests, &self.policy, program);
+                if !is_done.map_err(stop(transit.ids, Role::Request))? {
+                    return Ok(());
+                }
+                if transit.is_answered() {
+                    // The request has begun only because there was room.
+                    _ = self.in_flight.push_back(transit.ids);
+                }
+                self.request = None;
+            }
+            let pipe = &mut self.requests;
+            // The program reads nothing while a request waits, so that the end of the stream cannot overtake it.
+            pipe.is_paused = self.in_flight.is_full() && !pipe.input().is_empty();
+            if pipe.is_paused {
+                return Ok(());
+            }
+            match next_frame(pipe, REQUEST_START).map_err(stop(NO_REQUEST, Role::Request))? {
+                Some(size) => self.begin_request(size)?,
+                None => return Ok(()),
+            }
+        }
+    }
+
+    fn pass_responses(&mut self, program: &mut Program<'_>) -> Result<(), Stop> {
+        check_lengths(&self.responses, Role::Response)?;
+        loop {
+            if let Some(transit) = &mut self.response {
+                let is_done = transit.pass(&mut self.responses, &self.policy, program);
+                if !is_done.map_err(stop(transit.ids, Role::Response))? {
+                    return Ok(());
+                }
+                self.response = None;
+            }
+            let stop = stop(self.in_flight.front().copied().unwrap_or(NO_REQUEST), Role::Response);
+            match next_frame(&mut self.responses, RESPONSE_START).map_err(stop)? {
+                Some(size) => self.begin_response(size).map_err(stop)?,
+                None => return Ok(()),
+            }
+        }
+    }
+
+    /// Begins the request of `size` bytes at the start of the input.
+    fn begin_request(&mut self, size: usize) -> Result<(), Stop> {
+        let pipe = &mut self.requests;
+        let ids = RequestIds::of(frame_start(pipe, size)).map_err(StopReason::Malformed);
+        let ids = ids.map_err(stop(NO_REQUEST, Role::Request))?;
+        let stop = stop(ids, Role::Request);
+        let (api, newest) =
+            self.policy.api(ids.api_key).ok_or(StopReason::UnsupportedApi).map_err(stop)?;
+        let mut version = ids.api_version;
+        if ids.api_key == ApiKey::API_VERSIONS && version > newest {
+            // The broker might know this version, and respond in it. It cannot know the highest one, so it tells the client to
+            // ask again (KIP-511). Version 0 has no fields, so the body passes as trailing bytes.
+            if let Some([.., high, low]) =
+                pipe.input_mut().first_chunk_mut::<{ SIZE.end + API_VERSION.end }>()
+            {
+                [*high, *low] = i16::MAX.to_be_bytes();
+            }
+            version = 0;
+        } else if version > newest || (ids.api_key, version) == (ApiKey::SASL_HANDSHAKE, 0) {
+            return Err(stop(StopReason::UnsupportedVersion));
+        }
+        Transit::begin(&mut self.request, pipe, size, ids, (api.request, version)).map_err(stop)
+    }
+
+    /// Begins the frame of `size` bytes at the start of the input, which has to be the response to the oldest request.
+    fn begin_response(&mut self, size: usize) -> Result<(), StopReason> {
+        let pipe = &mut self.responses;
+        let (ids, (_, body)) =
+            (self.in_flight.pop_front().zip(frame_start(pipe, size).split_first_chunk()))
+                .filter(|(ids, (id, _))| i32::from_be_bytes(**id) == ids.correlation_id)
+                .ok_or(StopReason::UnexpectedResponse)?;
+        let version = answered_version(ids.api_key, ids.api_version, body);
+        let api = (self.policy.find)(ids.api_key).ok_or(StopReason::UnsupportedApi)?;
+        Transit::begin(&mut self.response, pipe, size, ids, (api.response, version))
+    }
+}
+
+/// Returns the size of the next frame if its first `len` bytes have arrived, or all of a shorter one.
+fn next_frame(pipe: &mut Pipe<'_>, len: usize) -> Result<Option<usize>, StopReason> {
+    if let Some((size, start)) = pipe.input().split_first_chunk() {
+        // As a size, the start of a TLS alert or handshake would be about 360 MB, for which both peers would wait.
+        if let [0x15 | 0x16, 3, 0..=4, _] = size {
+            return Err(StopReason::Tls);
+        }
+        let size = check_size(*size, i32::MAX as u32).map_err(StopReason::Malformed)? as usize;
+        if start.len() >= len.min(size) {
+            return Ok(Some(size));
+        }
+    }
+    loop {
+        match pipe.make_room() {
+            Room::Made => {}
+            Room::Wait => return Ok(None),
+            Room::Full => return Err(StopReason::BufferTooSmall),
+        }
+    }
+}
+
+/// Returns the bytes that have arrived of the frame at the start of the pipe's input, without its size.
+fn frame_start<'p>(pipe: &'p Pipe<'_>, size: usize) -> &'p [u8] {
+    let start = pipe.input().get(SIZE.end..).unwrap_or_default();
+    start.get(..size).unwrap_or(start)
+}
+
+fn check_lengths(pipe: &Pipe<'_>, role: Role) -> Result<(), Stop> {
+    if pipe.is_overrun { Err(stop(NO_REQUEST, role)(StopReason::Overrun)) } else { Ok(()) }
+}
+
+/// Returns a function that adds the frame to a reason.
+fn stop(ids: RequestIds, role: Role) -> impl Fn(StopReason) -> Stop + Copy {
+    move |reason| Stop { api_key: ids.api_key, version: ids.api_version, role, reason }
+}

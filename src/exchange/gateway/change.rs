@@ -1,0 +1,38 @@
+//! The changes that the parts of a gateway decide on.
+
+use crate::schema::FieldId;
+
+/// What happens to the open bytes of a pipe, which end with those of an event.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Change {
+    /// The bytes pass.
+    None,
+    /// The bytes stay open, since a later event decides on them.
+    Undecided,
+    /// A `bool` becomes `false`.
+    False,
+    /// An `i16` is lowered to this value.
+    AtMost(i16),
+    /// The error code before the name of a topic becomes `TopicAuthorizationFailed`.
+    Forbid,
+    /// A host and a port become the gateway's host and this port.
+    Address(u16),
+    /// The array that begins loses its elements.
+    Empty(FieldId),
+    /// The array loses its elements, unless that can add zeros after the end of the message, which some clients reject.
+    EmptyIfHarmless(FieldId),
+    /// The tagged array that begins is removed, and padding takes its place among the tagged fields.
+    RemoveTagged(FieldId),
+    /// The bytes belong to an array that is being removed.
+    Remove,
+    /// The message has this number of tagged fields, to which the padding adds one.
+    CountPadding(u32),
+    /// The message ends, and its padding begins.
+    Pad,
+}
+
+/// Returns the text of `len` bytes that ends `back` bytes before the end of `open`, or `None` if it is not UTF-8.
+pub(super) fn text_before(open: &[u8], len: usize, back: usize) -> Option<&str> {
+    let end = open.len().checked_sub(back)?;
+    core::str::from_utf8(open.get(end.checked_sub(len)?..end)?).ok()
+}

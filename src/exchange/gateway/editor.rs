@@ -1,0 +1,230 @@
+//! Asks the parts of the gateway what happens to each event of a message, and changes its bytes.
+
+use super::change::Change;
+use super::filter::Filter;
+use super::outgoing::{MAX_PADDING_HEAD, Outgoing};
+use super::policy::{Policy, Route};
+use super::redirect::Redirect;
+use super::{Pipe, StopReason};
+use crate::api::api_versions::ApiVersion;
+use crate::api::produce::ProduceRequest;
+use crate::error::{Error, ErrorCode, ErrorKind};
+use crate::schema::{ApiKey, FieldId, MessageSchema, Role};
+use crate::stream::{Event, EventKind, Value, place_for};
+use crate::wire::varint;
+
+/// The changes of one message.
+pub(super) struct Editor {
+    pub(super) schema: &'static MessageSchema,
+    pub(super) version: i16,
+    pub(super) outgoing: Outgoing,
+    redirect: Redirect,
+    filter: Filter,
+    /// The array whose elements are being removed, or [`FieldId::NONE`].
+    removing: FieldId,
+    /// In an ApiVersions response, the newest version of the current API that passes.
+    newest: i16,
+    /// `true` after the end of the message, if zeros have to fill the slack.
+    pub(super) is_padding: bool,
+    /// `false` for a Produce request with acks 0.
+    pub(super) is_answered: bool,
+}
+
+/// Returns the most bytes that the change for one event adds, if clients find the gateway at `host`.
+pub(super) fn max_growth(host: &str) -> usize {
+    // The length of a host takes one to three bytes. Padding can add a byte to the number of tagged fields.
+    (host.len() + 2).max(MAX_PADDING_HEAD + 1)
+}
+
+impl Editor {
+    /// Returns the editor for a frame of `size` bytes.
+    pub(super) fn new(schema: &'static MessageSchema, version: i16, size: usize) -> Self {
+        Self {
+            schema,
+            version,
+            outgoing: Outgoing::Held { size },
+            redirect: Redirect::new(schema, size),
+            filter: Filter::default(),
+            removing: FieldId::NONE,
+            newest: -1,
+            is_padding: false,
+            is_answered: true,
+        }
+    }
+
+    /// Returns `true` if addresses or padding can follow, which need room in the pipe.
+    pub(super) fn can_grow(&self) -> bool {
+        self.redirect.left > 0 || self.outgoing.slack() > 0
+    }
+
+    /// Returns the most bytes by which the rest of the message can grow.
+    pub(super) fn growth_left(&self, host: &str) -> usize {
+        self.redirect.left.saturating_mul(max_growth(host))
+    }
+
+    /// Refuses an unknown tagged field in the header or the body of a request, if there is a filter.
+    ///
+    /// A Java broker that knows the tag ignores the size of the field, and reads its value by type. With a false size, it
+    /// would find topics in bytes that the gateway has skipped.
+    pub(super) fn check_tag(
+        &self,
+        event: &Event<'_, '_>,
+        policy: &Policy<'_>,
+    ) -> Result<(), StopReason> {
+        match event.kind {
+            EventKind::UnknownTaggedField(tag, _)
+                if policy.allows.is_some() && self.schema.role == Role::Request =>
+            {
+                Err(StopReason::UnknownTag(tag))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns `true` if [`decide`](Self::decide) would let the event pass, and learn nothing from it.
+    // Two thirds of all events take this shortcut.
+    pub(super) fn ignores(&self, event: &Event<'_, '_>) -> bool {
+        use EventKind::{Array, Bool, I16, Str, UnknownTaggedField};
+        !matches!(event.kind, Array(..) | Bool(..) | I16(..) | Str(..) | UnknownTaggedField(..))
+            && !self.can_grow()
+            && self.removing == FieldId::NONE
+    }
+
+    /// Checks the program's `value` for an event, and returns the gateway's own change. `open` ends with the bytes of the
+    /// event.
+    pub(super) fn decide(
+        &mut self,
+        event: &Event<'_, '_>,
+        value: Option<Value<'_>>,
+        open: &[u8],
+        policy: &Policy<'_>,
+        route: &mut Route<'_>,
+    ) -> Result<Change, StopReason> {
+        self.check_tag(event, policy)?;
+        if let Some(value) = &value {
+            place_for(value, event).map_err(StopReason::InvalidValue)?;
+        }
+        if self.removing != FieldId::NONE {
+            if matches!(event.kind, EventKind::ArrayEnd(field) if field == self.removing) {
+                self.removing = FieldId::NONE;
+            }
+            return Ok(Change::Remove);
+        }
+        match event.kind {
+            EventKind::I16(ProduceRequest::acks, acks) => {
+                self.is_answered = acks != 0;
+                if matches!(value, Some(Value::I16(new)) if (new != 0) != self.is_answered) {
+                    return Err(StopReason::ChangedAcks);
+                }
+            }
+            EventKind::I16(ApiVersion::api_key, key) => self.newest = policy.newest(ApiKey(key)),
+            EventKind::I16(ApiVersion::max_version, _) => return Ok(Change::AtMost(self.newest)),
+            EventKind::TaggedFields(count) if self.outgoing.slack() > 0 && event.level() == 0 => {
+                return Ok(Change::CountPadding(count));
+            }
+            EventKind::StructEnd(field)
+                if self.outgoing.slack() > 0 && field.id() == FieldId::NONE =>
+            {
+                return Ok(Change::Pad);
+            }
+            _ => {}
+        }
+        match (self.redirect.decide(event, open, route)?, policy.allows) {
+            (Change::None, Some(allows)) => self.filter.decide(event, open, self.version, allows),
+            // The field has come twice, and only one field of padding can take its place.
+            (Change::RemoveTagged(field), _) if self.outgoing.slack() > 0 => {
+                let (kind, offset) = (ErrorKind::TagOrder { tag: 0 }, event.span().start as u32);
+                Err(StopReason::Malformed(Error { kind, offset, field }))
+            }
+            (change, _) => Ok(change),
+        }
+    }
+
+    /// Writes the program's value to the open bytes of the pipe, and then the gateway's change, which overrules it.
+    pub(super) fn apply(
+        &mut self,
+        value: Option<Value<'_>>,
+        change: Change,
+        pipe: &mut Pipe<'_>,
+        host: &str,
+    ) -> Result<(), StopReason> {
+        if let Some(value) = value {
+            value.with_bytes(|new| overwrite_end(pipe.open_mut(), new));
+        }
+        match change {
+            Change::None => {}
+            Change::Undecided => return Ok(()),
+            Change::False => overwrite_end(pipe.open_mut(), &[0]),
+            Change::AtMost(most) => {
+                if let Some(old) = pipe.open_mut().last_chunk_mut() {
+                    *old = i16::from_be_bytes(*old).min(most).to_be_bytes();
+                }
+            }
+            Change::Forbid => {
+                if let Some(old) = pipe.open_mut().first_chunk_mut() {
+                    *old = ErrorCode::TopicAuthorizationFailed.code().to_be_bytes();
+                }
+            }
+            Change::Address(port) => self.write_address(pipe, host, port)?,
+            Change::EmptyIfHarmless(_) if !self.can_shrink_without_zeros(pipe) => {}
+            Change::Empty(field) | Change::EmptyIfHarmless(field) => {
+                self.removing = field;
+                let empty: &[u8] = if self.is_flexible() { &[1] } else { &[0; 4] };
+                self.outgoing.replace(pipe, &[empty])?;
+            }
+            Change::RemoveTagged(field) => {
+                // The number of tagged fields has passed, so even a frame that is held cannot just shrink.
+                self.outgoing.announce(pipe, 0)?;
+                self.removing = field;
+                self.outgoing.replace(pipe, &[])?;
+            }
+            Change::Remove => self.outgoing.replace(pipe, &[])?,
+            Change::CountPadding(count) => self.outgoing.write_varint(pipe, count + 1)?,
+            Change::Pad => self.begin_padding(pipe)?,
+        }
+        pipe.settle();
+        Ok(())
+    }
+
+    fn is_flexible(&self) -> bool {
+        self.schema.is_flexible(self.version)
+    }
+
+    /// Returns `true` if the partitions of a Metadata response can be removed without being the cause of trailing zeros.
+    fn can_shrink_without_zeros(&self, pipe: &Pipe<'_>) -> bool {
+        // Each value of a partition is removed before the next one is decoded, so the frame stays held if one fits.
+        let stays_held = self.outgoing.is_held() && pipe.can_hold(size_of::<i32>());
+        stays_held || self.is_flexible() || self.outgoing.slack() > 0
+    }
+
+    fn write_address(
+        &mut self,
+        pipe: &mut Pipe<'_>,
+        host: &str,
+        port: u16,
+    ) -> Result<(), StopReason> {
+        let len = i16::try_from(host.len()).map_err(|_| StopReason::TooLong)?;
+        let (is_flexible, port) = (self.is_flexible(), i32::from(port).to_be_bytes());
+        varint::with_bytes(len as u32 + 1, |compact| {
+            let len = if is_flexible { compact } else { &len.to_be_bytes() };
+            self.outgoing.replace(pipe, &[len, host.as_bytes(), &port])
+        })
+    }
+
+    fn begin_padding(&mut self, pipe: &mut Pipe<'_>) -> Result<(), StopReason> {
+        (self.is_padding, self.redirect.left) = (true, 0);
+        if !self.is_flexible() {
+            return Ok(());
+        }
+        // The end of a message without tagged fields contains their number, 0.
+        if !pipe.open_mut().is_empty() {
+            self.outgoing.write_varint(pipe, 1)?;
+        }
+        self.outgoing.begin_tagged_padding(pipe)
+    }
+}
+
+/// Overwrites the last bytes of `bytes`.
+fn overwrite_end(bytes: &mut [u8], new: &[u8]) {
+    bytes.iter_mut().rev().zip(new.iter().rev()).for_each(|(old, new)| *old = *new);
+}

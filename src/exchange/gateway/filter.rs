@@ -1,0 +1,133 @@
+//! The filter of topics: the APIs that it can check, and what happens to a message with a forbidden topic.
+
+use super::StopReason;
+use super::change::{Change, text_before};
+use super::policy::Allows;
+use crate::api::metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponseTopic};
+use crate::api::*;
+use crate::message::Message;
+use crate::schema::{FieldId, MessageSchema, StructId};
+use crate::stream::{Event, EventKind};
+
+/// The progress through the topics of one message.
+#[derive(Default)]
+pub(super) struct Filter {
+    /// The length of the current name in bytes.
+    name_len: usize,
+    /// `true` if a Metadata request has named a forbidden topic, or if the current topic of a Metadata response is one.
+    is_forbidden: bool,
+}
+
+/// The first version of Metadata requests that can tell the broker not to create topics.
+const METADATA_WITHOUT_CREATION: i16 = 4;
+
+impl Filter {
+    /// Returns the change for an event of a message in `version`. `open` ends with the bytes of the event.
+    pub(super) fn decide(
+        &mut self,
+        event: &Event<'_, '_>,
+        open: &[u8],
+        version: i16,
+        allows: &Allows<'_>,
+    ) -> Result<Change, StopReason> {
+        Ok(match event.kind {
+            EventKind::Str(field, name) if TOPICS.contains(&field.id()) => {
+                if name.is_first {
+                    self.name_len = name.total() as usize;
+                }
+                if !name.is_last() {
+                    return Ok(Change::Undecided);
+                }
+                if text_before(open, self.name_len, 0).is_some_and(allows) {
+                    return Ok(Change::None);
+                }
+                self.is_forbidden = true;
+                // Clients learn from the Metadata response that a topic is forbidden, so its request has to pass.
+                match field {
+                    MetadataResponseTopic::name => Change::Forbid,
+                    MetadataRequestTopic::name if version >= METADATA_WITHOUT_CREATION => {
+                        Change::None
+                    }
+                    _ => return Err(StopReason::ForbiddenTopic),
+                }
+            }
+            EventKind::Bool(MetadataRequest::allow_auto_topic_creation, _) if self.is_forbidden => {
+                Change::False
+            }
+            // The error code of a topic comes before its name.
+            EventKind::I16(MetadataResponseTopic::error_code, _) => {
+                self.is_forbidden = false;
+                Change::Undecided
+            }
+            // librdkafka 2.0 ignores the error of a topic that has partitions, and its producer waits for a leader.
+            EventKind::Array(field, 1..)
+                if self.is_forbidden && field == MetadataResponseTopic::partitions.id() =>
+            {
+                Change::EmptyIfHarmless(field)
+            }
+            _ => Change::None,
+        })
+    }
+}
+
+/// Returns the newest version of a request that the filter can check, or -1 if there is none.
+pub(super) fn newest(request: &MessageSchema) -> i16 {
+    REQUESTS.iter().find(|(id, _)| *id == request.body.id()).map_or(-1, |(_, newest)| *newest)
+}
+
+const fn up_to<M: Message<'static>>(newest: i16) -> (StructId, i16) {
+    (M::SCHEMA.body.id(), newest)
+}
+
+/// The requests that pass, up to the newest version that names each topic that it acts on in one of [`TOPICS`].
+///
+/// The versions are written out, so that a new one passes only after somebody has read it. The list has definitions and
+/// not API keys, since a program's own definition of a request has other fields than those in `TOPICS`.
+const REQUESTS: [(StructId, i16); 24] = [
+    up_to::<produce::ProduceRequest<'_>>(12),
+    up_to::<fetch::FetchRequest<'_>>(12),
+    up_to::<list_offsets::ListOffsetsRequest<'_>>(11),
+    up_to::<metadata::MetadataRequest<'_>>(13),
+    up_to::<offset_commit::OffsetCommitRequest<'_>>(9),
+    up_to::<offset_fetch::OffsetFetchRequest<'_>>(9),
+    up_to::<offset_for_leader_epoch::OffsetForLeaderEpochRequest<'_>>(4),
+    up_to::<add_partitions_to_txn::AddPartitionsToTxnRequest<'_>>(3),
+    up_to::<txn_offset_commit::TxnOffsetCommitRequest<'_>>(5),
+    up_to::<create_topics::CreateTopicsRequest<'_>>(7),
+    up_to::<delete_topics::DeleteTopicsRequest<'_>>(5),
+    // Subscriptions and assignments give no access to records, so they are not checked.
+    up_to::<join_group::JoinGroupRequest<'_>>(9),
+    up_to::<sync_group::SyncGroupRequest<'_>>(5),
+    up_to::<consumer_group_heartbeat::ConsumerGroupHeartbeatRequest<'_>>(1),
+    // These have no topics.
+    up_to::<api_versions::ApiVersionsRequest<'_>>(5),
+    up_to::<sasl_handshake::SaslHandshakeRequest<'_>>(1),
+    up_to::<sasl_authenticate::SaslAuthenticateRequest<'_>>(2),
+    up_to::<find_coordinator::FindCoordinatorRequest<'_>>(6),
+    up_to::<heartbeat::HeartbeatRequest<'_>>(4),
+    up_to::<leave_group::LeaveGroupRequest<'_>>(5),
+    up_to::<init_producer_id::InitProducerIdRequest<'_>>(5),
+    up_to::<add_offsets_to_txn::AddOffsetsToTxnRequest<'_>>(4),
+    up_to::<end_txn::EndTxnRequest<'_>>(5),
+    up_to::<describe_cluster::DescribeClusterRequest<'_>>(2),
+];
+
+/// The fields with names of topics that the filter checks.
+const TOPICS: [FieldId; 15] = [
+    produce::TopicProduceData::name.id(),
+    fetch::FetchTopic::topic.id(),
+    fetch::ForgottenTopic::topic.id(),
+    // A client can continue the fetch session of another one, and get topics that its request does not name.
+    fetch::FetchableTopicResponse::topic.id(),
+    list_offsets::ListOffsetsTopic::name.id(),
+    MetadataRequestTopic::name.id(),
+    MetadataResponseTopic::name.id(),
+    offset_commit::OffsetCommitRequestTopic::name.id(),
+    offset_fetch::OffsetFetchRequestTopic::name.id(),
+    offset_fetch::OffsetFetchRequestTopics::name.id(),
+    offset_for_leader_epoch::OffsetForLeaderTopic::topic.id(),
+    add_partitions_to_txn::AddPartitionsToTxnTopic::name.id(),
+    txn_offset_commit::TxnOffsetCommitRequestTopic::name.id(),
+    create_topics::CreatableTopic::name.id(),
+    delete_topics::DeleteTopicsRequest::topic_names.id(),
+];

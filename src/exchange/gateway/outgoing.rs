@@ -1,0 +1,140 @@
+//! The size of a frame that changes while it passes, and the padding that makes an announced size true.
+
+use super::{Pipe, StopReason};
+use crate::frame::SIZE;
+use crate::wire::varint;
+
+/// The frame that a pipe writes. All changes of its length go through this type.
+#[derive(Clone, Copy)]
+pub(super) enum Outgoing {
+    /// No byte of the frame has left. `size` includes the changes so far.
+    Held { size: usize },
+    /// The size is final. `slack` is the number of announced bytes that the message does not use, as far as it has passed.
+    Streaming { slack: usize },
+}
+
+/// The tags of padding, in three and in four bytes. Some clients demand ascending tags, so they are far above those of
+/// Kafka, which count from 0, and of vendors, which count from 10,000.
+const PADDING_TAGS: [u32; 2] = [(1 << 21) - 1, (1 << 28) - 1];
+
+/// The least slack that can become padding: a tag, a size, and a byte by which the number of tagged fields can grow.
+const MIN_PADDING: usize = 5;
+
+/// The most bytes that padding needs before its zeros.
+pub(super) const MAX_PADDING_HEAD: usize = 4 + varint::MAX_32;
+
+impl Outgoing {
+    pub(super) fn is_held(self) -> bool {
+        matches!(self, Self::Held { .. })
+    }
+
+    /// Returns the number of bytes of padding that the frame needs if nothing else changes.
+    pub(super) fn slack(self) -> usize {
+        match self {
+            Self::Held { .. } => 0,
+            Self::Streaming { slack } => slack,
+        }
+    }
+
+    /// Makes the size final, so that the frame can begin to leave. The rest of the message can grow by `growth` bytes.
+    pub(super) fn announce(
+        &mut self,
+        pipe: &mut Pipe<'_>,
+        growth: usize,
+    ) -> Result<(), StopReason> {
+        let Self::Held { size } = *self else { return Ok(()) };
+        let slack = if growth == 0 { 0 } else { growth.saturating_add(MIN_PADDING) };
+        let size = i32::try_from(size.saturating_add(slack)).map_err(|_| StopReason::TooLong)?;
+        if let Some(old) = pipe.held_mut().first_chunk_mut::<{ SIZE.end }>() {
+            *old = size.to_be_bytes();
+        }
+        *self = Self::Streaming { slack };
+        Ok(())
+    }
+
+    /// Replaces the open bytes of the pipe with these parts.
+    pub(super) fn replace(
+        &mut self,
+        pipe: &mut Pipe<'_>,
+        parts: &[&[u8]],
+    ) -> Result<(), StopReason> {
+        let mut open = self.resize(pipe, parts.iter().map(|part| part.len()).sum())?.iter_mut();
+        for part in parts {
+            part.iter().zip(&mut open).for_each(|(new, old)| *old = *new);
+        }
+        Ok(())
+    }
+
+    /// Writes the tag and the size of an unknown tagged field that takes up all the slack.
+    pub(super) fn begin_tagged_padding(&mut self, pipe: &mut Pipe<'_>) -> Result<(), StopReason> {
+        // A size grows by a byte at 128, so no field with a given tag is 129 bytes longer than this tag. The other tag fills
+        // such gaps.
+        for tag in PADDING_TAGS {
+            for size_len in 1..=varint::MAX_32 {
+                let size = self.slack().checked_sub(varint::len_u32(tag) + size_len);
+                if let Some(size) = size.filter(|size| varint::len_u32(*size as u32) == size_len) {
+                    self.write_varint(pipe, tag)?;
+                    return self.write_varint(pipe, size as u32);
+                }
+            }
+        }
+        Err(StopReason::TooLong)
+    }
+
+    /// Turns as much of the slack into zeros as the pipe has room for.
+    pub(super) fn pad(&mut self, pipe: &mut Pipe<'_>) -> Result<(), StopReason> {
+        let len = self.slack().min(pipe.room());
+        self.resize(pipe, len)?.fill(0);
+        pipe.settle();
+        Ok(())
+    }
+
+    /// Replaces the open bytes of the pipe with a varint, and settles it.
+    pub(super) fn write_varint(
+        &mut self,
+        pipe: &mut Pipe<'_>,
+        value: u32,
+    ) -> Result<(), StopReason> {
+        varint::with_bytes(value, |bytes| self.replace(pipe, &[bytes]))?;
+        pipe.settle();
+        Ok(())
+    }
+
+    fn resize<'p>(
+        &mut self,
+        pipe: &'p mut Pipe<'_>,
+        new: usize,
+    ) -> Result<&'p mut [u8], StopReason> {
+        let old = pipe.open_mut().len();
+        match self {
+            Self::Held { size } => *size = *size - old + new,
+            Self::Streaming { slack } => {
+                *slack = (*slack + old).checked_sub(new).ok_or(StopReason::TooLong)?;
+            }
+        }
+        pipe.resize_open(new).ok_or(StopReason::BufferTooSmall)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn any_slack_becomes_one_tagged_field() {
+        let near = |power: u32| (1 << power) - 8..(1 << power) + 16;
+        for slack in (MIN_PADDING - 1..300).chain([14, 21, 28].into_iter().flat_map(near)) {
+            let mut buffer = [0xa5; MAX_PADDING_HEAD];
+            let (mut pipe, mut frame) = (Pipe::new(&mut buffer, 0), Outgoing::Streaming { slack });
+            frame.begin_tagged_padding(&mut pipe).unwrap();
+            pipe.release();
+            let (tag, rest) = varint::split_message(pipe.output(), true).unwrap();
+            let (size, rest) = varint::split_message(rest, true).unwrap();
+            assert!(PADDING_TAGS.contains(&tag) && rest.is_empty());
+            assert_eq!(
+                (size as usize, frame.slack()),
+                (slack - pipe.output().len(), size as usize)
+            );
+        }
+    }
+}

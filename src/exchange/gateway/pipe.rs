@@ -1,0 +1,175 @@
+//! The buffer of one direction of a gateway.
+
+use crate::wire::move_within;
+
+/// One direction of a [`Gateway`](super::Gateway): it takes the bytes from one peer, and has those for the other.
+///
+/// Read from the first peer into [`space`](Self::space), and call [`received`](Self::received). Write
+/// [`output`](Self::output) to the second peer, and call [`sent`](Self::sent). After each of these calls,
+/// [`Gateway::advance`](super::Gateway::advance) makes new output and new space.
+//
+//   0      sent       ready      settled        read        filled      limit
+//   │ gone  │  output  │   held   │    open      │   input    │   space   │  spare  │
+//
+// Held bytes have been checked, but wait for the size of their frame. Open bytes have been decoded, and can still change.
+// The spare bytes let values grow although the input has filled the space.
+pub struct Pipe<'b> {
+    bytes: &'b mut [u8],
+    sent: usize,
+    ready: usize,
+    settled: usize,
+    read: usize,
+    filled: usize,
+    limit: usize,
+    /// `true` if the pipe takes no input for now, although it may have space.
+    pub(super) is_paused: bool,
+    /// `true` if the program has reported more bytes than the pipe had offered.
+    pub(super) is_overrun: bool,
+}
+
+/// The result of [`Pipe::make_room`].
+pub(super) enum Room {
+    /// The pipe has more room than before.
+    Made,
+    /// The program has to send output or receive input.
+    Wait,
+    /// The buffer is full of bytes that cannot leave.
+    Full,
+}
+
+impl<'b> Pipe<'b> {
+    /// Returns the part of the buffer to read into. If it is empty, do not read: the other peer has to catch up first.
+    pub fn space(&mut self) -> &mut [u8] {
+        let space = self.bytes.get_mut(self.filled..self.limit);
+        space.filter(|_| !self.is_paused).unwrap_or_default()
+    }
+
+    /// Reports that the first `len` bytes of [`space`](Self::space) have been filled.
+    ///
+    /// If `len` is larger than the space, the gateway stops with [`StopReason::Overrun`](super::StopReason::Overrun).
+    pub fn received(&mut self, len: usize) {
+        if len <= self.space().len() {
+            self.filled += len;
+        } else {
+            self.is_overrun = true;
+        }
+    }
+
+    /// Returns the bytes to write. They can end anywhere in a frame.
+    pub fn output(&self) -> &[u8] {
+        self.bytes.get(self.sent..self.ready).unwrap_or_default()
+    }
+
+    /// Reports that the first `len` bytes of [`output`](Self::output) have been written.
+    ///
+    /// If `len` is larger than the output, the gateway stops with [`StopReason::Overrun`](super::StopReason::Overrun).
+    pub fn sent(&mut self, len: usize) {
+        if len <= self.output().len() {
+            self.sent += len;
+        } else {
+            self.is_overrun = true;
+        }
+    }
+
+    /// Returns an empty pipe that keeps the last `spare` bytes free of input.
+    pub(super) fn new(bytes: &'b mut [u8], spare: usize) -> Self {
+        Self {
+            limit: bytes.len().saturating_sub(spare),
+            bytes,
+            sent: 0,
+            ready: 0,
+            settled: 0,
+            read: 0,
+            filled: 0,
+            is_paused: false,
+            is_overrun: false,
+        }
+    }
+
+    /// Forgets all bytes.
+    pub(super) fn reset(&mut self) {
+        *self = Self { limit: self.limit, ..Self::new(core::mem::take(&mut self.bytes), 0) };
+    }
+
+    /// Returns the bytes that have not been decoded.
+    pub(super) fn input(&self) -> &[u8] {
+        self.bytes.get(self.read..self.filled).unwrap_or_default()
+    }
+
+    pub(super) fn input_mut(&mut self) -> &mut [u8] {
+        self.bytes.get_mut(self.read..self.filled).unwrap_or_default()
+    }
+
+    /// Returns the bytes that are open after `len` more have been [consumed](Self::consume).
+    pub(super) fn open(&self, len: usize) -> &[u8] {
+        self.bytes.get(self.settled..self.read + len).unwrap_or_default()
+    }
+
+    pub(super) fn open_mut(&mut self) -> &mut [u8] {
+        self.bytes.get_mut(self.settled..self.read).unwrap_or_default()
+    }
+
+    pub(super) fn held_mut(&mut self) -> &mut [u8] {
+        self.bytes.get_mut(self.ready..self.settled).unwrap_or_default()
+    }
+
+    /// Turns the first `len` bytes of the input into open bytes.
+    pub(super) fn consume(&mut self, len: usize) {
+        self.read += len;
+    }
+
+    /// Turns the open bytes into held bytes.
+    pub(super) fn settle(&mut self) {
+        self.settled = self.read;
+    }
+
+    /// Turns the held bytes into output.
+    pub(super) fn release(&mut self) {
+        self.ready = self.settled;
+    }
+
+    /// Returns the number of bytes by which the open bytes can grow.
+    pub(super) fn room(&self) -> usize {
+        self.bytes.len() - self.filled
+    }
+
+    /// Returns `true` if `len` more bytes can be decoded while the held bytes stay in the buffer.
+    pub(super) fn can_hold(&self, len: usize) -> bool {
+        self.read - self.ready + len <= self.limit
+    }
+
+    /// Replaces the open bytes with `len` bytes of any content, and returns them. Returns `None` if there is no room.
+    pub(super) fn resize_open(&mut self, len: usize) -> Option<&mut [u8]> {
+        let read = self.settled + len;
+        let filled = Some(read + self.input().len()).filter(|end| *end <= self.bytes.len())?;
+        self.move_bytes(self.read, read);
+        (self.read, self.filled) = (read, filled);
+        Some(self.open_mut())
+    }
+
+    /// Moves the remaining bytes to the start of the buffer, if all output has been sent.
+    // Waiting for the end of the output keeps the work linear if the program sends few bytes at a time.
+    pub(super) fn make_room(&mut self) -> Room {
+        let gone = self.sent;
+        if gone < self.ready {
+            return Room::Wait;
+        }
+        if gone == 0 {
+            return if self.filled < self.limit { Room::Wait } else { Room::Full };
+        }
+        self.move_bytes(gone, 0);
+        (self.sent, self.ready) = (0, 0);
+        self.settled -= gone;
+        self.read -= gone;
+        self.filled -= gone;
+        Room::Made
+    }
+
+    /// Moves the bytes between `from` and the end of the input.
+    fn move_bytes(&mut self, from: usize, to: usize) {
+        // `move_within` takes time for the distance, even if there is nothing to move.
+        if from < self.filled && from != to {
+            move_within(self.bytes, from..self.filled, to);
+        }
+    }
+}

@@ -1,0 +1,38 @@
+//! What the program has chosen: the settings of a gateway, and the closures that it calls.
+
+use super::filter;
+use crate::error::ErrorCode;
+use crate::schema::{ApiKey, ApiSchema};
+use crate::stream::{Event, Value};
+
+/// The settings of a gateway.
+pub(super) struct Policy<'b> {
+    pub(super) find: fn(ApiKey) -> Option<ApiSchema>,
+    pub(super) host: &'b str,
+    pub(super) allows: Option<&'b Allows<'b>>,
+}
+
+/// The closures of one call of `advance`. As trait objects, they leave one copy of the gateway's code for all callers.
+pub(super) struct Program<'p> {
+    pub(super) route: &'p mut Route<'p>,
+    pub(super) inspect: &'p mut Inspect<'p>,
+}
+
+pub(super) type Allows<'b> = dyn Fn(&str) -> bool + Sync + 'b;
+pub(super) type Route<'p> = dyn FnMut(i32, &str, i32) -> Option<u16> + 'p;
+type Inspect<'p> = dyn FnMut(&Event<'_, '_>) -> Result<Option<Value<'static>>, ErrorCode> + 'p;
+
+impl Policy<'_> {
+    /// Returns the schemas of an API that can pass, and its newest version that can.
+    pub(super) fn api(&self, key: ApiKey) -> Option<(ApiSchema, i16)> {
+        let api = (self.find)(key).filter(|api| api.request.accepts(key))?;
+        let checked = if self.allows.is_some() { filter::newest(api.request) } else { i16::MAX };
+        let newest = checked.min(api.request.versions.last.into());
+        (newest >= 0).then_some((api, newest))
+    }
+
+    /// Returns the newest version of an API that can pass, or -1.
+    pub(super) fn newest(&self, key: ApiKey) -> i16 {
+        self.api(key).map_or(-1, |(_, newest)| newest)
+    }
+}

@@ -1,0 +1,168 @@
+//! Takes one frame through a pipe: decodes it, and decides when its bytes may leave.
+
+use super::change::Change;
+use super::editor::{Editor, max_growth};
+use super::pipe::Room;
+use super::policy::{Policy, Program};
+use super::{Pipe, StopReason};
+use crate::frame::fixed::CORRELATION_ID;
+use crate::frame::{RequestHeader, RequestIds, ResponseHeader, SIZE};
+use crate::message::Message;
+use crate::schema::{MessageSchema, Role};
+use crate::stream::{Decoder, EventKind};
+
+/// A frame that is passing.
+pub(super) struct Transit {
+    /// The ids of the frame's request.
+    pub(super) ids: RequestIds,
+    /// Decodes the header, and then the body. A header can be larger than the buffer too.
+    decoder: Decoder,
+    editor: Editor,
+    /// The size with which the frame arrives.
+    size: usize,
+    /// The size of the header, or 0 while it passes.
+    header_len: usize,
+}
+
+impl Transit {
+    /// Begins the frame of `size` bytes at the start of the pipe's input, which has arrived up to its correlation id.
+    // A result of this size would be copied twice on its way, and each copy would take its place on the stack.
+    pub(super) fn begin(
+        place: &mut Option<Self>,
+        pipe: &mut Pipe<'_>,
+        size: usize,
+        ids: RequestIds,
+        (schema, version): (&'static MessageSchema, i16),
+    ) -> Result<(), StopReason> {
+        let (header, id, id_end) = match schema.role {
+            Role::Request => (
+                const { &RequestHeader::SCHEMA },
+                RequestHeader::correlation_id,
+                CORRELATION_ID.end,
+            ),
+            _ => (
+                const { &ResponseHeader::SCHEMA },
+                ResponseHeader::correlation_id,
+                size_of::<i32>(),
+            ),
+        };
+        let header_version =
+            schema.header_version(version).ok_or(StopReason::UnsupportedVersion)?;
+        let decoder = Decoder::new(header, header_version, size).map_err(StopReason::Malformed)?;
+        let editor = Editor::new(schema, version, size);
+        place
+            .insert(Self { ids, decoder, editor, size, header_len: 0 })
+            .decoder
+            .start_after(id.id(), id_end);
+        pipe.consume(SIZE.end + id_end);
+        pipe.settle();
+        Ok(())
+    }
+
+    /// Returns `false` for a Produce request with acks 0.
+    pub(super) fn is_answered(&self) -> bool {
+        self.editor.is_answered
+    }
+
+    /// Turns as much of the pipe's input into output as it can. Returns `true` at the end of the frame.
+    ///
+    /// The last byte of the frame becomes output only after all events have been checked. Any earlier release follows a lack
+    /// of input, so that bytes of the message are still missing, or a lack of room, so that its padding is.
+    pub(super) fn pass(
+        &mut self,
+        pipe: &mut Pipe<'_>,
+        policy: &Policy<'_>,
+        program: &mut Program<'_>,
+    ) -> Result<bool, StopReason> {
+        loop {
+            let is_done = self.run(pipe, policy, program).map_err(|reason| match reason {
+                StopReason::Malformed(error) => {
+                    StopReason::Malformed(error.at(self.header_len as u32))
+                }
+                other => other,
+            })?;
+            if is_done {
+                self.editor.outgoing.announce(pipe, 0)?;
+            }
+            let is_held = self.editor.outgoing.is_held();
+            if !is_held {
+                pipe.release();
+            }
+            if is_done {
+                return Ok(true);
+            }
+            match pipe.make_room() {
+                Room::Made => {}
+                Room::Wait => return Ok(false),
+                Room::Full if is_held => {
+                    let growth = self.editor.growth_left(policy.host);
+                    self.editor.outgoing.announce(pipe, growth)?;
+                }
+                Room::Full => return Err(StopReason::BufferTooSmall),
+            }
+        }
+    }
+
+    /// Handles events until the frame ends, or the pipe lacks input or room. Returns `true` in the first case.
+    fn run(
+        &mut self,
+        pipe: &mut Pipe<'_>,
+        policy: &Policy<'_>,
+        program: &mut Program<'_>,
+    ) -> Result<bool, StopReason> {
+        loop {
+            if self.editor.can_grow() {
+                if pipe.room() < max_growth(policy.host) {
+                    return Ok(false);
+                }
+                if self.editor.is_padding {
+                    self.editor.outgoing.pad(pipe)?;
+                    continue;
+                }
+            }
+            let mut input = pipe.input();
+            let available = input.len();
+            let event = self.decoder.next(&mut input).map_err(StopReason::Malformed)?;
+            let used = available - input.len();
+            let Some(event) = event else {
+                pipe.consume(used);
+                return Ok(self.decoder.is_done());
+            };
+            if self.header_len == 0 {
+                self.editor.check_tag(&event, policy)?;
+                let is_end = matches!(event.kind, EventKind::StructEnd(_));
+                pipe.consume(used);
+                pipe.settle();
+                if is_end {
+                    self.begin_body()?;
+                }
+                continue;
+            }
+            let answer = (program.inspect)(&event);
+            if matches!(answer, Ok(None)) && self.editor.ignores(&event) {
+                debug_assert_eq!(
+                    self.editor.decide(&event, None, &[], policy, program.route),
+                    Ok(Change::None)
+                );
+                pipe.consume(used);
+                pipe.settle();
+                continue;
+            }
+            let value = answer.map_err(StopReason::Refused)?;
+            let change =
+                self.editor.decide(&event, value, pipe.open(used), policy, program.route)?;
+            pipe.consume(used);
+            self.editor.apply(value, change, pipe, policy.host)?;
+        }
+    }
+
+    // Not inlined, so that the copy of the new decoder is off the stack while the events pass.
+    #[inline(never)]
+    fn begin_body(&mut self) -> Result<(), StopReason> {
+        self.header_len = self.decoder.position();
+        let (schema, version, len) =
+            (self.editor.schema, self.editor.version, self.size - self.header_len);
+        self.decoder = Decoder::new(schema, version, len).map_err(StopReason::Malformed)?;
+        Ok(())
+    }
+}

@@ -1,0 +1,294 @@
+//! Random messages of every API and version pass in random chunks, three at a time. `GATEWAY_ROUNDS` multiplies their number.
+
+use super::link::{self, HOST, Outcome, PORT, frames};
+use super::{frame_of, java, reason};
+use fastrand::Rng;
+use kafka_codec::api::api_versions::ApiVersion;
+use kafka_codec::api::metadata::{MetadataResponse, MetadataResponseTopic};
+use kafka_codec::api::{self, MESSAGES};
+use kafka_codec::exchange::{AddressPart, Addresses, Gateway, StopReason};
+use kafka_codec::schema::{ApiSchema, MessageSchema, Role};
+use kafka_codec::{ApiKey, Decoder, Edit, EventKind, FieldId, Mode, arbitrary, frame, transcode};
+use std::sync::Mutex;
+
+const WITH_ADDRESSES: [ApiKey; 7] = [
+    ApiKey::PRODUCE,
+    ApiKey::FETCH,
+    ApiKey::METADATA,
+    ApiKey::FIND_COORDINATOR,
+    ApiKey::DESCRIBE_CLUSTER,
+    ApiKey::SHARE_FETCH,
+    ApiKey::SHARE_ACKNOWLEDGE,
+];
+
+/// Each host that `Addresses` finds begins with this, which no other random value contains.
+const REAL: &str = "REAL";
+
+/// Three requests of one API and version, and their responses.
+struct Trial {
+    api: ApiSchema,
+    version: i16,
+    requests: Vec<Vec<u8>>,
+    responses: Vec<Vec<u8>>,
+    random: Rng,
+}
+
+/// Calls `check` with trials of every API and version, and more often for responses with addresses. A test that fails
+/// prints the seed of its trial.
+fn for_each_trial(mut check: impl FnMut(Trial)) {
+    struct Report(ApiKey, i16, u64);
+    impl Drop for Report {
+        fn drop(&mut self) {
+            if std::thread::panicking() {
+                eprintln!("{} v{}, seed {}", self.0, self.1, self.2);
+            }
+        }
+    }
+    let rounds = std::env::var("GATEWAY_ROUNDS").map_or(1, |rounds| rounds.parse().unwrap());
+    for schema in MESSAGES.iter().filter(|schema| schema.role == Role::Request) {
+        let (key, api) = (schema.api_key, api::find_api(schema.api_key).unwrap());
+        for version in
+            schema.versions.iter().filter(|version| (key, *version) != (ApiKey::SASL_HANDSHAKE, 0))
+        {
+            for round in 0..rounds * if WITH_ADDRESSES.contains(&key) { 12 } else { 3 } {
+                let seed = round << 16 | (key.0 as u64) << 8 | version as u64;
+                let _report = Report(key, version, seed);
+                check(Trial::new(api, version, Rng::with_seed(seed)));
+            }
+        }
+    }
+}
+
+impl Trial {
+    fn new(api: ApiSchema, version: i16, mut random: Rng) -> Self {
+        let (mut requests, mut responses) = (Vec::new(), Vec::new());
+        for id in 0..3 {
+            let request =
+                frame_of(api.request, version, id, &body(api.request, version, &mut random));
+            let is_answered = frame::decode_request(&request[4..]).unwrap().is_answered();
+            let response =
+                frame_of(api.response, version, id, &body(api.response, version, &mut random));
+            responses.push(if is_answered { response } else { Vec::new() });
+            requests.push(request);
+        }
+        Self { api, version, requests, responses, random }
+    }
+
+    fn run(&mut self, allows: Option<&(dyn Fn(&str) -> bool + Sync)>) -> Outcome {
+        // A random name has up to 520 bytes, and only the filter keeps one from a request.
+        let least = if allows.is_some() { 2_100 } else { 1_024 };
+        let mut buffer = vec![0xa5; self.random.usize(least..=4_096)];
+        let mut gateway = Gateway::<2>::new(api::find_api, HOST, &mut buffer);
+        if let Some(allows) = allows {
+            gateway = gateway.only_topics(allows);
+        }
+        let most = [3, 40, 5_000][self.random.usize(..3)];
+        let chunk = || self.random.usize(1..=most);
+        link::run(&mut gateway, &self.requests.concat(), &self.responses, chunk, |_| Ok(None))
+    }
+
+    /// Checks each response that the client has got against the broker's.
+    fn check_responses(&self, outcome: &Outcome, is_filtered: bool) {
+        assert!(!outcome.client.windows(REAL.len()).any(|bytes| bytes == REAL.as_bytes()));
+        assert!(outcome.routed.iter().all(|(_, host, _)| host.starts_with(REAL)));
+        let sent = self.responses.concat();
+        let (sent, got) = (frames(&sent), frames(&outcome.client));
+        assert!(outcome.stop.is_some() || got.len() == sent.len());
+        for (sent, got) in sent.into_iter().zip(got) {
+            assert_eq!(sent[..4], got[..4]);
+            let values = |frame, is_original| {
+                let body =
+                    frame::decode_response(self.api.response, self.version, frame).unwrap().body;
+                values(self.api.response, self.version, body, is_original, is_filtered)
+            };
+            assert_eq!(values(got, false), values(sent, true));
+        }
+    }
+}
+
+/// Returns a random body. Two of three have no unknown tagged fields, which the filter refuses.
+fn body(schema: &MessageSchema, version: i16, random: &mut Rng) -> Vec<u8> {
+    let choices: Vec<u8> = (0..random.usize(..1_500)).map(|_| random.u8(..)).collect();
+    let (mut body, mut copy) = (vec![0; 1 << 16], vec![0; 1 << 17]);
+    let len = arbitrary::body(schema, version, &choices, &mut body).unwrap();
+    let (mut addresses, has_tags) = (Addresses::new(), random.usize(..3) == 0);
+    let host = format!("{REAL}{}", "h".repeat(250));
+    let len = transcode(schema, version, &body[..len], &mut copy, |event| {
+        match (addresses.find(event), event.kind) {
+            (Some((_, AddressPart::Host)), _) => {
+                Edit::Replace(host[..[4, 5, 20, 200][random.usize(..4)]].into())
+            }
+            (_, EventKind::UnknownTaggedField(..)) if !has_tags => Edit::Drop,
+            // This error would announce a body in version 0.
+            (_, EventKind::I16(_, 35)) if schema.api_key == ApiKey::API_VERSIONS => {
+                Edit::Replace(0_i16.into())
+            }
+            _ => Edit::Keep,
+        }
+    });
+    copy[..len.unwrap()].to_vec()
+}
+
+/// Returns the events of a response without its padding. For the original, returns those that the client should get.
+fn values(
+    schema: &MessageSchema,
+    version: i16,
+    mut body: &[u8],
+    is_original: bool,
+    is_filtered: bool,
+) -> Vec<(FieldId, String)> {
+    // Only versions without tagged fields may have trailing bytes.
+    let mode = if schema.is_flexible(version) { Mode::Strict } else { Mode::Lenient };
+    let mut decoder = Decoder::with_mode(mode, schema, version, body.len()).unwrap();
+    let (mut values, mut addresses) = (Vec::<(FieldId, String)>::new(), Addresses::new());
+    let (mut newest, mut is_forbidden, mut is_endpoints) = (0, false, false);
+    let can_be_padded = WITH_ADDRESSES.contains(&schema.api_key);
+    while let Some(event) = decoder.next(&mut body).unwrap() {
+        if event.level() == 0 {
+            is_endpoints = can_be_padded && event.name() == "node_endpoints";
+        }
+        let is_partitions = event.field_at(0) == Some(MetadataResponse::topics.id())
+            && event.field_at(1) == Some(MetadataResponseTopic::partitions.id());
+        let value = match (addresses.find(&event), event.kind) {
+            (_, kind) if is_endpoints => {
+                assert!(
+                    is_original || matches!(kind, EventKind::Array(_, 0) | EventKind::ArrayEnd(_))
+                );
+                continue;
+            }
+            _ if is_partitions && is_forbidden => continue,
+            (Some((_, AddressPart::Host)), _) if is_original => format!("string {HOST:?}"),
+            (Some((_, AddressPart::Port)), _) if is_original => format!("int32 {PORT}"),
+            (_, EventKind::TaggedFields(_)) if can_be_padded && event.level() == 0 => continue,
+            (
+                _,
+                EventKind::UnknownTaggedField(0x1f_ffff | 0xfff_ffff, zeros)
+                | EventKind::Trailing(zeros),
+            ) => {
+                assert!(can_be_padded && zeros.bytes.iter().all(|byte| *byte == 0));
+                continue;
+            }
+            // The versions with a filter have a test of their own.
+            (_, EventKind::I16(ApiVersion::max_version, _)) if is_filtered => continue,
+            (_, EventKind::I16(ApiVersion::max_version, max)) if is_original => {
+                format!("int16 {}", max.min(newest))
+            }
+            (_, kind) => kind.to_string(),
+        };
+        if let Some(key) = event.get(ApiVersion::api_key) {
+            newest = api::find_api(ApiKey(key)).map_or(-1, |api| api.request.versions.last.into());
+        }
+        if is_filtered && event.field() == MetadataResponseTopic::name {
+            is_forbidden = event
+                .get(MetadataResponseTopic::name)
+                .is_some_and(|name| !allows(name.as_str().unwrap()));
+            if is_forbidden && is_original {
+                values.last_mut().unwrap().1 = "int16 29".into();
+            }
+        }
+        values.push((event.field(), value));
+    }
+    values
+}
+
+fn allows(topic: &str) -> bool {
+    topic.len() % 16 != 3
+}
+
+#[test]
+fn only_addresses_and_versions_change() {
+    let (mut addresses, mut padded) = (0, 0);
+    for_each_trial(|mut trial| {
+        let outcome = trial.run(None);
+        assert_eq!(outcome.stop, None);
+        assert_eq!(outcome.broker, trial.requests.concat());
+        trial.check_responses(&outcome, false);
+        addresses += outcome.routed.len();
+        padded += usize::from(outcome.client.windows(3).any(|tag| tag == b"\xff\xff\x7f"));
+    });
+    assert!(addresses > 1_000 && padded > 100, "{addresses} addresses, {padded} padded");
+}
+
+#[test]
+fn no_request_with_a_forbidden_topic_arrives_whole() {
+    let (mut passed, mut forbidden) = (0, 0);
+    for_each_trial(|mut trial| {
+        let outcome = trial.run(Some(&allows));
+        let arrived = frames(&outcome.broker);
+        for (request, sent) in arrived.iter().zip(&trial.requests) {
+            let topics = java::topics(request).unwrap();
+            assert!(!topics.break_filter(allows), "{topics:?}");
+            // Only the flag that creates topics can differ.
+            let changed = request.iter().zip(&sent[4..]).filter(|(new, old)| new != old).count();
+            let creates = java::topics(&sent[4..]).unwrap().break_filter(allows);
+            assert_eq!((request.len() + 4, changed), (sent.len(), usize::from(creates)));
+            passed += topics.names.len();
+        }
+        trial.check_responses(&outcome, true);
+        let Some(stop) = outcome.stop else { return assert_eq!(arrived.len(), 3) };
+        match (stop.reason, stop.role) {
+            (StopReason::ForbiddenTopic, Role::Request) => {
+                assert!(
+                    java::topics(&trial.requests[arrived.len()][4..]).unwrap().break_filter(allows)
+                );
+                forbidden += 1;
+            }
+            (StopReason::ForbiddenTopic, _) => assert_eq!(stop.api_key, ApiKey::FETCH),
+            (StopReason::UnsupportedApi | StopReason::UnsupportedVersion, _) => {
+                assert!(arrived.is_empty())
+            }
+            (reason, _) => assert!(matches!(reason, StopReason::UnknownTag(1_000..)), "{stop}"),
+        }
+    });
+    assert!(
+        passed > 1_000 && forbidden > 100,
+        "{passed} topics passed, {forbidden} were forbidden"
+    );
+}
+
+#[test]
+fn in_damaged_requests_the_filter_sees_the_topics_that_java_reads() {
+    let (mut passed, mut malformed) = (0, 0);
+    for_each_trial(|mut trial| {
+        let Trial { requests, responses, random, .. } = &mut trial;
+        requests.truncate(1);
+        responses.clear();
+        for _ in 0..random.usize(1..3) {
+            let at = random.usize(12..requests[0].len().max(13)).min(requests[0].len() - 1);
+            requests[0][at] = [0, 1, 2, 0x7f, 0x80, 0xff, random.u8(..)][random.usize(..7)];
+        }
+        let seen = Mutex::new(Vec::new());
+        let outcome = trial.run(Some(&|topic| {
+            seen.lock().unwrap().push(topic.to_owned());
+            true
+        }));
+        malformed += usize::from(matches!(reason(&outcome), Some(StopReason::Malformed(_))));
+        let arrived = frames(&outcome.broker);
+        assert_eq!(arrived.is_empty(), outcome.stop.is_some());
+        if let Some(topics) = arrived.first().map(|request| java::topics(request).unwrap())
+            && topics.is_acting
+        {
+            assert_eq!(topics.names, seen.into_inner().unwrap());
+            passed += topics.names.len();
+        }
+    });
+    assert!(passed > 300 && malformed > 100, "{passed} topics passed, {malformed} were malformed");
+}
+
+#[test]
+fn a_damaged_response_passes_whole_or_stops_the_gateway() {
+    let mut stops = 0;
+    for_each_trial(|mut trial| {
+        let Trial { requests, responses, random, .. } = &mut trial;
+        requests.truncate(1);
+        if responses[0].len() <= 4 {
+            return;
+        }
+        let at = random.usize(4..responses[0].len());
+        responses[0][at] = random.u8(..);
+        let outcome = trial.run(None);
+        assert_eq!(frames(&outcome.client).is_empty(), outcome.stop.is_some());
+        stops += usize::from(outcome.stop.is_some());
+    });
+    assert!(stops > 100, "{stops}");
+}
