@@ -201,6 +201,9 @@ pub enum ErrorKind {
     Batch(BatchFault),
     /// A session or connection refuses a call or a response, or the broker refused a request.
     Session(SessionFault),
+    /// The call needs the body of a request, which a frame from a [`RequestDecoder`](crate::frame::RequestDecoder) does not
+    /// contain. Collect the chunks of the body, and set [`Frame::body`](crate::frame::Frame::body) to them.
+    BodyMissing,
 }
 
 /// The reason why a record batch cannot be read or built.

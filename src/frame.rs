@@ -161,6 +161,8 @@ pub struct Frame<'a, H> {
     pub body: &'a [u8],
     /// The byte offset of the body in the frame.
     pub body_offset: u32,
+    /// `true` if the frame has a body, which a [`RequestDecoder`] returns in chunks.
+    is_streamed: bool,
 }
 
 impl<'a, H> Frame<'a, H> {
@@ -168,13 +170,21 @@ impl<'a, H> Frame<'a, H> {
     ///
     /// # Errors
     /// - [`ErrorKind::WrongMessage`] if the body is not a `B`.
+    /// - [`ErrorKind::BodyMissing`] if the frame comes from a [`RequestDecoder`].
     /// - The errors of [`Message::decode`]. The byte offset counts from the start of the frame.
     pub fn decode<B: Message<'a>>(&self) -> Result<B> {
         if !self.schema.is(&B::SCHEMA) {
             let api_key = self.schema.api_key;
             return Err(Error::new(ErrorKind::WrongMessage { api_key }, 0));
         }
-        B::decode(self.version, self.body).map_err(|error| error.at(self.body_offset))
+        B::decode(self.version, self.body).map_err(|error| self.locate(error))
+    }
+
+    /// Turns an error in the body into one of the frame.
+    fn locate(&self, error: Error) -> Error {
+        // The program may have collected the chunks, and set `body`.
+        let is_missing = self.is_streamed && self.body.is_empty();
+        if is_missing { Error::new(ErrorKind::BodyMissing, 0) } else { error }.at(self.body_offset)
     }
 }
 
@@ -262,7 +272,7 @@ fn split<'a, H: Message<'a>>(
 ) -> Result<Frame<'a, H>> {
     let (header, body) = H::decode_prefix(Mode::default(), header_version, frame)?;
     let body_offset = (frame.len() - body.len()) as u32;
-    Ok(Frame { header, schema, response: schema, version, body, body_offset })
+    Ok(Frame { header, schema, response: schema, version, body, body_offset, is_streamed: false })
 }
 
 /// Returns the version of the response to a request in version `version`. `body` is the start of the response

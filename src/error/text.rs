@@ -96,6 +96,10 @@ impl fmt::Display for ErrorKind {
             ),
             Self::Batch(fault) => write!(f, "record batch: {fault}"),
             Self::Session(fault) => write!(f, "{fault}"),
+            Self::BodyMissing => f.write_str(
+                "a frame from a RequestDecoder lacks the body, which this call needs: collect its \
+                 chunks, and set the field body",
+            ),
         }
     }
 }

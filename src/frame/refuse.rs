@@ -39,6 +39,8 @@ impl Frame<'_, RequestHeader<'_>> {
     /// # Errors
     /// - The first error in the body of the request, if the response lists parts of it. The byte offset counts from
     ///   the start of the request's frame.
+    /// - [`ErrorKind::BodyMissing`](crate::ErrorKind::BodyMissing) if the response lists parts of the request, and the frame
+    ///   comes from a [`RequestDecoder`](super::RequestDecoder).
     /// - [`ErrorKind::BufferTooSmall`](crate::ErrorKind::BufferTooSmall) if `buffer` is too small. The error
     ///   contains a sufficient size.
     #[doc(alias = "getErrorResponse")]
@@ -66,7 +68,7 @@ impl Frame<'_, RequestHeader<'_>> {
             _ => !refusal.has_own_error(of),
         };
         if lists_parts {
-            request.check().map_err(|error| error.at(self.body_offset))?;
+            request.check().map_err(|error| self.locate(error))?;
         }
         self.respond_with(buffer, |response| {
             refusal.write(response, of, &request, true, lists_parts)
@@ -273,8 +275,10 @@ fn key(name: &str) -> Option<&str> {
     match name {
         "name" | "topic" | "topic_name" | "user" => Some("name"),
         "partition" | "partition_id" | "partition_index" | "index" => Some("partition"),
-        "topic_id" | "group_id" | "producer_id" | "transactional_id" | "key" | "resource_type"
-        | "resource_name" | "entity" | "entity_type" | "entity_name" => Some(name),
+        "topic_id" | "broker" | "group_id" | "producer_id" | "transactional_id" | "key"
+        | "resource_type" | "resource_name" | "entity" | "entity_type" | "entity_name" => {
+            Some(name)
+        }
         _ => None,
     }
 }

@@ -108,7 +108,8 @@ impl RequestDecoder {
     /// returned any ids yet.
     ///
     /// To respond to the request, use [`respond`](Frame::respond) or [`respond_with`](Frame::respond_with). They cannot
-    /// see its body: do not call them for Produce requests with acks 0, which get no response.
+    /// see its body: do not call them for Produce requests with acks 0, which get no response. To decode or refuse the
+    /// request, collect its chunks, and set the frame's `body` to them.
     ///
     /// # Errors
     /// - [`ErrorKind::WrongMessage`] if `api` belongs to another API key.
@@ -164,6 +165,7 @@ impl RequestDecoder {
             version: ids.api_version,
             body: &[],
             body_offset: self.frame.position(),
+            is_streamed: self.frame.left() > 0,
         }))
     }
 

@@ -1,6 +1,6 @@
 //! Refusals of every API and version, of malformed requests, and into buffers that are too small.
 //! `tools/conformance/oracle/compare` compares them with those of Kafka's own classes.
-#![cfg(feature = "inspect")]
+#![cfg(all(feature = "inspect", feature = "std"))]
 
 use kafka_codec::api::alter_client_quotas::AlterClientQuotasResponse;
 use kafka_codec::api::alter_client_quotas::{AlterClientQuotasRequest, request, response};
@@ -14,6 +14,9 @@ use kafka_codec::api::fetch::{
     FetchPartition, FetchRequest, FetchResponse, FetchTopic, FetchableTopicResponse,
     ForgottenTopic, PartitionData,
 };
+use kafka_codec::api::kip_179::{
+    alter_topics::AlterTopicsRequest, replica_status::ReplicaStatusRequest,
+};
 use kafka_codec::api::metadata::{
     MetadataRequest, MetadataRequestTopic, MetadataResponse, MetadataResponseTopic,
 };
@@ -23,12 +26,13 @@ use kafka_codec::api::write_txn_markers::{
     WritableTxnMarkerTopic, WritableTxnMarkerTopicResult, WriteTxnMarkersRequest,
     WriteTxnMarkersResponse,
 };
-use kafka_codec::api::{MESSAGES, find};
+use kafka_codec::api::{MESSAGES, find, find_api};
 use kafka_codec::frame::{self, RequestHeader, ResponseHeader};
 use kafka_codec::inspect::smallest_frame;
 use kafka_codec::schema::{MessageSchema, Role};
 use kafka_codec::{
-    ApiKey, Array, Decoder, ErrorCode, ErrorKind, EventKind, Message, Mode, Uuid, Value, patch,
+    ApiKey, Array, Decoder, Edit, ErrorCode, ErrorKind, EventKind, Message, Mode, Request, Uuid,
+    Value, patch, transcode,
 };
 
 const ERROR: ErrorCode = ErrorCode::TopicAuthorizationFailed;
@@ -301,4 +305,118 @@ fn changed_bytes_are_refused_or_errors() {
             }
         }
     }
+}
+
+/// Returns a request with one element in each array, in which all numbers, strings and ids differ, without its size.
+fn distinct(schema: &MessageSchema, version: i16) -> Vec<u8> {
+    let (mut smallest, mut body) = (vec![0; 1_000], vec![0; 4_000]);
+    let len = kafka_codec::inspect::smallest(schema, version, &mut smallest).unwrap();
+    let texts: Vec<_> = (0..=u8::MAX).map(|number| format!("text {number}")).collect();
+    let mut number = 40;
+    let len = transcode(schema, version, &smallest[..len], &mut body, |event| {
+        number += 1;
+        Edit::Replace(match event.kind {
+            EventKind::I8(..) => Value::I8(number as i8),
+            EventKind::I16(..) => Value::I16(number.into()),
+            EventKind::I32(..) => Value::I32(number.into()),
+            EventKind::I64(..) => Value::I64(number.into()),
+            EventKind::Uuid(..) => Value::Uuid(Uuid([number; 16])),
+            EventKind::Str(..) => Value::Str(&texts[usize::from(number)]),
+            _ => return Edit::Keep,
+        })
+    });
+    let header = RequestHeader::of(schema, version, 7, None);
+    let header = header.encode_to_vec(schema.header_version(version).unwrap());
+    [&header.unwrap(), &body[..len.unwrap()]].concat()
+}
+
+/// Returns the name and the value of each number, string and id in the arrays of a message.
+fn values_in_arrays(
+    schema: &MessageSchema,
+    version: i16,
+    mut body: &[u8],
+) -> Vec<(&'static str, String)> {
+    let (mut decoder, mut values) =
+        (Decoder::new(schema, version, body.len()).unwrap(), Vec::new());
+    while let Some(event) = decoder.next(&mut body).unwrap() {
+        use EventKind::{I8, I16, I32, I64, Str, Uuid};
+        if event.index().is_some()
+            && matches!(event.kind, I8(..) | I16(..) | I32(..) | I64(..) | Str(..) | Uuid(..))
+        {
+            values.push((event.name(), event.kind.to_string()));
+        }
+    }
+    values
+}
+
+#[test]
+fn refusals_of_every_api_repeat_each_identifying_field() {
+    let kafka = MESSAGES.iter().filter(|schema| schema.role == Role::Request);
+    let kafka = kafka.map(|schema| find_api(schema.api_key).unwrap());
+    // In a response, these are results, although the request has a field of the same name.
+    let results =
+        ["leader_epoch", "log_start_offset", "num_partitions", "replication_factor", "timestamp"];
+    // These identify a part by any name that the request has for it.
+    let is_id = |name: &str| {
+        name.contains("name") || name.contains("partition") || name == "topic" || name == "index"
+    };
+    let mut repeated = 0;
+    for api in kafka.chain([AlterTopicsRequest::API, ReplicaStatusRequest::API]) {
+        for version in api.request.versions.iter() {
+            let request = distinct(api.request, version);
+            let request = frame::decode_request_with(&request, |_| Some(api)).unwrap();
+            let mut buffer = [0; 1_000];
+            let refusal = request.refuse(ERROR, &mut buffer).unwrap();
+            let refusal = frame::decode_response(api.response, version, &refusal[4..]).unwrap();
+            let asked = values_in_arrays(api.request, version, request.body);
+            for (name, value) in values_in_arrays(api.response, version, refusal.body) {
+                let place = format!("{name} of {} {version}", api.response.name());
+                if results.contains(&name)
+                    || name.ends_with("error_code")
+                    || name == "assignor_name"
+                {
+                    continue;
+                } else if asked.iter().any(|asked| asked.0 == name) {
+                    assert!(asked.contains(&(name, value)), "{place}");
+                } else if is_id(name) {
+                    assert!(asked.iter().any(|asked| asked.1 == value), "{place}");
+                } else {
+                    continue;
+                }
+                repeated += 1;
+            }
+        }
+    }
+    assert!(repeated > 200, "{repeated}");
+}
+
+#[test]
+fn a_request_without_its_body_is_refused_only_if_the_response_needs_none() {
+    let (mut refused, mut bodiless) = (0, 0);
+    for (schema, _, bytes) in requests() {
+        let stream = [&(bytes.len() as u32).to_be_bytes(), &bytes[..]].concat();
+        let (mut decoder, mut stream) = (frame::RequestDecoder::new(1_000), &stream[..]);
+        decoder.front(&mut stream).unwrap();
+        let mut request =
+            decoder.header(&mut stream, find_api(schema.api_key).unwrap()).unwrap().unwrap();
+        let (whole, mut buffer) = (frame::decode_request(&bytes).unwrap(), [0; 1_000]);
+        let expected = whole.refuse(ERROR, &mut buffer);
+        match request.refuse(ERROR, &mut [0; 1_000]) {
+            Ok(refusal) => {
+                assert_eq!(Ok(refusal), expected);
+                refused += 1;
+            }
+            Err(error) => {
+                assert!(error.to_string().contains("RequestDecoder"), "{error}");
+                bodiless += 1;
+            }
+        }
+        if schema.api_key == ApiKey::PRODUCE {
+            let error = request.decode::<ProduceRequest<'_>>().unwrap_err();
+            assert!(error.to_string().contains("RequestDecoder"), "{error}");
+        }
+        request.body = decoder.body(&mut stream);
+        assert_eq!(request.refuse(ERROR, &mut [0; 1_000]), expected);
+    }
+    assert!(refused > 100 && bodiless > 100, "{refused}, {bodiless}");
 }

@@ -4,7 +4,7 @@
 use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic};
 use kafka_codec::{ApiKey, BatchFault, Error, ErrorCode, ErrorKind, Message, SessionFault};
 
-const KINDS: [ErrorKind; 29] = [
+const KINDS: [ErrorKind; 30] = [
     ErrorKind::Truncated { need: 4, remaining: 1 },
     ErrorKind::LengthBeyondEnd { length: 4, remaining: 1 },
     ErrorKind::CountBeyondEnd { count: 4, remaining: 1 },
@@ -32,6 +32,7 @@ const KINDS: [ErrorKind; 29] = [
     ErrorKind::FieldOrder,
     ErrorKind::FieldType,
     ErrorKind::Structure,
+    ErrorKind::BodyMissing,
     ErrorKind::CompressedBatch { size: 4 },
     ErrorKind::Session(SessionFault::NoVersion(ApiKey(400))),
 ];
