@@ -119,7 +119,8 @@ impl StructSchema {
         Some((u8::try_from(index).ok()?, self.fields.get(index)?))
     }
 
-    /// Returns `true` if the field with this name contains names or ids of topics.
+    /// Returns `true` if the field with this name contains names or ids of topics. The names of config and ACL resources and
+    /// patterns do not count, although they can stand for topics.
     pub fn has_topics(&self, field: &str) -> bool {
         match field {
             "name" => self.name().contains("Topic") && !self.name().contains("Config"),

@@ -47,6 +47,10 @@ impl<'i> Event<'_, 'i> {
     /// Returns `true` if the event contains the name of a topic, or its id. A name is a string, which can come in chunks.
     ///
     /// Produce and Fetch requests contain only ids from version 13 on. Metadata responses have both.
+    ///
+    /// This is `false` for a topic in the name of a config or ACL resource, whose type is in another field, and for patterns,
+    /// such as the regular expression of a subscription. So a filter built on it lets clients change the configs of any topic.
+    /// To restrict clients to some topics, use [`Gateway::only_topics`](crate::exchange::Gateway::only_topics).
     #[cfg(feature = "names")]
     pub fn is_topic(&self) -> bool {
         let is_value = matches!(self.kind, EventKind::Str(..) | EventKind::Uuid(..));
