@@ -136,20 +136,27 @@ fn accept<W: Network, const N: usize>(
     true
 }
 
-/// Moves some bytes in each direction. Returns `true` if there were any.
+/// Moves bytes in both directions until no socket is ready, or the other connections are due. Returns `true` if there were
+/// any.
 fn serve<S: Read + ReadReady + Write + WriteReady>(
     gateway: &mut Gateway<'_>,
     client: &mut S,
     broker: &mut S,
-    route: impl FnMut(i32, &str, i32) -> Option<u16>,
+    mut route: impl FnMut(i32, &str, i32) -> Option<u16>,
 ) -> Result<bool, End> {
-    let has_moved = pump(&mut gateway.responses, broker, client)?
-        | pump(&mut gateway.requests, client, broker)?;
-    if has_moved {
-        gateway.advance(route, |event| Ok(edit(event))).map_err(End::Stopped)?;
+    for step in 0..MAX_STEPS {
+        let has_moved = pump(&mut gateway.responses, broker, client)?
+            | pump(&mut gateway.requests, client, broker)?;
+        if !has_moved {
+            return Ok(step > 0);
+        }
+        gateway.advance(&mut route, |event| Ok(edit(event))).map_err(End::Stopped)?;
     }
-    Ok(has_moved)
+    Ok(true)
 }
+
+/// The most steps of one connection in a row. With fewer, a large frame spends its time waiting for idle sockets to be polled.
+const MAX_STEPS: usize = 64;
 
 /// Writes output, or else reads input. In this order, a peer gets all complete frames before the other one's end is seen.
 fn pump<S: Read + ReadReady + Write + WriteReady>(

@@ -10,6 +10,7 @@ mod certificates;
 mod consumers;
 mod examples;
 mod futures;
+mod gateway;
 mod limits;
 mod loading;
 mod receipts;
