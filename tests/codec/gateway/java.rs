@@ -12,6 +12,8 @@ pub(crate) struct Topics {
     pub(crate) has_id: bool,
     /// `true` if the request makes a broker act on its topics, and not only describe them or assign them to members.
     pub(crate) is_acting: bool,
+    /// `false` for a Produce request with acks 0.
+    pub(crate) is_answered: bool,
 }
 
 impl Topics {
@@ -27,6 +29,7 @@ pub(crate) fn topics(frame: &[u8]) -> Option<Topics> {
         Reader { bytes: frame, version: 0, is_flexible: false, topics: Topics::default() };
     let (key, version) = (ApiKey(reader.number(2)? as i16), reader.number(2)? as i16);
     let schema = api::find_api(key)?.request;
+    reader.topics.is_answered = true;
     if key == ApiKey::API_VERSIONS && version > schema.versions.last.into() {
         return Some(reader.topics);
     }
@@ -139,6 +142,7 @@ impl<'a> Reader<'a> {
                 kind => {
                     let bytes = self.take(kind.size().into())?;
                     self.topics.has_id |= is_topic;
+                    self.topics.is_answered &= name != "acks" || bytes != [0, 0];
                     if name == "allow_auto_topic_creation" {
                         self.topics.is_acting = bytes != [0];
                     }

@@ -65,7 +65,7 @@ impl Trial {
         for id in 0..3 {
             let request =
                 frame_of(api.request, version, id, &body(api.request, version, &mut random));
-            let is_answered = frame::decode_request(&request[4..]).unwrap().is_answered();
+            let is_answered = java::topics(&request[4..]).unwrap().is_answered;
             let response =
                 frame_of(api.response, version, id, &body(api.response, version, &mut random));
             responses.push(if is_answered { response } else { Vec::new() });

@@ -2,17 +2,18 @@
 //! `tests/data`: bodies of all messages in all versions, which are in lines of name, version and
 //! hexadecimal bytes, and batches.
 
-use kafka_codec::Message;
-use kafka_codec::api::MESSAGES;
 use kafka_codec::api::api_versions::ApiVersionsResponse;
 use kafka_codec::api::heartbeat::HeartbeatResponse;
 use kafka_codec::api::metadata::{MetadataResponse, MetadataResponseBroker};
+use kafka_codec::api::produce::ProduceRequest;
 use kafka_codec::api::sasl_authenticate::SaslAuthenticateResponse;
 use kafka_codec::api::sasl_handshake::SaslHandshakeResponse;
-use kafka_codec::frame::{ResponseHeader, encode_response};
+use kafka_codec::api::{MESSAGES, find_api};
+use kafka_codec::frame::{ResponseHeader, decode_request, encode_response};
 use kafka_codec::inspect::smallest_frame;
 use kafka_codec::record::{Batch, Batches, Compression};
-use kafka_codec::schema::MessageSchema;
+use kafka_codec::schema::{MessageSchema, Role};
+use kafka_codec::{Message, patch};
 use std::path::Path;
 use std::{fs, io};
 
@@ -52,6 +53,11 @@ fn main() -> io::Result<()> {
     for (number, input) in exchanges().iter().enumerate() {
         fs::write(dir.join(format!("seed-{number}")), input)?;
     }
+    let dir = corpus.join("gateway");
+    fs::create_dir_all(&dir)?;
+    for (number, input) in gateways().iter().enumerate() {
+        fs::write(dir.join(format!("seed-{number}")), input)?;
+    }
     println!("{} seeds for each target of messages", seeds.len());
     batches(&root, &corpus)
 }
@@ -72,6 +78,35 @@ fn exchanges() -> Vec<Vec<u8>> {
         [&[7][..], &request.to_be_bytes(), &frames.concat()].concat()
     })
     .collect()
+}
+
+/// Returns inputs for the target `gateway`: the smallest request and response of each API and version, with a filter and
+/// without one.
+fn gateways() -> Vec<Vec<u8>> {
+    let mut inputs = Vec::new();
+    let requests = MESSAGES.iter().filter(|message| message.role == Role::Request);
+    for api in requests.filter_map(|request| find_api(request.api_key)) {
+        for version in api.request.versions.iter() {
+            let [mut request, response] = [api.request, api.response].map(|message| {
+                let mut buffer = [0; 512];
+                let len = smallest_frame(message, version, &mut buffer).unwrap_or(0);
+                buffer[..len].to_vec()
+            });
+            // Produce requests with acks 0 get no response.
+            if let Ok(body) =
+                decode_request(&request[4..]).map(|frame| 4 + frame.body_offset as usize)
+            {
+                _ = patch(api.request, version, &mut request[body..], |event| {
+                    event.get(ProduceRequest::acks).map(|_| 1_i16.into())
+                });
+            }
+            let len = (request.len() as u16).to_be_bytes();
+            inputs.extend(
+                [2, 3].map(|settings| [&[7, settings][..], &len, &request, &response].concat()),
+            );
+        }
+    }
+    inputs
 }
 
 /// Returns inputs for the target `session`, with bytes that a peer may send in each of its tasks.
