@@ -49,6 +49,7 @@
 //! | Write messages from iterators and containers of your own | [`compose!`], [`capture!`] |
 //! | Link only the versions that are known at compile time | [`Pinned`]; `Connection::send_pinned` |
 //! | Name the numbers of Kafka's enumerations | [`api::constants`] |
+//! | Pass frames of any size between clients and brokers, in 6 KB of RAM | [`exchange::Gateway`] |
 //! | Change messages on their way, as proxies do | [`transcode`], [`Transcoder`]; [`patch`] to replace only numbers |
 //! | Write a message field by field, without a struct of all its fields | [`Encoder`] |
 //! | Read and write records, compressed or not | [`record`] |

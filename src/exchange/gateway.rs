@@ -32,7 +32,7 @@ use transit::Transit;
 ///
 /// The program copies bytes between its sockets and the two [`Pipe`]s, and calls [`advance`](Self::advance) after each
 /// read or write. It must never wait for one socket only, since either peer may have to write before it reads again.
-/// `docs/proxies.md` in the repository has the loops for blocking and async sockets.
+/// In the repository, `examples/firmware_proxy` has that loop without an executor, and `docs/proxies.md` the async one.
 ///
 /// ```
 /// use kafka_codec::api::find_coordinator::{FindCoordinatorRequest, FindCoordinatorResponse};
