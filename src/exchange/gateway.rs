@@ -30,8 +30,8 @@ use transit::Transit;
 /// Passes both directions of one connection between a client and a broker, and replaces the addresses of brokers with its
 /// own. Frames can have any size. The gateway does no I/O, and works in one buffer, for which 4,096 bytes are enough.
 ///
-/// The program copies bytes between its sockets and the two [`Pipe`]s, and calls [`advance`](Self::advance) after each
-/// read or write. It must never wait for one socket only, since either peer may have to write before it reads again.
+/// The program copies bytes between its sockets and the two [`Pipe`]s, and calls [`advance`](Self::advance) between any two
+/// reads or writes. It must never wait for one socket only, since either peer may have to write before it reads again.
 /// In the repository, `examples/firmware_proxy` has that loop without an executor, and `docs/proxies.md` the async one.
 ///
 /// ```
@@ -70,7 +70,8 @@ use transit::Transit;
 ///   Configs, DescribeQuorum and the texts of errors can still reveal addresses.
 /// - ApiVersions responses are lowered to the versions that pass. An API that does not pass gets the maximum version -1.
 /// - If a response is too large to wait in the buffer, its size leaves before all changes are known. It is then padded with
-///   an unknown tagged field or, in versions without tagged fields, with zeros after its end. Sarama rejects these zeros.
+///   an unknown tagged field or, in versions without tagged fields, with zeros after its end. Sarama rejects these zeros,
+///   which it gets if it is set to a Kafka version before 2.4.
 ///
 /// # What stops it
 /// The gateway writes no responses of its own. If a frame cannot pass, `advance` returns a [`Stop`], and the program closes
@@ -128,8 +129,8 @@ impl<'b, const N: usize> Gateway<'b, N> {
 
     /// Adds a filter, with which clients can use only the topics for whose names `allows` returns `true`.
     ///
-    /// **It protects the records of other topics.** Clients cannot write or read them, look up or commit their offsets, or
-    /// create, delete or configure those topics.
+    /// **It protects the records of other topics.** Clients cannot write or read them, list the offsets in their logs, commit
+    /// offsets for them, or create or delete those topics.
     ///
     /// - A request that names a forbidden topic stops the gateway, even if it also names allowed ones. So does a Fetch response
     ///   with one, since a fetch session can contain topics that the request does not name.
@@ -137,7 +138,8 @@ impl<'b, const N: usize> Gateway<'b, N> {
     ///   topics. In the response, a forbidden topic has the error `TopicAuthorizationFailed`, which clients report. Its
     ///   partitions are removed, unless that would add zeros after the end of the message.
     /// - What the filter cannot check does not pass: other APIs and versions than those below, unknown tagged fields in
-    ///   requests, and names that are not UTF-8. So it hides configs, ACLs, share groups, and all that Kafka adds later.
+    ///   requests, and names that are not UTF-8. So it hides the APIs of configs, ACLs and share groups for all topics, and
+    ///   all that Kafka adds later.
     ///
     /// | Passes | APIs, with their newest version |
     /// |---|---|
@@ -145,8 +147,8 @@ impl<'b, const N: usize> Gateway<'b, N> {
     /// | With any subscription or assignment | JoinGroup 9, SyncGroup 5, ConsumerGroupHeartbeat 1 |
     /// | Always | ApiVersions 5, SaslHandshake 1, SaslAuthenticate 2, FindCoordinator 6, Heartbeat 4, LeaveGroup 5, InitProducerId 5, AddOffsetsToTxn 4, EndTxn 5, DescribeCluster 2 |
     ///
-    /// **It does not protect the rest.** Clients can list the names and ids of all topics, and read all offsets that a group
-    /// has committed. They can join any group, and use any transactional id, so they can disturb the consumers of a forbidden
+    /// **It does not protect the rest.** Clients can list the names and ids of all topics, and ask for all offsets that a
+    /// group has committed. They can join any group, and use any transactional id, so they can disturb the consumers of a forbidden
     /// topic, and end the transactions of its producers. They can create allowed topics with any settings, and delete them,
     /// unless `find` leaves those APIs out. Use the broker's ACLs against these.
     #[must_use]
@@ -155,11 +157,12 @@ impl<'b, const N: usize> Gateway<'b, N> {
         self
     }
 
-    /// Turns the input of both pipes into output, and frees the space of output that has been sent. Call this after each
-    /// [`received`](Pipe::received) and [`sent`](Pipe::sent), before waiting for the sockets again.
+    /// Turns the input of both pipes into output, and frees the space of output that has been sent. Call this before
+    /// each wait for the sockets, so at the start and after each [`received`](Pipe::received) and [`sent`](Pipe::sent).
     ///
     /// `route` gets the id, host and port of each broker whose address is replaced. It returns the port on which the program
-    /// accepts clients for that broker. A broker's address can change, so keep the latest.
+    /// accepts clients for that broker. A broker's address can change, so keep the latest. Do not keep an empty host,
+    /// which a broker may send beside an error: return any port for it.
     ///
     /// `inspect` gets each event of the body of each request and response, as the peer has sent it. It returns `Ok(None)` to
     /// keep the value, `Ok(Some(..))` to overwrite a number, `bool` or UUID, or an error to refuse the frame. Strings, bytes
@@ -264,10 +267,9 @@ impl<'b, const N: usize> Gateway<'b, N> {
     /// Begins the frame of `size` bytes at the start of the input, which has to be the response to the oldest request.
     fn begin_response(&mut self, size: usize) -> Result<(), StopReason> {
         let pipe = &mut self.responses;
-        let (ids, (_, body)) =
-            (self.in_flight.pop_front().zip(frame_start(pipe, size).split_first_chunk()))
-                .filter(|(ids, (id, _))| i32::from_be_bytes(**id) == ids.correlation_id)
-                .ok_or(StopReason::UnexpectedResponse)?;
+        let ids = self.in_flight.pop_front().ok_or(StopReason::UnexpectedResponse)?;
+        let body = frame_start(pipe, size).strip_prefix(&ids.correlation_id.to_be_bytes());
+        let body = body.ok_or(StopReason::UnexpectedResponse)?;
         let version = answered_version(ids.api_key, ids.api_version, body);
         let api = (self.policy.find)(ids.api_key).ok_or(StopReason::UnsupportedApi)?;
         Transit::begin(&mut self.response, pipe, size, ids, (api.response, version))

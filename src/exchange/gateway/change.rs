@@ -23,7 +23,7 @@ pub(super) enum Change {
     EmptyIfHarmless(FieldId),
     /// The tagged array that begins is removed, and padding takes its place among the tagged fields.
     RemoveTagged(FieldId),
-    /// The bytes belong to an array that is being removed.
+    /// The array that is being removed ends, and the open bytes are its last elements.
     Remove,
     /// The message has this number of tagged fields, to which the padding adds one.
     CountPadding(u32),

@@ -3,9 +3,10 @@
 use super::change::Change;
 use super::filter::Filter;
 use super::outgoing::{MAX_PADDING_HEAD, Outgoing};
+use super::pipe::Pipe;
 use super::policy::{Policy, Route};
 use super::redirect::Redirect;
-use super::{Pipe, StopReason};
+use super::stop::StopReason;
 use crate::api::api_versions::ApiVersion;
 use crate::api::produce::ProduceRequest;
 use crate::error::{Error, ErrorCode, ErrorKind};
@@ -105,9 +106,11 @@ impl Editor {
             place_for(value, event).map_err(StopReason::InvalidValue)?;
         }
         if self.removing != FieldId::NONE {
-            if matches!(event.kind, EventKind::ArrayEnd(field) if field == self.removing) {
-                self.removing = FieldId::NONE;
+            // The elements go all at once, since each removal moves the input after it.
+            if !matches!(event.kind, EventKind::ArrayEnd(field) if field == self.removing) {
+                return Ok(Change::Undecided);
             }
+            self.removing = FieldId::NONE;
             return Ok(Change::Remove);
         }
         match event.kind {
@@ -186,14 +189,19 @@ impl Editor {
         Ok(())
     }
 
+    /// Frees the open bytes of the pipe for more input, if they belong to an array that is being removed.
+    pub(super) fn discard_removed(&mut self, pipe: &mut Pipe<'_>) -> Result<(), StopReason> {
+        if self.removing == FieldId::NONE { Ok(()) } else { self.outgoing.replace(pipe, &[]) }
+    }
+
     fn is_flexible(&self) -> bool {
         self.schema.is_flexible(self.version)
     }
 
     /// Returns `true` if the partitions of a Metadata response can be removed without being the cause of trailing zeros.
     fn can_shrink_without_zeros(&self, pipe: &Pipe<'_>) -> bool {
-        // Each value of a partition is removed before the next one is decoded, so the frame stays held if one fits.
-        let stays_held = self.outgoing.is_held() && pipe.can_hold(size_of::<i32>());
+        // Removed bytes free their space, so the frame stays held if the buffer has any.
+        let stays_held = self.outgoing.is_held() && pipe.can_hold_more();
         stays_held || self.is_flexible() || self.outgoing.slack() > 0
     }
 

@@ -1,8 +1,8 @@
 //! The filter of topics: the APIs that it can check, and what happens to a message with a forbidden topic.
 
-use super::StopReason;
 use super::change::{Change, text_before};
 use super::policy::Allows;
+use super::stop::StopReason;
 use crate::api::metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponseTopic};
 use crate::api::*;
 use crate::message::Message;
@@ -38,7 +38,8 @@ impl Filter {
                 if !name.is_last() {
                     return Ok(Change::Undecided);
                 }
-                if text_before(open, self.name_len, 0).is_some_and(allows) {
+                // Java replaces bytes that are not UTF-8, so it would read another name.
+                if allows(text_before(open, self.name_len, 0).ok_or(StopReason::ForbiddenTopic)?) {
                     return Ok(Change::None);
                 }
                 self.is_forbidden = true;

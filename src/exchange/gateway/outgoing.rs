@@ -1,6 +1,7 @@
 //! The size of a frame that changes while it passes, and the padding that makes an announced size true.
 
-use super::{Pipe, StopReason};
+use super::pipe::Pipe;
+use super::stop::StopReason;
 use crate::frame::SIZE;
 use crate::wire::varint;
 

@@ -133,9 +133,9 @@ impl<'b> Pipe<'b> {
         self.bytes.len() - self.filled
     }
 
-    /// Returns `true` if `len` more bytes can be decoded while the held bytes stay in the buffer.
-    pub(super) fn can_hold(&self, len: usize) -> bool {
-        self.read - self.ready + len <= self.limit
+    /// Returns `true` if another byte can be decoded while the held and open bytes stay in the buffer.
+    pub(super) fn can_hold_more(&self) -> bool {
+        self.read - self.ready < self.limit
     }
 
     /// Replaces the open bytes with `len` bytes of any content, and returns them. Returns `None` if there is no room.

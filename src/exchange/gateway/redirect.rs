@@ -1,12 +1,12 @@
 //! Decides how the addresses in a response change, so that clients connect only to the gateway.
 
-use super::StopReason;
 use super::change::{Change, text_before};
 use super::policy::Route;
+use super::stop::StopReason;
 use crate::api::{describe_cluster, fetch, find_coordinator, metadata, produce};
 use crate::api::{share_acknowledge, share_fetch};
 use crate::error::{Error, ErrorKind};
-use crate::exchange::{AddressPart, Addresses};
+use crate::exchange::addresses::{AddressPart, Addresses};
 use crate::schema::{ApiKey, FieldId, MessageSchema, Role};
 use crate::stream::{Event, EventKind};
 

@@ -34,7 +34,7 @@ pub enum StopReason {
     UnsupportedApi,
     /// The API passes only in other versions.
     UnsupportedVersion,
-    /// The filter forbids a topic of the message.
+    /// The filter forbids a topic of the message, or its name is not UTF-8.
     ForbiddenTopic,
     /// The filter cannot check the request, since it has a tagged field with this unknown tag.
     UnknownTag(u32),

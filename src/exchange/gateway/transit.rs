@@ -2,9 +2,9 @@
 
 use super::change::Change;
 use super::editor::{Editor, max_growth};
-use super::pipe::Room;
+use super::pipe::{Pipe, Room};
 use super::policy::{Policy, Program};
-use super::{Pipe, StopReason};
+use super::stop::StopReason;
 use crate::frame::fixed::CORRELATION_ID;
 use crate::frame::{RequestHeader, RequestIds, ResponseHeader, SIZE};
 use crate::message::Message;
@@ -126,6 +126,7 @@ impl Transit {
             let used = available - input.len();
             let Some(event) = event else {
                 pipe.consume(used);
+                self.editor.discard_removed(pipe)?;
                 return Ok(self.decoder.is_done());
             };
             if self.header_len == 0 {

@@ -153,6 +153,11 @@ fn metadata_requests_create_no_forbidden_topic() {
     assert_eq!(run(request(4, "plant.a", false)).broker, request(4, "plant.a", true));
     assert_eq!(run(request(4, "secret", true)).broker, request(4, "secret", false));
     assert_eq!(reason(&run(request(3, "secret", true))), Some(StopReason::ForbiddenTopic));
+    let not_utf8 = request(4, "plant.?", true)
+        .iter()
+        .map(|byte| if *byte == b'?' { 0xff } else { *byte })
+        .collect();
+    assert_eq!(reason(&run(not_utf8)), Some(StopReason::ForbiddenTopic));
 }
 
 /// Returns the error code and the number of partitions of each topic that the client gets, and the size of its padding.

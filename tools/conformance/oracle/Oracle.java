@@ -16,7 +16,7 @@ import org.apache.kafka.common.protocol.*;
 import org.apache.kafka.common.requests.*;
 
 /**
- * Writes batches with Kafka's own classes, and reads those of kafka-codec with them. Also refuses requests.
+ * Writes batches with Kafka's own classes, and reads those of kafka-codec with them. Also refuses and rewrites requests.
  *
  * <p>For batches, each line has the name of a case, the bytes in hexadecimal, and their content as text, separated by tabs.
  * Before 4.2 the classes are in another package, so the script removes the last import.
@@ -29,6 +29,7 @@ public class Oracle {
         switch (args[0]) {
             case "write" -> write();
             case "read" -> read();
+            case "rewrite" -> rewrite();
             default -> refuse();
         }
         OUT.flush();
@@ -57,6 +58,27 @@ public class Oracle {
                 response.data().write(new ByteBufferAccessor(body), cache, version);
                 OUT.println(line + "\t" + HexFormat.of().formatHex(body.array()));
             }
+        }
+    }
+
+    /**
+     * Reads lines with the frame of a request, and adds the frame that Java writes for what it has read. Leaves out
+     * requests that this release cannot read.
+     */
+    private static void rewrite() throws IOException {
+        var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+        for (String line; (line = in.readLine()) != null; ) {
+            var frame = ByteBuffer.wrap(HexFormat.of().parseHex(line));
+            RequestHeader header;
+            ApiMessage body;
+            try {
+                header = RequestHeader.parse(frame);
+                body = request(header.apiKey(), header.apiVersion(), frame).data();
+            } catch (Exception | AssertionError fault) {
+                continue;
+            }
+            ByteBuffer written = RequestUtils.serialize(header.data(), header.headerVersion(), body, header.apiVersion());
+            OUT.println(line + "\t" + HexFormat.of().formatHex(written.array()));
         }
     }
 

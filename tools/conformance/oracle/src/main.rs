@@ -6,6 +6,7 @@
 //!
 //! `tools/conformance/oracle/compare` runs both programs.
 
+mod filter;
 mod refusals;
 
 use kafka_codec::record::{
@@ -38,7 +39,11 @@ fn main() -> Result<ExitCode> {
         Some("read") => read(),
         Some("write-requests") => refusals::write(),
         Some("read-refusals") => refusals::read(),
-        _ => Err("write, read, write-requests or read-refusals".into()),
+        Some("write-damaged") => filter::write(),
+        Some("read-damaged") => filter::read(),
+        _ => {
+            Err("write, read, write-requests, read-refusals, write-damaged or read-damaged".into())
+        }
     }
 }
 
