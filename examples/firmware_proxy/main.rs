@@ -39,9 +39,12 @@ struct Settings {
 }
 
 fn main() -> ExitCode {
-    let Some(Settings { broker, host, port, prefix, find }) = settings() else {
-        eprintln!("{USAGE}");
-        return ExitCode::FAILURE;
+    let Settings { broker, host, port, prefix, find } = match settings() {
+        Ok(settings) => settings,
+        Err(fault) => {
+            eprintln!("{fault}\n\n{USAGE}");
+            return ExitCode::FAILURE;
+        }
     };
     let allows = |topic: &str| prefix.as_ref().is_some_and(|prefix| topic.starts_with(prefix));
     let mut buffers = vec![[0; 4096]; CONNECTIONS];
@@ -63,26 +66,33 @@ fn main() -> ExitCode {
     }
 }
 
-/// Returns the settings from the arguments, or `None` if one of them is wrong.
-fn settings() -> Option<Settings> {
+/// Returns the settings from the arguments, or what is wrong with them.
+fn settings() -> Result<Settings, String> {
     let mut arguments = std::env::args().skip(1);
-    let address = arguments.next()?;
-    let (host, port) = address.rsplit_once(':')?;
+    let address = arguments.next().ok_or("the address of a broker is missing")?;
+    let (host, port) = address
+        .rsplit_once(':')
+        .filter(|(host, _)| !host.is_empty() && !host.contains([',', '/']))
+        .ok_or(format!("'{address}' is not the HOST:PORT of one broker"))?;
     let mut settings = Settings {
-        broker: (host.trim_matches(['[', ']']).into(), port.parse().ok()?),
+        broker: (host.trim_matches(['[', ']']).into(), parse_port(port)?),
         host: "127.0.0.1".into(),
         port: 19_000,
         prefix: None,
         find: api::find_api,
     };
     while let Some(name) = arguments.next() {
-        match (name.as_str(), arguments.next()?) {
+        match (name.as_str(), arguments.next().ok_or(format!("'{name}' has no value"))?) {
             ("--host", host) => settings.host = host,
-            ("--port", port) => settings.port = port.parse().ok().filter(|port| *port != 0)?,
+            ("--port", port) => settings.port = parse_port(&port)?,
             ("--topics", prefix) => settings.prefix = Some(prefix),
             ("--apis", apis) if apis == "basic" => settings.find = proxy::find_basic_api,
-            _ => return None,
+            (_, value) => return Err(format!("'{name} {value}' is not an option")),
         }
     }
-    Some(settings)
+    Ok(settings)
+}
+
+fn parse_port(text: &str) -> Result<u16, String> {
+    text.parse().ok().filter(|port| *port != 0).ok_or(format!("'{text}' is not a port"))
 }

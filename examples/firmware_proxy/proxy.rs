@@ -8,7 +8,8 @@ use kafka_codec::exchange::{Gateway, Pipe, Stop};
 use kafka_codec::schema::ApiSchema;
 use kafka_codec::{ApiKey, Event, Request, Value};
 
-/// The TCP stack of the firmware. No method may wait. Dropping a socket closes it.
+/// The TCP stack of the firmware. No method may wait. Sockets send without a `flush` and without Nagle's algorithm, and
+/// dropping one closes it.
 pub trait Network {
     /// A connection. A socket that has failed or has been closed is ready, and then returns an error or the end.
     type Socket: Read + ReadReady + Write + WriteReady;
@@ -145,12 +146,12 @@ fn serve<S: Read + ReadReady + Write + WriteReady>(
     mut route: impl FnMut(i32, &str, i32) -> Option<u16>,
 ) -> Result<bool, End> {
     for step in 0..MAX_STEPS {
+        gateway.advance(&mut route, |event| Ok(edit(event))).map_err(End::Stopped)?;
         let has_moved = pump(&mut gateway.responses, broker, client)?
             | pump(&mut gateway.requests, client, broker)?;
         if !has_moved {
             return Ok(step > 0);
         }
-        gateway.advance(&mut route, |event| Ok(edit(event))).map_err(End::Stopped)?;
     }
     Ok(true)
 }
