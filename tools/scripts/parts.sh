@@ -27,11 +27,12 @@ part_style() {
     done
     rustfmt --check --edition 2024 edge-c/tests/size/baseline.rs
     git grep -lE --untracked '^#!.*[ /](ba)?sh$' -- ':!*.md' | xargs shellcheck -x
-    ruff check -q --no-cache firmware/qemu
+    ruff check -q --no-cache firmware/qemu tools/conformance/clients/gateway
     ruff check -q --no-cache --extend-select ANN tools/conformance/other-brokers
-    test -z "$(gofmt -l tools/conformance/{tls,other-brokers})"
+    test -z "$(gofmt -l tools/conformance/{tls,other-brokers,clients/franz-go/gateway})"
     go vet tools/conformance/tls/front.go
     go vet -C tools/conformance/other-brokers/kfake .
+    go vet -C tools/conformance/clients/franz-go ./gateway
     find edge-c sensor-c firmware/modem -regex '.*\.\(c\|cpp\|h\)' ! -name kafka_edge.h ! -name kafka_sensor.h \
         -exec clang-format --dry-run -Werror {} +
     cc -std=c99 -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror -fsyntax-only -I{edge,sensor}-c/include \
@@ -128,7 +129,7 @@ part_hosts() {
 part_small() {
     RUSTFLAGS="--cfg kafka_codec_small -D warnings" cargo test -p kafka-codec --all-features --lib -- --skip linear::
     RUSTFLAGS="--cfg kafka_codec_small -D warnings" cargo test -p kafka-codec --all-features --test codec -- \
-        {bad_input,capture,encoder,transcode,trailing,skip,patch,pinned,session,record_in_place,zstd}::
+        {bad_input,capture,encoder,gateway,transcode,trailing,skip,patch,pinned,session,record_in_place,zstd}::
 }
 
 # Lengths and counts that overflow a `usize` of 32 bits. Checksums by the small table are tested here too.
@@ -137,7 +138,7 @@ part_tests-32() {
     cargo +nightly test -Zbuild-std=std,panic_abort,panic_unwind,test \
         --target i686-unknown-linux-gnu -p kafka-codec \
         --features "$(features crc-hardware crc-table-large | xargs)" \
-        --test codec -- {bad_input,capture,lengths,record_hostile,record_captures}::
+        --test codec -- {bad_input,capture,gateway,lengths,record_hostile,record_captures}::
 }
 
 # The tests on a big-endian processor in QEMU.
@@ -199,6 +200,8 @@ part_budgets() {
     "$CARGO_TARGET_DIR/release/kafka-codec-benches" --check
     # Fails if hostile records take more for each byte the more there are.
     "$CARGO_TARGET_DIR/release/kafka-codec-benches" --growth --instructions hostile >/dev/null
+    # The gateway again, compiled as for a microcontroller.
+    tools/benchmarks/codec/small --check gateway-
 }
 
 # A device in QEMU whose power fails.
@@ -355,10 +358,12 @@ part_torture() {
     tools/simulation/torture --seconds "${TORTURE_SECONDS:-60}"
 }
 
-# The simulated cluster is like a real one: part_broker checks the answers with which it is compared.
+# The simulated cluster is like a real one: part_broker checks the answers with which it is compared. Other people's
+# clients work on it, and through the codec's gateway on real brokers.
 part_sim() {
     cargo test --workspace --all-features --test simulator probes::
     tools/conformance/clients/test
+    tools/conformance/clients/gateway/test
     # The demo runs to its end.
     build_programs
     "$CARGO_TARGET_DIR/debug/examples/demo" | grep 'the device obeys "cool"'

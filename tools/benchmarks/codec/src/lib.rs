@@ -14,6 +14,7 @@
 //! - `walk` reads all events, `walk-visit` also sums them, and `walk-64` gets chunks of 64 bytes.
 //! - An input such as `key-2h-far-100b-x10000` is a batch: with keys, 2 headers, distant timestamps, values of 100
 //!   bytes and 10,000 records. Its `visit` includes the CRC, and `build` writes it.
+//! - `pass` takes a request and its response through a gateway, and `pass-small` does so with the code for microcontrollers.
 //! - For `decompress`, all codecs read the output of this one.
 //!
 //! Instructions do not show the time: `rep movsb` counts once for each byte, and valgrind has no AVX-512.
@@ -64,7 +65,9 @@ pub fn main(peers: fn(&[Sample]) -> Vec<Case>) -> ExitCode {
         let text = options.iter().find_map(|option| option.strip_prefix("--shapes="));
         let batches = text.map_or_else(shapes::some, shapes::named);
         let mut cases = if has("--growth") { ours::growth() } else { ours::cases(&batches) };
-        if !has("--growth") && !has("--check") && !has("--write-budgets") {
+        if has("--check") || has("--write-budgets") {
+            cases.retain(|case| case.codec == ours::CODEC);
+        } else if !has("--growth") {
             cases.extend(peers(&batches));
         }
         let wanted = |name: &str| filters.iter().any(|filter| name.contains(filter.as_str()));

@@ -6,6 +6,7 @@
 mod capture;
 mod codecs;
 mod events;
+mod gateway;
 mod hostile;
 mod pinned;
 mod records;
@@ -45,6 +46,7 @@ pub fn cases(batches: &[Sample]) -> Vec<Case> {
     pinned::add(all);
     capture::add(all);
     transcode::add(all);
+    gateway::add(all);
     records::add(all, batches);
     codecs::add(all);
     cases

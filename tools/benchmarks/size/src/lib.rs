@@ -4,6 +4,11 @@
 
 #[cfg(feature = "edge")]
 pub mod executor;
+#[cfg(feature = "firmware")]
+pub mod network;
+#[cfg(feature = "firmware")]
+#[path = "../../../../examples/firmware_proxy/proxy.rs"]
+pub mod proxy;
 
 use core::hint::black_box;
 use core::panic::PanicInfo;

@@ -2,6 +2,7 @@
 #![no_std]
 #![no_main]
 
+use kafka_codec::exchange::Gateway;
 use kafka_codec::record::{BatchBuilder, StreamedRecords};
 use kafka_codec::session::Session;
 use kafka_codec::{Decoder, Encoder};
@@ -10,6 +11,7 @@ size::sizes! {
     DECODER: Decoder;
     ENCODER: Encoder<'static>;
     SESSION: Session<4>;
+    GATEWAY: Gateway<'static>;
     BATCH_BUILDER: BatchBuilder<'static>;
     STREAMED_RECORDS: StreamedRecords<'static>;
 }
