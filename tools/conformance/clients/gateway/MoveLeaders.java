@@ -13,7 +13,7 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Creates the topic "secret", and then moves the leader of each partition to its next replica every two seconds.
+ * Creates the topic "secret", and then moves the leader of each partition to its next replica again and again.
  *
  * <p>Arguments: BROKERS
  */
@@ -22,14 +22,15 @@ class MoveLeaders {
         try (var admin = Admin.create(Map.<String, Object>of("bootstrap.servers", arguments[0]))) {
             admin.createTopics(List.of(new NewTopic("secret", Optional.of(4), Optional.empty()))).all().get();
             System.out.println("secret exists");
-            while (true) {
+            for (int round = 0; ; round++) {
                 try {
                     move(admin);
                 } catch (ExecutionException error) {
                     // A topic can be so new that a broker does not know it.
                     System.out.println(error);
                 }
-                Thread.sleep(2_000);
+                // The longer pauses let a record of 1 MB reach its leader on a busy machine before its transaction times out.
+                Thread.sleep(1_000L << round % 4);
             }
         }
     }

@@ -7,10 +7,13 @@ another process, and for each Produce or Fetch response with the address of a ne
 import asyncio
 import contextlib
 import os
+import socket
 import sys
 from pathlib import Path
 
 HOST = "127.0.0.2"
+# As in /proc/net/tcp. The relay's own connections to the brokers can have the same two ports, and differ only in this.
+HEX_HOST = f"{int.from_bytes(socket.inet_aton(HOST), sys.byteorder):08X}"
 PRODUCE_AND_FETCH = (b"\0\0", b"\0\1")
 gateway, *ports = map(int, sys.argv[1:])
 
@@ -19,7 +22,7 @@ def socket_inode(port: int, own_port: int) -> str:
     """Returns the inode of the socket between two ports, or "0" if its process has closed it."""
     for table in Path("/proc/net").glob("tcp*"):
         for row in map(str.split, table.read_text().splitlines()):
-            if row[1].endswith(f":{port:04X}") and row[2].endswith(f":{own_port:04X}"):
+            if row[1].endswith(f":{port:04X}") and row[2].endswith(f"{HEX_HOST}:{own_port:04X}"):
                 return row[9]
     return "0"
 
