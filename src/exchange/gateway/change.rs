@@ -27,8 +27,8 @@ pub(super) enum Change {
     Remove,
     /// The message has this number of tagged fields, to which the padding adds one.
     CountPadding(u32),
-    /// The message ends, and its padding begins.
-    Pad,
+    /// The message ends before this number of trailing bytes, and its padding begins.
+    Pad(usize),
 }
 
 /// Returns the text of `len` bytes that ends `back` bytes before the end of `open`, or `None` if it is not UTF-8.

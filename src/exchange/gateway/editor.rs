@@ -25,16 +25,14 @@ pub(super) struct Editor {
     removing: FieldId,
     /// In an ApiVersions response, the newest version of the current API that passes.
     newest: i16,
-    /// `true` after the end of the message, if zeros have to fill the slack.
-    pub(super) is_padding: bool,
     /// `false` for a Produce request with acks 0.
     pub(super) is_answered: bool,
 }
 
 /// Returns the most bytes that the change for one event adds, if clients find the gateway at `host`.
 pub(super) fn max_growth(host: &str) -> usize {
-    // The length of a host takes one to three bytes. Padding can add a byte to the number of tagged fields.
-    (host.len() + 2).max(MAX_PADDING_HEAD + 1)
+    // The length of a host takes one to three bytes.
+    (host.len() + 2).max(MAX_PADDING_HEAD)
 }
 
 impl Editor {
@@ -48,7 +46,6 @@ impl Editor {
             filter: Filter::default(),
             removing: FieldId::NONE,
             newest: -1,
-            is_padding: false,
             is_answered: true,
         }
     }
@@ -128,7 +125,7 @@ impl Editor {
             EventKind::StructEnd(field)
                 if self.outgoing.slack() > 0 && field.id() == FieldId::NONE =>
             {
-                return Ok(Change::Pad);
+                return Ok(Change::Pad(event.decoder.remaining() as usize));
             }
             _ => {}
         }
@@ -183,7 +180,7 @@ impl Editor {
             }
             Change::Remove => self.outgoing.replace(pipe, &[])?,
             Change::CountPadding(count) => self.outgoing.write_varint(pipe, count + 1)?,
-            Change::Pad => self.begin_padding(pipe)?,
+            Change::Pad(trailing) => self.begin_padding(pipe, trailing)?,
         }
         pipe.settle();
         Ok(())
@@ -219,8 +216,8 @@ impl Editor {
         })
     }
 
-    fn begin_padding(&mut self, pipe: &mut Pipe<'_>) -> Result<(), StopReason> {
-        (self.is_padding, self.redirect.left) = (true, 0);
+    fn begin_padding(&mut self, pipe: &mut Pipe<'_>, trailing: usize) -> Result<(), StopReason> {
+        self.redirect.left = 0;
         if !self.is_flexible() {
             return Ok(());
         }
@@ -228,7 +225,7 @@ impl Editor {
         if !pipe.open_mut().is_empty() {
             self.outgoing.write_varint(pipe, 1)?;
         }
-        self.outgoing.begin_tagged_padding(pipe)
+        self.outgoing.begin_tagged_padding(pipe, trailing)
     }
 }
 

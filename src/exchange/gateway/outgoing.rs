@@ -18,11 +18,8 @@ pub(super) enum Outgoing {
 /// Kafka, which count from 0, and of vendors, which count from 10,000.
 const PADDING_TAGS: [u32; 2] = [(1 << 21) - 1, (1 << 28) - 1];
 
-/// The least slack that can become padding: a tag, a size, and a byte by which the number of tagged fields can grow.
-const MIN_PADDING: usize = 5;
-
-/// The most bytes that padding needs before its zeros.
-pub(super) const MAX_PADDING_HEAD: usize = 4 + varint::MAX_32;
+/// The most bytes that padding needs before its zeros: a byte by which the number of tagged fields can grow, a tag and a size.
+pub(super) const MAX_PADDING_HEAD: usize = 1 + 4 + varint::MAX_32;
 
 impl Outgoing {
     pub(super) fn is_held(self) -> bool {
@@ -44,7 +41,7 @@ impl Outgoing {
         growth: usize,
     ) -> Result<(), StopReason> {
         let Self::Held { size } = *self else { return Ok(()) };
-        let slack = if growth == 0 { 0 } else { growth.saturating_add(MIN_PADDING) };
+        let slack = if growth == 0 { 0 } else { growth.saturating_add(MAX_PADDING_HEAD) };
         let size = i32::try_from(size.saturating_add(slack)).map_err(|_| StopReason::TooLong)?;
         if let Some(old) = pipe.held_mut().first_chunk_mut::<{ SIZE.end }>() {
             *old = size.to_be_bytes();
@@ -66,13 +63,18 @@ impl Outgoing {
         Ok(())
     }
 
-    /// Writes the tag and the size of an unknown tagged field that takes up all the slack.
-    pub(super) fn begin_tagged_padding(&mut self, pipe: &mut Pipe<'_>) -> Result<(), StopReason> {
+    /// Writes the tag and the size of an unknown tagged field that takes up the `trailing` bytes after the message, and all
+    /// the slack.
+    pub(super) fn begin_tagged_padding(
+        &mut self,
+        pipe: &mut Pipe<'_>,
+        trailing: usize,
+    ) -> Result<(), StopReason> {
         // A size grows by a byte at 128, so no field with a given tag is 129 bytes longer than this tag. The other tag fills
         // such gaps.
         for tag in PADDING_TAGS {
             for size_len in 1..=varint::MAX_32 {
-                let size = self.slack().checked_sub(varint::len_u32(tag) + size_len);
+                let size = (trailing + self.slack()).checked_sub(varint::len_u32(tag) + size_len);
                 if let Some(size) = size.filter(|size| varint::len_u32(*size as u32) == size_len) {
                     self.write_varint(pipe, tag)?;
                     return self.write_varint(pipe, size as u32);
@@ -124,10 +126,10 @@ mod tests {
     #[test]
     fn any_slack_becomes_one_tagged_field() {
         let near = |power: u32| (1 << power) - 8..(1 << power) + 16;
-        for slack in (MIN_PADDING - 1..300).chain([14, 21, 28].into_iter().flat_map(near)) {
+        for slack in (MAX_PADDING_HEAD - 1..300).chain([14, 21, 28].into_iter().flat_map(near)) {
             let mut buffer = [0xa5; MAX_PADDING_HEAD];
             let (mut pipe, mut frame) = (Pipe::new(&mut buffer, 0), Outgoing::Streaming { slack });
-            frame.begin_tagged_padding(&mut pipe).unwrap();
+            frame.begin_tagged_padding(&mut pipe, 0).unwrap();
             pipe.release();
             let (tag, rest) = varint::split_message(pipe.output(), true).unwrap();
             let (size, rest) = varint::split_message(rest, true).unwrap();

@@ -115,7 +115,8 @@ impl Transit {
                 if pipe.room() < max_growth(policy.host) {
                     return Ok(false);
                 }
-                if self.editor.is_padding {
+                // The zeros come last, so that a peer has to send a large frame to get many of them.
+                if self.editor.outgoing.slack() > 0 && self.decoder.is_done() {
                     self.editor.outgoing.pad(pipe)?;
                     continue;
                 }

@@ -131,6 +131,24 @@ fn padding_follows_the_tagged_fields_of_the_broker() {
 }
 
 #[test]
+fn the_zeros_of_padding_follow_all_bytes_of_the_broker() {
+    for version in [4, 12] {
+        let response = with_size(&[&metadata(version, 300, "b", &[])[4..], &[7; 5_000]]);
+        let run = |response: &[u8]| {
+            pass(gateway(&mut [0; 1024]), &metadata_request(version), &[response.to_vec()], 700)
+        };
+        // Otherwise a few bytes that announce a large frame could make the gateway write for a long time.
+        assert!(run(&response[..response.len() - 1]).client.ends_with(&[7; 4_999]));
+        let outcome = run(&response);
+        let got = MetadataResponse::decode(
+            version,
+            body_of::<MetadataResponse>(version, &outcome.client),
+        );
+        assert_eq!(got.unwrap().brokers.len(), 300);
+    }
+}
+
+#[test]
 fn a_second_field_of_endpoints_does_not_pass() {
     let endpoints = b"\0\x12\x02\0\0\0\x01\x07broker\0\0\x23\x84\0\0";
     let response = with_size(&[b"\0\0\0\0\0\x01\0\0\0\0\x02", endpoints, endpoints]);
