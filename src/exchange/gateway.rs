@@ -100,7 +100,8 @@ const NO_REQUEST: RequestIds =
 
 /// The number of bytes after its size that tell the schema of a request: its API key, version and correlation id.
 const REQUEST_START: usize = CORRELATION_ID.end;
-/// The same for a response: its correlation id, and the error code that tells the version of an ApiVersions response.
+/// The number of bytes after its size that tell the schema of a response: its correlation id, and the error code on which
+/// the version of an ApiVersions response depends.
 const RESPONSE_START: usize = size_of::<i32>() + size_of::<i16>();
 
 impl<'b, const N: usize> Gateway<'b, N> {

@@ -2,7 +2,7 @@
 
 use crate::schema::FieldId;
 
-/// What happens to the open bytes of a pipe, which end with those of an event.
+/// A change of the open bytes of a pipe, which end with those of an event.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Change {
     /// The bytes pass.

@@ -5,7 +5,7 @@ use super::stop::StopReason;
 use crate::frame::SIZE;
 use crate::wire::varint;
 
-/// The frame that a pipe writes. All changes of its length go through this type.
+/// The frame that a pipe writes. Only this type changes its length.
 #[derive(Clone, Copy)]
 pub(super) enum Outgoing {
     /// No byte of the frame has left. `size` includes the changes so far.

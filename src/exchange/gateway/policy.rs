@@ -1,4 +1,4 @@
-//! What the program has chosen: the settings of a gateway, and the closures that it calls.
+//! The settings of a gateway, and the program's closures.
 
 use super::filter;
 use crate::error::ErrorCode;

@@ -26,7 +26,7 @@ pub(super) struct Transit {
 
 impl Transit {
     /// Begins the frame of `size` bytes at the start of the pipe's input, which has arrived up to its correlation id.
-    // A result of this size would be copied twice on its way, and each copy would take its place on the stack.
+    // Writes to `place`, since returning a value of this size would leave two copies of it on the stack.
     pub(super) fn begin(
         place: &mut Option<Self>,
         pipe: &mut Pipe<'_>,
