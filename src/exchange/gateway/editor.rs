@@ -80,7 +80,7 @@ impl Editor {
     }
 
     /// Returns `true` if [`decide`](Self::decide) would let the event pass, and learn nothing from it.
-    // Most events take this shortcut, which saves about a tenth of the instructions of a small request.
+    // Most events take this shortcut, and save the calls of `decide` and `apply`.
     pub(super) fn ignores(&self, event: &Event<'_, '_>) -> bool {
         use EventKind::{Array, Bool, I16, Str, UnknownTaggedField};
         !matches!(event.kind, Array(..) | Bool(..) | I16(..) | Str(..) | UnknownTaggedField(..))

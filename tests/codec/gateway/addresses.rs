@@ -82,7 +82,7 @@ fn brokers_can_follow_a_text_that_is_larger_than_the_buffer() {
 
 #[test]
 fn padding_follows_the_tagged_fields_of_the_broker() {
-    // With the padding, their number takes a second byte.
+    // The padding is the 128th tagged field, so the number of fields grows to two bytes.
     let tags: Vec<_> = (10_000..10_127).map(|tag| TaggedField { tag, data: b"own" }).collect();
     let (unknown_tagged_fields, host) = (TaggedFields::Items(&tags), "broker");
     let brokers = [MetadataResponseBroker::default(); 300];

@@ -1,4 +1,4 @@
-//! What the filter of topics lets through.
+//! The requests and responses that pass the filter of topics.
 
 use super::link::frames;
 use super::*;

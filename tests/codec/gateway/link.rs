@@ -7,7 +7,7 @@ use kafka_codec::{ErrorCode, Event, Value, frame};
 pub(crate) const HOST: &str = "gateway.plant.example";
 pub(crate) const PORT: u16 = 19_092;
 
-/// What the peers have received.
+/// The bytes that the peers have received, and the stop if there was one.
 #[derive(Debug, Default)]
 pub(crate) struct Outcome {
     pub(crate) broker: Vec<u8>,
