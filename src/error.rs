@@ -204,6 +204,19 @@ pub enum ErrorKind {
     /// The call needs the body of a request, which a frame from a [`RequestDecoder`](crate::frame::RequestDecoder) does not
     /// contain. Collect the chunks of the body, and set [`Frame::body`](crate::frame::Frame::body) to them.
     BodyMissing,
+    /// A message has more [gaps](crate::pinned::gap()) than its [`Parts`](crate::frame::Parts) can hold, or an upload has
+    /// more than one.
+    TooManyGaps {
+        /// The maximum number of gaps.
+        limit: u32,
+    },
+    /// An upload is given more or fewer bytes than its gap has. The byte offset counts from the start of the gap.
+    GapLength {
+        /// The length of the gap in bytes.
+        length: u32,
+        /// The number of bytes that the upload was given.
+        given: u32,
+    },
 }
 
 /// The reason why a record batch cannot be read or built.

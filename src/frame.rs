@@ -4,6 +4,7 @@
 //! [`next`] removes frames from the start of a buffer. [`decode_request`](decode_request_with) and
 //! [`decode_response`] split them into header and body. [`encode_request`] and [`encode_response`] write
 //! them. [`FrameDecoder`] reads responses that are larger than any buffer, and [`RequestDecoder`] such requests.
+//! [`Parts`] writes frames that are larger than their buffer.
 //!
 //! Servers respond to a request with methods of its [`Frame`], such as [`respond`](Frame::respond).
 //!
@@ -32,10 +33,11 @@
 //! ```
 
 // `encode` writes frames. `incoming` reads the start of a response in chunks, and `request` that of a request.
-// `respond` and `refuse` write a server's responses.
+// `respond` and `refuse` write a server's responses, and `parts` the frames that have gaps.
 
 mod encode;
 mod incoming;
+mod parts;
 #[cfg(feature = "names")]
 mod refuse;
 mod request;
@@ -44,6 +46,7 @@ mod respond;
 pub(crate) use encode::{WriteFields, Written, fill_any, request_message, write_request};
 pub use encode::{encode_request, encode_response, request_len};
 pub use incoming::FrameDecoder;
+pub use parts::{Part, Parts};
 pub use request::RequestDecoder;
 pub(crate) use respond::{acks, is_answered};
 

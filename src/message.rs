@@ -291,7 +291,9 @@ pub trait Request<'a>: Message<'a> {
 ///   more than once to choose the version, and each time runs a clone.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be encoded as a message",
-    note = "pass a reference to the struct of a message, to a `capture!` struct for it, or to a `compose!` value"
+    note = "pass a reference to the struct of a message, to a `capture!` struct for it, or to a `compose!` value",
+    note = "in a `compose!` value, each field needs its type, and iterators and closures have to be `Clone`",
+    note = "a `gap` or `large_batch` needs `upload`, `request_parts` or `response_parts`"
 )]
 pub trait AsMessage<'a> {
     /// The message that the value is encoded as.

@@ -36,14 +36,19 @@
 //! Prefer `compose!` in firmware. The checks of a struct's other fields disappear only if the compiler sees that they
 //! have their defaults, which takes a struct that is built in the function that encodes it.
 
-// `compose` has the macro, and `source` the values that its fields can have.
+// `compose` has the macro. `source` and `gap` have the values that its fields can have.
 
 mod compose;
+mod gap;
 mod source;
 
+pub use crate::wire::WithGaps;
 pub use compose::Composed;
 #[doc(hidden)]
 pub use compose::Override;
+pub use gap::{Gap, gap};
+#[doc(hidden)]
+pub use source::SourceOf;
 pub use source::{
     ArrayWriter, FromFn, FromIter, InPlace, Nullable, Source, StrBytes, from_fn, from_iter,
     in_place,

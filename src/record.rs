@@ -79,7 +79,9 @@ mod scanner;
 
 pub use batch::{RecordBatch, RecordBatchMut};
 pub use batches::{Batch, Batches, Incomplete};
-pub use builder::{BatchBuilder, BatchOptions, BatchRebuilder, encode_batch};
+pub use builder::{
+    BatchBuilder, BatchOptions, BatchRebuilder, LargeBatch, ValueSum, encode_batch, large_batch,
+};
 #[cfg(feature = "lz4")]
 pub use codec::Lz4;
 #[cfg(feature = "snappy")]

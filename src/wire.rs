@@ -25,10 +25,10 @@ mod writer;
 pub(crate) use context::At;
 pub use context::{Context, Mode};
 pub use reader::Reader;
-pub use version_set::VersionSet;
 pub(crate) use version_set::{AllVersions, AnyVersion};
-pub(crate) use writer::WriteStatus;
+pub use version_set::{VersionSet, WithGaps};
 pub use writer::Writer;
+pub(crate) use writer::{Place, WriteStatus};
 
 pub(crate) use copy::copy_short;
 pub(crate) use fault::What;

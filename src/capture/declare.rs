@@ -199,6 +199,8 @@ macro_rules! capture {
                 }
             }
 
+            impl<'a> $crate::pinned::SourceOf<$($of)::+<'a>> for &$name {}
+
             impl<'a, __V: __support::VersionSet> $crate::pinned::Source<$($of)::+<'a>, __V> for &$name {
                 fn write_value(
                     &mut self,

@@ -100,6 +100,12 @@ impl fmt::Display for ErrorKind {
                 "a frame from a RequestDecoder lacks the body, which this call needs: collect its \
                  chunks, and set the field body",
             ),
+            Self::TooManyGaps { limit } => {
+                write!(f, "too many gaps: there is room for {limit}")
+            }
+            Self::GapLength { length, given } => {
+                write!(f, "a gap of {} was given {given}", Bytes(length))
+            }
         }
     }
 }

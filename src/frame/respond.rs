@@ -43,10 +43,7 @@ impl Frame<'_, RequestHeader<'_>> {
         response: &R,
         buffer: &'b mut [u8],
     ) -> Result<&'b [u8]> {
-        if !self.response.is(const { &R::Message::SCHEMA }) {
-            let api_key = const { R::Message::SCHEMA.api_key };
-            return Err(Error::new(ErrorKind::WrongMessage { api_key }, 0));
-        }
+        self.check_response(const { &R::Message::SCHEMA })?;
         if !self.is_answered() {
             return Ok(&[]);
         }
@@ -111,7 +108,16 @@ impl Frame<'_, RequestHeader<'_>> {
         is_answered(self.schema, self.version, self.body)
     }
 
-    fn response_header(&self) -> ResponseHeader<'static> {
+    /// Checks that `message` is the response of this request's API.
+    #[inline]
+    pub(super) fn check_response(&self, message: &MessageSchema) -> Result<()> {
+        match self.response.is(message) {
+            true => Ok(()),
+            false => Err(Error::new(ErrorKind::WrongMessage { api_key: message.api_key }, 0)),
+        }
+    }
+
+    pub(super) fn response_header(&self) -> ResponseHeader<'static> {
         ResponseHeader { correlation_id: self.header.correlation_id, ..Default::default() }
     }
 }

@@ -1,6 +1,6 @@
 //! Structures that consist only of the fields that a program names.
 
-use super::Source;
+use super::{Source, SourceOf};
 use crate::message::{AsMessage, FieldType, Message, Overrides, Writing};
 use crate::schema::FieldId;
 use crate::wire::{AnyVersion, Context, VersionSet, Writer};
@@ -91,7 +91,7 @@ impl<'a, S: FieldType<'a>, O> Composed<S, O> {
     /// Adds the field at `INDEX`. `_field` only tells the compiler its type.
     #[doc(hidden)]
     #[inline(always)]
-    pub fn __with<const INDEX: u8, T, X>(
+    pub fn __with<const INDEX: u8, T, X: SourceOf<T>>(
         self,
         _field: fn(&S) -> &T,
         source: X,
@@ -106,6 +106,8 @@ impl<'a, S: FieldType<'a>, O> Composed<S, O> {
         Composed { overrides, structure: PhantomData }
     }
 }
+
+impl<S, O> SourceOf<S> for Composed<S, O> {}
 
 impl<'a, S: FieldType<'a>, O: Overrides<V>, V: VersionSet> Source<S, V> for Composed<S, O> {
     #[inline(always)]

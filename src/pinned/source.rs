@@ -12,7 +12,7 @@ use core::marker::PhantomData;
 /// |---|---|
 /// | a message or structure | [`compose!`](crate::compose!), or a reference to a struct of [`capture!`](crate::capture!) |
 /// | [`Array`] | `[a, b, c]`, [`from_iter`] and [`from_fn`], whose elements are sources again |
-/// | `&[u8]`, [`Records`] | [`in_place`] |
+/// | `&[u8]`, [`Records`] | [`in_place`]; a [`gap`](super::gap()) in a message that may have gaps |
 /// | `&str` | [`StrBytes`] |
 /// | `Option` | [`Nullable`], around any of the above |
 ///
@@ -23,10 +23,10 @@ use core::marker::PhantomData;
 /// The items of this trait are not for programs.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be encoded as `{T}`",
-    note = "wrap an iterator in `pinned::from_iter(..)`, and a source for an `Option` in `Nullable(Some(..))`",
-    note = "references are not coerced: use `.as_str()`, `.as_slice()` or `Array::Items(..)`"
+    note = "pass a reference to a struct, or the result of `compose!`",
+    note = "a `gap` or `large_batch` needs `upload`, `request_parts` or `response_parts`"
 )]
-pub trait Source<T, V: VersionSet> {
+pub trait Source<T, V: VersionSet>: SourceOf<T> {
     /// Writes the value. Called at most once.
     #[doc(hidden)]
     fn write_value(&mut self, writer: &mut Writer<'_>, cx: Context, field: FieldId);
@@ -41,7 +41,23 @@ pub trait Source<T, V: VersionSet> {
     }
 }
 
+/// A value that is a [`Source`] of a `T` in some versions.
+///
+/// `compose!` does not know the versions, and requires this trait of each value. So the compiler reports a wrong type
+/// at its field, and not only at the call that encodes the whole message.
+#[doc(hidden)]
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` cannot be encoded as `{T}`",
+    label = "this field needs `{T}`",
+    note = "for an `Option`, wrap a value in `Some(..)`, and any other source in `Nullable(Some(..))`",
+    note = "for an `Array`, wrap an iterator in `pinned::from_iter(..)`",
+    note = "references are not coerced: use `.as_str()`, `.as_slice()` or `Array::Items(..)`"
+)]
+pub trait SourceOf<T> {}
+
 macro_rules! values { ($($value:ty),*) => { $(
+    impl<'a, T: FieldType<'a>> SourceOf<T> for $value {}
+
     impl<'a, T: FieldType<'a>, V: VersionSet> Source<T, V> for $value {
         #[inline(always)]
         fn write_value(&mut self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
@@ -55,6 +71,8 @@ macro_rules! values { ($($value:ty),*) => { $(
     }
 )* } }
 values!(T, &T);
+
+impl<T, X: SourceOf<T>, const N: usize> SourceOf<Array<'_, T>> for [X; N] {}
 
 impl<T, X: Source<T, V>, V: VersionSet, const N: usize> Source<Array<'_, T>, V> for [X; N] {
     #[inline(always)]
@@ -76,6 +94,8 @@ pub fn from_iter<I: IntoIterator>(elements: I) -> FromIter<I::IntoIter> {
 #[derive(Clone)]
 #[must_use]
 pub struct FromIter<I>(I);
+
+impl<T, I: Iterator<Item: SourceOf<T>>> SourceOf<Array<'_, T>> for FromIter<I> {}
 
 impl<T, I: Iterator<Item: Source<T, V>>, V: VersionSet> Source<Array<'_, T>, V> for FromIter<I> {
     #[inline(always)]
@@ -118,14 +138,20 @@ pub fn from_fn<T, V, F: FnMut(&mut ArrayWriter<'_, '_, T, V>)>(fill: F) -> FromF
 #[must_use]
 pub struct FromFn<F>(F);
 
+impl<T, F> SourceOf<Array<'_, T>> for FromFn<F> {}
+
 impl<T, V: VersionSet, F: FnMut(&mut ArrayWriter<'_, '_, T, V>)> Source<Array<'_, T>, V>
     for FromFn<F>
 {
     #[inline(always)]
     fn write_value(&mut self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
         writer.deferred(Extent::array(0), cx, field, |writer| {
+            let first_gap = V::HAS_GAPS.then(|| writer.gap_count());
             let mut array = ArrayWriter { writer, cx, field, count: 0, types: PhantomData };
             (self.0)(&mut array);
+            if let Some(first) = first_gap {
+                array.writer.move_gaps(first, array.count, cx);
+            }
             array.count
         });
     }
@@ -184,6 +210,8 @@ pub fn in_place<F: FnMut(&mut [u8]) -> Result<usize>>(fill: F) -> InPlace<F> {
 pub struct InPlace<F>(F);
 
 macro_rules! in_place { ($($bytes:ty),*) => { $(
+    impl<F> SourceOf<$bytes> for InPlace<F> {}
+
     impl<F: FnMut(&mut [u8]) -> Result<usize>, V: VersionSet> Source<$bytes, V> for InPlace<F> {
         #[inline(always)]
         fn write_value(&mut self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
@@ -197,6 +225,8 @@ in_place!(&[u8], Records<'_>);
 #[derive(Clone, Copy, Debug)]
 pub struct StrBytes<'a>(pub &'a [u8]);
 
+impl SourceOf<&str> for StrBytes<'_> {}
+
 impl<V: VersionSet> Source<&str, V> for StrBytes<'_> {
     #[inline(always)]
     fn write_value(&mut self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
@@ -207,6 +237,8 @@ impl<V: VersionSet> Source<&str, V> for StrBytes<'_> {
 /// A source, or null, for a field whose type is an `Option`.
 #[derive(Clone, Copy, Debug)]
 pub struct Nullable<X>(pub Option<X>);
+
+impl<T, X: SourceOf<T>> SourceOf<Option<T>> for Nullable<X> {}
 
 impl<'a, T: FieldType<'a>, X: Source<T, V>, V: VersionSet> Source<Option<T>, V> for Nullable<X> {
     #[inline(always)]

@@ -4,11 +4,14 @@
 //! header, which [`finish`](BatchBuilder::finish) writes. A record that does not fit leaves the batch
 //! unchanged.
 
-// `in_place` lets the caller write a value into the batch, and `rebuild` builds a batch that replaces another.
+// `in_place` lets the caller write a value into the batch, and `large` leaves the value out. `rebuild` builds a batch
+// that replaces another.
 
 mod in_place;
+mod large;
 mod rebuild;
 
+pub use large::{LargeBatch, ValueSum, large_batch};
 pub use rebuild::BatchRebuilder;
 
 use super::batch::MAGIC;
@@ -461,10 +464,19 @@ impl<'b> BatchBuilder<'b> {
     /// A batch without records has the timestamps -1 and the last offset delta -1, as Java expects. Brokers
     /// refuse such a batch.
     pub fn finish(self) -> usize {
-        let Self { buffer, position, options, .. } = self;
-        let header = BatchHeader {
+        let header = self.header();
+        if let Some(batch) = self.buffer.get_mut(..self.position) {
+            seal(&header, batch);
+        }
+        self.position
+    }
+
+    /// Returns the header of the batch so far, with zeros for the length and the checksum.
+    #[inline(always)]
+    fn header(&self) -> BatchHeader {
+        let options = &self.options;
+        BatchHeader {
             base_offset: options.base_offset,
-            // `seal` sets the length and the checksum.
             batch_length: 0,
             partition_leader_epoch: options.partition_leader_epoch,
             magic: MAGIC,
@@ -477,11 +489,7 @@ impl<'b> BatchBuilder<'b> {
             producer_epoch: options.producer_epoch,
             base_sequence: options.base_sequence,
             record_count: self.count,
-        };
-        if let Some(batch) = buffer.get_mut(..position) {
-            seal(&header, batch);
         }
-        position
     }
 }
 

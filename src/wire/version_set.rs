@@ -2,6 +2,7 @@
 
 use super::Context;
 use crate::schema::{FieldSchema, Versions};
+use core::marker::PhantomData;
 
 /// The versions for which the code that reads or writes a message is compiled.
 ///
@@ -14,6 +15,8 @@ pub trait VersionSet {
     const VERSIONS: Versions;
     /// The flexibility of the versions, if it is the same for all of them.
     const FLEXIBLE: Option<bool>;
+    /// `true` if the message may have gaps.
+    const HAS_GAPS: bool = false;
 
     /// Returns `true` if the code for this set can handle `cx`. All other functions assume that it can.
     #[inline(always)]
@@ -62,6 +65,19 @@ impl VersionSet for AnyVersion {
     const IS_PINNED: bool = true;
     const VERSIONS: Versions = AllVersions::VERSIONS;
     const FLEXIBLE: Option<bool> = None;
+}
+
+/// The versions `V` of a message that may have [gaps](crate::pinned::gap()).
+///
+/// A gap is a [`Source`](crate::pinned::Source) only for this type. Name it to return a request with a gap from a
+/// function, as in `impl Source<ProduceRequest<'a>, WithGaps<Pinned<ProduceRequest<'static>, 8>>>`.
+pub struct WithGaps<V>(PhantomData<V>);
+
+impl<V: VersionSet> VersionSet for WithGaps<V> {
+    const IS_PINNED: bool = V::IS_PINNED;
+    const VERSIONS: Versions = V::VERSIONS;
+    const FLEXIBLE: Option<bool> = V::FLEXIBLE;
+    const HAS_GAPS: bool = true;
 }
 
 /// The set for code that learns the version at run time.

@@ -1,8 +1,11 @@
 //! Writes values to the caller's buffer.
 
-// `deferred` writes values whose length or count is known only afterwards.
+// `deferred` writes values whose length or count is known only afterwards, and `gaps` leaves values out.
 
 mod deferred;
+mod gaps;
+
+pub(crate) use gaps::Place;
 
 use super::{
     AllVersions, Context, CopyOne, Elements, Extent, Mode, Reader, VersionSet, copy_short, varint,
@@ -14,17 +17,19 @@ use core::cell::Cell;
 use core::mem;
 
 /// The size of a buffer, and the errors of writing to it.
-pub struct WriteStatus {
+pub struct WriteStatus<'g> {
     len: usize,
     /// The number of bytes that did not fit.
     missing: Cell<usize>,
     fault: Cell<Option<Error>>,
+    /// `None` if the message cannot have gaps.
+    gaps: Option<&'g gaps::Gaps<'g>>,
 }
 
-impl WriteStatus {
+impl WriteStatus<'_> {
     /// Creates the status of a buffer to which nothing has been written.
     pub const fn of(buffer: &[u8]) -> Self {
-        Self { len: buffer.len(), missing: Cell::new(0), fault: Cell::new(None) }
+        Self { len: buffer.len(), missing: Cell::new(0), fault: Cell::new(None), gaps: None }
     }
 
     /// Keeps the error, unless an earlier error has been kept.
@@ -49,13 +54,13 @@ impl WriteStatus {
 pub struct Writer<'b> {
     rest: &'b mut [u8],
     // A reference, so that the writer fits into registers.
-    room: &'b WriteStatus,
+    room: &'b WriteStatus<'b>,
 }
 
 impl<'b> Writer<'b> {
     /// Creates a writer that begins at the start of `buffer`. `room` is the [status](WriteStatus::of) of
     /// this buffer.
-    pub const fn new(buffer: &'b mut [u8], room: &'b WriteStatus) -> Self {
+    pub const fn new(buffer: &'b mut [u8], room: &'b WriteStatus<'b>) -> Self {
         Self { rest: buffer, room }
     }
 

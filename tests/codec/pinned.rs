@@ -1,6 +1,8 @@
 //! Messages with pinned versions have the same bytes, values and errors as those with a version at run time.
 
 mod compose;
+mod mistakes;
+mod parts;
 mod stack;
 mod vectors;
 

@@ -4,7 +4,7 @@
 use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic};
 use kafka_codec::{ApiKey, BatchFault, Error, ErrorCode, ErrorKind, Message, SessionFault};
 
-const KINDS: [ErrorKind; 30] = [
+const KINDS: [ErrorKind; 32] = [
     ErrorKind::Truncated { need: 4, remaining: 1 },
     ErrorKind::LengthBeyondEnd { length: 4, remaining: 1 },
     ErrorKind::CountBeyondEnd { count: 4, remaining: 1 },
@@ -33,6 +33,8 @@ const KINDS: [ErrorKind; 30] = [
     ErrorKind::FieldType,
     ErrorKind::Structure,
     ErrorKind::BodyMissing,
+    ErrorKind::TooManyGaps { limit: 1 },
+    ErrorKind::GapLength { length: 4, given: 1 },
     ErrorKind::CompressedBatch { size: 4 },
     ErrorKind::Session(SessionFault::NoVersion(ApiKey(400))),
 ];
