@@ -15,7 +15,7 @@
 // - Versions: `negotiation` fills `ranges`, from which `choice` picks with the help of `topics`. `own` has the APIs
 //   that Kafka lacks.
 // - SASL: `login` has the exchange, and `sasl` the mechanisms.
-// - Buffers and transports: `buffered`, `buffer`, `submit`, `tasks` and `io`.
+// - Buffers and transports: `buffered`, `buffer`, `submit`, `upload`, `tasks` and `io`.
 // - Syntax: `bootstrap` and `topic_name`.
 
 pub mod bootstrap;
@@ -35,6 +35,8 @@ mod tasks;
 mod throttle;
 mod topic_name;
 mod topics;
+#[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
+mod upload;
 mod window;
 
 pub use buffered::BufferedSession;

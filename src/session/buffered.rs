@@ -49,9 +49,9 @@ use core::fmt;
 /// be read in chunks: the tasks [`Walk`](super::Walk) and [`Captured`](super::Captured) do that, and so does
 /// [`piece`](Self::piece) after [`response`](Self::response).
 ///
-/// The outgoing buffer has to hold the largest request. To send a larger one, first receive all responses, so
-/// that nothing is unsent. Then encode the request with [`session_mut`](Self::session_mut) into another buffer, and
-/// write its frame to the transport.
+/// The outgoing buffer has to hold the largest request. A connection sends a larger one with `upload`. Without a
+/// connection, first receive all responses, so that nothing is unsent. Then write the request's
+/// [parts](crate::Pinned::request_parts) to the transport.
 pub struct BufferedSession<'b, const N: usize = 4> {
     pub(super) session: Session<N>,
     pub(super) client_id: Option<&'b str>,
@@ -163,9 +163,16 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
     /// when the response has been read. Otherwise both sides could wait for each other: the broker reads no
     /// further request until somebody reads its response.
     pub fn unsent(&self) -> &[u8] {
-        let reading = (self.session.body_left() > 0).then_some(self.last_id);
         let bytes = self.unsent.bytes();
-        bytes.get(..self.window.len(&self.session, reading)).unwrap_or(bytes)
+        bytes.get(..self.may_write()).unwrap_or(bytes)
+    }
+
+    /// Returns the number of bytes that may be written before a response has to be read, or [`usize::MAX`] if the
+    /// broker owes no response that may be large.
+    #[inline(always)]
+    pub(super) fn may_write(&self) -> usize {
+        let reading = (self.session.body_left() > 0).then_some(self.last_id);
+        self.window.len(&self.session, reading)
     }
 
     /// Removes the first `len` of the [`unsent`](Self::unsent) bytes, which have been written.
@@ -263,13 +270,19 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
             self.arrived.keep(left);
             let Some(response) = response? else { break };
             self.last_id = response.correlation_id;
-            // After 2^31 requests, correlation ids begin at 0 again.
-            let has_wrapped = self.session.next_id < self.wanted;
-            if response.correlation_id >= self.wanted || has_wrapped {
+            if self.wants(response.correlation_id) {
                 self.response = Some(response);
             }
         }
         Ok(self.response)
+    }
+
+    /// Returns `false` if the program has given up on the response to this request.
+    #[inline(always)]
+    pub(super) fn wants(&self, correlation_id: i32) -> bool {
+        // After 2^31 requests, correlation ids begin at 0 again.
+        let has_wrapped = self.session.next_id < self.wanted;
+        correlation_id >= self.wanted || has_wrapped
     }
 
     /// Removes the response's body, which has arrived and is a `message`. Sets the session's throttle time.

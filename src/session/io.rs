@@ -6,8 +6,8 @@
 //! sockets of the standard library, and TLS streams over them, there is `StdStream`.
 //!
 //! # When something goes wrong
-//! `is_open` tells if a connection can still be used after an error. It can after a timeout: the next call gets
-//! the response to its own request, even if the response to an earlier one arrives late. After `restart` or
+//! `is_open` tells if a connection can still be used after an error. It can after a timeout, except during an
+//! upload: the next call gets the response to its own request, even if the response to an earlier one arrives late. After `restart` or
 //! `reconnect`, a connection goes on over a new transport, with the same buffers:
 //!
 //! ```no_run
@@ -44,7 +44,8 @@
 //! same request again, wait, find another broker, or give up.
 
 // `connection` moves the bytes, `requests` has the methods of both types of connections, and `tcp` the sockets of the
-// standard library. `keep` copies a response into a vector, and `typed` gives the result of a future its type.
+// standard library. `upload` sends a request that is larger than the buffer, and `keep` copies such a response into a
+// vector. `typed` gives the result of a future its type.
 
 #[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
 mod connection;
@@ -56,6 +57,8 @@ mod requests;
 mod tcp;
 #[cfg(feature = "embedded-io-async")]
 mod typed;
+#[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
+mod upload;
 
 #[cfg(feature = "embedded-io-async")]
 pub use connection::AsyncConnection;
@@ -65,6 +68,10 @@ pub use connection::Connection;
 pub use tcp::StdStream;
 #[cfg(feature = "embedded-io-async")]
 pub use typed::Typed;
+#[cfg(feature = "embedded-io-async")]
+pub use upload::asynchronous::AsyncUpload;
+#[cfg(feature = "embedded-io")]
+pub use upload::blocking::Upload;
 
 use core::fmt;
 
@@ -74,8 +81,8 @@ use core::fmt;
 #[derive(Clone, Copy, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Error<E> {
-    /// The transport failed. After a timeout the connection can still be used. After any other error of the
-    /// transport it is closed.
+    /// The transport failed. After a timeout the connection can still be used, unless an upload had begun.
+    /// After any other error of the transport it is closed.
     Io(E),
     /// Any other error, such as malformed bytes, a buffer that is too small, or an error code of the broker.
     /// [`SessionFault::Closed`](crate::SessionFault::Closed) means that the stream has ended.

@@ -166,7 +166,11 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
 
     /// Returns the header of the next request.
     #[inline(always)]
-    fn header(&self, message: &MessageSchema, version: i16) -> Result<RequestHeader<'b>> {
+    pub(super) fn header(
+        &self,
+        message: &MessageSchema,
+        version: i16,
+    ) -> Result<RequestHeader<'b>> {
         let request_api_key = self.own_keys.of(message)?.0;
         Ok(RequestHeader {
             request_api_key,
@@ -177,7 +181,7 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
     /// Counts a request as in flight if it has been written to the free part of the outgoing buffer.
     // Inlined, so that a program with pinned versions links no schema of a request.
     #[inline(always)]
-    fn add(
+    pub(super) fn add(
         &mut self,
         message: &MessageSchema,
         header: &RequestHeader<'_>,

@@ -29,6 +29,7 @@ mod offsets;
 mod retention;
 mod sweep;
 mod topic;
+mod upload;
 
 use kafka_codec::session::io::{Connection, StdStream};
 use kafka_codec::session::{BufferedSession, Session};

@@ -27,6 +27,8 @@ mod spawn;
 mod tcp;
 #[cfg(feature = "std")]
 mod topics;
+#[cfg(feature = "std")]
+mod upload;
 
 use client::{Client, with_clients};
 use kafka_codec::session::io::Error;

@@ -14,7 +14,7 @@ macro_rules! connection {
         $(#[$about])*
         #[derive(Debug)]
         pub struct $name<'b, T, const N: usize = 4> {
-            io: T,
+            pub(super) io: T,
             pub(super) session: BufferedSession<'b, N>,
             /// `true` if a request has been sent without negotiation.
             pub(super) has_pinned: bool,
@@ -26,8 +26,9 @@ macro_rules! connection {
             /// Returns a connection over a transport that has just been opened.
             ///
             /// Brokers show `client_id` in their logs and use it for quotas. Requests are encoded into
-            /// `outgoing`, which has to hold the largest request. Responses are read into `incoming`, which
-            /// has to hold the largest response that is not read in chunks. Up to 4 requests can be in flight.
+            /// `outgoing`, which has to hold the largest request, without the gap of an [`upload`](Self::upload).
+            /// Responses are read into `incoming`, which has to hold the largest response that is not read in chunks.
+            /// Up to 4 requests can be in flight.
             pub const fn new(
                 io: T,
                 client_id: &'b str,
@@ -229,8 +230,8 @@ connection! {
     /// A connection over an asynchronous transport, with at most `N` requests in flight.
     ///
     /// Any call can be cancelled by dropping its future, provided that the transport's own `read` and `write` lose
-    /// no bytes when they are dropped. Otherwise, or if the call was [`login`](Self::login),
-    /// [`restart`](Self::restart) the connection.
+    /// no bytes when they are dropped. Otherwise, or if the call was [`login`](Self::login) or part of an
+    /// [`upload`](Self::upload), [`restart`](Self::restart) the connection.
     ///
     /// The futures are `Send` if the transport and the arguments are, so `tokio::spawn` accepts them. Neither has to be.
     ///

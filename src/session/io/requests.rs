@@ -283,7 +283,7 @@ macro_rules! requests {
             }
 
             /// Prepares the session for another request.
-            $($async)? fn make_room(&mut self) -> Result<(), T::Error> {
+            pub(in crate::session::io) $($async)? fn make_room(&mut self) -> Result<(), T::Error> {
                 self.flush()$($await)*?;
                 while self.session.waits_for_given_up()? {
                     self.fill()$($await)*?;
@@ -348,7 +348,7 @@ enum Earlier {
 }
 
 #[cfg(feature = "embedded-io")]
-mod blocking {
+pub(super) mod blocking {
     use super::*;
 
     macro_rules! result {
@@ -356,9 +356,10 @@ mod blocking {
             $result
         };
     }
+    pub(in crate::session::io) use result;
 
     #[inline(always)]
-    fn finish<X, Y>(untyped: X, finish: impl FnOnce(X) -> Y) -> Y {
+    pub(in crate::session::io) fn finish<X, Y>(untyped: X, finish: impl FnOnce(X) -> Y) -> Y {
         finish(untyped)
     }
 
@@ -369,11 +370,12 @@ mod blocking {
 }
 
 #[cfg(feature = "embedded-io-async")]
-mod asynchronous {
+pub(super) mod asynchronous {
     use super::*;
     use crate::session::io::Typed;
 
     macro_rules! future { ($result:ty) => { Typed<impl Future, $result> }; }
+    pub(in crate::session::io) use future;
 
     requests! {
         AsyncConnection over embedded_io_async, [async], [.await],

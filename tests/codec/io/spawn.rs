@@ -2,7 +2,9 @@
 
 use super::server::Server;
 use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponse};
+use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use kafka_codec::pinned::{Nullable, from_iter};
+use kafka_codec::record::{BatchOptions, Record, ValueSum, large_batch};
 use kafka_codec::session::Walk;
 use kafka_codec::session::sasl::{Mechanism, Plain};
 use kafka_codec::{ApiKey, Array, AsyncConnection, Pinned, compose};
@@ -82,6 +84,18 @@ macro_rules! conversation {
             assert_eq!(kafka.capture::<Cluster>(sent).await.unwrap().controller_id, -1);
             let sent = kafka.send(&request).await.unwrap();
             kafka.run(&mut Walk::new(sent, |_| Ok(()))).await.unwrap();
+
+            let record = Record { key: Some(name.as_bytes()), ..Default::default() };
+            let batch = large_batch(BatchOptions::default(), record, ValueSum { len: 1, crc: 0 });
+            let partition = compose!(PartitionProduceData { records: Nullable(Some(batch)) });
+            let topic =
+                compose!(TopicProduceData { name: name.as_str(), partition_data: [partition] });
+            let request = compose!(ProduceRequest { acks: 1, topic_data: [topic] });
+            let mut upload =
+                kafka.upload(Pinned::<ProduceRequest<'_>, 8>::NEWEST, request).await.unwrap();
+            upload.write_all(name.as_bytes()).await.unwrap();
+            let sent = upload.finish().await.unwrap();
+            assert!(kafka.receive(sent).await.unwrap().responses.is_empty());
             kafka.flush().await.unwrap();
             kafka.io_mut().0.requests.len()
         }
@@ -96,11 +110,11 @@ fn each_method_can_be_spawned() {
         tokio::spawn(conversation!((), &mut Plain<'_>)),
         tokio::spawn(conversation!((), &mut (dyn Mechanism + Send))),
     ];
-    assert_eq!(tasks.map(|task| runtime.block_on(task).unwrap()), [9; 2]);
+    assert_eq!(tasks.map(|task| runtime.block_on(task).unwrap()), [10; 2]);
 }
 
 #[test]
 fn neither_the_transport_nor_the_mechanism_has_to_be_send() {
     let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-    assert_eq!(runtime.block_on(conversation!(Rc::new(()), &mut dyn Mechanism)), 9);
+    assert_eq!(runtime.block_on(conversation!(Rc::new(()), &mut dyn Mechanism)), 10);
 }

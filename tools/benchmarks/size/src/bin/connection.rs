@@ -4,9 +4,11 @@
 #![no_std]
 #![no_main]
 
+#[path = "../wire.rs"]
+mod wire;
+
 use core::convert::Infallible;
 use core::hint::black_box;
-use embedded_io::{ErrorType, Read, Write};
 use kafka_codec::Result;
 use kafka_codec::api::metadata::{MetadataRequest, MetadataResponse, MetadataResponseBroker};
 use kafka_codec::capture::Capture;
@@ -14,6 +16,7 @@ use kafka_codec::record::{Batch, Batches, Snappy};
 use kafka_codec::session::io::{Connection, Error};
 use kafka_codec::session::sasl::{Mechanism, OauthBearer, Plain, Scram, Sha256};
 use kafka_codec::session::{BufferedSession, Session};
+use wire::Wire;
 
 kafka_codec::capture! {
     /// The captured fields of a cluster.
@@ -30,32 +33,6 @@ kafka_codec::capture! {
         pub node_id: i32,
         /// The host.
         pub host: heapless::String<32>,
-    }
-}
-
-/// A transport that the compiler knows nothing about.
-struct Wire;
-
-impl ErrorType for Wire {
-    type Error = Infallible;
-}
-
-impl Read for Wire {
-    fn read(&mut self, out: &mut [u8]) -> core::result::Result<usize, Infallible> {
-        for byte in black_box(&mut *out) {
-            *byte = black_box(0);
-        }
-        Ok(black_box(out.len()))
-    }
-}
-
-impl Write for Wire {
-    fn write(&mut self, bytes: &[u8]) -> core::result::Result<usize, Infallible> {
-        Ok(black_box(black_box(bytes).len()))
-    }
-
-    fn flush(&mut self) -> core::result::Result<(), Infallible> {
-        Ok(())
     }
 }
 

@@ -1,0 +1,203 @@
+//! Sends a request whose gap the program fills from chunks.
+
+use super::{Error, Result};
+use crate::error::{ErrorKind, SessionFault};
+use crate::message::Request;
+use crate::pinned::{Pinned, Source};
+use crate::session::upload::{Submitted, Suspended};
+use crate::session::{BufferedSession, Sent, fault};
+use crate::wire::WithGaps;
+use core::fmt;
+use core::marker::PhantomData;
+
+/// Defines a type of upload, and the method of its connection. The other arguments are those of `requests!`.
+macro_rules! upload {
+    (
+        $(#[$about:meta])*
+        $upload:ident of $name:ident over $io:ident, [$($async:ident)?], [$($await:tt)*],
+        typed = $typed:path, returns = $returns:ident
+    ) => {
+        $(#[$about])*
+        #[must_use = "the connection is closed unless the upload is finished"]
+        pub struct $upload<'c, T, R> {
+            state: State<'c, T>,
+            response: PhantomData<R>,
+        }
+
+        impl<T: $io::Read + $io::Write, const N: usize> crate::$name<'_, T, N> {
+            /// Begins to send a request that is larger than the outgoing buffer. One of its values is a
+            /// [`gap`](crate::pinned::gap()) or a [`large_batch`](crate::record::large_batch), which has an example. This
+            /// sends the bytes before that gap, and returns an upload that takes the content in chunks.
+            ///
+            /// The rest of the request has to fit in the outgoing buffer. The version is pinned, as for
+            /// [`send_pinned`](Self::send_pinned).
+            ///
+            /// # Errors
+            /// The connection stays open after these errors, and nothing has been sent:
+            /// - The errors of [`BufferedSession::submit_pinned`].
+            /// - [`ErrorKind::TooManyGaps`] if the request has more than one gap.
+            /// - [`SessionFault::Full`] if the broker owes the response to a request other than Produce. It would read
+            ///   nothing while it writes a large response. Receive that response first, or
+            ///   [give up](BufferedSession::give_up) on it.
+            ///
+            /// Once the request has begun, any error of the transport closes the connection, even a timeout.
+            #[doc(alias("stream", "large"))]
+            pub fn upload<'a, M: Request<'static>, const FIRST: u8, const LAST: u8>(
+                &mut self,
+                pinned: Pinned<M, FIRST, LAST>,
+                request: impl Source<M::With<'a>, WithGaps<Pinned<M, FIRST, LAST>>>,
+            ) -> $returns!(Result<$upload<'_, T, M::Response<'static>>, T::Error>) {
+                self.has_pinned = true;
+                let state = self.begin_upload(move |session| session.submit_upload(pinned, request));
+                $typed(state, |state| Ok($upload { state: state?, response: PhantomData }))
+            }
+
+            $($async)? fn begin_upload(
+                &mut self,
+                submit: impl for<'s> FnOnce(&'s mut BufferedSession<'_, N>) -> crate::Result<Submitted<'s>>,
+            ) -> Result<State<'_, T>, T::Error> {
+                self.until(|session| session.clear_for_upload())$($await)*?;
+                self.make_room()$($await)*?;
+                let Submitted { sent, head, gap_len, tail, suspended } = submit(&mut self.session)?;
+                write_all(&mut self.io, head)$($await)*?;
+                Ok(State { io: &mut self.io, sent, gap_len, written: Some(0), tail, suspended })
+            }
+        }
+
+        impl<T: $io::Write, R> $upload<'_, T, R> {
+            /// Sends the next chunk of the gap's content. The chunk goes straight to the transport, so on a computer
+            /// prefer chunks of some kilobytes.
+            ///
+            /// # Errors
+            /// - [`ErrorKind::GapLength`] if the chunk is longer than the rest of the gap. None of it is sent.
+            /// - The errors of the transport. They end the upload, even a timeout, since it is not known how much of the
+            ///   chunk was sent. Later calls return [`SessionFault::Closed`].
+            pub $($async)? fn write_all(&mut self, chunk: &[u8]) -> Result<(), T::Error> {
+                let written = self.state.begin_chunk(chunk.len())?;
+                write_all(self.state.io, chunk)$($await)*?;
+                self.state.written = Some(written);
+                Ok(())
+            }
+
+            /// Sends the rest of the request, and frees the connection to receive the response.
+            ///
+            /// # Errors
+            /// - [`ErrorKind::GapLength`] if the gap is not full.
+            /// - The errors of the transport. The broker may have received the whole request then.
+            ///
+            /// The connection is closed after any error.
+            pub $($async)? fn finish(self) -> Result<Sent<R>, T::Error> {
+                self.state.check_full()?;
+                let State { io, sent, tail, suspended, .. } = self.state;
+                write_all(io, tail)$($await)*?;
+                while let Err(error) = io.flush()$($await)* {
+                    unless_interrupted(error)?;
+                }
+                suspended.resume();
+                Ok(sent.typed())
+            }
+        }
+
+        impl<T, R> fmt::Debug for $upload<'_, T, R> {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.debug_struct(stringify!($upload))
+                    .field("gap_len", &self.state.gap_len)
+                    .field("written", &self.state.written)
+                    .finish_non_exhaustive()
+            }
+        }
+
+        // The transport's own `write_all` panics if a write returns 0.
+        $($async)? fn write_all<T: $io::Write>(io: &mut T, mut bytes: &[u8]) -> Result<(), T::Error> {
+            while !bytes.is_empty() {
+                match io.write(bytes)$($await)* {
+                    Ok(0) => return Err(fault(SessionFault::Closed).into()),
+                    Ok(len) => bytes = bytes.get(len..).unwrap_or_default(),
+                    Err(error) => unless_interrupted(error)?,
+                }
+            }
+            Ok(())
+        }
+
+        /// Returns an error of the transport, unless the transport was only interrupted.
+        fn unless_interrupted<E: $io::Error>(error: E) -> Result<(), E> {
+            match error.kind() {
+                $io::ErrorKind::Interrupted => Ok(()),
+                _ => Err(Error::Io(error)),
+            }
+        }
+    };
+}
+
+/// A request that has been sent up to a place in its gap.
+struct State<'c, T> {
+    io: &'c mut T,
+    sent: Sent<()>,
+    gap_len: usize,
+    /// The number of bytes of the gap that have been sent. `None` during a write, and so after one that has failed or
+    /// was cancelled.
+    written: Option<usize>,
+    /// The bytes after the gap.
+    tail: &'c [u8],
+    suspended: Suspended<'c>,
+}
+
+impl<T> State<'_, T> {
+    /// Begins to write `len` bytes. Returns the value of `written` after them.
+    fn begin_chunk(&mut self, len: usize) -> crate::Result<usize> {
+        let written = self.written.ok_or(fault(SessionFault::Closed))?.saturating_add(len);
+        if written > self.gap_len {
+            return Err(self.wrong_length(written));
+        }
+        self.written = None;
+        Ok(written)
+    }
+
+    fn check_full(&self) -> crate::Result<()> {
+        match self.written.ok_or(fault(SessionFault::Closed))? {
+            written if written == self.gap_len => Ok(()),
+            written => Err(self.wrong_length(written)),
+        }
+    }
+
+    fn wrong_length(&self, given: usize) -> crate::Error {
+        let (length, given) = (self.gap_len as u32, given.try_into().unwrap_or(u32::MAX));
+        crate::Error::new(ErrorKind::GapLength { length, given }, length.min(given))
+    }
+}
+
+#[cfg(feature = "embedded-io")]
+pub(super) mod blocking {
+    use super::*;
+    use crate::session::io::requests::blocking::{finish, result};
+
+    upload! {
+        /// A request that has been sent up to its gap. [`Connection::upload`](crate::Connection::upload) returns it,
+        /// and the response is an `R`.
+        ///
+        /// Pass the content of the gap to [`write_all`](Self::write_all), and then call [`finish`](Self::finish). If the
+        /// upload is dropped instead, the connection is closed, since the broker would take the next request for the
+        /// rest of this one. Connect again then, and begin a new upload.
+        Upload of Connection over embedded_io, [], [], typed = finish, returns = result
+    }
+}
+
+#[cfg(feature = "embedded-io-async")]
+pub(super) mod asynchronous {
+    use super::*;
+    use crate::session::io::Typed;
+    use crate::session::io::requests::asynchronous::future;
+
+    upload! {
+        /// A request that has been sent up to its gap. [`AsyncConnection::upload`](crate::AsyncConnection::upload)
+        /// returns it, and the response is an `R`.
+        ///
+        /// Pass the content of the gap to [`write_all`](Self::write_all), and then call [`finish`](Self::finish). If the
+        /// upload or one of its futures is dropped before it is done, the connection is closed, since the broker would
+        /// take the next request for the rest of this one. Connect again then, and begin a new upload.
+        ///
+        /// The upload and its futures are `Send` if the transport is.
+        AsyncUpload of AsyncConnection over embedded_io_async, [async], [.await],
+        typed = Typed::new, returns = future
+    }
+}
