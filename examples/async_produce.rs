@@ -7,8 +7,9 @@ use embassy_executor::{Executor, Spawner};
 use embedded_io_async::{ErrorType, Read, Write};
 use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic};
 use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use kafka_codec::pinned::{Nullable, in_place};
 use kafka_codec::record::{BatchOptions, Record, encode_batch};
-use kafka_codec::{Array, AsyncConnection, ErrorCode, Records, Uuid};
+use kafka_codec::{AsyncConnection, ErrorCode, Uuid, compose};
 use std::error::Error;
 use std::future::poll_fn;
 use std::io::{ErrorKind, Read as _, Write as _};
@@ -94,13 +95,8 @@ async fn produce(broker: &str, topic: &str, count: usize) -> Result<(), Box<dyn 
 /// Returns the address of the leader of partition 0, and the id of the topic. The cluster creates the
 /// topic if it does not exist.
 async fn find_leader(kafka: &mut Kafka<'_>, topic: &str) -> Result<(String, Uuid), Box<dyn Error>> {
-    let request = MetadataRequest {
-        topics: Some(Array::Items(&[MetadataRequestTopic {
-            name: Some(topic),
-            ..Default::default()
-        }])),
-        ..Default::default()
-    };
+    let topics = Nullable(Some([compose!(MetadataRequestTopic { name: Some(topic) })]));
+    let request = compose!(MetadataRequest { topics });
     loop {
         match kafka.call(&request).await?.leader(topic, 0) {
             Ok(leader) => {
@@ -123,23 +119,12 @@ async fn send(
     topic_id: Uuid,
     value: &str,
 ) -> Result<Option<i64>, Box<dyn Error>> {
-    let mut batch = [0; 128];
     // Devices without a clock omit the timestamp. Others should set it.
     let record = Record { value: Some(value.as_bytes()), ..Default::default() };
-    let len = encode_batch(BatchOptions::default(), [record], &mut batch)?;
-    let request = ProduceRequest {
-        topic_data: Array::Items(&[TopicProduceData {
-            name: topic,
-            topic_id,
-            partition_data: Array::Items(&[PartitionProduceData {
-                index: 0,
-                records: Some(Records(&batch[..len])),
-                ..Default::default()
-            }]),
-            ..Default::default()
-        }]),
-        ..ProduceRequest::new(Array::EMPTY)
-    };
+    let batch = in_place(|room| encode_batch(BatchOptions::default(), [record], room));
+    let partition = compose!(PartitionProduceData { index: 0, records: Nullable(Some(batch)) });
+    let topic = compose!(TopicProduceData { name: topic, topic_id, partition_data: [partition] });
+    let request = compose!(ProduceRequest { acks: -1, timeout_ms: 30_000, topic_data: [topic] });
     match kafka.call(&request).await?.only() {
         Ok(partition) => Ok(Some(partition.base_offset)),
         Err(error) => {

@@ -7,9 +7,10 @@
 
 mod leader;
 
+use kafka_codec::api::constants::IsolationLevel;
 use kafka_codec::api::fetch::{FetchPartition, FetchRequest, FetchTopic};
 use kafka_codec::record::{PartitionReader, StreamedRecord, Unpacker};
-use kafka_codec::{Array, Connection};
+use kafka_codec::{Connection, compose};
 use std::error::Error;
 
 fn main() -> Result<(), Box<dyn Error>> {
@@ -30,10 +31,15 @@ fn main() -> Result<(), Box<dyn Error>> {
     let mut window = [0; 1 << 16];
     let mut unpacker = Unpacker::new(&mut window);
     while left > 0 {
-        let partitions = Array::Items(&[FetchPartition::new(0, reader.next_offset())]);
-        let topics =
-            Array::Items(&[FetchTopic { topic, topic_id, partitions, ..Default::default() }]);
-        let sent = kafka.send(&FetchRequest::new(topics, 1 << 14))?;
+        let partitions = [FetchPartition::new(0, reader.next_offset())];
+        let request = compose!(FetchRequest {
+            max_wait_ms: 500,
+            min_bytes: 1,
+            max_bytes: 1 << 14,
+            isolation_level: IsolationLevel::READ_COMMITTED,
+            topics: [compose!(FetchTopic { topic: topic.as_str(), topic_id, partitions })],
+        });
+        let sent = kafka.send(&request)?;
 
         let mut records = reader.stream(&mut for_record).with_unpacker(&mut unpacker);
         kafka.walk(sent, |event| {

@@ -6,9 +6,10 @@
 
 mod leader;
 
+use kafka_codec::api::constants::IsolationLevel;
 use kafka_codec::api::fetch::{FetchPartition, FetchRequest, FetchTopic};
 use kafka_codec::record::PartitionReader;
-use kafka_codec::{Array, Connection};
+use kafka_codec::{Connection, compose};
 use std::error::Error;
 
 fn main() -> Result<(), Box<dyn Error>> {
@@ -40,10 +41,15 @@ fn consume(
 
     let (mut printed, mut decompressed) = (0, vec![0; 1 << 20]);
     while printed < count {
-        let partitions = Array::Items(&[FetchPartition::new(0, reader.next_offset())]);
-        let topics =
-            Array::Items(&[FetchTopic { topic, topic_id, partitions, ..Default::default() }]);
-        let response = kafka.call(&FetchRequest::new(topics, 1 << 19))?;
+        let partitions = [FetchPartition::new(0, reader.next_offset())];
+        let request = compose!(FetchRequest {
+            max_wait_ms: 500,
+            min_bytes: 1,
+            max_bytes: 1 << 19,
+            isolation_level: IsolationLevel::READ_COMMITTED,
+            topics: [compose!(FetchTopic { topic, topic_id, partitions })],
+        });
+        let response = kafka.call(&request)?;
         let partition = match response.only() {
             Ok(partition) => partition,
             // The partition may have a new leader, so the caller finds the leader again.

@@ -7,15 +7,16 @@
 
 use kafka_codec::api::{api_versions::*, fetch::*, init_producer_id::*, list_offsets::*};
 use kafka_codec::api::{metadata::*, produce::*};
-use kafka_codec::frame::{self, Frame, RequestHeader, RequestIds};
+use kafka_codec::frame::{self, Frame, Part, Parts, RequestHeader, RequestIds};
+use kafka_codec::pinned::{Nullable, from_iter, gap};
 use kafka_codec::record::RecordBatchMut;
-use kafka_codec::{ApiKey, ErrorCode, Records};
+use kafka_codec::{ApiKey, Array, ErrorCode, compose};
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::atomic::{AtomicI64, Ordering};
-use std::sync::{Condvar, Mutex};
+use std::sync::{Arc, Condvar, Mutex};
 use std::thread;
 use std::time::Duration;
 
@@ -32,8 +33,11 @@ const APIS: &[ApiVersion] = &[
 /// The size of the largest request. Clients send at most 1 MB at once, unless they are told otherwise.
 const LARGEST: usize = 2 << 20;
 
+/// The maximum number of partitions in a Fetch request.
+const PARTITIONS: usize = 1_024;
+
 /// The batches of a topic, by the offset after their last record.
-type Log = BTreeMap<i64, Vec<u8>>;
+type Log = BTreeMap<i64, Arc<[u8]>>;
 
 struct Server {
     port: i32,
@@ -66,15 +70,17 @@ fn main() -> Result<(), Box<dyn Error>> {
 impl Server {
     /// Answers the requests of a client until it closes the connection.
     fn serve(&self, mut client: TcpStream) -> Result<(), Box<dyn Error>> {
+        // The parts of a response would otherwise wait for each other's acknowledgement.
+        client.set_nodelay(true)?;
         let (mut received, mut len) = (vec![0; LARGEST], 0);
-        // A response can contain the largest batch and others.
-        let mut buffer = vec![0; 2 * LARGEST];
+        // The records of a response are not copied into this buffer.
+        let mut buffer = vec![0; LARGEST];
         loop {
             let piece @ 1.. = client.read(&mut received[len..])? else { return Ok(()) };
             len += piece;
             let mut rest = &received[..len];
             while let Some(frame) = frame::next(&mut rest, LARGEST as u32 - 4)? {
-                client.write_all(self.answer(frame, &mut buffer)?)?;
+                self.answer(frame, &mut buffer, &mut client)?;
             }
             // Keeps the beginning of the next request.
             let read = len - rest.len();
@@ -83,29 +89,32 @@ impl Server {
         }
     }
 
-    /// Returns the answer to a request. An error closes the connection.
-    fn answer<'b>(&self, frame: &[u8], buffer: &'b mut [u8]) -> kafka_codec::Result<&'b [u8]> {
+    /// Sends the response to a request. An error closes the connection.
+    fn answer(
+        &self,
+        frame: &[u8],
+        buffer: &mut [u8],
+        client: &mut TcpStream,
+    ) -> Result<(), Box<dyn Error>> {
         let ids = RequestIds::of(frame)?;
         if !ids.is_supported(APIS) {
-            return ids.refuse_version(APIS, buffer);
+            return Ok(client.write_all(ids.refuse_version(APIS, buffer)?)?);
         }
         let request = frame::decode_request(frame)?;
-        match ids.api_key {
-            ApiKey::API_VERSIONS => {
-                let response = ApiVersionsResponse { api_keys: APIS.into(), ..Default::default() };
-                request.respond(&response, buffer)
-            }
+        let response = match ids.api_key {
+            ApiKey::API_VERSIONS => request
+                .respond(&compose!(ApiVersionsResponse { api_keys: Array::Items(APIS) }), buffer),
             ApiKey::METADATA => self.list_topics(&request, buffer),
             ApiKey::INIT_PRODUCER_ID => {
                 let producer_id = self.next_producer_id.fetch_add(1, Ordering::Relaxed);
-                let response = InitProducerIdResponse { producer_id, ..Default::default() };
-                request.respond(&response, buffer)
+                request.respond(&compose!(InitProducerIdResponse { producer_id }), buffer)
             }
             ApiKey::PRODUCE => self.store(&request, buffer),
             ApiKey::LIST_OFFSETS => self.list_offsets(&request, buffer),
-            ApiKey::FETCH => self.fetch(&request, buffer),
+            ApiKey::FETCH => return self.fetch(&request, buffer, client),
             _ => request.refuse(ErrorCode::UnsupportedVersion, buffer),
-        }
+        };
+        Ok(client.write_all(response?)?)
     }
 
     fn list_topics<'b>(
@@ -120,20 +129,14 @@ impl Server {
             // The client wants all.
             None => topics.keys().map(String::as_str).collect(),
         };
-        request.respond_with(buffer, |response| {
-            // The id of the only broker is 0, as is that of each partition.
-            response.each(MetadataResponse::brokers, [self.port], |response, port| {
-                response.put(MetadataResponseBroker::host, "127.0.0.1")?;
-                response.put(MetadataResponseBroker::port, port)
-            })?;
-            response.each(MetadataResponse::topics, names, |response, name| {
-                response.put(MetadataResponseTopic::name, name)?;
-                response.each(MetadataResponseTopic::partitions, [()], |response, ()| {
-                    response.put_all(MetadataResponsePartition::replica_nodes, [0])?;
-                    response.put_all(MetadataResponsePartition::isr_nodes, [0])
-                })
-            })
-        })
+        // The id of the only broker is 0, as is that of each partition.
+        let brokers = [compose!(MetadataResponseBroker { host: "127.0.0.1", port: self.port })];
+        let topics = from_iter(names.iter().map(|&name| {
+            let partition =
+                compose!(MetadataResponsePartition { replica_nodes: [0], isr_nodes: [0] });
+            compose!(MetadataResponseTopic { name: Some(name), partitions: [partition] })
+        }));
+        request.respond(&compose!(MetadataResponse { brokers, topics }), buffer)
     }
 
     fn store<'b>(
@@ -143,28 +146,28 @@ impl Server {
     ) -> kafka_codec::Result<&'b [u8]> {
         let topics = request.decode::<ProduceRequest>()?.topic_data;
         let (mut logs, mut refusal) = (self.topics.lock().unwrap(), ErrorCode::None);
-        let answer = request.respond_with(buffer, |response| {
-            response.each(ProduceResponse::responses, topics, |response, topic| {
-                response.put(TopicProduceResponse::name, topic.name)?;
-                let log = logs.entry(topic.name.to_owned()).or_default();
-                let partitions = TopicProduceResponse::partition_responses;
-                response.each(partitions, topic.partition_data, |response, partition| {
-                    response.put(PartitionProduceResponse::index, partition.index)?;
-                    let stored = append(log, &partition);
-                    if let Err(error) = stored {
-                        refusal = error;
-                        response.put(PartitionProduceResponse::error_code, error.code())?;
-                    }
-                    response.put(PartitionProduceResponse::base_offset, stored.unwrap_or(-1))
+        let mut responses = Vec::new();
+        for topic in topics {
+            let log = logs.entry(topic.name.to_owned()).or_default();
+            let partitions = topic.partition_data.iter().map(|partition| {
+                let stored = append(log, &partition).inspect_err(|error| refusal = *error);
+                compose!(PartitionProduceResponse {
+                    index: partition.index,
+                    error_code: stored.err().map_or(0, ErrorCode::code),
+                    base_offset: stored.unwrap_or(-1),
                 })
-            })
-        });
+            });
+            // Collecting stores the batches now, even if the request gets no response.
+            let partition_responses = from_iter(partitions.collect::<Vec<_>>());
+            responses
+                .push(compose!(TopicProduceResponse { name: topic.name, partition_responses }));
+        }
         self.news.notify_all();
         if !request.is_answered() {
             // The client learns about errors only by the end of the connection.
             ErrorCode::check(refusal.code())?;
         }
-        answer
+        request.respond(&compose!(ProduceResponse { responses: from_iter(responses) }), buffer)
     }
 
     fn list_offsets<'b>(
@@ -174,31 +177,33 @@ impl Server {
     ) -> kafka_codec::Result<&'b [u8]> {
         let topics = request.decode::<ListOffsetsRequest>()?.topics;
         let logs = self.topics.lock().unwrap();
-        request.respond_with(buffer, |response| {
-            response.each(ListOffsetsResponse::topics, topics, |response, topic| {
-                response.put(ListOffsetsTopicResponse::name, topic.name)?;
-                let partitions = ListOffsetsTopicResponse::partitions;
-                response.each(partitions, topic.partitions, |response, partition| {
-                    let offset = match partition.timestamp {
-                        // These stand for the first and the next offset.
-                        -2 => 0,
-                        -1 => logs.get(topic.name).map_or(0, end),
-                        // There is no record with this time or a later one.
-                        _ => -1,
-                    };
-                    let index = partition.partition_index;
-                    response.put(ListOffsetsPartitionResponse::partition_index, index)?;
-                    response.put(ListOffsetsPartitionResponse::offset, offset)
+        let topics = from_iter(topics.iter().map(|topic| {
+            let end = logs.get(topic.name).map_or(0, end);
+            let partitions = from_iter(topic.partitions.iter().map(move |partition| {
+                let offset = match partition.timestamp {
+                    // These stand for the first and the next offset.
+                    -2 => 0,
+                    -1 => end,
+                    // There is no record with this time or a later one.
+                    _ => -1,
+                };
+                compose!(ListOffsetsPartitionResponse {
+                    partition_index: partition.partition_index,
+                    offset
                 })
-            })
-        })
+            }));
+            compose!(ListOffsetsTopicResponse { name: topic.name, partitions })
+        }));
+        request.respond(&compose!(ListOffsetsResponse { topics }), buffer)
     }
 
-    fn fetch<'b>(
+    /// Sends the batches straight from the logs.
+    fn fetch(
         &self,
         request: &Request<'_>,
-        buffer: &'b mut [u8],
-    ) -> kafka_codec::Result<&'b [u8]> {
+        buffer: &mut [u8],
+        client: &mut TcpStream,
+    ) -> Result<(), Box<dyn Error>> {
         let FetchRequest { topics, max_wait_ms, max_bytes, .. } = request.decode()?;
         let is_idle = |logs: &mut BTreeMap<String, Log>| {
             topics.iter().all(|topic| {
@@ -209,30 +214,46 @@ impl Server {
         let wait = Duration::from_millis(max_wait_ms.max(0) as u64);
         let logs = self.topics.lock().unwrap();
         let (logs, _) = self.news.wait_timeout_while(logs, wait, is_idle).unwrap();
-        let (mut room, mut is_first) = (LARGEST.min(max_bytes.max(0) as usize), true);
-        request.respond_with(buffer, |response| {
-            response.each(FetchResponse::responses, topics, |response, topic| {
-                response.put(FetchableTopicResponse::topic, topic.topic)?;
-                let (log, empty) = (logs.get(topic.topic), Log::new());
-                let (log, partitions) = (log.unwrap_or(&empty), FetchableTopicResponse::partitions);
-                response.each(partitions, topic.partitions, |response, partition| {
-                    response.put(PartitionData::partition_index, partition.partition)?;
-                    let (from, end) = (partition.fetch_offset, end(log));
-                    if !(0..=end).contains(&from) {
-                        let error = ErrorCode::OffsetOutOfRange.code();
-                        return response.put(PartitionData::error_code, error);
-                    }
-                    response.put(PartitionData::high_watermark, end)?;
-                    let batch = log.range(from + 1..).next().map(|(_, batch)| batch);
-                    // Otherwise, a client with too little room would never get further.
-                    let batch = batch.filter(|batch| is_first || batch.len() <= room);
-                    let records = batch.map_or(&[][..], |batch| batch);
-                    is_first &= records.is_empty();
-                    room = room.saturating_sub(records.len());
-                    response.put(PartitionData::records, Records(records))
+
+        let (max_bytes, mut size, empty) = (max_bytes.max(0) as usize, 0, Log::new());
+        let (mut responses, mut batches) = (Vec::new(), Vec::new());
+        for topic in topics {
+            let log = logs.get(topic.topic).unwrap_or(&empty);
+            let partitions = topic.partitions.iter().map(|partition| {
+                let (from, end) = (partition.fetch_offset, end(log));
+                let is_in_log = (0..=end).contains(&from);
+                let batch = is_in_log
+                    .then(|| log.range(from + 1..).next())
+                    .flatten()
+                    .map(|(_, batch)| batch);
+                // The first batch may exceed the limit, or a client with too little room would never get further.
+                let batch = batch.filter(|batch| size == 0 || size + batch.len() <= max_bytes);
+                let len = batch.map_or(0, |batch| batch.len());
+                size += len;
+                batches.push(batch.cloned().unwrap_or_default());
+                compose!(PartitionData {
+                    partition_index: partition.partition,
+                    error_code: if is_in_log { 0 } else { ErrorCode::OffsetOutOfRange.code() },
+                    high_watermark: end,
+                    records: Nullable(Some(gap(len))),
                 })
-            })
-        })
+            });
+            let partitions = from_iter(partitions.collect::<Vec<_>>());
+            responses.push(compose!(FetchableTopicResponse { topic: topic.topic, partitions }));
+        }
+        // A slow client must not hold up the others.
+        drop(logs);
+
+        let response = compose!(FetchResponse { responses: from_iter(responses) });
+        let parts: Parts<'_, PARTITIONS> = request.response_parts(response, buffer)?;
+        let mut batches = batches.into_iter();
+        for part in parts {
+            match part {
+                Part::Bytes(bytes) => client.write_all(bytes)?,
+                Part::Gap(_) => client.write_all(&batches.next().expect("a batch for each gap"))?,
+            }
+        }
+        Ok(())
     }
 }
 
@@ -251,6 +272,6 @@ fn append(log: &mut Log, partition: &PartitionProduceData<'_>) -> Result<i64, Er
     let (end, mut bytes) = (offset + i64::from(batch.record_count()), batch.bytes().to_vec());
     let mut batch = RecordBatchMut::decode(&mut bytes).map_err(|_| ErrorCode::CorruptMessage)?;
     batch.set_base_offset(offset);
-    log.insert(end, bytes);
+    log.insert(end, bytes.into());
     Ok(offset)
 }

@@ -12,7 +12,7 @@ mod leader;
 use kafka_codec::api::init_producer_id::InitProducerIdRequest;
 use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use kafka_codec::record::{BatchBuilder, BatchOptions, Compression, Record, RecordBatch};
-use kafka_codec::{Array, Connection, ErrorCode, Records};
+use kafka_codec::{Connection, ErrorCode, Records, compose};
 use std::error::Error;
 use std::io::{Lines, StdinLock};
 use std::thread::sleep;
@@ -41,20 +41,14 @@ fn main() -> Result<(), Box<dyn Error>> {
         let (leader, topic_id) = leader::find(broker, topic)?;
         let mut kafka = Connection::connect(leader, "write_records", &mut incoming, &mut outgoing)?;
         while let Some(records) = &batch {
-            let request = ProduceRequest {
-                acks,
-                topic_data: Array::Items(&[TopicProduceData {
-                    name: topic,
-                    topic_id,
-                    partition_data: Array::Items(&[PartitionProduceData {
-                        index: 0,
-                        records: Some(Records(records)),
-                        ..Default::default()
-                    }]),
-                    ..Default::default()
-                }]),
-                ..ProduceRequest::new(Array::EMPTY)
-            };
+            let partition =
+                compose!(PartitionProduceData { index: 0, records: Some(Records(records)) });
+            let data = compose!(TopicProduceData {
+                name: topic.as_str(),
+                topic_id,
+                partition_data: [partition]
+            });
+            let request = compose!(ProduceRequest { acks, timeout_ms: 30_000, topic_data: [data] });
             if acks == 0 {
                 kafka.send(&request)?;
             } else {

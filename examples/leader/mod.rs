@@ -1,7 +1,7 @@
 //! Finds the leader of a partition, for the examples. Only the leader accepts records for the partition.
 
 use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic};
-use kafka_codec::{Array, Connection, Uuid};
+use kafka_codec::{Connection, Uuid, compose, pinned::Nullable};
 use std::error::Error;
 use std::thread::sleep;
 use std::time::Duration;
@@ -17,13 +17,8 @@ pub(crate) fn find(broker: &str, topic: &str) -> Result<(String, Uuid), Box<dyn 
     // The response lists all partitions of the topic. This is enough for over 10,000.
     let (mut incoming, mut outgoing) = (vec![0; 1 << 20], [0; 1_024]);
     let mut kafka = Connection::connect(broker, "examples", &mut incoming, &mut outgoing)?;
-    let request = MetadataRequest {
-        topics: Some(Array::Items(&[MetadataRequestTopic {
-            name: Some(topic),
-            ..Default::default()
-        }])),
-        ..Default::default()
-    };
+    let topics = Nullable(Some([compose!(MetadataRequestTopic { name: Some(topic) })]));
+    let request = compose!(MetadataRequest { topics });
     for _ in 0..TRIES {
         match kafka.call(&request)?.leader(topic, 0) {
             Ok(leader) => {

@@ -72,6 +72,15 @@ fn records_are_produced_and_consumed() {
 }
 
 #[test]
+fn a_file_is_uploaded_and_served() {
+    let (server, text) = (Server::start(), "picture ".repeat(125_000));
+    let path = format!("{}/served", env!("CARGO_TARGET_TMPDIR"));
+    std::fs::write(&path, &text).unwrap();
+    assert_eq!(server.run("upload", &[&path], ""), "partition 0 offset 0\n");
+    assert!(server.run("read_records", &[], "") == format!("0 {text}\n"));
+}
+
+#[test]
 fn a_client_that_is_too_new_learns_which_versions_there_are() {
     // ApiVersions in version 99.
     let answer = Server::start().exchange(b"\0\0\0\x0a\0\x12\0\x63\0\0\0\x07\xff\xff");
