@@ -105,6 +105,7 @@ pub use key::hash_key;
 pub use legacy::{LegacyMessage, LegacyMessages};
 pub use legacy_builder::{LegacyBuilder, LegacyOptions};
 pub use partial::{BatchCrc, RecordStart};
+#[expect(deprecated, reason = "programs written for a release still call it")]
 pub use produce::write_produce;
 pub use reader::{FetchedRecords, PartitionReader, StreamedRecord, StreamedRecords};
 pub use scanner::BatchScanner;

@@ -212,28 +212,23 @@ impl<const N: usize> Session<N> {
     }
 
     /// Encodes a request into the start of `buffer`, and counts it as in flight. `fill` writes the fields of
-    /// the body with an [`Encoder`]. So record batches can be built in `buffer`, without a copy.
+    /// the body with an [`Encoder`]. This suits programs that learn the message or its fields only at run time. Others
+    /// pass a [`compose!`](crate::compose!) value to [`encode`](Self::encode).
     ///
     /// Fields that `fill` does not write get Kafka's defaults, not the values that constructors such as
     /// `ProduceRequest::new` set.
     ///
     /// ```
-    /// use kafka_codec::api::produce::ProduceRequest;
-    /// use kafka_codec::record::{BatchOptions, Record, encode_batch, write_produce};
+    /// use kafka_codec::api::delete_groups::DeleteGroupsRequest;
+    /// use kafka_codec::Message;
     /// use kafka_codec::session::Session;
-    /// use kafka_codec::{Message, Uuid};
     ///
     /// # fn main() -> kafka_codec::Result<()> {
     /// let mut session = Session::<4>::new(16_384);
-    /// let mut buffer = [0; 256];
-    /// // `MetadataResponse::leader` returns the id of the topic.
-    /// let topic_id = Uuid::default();
-    /// // Once the versions are negotiated, use `session.version(&ProduceRequest::SCHEMA)?` instead of 9.
-    /// let sent = session.fill(&ProduceRequest::SCHEMA, 9, Some("meter"), &mut buffer, |request| {
-    ///     write_produce(request, "readings", topic_id, 0, |buffer| {
-    ///         let record = Record { value: Some(b"20.5"), ..Default::default() };
-    ///         encode_batch(BatchOptions::default(), [record], buffer)
-    ///     })
+    /// let mut buffer = [0; 64];
+    /// // Once the versions are negotiated, use `session.version(&DeleteGroupsRequest::SCHEMA)?` instead of 2.
+    /// let sent = session.fill(&DeleteGroupsRequest::SCHEMA, 2, Some("meter"), &mut buffer, |request| {
+    ///     request.put_all(DeleteGroupsRequest::groups_names, ["pumps", "valves"])
     /// })?;
     /// assert!(sent.is_answered);
     /// # Ok(())

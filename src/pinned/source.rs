@@ -200,6 +200,7 @@ impl<T, V: VersionSet> ArrayWriter<'_, '_, T, V> {
 /// assert_eq!(Pinned::<ProduceRequest<'_>, 8>::NEWEST.encode(request, &mut [0; 128]), Ok(106));
 /// ```
 #[inline(always)]
+#[doc(alias = "producer")]
 pub fn in_place<F: FnMut(&mut [u8]) -> Result<usize>>(fill: F) -> InPlace<F> {
     InPlace(fill)
 }

@@ -15,55 +15,11 @@ use crate::stream::Encoder;
 /// instead, which [`MetadataResponse::leader`](crate::api::metadata::MetadataResponse::leader) returns.
 /// Without the id, pass [`Uuid::ZERO`], and send the request with `send_up_to(12, ..)` instead of `send_with`.
 ///
-/// ```
-/// use kafka_codec::api::produce::ProduceRequest;
-/// use kafka_codec::record::{BatchOptions, Record, encode_batch, write_produce};
-/// use kafka_codec::{Encoder, Message, Uuid};
-///
-/// # fn main() -> kafka_codec::Result<()> {
-/// let topic_id = Uuid::default();
-/// let readings = ["20.5", "20.7"];
-/// let records = readings.map(|value| Record { value: Some(value.as_bytes()), ..Default::default() });
-///
-/// let mut buffer = [0; 256];
-/// let mut request = Encoder::new(&ProduceRequest::SCHEMA, 9, &mut buffer)?;
-/// write_produce(&mut request, "readings", topic_id, 0, |buffer| {
-///     encode_batch(BatchOptions::default(), records, buffer)
-/// })?;
-/// let len = request.finish()?;
-/// # assert_eq!(ProduceRequest::decode(9, &buffer[..len])?.acks, -1);
-/// # Ok(())
-/// # }
-/// ```
-///
-/// Over a connection, `send_with` sends the request, and `receive` returns the response:
-///
-/// ```
-/// # #[cfg(feature = "embedded-io")]
-/// # fn send<T: embedded_io::Read + embedded_io::Write>(
-/// #     kafka: &mut kafka_codec::Connection<'_, T>,
-/// #     topic_id: kafka_codec::Uuid,
-/// # ) -> Result<(), Box<dyn std::error::Error>>
-/// # where
-/// #     T::Error: 'static,
-/// # {
-/// use kafka_codec::api::produce::ProduceRequest;
-/// use kafka_codec::record::{BatchOptions, Record, encode_batch, write_produce};
-///
-/// let sent = kafka.send_with::<ProduceRequest>(|request| {
-///     write_produce(request, "readings", topic_id, 0, |buffer| {
-///         let record = Record { value: Some(b"20.5"), ..Default::default() };
-///         encode_batch(BatchOptions::default(), [record], buffer)
-///     })
-/// })?;
-/// println!("offset {}", kafka.receive(sent)?.only()?.base_offset);
-/// # Ok(())
-/// # }
-/// ```
+/// [`in_place`](crate::pinned::in_place) shows how to write the same request with `compose!`.
 ///
 /// # Errors
 /// The errors of `build`, and of [`Encoder::put`] if something has been written to `request` before.
-#[doc(alias = "producer")]
+#[deprecated(since = "0.1.2", note = "use `compose!`, with `in_place` for the batch")]
 pub fn write_produce(
     request: &mut Encoder<'_>,
     topic: &str,

@@ -91,24 +91,31 @@ impl<'b, const N: usize> BufferedSession<'b, N> {
 
     /// Adds a request to the unsent bytes, in the newest stable version that both sides support. `fill`
     /// writes its fields, so record batches can be built in the buffer, without a copy.
-    /// [`Session::fill`](super::Session::fill) has an example.
     ///
     /// The version is chosen before `fill` runs, and may have the ids of topics instead of their names. If you know only
     /// the names, use [`fill_up_to`](Self::fill_up_to).
     ///
     /// # Errors
     /// The errors of [`submit`](Self::submit) and [`Session::fill`](super::Session::fill).
+    #[deprecated(
+        since = "0.1.2",
+        note = "pass a `compose!` value to `submit`, with `in_place` for its records"
+    )]
     pub fn fill<'a, Q: Request<'a>>(
         &mut self,
         fill: impl FnOnce(&mut Encoder<'_>) -> Result<()>,
     ) -> Result<Sent<Q::Response<'static>>> {
-        self.fill_up_to::<Q>(u8::MAX, fill)
+        self.fill_untyped(const { &Q::SCHEMA }, u8::MAX, fill).map(Sent::typed)
     }
 
     /// Adds a request as [`fill`](Self::fill) does, but in no version above `max_version`.
     ///
     /// # Errors
     /// The errors of [`fill`](Self::fill).
+    #[deprecated(
+        since = "0.1.2",
+        note = "pass a `compose!` value to `submit`, which finds a version for the names of topics, or to `submit_pinned`"
+    )]
     pub fn fill_up_to<'a, Q: Request<'a>>(
         &mut self,
         max_version: u8,

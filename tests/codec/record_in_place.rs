@@ -3,8 +3,8 @@
 
 use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use kafka_codec::record::*;
-use kafka_codec::session::{BufferedSession, Session};
-use kafka_codec::{ApiKey, Encoder, Message, Records, Uuid};
+use kafka_codec::session::Session;
+use kafka_codec::{Encoder, Message, Records, Uuid};
 
 fn batch(room: &mut [u8]) -> kafka_codec::Result<usize> {
     let mut builder = BatchBuilder::new(room, BatchOptions::default())?;
@@ -79,12 +79,9 @@ fn a_batch_filled_to_the_brim_fits() {
     for version in [3, 8, 9, 13] {
         let mut fitted = 0;
         for room in (0..600).chain(16_300..16_500) {
-            let (mut incoming, mut outgoing) = ([0; 8], vec![0xa5; room]);
-            let mut session = Session::<1>::with_max(16_384);
-            session.versions_mut().set(ApiKey::PRODUCE, version, version);
-            let mut kafka =
-                BufferedSession::new(session, Some("meter"), &mut incoming, &mut outgoing);
-            let sent = kafka.fill::<ProduceRequest<'_>>(|request| {
+            let (mut session, mut buffer) = (Session::<1>::with_max(16_384), vec![0xa5; room]);
+            let message = const { &ProduceRequest::SCHEMA };
+            let sent = session.fill(message, version, Some("meter"), &mut buffer, |request| {
                 request.begin_array(ProduceRequest::topic_data)?;
                 request.begin_struct(ProduceRequest::topic_data)?;
                 request.begin_array(TopicProduceData::partition_data)?;
@@ -101,9 +98,9 @@ fn a_batch_filled_to_the_brim_fits() {
                 request.end_array()
             });
             match sent {
-                Ok(_) => {
+                Ok(sent) => {
                     fitted += 1;
-                    assert!(kafka.unsent().len() + 10 > room, "{} of {room}", kafka.unsent().len());
+                    assert!(sent.frame.len() + 10 > room, "{} of {room}", sent.frame.len());
                 }
                 // The header of the batch does not fit.
                 Err(error) => assert!(error.needed().is_some_and(|need| need > room && need < 130)),
@@ -181,6 +178,7 @@ fn records_at_once_are_the_records_one_by_one() {
 
 /// `write_produce` is a shorter way to write what the struct says.
 #[test]
+#[expect(deprecated)]
 fn a_request_for_one_batch_is_that_of_the_struct() {
     let mut alone = [0xa5; 200];
     let size = batch(&mut alone).unwrap();
@@ -202,7 +200,7 @@ fn a_request_for_one_batch_is_that_of_the_struct() {
 
         let mut buffer = [0xa5; 300];
         let mut encoder = Encoder::new(&ProduceRequest::SCHEMA, version, &mut buffer).unwrap();
-        write_produce(&mut encoder, "topic", topic_id, 2, batch).unwrap();
+        kafka_codec::record::write_produce(&mut encoder, "topic", topic_id, 2, batch).unwrap();
         assert_eq!(encoder.finish(), Ok(len));
         assert_eq!(buffer, expected);
     }

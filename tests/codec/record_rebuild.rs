@@ -175,6 +175,7 @@ fn buffer_that_is_too_small_gives_the_size_needed() {
 }
 
 #[test]
+#[expect(deprecated)]
 fn options_of_a_header_build_a_new_batch_that_ends_at_its_last_record() {
     let options = BatchOptions::of(&header(&compacted(IDEMPOTENT, &[100])));
     assert_eq!(options, IDEMPOTENT);

@@ -45,6 +45,7 @@ fn answer(correlation_id: i32, version: i16, body: &[u8]) -> Vec<u8> {
 }
 
 #[test]
+#[expect(deprecated)]
 fn what_is_filled_goes_behind_what_is_unsent() {
     let fill = |acks| {
         move |request: &mut Encoder<'_>| {

@@ -152,35 +152,35 @@ fn retain(batch: &RecordBatch, is_kept: impl Fn(&Record<'_>) -> bool) -> Result<
     const CODEC_OVERHEAD: usize = 1_024;
 
     let (mut header, mut count, mut room) = (batch.header(), 0, BATCH_HEADER_LEN);
+    let mut first_timestamp = None;
     for_each_record(batch, |record| {
-        count += i32::from(is_kept(record));
+        if is_kept(record) {
+            count += 1;
+            first_timestamp.get_or_insert(record.timestamp);
+        }
         room += record.packed_len() + RECORD_OVERHEAD;
     })?;
     if count == header.record_count {
         return Ok(batch.bytes().to_vec());
     }
-    if count == 0 {
-        // The length does not count itself and the base offset.
-        header.batch_length = BATCH_HEADER_LEN as i32 - 12;
-        (header.record_count, header.base_timestamp) = (0, -1);
-        header.attributes = header.attributes.with_compression(Compression::None);
-        let mut empty = [0; BATCH_HEADER_LEN];
-        header.write(&mut empty);
-        RecordBatchMut::decode(&mut empty)?.update_crc();
-        return Ok(empty.to_vec());
+    // Kafka's cleaner counts timestamps from the first record that it keeps.
+    if count == 0 || !header.attributes.has_delete_horizon() {
+        header.base_timestamp = first_timestamp.unwrap_or(-1);
     }
     let mut plain = vec![0; room];
-    let mut builder = BatchBuilder::new(&mut plain, BatchOptions::of(&header))?;
+    let mut builder = BatchRebuilder::new(&mut plain, &header)?;
     for_each_record(batch, |record| {
         if is_kept(record) {
-            builder.append_with_offset(record).expect("has room");
+            builder.append(record).expect("has room");
         }
     })?;
     let len = builder.finish();
-    let mut kept = RecordBatchMut::decode(&mut plain[..len])?;
-    kept.set_last_offset_delta(header.last_offset_delta).update_crc();
+    plain.truncate(len);
+    if count == 0 {
+        return Ok(plain);
+    }
     let mut bytes = vec![0; 2 * len + CODEC_OVERHEAD];
-    let len = kept.as_batch()?.compress_into(batch.compression(), &mut bytes)?;
+    let len = RecordBatch::decode(&plain)?.compress_into(batch.compression(), &mut bytes)?;
     bytes.truncate(len);
     Ok(bytes)
 }

@@ -140,7 +140,7 @@ impl Printer<'_> {
         batch: &RecordBatch<'_>,
         [first_offset, last_offset]: [i64; 2],
     ) -> fmt::Result {
-        let of = BatchOptions::of(&batch.header());
+        let of = BatchOptions::from_header(&batch.header());
         let default = BatchOptions { base_offset: first_offset, ..BatchOptions::default() };
         self.member(&"batch")?;
         self.open(false)?;

@@ -62,7 +62,7 @@ impl<'b> BatchRebuilder<'b> {
     /// # Errors
     /// The errors of [`BatchBuilder::new`].
     pub fn new(buffer: &'b mut [u8], original: &BatchHeader) -> Result<Self> {
-        let mut builder = BatchBuilder::new(buffer, BatchOptions::of(original))?;
+        let mut builder = BatchBuilder::new(buffer, BatchOptions::from_header(original))?;
         // With the same base, a record has the same timestamp delta and size, whichever records are removed.
         builder.base_timestamp = Some(original.base_timestamp);
         Ok(Self { builder, original: *original })

@@ -143,13 +143,13 @@ macro_rules! requests {
             }
 
             /// Sends a request whose fields `fill` writes, so record batches can be built without a copy.
-            /// [`Session::fill`](crate::session::Session::fill) has an example.
             ///
             /// The version is the newest stable one that both sides support. It may have the ids of topics instead of
             /// their names, so if you know only the names, use [`send_up_to`](Self::send_up_to).
             ///
             /// # Errors
             /// The errors of [`send`](Self::send) and [`BufferedSession::fill`].
+            #[deprecated(since = "0.1.2", note = "pass a `compose!` value to `send`, with `in_place` for its records")]
             pub fn send_with<'a, Q: Request<'a>>(
                 &mut self,
                 fill: impl FnOnce(&mut Encoder<'_>) -> crate::Result<()>,
@@ -166,6 +166,10 @@ macro_rules! requests {
             ///
             /// # Errors
             /// The errors of [`send_with`](Self::send_with).
+            #[deprecated(
+                since = "0.1.2",
+                note = "pass a `compose!` value to `send`, which finds a version for the names of topics, or to `send_pinned`"
+            )]
             pub fn send_up_to<'a, Q: Request<'a>>(
                 &mut self,
                 max_version: u8,

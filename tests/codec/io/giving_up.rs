@@ -197,11 +197,7 @@ fn a_request_takes_the_place_of_one_that_was_given_up() {
         if is_given_up {
             kafka.session_mut().give_up();
         }
-        let sent = kafka
-            .send_with::<HeartbeatRequest<'_>>(|request| {
-                request.put(HeartbeatRequest::generation_id, 2)
-            })
-            .map(|sent| sent.is_answered);
+        let sent = kafka.send(&beat(2)).map(|sent| sent.is_answered);
         assert_eq!(sent, if is_given_up { Ok(true) } else { Err(fault(SessionFault::Full)) });
     }
 }

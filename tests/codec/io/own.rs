@@ -93,9 +93,8 @@ fn a_request_without_a_key_is_sent_under_the_assigned_one() {
 
         kafka.session_mut().assign_key::<AlterTopicsRequest>(api_key).unwrap();
         assert_eq!(kafka.call(&request).unwrap().throttle_time_ms, 7);
-        let sent = kafka
-            .send_with::<AlterTopicsRequest>(|e| e.put(AlterTopicsRequest::validate_only, true))
-            .unwrap();
+        let sent =
+            kafka.send(&kafka_codec::compose!(AlterTopicsRequest { validate_only: true })).unwrap();
         assert_eq!(kafka.receive_owned(sent).unwrap().get().throttle_time_ms, 7);
         let sent =
             kafka.send_pinned(Pinned::<AlterTopicsRequest<'_>, 0>::NEWEST, &request).unwrap();

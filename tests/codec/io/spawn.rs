@@ -69,6 +69,7 @@ macro_rules! conversation {
                 .await
                 .unwrap();
             assert_eq!(kafka.receive_owned(sent).await.unwrap().get(), owned.get());
+            #[expect(deprecated)]
             let sent = kafka
                 .send_with::<MetadataRequest>(|e| e.put_null(MetadataRequest::topics))
                 .await
@@ -80,6 +81,7 @@ macro_rules! conversation {
             });
             walked.await.unwrap();
             assert_ne!(events, 0);
+            #[expect(deprecated)]
             let sent = kafka.send_up_to::<MetadataRequest>(9, |_| Ok(())).await.unwrap();
             assert_eq!(kafka.capture::<Cluster>(sent).await.unwrap().controller_id, -1);
             let sent = kafka.send(&request).await.unwrap();

@@ -137,6 +137,7 @@ fn a_field_that_newer_versions_lack_selects_an_older_one() {
 }
 
 #[test]
+#[expect(deprecated)]
 fn a_request_that_is_filled_in_can_have_a_last_version() {
     let mut kafka = Server::new([(ApiKey::FETCH, 4..=18)]).connect();
     for max_version in [12, 99] {

@@ -40,7 +40,7 @@ fn connection() -> core::result::Result<(), Error<Infallible>> {
     let (mut incoming, mut outgoing) = ([0; 128], [0; 128]);
     let session = Session::<4>::new(65_536);
     let mut session = BufferedSession::new(session, Some("x"), &mut incoming, &mut outgoing);
-    black_box(session.fill::<MetadataRequest<'_>>(|_| Ok(())).is_ok());
+    black_box(session.submit(&kafka_codec::compose!(MetadataRequest {})).is_ok());
     let mut connection = Connection::with_session(Wire, session);
     connection.negotiate()?;
     let plain: &mut dyn Mechanism = &mut Plain { username: "x", password: "y" };

@@ -3,8 +3,8 @@
 #![no_main]
 
 use core::hint::black_box;
-use kafka_codec::api::produce::ProduceRequest;
-use kafka_codec::record::{BatchBuilder, BatchOptions, Record, write_produce};
+use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
+use kafka_codec::record::{BatchBuilder, BatchOptions, Record};
 use kafka_codec::{Encoder, Message, Result, Uuid};
 
 fn batch(room: &mut [u8]) -> Result<usize> {
@@ -15,7 +15,20 @@ fn batch(room: &mut [u8]) -> Result<usize> {
 
 fn produce(version: i16, buffer: &mut [u8]) -> Result<usize> {
     let mut encoder = Encoder::new(&ProduceRequest::SCHEMA, version, buffer)?;
-    write_produce(&mut encoder, "topic", Uuid::ZERO, 0, batch)?;
+    encoder.put(ProduceRequest::acks, -1)?;
+    encoder.put(ProduceRequest::timeout_ms, 30_000)?;
+    encoder.begin_array(ProduceRequest::topic_data)?;
+    encoder.begin_struct(ProduceRequest::topic_data)?;
+    encoder.put(TopicProduceData::name, "topic")?;
+    encoder.put(TopicProduceData::topic_id, Uuid::ZERO)?;
+    encoder.begin_array(TopicProduceData::partition_data)?;
+    encoder.begin_struct(TopicProduceData::partition_data)?;
+    encoder.put(PartitionProduceData::index, 0)?;
+    encoder.fill_payload(PartitionProduceData::records, batch)?;
+    encoder.end_struct()?;
+    encoder.end_array()?;
+    encoder.end_struct()?;
+    encoder.end_array()?;
     encoder.finish()
 }
 
