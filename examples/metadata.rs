@@ -7,7 +7,7 @@ use kafka_codec::api::metadata::{
     MetadataRequest, MetadataResponse, MetadataResponseBroker, MetadataResponseTopic,
 };
 use kafka_codec::capture::{TruncatedString, TruncatedVec, heapless};
-use kafka_codec::{Connection, ErrorCode};
+use kafka_codec::{Connection, ErrorCode, compose};
 use std::error::Error;
 
 kafka_codec::capture! {
@@ -43,7 +43,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     // All responses here are read in pieces, so they can be larger than the buffer.
     let (mut incoming, mut outgoing) = ([0; 128], [0; 128]);
     let mut kafka = Connection::connect(broker, "metadata", &mut incoming, &mut outgoing)?;
-    let sent = kafka.send(&MetadataRequest { topics: None, ..Default::default() })?;
+    let sent = kafka.send(&compose!(MetadataRequest { topics: None }))?;
     let cluster: Cluster = kafka.capture(sent)?;
     for node in &cluster.brokers.kept {
         println!("broker {} at {}:{}", node.node_id, node.host, node.port);

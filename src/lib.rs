@@ -6,6 +6,15 @@
 //! 2. A few fields of a large one are a [`capture!`], which keeps them in bounded containers.
 //! 3. All of a large one is a [`Decoder`], which takes chunks of any size and returns an [`Event`] for each field.
 //!
+//! Three more choose how to write one:
+//!
+//! 1. A message that you hold is a struct: [`encode`](Message::encode) it, or pass it to `send` or `call` of a
+//!    connection. For the struct of a [`capture!`], [`MaxLen`](capture::MaxLen) has the size of the buffer.
+//! 2. A few fields, or values from iterators, are a [`compose!`]. Firmware sends it with `send_pinned`.
+//! 3. A value larger than the buffer is a [`gap`](pinned::gap()), or for a record a
+//!    [`large_batch`](record::large_batch). A connection sends it with `upload`, and other programs as
+//!    [`Parts`](frame::Parts).
+//!
 //! ```
 //! use kafka_codec::api::find_coordinator::FindCoordinatorResponse;
 //! use kafka_codec::capture::{Capture, heapless::String};
@@ -46,12 +55,11 @@
 //! | Job | Use |
 //! |---|---|
 //! | Talk to a broker | `Connection`, with the feature `std` or `embedded-io`; [`session`] does the same without I/O |
-//! | Write messages from iterators and containers of your own | [`compose!`], [`capture!`] |
+//! | Read and write without choosing a buffer | `call_owned`, `OwnedMessage` and `encode_to_vec`, with the feature `std` |
 //! | Link only the versions that are known at compile time | [`Pinned`]; `Connection::send_pinned` |
 //! | Name the numbers of Kafka's enumerations | [`api::constants`] |
 //! | Pass frames of any size between clients and brokers, in 6 KB of RAM | [`exchange::Gateway`] |
 //! | Change messages on their way, as proxies do | [`transcode`], [`Transcoder`]; [`patch`] to replace only numbers |
-//! | Write a message field by field, without a struct of all its fields | [`Encoder`] |
 //! | Read and write records, compressed or not | [`record`] |
 //! | Read the records of a topic with 1 KB of buffers | [`PartitionReader::stream`](record::PartitionReader::stream) |
 //! | Watch or change the traffic of other programs | [`exchange`] |
@@ -59,8 +67,19 @@
 //! | Read and write headers and sizes | [`frame`] |
 //! | Define messages that Kafka does not have | [`message!`] |
 //! | Find the message of an API key | `api::find`, with the feature `registry` |
-//! | Test a program with valid messages of any content | [`arbitrary`]; not for microcontrollers |
+//! | Test a program with valid messages or captures of any content | [`arbitrary`]; not for microcontrollers |
 //! | Show messages to people | `inspect`, with the feature of that name; not for microcontrollers |
+//!
+//! # Advanced ways to write
+//! These are for programs that do their own I/O, or learn the message only at run time.
+//!
+//! | To write | Use |
+//! |---|---|
+//! | A body in a pinned version | [`Pinned::encode`] |
+//! | A frame, with a correlation id of your own | [`frame::encode_request`], [`Pinned::encode_request`]; with gaps [`Pinned::request_parts`] |
+//! | A frame that a session counts as in flight | [`Session::encode`](session::Session::encode) |
+//! | A request into the buffer of a session, without waiting | [`BufferedSession::submit`](session::BufferedSession::submit), [`submit_pinned`](session::BufferedSession::submit_pinned) |
+//! | Field by field, from a schema or from the events of a [`Decoder`] | [`Encoder`], [`Session::fill`](session::Session::fill), [`Frame::respond_with`](frame::Frame::respond_with) |
 //!
 //! # Input in chunks
 //! Types that read a message in chunks do no I/O. Pass them the next chunk when it has arrived:
@@ -94,8 +113,8 @@
 //! | `inspect` | messages as trees, byte layouts, JSON and grammars | |
 //! | `descriptions` | the meaning of messages, fields and error codes as text, also in what `inspect` prints | |
 //! | `cluster-metadata` | `api::cluster_metadata`: the records of KRaft's metadata log and its snapshots | |
-//! | `proptest` | [`arbitrary`] messages as a strategy for property tests | `std` |
-//! | `defmt` | `defmt::Format` for errors, events, ids, arrays, records and captured values. For the struct of a message, use `defmt::Debug2Format` | |
+//! | `proptest` | [`arbitrary`] messages and values of [`capture!`] structs as strategies for property tests | `std` |
+//! | `defmt` | `defmt::Format` for the messages of [`api`] with their secrets masked, and for errors, events, ids, records and captured values | |
 #![cfg_attr(docsrs, feature(doc_cfg))]
 #![no_std]
 #![deny(clippy::indexing_slicing, clippy::unwrap_used, clippy::expect_used, clippy::panic)]

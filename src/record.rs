@@ -39,7 +39,8 @@
 //!
 //! | To write | use |
 //! |---|---|
-//! | a batch | [`encode_batch`], or [`BatchBuilder`] for one record at a time. To build it inside a request, use [`Encoder::fill_payload`](crate::stream::Encoder::fill_payload) |
+//! | a batch | [`encode_batch`], or [`BatchBuilder`] for one record at a time. To build it inside a request, use [`in_place`](crate::pinned::in_place) |
+//! | a record that is larger than memory | [`large_batch`] |
 //! | a batch of records that were queued before | [`Record::pack`], then [`BatchBuilder::append_packed`] |
 //! | values directly from flash or a file | [`BatchBuilder::append_in_place`] |
 //! | a fetched batch again, with fewer or changed records | [`BatchRebuilder`] |

@@ -59,7 +59,8 @@ impl Frame<'_, RequestHeader<'_>> {
     }
 
     /// Writes the frame of a response to this request to the start of `buffer`, and returns it. `fill` writes
-    /// the fields of the response. So nested arrays need no `Vec`, and records can be copied into the frame.
+    /// the fields of the response with an [`Encoder`]. This suits programs that learn the message or its fields only at
+    /// run time. Others pass a [`compose!`](crate::compose!) value to [`respond`](Self::respond).
     ///
     /// The frame is empty if the request gets no response: see [`is_answered`](Self::is_answered). `fill`
     /// is also called then, so it can store the records of a Produce request.

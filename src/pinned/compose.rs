@@ -33,7 +33,7 @@ use core::marker::PhantomData;
 /// # }
 /// ```
 ///
-/// A value of another type does not compile:
+/// A value of another type does not compile, and the first error points at its field:
 ///
 /// ```compile_fail,E0277
 /// # use kafka_codec::{Pinned, compose, api::fetch::*};

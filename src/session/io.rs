@@ -15,7 +15,7 @@
 //! # mod example {
 //! use kafka_codec::api::metadata::MetadataRequest;
 //! use kafka_codec::session::io::StdStream;
-//! use kafka_codec::Connection;
+//! use kafka_codec::{Connection, compose};
 //! use std::net::TcpStream;
 //!
 //! struct Monitor {
@@ -33,7 +33,7 @@
 //!         if !self.kafka.is_open() {
 //!             self.kafka.reconnect("localhost:9092")?;
 //!         }
-//!         let metadata = self.kafka.call(&MetadataRequest { topics: None, ..Default::default() })?;
+//!         let metadata = self.kafka.call(&compose!(MetadataRequest { topics: None }))?;
 //!         Ok(metadata.leader(topic, 0).is_ok())
 //!     }
 //! }

@@ -46,6 +46,8 @@ use crate::wire::{Context, Extent, VersionSet, WithGaps, Writer, varint};
 /// # }
 /// ```
 ///
+/// The batch takes at most 80 bytes of the request's buffer, plus the key and the encoded headers.
+///
 /// Brokers refuse a batch above the topic's `max.message.bytes` with
 /// [`MessageTooLarge`](crate::ErrorCode::MessageTooLarge). The default leaves 1,048,516 bytes for a value without a key
 /// and headers.
