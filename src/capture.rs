@@ -23,16 +23,20 @@
 //! bytes that arrive.
 //!
 //! A struct for a request can also be [sent](crate::AsMessage), so a program can keep its settings in one.
+//! [`MaxLen`] gives the size of the buffer for that at compile time.
 
 // `declare` has the macro, whose code calls `keep` and reads events through `cursor`. `values`, `text`, `array` and
-// `tags` each keep one kind of field, and `growing` adds the containers of the standard library.
+// `tags` each keep one kind of field, and `growing` adds the containers of the standard library. `bound` describes the
+// capacities of all containers, from which `max_len` computes sizes.
 
 mod array;
+pub(crate) mod bound;
 mod cursor;
 mod declare;
 #[cfg(feature = "std")]
 mod growing;
 mod keep;
+mod max_len;
 mod tags;
 mod text;
 mod values;
@@ -40,6 +44,7 @@ mod values;
 pub use array::TruncatedVec;
 #[doc(hidden)]
 pub use cursor::Cursor;
+pub use max_len::MaxLen;
 pub use tags::CapturedTaggedFields;
 pub use text::{Text, TruncatedString};
 
@@ -51,6 +56,7 @@ use crate::message::{FieldType, Message};
 use crate::schema::FieldId;
 use crate::stream::{Decoder, Encoder};
 use crate::wire::Mode;
+use bound::Bound;
 use heapless::{LenType, VecView};
 
 /// A type in which [`capture!`](crate::capture!) can keep a field of type `F`.
@@ -103,6 +109,10 @@ pub trait CaptureField<F>: Sized {
 pub trait Capture: CaptureField<Self::Of> {
     /// The structure whose fields are kept.
     type Of;
+
+    /// The kept fields and their capacities.
+    #[doc(hidden)]
+    const __BOUND: Bound = Bound::NONE;
 
     /// Encodes the kept fields into the structure that `encoder` is writing.
     ///
@@ -259,6 +269,7 @@ impl<C: Capture> CaptureDecoder<C> {
 /// The items that code made by [`capture!`](crate::capture!) uses.
 #[doc(hidden)]
 pub mod macro_support {
+    pub use super::bound::{Bound, BoundOf, Unbounded};
     pub use super::cursor::{END, bit};
     pub use super::keep::{Keeping, structure, take_next, unknown_tagged_fields, write};
     pub use crate::wire::{Context, VersionSet, Writer};

@@ -106,7 +106,7 @@ macro_rules! capture {
         }
 
         const _: () = {
-            use $crate::capture::macro_support::{self as __support, Keeping as _};
+            use $crate::capture::macro_support::{self as __support, Keeping as _, Unbounded as _};
 
             type __Of = $($of)::+<'static>;
             const __DEFAULT: __Of = <__Of as $crate::define::FieldType<'static>>::DEFAULT;
@@ -166,6 +166,10 @@ macro_rules! capture {
             #[allow(unused_variables, unused_mut, reason = "not every declaration has fields")]
             impl $crate::capture::Capture for $name {
                 type Of = __Of;
+
+                const __BOUND: __support::Bound = __support::Bound::structure(&[$(
+                    ($crate::__captured!(__Of, $field).index(), __support::BoundOf::<$ty>::BOUND),
+                )*]);
 
                 fn put_fields(
                     &self,
