@@ -22,16 +22,25 @@
 //!
 //! Pass [`MESSAGES`](crate::api::MESSAGES) for all messages of Kafka. Other test frameworks and fuzzers can call [`body`]
 //! with any bytes.
+//!
+//! [`captures`] generates values of your own [`capture!`](crate::capture!) structs, within their capacities.
 #![cfg_attr(
     not(all(feature = "proptest", feature = "registry")),
     allow(rustdoc::broken_intra_doc_links)
 )]
 
-// `strategy` adapts the generator in this file to proptest.
+// `strategy` adapts the generator in this file to proptest. `captured` builds a strategy from the bounds of a capture,
+// and `content` has the values that it generates.
 
+#[cfg(feature = "proptest")]
+mod captured;
+#[cfg(feature = "proptest")]
+mod content;
 #[cfg(feature = "proptest")]
 mod strategy;
 
+#[cfg(feature = "proptest")]
+pub use captured::captures;
 #[cfg(feature = "proptest")]
 pub use strategy::{Body, bodies};
 

@@ -1,6 +1,7 @@
 //! Strategies of the crate `proptest`.
 
 use super::body;
+use crate::error::Result;
 use crate::schema::MessageSchema;
 use proptest::prelude::*;
 use std::vec::Vec;
@@ -19,7 +20,6 @@ pub struct Body {
 /// Returns a strategy for valid bodies of these messages, in all of their versions.
 ///
 /// If a test fails, proptest looks for a simpler body with which it fails too.
-#[expect(clippy::expect_used, reason = "a test that uses a broken strategy has to fail")]
 pub fn bodies(messages: &'static [MessageSchema]) -> impl Strategy<Value = Body> {
     let versions = messages
         .iter()
@@ -27,15 +27,25 @@ pub fn bodies(messages: &'static [MessageSchema]) -> impl Strategy<Value = Body>
     let versions: Vec<_> = versions.collect();
     let choices = prop::collection::vec(any::<u8>(), 0..300);
     (prop::sample::select(versions), choices).prop_map(|((message, version), choices)| {
-        let mut bytes = Vec::new();
-        loop {
-            match body(message, version, &choices, &mut bytes) {
-                Ok(len) => {
-                    bytes.truncate(len);
-                    return Body { message, version, bytes };
-                }
-                Err(error) => bytes.resize(error.needed().expect("a version that exists"), 0),
-            }
-        }
+        let bytes = encoded(|buffer| body(message, version, &choices, buffer));
+        Body { message, version, bytes }
     })
+}
+
+/// Returns the bytes that `encode` writes. Calls it again with a larger buffer until they fit.
+#[expect(clippy::panic, reason = "a test that uses a broken strategy has to fail")]
+pub(super) fn encoded(encode: impl Fn(&mut [u8]) -> Result<usize>) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    loop {
+        match encode(&mut bytes) {
+            Ok(len) => {
+                bytes.truncate(len);
+                return bytes;
+            }
+            Err(error) => match error.needed() {
+                Some(need) => bytes.resize(need, 0),
+                None => panic!("a generated message cannot be encoded: {error}"),
+            },
+        }
+    }
 }
