@@ -1,6 +1,9 @@
 //! Bounded capture returns the same as typed decoding, for pieces of every size and for every fault.
 
 mod faults;
+#[cfg(feature = "proptest")]
+mod generated;
+mod max_len;
 mod messages;
 mod response;
 
