@@ -59,7 +59,7 @@ macro_rules! compose {
     ($name:path { $($field:ident $(: $value:expr)?),* $(,)? }) => {
         $crate::pinned::Composed::<$name, ()>::__new(|$name { $($field: _,)* .. }| {})
             $( .__with::<{ <$name>::$field.id().index() }, _, _>(
-                |structure| &structure.$field,
+                $crate::pinned::Composed::<$name, ()>::__type_of(|structure| &structure.$field),
                 $crate::compose!(@value $field $($value)?),
             ) )*
     };
@@ -85,15 +85,24 @@ impl<S> Composed<S, ()> {
     pub fn __new(_names: fn(S)) -> Self {
         Self { overrides: (), structure: PhantomData }
     }
+
+    /// Returns the type of the field that `_field` selects.
+    // `__with` cannot take the closure itself. The compiler checks closures after other arguments, so it would infer the
+    // type of the field from the value.
+    #[doc(hidden)]
+    #[inline(always)]
+    pub fn __type_of<T>(_field: fn(&S) -> &T) -> PhantomData<T> {
+        PhantomData
+    }
 }
 
 impl<'a, S: FieldType<'a>, O> Composed<S, O> {
-    /// Adds the field at `INDEX`. `_field` only tells the compiler its type.
+    /// Adds the field at `INDEX`.
     #[doc(hidden)]
     #[inline(always)]
     pub fn __with<const INDEX: u8, T, X: SourceOf<T>>(
         self,
-        _field: fn(&S) -> &T,
+        field: PhantomData<T>,
         source: X,
     ) -> Composed<S, Override<INDEX, T, X, O>> {
         // Tagged fields are written twice, first to find their size. A source can be written only once.
@@ -102,7 +111,7 @@ impl<'a, S: FieldType<'a>, O> Composed<S, O> {
             let row = S::TYPE.structure().fields[INDEX as usize];
             assert!(row.tag().is_none(), "`compose!` cannot set a tagged field: use the struct");
         }
-        let overrides = Override { source, others: self.overrides, field: PhantomData };
+        let overrides = Override { source, others: self.overrides, field };
         Composed { overrides, structure: PhantomData }
     }
 }

@@ -38,7 +38,7 @@ macro_rules! upload {
             /// - [`ErrorKind::TooManyGaps`] if the request has more than one gap.
             /// - [`SessionFault::Full`] if the broker owes the response to a request other than Produce. It would read
             ///   nothing while it writes a large response. Receive that response first, or
-            ///   [give up](BufferedSession::give_up) on it.
+            ///   [give up](BufferedSession::give_up) on it, as you have to after a call that has failed.
             ///
             /// Once the request has begun, any error of the transport closes the connection, even a timeout.
             #[doc(alias("stream", "large"))]

@@ -16,7 +16,7 @@ const PRODUCE: Produce = Pinned::NEWEST;
 const HEARTBEAT: Pinned<HeartbeatRequest<'_>, 3> = Pinned::NEWEST;
 const METADATA: Pinned<MetadataRequest<'_>, 9> = Pinned::NEWEST;
 /// The size of the frame of a request with a gap of 50 bytes.
-const FRAME_LEN: usize = 86;
+const FRAME_LEN: usize = 84;
 
 fn produce<'a>(acks: i16, len: usize) -> impl Source<ProduceRequest<'a>, WithGaps<Produce>> {
     let partition = compose!(PartitionProduceData { records: Nullable(Some(gap(len))) });
@@ -165,7 +165,7 @@ fn a_request_that_cannot_be_encoded_leaves_the_connection_open() {
     let name = "x".repeat(64);
     let long = compose!(TopicProduceData { name: name.as_str(), partition_data: [partition] });
     let long = kind(kafka.upload(PRODUCE, compose!(ProduceRequest { topic_data: [long] })));
-    assert_eq!(long, ErrorKind::BufferTooSmall { need: 99 });
+    assert_eq!(long, ErrorKind::BufferTooSmall { need: 97 });
     assert!(matches!(
         kind(kafka.upload(PRODUCE, produce(0, usize::MAX))),
         ErrorKind::TooLong { .. }
@@ -184,16 +184,19 @@ fn a_request_without_a_gap_is_sent_whole() {
 /// The peer reads nothing while its large response is unread, so an upload that began would stall.
 #[test]
 fn an_upload_does_not_overtake_a_large_response() {
-    for way in ["receive", "give up", "stop reading"] {
+    for way in ["receive", "give up", "give up halfway"] {
         let mut kafka = connect(Peer { is_stubborn: true, brokers: 20_000, ..Peer::new() });
         let sent = kafka.send_pinned(METADATA, compose!(MetadataRequest {})).unwrap();
         assert_eq!(upload(&mut kafka, 300_000), Err(fault(SessionFault::Full)));
         match way {
             "receive" => kafka.walk(sent, |_| Ok(())).unwrap(),
             "give up" => kafka.session_mut().give_up(),
-            _ => assert!(
-                kafka.walk(sent, |_| Err(kafka_codec::ErrorCode::InvalidRequest.into())).is_err()
-            ),
+            _ => {
+                let stop = kafka_codec::ErrorCode::InvalidRequest;
+                assert_eq!(kafka.walk(sent, |_| Err(stop.into())), Err(stop.into()));
+                assert_eq!(upload(&mut kafka, 300_000), Err(fault(SessionFault::Full)));
+                kafka.session_mut().give_up();
+            }
         }
         assert_eq!([upload(&mut kafka, 300_000), beat(&mut kafka)], [Ok(()); 2], "{way}");
     }
