@@ -1,4 +1,4 @@
-//! Connections, logins, capture and Snappy. These are the public functions that `panic` does not
+//! Connections, logins, capture, gaps and Snappy. These are the public functions that `panic` does not
 //! use, and they must not panic either. Async connections are left out, since the compiler makes
 //! each `async fn` panic if it is polled after its end.
 #![no_std]
@@ -9,13 +9,16 @@ mod wire;
 
 use core::convert::Infallible;
 use core::hint::black_box;
-use kafka_codec::Result;
+use kafka_codec::api::fetch::{FetchRequest, FetchResponse, FetchableTopicResponse, PartitionData};
 use kafka_codec::api::metadata::{MetadataRequest, MetadataResponse, MetadataResponseBroker};
 use kafka_codec::capture::Capture;
+use kafka_codec::frame::{self, Parts};
+use kafka_codec::pinned::{Nullable, from_iter, gap};
 use kafka_codec::record::{Batch, Batches, Snappy};
 use kafka_codec::session::io::{Connection, Error};
 use kafka_codec::session::sasl::{Mechanism, OauthBearer, Plain, Scram, Sha256};
 use kafka_codec::session::{BufferedSession, Session};
+use kafka_codec::{Request, Result, compose};
 use wire::Wire;
 
 kafka_codec::capture! {
@@ -40,7 +43,7 @@ fn connection() -> core::result::Result<(), Error<Infallible>> {
     let (mut incoming, mut outgoing) = ([0; 128], [0; 128]);
     let session = Session::<4>::new(65_536);
     let mut session = BufferedSession::new(session, Some("x"), &mut incoming, &mut outgoing);
-    black_box(session.submit(&kafka_codec::compose!(MetadataRequest {})).is_ok());
+    black_box(session.submit(&compose!(MetadataRequest {})).is_ok());
     let mut connection = Connection::with_session(Wire, session);
     connection.negotiate()?;
     let plain: &mut dyn Mechanism = &mut Plain { username: "x", password: "y" };
@@ -76,6 +79,18 @@ fn captured(buffer: &mut [u8]) -> Result<()> {
     Ok(())
 }
 
+fn with_gaps(buffer: &mut [u8]) -> Result<()> {
+    let request = frame::decode_request_with(size::input(), |_| Some(FetchRequest::API))?;
+    let lengths = size::input().iter().map(|&len| black_box(len.into()));
+    let partitions =
+        lengths.map(|len| compose!(PartitionData { records: Nullable(Some(gap(len))) }));
+    let topic = compose!(FetchableTopicResponse { partitions: from_iter(partitions) });
+    let parts: Parts<'_, 8> =
+        request.response_parts(compose!(FetchResponse { responses: [topic] }), buffer)?;
+    parts.for_each(|part| _ = black_box(part));
+    Ok(())
+}
+
 fn compressed(buffer: &mut [u8]) -> Result<()> {
     for batch in Batches::new(size::input()) {
         match batch? {
@@ -104,5 +119,6 @@ pub extern "C" fn start() {
     let mut buffer = [0; 256];
     let _ = black_box(connection());
     let _ = black_box(captured(&mut buffer));
+    let _ = black_box(with_gaps(black_box(&mut buffer)));
     let _ = black_box(compressed(black_box(&mut buffer)));
 }
