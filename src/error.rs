@@ -269,7 +269,10 @@ pub enum SessionFault {
     Unanswered,
     /// The versions that the broker supports are not known. Negotiate them first.
     NotNegotiated,
-    /// The broker and this crate have no version of this API in common, or the broker does not have the API.
+    /// The broker and this crate have no version of this API in common, or the broker does not serve the API.
+    ///
+    /// Only controllers serve some APIs, such as AlterPartition. The documentation of their requests says so. Send
+    /// these to the listener of a controller, which in turn does not serve most APIs of brokers.
     NoVersion(ApiKey),
     /// The broker's response during authentication does not follow the SASL mechanism.
     Authentication,

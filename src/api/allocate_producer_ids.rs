@@ -7,7 +7,8 @@ mod request {
     use crate::define::prelude::*;
 
     message! {
-        /// Sent by a broker that needs fresh producer ids to hand out to its producers.
+        /// Sent by a broker that needs fresh producer ids to hand out to its producers. Only
+        /// controllers serve this API, or brokers with ZooKeeper.
         #[api(67, Request, response = super::AllocateProducerIdsResponse,
             versions = 0..=0, flexible = 0..)]
         pub struct AllocateProducerIdsRequest<'a> {

@@ -9,8 +9,9 @@ pub mod request {
     use crate::define::prelude::*;
 
     message! {
-        /// Proposes new in-sync replica sets for partitions that the sender leads. Version 1 adds
-        /// the recovery state (KIP-704), 2 topic ids (KIP-841), 3 broker epochs (KIP-903).
+        /// Proposes new in-sync replica sets for partitions that the sender leads. Only controllers
+        /// serve this API, or brokers with ZooKeeper. Version 1 adds the recovery state (KIP-704),
+        /// 2 topic ids (KIP-841), 3 broker epochs (KIP-903).
         #[api(56, Request, response = super::AlterPartitionResponse,
             versions = 0..=3, flexible = 0.., current = 2..=3)]
         pub struct AlterPartitionRequest<'a> {

@@ -9,7 +9,8 @@ pub mod request {
     use crate::define::prelude::*;
 
     message! {
-        /// Tells the controller in which log directories a JBOD broker keeps its replicas.
+        /// Tells the controller in which log directories a JBOD broker keeps its replicas. Only
+        /// controllers serve this API.
         #[api(73, Request, response = super::AssignReplicasToDirsResponse,
             versions = 0..=0, flexible = 0..)]
         pub struct AssignReplicasToDirsRequest<'a> {

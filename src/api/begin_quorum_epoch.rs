@@ -10,8 +10,9 @@ pub mod request {
     use crate::define::prelude::*;
 
     message! {
-        /// Sent by a controller that won an election, so that voters follow it. Version 1 adds the
-        /// id of the receiving voter and the endpoints of the leader (KIP-853).
+        /// Sent by a controller that won an election, so that voters follow it. Only controllers
+        /// serve this API. Version 1 adds the id of the receiving voter and the endpoints of the
+        /// leader (KIP-853).
         #[api(53, Request, response = super::BeginQuorumEpochResponse,
             versions = 0..=1, flexible = 1..)]
         pub struct BeginQuorumEpochRequest<'a> {

@@ -7,8 +7,9 @@ mod request {
     use crate::define::prelude::*;
 
     message! {
-        /// Sent periodically by a registered broker to the active controller (KIP-631). Version 1
-        /// reports failed log directories (KIP-858), 2 cordoned ones (KIP-1066).
+        /// Sent periodically by a registered broker to the active controller (KIP-631). Only
+        /// controllers serve this API. Version 1 reports failed log directories (KIP-858), 2
+        /// cordoned ones (KIP-1066).
         #[api(63, Request, response = super::BrokerHeartbeatResponse,
             versions = 0..=2, flexible = 0..)]
         pub struct BrokerHeartbeatRequest<'a> {

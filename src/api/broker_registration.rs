@@ -7,8 +7,8 @@ mod request {
     use crate::define::prelude::*;
 
     message! {
-        /// Sent when a broker starts. Version 1 adds the migration from ZooKeeper (KIP-866), 2 log
-        /// directories (KIP-858), 3 the previous epoch (KIP-966).
+        /// Sent when a broker starts. Only controllers serve this API. Version 1 adds the migration
+        /// from ZooKeeper (KIP-866), 2 log directories (KIP-858), 3 the previous epoch (KIP-966).
         #[api(62, Request, response = super::BrokerRegistrationResponse,
             versions = 0..=4, flexible = 0..)]
         pub struct BrokerRegistrationRequest<'a> {

@@ -9,7 +9,8 @@ mod request {
 
     message! {
         /// A broker that is about to stop asks the controller for new leaders of its partitions.
-        /// Version 0 has a header without client id; version 2 adds the broker epoch (KIP-380).
+        /// Only controllers serve this API, or brokers with ZooKeeper. Version 0 has a header
+        /// without client id; version 2 adds the broker epoch (KIP-380).
         #[api(7, Request, response = super::ControlledShutdownResponse,
             versions = 0..=3, flexible = 3.., current = none, header = 0..=0 => 0)]
         pub struct ControlledShutdownRequest<'a> {

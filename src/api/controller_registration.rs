@@ -8,7 +8,8 @@ mod request {
     use crate::define::prelude::*;
 
     message! {
-        /// Contains the endpoints and the supported features of the controller.
+        /// Contains the endpoints and the supported features of the controller. Only controllers
+        /// serve this API.
         #[api(70, Request, response = super::ControllerRegistrationResponse,
             versions = 0..=0, flexible = 0..)]
         pub struct ControllerRegistrationRequest<'a> {

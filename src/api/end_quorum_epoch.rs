@@ -9,8 +9,9 @@ pub mod request {
     use crate::define::prelude::*;
 
     message! {
-        /// Ends the epoch of a KRaft leader without waiting for a timeout. Version 1 names
-        /// candidates with directory ids and adds the leader's endpoints (KIP-853).
+        /// Ends the epoch of a KRaft leader without waiting for a timeout. Only controllers serve
+        /// this API. Version 1 names candidates with directory ids and adds the leader's endpoints
+        /// (KIP-853).
         #[api(54, Request, response = super::EndQuorumEpochResponse,
             versions = 0..=1, flexible = 1..)]
         pub struct EndQuorumEpochRequest<'a> {

@@ -9,8 +9,8 @@ pub mod request {
     use crate::define::prelude::*;
 
     message! {
-        /// Sent by replicas whose log is too far behind to catch up by Fetch. Version 1 adds the
-        /// log directory of the replica (KIP-853).
+        /// Sent by replicas whose log is too far behind to catch up by Fetch. Only controllers
+        /// serve this API. Version 1 adds the log directory of the replica (KIP-853).
         #[api(59, Request, response = super::FetchSnapshotResponse,
             versions = 0..=1, flexible = 0..)]
         pub struct FetchSnapshotRequest<'a> {

@@ -7,9 +7,9 @@ mod request {
     use crate::define::prelude::*;
 
     message! {
-        /// Sent to brokers by the controller, in clusters with ZooKeeper. Version 2 adds broker
-        /// epochs (KIP-380), 3 reassignments (KIP-455), 5 topic ids (KIP-516), 6 the recovery state
-        /// (KIP-704), 7 the migration to KRaft (KIP-866).
+        /// Sent to brokers by the controller. Only brokers with ZooKeeper serve this API. Version 2
+        /// adds broker epochs (KIP-380), 3 reassignments (KIP-455), 5 topic ids (KIP-516), 6 the
+        /// recovery state (KIP-704), 7 the migration to KRaft (KIP-866).
         #[api(4, Request, response = super::LeaderAndIsrResponse,
             versions = 0..=7, flexible = 4.., current = none)]
         pub struct LeaderAndIsrRequest<'a> {

@@ -7,8 +7,9 @@ mod request {
     use crate::define::prelude::*;
 
     message! {
-        /// Sent to brokers by the controller, in clusters with ZooKeeper. Version 1 adds broker
-        /// epochs (KIP-380), 3 leader epochs (KIP-570), 4 the migration to KRaft (KIP-866).
+        /// Sent to brokers by the controller. Only brokers with ZooKeeper serve this API. Version 1
+        /// adds broker epochs (KIP-380), 3 leader epochs (KIP-570), 4 the migration to KRaft
+        /// (KIP-866).
         #[api(5, Request, response = super::StopReplicaResponse,
             versions = 0..=4, flexible = 2.., current = none)]
         pub struct StopReplicaRequest<'a> {

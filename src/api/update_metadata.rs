@@ -8,9 +8,9 @@ mod request {
     use crate::define::prelude::*;
 
     message! {
-        /// Sent to brokers by the controller, in clusters with ZooKeeper. Version 2 adds racks, 3
-        /// listener names, 4 offline replicas, 5 broker epochs, 7 topic ids (KIP-516), 8 the
-        /// migration to KRaft (KIP-866).
+        /// Sent to brokers by the controller. Only brokers with ZooKeeper serve this API. Version 2
+        /// adds racks, 3 listener names, 4 offline replicas, 5 broker epochs, 7 topic ids
+        /// (KIP-516), 8 the migration to KRaft (KIP-866).
         #[api(6, Request, response = super::UpdateMetadataResponse,
             versions = 0..=8, flexible = 6.., current = none)]
         pub struct UpdateMetadataRequest<'a> {

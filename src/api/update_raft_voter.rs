@@ -7,7 +7,8 @@ mod request {
     use crate::define::prelude::*;
 
     message! {
-        /// Tells the KRaft leader the endpoints of a voter, and the versions that it supports.
+        /// Tells the KRaft leader the endpoints of a voter, and the versions that it supports. Only
+        /// controllers serve this API.
         #[api(82, Request, response = super::UpdateRaftVoterResponse,
             versions = 0..=0, flexible = 0..)]
         pub struct UpdateRaftVoterRequest<'a> {

@@ -9,8 +9,8 @@ pub mod request {
     use crate::define::prelude::*;
 
     message! {
-        /// Sent by a replica that wants to lead. Version 1 adds directory ids and the receiving
-        /// voter (KIP-853), version 2 the pre-vote (KIP-996).
+        /// Sent by a replica that wants to lead. Only controllers serve this API. Version 1 adds
+        /// directory ids and the receiving voter (KIP-853), version 2 the pre-vote (KIP-996).
         #[api(52, Request, response = super::VoteResponse, versions = 0..=2, flexible = 0..)]
         pub struct VoteRequest<'a> {
             /// Id of the sender's cluster, for the receiver to check; null for no check.

@@ -176,7 +176,7 @@ impl fmt::Display for SessionFault {
             Self::NoVersion(api_key) => {
                 return write!(
                     f,
-                    "the broker has no version of API {api_key} that this crate supports"
+                    "no version of API {api_key} in common, or only controllers serve it"
                 );
             }
             Self::Authentication => "authentication failed: the broker's answer is not valid",

@@ -112,3 +112,11 @@ fn error_codes_become_errors() {
     let fault = SessionFault::Refused(ErrorCode::UnknownTopicOrPartition);
     assert_eq!(refused, Err(Error::new(ErrorKind::Session(fault), 0)));
 }
+
+#[test]
+fn no_version_names_both_causes() {
+    assert_eq!(
+        SessionFault::NoVersion(ApiKey::ALTER_PARTITION).to_string(),
+        "no version of API AlterPartition in common, or only controllers serve it"
+    );
+}

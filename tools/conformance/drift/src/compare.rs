@@ -162,6 +162,7 @@ impl<'r> Check<'r> {
         self.same(name, "API key", schema.api_key.unwrap_or(-1), key);
         self.same(name, "role", schema.role.as_str(), role);
         self.valid_versions(name, &all, message);
+        self.servers(name, schema, message);
 
         let unstable = if self.is_latest_unstable(schema) { all.highest() } else { Set::default() };
         self.same_set(name, "unstable", &unstable, &all.within(message.unstable), &all);
@@ -188,6 +189,22 @@ impl<'r> Check<'r> {
             if !old.without(valid).is_empty() {
                 self.report(name, "versions", valid.show(None), old.show(None) + " not current");
             }
+        }
+    }
+
+    /// Reports a request whose description does not say correctly who serves it. The description has to say that only
+    /// if KRaft brokers do not.
+    fn servers(&mut self, name: &str, schema: &Schema, message: &MessageSchema) {
+        const SERVERS: [(&str, &str); 3] = [
+            ("broker", "brokers"),
+            ("controller", "controllers"),
+            ("zkBroker", "brokers with ZooKeeper"),
+        ];
+        let listens = |listener| schema.listeners.iter().any(|theirs| theirs == listener);
+        let says = |servers| message.body.description().contains(&format!("Only {servers} serve"));
+        if let Some((_, theirs)) = SERVERS.into_iter().find(|&(listener, _)| listens(listener)) {
+            let ours = SERVERS.into_iter().map(|(_, servers)| servers).find(|&ours| says(ours));
+            self.same(name, "served by", theirs, ours.unwrap_or("brokers"));
         }
     }
 

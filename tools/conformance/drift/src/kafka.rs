@@ -35,8 +35,9 @@ pub(crate) struct Schema {
     /// Structures that are used by more than one field.
     #[serde(default)]
     pub(crate) common_structs: Vec<CommonStruct>,
-    #[serde(default, rename = "listeners")]
-    _listeners: Option<IgnoredAny>,
+    /// The nodes that serve a request: `broker`, `controller`, or `zkBroker` for a broker with ZooKeeper.
+    #[serde(default)]
+    pub(crate) listeners: Vec<String>,
     #[serde(default, rename = "deprecatedVersions")]
     _deprecated_versions: Option<IgnoredAny>,
 }

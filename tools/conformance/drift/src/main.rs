@@ -15,7 +15,8 @@
 //! 2. For a new enumeration, add a type to the codec's `src/api/constants/`, its Java class to `constants/classes.rs`
 //!    here, and its fields to `tests/codec/constants.rs`. List a new constant as intended for the older releases, and a
 //!    constant that no class defines with its source.
-//! 3. Reword the descriptions that the tool reports for sharing eight words in a row with Kafka's texts.
+//! 3. Reword the descriptions that the tool reports for sharing eight words in a row with Kafka's texts. If it reports
+//!    that a request is served by controllers, add "Only controllers serve this API." to the request's description.
 //! 4. If the tool stops at a new property of the schema files, find out what it means for the encoding, and add it to
 //!    `kafka.rs`.
 //! 5. Set `NEWEST` in `compare.rs` to the release's number. Add the release to the intended differences that still

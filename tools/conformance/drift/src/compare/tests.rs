@@ -55,6 +55,17 @@ fn what_is_the_same_is_no_difference() {
 }
 
 #[test]
+fn a_description_has_to_say_if_brokers_do_not_serve_the_api() {
+    let served_by = |listeners: &str| {
+        let listeners = format!(r#""apiKey": 60, "listeners": [{listeners}],"#);
+        lines("4.4.0", &changed(r#""apiKey": 60,"#, &listeners))
+    };
+    assert_eq!(served_by(r#""controller", "broker""#), [""; 0]);
+    let line = "DescribeClusterResponse: served by controllers in 4.4.0, brokers here";
+    assert_eq!(served_by(r#""zkBroker", "controller""#), [line]);
+}
+
+#[test]
 fn each_changed_fact_is_named() {
     let port = r#""Port", "type": "int32", "versions": "0+""#;
     for (from, to, line) in [
