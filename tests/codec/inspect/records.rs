@@ -4,7 +4,6 @@ use super::tree::{assert_tiles, row};
 use super::unhex;
 use kafka_codec::inspect::{Layout, Part, Tree};
 use kafka_codec::record::{Batch, Batches, RecordBatch};
-use std::fmt;
 
 fn runs() -> Vec<Vec<u8>> {
     let run = |line| {
@@ -83,16 +82,16 @@ fn what_is_damaged_is_said() {
 fn what_batches_are_compressed_from_is_shown() {
     fn unpack(
         batch: &Batch<'_>,
-        then: &mut dyn FnMut(kafka_codec::Result<&[u8]>) -> fmt::Result,
-    ) -> fmt::Result {
+        then: &mut dyn FnMut(kafka_codec::Result<&[u8]>) -> std::fmt::Result,
+    ) -> std::fmt::Result {
         let mut buffer = vec![0xa5; 1 << 16];
         let len = batch.decompress(&mut buffer);
         then(len.map(|len| &buffer[..len]))
     }
     fn refuse(
         batch: &Batch<'_>,
-        then: &mut dyn FnMut(kafka_codec::Result<&[u8]>) -> fmt::Result,
-    ) -> fmt::Result {
+        then: &mut dyn FnMut(kafka_codec::Result<&[u8]>) -> std::fmt::Result,
+    ) -> std::fmt::Result {
         then(batch.decompress(&mut []).map(|_| &[][..]))
     }
     for run in runs() {
