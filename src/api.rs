@@ -339,8 +339,13 @@ macro_rules! for_each_message { ($m:ident) => { $m! {
     -1, Data, $crate::api::data::voters_record::VotersRecord;
 } } }
 
+#[cfg(all(feature = "names", feature = "std"))]
+mod naming;
 #[cfg(feature = "registry")]
 mod registry;
+
+#[cfg(all(feature = "names", feature = "std"))]
+pub use naming::field_name;
 #[cfg(all(feature = "registry", feature = "names"))]
 pub use registry::find_by_name;
 #[cfg(feature = "registry")]

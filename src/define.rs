@@ -65,8 +65,7 @@ macro_rules! structure {
             #[repr(u8)]
             enum Index { $($field,)* __Count }
 
-            const ID: support::StructId =
-                support::StructId::new(module_path!(), stringify!($name));
+            const ID: support::StructId = support::struct_id(module_path!(), stringify!($name));
             static STRUCT: support::StructSchema = $crate::__struct! {
                 ID,
                 $name::__SPECS.fields,

@@ -21,6 +21,10 @@ pub type Result<T> = core::result::Result<T, Error>;
 
 /// An error with its location in the message.
 ///
+/// The text names the field if the features `names` and `std` are on and the field belongs to [`api`](crate::api):
+/// `byte 0x0004, field MetadataRequestTopic.name: string is not UTF-8`. Without these features, it has neither the name
+/// nor the id, and so links no schema. `defmt` logs the id, which `api::field_name` looks up on a computer.
+///
 /// `{:?}` prints the same sentence as `{}`, since a `main` function that returns an error shows it with
 /// `{:?}`. `{:#?}` prints the fields of this struct.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -319,6 +323,8 @@ impl Error {
     }
 
     /// Returns the text of the error with the names of the message and the field.
+    ///
+    /// Unlike `{}`, this also names the fields of a program's own messages, and needs no `std`.
     #[cfg(feature = "names")]
     pub fn in_message(
         self,

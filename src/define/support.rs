@@ -11,6 +11,21 @@ pub use crate::wire::{Context, Reader, VersionSet, Writer};
 use crate::schema::{FieldSchema, Row};
 use crate::wire::{At, WriteStatus};
 
+/// Returns the id of the structure `name` in the module `path`.
+///
+/// One bit of the id is 0 in [`api`](crate::api) and 1 elsewhere. So an error in a program's own structure is never
+/// printed with the name of one of Kafka's fields, even if the hashes are equal.
+pub const fn struct_id(path: &str, name: &str) -> StructId {
+    const API: &[u8] = b"kafka_codec::api::";
+    const IS_FOREIGN: u32 = 1 << u8::BITS;
+    let hash = StructId::new(path, name).field(0).bits();
+    let bits = match path.as_bytes().split_at_checked(API.len()) {
+        Some((API, _)) => hash & !IS_FOREIGN,
+        _ => hash | IS_FOREIGN,
+    };
+    FieldId::of_bits(bits).structure()
+}
+
 /// Creates the schema of a structure.
 pub const fn structure(
     id: StructId,

@@ -194,6 +194,8 @@ impl fmt::Display for SessionFault {
     }
 }
 
+// With these features, `api` has an implementation that also names the field.
+#[cfg(not(all(feature = "names", feature = "std")))]
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.kind {

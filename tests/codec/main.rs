@@ -21,6 +21,7 @@ mod inspect;
 mod io;
 mod layers;
 mod lengths;
+mod naming;
 mod negotiation;
 mod partition_reader;
 mod patch;

@@ -38,7 +38,7 @@ fn bad_requests_name_their_api_and_the_reason() {
         ),
         (
             b"\0\0\0\x0e\0\x03\0\x01\0\0\0\0\xff\xff\0\0\0\x09",
-            "Metadata v1 request: the frame is malformed: byte 0x000a: count 9 runs past the end (0 bytes remain)",
+            "Metadata v1 request: the frame is malformed: byte 0x000a, field MetadataRequest.topics: count 9 runs past the end (0 bytes remain)",
         ),
     ];
     for (request, expected) in cases {
