@@ -1,10 +1,21 @@
 //! Every message of Kafka 3.9 and 4.4: one module for each API, the headers, and the data messages.
 //!
 //! [`constants`] names the numbers in fields such as `resource_type` and `isolation_level`.
+//!
+//! # Logging
+//! With the feature `defmt`, each message and structure here implements `defmt::Format`. SASL bytes, SCRAM credentials,
+//! the HMACs of delegation tokens, the content of an Envelope and passwords in configurations are logged as `***`, and
+//! records as their size. `Debug` masks nothing, and neither does logging a field or an event by itself.
 
 // Besides the modules of the APIs, `header` has the headers of frames, `data` the messages without an API key, and
 // `registry` the table of all messages. The records in `cluster_metadata` are not in that table, so callers pass them
-// to `inspect`.
+// to `inspect`. `macros` generates documentation and logging, `secrets` lists the fields that are masked, and `naming`
+// finds the names of fields for errors.
+
+// Other builds use the public macros directly, which saves a step for each definition.
+#[cfg(any(doc, feature = "defmt"))]
+#[macro_use]
+mod macros;
 
 pub mod add_offsets_to_txn;
 pub mod add_partitions_to_txn;
@@ -343,6 +354,8 @@ macro_rules! for_each_message { ($m:ident) => { $m! {
 mod naming;
 #[cfg(feature = "registry")]
 mod registry;
+#[cfg(any(feature = "defmt", feature = "inspect"))]
+pub(crate) mod secrets;
 
 #[cfg(all(feature = "names", feature = "std"))]
 pub use naming::field_name;

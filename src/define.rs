@@ -22,7 +22,8 @@ pub(crate) mod prelude {
 /// Defines a structure: a part of a message with fields of its own.
 ///
 /// Every structure has a lifetime parameter, for the bytes that it borrows. With the feature `descriptions`, the
-/// doc comments of the structure and its fields are also in the schema.
+/// doc comments of the structure and its fields are also in the schema. The macro does not implement
+/// `defmt::Format`, so programs can implement it themselves.
 ///
 /// ```
 /// use kafka_codec::define::{since, versions};

@@ -58,6 +58,22 @@ macro_rules! record_types { ($($id:literal => $variant:ident($message:ident),)*)
         },
     }
 
+    #[cfg(feature = "defmt")]
+    impl defmt::Format for MetadataRecord<'_> {
+        #[inline]
+        fn format(&self, f: defmt::Formatter<'_>) {
+            match self {
+                $(Self::$variant(record) => record.format(f),)*
+                // Leaves out the body, which may contain a password.
+                Self::Unknown { record_type, version, body } => defmt::write!(
+                    f,
+                    "Unknown {{ record_type: {=u32}, version: {=u32}, body: {=usize} bytes }}",
+                    record_type, version, body.len()
+                ),
+            }
+        }
+    }
+
     /// The type and the schema of every metadata record, in the order of the types.
     pub static RECORD_TYPES: &[(u8, MessageSchema)] = &[$(($id, $message::SCHEMA)),*];
 

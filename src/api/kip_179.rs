@@ -1,8 +1,8 @@
 //! AlterTopics and ReplicaStatus, as KIP-179 proposed them: clients change partitions and replicas
 //! of topics through a broker, and follow how far the new replicas have come.
 //!
-//! They were never released, so they have no API key and are not in the registry. They are defined
-//! with the public macros only, like the messages of other crates.
+//! They were never released, so they have no API key and are not in the registry. Other crates can
+//! define such messages in the same way.
 
 /// Changes topics.
 pub mod alter_topics {

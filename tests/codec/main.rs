@@ -21,6 +21,7 @@ mod inspect;
 mod io;
 mod layers;
 mod lengths;
+mod logging;
 mod naming;
 mod negotiation;
 mod partition_reader;

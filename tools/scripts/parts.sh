@@ -204,8 +204,10 @@ part_budgets() {
     tools/benchmarks/codec/small --check gateway-
 }
 
-# A device in QEMU whose power fails.
+# A device in QEMU whose power fails, and the log of one that logs messages.
 part_device() {
+    tests/defmt/run
+    (cd tests/defmt && cargo +nightly clippy -q --locked --release -- -D warnings)
     firmware/boards qemu
     firmware/qemu/run.sh 300
 }

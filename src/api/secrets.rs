@@ -1,0 +1,93 @@
+//! The fields that contain secrets, which the inspector and `defmt` mask.
+
+use super::alter_configs::AlterableConfig;
+use super::alter_user_scram_credentials::ScramCredentialUpsertion;
+#[cfg(feature = "cluster-metadata")]
+use super::cluster_metadata::{ConfigRecord, UserScramCredentialRecord};
+use super::create_delegation_token::CreateDelegationTokenResponse;
+use super::create_topics::{CreatableTopicConfig, CreatableTopicConfigs};
+use super::describe_configs::{DescribeConfigsResourceResult, DescribeConfigsSynonym};
+use super::describe_delegation_token::DescribedDelegationToken;
+use super::envelope::{EnvelopeRequest, EnvelopeResponse};
+use super::expire_delegation_token::ExpireDelegationTokenRequest;
+use super::incremental_alter_configs::AlterableConfig as AlteredConfig;
+use super::renew_delegation_token::RenewDelegationTokenRequest;
+use super::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
+use crate::schema::{Field, FieldId};
+
+/// Finds the secrets among the fields of a message or structure.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct SecretFinder {
+    /// `true` if the last name of a configuration is that of a password.
+    is_password: bool,
+}
+
+impl SecretFinder {
+    /// Returns the state before the first field.
+    pub(crate) const fn new() -> Self {
+        Self { is_password: false }
+    }
+
+    /// Returns `true` if `bytes` are secret. They are the value of `field`, or a chunk of it if `is_whole` is `false`.
+    /// Call this for the strings and bytes in their order.
+    // Where `field` is a constant, inlining leaves only the arm for it.
+    #[inline(always)]
+    pub(crate) fn find(&mut self, field: FieldId, bytes: &[u8], is_whole: bool) -> bool {
+        let is_secret = match Field::new(field) {
+            SaslAuthenticateRequest::auth_bytes
+            | SaslAuthenticateResponse::auth_bytes
+            | ScramCredentialUpsertion::salt
+            | ScramCredentialUpsertion::salted_password
+            | CreateDelegationTokenResponse::hmac
+            | DescribedDelegationToken::hmac
+            | ExpireDelegationTokenRequest::hmac
+            | RenewDelegationTokenRequest::hmac
+            | EnvelopeRequest::request_data
+            | EnvelopeResponse::response_data => true,
+            #[cfg(feature = "cluster-metadata")]
+            UserScramCredentialRecord::salt
+            | UserScramCredentialRecord::stored_key
+            | UserScramCredentialRecord::server_key => true,
+            _ => self.find_password(field, bytes, is_whole),
+        };
+        is_secret && !bytes.is_empty()
+    }
+
+    /// Returns `true` if `field` is the value of a configuration that contains a password.
+    #[inline(always)]
+    fn find_password(&mut self, field: FieldId, bytes: &[u8], is_whole: bool) -> bool {
+        match Field::new(field) {
+            AlterableConfig::name
+            | AlteredConfig::name
+            | CreatableTopicConfig::name
+            | CreatableTopicConfigs::name
+            | DescribeConfigsResourceResult::name
+            | DescribeConfigsSynonym::name => self.is_password = is_password(bytes, is_whole),
+            AlterableConfig::value
+            | AlteredConfig::value
+            | CreatableTopicConfig::value
+            | CreatableTopicConfigs::value
+            | DescribeConfigsResourceResult::value
+            | DescribeConfigsSynonym::value => return self.is_password,
+            #[cfg(feature = "cluster-metadata")]
+            ConfigRecord::name => self.is_password = is_password(bytes, is_whole),
+            #[cfg(feature = "cluster-metadata")]
+            ConfigRecord::value => return self.is_password,
+            _ => {}
+        }
+        false
+    }
+}
+
+/// Returns `true` if the configuration with this name contains a password. A name that has not arrived as a whole is
+/// taken for one.
+fn is_password(name: &[u8], is_whole: bool) -> bool {
+    const PARTS: [&[u8]; 6] =
+        [b"password", b"secret", b"credential", b"jaas.config", b"keystore.key", b"user.info"];
+    // `windows` would link a panic, for the length 0.
+    let has = |part: &[u8]| {
+        let mut windows = (0..).map_while(|start| name.get(start..)?.get(..part.len()));
+        windows.any(|window| window.eq_ignore_ascii_case(part))
+    };
+    !is_whole || PARTS.iter().any(|part| has(part))
+}

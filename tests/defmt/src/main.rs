@@ -1,0 +1,107 @@
+//! Logs messages with fields of each type, and with each secret. `expected.txt` has the decoded log.
+#![no_std]
+#![no_main]
+
+mod board;
+
+use core::hint::black_box;
+use defmt::{Format, info};
+use kafka_codec::api::cluster_metadata::{ConfigRecord, MetadataRecord, UserScramCredentialRecord};
+use kafka_codec::api::*;
+use kafka_codec::{Array, Message, Records, Result, TaggedField, TaggedFields, Uuid};
+
+/// `run` fails if the stream contains this text.
+const SECRET: &str = "hunter2";
+
+/// Builds a structure whose other fields have their defaults.
+macro_rules! new { ($($path:ident)::+ { $($field:ident: $value:expr),* $(,)? }) => {
+    $($path)::+ { $($field: $value,)* ..Default::default() }
+} }
+
+// The FPU is off at the start of the caller.
+#[inline(never)]
+fn main() {
+    types();
+    secret_bytes();
+    passwords();
+    if let Err(error) = decoded() {
+        info!("{}", error);
+    }
+}
+
+/// Logs a value that the compiler does not know, so that all code for its type is linked.
+fn log(value: impl Format) {
+    info!("{}", black_box(&value));
+}
+
+fn types() {
+    use metadata::{MetadataResponsePartition, MetadataResponseTopic};
+    let partitions = [new!(MetadataResponsePartition { replica_nodes: Array::Items(&[1, 2]) })];
+    let topic = new!(MetadataResponseTopic {
+        name: Some("readings"),
+        topic_id: Uuid([7; 16]),
+        partitions: Array::Items(&partitions),
+    });
+    log(topic);
+    // The hint does not put the names in quotes.
+    info!("{:?}", new!(metadata::MetadataResponseBroker { host: "kafka-1" }));
+    log(new!(alter_client_quotas::request::OpData { key: "rate", value: 1.5 }));
+    log(new!(broker_registration::Listener { port: 9092 }));
+    log(new!(sync_group::SyncGroupRequestAssignment { assignment: &[1, 2] }));
+    log(new!(delete_groups::DeleteGroupsRequest { groups_names: Array::Items(&["a", "b"]) }));
+    let unknown = TaggedFields::Items(&[TaggedField { tag: 9, data: &[1] }]);
+    log(new!(header::ResponseHeader { unknown_tagged_fields: unknown }));
+    log(new!(cluster_metadata::NoOpRecord { unknown_tagged_fields: unknown }));
+    log(cluster_metadata::NoOpRecord::default());
+}
+
+fn secret_bytes() {
+    let secret = SECRET.as_bytes();
+    log(new!(sasl_authenticate::SaslAuthenticateRequest { auth_bytes: secret }));
+    log(new!(sasl_authenticate::SaslAuthenticateResponse { auth_bytes: secret }));
+    log(sasl_authenticate::SaslAuthenticateRequest::default());
+    log(new!(alter_user_scram_credentials::ScramCredentialUpsertion {
+        salt: secret,
+        salted_password: secret,
+    }));
+    log(new!(create_delegation_token::CreateDelegationTokenResponse { hmac: secret }));
+    log(new!(describe_delegation_token::DescribedDelegationToken { hmac: secret }));
+    log(new!(expire_delegation_token::ExpireDelegationTokenRequest { hmac: secret }));
+    log(new!(renew_delegation_token::RenewDelegationTokenRequest { hmac: secret }));
+    log(new!(envelope::EnvelopeRequest { request_data: secret }));
+    log(new!(envelope::EnvelopeResponse { response_data: Some(secret) }));
+    log(new!(UserScramCredentialRecord { salt: secret, stored_key: secret, server_key: secret }));
+    log(new!(produce::PartitionProduceData { records: Some(Records(secret)) }));
+    log(MetadataRecord::Unknown { record_type: 4, version: 9, body: secret });
+}
+
+fn passwords() {
+    let (name, value) = ("ssl.key.PASSWORD", Some(SECRET));
+    log(new!(incremental_alter_configs::AlterableConfig { name: name, value: value }));
+    log(new!(create_topics::CreatableTopicConfig { name: name, value: value }));
+    log(new!(create_topics::CreatableTopicConfigs { name: name, value: value }));
+    let synonyms = [new!(describe_configs::DescribeConfigsSynonym { name: name, value: value })];
+    log(new!(describe_configs::DescribeConfigsResourceResult {
+        name: name,
+        value: value,
+        synonyms: Array::Items(&synonyms),
+    }));
+    log(MetadataRecord::Config(new!(ConfigRecord { name: name, value: value })));
+}
+
+/// Logs a decoded message, whose arrays hold their elements as bytes, and then fails.
+fn decoded() -> Result<()> {
+    use alter_configs::*;
+    let configs = [
+        new!(AlterableConfig { name: "sasl.jaas.config", value: Some(SECRET) }),
+        new!(AlterableConfig { name: "retention.ms", value: Some("60000") }),
+        new!(AlterableConfig { name: "ssl.key.password", value: None }),
+    ];
+    let resources = [new!(AlterConfigsResource { configs: Array::Items(&configs) })];
+    let mut buffer = [0; 128];
+    let request = new!(AlterConfigsRequest { resources: Array::Items(&resources) });
+    let len = request.encode(2, &mut buffer)?;
+    log(AlterConfigsRequest::decode(2, black_box(buffer.get(..len).unwrap_or_default()))?);
+    // `api::field_name` has the id in this error as its example.
+    AlterConfigsResponse::decode(0, black_box(b"\0\0\0\0\0\0\0\x01\0\0\0\x09abc")).map(log)
+}
