@@ -5,6 +5,9 @@
 
 // `docs` adds versions and defaults to the documentation, and `format` implements `defmt::Format`.
 
+#[cfg(doc)]
+#[macro_use]
+mod docs;
 #[cfg(feature = "defmt")]
 #[macro_use]
 pub(super) mod format;
@@ -15,7 +18,11 @@ macro_rules! structure { ($($definition:tt)*) => { define!(structure, $($definit
 
 /// Passes a definition to the public macro `$public`, and generates the additions.
 macro_rules! define { ($public:ident, $($definition:tt)*) => {
+    #[cfg(not(doc))]
     $crate::$public! { $($definition)* }
+    // Only rustdoc expands this, so the generated text is not among the descriptions of any program.
+    #[cfg(doc)]
+    documented! { $public, $($definition)* }
     #[cfg(feature = "defmt")]
     implement_format! { $($definition)* }
 } }

@@ -150,10 +150,14 @@ part_big-endian() {
     "${run[@]}" --test codec -- bad_input:: record_captures::
 }
 
-# The documentation builds without warnings.
+# The documentation builds without warnings, and has the versions and defaults that are generated from the definitions.
 part_docs() {
+    local api=$CARGO_TARGET_DIR/doc/kafka_codec/api
     # Without features, a link to something that a feature adds is broken.
     RUSTDOCFLAGS="-D warnings" cargo doc -p kafka-codec --no-deps
+    grep -qF 'Has the API key 33 and versions 0 to 2.' "$api/alter_configs/struct.AlterConfigsRequest.html"
+    grep -qF 'Exists in all versions. Defaults to <code>false</code>.' "$api/alter_configs/struct.AlterConfigsRequest.html"
+    grep -qF 'Exists in versions 0 to 14. Defaults to <code>-1</code>.' "$api/fetch/struct.FetchRequest.html"
     RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --all-features
     # As on docs.rs, where each item names the feature that it needs.
     RUSTDOCFLAGS="--cfg docsrs -D warnings" cargo +nightly doc --all-features --no-deps --target-dir "$CARGO_TARGET_DIR/reference"
