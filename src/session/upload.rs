@@ -74,7 +74,9 @@ impl<const N: usize> BufferedSession<'_, N> {
         let (len, open) = (self.unsent.len(), self.session.incoming.clone());
         self.session.close();
         self.window.written(len);
-        let (head, tail) = self.unsent.take_front(len).split_at_checked(gap.at).unwrap_or_default();
+        // Otherwise, the bytes before an empty gap could be the whole request.
+        let at = if gap.len == 0 { 0 } else { gap.at };
+        let (head, tail) = self.unsent.take_front(len).split_at_checked(at).unwrap_or_default();
         let suspended = Suspended { incoming: &mut self.session.incoming, open };
         Submitted { sent, head, gap_len: gap.len, tail, suspended }
     }

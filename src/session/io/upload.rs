@@ -60,7 +60,7 @@ macro_rules! upload {
                 self.make_room()$($await)*?;
                 let Submitted { sent, head, gap_len, tail, suspended } = submit(&mut self.session)?;
                 write_all(&mut self.io, head)$($await)*?;
-                Ok(State { io: &mut self.io, sent, gap_len, written: Some(0), tail, suspended })
+                Ok(State { io: &mut self.io, sent, gap_len, written: Some(0), last: None, tail, suspended })
             }
         }
 
@@ -73,13 +73,14 @@ macro_rules! upload {
             /// - The errors of the transport. They end the upload, even a timeout, since it is not known how much of the
             ///   chunk was sent. Later calls return [`SessionFault::Closed`].
             pub $($async)? fn write_all(&mut self, chunk: &[u8]) -> Result<(), T::Error> {
-                let written = self.state.begin_chunk(chunk.len())?;
+                let (written, chunk) = self.state.begin_chunk(chunk)?;
                 write_all(self.state.io, chunk)$($await)*?;
                 self.state.written = Some(written);
                 Ok(())
             }
 
-            /// Sends the rest of the request, and frees the connection to receive the response.
+            /// Sends the rest of the request, and frees the connection to receive the response. The request is incomplete
+            /// until this call, so the broker ignores an upload that ends earlier.
             ///
             /// # Errors
             /// - [`ErrorKind::GapLength`] if the gap is not full.
@@ -88,8 +89,8 @@ macro_rules! upload {
             /// The connection is closed after any error.
             pub $($async)? fn finish(self) -> Result<Sent<R>, T::Error> {
                 self.state.check_full()?;
-                let State { io, sent, tail, suspended, .. } = self.state;
-                write_all(io, tail)$($await)*?;
+                let State { io, sent, last, tail, suspended, .. } = self.state;
+                write_all(io, if tail.is_empty() { last.as_slice() } else { tail })$($await)*?;
                 while let Err(error) = io.flush()$($await)* {
                     unless_interrupted(error)?;
                 }
@@ -137,20 +138,28 @@ struct State<'c, T> {
     /// The number of bytes of the gap that have been sent. `None` during a write, and so after one that has failed or
     /// was cancelled.
     written: Option<usize>,
+    /// The last byte of the gap, if it also ends the request. Only `finish` may complete the request.
+    last: Option<u8>,
     /// The bytes after the gap.
     tail: &'c [u8],
     suspended: Suspended<'c>,
 }
 
 impl<T> State<'_, T> {
-    /// Begins to write `len` bytes. Returns the value of `written` after them.
-    fn begin_chunk(&mut self, len: usize) -> crate::Result<usize> {
-        let written = self.written.ok_or(fault(SessionFault::Closed))?.saturating_add(len);
+    /// Begins to write a chunk. Returns the value of `written` after it, and the bytes to send now.
+    fn begin_chunk<'k>(&mut self, chunk: &'k [u8]) -> crate::Result<(usize, &'k [u8])> {
+        let written = self.written.ok_or(fault(SessionFault::Closed))?.saturating_add(chunk.len());
         if written > self.gap_len {
             return Err(self.wrong_length(written));
         }
         self.written = None;
-        Ok(written)
+        match chunk {
+            [rest @ .., last] if written == self.gap_len && self.tail.is_empty() => {
+                self.last = Some(*last);
+                Ok((written, rest))
+            }
+            _ => Ok((written, chunk)),
+        }
     }
 
     fn check_full(&self) -> crate::Result<()> {

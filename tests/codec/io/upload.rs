@@ -155,6 +155,29 @@ fn an_upload_that_is_dropped_or_leaked_closes_the_connection() {
     }
 }
 
+/// In version 8, nothing follows the gap.
+#[test]
+fn only_finish_completes_a_request() {
+    for len in [0, 1, 50] {
+        for is_finished in [false, true] {
+            let (mut kafka, value) = (Server::new([]).connect(), Vec::from_iter(1..=len));
+            let partition =
+                compose!(PartitionProduceData { records: Nullable(Some(gap(len.into()))) });
+            let topic = compose!(TopicProduceData { partition_data: [partition] });
+            let request = compose!(ProduceRequest { topic_data: [topic] });
+            let mut upload =
+                kafka.upload(Pinned::<ProduceRequest<'_>, 8>::NEWEST, request).unwrap();
+            value.chunks(20).chain([&[][..]]).for_each(|chunk| upload.write_all(chunk).unwrap());
+            if is_finished {
+                upload.finish().unwrap();
+            }
+            let requests = &kafka.io_mut().requests;
+            assert_eq!(requests.len(), is_finished.into());
+            assert!(requests.iter().all(|request| request.2.ends_with(&value)));
+        }
+    }
+}
+
 #[test]
 fn a_request_that_cannot_be_encoded_leaves_the_connection_open() {
     let mut kafka = connect(Peer::new());
