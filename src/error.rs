@@ -258,7 +258,7 @@ pub enum BatchFault {
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
 pub enum SessionFault {
-    /// The maximum number of requests is in flight. Receive a response first.
+    /// The maximum number of requests is in flight, or an upload would follow a request other than Produce. Receive a response first.
     Full,
     /// A response does not belong to a request that the session has sent.
     Unexpected,

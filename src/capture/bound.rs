@@ -114,7 +114,7 @@ impl<T: Bounded> Bounded for std::vec::Vec<T> {
 
 /// Has the bound of any type `T` in its constant `BOUND`.
 ///
-/// The compiler takes the inherent constant if `T` is [`Bounded`], and that of [`Unbounded`] otherwise. So a field of
+/// The compiler takes the inherent constant if `T` is `Bounded`, and that of [`Unbounded`] otherwise. So a field of
 /// a wrong type causes no further error, and a type with its own [`CaptureField`](super::CaptureField) compiles.
 pub struct BoundOf<T>(PhantomData<T>);
 

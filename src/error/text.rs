@@ -76,7 +76,10 @@ impl fmt::Display for ErrorKind {
                 "value is set, but this version lacks the field: leave it at its default",
             ),
             Self::TooLong { length } => {
-                write!(f, "length {length} is above the limit of Kafka, which is 32767 for strings")
+                write!(
+                    f,
+                    "length {length} is above the limit of Kafka, which is 32767 for strings and 2 GiB for a frame"
+                )
             }
             Self::FieldOrder => f.write_str(
                 "field does not belong here: write fields in the order of the schema, and begin \
@@ -159,7 +162,7 @@ impl fmt::Display for BatchFault {
 impl fmt::Display for SessionFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Full => "too many requests in flight: receive a response, or give up on them",
+            Self::Full => "too many requests in flight: receive a response, or give up on them (an upload can only follow Produce requests)",
             Self::Unexpected => {
                 "no request is waiting for this response: is the peer a Kafka broker?"
             }
@@ -183,7 +186,7 @@ impl fmt::Display for SessionFault {
             Self::Refused(code) => return write!(f, "the broker refused with {code}"),
             Self::Closed => {
                 "the connection is closed; if this happens at the first response, the port may \
-                 expect TLS or a login"
+                 expect TLS or a login; an unfinished upload also closes it"
             }
             Self::UnidentifiedTopic => {
                 "no version of the broker can identify all topics of this request: give each topic \

@@ -1,7 +1,7 @@
 //! A batch of one record whose value is not in memory.
 
 use super::{BatchBuilder, BatchOptions, put_numbers};
-use crate::error::Result;
+use crate::error::{Error, ErrorKind, Result};
 use crate::message::Records;
 use crate::pinned::{Source, SourceOf};
 use crate::record::BatchHeader;
@@ -109,8 +109,11 @@ impl LargeBatch<'_> {
         let Self { options, record, value } = self;
         let (value_len, tail_len) = (value.len as usize, record.headers.encoded_len());
         let around = bytes_len(record.key) + varint::length_len(value_len) + tail_len;
-        // No batch is that large, and later sums cannot overflow.
-        let packed_len = around.saturating_add(value_len).min(i32::MAX as usize);
+        let packed_len = around.saturating_add(value_len);
+        // This also keeps later sums from overflowing.
+        if packed_len > i32::MAX as usize {
+            return Err(Error::new(ErrorKind::TooLong { length: value.len }, 0));
+        }
         let mut batch = BatchBuilder::at_front(&mut [], *options);
         let fit = batch.fit_of(record.timestamp, packed_len)?;
         let len = BATCH_HEADER_LEN + fit.size;

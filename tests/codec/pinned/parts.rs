@@ -165,6 +165,14 @@ fn a_frame_above_2_gib_is_refused() {
     }
     assert!(is_too_long(Produce::NEWEST.request_parts(1, None, with_gap(gap(usize::MAX)), buffer)));
 
+    let batch = large_batch(
+        BatchOptions::default(),
+        Record::default(),
+        ValueSum { len: 3_000_000_000, crc: 0 },
+    );
+    let error = Produce::NEWEST.request_parts::<1>(1, None, with_gap(batch), buffer).unwrap_err();
+    assert_eq!(error.kind, ErrorKind::TooLong { length: 3_000_000_000 });
+
     // Together they overflow 32 bits.
     let partition = compose!(PartitionProduceData { records: Nullable(Some(gap(1_500_000_000))) });
     let topic =
