@@ -23,6 +23,7 @@ jobs:
           - features small tests-32 big-endian
           - hosts wycheproof
           - bare-metal size budgets
+          - opt-levels
           - device kernel
           - mbedtls
           - c
