@@ -21,7 +21,7 @@ use crate::frame::{
 };
 use crate::message::Message;
 use crate::schema::{ApiKey, ApiSchema, MessageSchema};
-use crate::wire::Mode;
+use crate::wire::{FromWire, Mode};
 use heapless::Deque;
 
 /// Both directions of a connection, with at most `N` requests in flight.
@@ -359,6 +359,6 @@ fn is_token(frame: &Arriving<'_>) -> Option<bool> {
     let Some([k0, k1, v0, v1]) = frame.bytes.first_chunk() else {
         return frame.is_complete().then_some(true);
     };
-    let is_request = u16::from_be_bytes([*k0, *k1]) < 1_000 && u16::from_be_bytes([*v0, *v1]) < 100;
+    let is_request = u16::from_wire([*k0, *k1]) < 1_000 && u16::from_wire([*v0, *v1]) < 100;
     Some(!is_request)
 }

@@ -55,8 +55,7 @@ pub use crate::api::header::{RequestHeader, ResponseHeader};
 use crate::error::{Error, ErrorKind, Result};
 use crate::message::Message;
 use crate::schema::{ApiKey, ApiSchema, MessageSchema, Role};
-use crate::wire::Mode;
-use byteorder::{BigEndian, ByteOrder};
+use crate::wire::{FromWire, Mode};
 use core::ops::Range;
 
 /// The byte range of the size in a buffer. The size is an `i32`, and does not count its own four bytes.
@@ -87,7 +86,7 @@ pub fn next<'i>(input: &mut &'i [u8], max: u32) -> Result<Option<&'i [u8]>> {
 }
 
 pub(crate) fn check_size(size: [u8; SIZE.end], max: u32) -> Result<u32> {
-    let size = i32::from_be_bytes(size);
+    let size = i32::from_wire(size);
     match u32::try_from(size) {
         Ok(n) if n <= max => Ok(n),
         _ => Err(Error::new(ErrorKind::FrameSize { size, limit: max }, 0)),
@@ -117,11 +116,11 @@ impl RequestIds {
             let (need, remaining) = (fixed::CORRELATION_ID.end as u32, frame.len() as u32);
             return Err(Error::new(ErrorKind::Truncated { need, remaining }, 0));
         };
-        let part = |range: Range<usize>| front.get(range).unwrap_or(&[0; 4]);
+        let [k0, k1, v0, v1, correlation_id @ ..] = *front;
         Ok(Self {
-            api_key: ApiKey(BigEndian::read_i16(part(fixed::API_KEY))),
-            api_version: BigEndian::read_i16(part(fixed::API_VERSION)),
-            correlation_id: BigEndian::read_i32(part(fixed::CORRELATION_ID)),
+            api_key: ApiKey(i16::from_wire([k0, k1])),
+            api_version: i16::from_wire([v0, v1]),
+            correlation_id: i32::from_wire(correlation_id),
         })
     }
 

@@ -6,14 +6,15 @@
 //! error contains the size that the buffer should have. Reading and writing take time in proportion to the
 //! number of bytes, and never panic or allocate.
 
-// `reader` and `writer` are the core, and `context` and `version_set` tell them the version. `varint`, `length` and
-// `utf8` handle parts of values, `skip` passes whole ones, and `fault` finds the exact error after typed decoding has
+// `reader` and `writer` are the core, and `context` and `version_set` tell them the version. `number`, `varint`, `length`
+// and `utf8` handle parts of values, `skip` passes whole ones, and `fault` finds the exact error after typed decoding has
 // failed. `copy` and `shift` move bytes.
 
 mod context;
 mod copy;
 mod fault;
 mod length;
+mod number;
 mod reader;
 mod shift;
 mod skip;
@@ -33,6 +34,7 @@ pub(crate) use writer::{Place, WriteStatus};
 pub(crate) use copy::copy_short;
 pub(crate) use fault::What;
 pub(crate) use length::{Extent, check_tag_count};
+pub(crate) use number::FromWire;
 pub(crate) use shift::move_within;
 pub(crate) use utf8::{Utf8, is_utf8};
 

@@ -2,8 +2,8 @@
 
 use super::{SIZE, check_size};
 use crate::error::{Error, ErrorKind, Result};
-use crate::wire::check_tag_count;
 use crate::wire::varint::{self, Partial};
+use crate::wire::{FromWire, check_tag_count};
 
 /// Reads responses that arrive in chunks. Decodes their size and header, and returns the bytes of
 /// their body.
@@ -168,7 +168,7 @@ impl FrameDecoder {
                     if at + 1 == FRONT {
                         self.left -= LEAST;
                         self.state = State::TAGS;
-                        return Ok(Some(i32::from_be_bytes(id)));
+                        return Ok(Some(i32::from_wire(id)));
                     }
                 }
                 State::Header(_) | State::Body => {

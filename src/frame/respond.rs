@@ -8,7 +8,7 @@ use crate::error::{Error, ErrorCode, ErrorKind, Result};
 use crate::message::{Array, AsMessage, Message};
 use crate::schema::{ApiKey, MessageSchema};
 use crate::stream::Encoder;
-use crate::wire::{Context, Mode, Reader};
+use crate::wire::{Context, FromWire, Mode, Reader};
 
 impl Frame<'_, RequestHeader<'_>> {
     /// Writes the frame of a response to this request to the start of `buffer`, and returns it.
@@ -197,9 +197,9 @@ pub(crate) fn acks(message: &MessageSchema, version: i16, body: &[u8]) -> Option
         let length = if cx.is_flexible() {
             reader.uvarint(cx).ok()?.saturating_sub(1)
         } else {
-            u32::try_from(i16::from_be_bytes(reader.array().ok()?)).unwrap_or(0)
+            u32::try_from(i16::from_wire(reader.array().ok()?)).unwrap_or(0)
         };
         reader.take(length as usize).ok()?;
     }
-    reader.array().ok().map(i16::from_be_bytes)
+    reader.array().ok().map(i16::from_wire)
 }

@@ -2,7 +2,9 @@
 
 use super::{FieldType, Reading, Writing};
 use crate::schema::{FieldId, FieldSchema, Kind, Type};
-use crate::wire::{AllVersions, Context, Extent, Reader, VersionSet, What, Writer, is_utf8};
+use crate::wire::{
+    AllVersions, Context, Extent, FromWire, Reader, VersionSet, What, Writer, is_utf8,
+};
 use core::{fmt, str};
 
 const fn single(kind: Kind) -> Type {
@@ -18,7 +20,7 @@ macro_rules! numbers { ($($number:ty: $kind:ident, $zero:expr, $bits:expr;)*) =>
 
         #[inline(always)]
         fn read<V: VersionSet>(reader: &mut Reader<'a>, _: Context, field: FieldId) -> Self {
-            Self::from_be_bytes(reader.array_or_zero(Kind::$kind, field))
+            Self::from_wire(reader.array_or_zero(Kind::$kind, field))
         }
 
         #[inline(always)]
@@ -54,7 +56,7 @@ macro_rules! numbers { ($($number:ty: $kind:ident, $zero:expr, $bits:expr;)*) =>
             fn read_next(fields: &mut Reading<'_, 'a>) -> Self {
                 let mut bytes = Self::to_be_bytes($zero);
                 fields.number(&mut bytes);
-                Self::from_be_bytes(bytes)
+                Self::from_wire(bytes)
             }
         }
 

@@ -4,6 +4,7 @@
 
 use super::Record;
 use crate::error::{BatchFault, Error, ErrorKind, Result};
+use crate::wire::FromWire;
 
 /// The type of a control record. Types that Kafka has not defined are [`Unknown`](Self::Unknown).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -99,7 +100,7 @@ impl<'a> ControlRecord<'a> {
         let (version, control_type) = split_key(record)?;
         let Some(value) = record.value else { return Err(FAULT) };
         let Some(value_version) = value.first_chunk() else { return Err(FAULT) };
-        let value_version = i16::from_be_bytes(*value_version);
+        let value_version = i16::from_wire(*value_version);
         Ok(Self { version, control_type, value_version, value })
     }
 }
@@ -110,9 +111,9 @@ const FAULT: Error = Error::new(ErrorKind::Batch(BatchFault::Control), 0);
 pub(super) fn split_key(record: &Record<'_>) -> Result<(i16, ControlType)> {
     let key = record.key.and_then(|key| key.first_chunk());
     let Some([v0, v1, t0, t1]) = key else { return Err(FAULT) };
-    let version = i16::from_be_bytes([*v0, *v1]);
+    let version = i16::from_wire([*v0, *v1]);
     if version < 0 {
         return Err(FAULT);
     }
-    Ok((version, ControlType::from_id(i16::from_be_bytes([*t0, *t1]))))
+    Ok((version, ControlType::from_id(i16::from_wire([*t0, *t1]))))
 }

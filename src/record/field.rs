@@ -3,7 +3,7 @@
 //! If a field is outside of the given bytes, [`get`] returns 0 and [`set`] does nothing. All fields
 //! here are in the first [`BATCH_HEADER_LEN`] bytes.
 
-use byteorder::{BigEndian, ByteOrder};
+use crate::wire::FromWire;
 use core::ops::Range;
 
 pub(super) type Field = Range<usize>;
@@ -42,39 +42,22 @@ pub(super) trait Number: Copy + Default {
     fn write(self, bytes: &mut [u8]);
 }
 
-macro_rules! numbers { ($($number:ty: $read:ident, $write:ident;)*) => { $(
+macro_rules! numbers { ($($number:ty),*) => { $(
     impl Number for $number {
         #[inline(always)]
         fn read(bytes: &[u8]) -> Self {
-            BigEndian::$read(bytes)
+            bytes.first_chunk().map_or(0, |bytes| Self::from_wire(*bytes))
         }
 
         #[inline(always)]
         fn write(self, bytes: &mut [u8]) {
-            BigEndian::$write(bytes, self);
+            if let Some(bytes) = bytes.first_chunk_mut() {
+                *bytes = self.to_be_bytes();
+            }
         }
     }
 )* } }
-numbers! {
-    i16: read_i16, write_i16;
-    i32: read_i32, write_i32;
-    u32: read_u32, write_u32;
-    i64: read_i64, write_i64;
-}
-
-impl Number for i8 {
-    #[inline(always)]
-    fn read(bytes: &[u8]) -> Self {
-        bytes.first().map_or(0, |byte| *byte as i8)
-    }
-
-    #[inline(always)]
-    fn write(self, bytes: &mut [u8]) {
-        if let Some(byte) = bytes.first_mut() {
-            *byte = self as u8;
-        }
-    }
-}
+numbers!(i8, i16, i32, u32, i64);
 
 /// Returns the number in the range `at`, or 0 if the range is outside of `bytes`.
 #[inline(always)]

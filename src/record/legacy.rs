@@ -9,7 +9,7 @@ use super::batch::fault_at;
 use super::crc::Crc32;
 use super::{Attributes, Compression, Headers, Record, TimestampType, field};
 use crate::error::{BatchFault, Error, ErrorKind, Result};
-use crate::wire::Reader;
+use crate::wire::{FromWire, Reader};
 
 /// The minimum value of the length field: the size of CRC, magic byte, attributes and two lengths.
 pub(super) const MIN_LENGTH: usize = 4 + 1 + 1 + 4 + 4;
@@ -62,9 +62,9 @@ impl<'a> LegacyMessage<'a> {
 
     fn read(reader: &mut Reader<'a>) -> Read<(Self, &'a [u8])> {
         let whole = *reader;
-        let offset = i64::from_be_bytes(reader.array()?);
+        let offset = i64::from_wire(reader.array()?);
         let at_length = *reader;
-        let length = i32::from_be_bytes(reader.array()?);
+        let length = i32::from_wire(reader.array()?);
         let Some(length) = usize::try_from(length).ok().filter(|length| *length >= MIN_LENGTH)
         else {
             *reader = at_length;
@@ -75,12 +75,12 @@ impl<'a> LegacyMessage<'a> {
             *reader = at_length;
             return Err(super::item::beyond(length, remaining));
         };
-        let crc = u32::from_be_bytes(reader.array()?);
+        let crc = u32::from_wire(reader.array()?);
         let at_magic = *reader;
         let [magic, attributes] = reader.array()?;
         let timestamp = match magic {
             0 => -1,
-            1 => i64::from_be_bytes(reader.array()?),
+            1 => i64::from_wire(reader.array()?),
             _ => {
                 *reader = at_magic;
                 return Err(ErrorKind::Batch(BatchFault::Magic));
@@ -181,7 +181,7 @@ impl<'a> LegacyMessage<'a> {
 /// which belong to later messages.
 fn nullable<'a>(reader: &mut Reader<'a>, after: usize) -> Read<Option<&'a [u8]>> {
     let start = *reader;
-    let length = i32::from_be_bytes(reader.array()?);
+    let length = i32::from_wire(reader.array()?);
     let remaining = reader.remaining().saturating_sub(after);
     let kind = match usize::try_from(length) {
         Ok(length) if length <= remaining => return reader.take(length).map(Some),

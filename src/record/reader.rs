@@ -25,6 +25,7 @@ use super::{
 use crate::ErrorCode;
 use crate::api::fetch::PartitionData;
 use crate::error::{Error, ErrorKind, Result, SessionFault};
+use crate::wire::FromWire;
 use core::fmt;
 use core::ops::Range;
 
@@ -427,7 +428,7 @@ impl<'r> FetchedRecords<'r> {
     /// batch, its own base offset plus the number of its records.
     fn ends(&self, batch: &RecordBatch<'_>) -> (i64, i64) {
         let end = match self.batches.rest().first_chunk() {
-            Some(base_offset) => i64::from_be_bytes(*base_offset),
+            Some(base_offset) => i64::from_wire(*base_offset),
             None => batch.base_offset().wrapping_add(i64::from(batch.record_count())),
         };
         (end.min(self.end), end.max(self.end))

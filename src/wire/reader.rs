@@ -1,7 +1,7 @@
 //! Reads values from bytes.
 
 use super::fault::{Fault, What};
-use super::{Context, Elements, Extent, PassOne, is_marker, is_true, varint};
+use super::{Context, Elements, Extent, FromWire, PassOne, is_marker, is_true, varint};
 use crate::error::ErrorKind;
 use crate::schema::{FieldId, Kind, StructSchema};
 use crate::steps;
@@ -261,9 +261,9 @@ impl<'a> Reader<'a> {
         let length = if cx.is_flexible() {
             (self.uvarint(cx)? as i32).wrapping_sub(1)
         } else if extent.is_narrow() {
-            i32::from(i16::from_be_bytes(self.array()?))
+            i32::from(i16::from_wire(self.array()?))
         } else {
-            i32::from_be_bytes(self.array()?)
+            i32::from_wire(self.array()?)
         };
         // Messages are never longer than `u32::MAX` bytes: the size of a frame is an `i32`.
         let remaining = self.rest.len() as u32;
@@ -308,10 +308,10 @@ impl<'a> Reader<'a> {
                 (low + high + (u32::from(*highest) << 14) - 1, rest)
             }
             [high @ 0..=0x7f, low, rest @ ..] if extent.is_narrow() && !cx.is_flexible() => {
-                (u32::from(u16::from_be_bytes([*high, *low])), rest)
+                (u32::from(u16::from_wire([*high, *low])), rest)
             }
             [a @ 0..=0x7f, b, c, d, rest @ ..] if !extent.is_narrow() && !cx.is_flexible() => {
-                (u32::from_be_bytes([*a, *b, *c, *d]), rest)
+                (u32::from_wire([*a, *b, *c, *d]), rest)
             }
             _ => return None,
         };

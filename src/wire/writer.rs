@@ -1,4 +1,6 @@
 //! Writes values to the caller's buffer.
+//!
+//! `byteorder` reads the crate's numbers, but its write functions can link a panic, so `to_be_bytes` writes them.
 
 // `deferred` writes values whose length or count is known only afterwards, and `gaps` leaves values out.
 

@@ -12,7 +12,7 @@ use crate::api::produce::ProduceRequest;
 use crate::error::{Error, ErrorCode, ErrorKind};
 use crate::schema::{ApiKey, FieldId, MessageSchema, Role};
 use crate::stream::{Event, EventKind, Value, place_for};
-use crate::wire::varint;
+use crate::wire::{FromWire, varint};
 
 /// The changes of one message.
 pub(super) struct Editor {
@@ -157,7 +157,7 @@ impl Editor {
             Change::False => overwrite_end(pipe.open_mut(), &[0]),
             Change::AtMost(most) => {
                 if let Some(old) = pipe.open_mut().last_chunk_mut() {
-                    *old = i16::from_be_bytes(*old).min(most).to_be_bytes();
+                    *old = i16::from_wire(*old).min(most).to_be_bytes();
                 }
             }
             Change::Forbid => {

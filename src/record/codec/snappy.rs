@@ -4,6 +4,7 @@ use super::{Compress, Decompress, malformed, snappy_block as block};
 use crate::error::Result;
 use crate::record::Compression;
 use crate::record::builder::too_small;
+use crate::wire::FromWire;
 
 /// The Snappy codec.
 ///
@@ -56,7 +57,7 @@ impl Decompress for Snappy {
 
 fn split_block(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
     let (length, rest) = bytes.split_first_chunk()?;
-    rest.split_at_checked(usize::try_from(i32::from_be_bytes(*length)).ok()?)
+    rest.split_at_checked(usize::try_from(i32::from_wire(*length)).ok()?)
 }
 
 /// Returns the decompressed size of all blocks.

@@ -6,7 +6,7 @@ use crate::error::Result;
 use crate::schema::{Field, FieldId, FieldSchema, Kind};
 use crate::steps;
 use crate::stream::{Chunk, Event, EventKind};
-use crate::wire::{Extent, Reader, is_utf8};
+use crate::wire::{Extent, FromWire, Reader, is_utf8};
 
 impl Decoder {
     /// Reads the next event, with `general` if [`quick`](Self::quick) cannot.
@@ -186,13 +186,13 @@ fn scalar<'i>(kind: Kind, id: FieldId, input: &mut &[u8], left: &mut u32) -> Opt
         Some(*head)
     }
     Some(match kind {
-        Kind::I8 => EventKind::I8(Field::new(id), i8::from_be_bytes(take(input, left)?)),
-        Kind::I16 => EventKind::I16(Field::new(id), i16::from_be_bytes(take(input, left)?)),
-        Kind::U16 => EventKind::U16(Field::new(id), u16::from_be_bytes(take(input, left)?)),
-        Kind::I32 => EventKind::I32(Field::new(id), i32::from_be_bytes(take(input, left)?)),
-        Kind::U32 => EventKind::U32(Field::new(id), u32::from_be_bytes(take(input, left)?)),
-        Kind::I64 => EventKind::I64(Field::new(id), i64::from_be_bytes(take(input, left)?)),
-        Kind::F64 => EventKind::F64(Field::new(id), f64::from_be_bytes(take(input, left)?)),
+        Kind::I8 => EventKind::I8(Field::new(id), i8::from_wire(take(input, left)?)),
+        Kind::I16 => EventKind::I16(Field::new(id), i16::from_wire(take(input, left)?)),
+        Kind::U16 => EventKind::U16(Field::new(id), u16::from_wire(take(input, left)?)),
+        Kind::I32 => EventKind::I32(Field::new(id), i32::from_wire(take(input, left)?)),
+        Kind::U32 => EventKind::U32(Field::new(id), u32::from_wire(take(input, left)?)),
+        Kind::I64 => EventKind::I64(Field::new(id), i64::from_wire(take(input, left)?)),
+        Kind::F64 => EventKind::F64(Field::new(id), f64::from_wire(take(input, left)?)),
         Kind::Uuid => EventKind::Uuid(Field::new(id), crate::message::Uuid(take(input, left)?)),
         // Leaves other bytes to `general`, since only strict mode refuses them.
         Kind::Bool => {
