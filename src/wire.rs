@@ -31,7 +31,7 @@ pub use version_set::{VersionSet, WithGaps};
 pub use writer::Writer;
 pub(crate) use writer::{Place, WriteStatus};
 
-pub(crate) use copy::copy_short;
+pub(crate) use copy::{copy_exact, copy_short};
 pub(crate) use fault::What;
 pub(crate) use length::{Extent, check_tag_count};
 pub(crate) use number::FromWire;

@@ -4,7 +4,7 @@ use super::fields::{self, Next};
 use super::{Array, FieldType, TaggedFields};
 use crate::error::ErrorKind;
 use crate::schema::{FieldId, StructSchema};
-use crate::wire::{AllVersions, Context, CopyOne, Elements, VersionSet, Writer};
+use crate::wire::{AllVersions, Context, CopyOne, Elements, VersionSet, Writer, copy_exact};
 use core::{mem, slice};
 
 /// Writes the fields of a structure.
@@ -128,7 +128,7 @@ impl<'w, 'b> Writing<'w, 'b> {
     #[inline(always)]
     fn number_of_run(&mut self, bytes: &[u8]) -> Option<()> {
         if let Some((out, rest)) = mem::take(&mut self.run).split_at_mut_checked(bytes.len()) {
-            out.copy_from_slice(bytes);
+            copy_exact(out, bytes);
             self.run = rest;
         }
         Some(())

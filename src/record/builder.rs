@@ -22,7 +22,7 @@ use super::crc::Crc32c;
 use super::field::{self, BATCH_HEADER_LEN};
 use super::item::{NULL, Record, put_nullable};
 use crate::error::{BatchFault, Error, ErrorKind, Result};
-use crate::wire::varint;
+use crate::wire::{copy_exact, varint};
 
 /// Writes a batch of `records`, with consecutive offsets, to the start of `buffer`. Returns its size in
 /// bytes.
@@ -224,7 +224,7 @@ impl<'b> BatchBuilder<'b> {
         let Some(out) = out.filter(|out| out.len() == packed.len()) else {
             return Err(too_small(end, room));
         };
-        out.copy_from_slice(packed);
+        copy_exact(out, packed);
         self.base_timestamp.get_or_insert(timestamp);
         self.advance(end, timestamp, self.next_offset_delta);
         Ok(())
@@ -287,7 +287,7 @@ impl<'b> BatchBuilder<'b> {
         let out = self.buffer.get_mut(self.position..)?.get_mut(..size)?;
         let out = front.write(Numbers::of::<L>((length as u64) << 1).write(out)?)?;
         let (value_out, headers) = middle.write(out)?.split_at_mut_checked(value.len())?;
-        value_out.copy_from_slice(value);
+        copy_exact(value_out, value);
         *headers.first_mut()? = 0;
         Some(self.position + size)
     }

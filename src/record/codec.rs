@@ -68,6 +68,7 @@ use super::{
     RecordBatch, RecordIter,
 };
 use crate::error::{BatchFault, Error, ErrorKind, Result};
+use crate::wire::copy_exact;
 
 /// Decompresses records.
 ///
@@ -249,7 +250,7 @@ fn put(input: &[u8], output: &mut [u8]) -> Result<usize> {
     let Some(output) = output.get_mut(..input.len()) else {
         return Err(too_small(input.len(), room));
     };
-    output.copy_from_slice(input);
+    copy_exact(output, input);
     Ok(input.len())
 }
 

@@ -4,7 +4,7 @@
 //! so iterating over them cannot fail.
 
 use crate::error::{BatchFault, ErrorKind};
-use crate::wire::{copy_short, varint};
+use crate::wire::{copy_exact, copy_short, varint};
 use core::{fmt, slice};
 
 /// A record: a key and a value, with headers, a timestamp and an offset.
@@ -269,7 +269,7 @@ tuned! {
 fn put_bytes<'b>(out: &'b mut [u8], bytes: &[u8]) -> Option<&'b mut [u8]> {
     let (head, rest) = out.split_at_mut_checked(bytes.len())?;
     if shortcut!(copy_short(head, bytes)).is_none() {
-        head.copy_from_slice(bytes);
+        copy_exact(head, bytes);
     }
     Some(rest)
 }

@@ -17,6 +17,7 @@ pub use scram::{Hash, Scram, ScramProgress, Sha256, Sha512};
 #[cfg(feature = "scram")]
 use crate::error::SessionFault;
 use crate::error::{Error, ErrorKind, Result};
+use crate::wire::copy_exact;
 
 /// The client's side of one SASL exchange.
 #[doc(alias = "sasl.mechanism")]
@@ -88,7 +89,7 @@ impl<'b> Text<'b> {
     fn push(&mut self, part: &str) {
         let end = self.len + part.len();
         if let Some(place) = self.buffer.get_mut(self.len..end) {
-            place.copy_from_slice(part.as_bytes());
+            copy_exact(place, part.as_bytes());
         }
         self.len = end;
     }

@@ -1,4 +1,29 @@
-//! Copies short slices.
+//! Copies slices.
+
+/// Copies `from` to `to`, which must have the same length. Unlike `copy_from_slice`, this links no panic.
+#[inline(always)]
+pub(crate) fn copy_exact(to: &mut [u8], from: &[u8]) {
+    debug_assert_eq!(to.len(), from.len());
+    if shortcut!(copy_inline(to, from)).is_none() {
+        copy_shared(to, from);
+    }
+}
+
+// At opt-level "z", the compiler inlines `copy_from_slice` and removes its panic only if the program calls it from a
+// single place. So this function is not `#[inline]`, which would give each crate its own copy.
+fn copy_shared(to: &mut [u8], from: &[u8]) {
+    copy_inline(to, from);
+}
+
+/// Copies `from` to `to`. Returns `None` without writing if their lengths differ.
+#[inline(always)]
+fn copy_inline(to: &mut [u8], from: &[u8]) -> Option<()> {
+    if to.len() != from.len() {
+        return None;
+    }
+    to.copy_from_slice(from);
+    Some(())
+}
 
 /// Fast path: copies 8 to 32 bytes without a call of `memcpy`, which would take longer.
 #[inline(always)]

@@ -1,7 +1,7 @@
 //! Reads values from bytes.
 
 use super::fault::{Fault, What};
-use super::{Context, Elements, Extent, FromWire, PassOne, is_marker, is_true, varint};
+use super::{Context, Elements, Extent, FromWire, PassOne, copy_exact, is_marker, is_true, varint};
 use crate::error::ErrorKind;
 use crate::schema::{FieldId, Kind, StructSchema};
 use crate::steps;
@@ -131,7 +131,7 @@ impl<'a> Reader<'a> {
             Some((bytes, _)) if kind == Kind::Bool && cx.is_strict() && bytes > &[1] => false,
             Some((bytes, rest)) => {
                 self.rest = rest;
-                out.copy_from_slice(bytes);
+                copy_exact(out, bytes);
                 true
             }
             None => false,

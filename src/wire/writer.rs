@@ -10,7 +10,8 @@ mod gaps;
 pub(crate) use gaps::Place;
 
 use super::{
-    AllVersions, Context, CopyOne, Elements, Extent, Mode, Reader, VersionSet, copy_short, varint,
+    AllVersions, Context, CopyOne, Elements, Extent, Mode, Reader, VersionSet, copy_exact,
+    copy_short, varint,
 };
 use crate::error::{Error, ErrorKind, Result};
 use crate::schema::FieldId;
@@ -156,7 +157,7 @@ impl<'b> Writer<'b> {
     tuned! {
         pub(crate) fn put(&mut self, bytes: &[u8]) {
             if let Some(head) = self.take(bytes.len()) {
-                head.copy_from_slice(bytes);
+                copy_exact(head, bytes);
             }
         }
     }
@@ -285,7 +286,7 @@ impl<'b> Writer<'b> {
     fn short_payload(&mut self, bytes: &[u8], extent: Extent, cx: Context) -> Option<()> {
         let out = self.short_value(extent, bytes.len(), 1, cx)?;
         if copy_short(out, bytes).is_none() {
-            out.copy_from_slice(bytes);
+            copy_exact(out, bytes);
         }
         Some(())
     }

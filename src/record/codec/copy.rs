@@ -3,6 +3,8 @@
 //! Most are short. Copying a fixed number of bytes instead, including some that are overwritten later, takes
 //! less time than a call of `memcpy`.
 
+use crate::wire::copy_exact;
+
 /// That fixed number. It covers most literals and matches, so that processors predict the choice well.
 const CHUNK: usize = 32;
 const TWO_CHUNKS: usize = 2 * CHUNK;
@@ -22,7 +24,7 @@ pub(super) fn literals<'a>(
         return input.get(length..);
     }
     let (literals, rest) = input.split_at_checked(length)?;
-    output.get_mut(..length)?.copy_from_slice(literals);
+    copy_exact(output.get_mut(..length)?, literals);
     Some(rest)
 }
 
@@ -78,7 +80,7 @@ fn repeat_any(output: &mut [u8], mut at: usize, mut length: usize, from: usize) 
         // Each round doubles the number of bytes that can be copied without overlap.
         let source = before.get(from..)?;
         let chunk = source.len().min(length);
-        after.get_mut(..chunk)?.copy_from_slice(source.get(..chunk)?);
+        copy_exact(after.get_mut(..chunk)?, source.get(..chunk)?);
         (at, length) = (at + chunk, length - chunk);
     }
     Some(())

@@ -3,6 +3,7 @@
 use super::bit_writer::BitWriter;
 use super::code_lengths;
 use super::split::{Block, Limits, Splitter};
+use crate::wire::copy_exact;
 
 const MIN_MATCH: usize = 3;
 const MAX_MATCH: usize = 258;
@@ -49,7 +50,7 @@ fn stored(input: &[u8], out: &mut [u8]) -> Option<usize> {
         let [low, high] = (block.len() as u16).to_le_bytes();
         *header = [u8::from(after.is_empty()), low, high, !low, !high];
         let (data, behind) = behind.split_at_mut_checked(block.len())?;
-        data.copy_from_slice(block);
+        copy_exact(data, block);
         (rest, out) = (after, behind);
         if rest.is_empty() {
             return Some(room - out.len());
@@ -220,11 +221,14 @@ fn each_run(
     lengths: &[u8; SYMBOLS],
     mut emit: impl FnMut(usize, u32, u32) -> Option<()>,
 ) -> Option<()> {
-    let mut rest = lengths.iter().take(LITERALS).chain(lengths.iter().skip(DISTANCES)).peekable();
-    while let Some(length) = rest.next() {
+    let mut rest = lengths.iter().take(LITERALS).chain(lengths.iter().skip(DISTANCES));
+    // Not `Peekable::next_if_eq`, which links a panic at opt-level "z".
+    let mut next = rest.next();
+    while let Some(length) = next {
         let most = if *length == 0 { 138 } else { 7 };
-        let mut count = 1;
-        while count < most && rest.next_if_eq(&length).is_some() {
+        let mut count = 0;
+        while count < most && next == Some(length) {
+            next = rest.next();
             count += 1;
         }
         match (length, count) {

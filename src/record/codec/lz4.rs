@@ -10,6 +10,7 @@ use super::{Compress, Decompress, lz4_block as block, malformed};
 use crate::error::Result;
 use crate::record::Compression;
 use crate::record::builder::too_small;
+use crate::wire::copy_exact;
 use twox_hash::xxhash32::Hasher as XxHash32;
 
 /// The LZ4 codec.
@@ -147,7 +148,7 @@ impl Decompress for Lz4 {
                 Block::Stored(block) => out
                     .get_mut(written..)
                     .and_then(|out| out.get_mut(..block.len()))
-                    .map(|out| out.copy_from_slice(block))
+                    .map(|out| copy_exact(out, block))
                     .map(|()| written + block.len()),
                 // Matches can refer to earlier blocks.
                 Block::Compressed(block) if frame.flags & INDEPENDENT == 0 => {
@@ -206,7 +207,7 @@ impl Compress for Lz4 {
             *size = (length as u32 | stored).to_le_bytes();
             let (data, after) = after.split_at_mut_checked(length).ok_or_else(enough)?;
             if compressed.is_none() {
-                data.copy_from_slice(block);
+                copy_exact(data, block);
             }
             out = after;
         }

@@ -5,6 +5,7 @@
 
 use super::copy;
 use super::repeats::{Repeat, Repeats, TABLE};
+use crate::wire::copy_exact;
 
 /// The minimum length of a match. It is subtracted from the encoded length.
 pub(super) const MIN_MATCH: usize = 4;
@@ -57,7 +58,7 @@ fn put_literals<'b>(out: &'b mut [u8], literals: &[u8], length: usize) -> Option
     let (token, out) = out.split_first_mut()?;
     *token = (literals.len().min(LONG) << 4 | length.min(LONG)) as u8;
     let (bytes, out) = put_length(out, literals.len())?.split_at_mut_checked(literals.len())?;
-    bytes.copy_from_slice(literals);
+    copy_exact(bytes, literals);
     Some(out)
 }
 

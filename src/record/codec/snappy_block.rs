@@ -7,7 +7,7 @@ use super::malformed;
 use super::repeats::{Repeat, Repeats, TABLE};
 use crate::error::Result;
 use crate::record::builder::too_small;
-use crate::wire::varint;
+use crate::wire::{copy_exact, varint};
 
 /// The maximum number of bytes that one copy element copies. The element itself takes [`COPY_LEN`]
 /// bytes.
@@ -195,7 +195,7 @@ fn put_literal<'b>(out: &'b mut [u8], literal: &[u8]) -> Option<&'b mut [u8]> {
         *byte = value;
     }
     let (data, out) = out.split_at_mut_checked(literal.len())?;
-    data.copy_from_slice(literal);
+    copy_exact(data, literal);
     Some(out)
 }
 

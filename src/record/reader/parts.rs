@@ -2,7 +2,7 @@
 
 use crate::record::item::NULL;
 use crate::record::{Headers, Record, RecordBegin, RecordEvent};
-use crate::wire::varint;
+use crate::wire::{copy_exact, varint};
 
 /// A buffer that contains the key of a record, then its value, and then its encoded headers.
 #[derive(Debug)]
@@ -57,7 +57,7 @@ impl<'b> Parts<'b> {
     pub(super) fn push(&mut self, bytes: &[u8]) {
         let room = self.buffer.get_mut(self.len..).unwrap_or_default();
         if let Some((room, _)) = room.split_at_mut_checked(bytes.len()) {
-            room.copy_from_slice(bytes);
+            copy_exact(room, bytes);
             self.len += bytes.len();
         }
     }

@@ -7,7 +7,7 @@
 use super::{Done, Encoder, Level, Place};
 use crate::schema::{FieldId, StructSchema};
 use crate::steps;
-use crate::wire::{Context, Extent, Reader, move_within, varint};
+use crate::wire::{Context, Extent, Reader, copy_exact, move_within, varint};
 use core::ops::Range;
 
 impl Encoder<'_> {
@@ -15,10 +15,9 @@ impl Encoder<'_> {
         pub(super) fn write(&mut self, bytes: &[u8]) {
             steps::count(bytes.len());
             let end = self.position.saturating_add(bytes.len());
-            // Not `get_mut(self.position..end)`: with a saturated end, `copy_from_slice` would link a panic.
             let rest = self.buffer.get_mut(self.position..);
             if let Some(out) = rest.and_then(|rest| rest.get_mut(..bytes.len())) {
-                out.copy_from_slice(bytes);
+                copy_exact(out, bytes);
             } else {
                 self.lose(end);
             }

@@ -4,6 +4,7 @@ use super::Pieces;
 use crate::error::Result;
 use crate::record::codec::malformed;
 use crate::record::codec::window::Window;
+use crate::wire::copy_exact;
 use core::fmt;
 
 /// Decompresses gzip that arrives in chunks, such as a file that is larger than memory. For record batches, use
@@ -61,7 +62,7 @@ impl<'w> GzipStream<'w> {
         let [content, _] = self.window.unread();
         let len = content.len().min(output.len());
         if let (Some(output), Some(content)) = (output.get_mut(..len), content.get(..len)) {
-            output.copy_from_slice(content);
+            copy_exact(output, content);
         }
         self.window.read(len);
         Ok(len)

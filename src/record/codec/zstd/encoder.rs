@@ -5,6 +5,7 @@ use super::frame::MAGIC;
 use super::matcher::{Matcher, Tables, WINDOW_BITS};
 use super::splitter::{Block, MIN_BLOCK, Splitter};
 use super::{literals_encoder, sequences_encoder};
+use crate::wire::copy_exact;
 
 /// The window descriptor for content that is larger than the window.
 const WINDOW: u8 = (WINDOW_BITS as u8 - 10) << 3;
@@ -39,7 +40,7 @@ pub(super) fn compress<const IS_FAST: bool>(
                 (COMPRESSED, len)
             }
             None => {
-                after.get_mut(..block.content.len())?.copy_from_slice(block.content);
+                copy_exact(after.get_mut(..block.content.len())?, block.content);
                 (STORED, block.content.len())
             }
         };

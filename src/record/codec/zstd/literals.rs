@@ -3,6 +3,7 @@
 use super::backward_bits::BackwardBits;
 use super::frame::little_endian;
 use super::huffman::Table;
+use crate::wire::copy_exact;
 
 /// The sizes in the header of the literals.
 pub(super) struct Section<'a> {
@@ -61,7 +62,7 @@ impl<'a> Section<'a> {
     /// Returns `None` if they are malformed.
     pub(super) fn decode(&self, table: &mut Table, out: &mut [u8]) -> Option<()> {
         match self.kind {
-            Kind::Stored => out.get_mut(..self.bytes.len())?.copy_from_slice(self.bytes),
+            Kind::Stored => copy_exact(out.get_mut(..self.bytes.len())?, self.bytes),
             Kind::Repeated => out.fill(*self.bytes.first()?),
             Kind::WithTable => self.decode_streams(table.read(self.bytes)?, table, out)?,
             Kind::SameTable if table.is_empty() => return None,

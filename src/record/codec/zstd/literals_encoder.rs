@@ -1,6 +1,7 @@
 //! Writes the literals of a block (RFC 8878, 3.1.1.3.1).
 
 use super::huffman_encoder::Encoder;
+use crate::wire::copy_exact;
 
 /// More literals than this must be in four streams.
 const MAX_SINGLE: usize = 0x3ff;
@@ -32,7 +33,7 @@ pub(super) fn write(literals: &[u8], out: &mut [u8]) -> Option<usize> {
         }
         None => {
             let (header_len, header) = plain;
-            out.get_mut(header_len..)?.get_mut(..count)?.copy_from_slice(literals);
+            copy_exact(out.get_mut(header_len..)?.get_mut(..count)?, literals);
             (header_len, header, count)
         }
     };

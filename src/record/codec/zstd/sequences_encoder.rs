@@ -6,6 +6,7 @@ use super::fse::SYMBOLS;
 use super::fse_encoder::{Encoder, MAX_ACCURACY, MAX_DESCRIPTION, cost, describe, normalize};
 use super::matcher::WINDOW_BITS;
 use super::splitter::Sequence;
+use crate::wire::copy_exact;
 
 /// The extra bits of both lengths that fit in the writer, besides three states and an offset.
 const LENGTH_BITS: u32 = BitWriter::CAPACITY - 3 * MAX_ACCURACY - WINDOW_BITS;
@@ -57,7 +58,7 @@ fn choose_table(
         table.build(codes.default)?;
         return Some(mode::DEFAULT);
     }
-    out.split_off_mut(..len)?.copy_from_slice(description.get(..len)?);
+    copy_exact(out.split_off_mut(..len)?, description.get(..len)?);
     table.build(own)?;
     Some(mode)
 }

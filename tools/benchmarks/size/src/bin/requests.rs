@@ -118,7 +118,8 @@ impl Manual<'_> {
     #[inline(never)]
     fn put(&mut self, bytes: &[u8]) -> &mut Self {
         if let Some(room) = self.buffer.get_mut(self.len..self.len + bytes.len()) {
-            room.copy_from_slice(bytes);
+            // Not `copy_from_slice`, which links a panic at opt-level "z".
+            room.iter_mut().zip(bytes).for_each(|(to, from)| *to = *from);
         }
         self.len += bytes.len();
         self
