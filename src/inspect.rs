@@ -57,7 +57,7 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::message::Message;
 use crate::schema::{MessageSchema, Role};
 use crate::stream::{Decoder, EventKind};
-use crate::wire::{Context, Mode, Reader};
+use crate::wire::{Context, FromWire, Mode, Reader};
 use core::ops::Range;
 
 /// The parts that precede the body in the bytes of a [`Subject`].
@@ -200,7 +200,7 @@ impl<'a> Subject<'a> {
                 return sections;
             };
             base = size.len() as u32;
-            let size = i32::from_be_bytes(*size);
+            let size = i32::from_wire(*size);
             sections.size = Some(size);
             (rest, sections.size_fault) = sized(size, follows, base);
         }

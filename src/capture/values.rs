@@ -5,6 +5,7 @@ use crate::error::Result;
 use crate::message::{FieldType, Records, Uuid};
 use crate::schema::FieldId;
 use crate::stream::{Chunk, Encoder, EventKind, Value};
+use crate::wire::FromWire;
 use heapless::{LenType, Vec, VecView};
 
 macro_rules! plain { ($($variant:ident: $t:ty $(, $from_bytes:expr)?;)*) => { $(
@@ -47,13 +48,13 @@ macro_rules! plain { ($($variant:ident: $t:ty $(, $from_bytes:expr)?;)*) => { $(
 )* } }
 plain! {
     Bool: bool;
-    I8: i8, i8::from_be_bytes;
-    I16: i16, i16::from_be_bytes;
-    U16: u16, u16::from_be_bytes;
-    I32: i32, i32::from_be_bytes;
-    U32: u32, u32::from_be_bytes;
-    I64: i64, i64::from_be_bytes;
-    F64: f64, f64::from_be_bytes;
+    I8: i8, i8::from_wire;
+    I16: i16, i16::from_wire;
+    U16: u16, u16::from_wire;
+    I32: i32, i32::from_wire;
+    U32: u32, u32::from_wire;
+    I64: i64, i64::from_wire;
+    F64: f64, f64::from_wire;
     Uuid: Uuid, Uuid;
 }
 

@@ -27,6 +27,7 @@ use crate::message::Message;
 use crate::record::{ControlRecord, ControlType, Record};
 use crate::schema::MessageSchema;
 use crate::stream::EventKind;
+use crate::wire::FromWire;
 
 static SUBSCRIPTION: MessageSchema = ConsumerProtocolSubscription::SCHEMA;
 static ASSIGNMENT: MessageSchema = ConsumerProtocolAssignment::SCHEMA;
@@ -144,7 +145,7 @@ impl<'a> Inner<'a> {
     /// Returns the message if `bytes` are exactly its version and its body.
     fn new(message: &'static MessageSchema, bytes: &'a [u8]) -> Option<Self> {
         let (version, body) = bytes.split_first_chunk()?;
-        Self::checked(message, i16::from_be_bytes(*version), body, Prefix::Version)
+        Self::checked(message, i16::from_wire(*version), body, Prefix::Version)
     }
 
     fn checked(

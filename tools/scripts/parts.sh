@@ -138,7 +138,7 @@ part_tests-32() {
     cargo +nightly test -Zbuild-std=std,panic_abort,panic_unwind,test \
         --target i686-unknown-linux-gnu -p kafka-codec \
         --features "$(features crc-hardware crc-table-large | xargs)" \
-        --test codec -- {bad_input,capture,gateway,lengths,record_hostile,record_captures}::
+        --test codec -- {bad_input,capture,gateway,lengths,pinned::parts,record_hostile,record_captures}::
 }
 
 # The tests on a big-endian processor in QEMU.
@@ -189,6 +189,11 @@ part_bare-metal() {
 # Flash, RAM and stack on a Cortex-M4 stay within their ceilings, and no image links a panic.
 part_size() {
     tools/benchmarks/size/report
+}
+
+# The images of the codec and the sensor link no panic at opt-level "z" and 3 either, except in the dependencies of SCRAM.
+part_opt-levels() {
+    tools/benchmarks/size/opt-levels
 }
 
 # The definitions equal the schema files of Kafka.
