@@ -51,7 +51,7 @@ fn types() {
     log(new!(delete_groups::DeleteGroupsRequest { groups_names: Array::Items(&["a", "b"]) }));
     let unknown = TaggedFields::Items(&[TaggedField { tag: 9, data: &[1] }]);
     log(new!(header::ResponseHeader { unknown_tagged_fields: unknown }));
-    log(new!(cluster_metadata::NoOpRecord { unknown_tagged_fields: unknown }));
+    log(cluster_metadata::NoOpRecord { unknown_tagged_fields: unknown });
     log(cluster_metadata::NoOpRecord::default());
 }
 
