@@ -108,7 +108,7 @@
 //! | `gzip`, `snappy`, `lz4`, `zstd` | compressed records | |
 //! | `crc-table-small`, `crc-table-large` | faster checksums of records | 1 or 16 KB of flash |
 //! | `crc-hardware` | checksums by instructions of x86_64 and aarch64 | `std` |
-//! | `names` | names of messages and fields, also in errors; `refuse` for requests | flash for the names of the messages that are used |
+//! | `names` | names of messages and fields, with `std` also in printed errors; `refuse` for requests | flash for the names of the messages that are used |
 //! | `registry` | the table of all messages, and [`frame`]'s `decode_request` | flash for all schemas |
 //! | `inspect` | messages as trees, byte layouts, JSON and grammars | |
 //! | `descriptions` | the meaning of messages, fields and error codes as text, also in what `inspect` prints | |
