@@ -106,7 +106,9 @@ macro_rules! capture {
         }
 
         const _: () = {
-            use $crate::capture::macro_support::{self as __support, Keeping as _, Unbounded as _};
+            #[allow(unused_imports, reason = "only fields without a bound need it")]
+            use $crate::capture::macro_support::Unbounded as _;
+            use $crate::capture::macro_support::{self as __support, Keeping as _};
 
             type __Of = $($of)::+<'static>;
             const __DEFAULT: __Of = <__Of as $crate::define::FieldType<'static>>::DEFAULT;

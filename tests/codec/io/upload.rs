@@ -172,7 +172,7 @@ fn only_finish_completes_a_request() {
                 upload.finish().unwrap();
             }
             let requests = &kafka.io_mut().requests;
-            assert_eq!(requests.len(), is_finished.into());
+            assert_eq!(requests.len(), usize::from(is_finished));
             assert!(requests.iter().all(|request| request.2.ends_with(&value)));
         }
     }
