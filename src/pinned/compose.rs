@@ -56,18 +56,21 @@ use core::marker::PhantomData;
 /// ```
 #[macro_export]
 macro_rules! compose {
-    ($name:path { $($field:ident $(: $value:expr)?),* $(,)? }) => {
+    // As an `ident`, a field without a value would lose its place in the compiler's errors.
+    ($name:path { $($field:tt $(: $value:expr)?),* $(,)? }) => {
         $crate::pinned::Composed::<$name, ()>::__new(|$name { $($field: _,)* .. }| {})
-            $( .__with::<{ <$name>::$field.id().index() }, _, _>(
-                $crate::pinned::Composed::<$name, ()>::__type_of(|structure| &structure.$field),
+            $( .__with(
+                $crate::pinned::Composed::<$name, ()>::__field::<{ <$name>::$field.id().index() }, _>(
+                    |structure| &structure.$field,
+                ),
                 $crate::compose!(@value $field $($value)?),
             ) )*
     };
     ($name:path { $($field:ident $(: $value:expr)?,)* .. $($base:tt)* }) => {
         ::core::compile_error!("`compose!` takes no `..`: the fields that are not named have their defaults")
     };
-    (@value $field:ident) => { $field };
-    (@value $field:ident $value:expr) => { $value };
+    (@value $field:tt) => { $field };
+    (@value $field:tt $value:expr) => { $value };
 }
 
 /// The structure `S` with only some of its fields. [`compose!`](crate::compose!) creates it.
@@ -86,23 +89,23 @@ impl<S> Composed<S, ()> {
         Self { overrides: (), structure: PhantomData }
     }
 
-    /// Returns the type of the field that `_field` selects.
-    // `__with` cannot take the closure itself. The compiler checks closures after other arguments, so it would infer the
-    // type of the field from the value.
+    /// Returns the field at `INDEX`, without a source. `_select` only tells the compiler its type.
+    // If `__with` took the closure itself, the compiler would infer the type of the field from the source. With explicit
+    // generic arguments, its errors would point at the whole macro instead of the source.
     #[doc(hidden)]
     #[inline(always)]
-    pub fn __type_of<T>(_field: fn(&S) -> &T) -> PhantomData<T> {
-        PhantomData
+    pub fn __field<const INDEX: u8, T>(_select: fn(&S) -> &T) -> Override<INDEX, T, (), ()> {
+        Override { source: (), others: (), field: PhantomData }
     }
 }
 
 impl<'a, S: FieldType<'a>, O> Composed<S, O> {
-    /// Adds the field at `INDEX`.
+    /// Adds a field with its source.
     #[doc(hidden)]
     #[inline(always)]
     pub fn __with<const INDEX: u8, T, X: SourceOf<T>>(
         self,
-        field: PhantomData<T>,
+        Override { field, .. }: Override<INDEX, T, (), ()>,
         source: X,
     ) -> Composed<S, Override<INDEX, T, X, O>> {
         // Tagged fields are written twice, first to find their size. A source can be written only once.

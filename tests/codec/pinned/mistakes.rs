@@ -65,6 +65,12 @@ fn the_first_error_points_at_the_field_and_names_its_type() {
             "this field needs `bool`",
         ),
         (
+            "name",
+            "MetadataResponse { topics: [compose!(MetadataResponseTopic { FIELD })] }",
+            "`String` cannot be encoded as `Option<&str>`",
+            "`.as_str()`",
+        ),
+        (
             "host: &name",
             "MetadataResponse { brokers: [compose!(MetadataResponseBroker { FIELD })] }",
             "`&String` cannot be encoded as `&str`",
