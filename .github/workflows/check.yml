@@ -24,7 +24,7 @@ jobs:
           - hosts wycheproof
           - bare-metal size budgets
           - opt-levels
-          - device kernel
+          - device defmt kernel
           - mbedtls
           - c
           - sensor-firmware

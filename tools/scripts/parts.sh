@@ -213,10 +213,14 @@ part_budgets() {
     tools/benchmarks/codec/small --check gateway-
 }
 
-# A device in QEMU whose power fails, and the log of one that logs messages.
-part_device() {
+# Messages that a device in QEMU logs are decoded as expected, and without their secrets.
+part_defmt() {
     tests/defmt/run
     (cd tests/defmt && cargo +nightly clippy -q --locked --release -- -D warnings)
+}
+
+# A device in QEMU whose power fails.
+part_device() {
     firmware/boards qemu
     firmware/qemu/run.sh 300
 }
