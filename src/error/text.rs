@@ -197,7 +197,7 @@ impl fmt::Display for SessionFault {
     }
 }
 
-// With these features, `api` has an implementation that also names the field.
+// `api` replaces this implementation if `names` and `std` are on, to name the field too.
 #[cfg(not(all(feature = "names", feature = "std")))]
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -105,7 +105,7 @@ impl<M: Request<'static>, const FIRST: u8, const LAST: u8> Pinned<M, FIRST, LAST
     /// Writes the frame of a request with up to `N` [gaps](crate::pinned::gap()) to the start of `buffer`, and returns
     /// its parts. Only the bytes around the gaps have to fit. On a connection, use `upload` instead.
     ///
-    /// With a [`Session`](crate::session::Session), take the correlation id from its
+    /// Programs with a [`Session`](crate::session::Session) take the correlation id from its
     /// [`header`](crate::session::Session::header), and pass that header to [`sent`](crate::session::Session::sent).
     ///
     /// ```

@@ -6,9 +6,10 @@
 //! sockets of the standard library, and TLS streams over them, there is `StdStream`.
 //!
 //! # When something goes wrong
-//! `is_open` tells if a connection can still be used after an error. It can after a timeout, except during an
-//! upload: the next call gets the response to its own request, even if the response to an earlier one arrives late. After `restart` or
-//! `reconnect`, a connection goes on over a new transport, with the same buffers:
+//! `is_open` tells if a connection can still be used after an error. It can after a timeout: the next call gets
+//! the response to its own request, even if the response to an earlier one arrives late. The exception is a timeout
+//! during an upload, which closes the connection. After `restart` or `reconnect`,
+//! a connection goes on over a new transport, with the same buffers:
 //!
 //! ```no_run
 //! # #[cfg(feature = "std")]
@@ -44,7 +45,7 @@
 //! same request again, wait, find another broker, or give up.
 
 // `connection` moves the bytes, `requests` has the methods of both types of connections, and `tcp` the sockets of the
-// standard library. `upload` sends a request that is larger than the buffer, and `keep` copies such a response into a
+// standard library. `upload` sends a request that is larger than the buffer, and `keep` copies a response of any size into a
 // vector. `typed` gives the result of a future its type.
 
 #[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]

@@ -34,7 +34,7 @@ impl Suspended<'_> {
 }
 
 impl<const N: usize> BufferedSession<'_, N> {
-    /// Is done when the broker owes no response that may be large. Skips the responses that nobody waits for.
+    /// Returns `Done` once the broker owes no response that may be large. Skips the responses that nobody waits for.
     ///
     /// A broker reads nothing while it writes a response, so both sides could wait for each other during an upload.
     ///
@@ -74,7 +74,7 @@ impl<const N: usize> BufferedSession<'_, N> {
         let (len, open) = (self.unsent.len(), self.session.incoming.clone());
         self.session.close();
         self.window.written(len);
-        // Otherwise, the bytes before an empty gap could be the whole request.
+        // Only `finish` may complete the request. The bytes before an empty gap could be all of it, so they wait too.
         let at = if gap.len == 0 { 0 } else { gap.at };
         let (head, tail) = self.unsent.take_front(len).split_at_checked(at).unwrap_or_default();
         let suspended = Suspended { incoming: &mut self.session.incoming, open };
