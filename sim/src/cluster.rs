@@ -245,7 +245,7 @@ impl Cluster {
         state.topics.add_partitions(topic, &replicas);
     }
 
-    /// Changes a setting of a topic, such as `max.message.bytes`.
+    /// Changes a setting of a topic, such as `max.message.bytes` or `message.timestamp.before.max.ms`.
     ///
     /// # Panics
     /// If there is no such topic or setting, or Kafka does not allow the value.
@@ -400,6 +400,33 @@ impl Cluster {
     }
 }
 
+/// # Quotas
+impl Cluster {
+    /// Limits the bytes per second that each client id may fetch from each broker (`consumer_byte_rate`), or removes the limit.
+    ///
+    /// Brokers average over 10 to 11 seconds, and put at most 10 seconds' worth of records into a response, except for its
+    /// first batch. If the whole response exceeds the quota, the client gets a throttle time and no partition instead, and the
+    /// broker processes no request on that connection for that time. Such a response does not count towards the quota, so one that
+    /// is larger than the window allows is throttled every time.
+    ///
+    /// # Panics
+    /// If the limit is 0.
+    pub fn set_fetch_quota(&self, bytes_per_second: Option<u32>) {
+        self.state_mut().fetch_quota.set(bytes_per_second);
+    }
+
+    /// Limits the bytes per second that each client id may produce to each broker (`producer_byte_rate`), or removes the limit.
+    ///
+    /// Brokers average over 10 to 11 seconds. A request that exceeds the quota is processed and counted. Its response has a
+    /// throttle time, and the broker processes no request on that connection for that time.
+    ///
+    /// # Panics
+    /// If the limit is 0.
+    pub fn set_produce_quota(&self, bytes_per_second: Option<u32>) {
+        self.state_mut().produce_quota.set(bytes_per_second);
+    }
+}
+
 /// # Faults and complaints
 impl Cluster {
     /// Plans faults. If several meet the same request, only the one that was planned first happens.
@@ -420,6 +447,14 @@ impl Cluster {
     pub fn strike(&self, node: i32, effect: Effect, lasts: Duration) {
         let until = self.now() + lasts;
         self.0.borrow_mut().strike(node, Hit { effect, until });
+    }
+
+    /// Makes Produce fail with `InvalidProducerIdMapping` for all producer ids that were issued so far, for good.
+    ///
+    /// Users of Azure Event Hubs report this after timeouts. Later ids work. An id that a client made up is refused if it is
+    /// lower than those.
+    pub fn invalidate_producer_ids(&self) {
+        self.state_mut().invalidate_producer_ids();
     }
 
     /// Returns the planned faults. The [`count`](Fault::count) of each tells how often it will still happen.

@@ -17,6 +17,8 @@ pub(crate) struct Connection {
     /// The request that waits. Later ones are read after its response.
     parked: Option<Pending>,
     last_active: Time,
+    /// The end of the throttle time, before which no request is processed.
+    muted_until: Time,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -25,7 +27,7 @@ enum Status {
     Open,
     /// The broker ignores all requests.
     Silent,
-    /// The client has left, but a fault still delays one of its requests.
+    /// The client has left, but a fault or a quota still delays one of its requests.
     Draining,
 }
 
@@ -68,7 +70,7 @@ impl Connection {
             in_flight: socket.unread_responses() + 1 + later,
             is_pipelined: socket.was_pipelined(self.consumed),
         };
-        let request = Pending::new(frame.to_vec(), origin, now);
+        let request = Pending::new(frame.to_vec(), origin, now.max(self.muted_until));
         self.incoming.drain(..len);
         self.keep_alive(now);
         Ok(Some(request))
@@ -83,6 +85,10 @@ impl Connection {
         self.parked.take_if(|request| request.is_due(now, revision))
     }
 
+    pub(crate) const fn mute(&mut self, until: Time) {
+        self.muted_until = until;
+    }
+
     pub(crate) const fn silence(&mut self) {
         self.status = Status::Silent;
     }
@@ -90,7 +96,7 @@ impl Connection {
     /// Stops reading, since the client has left. Returns `true` if nothing remains to be done.
     pub(crate) fn drain(&mut self) -> bool {
         self.status = Status::Draining;
-        // A request that a fault delays counts as still on its way.
+        // A request that a fault or a quota delays counts as still on its way.
         self.parked.as_ref().is_none_or(Pending::has_started)
     }
 

@@ -29,7 +29,7 @@
 //! # What it does
 //! - [`Settings`] choose the number of brokers, the release of Kafka and much else.
 //! - A [`Fault`] says what goes wrong, and at which requests. [`Fault::of_seed`] has random ones.
-//! - A running [`Cluster`] can change its brokers, topics and ACLs, get a slow [`Link`], and imitate another [`Service`].
+//! - A running [`Cluster`] can change its brokers, topics, ACLs and quotas, get a slow [`Link`], and imitate another [`Service`].
 //! - A [`Complaint`] is about a client that does something wrong which a real broker would not report.
 //! - Clients without I/O write requests to a [`Stream`] and read responses. [`Cluster::advance`] lets time pass.
 //!
@@ -56,6 +56,7 @@ mod faults;
 mod fetch_sessions;
 mod groups;
 mod network;
+mod quotas;
 mod requests;
 mod sasl;
 mod serve;

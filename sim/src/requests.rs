@@ -52,12 +52,14 @@ pub(crate) fn process(state: &mut State, pending: &mut Pending, is_abandoned: bo
     });
     if matches!(outcome, Outcome::Answer(_)) && !origin.is_pipelined {
         let attempt = || Attempt::Request {
-            client_id: call.frame().header.client_id.unwrap_or_default().into(),
+            client_id: call.client().id.into(),
             api,
             target: last_partition(&call, api),
         };
         state.complaints.note_result(state.now(), origin.connection, call.error(), attempt);
     }
+    let throttle = call.throttle();
+    pending.set_throttle(throttle);
     outcome
 }
 

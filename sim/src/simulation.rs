@@ -275,6 +275,9 @@ impl Simulation {
     /// Sends a response, unless a fault prevents that.
     fn respond(&mut self, request: &Pending, mut response: Vec<u8>) {
         let (origin, now) = (request.origin(), self.now());
+        if let Some(connection) = self.connections.get_mut(&origin.connection) {
+            connection.mute(now + request.throttle());
+        }
         match request.fault() {
             Some(fault @ Hit { effect: Effect::Crash, .. }) => self.strike(origin.node, fault),
             Some(Hit { effect: Effect::CutResponse(len), .. }) => {

@@ -8,6 +8,7 @@ use crate::error::Result;
 use crate::faults::{Effect, Hit};
 use crate::fetch_sessions::Sessions;
 use crate::groups::Groups;
+use crate::quotas::Quota;
 use crate::sasl::Sasl;
 use crate::settings::Settings;
 use crate::time::{Clock, Time};
@@ -32,11 +33,15 @@ pub(crate) struct State {
     pub(crate) groups: Groups,
     pub(crate) sessions: Sessions,
     pub(crate) complaints: Complaints,
+    pub(crate) fetch_quota: Quota,
+    pub(crate) produce_quota: Quota,
     settings: Settings,
     cluster_id: String,
     clock: Clock,
     /// The newest id of a connection, producer, topic or member.
     last_id: u64,
+    /// The lowest producer id that brokers accept.
+    first_producer_id: i64,
 }
 
 impl State {
@@ -50,9 +55,12 @@ impl State {
             groups: Groups::default(),
             sessions: Sessions::default(),
             complaints: Complaints::default(),
+            fetch_quota: Quota::default(),
+            produce_quota: Quota::default(),
             cluster_id: DEFAULT_CLUSTER_ID.into(),
             clock: Clock::new(settings.begins_at),
             last_id: 0,
+            first_producer_id: 0,
             settings,
         }
     }
@@ -91,6 +99,14 @@ impl State {
     pub(crate) const fn next_id(&mut self) -> u64 {
         self.last_id += 1;
         self.last_id
+    }
+
+    pub(crate) const fn invalidate_producer_ids(&mut self) {
+        self.first_producer_id = self.last_id as i64 + 1;
+    }
+
+    pub(crate) const fn accepts_producer_id(&self, id: i64) -> bool {
+        id >= self.first_producer_id
     }
 
     pub(crate) const fn clock(&self) -> &Clock {

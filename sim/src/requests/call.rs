@@ -3,6 +3,7 @@
 use super::pending::{Origin, Outcome, Pending, Wait};
 use crate::error::Result;
 use crate::faults::Effect;
+use crate::quotas::Client;
 use crate::time::Time;
 use crate::topics::Key;
 use bumpalo::Bump;
@@ -23,6 +24,7 @@ pub(super) struct Call<'a> {
     is_abandoned: bool,
     is_malformed: Cell<bool>,
     error: Cell<ErrorCode>,
+    throttle: Cell<Time>,
     /// The arrays of the response.
     arrays: Bump,
 }
@@ -43,6 +45,7 @@ impl<'a> Call<'a> {
             is_abandoned,
             is_malformed: Cell::default(),
             error: Cell::default(),
+            throttle: Cell::default(),
             arrays: Bump::new(),
         })
     }
@@ -58,6 +61,16 @@ impl<'a> Call<'a> {
     /// Returns the broker that got the request.
     pub(super) fn node(&self) -> i32 {
         self.origin().node
+    }
+
+    /// Returns the client whose quota the request uses.
+    pub(super) fn client(&self) -> Client<'_> {
+        Client { node: self.node(), id: self.request.header.client_id.unwrap_or_default() }
+    }
+
+    /// Returns the size of the request in bytes.
+    pub(super) fn size(&self) -> usize {
+        self.pending.frame().len()
     }
 
     pub(super) fn version(&self) -> i16 {
@@ -98,6 +111,17 @@ impl<'a> Call<'a> {
     /// Returns the last error in the response.
     pub(super) fn error(&self) -> ErrorCode {
         self.error.get()
+    }
+
+    /// Returns the throttle time in the response.
+    pub(super) fn throttle(&self) -> Time {
+        self.throttle.get()
+    }
+
+    /// Returns a throttle time in milliseconds for the response, and remembers it.
+    pub(super) fn throttle_ms(&self, throttle: Time) -> i32 {
+        self.throttle.set(throttle);
+        throttle.as_millis().try_into().unwrap_or(i32::MAX)
     }
 
     /// Returns a copy of `bytes` for the response, with one bit flipped.

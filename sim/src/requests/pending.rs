@@ -20,6 +20,8 @@ pub(crate) struct Pending {
     deadline: Time,
     /// The revision of the cluster at which the request last had to wait.
     revision: u64,
+    /// The time for which the connection is muted after the response.
+    throttle: Time,
 }
 
 /// The connection of a request, as it was when the request arrived.
@@ -49,7 +51,7 @@ pub(crate) enum Outcome {
 /// The event for which a request waits.
 #[derive(Debug, Default)]
 pub(crate) enum Wait {
-    /// Its start, which a fault may delay.
+    /// Its start, which a fault or a quota may delay.
     #[default]
     Start,
     /// Enough records for a Fetch request.
@@ -80,8 +82,10 @@ pub(super) struct Stored {
 }
 
 impl Pending {
-    pub(crate) const fn new(frame: Vec<u8>, origin: Origin, now: Time) -> Self {
-        Self { frame, origin, fault: None, wait: Wait::Start, deadline: now, revision: 0 }
+    /// Returns a request that is processed at `start`.
+    pub(crate) const fn new(frame: Vec<u8>, origin: Origin, start: Time) -> Self {
+        let (wait, throttle) = (Wait::Start, Time::ZERO);
+        Self { frame, origin, fault: None, wait, deadline: start, revision: 0, throttle }
     }
 
     pub(super) fn frame(&self) -> &[u8] {
@@ -98,7 +102,7 @@ impl Pending {
 
     pub(crate) fn set_fault(&mut self, fault: Hit) {
         if fault.effect == Effect::Delay {
-            self.deadline = fault.until;
+            self.deadline = self.deadline.max(fault.until);
         }
         self.fault = Some(fault);
     }
@@ -109,6 +113,14 @@ impl Pending {
 
     pub(crate) fn effect(&self) -> Option<Effect> {
         self.fault.map(|fault| fault.effect)
+    }
+
+    pub(super) const fn set_throttle(&mut self, throttle: Time) {
+        self.throttle = throttle;
+    }
+
+    pub(crate) const fn throttle(&self) -> Time {
+        self.throttle
     }
 
     pub(crate) const fn deadline(&self) -> Time {

@@ -5,7 +5,6 @@ use super::pending::{Outcome, Stored, Wait, Written};
 use crate::acls::{CLUSTER, Operation};
 use crate::complaints::Reason;
 use crate::error::{Result, ensure};
-use crate::settings::Release;
 use crate::state::State;
 use crate::time::millis;
 use crate::topics::{Key, REMEMBERED, TopicConfig, for_each_record, is_valid_name, next_sequence};
@@ -16,12 +15,13 @@ use kafka_codec::api::produce::*;
 use kafka_codec::record::{Batch, BatchHeader, Batches, Compression, RecordBatch};
 use kafka_codec::{ApiKey, BatchFault, ErrorKind};
 use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
 
 /// The records that are at fault.
 type Wrong = Vec<BatchIndexAndErrorMessage<'static>>;
 
 const ALL_REPLICAS: i16 = -1;
-const HOUR_MS: i64 = 3_600_000;
+const NO_TIMESTAMP: i64 = -1;
 
 pub(super) fn produce(state: &mut State, call: &Call) -> Handled {
     let request: ProduceRequest = call.decode()?;
@@ -84,10 +84,13 @@ pub(super) fn produce(state: &mut State, call: &Call) -> Handled {
         }
         answers.push((*key, answer));
     }
+    let now = state.now();
+    let throttle = state.produce_quota.record(call.client(), call.size(), now);
     if request.acks == 0 && call.error().is_error() {
         return Ok(Outcome::Close);
     }
     call.respond(&new!(ProduceResponse {
+        throttle_time_ms: call.throttle_ms(throttle),
         responses: call.topics(&answers, |Key { name, id: topic_id }, partition_responses| {
             new!(TopicProduceResponse { name, topic_id, partition_responses })
         }),
@@ -128,11 +131,13 @@ fn write(
     ensure(has_replicas, ErrorCode::NotEnoughReplicas)?;
     ensure(!is_transactional, ErrorCode::InvalidTxnState)?;
     ensure(!call.is_corrupt(), ErrorCode::CorruptMessage)?;
-    let is_strict = state.settings().release == Release::V4_4 && !config.has_append_time;
-    let latest = if is_strict { timestamp + HOUR_MS } else { i64::MAX };
+    let producer_id = batch.header().producer_id;
+    let is_mapped = !batch.has_producer_id() || state.accepts_producer_id(producer_id);
+    ensure(is_mapped, ErrorCode::InvalidProducerIdMapping)?;
+    let times = config.timestamps(timestamp, state.settings().release);
     // Kafka before 2.4 calls a record without a key corrupt. Produce 7 is left out, since newer services also end there.
     let is_old = !state.apis.accepts(ApiKey::PRODUCE, 7) && call.version() < 7;
-    check(&batch, &config, latest, wrong).map_err(|error| match error {
+    check(&batch, &config, &times, wrong).map_err(|error| match error {
         ErrorCode::InvalidRecord if is_old && !wrong.is_empty() => ErrorCode::CorruptMessage,
         error => error,
     })?;
@@ -236,8 +241,13 @@ fn only_batch(records: &[u8], version: i16) -> Result<RecordBatch<'_>> {
     }
 }
 
-/// Checks all but the sequence number. `latest` is the highest allowed timestamp. Adds single wrong records to `wrong`.
-fn check(batch: &RecordBatch, config: &TopicConfig, latest: i64, wrong: &mut Wrong) -> Result {
+/// Checks all but the sequence number. `times` has the allowed timestamps. Adds single wrong records to `wrong`.
+fn check(
+    batch: &RecordBatch,
+    config: &TopicConfig,
+    times: &RangeInclusive<i64>,
+    wrong: &mut Wrong,
+) -> Result {
     let header = batch.header();
     ensure(header.base_offset == 0, ErrorCode::InvalidRecord)?;
     ensure(batch.bytes().len() <= config.max_message_bytes, ErrorCode::MessageTooLarge)?;
@@ -248,19 +258,23 @@ fn check(batch: &RecordBatch, config: &TopicConfig, latest: i64, wrong: &mut Wro
         && (header.producer_id < 0 || header.base_sequence >= 0);
     ensure(is_right, ErrorCode::InvalidRecord)?;
 
-    let (mut index, mut is_late) = (0, false);
+    let (mut index, mut has_wrong_time) = (0, false);
     let read = for_each_record(batch, |record| {
         let lacks_key = config.is_compact && record.key.is_none();
-        if lacks_key || record.timestamp > latest {
+        let is_timely = record.timestamp == NO_TIMESTAMP || times.contains(&record.timestamp);
+        if lacks_key || !is_timely {
             let message = match lacks_key {
                 true => "A record in a compacted topic needs a key, and this one has none",
+                false if record.timestamp < *times.start() => {
+                    "The timestamp of this record is too far behind the broker's clock"
+                }
                 false => "The timestamp of this record is too far ahead of the broker's clock",
             };
             wrong.push(new!(BatchIndexAndErrorMessage {
                 batch_index: index,
                 batch_index_error_message: Some(message)
             }));
-            is_late |= !lacks_key;
+            has_wrong_time |= !lacks_key;
         }
         index += 1;
     });
@@ -270,6 +284,6 @@ fn check(batch: &RecordBatch, config: &TopicConfig, latest: i64, wrong: &mut Wro
         }
         _ => ErrorCode::InvalidRecord,
     })?;
-    ensure(!is_late, ErrorCode::InvalidTimestamp)?;
+    ensure(!has_wrong_time, ErrorCode::InvalidTimestamp)?;
     ensure(wrong.is_empty(), ErrorCode::InvalidRecord)
 }

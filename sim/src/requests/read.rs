@@ -19,7 +19,11 @@ use std::collections::BTreeSet;
 const DEBUGGER: i32 = -2;
 
 pub(super) fn fetch(state: &mut State, call: &Call) -> Handled {
-    let request: FetchRequest = call.decode()?;
+    let mut request: FetchRequest = call.decode()?;
+    if let Ok(burst) = i32::try_from(state.fetch_quota.burst()) {
+        request.max_bytes = request.max_bytes.min(burst);
+        request.min_bytes = request.min_bytes.min(request.max_bytes);
+    }
     ensure((0..=1).contains(&request.isolation_level), ErrorCode::UnknownServerError)?;
     let (session, is_over) = match call.waited() {
         Wait::Records { session_id, partitions } => (Ok((session_id, partitions)), call.is_over()),
@@ -59,13 +63,22 @@ pub(super) fn fetch(state: &mut State, call: &Call) -> Handled {
         let endpoint = state.brokers.endpoint(node_id);
         new!(NodeEndpoint { node_id, host: &endpoint.host, port: endpoint.port })
     });
-    call.respond(&new!(FetchResponse {
+    let response = new!(FetchResponse {
         session_id,
         responses: call.topics(&answers, |Key { name: topic, id: topic_id }, partitions| {
             new!(FetchableTopicResponse { topic, topic_id, partitions })
         }),
         node_endpoints: call.list(node_endpoints)
-    }))
+    });
+    let outcome = call.respond(&response)?;
+    let (len, now) = (call.frame().response_len(&response).expect("is valid"), state.now());
+    let throttle_time_ms = call.throttle_ms(state.fetch_quota.try_record(call.client(), len, now));
+    if throttle_time_ms == 0 {
+        return Ok(outcome);
+    }
+    // A throttled request can continue a session, but it does not begin one.
+    let session_id = if request.session_epoch > 0 { session_id } else { 0 };
+    call.respond(&new!(FetchResponse { throttle_time_ms, session_id }))
 }
 
 /// Reads records of a partition for a response that already contains `size` bytes of others.

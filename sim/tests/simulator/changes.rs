@@ -3,6 +3,7 @@
 mod access;
 mod brokers;
 mod link;
+mod quotas;
 mod services;
 mod topics;
 
@@ -52,6 +53,13 @@ fn produce(cluster: &Cluster, stream: Stream, base_sequence: i32) -> Result<i64,
     let options = BatchOptions { base_sequence, ..BatchOptions::idempotent(7, 0) };
     let batch = client::batch(options, cluster.timestamp(), &base_sequence.to_string());
     client::produce(stream, "t", -1, &batch).map_err(|error| *error.downcast().unwrap())
+}
+
+/// Produces a record with a timestamp to the leader of `t`, and returns its offset.
+fn produce_at(cluster: &Cluster, options: BatchOptions, timestamp: i64) -> Result<i64, ErrorCode> {
+    let batch = client::batch(options, timestamp, "reading");
+    client::produce(dial_leader(cluster), "t", -1, &batch)
+        .map_err(|error| *error.downcast().unwrap())
 }
 
 /// Returns the id of `t` and the leader epoch of each of its partitions, from Metadata.

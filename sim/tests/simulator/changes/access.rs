@@ -1,4 +1,4 @@
-//! ACLs.
+//! ACLs, and producer ids that are no longer valid.
 
 use super::*;
 use kafka_codec::api::find_coordinator::FindCoordinatorRequest;
@@ -62,4 +62,22 @@ fn producer_ids_need_the_permission_for_idempotence() {
         });
         assert_eq!(results, [Err(ErrorCode::ClusterAuthorizationFailed), Ok(())]);
     });
+}
+
+#[test]
+fn invalidated_producer_ids_are_refused_for_good_and_new_ones_work() {
+    let cluster = cluster();
+    let new_id = || {
+        let request = InitProducerIdRequest::idempotent();
+        with(dial(&cluster, 1), |kafka| kafka.call(&request).unwrap().producer_id)
+    };
+    let send = |options| produce_at(&cluster, options, cluster.timestamp());
+    let old = BatchOptions::idempotent(new_id(), 0);
+    assert_eq!(send(old), Ok(0));
+    cluster.invalidate_producer_ids();
+    assert_eq!(send(old), Err(ErrorCode::InvalidProducerIdMapping));
+    assert_eq!(send(BatchOptions::idempotent(new_id(), 0)), Ok(1));
+    assert_eq!(send(BatchOptions::default()), Ok(2));
+    cluster.advance(DAY * 2);
+    assert_eq!(send(old.after(1)), Err(ErrorCode::InvalidProducerIdMapping));
 }

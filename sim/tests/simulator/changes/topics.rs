@@ -130,3 +130,27 @@ fn other_producers_have_distinct_ids() {
     let ids: Vec<_> = cluster.records("t", 0, 0).iter().map(|own| own.producer_id).collect();
     assert!(matches!(ids[..], [a, b, c] if 0 <= a && a < b && b < c), "{ids:?}");
 }
+
+#[test]
+fn the_first_metadata_for_a_topic_that_it_creates_has_an_error() {
+    let cluster = Cluster::default();
+    with(dial(&cluster, 1), |kafka| {
+        assert_eq!(describe(kafka), Err(ErrorCode::UnknownTopicOrPartition));
+        assert_eq!(describe(kafka).unwrap().1, [0]);
+    });
+}
+
+#[test]
+fn a_topic_limits_timestamps_in_both_directions_but_accepts_none() {
+    const HOUR: i64 = 3_600_000;
+    let cluster = cluster();
+    let send = |timestamp| produce_at(&cluster, BatchOptions::default(), timestamp).map(drop);
+    let (now, refused) = (cluster.timestamp(), Err(ErrorCode::InvalidTimestamp));
+    assert_eq!([0, now + HOUR, now + 2 * HOUR].map(send), [Ok(()), Ok(()), refused]);
+    cluster.configure_topic("t", "message.timestamp.before.max.ms", "7200000");
+    cluster.configure_topic("t", "message.timestamp.after.max.ms", "10800000");
+    assert_eq!([-1, now - HOUR, now + 2 * HOUR].map(send), [Ok(()); 3]);
+    assert_eq!([0, now - 3 * HOUR, now + 4 * HOUR].map(send), [refused; 3]);
+    cluster.configure_topic("t", "message.timestamp.type", "LogAppendTime");
+    assert_eq!([0, now + 4 * HOUR].map(send), [Ok(()); 2]);
+}
