@@ -6,7 +6,6 @@ use crate::inbox::{HEADER_LEN, Inbox};
 use crate::modem::{Modem, NO_SASL};
 use crate::sensor::{Action, Sensor};
 use crate::status::Cause;
-use crate::store::Unsaved;
 use crate::time::Time;
 use core::hint::black_box;
 use core::time::Duration;
@@ -34,7 +33,7 @@ pub enum Event<'s, 'c> {
 
 impl<'a> Commands<'a> {
     /// Returns a consumer that continues at the offset in the sensor's store. A store has one offset: with a new store, or
-    /// another topic or partition, reading starts at the oldest command. The former offset is gone once the device has reached
+    /// another topic or partition, reading starts at the oldest command, or [after the newest](Self::start_at_newest). The former offset is gone once the device has reached
     /// the new partition.
     ///
     /// A command takes 13 bytes of `buffer` besides its key and its value, and at most 65,535 bytes are used. A batch is
@@ -50,6 +49,16 @@ impl<'a> Commands<'a> {
             return Err(Cause::BufferTooSmall);
         }
         Ok(Self { inbox: Inbox::new(topic, partition, buffer) })
+    }
+
+    /// Lets a store without an offset for this partition start after the newest command, and not at the oldest. Call it before
+    /// the first wake.
+    ///
+    /// A new or erased device then gets only the commands that are sent after it has first reached the partition. A saved
+    /// offset still counts, and a recreated topic or a truncated log is still read from its start.
+    #[doc(alias("auto.offset.reset", "latest"))]
+    pub const fn start_at_newest(&mut self) {
+        self.inbox.starts_at_end = true;
     }
 
     /// Sets the size above which a batch is skipped without its download. It defaults to 64 KiB.
@@ -70,7 +79,8 @@ impl<'a> Commands<'a> {
     ///
     /// # Errors
     /// The reason why records still wait after `timeout`, or else why the commands are not read to their end. Readings
-    /// and commands take turns after a failure, so a fault of one does not stop the other.
+    /// and commands each have their own backoff, so a fault of one does not stop the other. After a refusal that needs a person,
+    /// the call ends as `flush` does, once the other has finished.
     pub fn receive<F: NorFlash, B: AsMut<[u8]>>(
         &mut self,
         sensor: &mut Sensor<'_, F, B>,
@@ -118,6 +128,7 @@ impl<'a> Commands<'a> {
     fn wake<F: NorFlash, B: AsMut<[u8]>>(&mut self, sensor: &mut Sensor<'_, F, B>) {
         if self.inbox.is_asleep {
             sensor.forget_commands();
+            sensor.readings.end_backoff();
             self.inbox.wake(sensor.outbox.config, &sensor.outbox.store.tail);
         }
     }
@@ -128,9 +139,12 @@ impl<'a> Commands<'a> {
         black_box(Some(&mut self.inbox as &mut dyn Reader))
     }
 
-    fn take<F: NorFlash, B>(&mut self, sensor: &mut Sensor<'_, F, B>) -> Option<Command<'_>> {
+    fn take<F: NorFlash, B: AsMut<[u8]>>(
+        &mut self,
+        sensor: &mut Sensor<'_, F, B>,
+    ) -> Option<Command<'_>> {
         // A command can make the program restart. If the flash fails, the next save reports it.
-        _ = sensor.outbox.store.save(Unsaved::Progress);
+        _ = sensor.save(self.reader());
         self.inbox.take()
     }
 
@@ -151,7 +165,7 @@ impl<'a> Commands<'a> {
 
     /// Returns the reason why the current or the last wake has not read the commands to their end, or `None` if it has.
     pub fn cause(&self) -> Option<Cause> {
-        (self.inbox.is_behind() || self.inbox.has_command()).then_some(self.inbox.cause)
+        (self.inbox.is_behind() || self.inbox.has_command()).then_some(self.inbox.attempts.cause)
     }
 
     /// Takes the place of [`Sensor::poll`] in a program with commands. After [`Action::Done`], the next call begins a new wake.
@@ -163,7 +177,7 @@ impl<'a> Commands<'a> {
         sasl: Option<&mut (dyn Mechanism + '_)>,
     ) -> Event<'s, 'c> {
         self.wake(sensor);
-        if sensor.has_command(self.reader()) {
+        if sensor.has_command(self.reader().as_deref()) {
             return self
                 .take(sensor)
                 .map_or(Event::Action(Action::Sleep { millis: 0 }), Event::Command);

@@ -11,6 +11,7 @@
 // - `route`: the next address.
 // - `inbox`: the offset of the commands, and their buffer.
 // - `outbox`: the guarantee, with the states of the batch and the counts.
+// - `party`: the backoff of the readings, and that of the commands.
 // - `store`: the records and the state, in rings of pages.
 // - `config`, `command`, `status` and `time`: plain public types.
 mod command;
@@ -20,6 +21,7 @@ mod connection;
 mod inbox;
 mod modem;
 mod outbox;
+mod party;
 mod route;
 mod sensor;
 mod status;

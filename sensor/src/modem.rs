@@ -44,13 +44,18 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
     /// Choose a timeout of ten round trips or more. A usual wake needs two, with connecting. After a fault, a wake of less than
     /// six, besides those of TLS and SASL, may make no progress.
     ///
-    /// Retries back off within a call, from 128 ms to at most 41 s, but each call tries at once. So pause between calls that fail.
+    /// Retries back off within a call, from 128 ms to at most 41 s, but each call tries at once, unless a broker has
+    /// asked for a pause. So pause between calls that fail.
     ///
     /// `Ok` means that no record waits. The [`status`](Self::status) shows whether some were refused or lost.
     ///
     /// # Errors
     /// The reason why records still wait after `timeout`. They stay in flash for the next call.
+    ///
+    /// A refusal that needs a person, such as a wrong password or a missing permission, ends the call at once. A missing topic
+    /// ends it after 6 seconds, since the broker may be creating it.
     pub fn flush(&mut self, modem: &mut impl Modem, timeout: Duration) -> Result<(), Cause> {
+        self.readings.end_backoff();
         self.run(modem, timeout, NO_SASL, None)
     }
 
@@ -64,6 +69,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
         timeout: Duration,
         mechanism: impl FnMut() -> M,
     ) -> Result<(), Cause> {
+        self.readings.end_backoff();
         self.run(modem, timeout, Some(mechanism), None)
     }
 
@@ -78,11 +84,11 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
         let timer = Timer::start(modem.now(), millis(timeout));
         let (mut chunk, mut len, mut mechanism, mut is_open) =
             ([0; CHUNK_LEN], 0, None::<M>, self.is_connected());
-        while !self.has_command(reader.as_deref_mut()) {
+        while !self.has_command(reader.as_deref()) {
             let now = modem.now();
             // Bytes that have arrived in time may be the acknowledgement.
             let left = timer.left(now);
-            if left.is_none() && len == 0 {
+            if left.is_none() && len == 0 || self.is_refused(reader.as_deref_mut()) {
                 self.stop_with(now, reader);
                 if is_open {
                     modem.close();

@@ -5,35 +5,28 @@
 mod wake;
 
 use crate::config::Config;
-use crate::connection::Connection;
 use crate::outbox::Outbox;
+use crate::party::Attempts;
 use crate::status::{Cause, Status};
-use crate::time::{Time, Timer};
+use crate::time::{NO_TIMESTAMP, Time, Timer};
 use core::ops::Range;
 use embedded_storage::nor_flash::NorFlash;
 use kafka_codec::session::sasl::Mechanism;
+use wake::Wake;
 
 /// A producer for one partition, whose queue is in flash.
 ///
 /// [`send`](Self::send) stores records. [`flush`](Self::flush) delivers them through a blocking modem, and
 /// [`poll`](Self::poll) through any other. `B` is the buffer in which requests are built.
 // With a small field between any two large ones, the compiler builds the result of `open` in place. Otherwise, it needs
-// a second and a third copy on the stack.
+// a second and a third copy on the stack. It also does so if the tag of that result lies inside a large field, and not in `silence`.
 #[repr(C)]
 pub struct Sensor<'a, F, B = [u8; 512]> {
     pub(crate) outbox: Outbox<'a, F>,
-    /// The number of failures since records were last completed, and of those in a row without any response.
-    failures: u8,
-    silent_failures: u8,
-    redirects: u8,
-    /// `true` if a backoff or an earlier connection has used a part of this wake.
-    is_late: bool,
-    cause: Cause,
     /// The time for the next bytes of a response. It starts once the request is written.
     silence: Option<Timer>,
-    connection: Option<Connection>,
-    /// The backoff or the throttle time, before which nothing is sent.
-    pause: Timer,
+    wake: Wake,
+    pub(crate) readings: Attempts,
     buffer: B,
 }
 
@@ -115,14 +108,9 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
         outbox.open().map(|()| Self {
             outbox,
             buffer,
-            connection: None,
-            pause: Timer::default(),
+            readings: Attempts::new(),
             silence: None,
-            failures: 0,
-            silent_failures: 0,
-            redirects: 0,
-            is_late: false,
-            cause: Cause::Pending,
+            wake: Wake::Asleep,
         })
     }
 
@@ -134,12 +122,16 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
     /// - [`Cause::Full`] or [`Cause::TooLarge`] if the record was not stored.
     /// - [`Cause::Flash`] if it may or may not have been stored, as after a power cut during this call.
     pub fn send(&mut self, value: &[u8]) -> Result<(), Cause> {
-        self.send_at(value, -1)
+        self.send_at(value, NO_TIMESTAMP)
     }
 
-    /// Stores a record with the time of its measurement, in milliseconds since 1970. A negative time counts as none.
+    /// Stores a record with the time of its measurement, in milliseconds since 1970.
     ///
-    /// Brokers delete a record once its timestamp is older than the topic's retention, even if it has just arrived.
+    /// A time before 2020, or one that the broker refuses, becomes the time of sending, or failing that none. A broker that
+    /// does not name the records at fault, such as Kafka before 2.4, costs the whole batch its times.
+    ///
+    /// Brokers delete a record once its timestamp is older than the topic's retention, even if it has just arrived. The
+    /// sensor cannot detect a clock that is behind by that much.
     ///
     /// # Errors
     /// Those of [`send`](Self::send).
@@ -154,7 +146,8 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
     /// Returns the counts of the records, and the reason why some wait.
     pub fn status(&self) -> Status {
         self.outbox.status(
-            Some(self.cause).filter(|cause| self.outbox.waiting() > 0 || *cause == Cause::Flash),
+            Some(self.readings.cause)
+                .filter(|cause| self.outbox.waiting() > 0 || *cause == Cause::Flash),
         )
     }
 
@@ -162,6 +155,9 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
     ///
     /// If the brokers expect SASL, pass a mechanism in each call, and create a new one at each [`Action::Connect`].
     /// [`send`](Self::send) may be called between any two calls.
+    ///
+    /// It retries after any failure, so read the [`status`](Self::status) to decide when to [`stop`](Self::stop). After a
+    /// refusal that needs a person, such as a wrong password, it sleeps for 33 to 41 seconds.
     pub fn poll(
         &mut self,
         now: Time,

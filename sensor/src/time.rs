@@ -2,7 +2,9 @@
 
 use core::time::Duration;
 
-/// The start of 2020. A clock that was never set counts from 1970 or 2000, and brokers would delete such records at once.
+/// Kafka's timestamp for a record without a time.
+pub(crate) const NO_TIMESTAMP: i64 = -1;
+/// The start of 2020.
 const EARLIEST_UNIX_MILLIS: i64 = 1_577_836_800_000;
 
 /// The current time.
@@ -16,20 +18,28 @@ pub struct Time {
 }
 
 impl Time {
-    /// Returns the time of day as Kafka's timestamp, which is -1 without a clock.
+    /// Returns the time of day as Kafka's timestamp, or else [`NO_TIMESTAMP`].
     pub(crate) fn timestamp(self) -> i64 {
-        self.unix_millis.filter(|millis| *millis >= EARLIEST_UNIX_MILLIS).unwrap_or(-1)
+        self.unix_millis.filter(is_plausible).unwrap_or(NO_TIMESTAMP)
     }
 }
 
+/// Returns `false` for the time of a clock that was never set. It counts from 1970 or 2000, and brokers would delete such
+/// records at once.
+pub(crate) const fn is_plausible(unix_millis: &i64) -> bool {
+    *unix_millis >= EARLIEST_UNIX_MILLIS
+}
+
 /// A span of time that has begun. Unlike a deadline, it does not return from the future when the count wraps.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy)]
 pub(crate) struct Timer {
     start: u32,
     millis: u32,
 }
 
 impl Timer {
+    pub(crate) const OVER: Self = Self { start: 0, millis: 0 };
+
     pub(crate) const fn start(now: Time, millis: u32) -> Self {
         Self { start: now.millis, millis }
     }

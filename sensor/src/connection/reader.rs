@@ -5,11 +5,12 @@ use super::response::Response;
 use super::{Connection, Knowledge, Output, Step};
 use crate::config::Config;
 use crate::inbox::Inbox;
+use crate::party::Attempts;
 use crate::status::Cause;
 use crate::store::{Route, Tail};
 use kafka_codec::api::constants::IsolationLevel;
 use kafka_codec::api::fetch::{
-    AbortedTransaction, FetchPartition, FetchRequest, FetchResponse, FetchTopic, PartitionData,
+    AbortedTransaction, FetchPartition, FetchRequest, FetchTopic, PartitionData,
 };
 use kafka_codec::api::metadata::{MetadataResponsePartition, MetadataResponseTopic};
 use kafka_codec::{ApiKey, ErrorCode, EventKind, Pinned, Uuid, compose};
@@ -21,7 +22,28 @@ pub(super) type Fetch<'a> = Pinned<FetchRequest<'a>, 4, FETCH_BY_ID>;
 
 /// The side of a sensor that reads commands.
 pub(crate) trait Reader {
-    fn state(&mut self) -> State<'_>;
+    /// Returns `true` until this wake has read the commands to their end.
+    fn is_behind(&self) -> bool;
+
+    /// Returns `true` if the buffer has a command for the program.
+    fn has_command(&self) -> bool;
+
+    fn attempts(&mut self) -> &mut Attempts;
+
+    /// Returns `true` if the commands get the next connection while the readings need one too.
+    fn has_turn(&self) -> bool;
+
+    fn set_turn(&mut self, has_turn: bool);
+
+    fn route(&self) -> &Route;
+
+    /// Moves the route on to the next address.
+    fn skip_address(&mut self, config: &Config<'_>);
+
+    fn end_wake(&mut self);
+
+    /// Returns the topic and the partition of the commands.
+    fn partition(&self) -> (&str, u32);
 
     /// Writes the state that has to survive a restart to `tail`. Returns `true` if it has changed.
     fn save(&mut self, tail: &mut Tail) -> bool;
@@ -46,32 +68,41 @@ pub(crate) trait Reader {
     ) -> Result<bool, Cause>;
 }
 
-/// The parts of an [`Inbox`] by which the sensor shares its connections.
-pub(crate) struct State<'r> {
-    pub(crate) topic: &'r str,
-    pub(crate) partition: u32,
-    pub(crate) offset: i64,
-    pub(crate) is_behind: bool,
-    pub(crate) has_command: bool,
-    pub(crate) route: &'r mut Route,
-    pub(crate) goes_first: &'r mut u8,
-    pub(crate) is_asleep: &'r mut bool,
-    pub(crate) cause: &'r mut Cause,
-}
-
 impl Reader for Inbox<'_> {
-    fn state(&mut self) -> State<'_> {
-        State {
-            topic: self.topic,
-            partition: self.partition,
-            offset: self.offset(),
-            is_behind: self.is_behind(),
-            has_command: self.has_command(),
-            route: &mut self.saved.route,
-            goes_first: &mut self.saved.goes_first,
-            is_asleep: &mut self.is_asleep,
-            cause: &mut self.cause,
-        }
+    fn is_behind(&self) -> bool {
+        Inbox::is_behind(self)
+    }
+
+    fn has_command(&self) -> bool {
+        Inbox::has_command(self)
+    }
+
+    fn attempts(&mut self) -> &mut Attempts {
+        &mut self.attempts
+    }
+
+    fn has_turn(&self) -> bool {
+        self.saved.has_turn
+    }
+
+    fn set_turn(&mut self, has_turn: bool) {
+        self.saved.has_turn = has_turn;
+    }
+
+    fn route(&self) -> &Route {
+        &self.saved.route
+    }
+
+    fn skip_address(&mut self, config: &Config<'_>) {
+        self.saved.route.skip(config);
+    }
+
+    fn end_wake(&mut self) {
+        self.is_asleep = true;
+    }
+
+    fn partition(&self) -> (&str, u32) {
+        (self.topic, self.partition)
     }
 
     fn save(&mut self, tail: &mut Tail) -> bool {
@@ -80,20 +111,21 @@ impl Reader for Inbox<'_> {
 
     fn next_step(&self, connection: &Connection) -> Step {
         // With the topic id and the leader epoch, a Fetch fails if the topic, the cluster or the leader has changed.
-        let is_usual = self.saved.route.versions != [0; 5]
+        let is_usual = self.saved.route.versions().is_some()
             && self.fetch_version(connection) == FETCH_BY_ID
             && self.offset() >= 0;
         match connection.command_knowledge {
             Knowledge::Nothing if !is_usual => Step::Metadata,
             Knowledge::Gap => Step::LogStart,
+            _ if self.seeks_end() => Step::HighWatermark,
             _ if self.offset() < 0 => Step::LogStart,
             _ => Step::Commands,
         }
     }
 
     fn fetch_version(&self, connection: &Connection) -> u8 {
-        match connection.versions.of(Api::Fetch) {
-            FETCH_BY_ID if self.topic_id() == [0; 16] => FETCH_BY_ID - 1,
+        match connection.version(Api::Fetch) {
+            FETCH_BY_ID if !self.topic_id().is_known() => FETCH_BY_ID - 1,
             version => version,
         }
     }
@@ -108,7 +140,7 @@ impl Reader for Inbox<'_> {
             fetch_offset: self.offset(),
             partition_max_bytes: max_bytes
         })];
-        let topic_id = Uuid(self.topic_id());
+        let topic_id = Uuid(self.topic_id().bytes);
         let topics = [compose!(FetchTopic { topic: self.topic, topic_id, partitions })];
         let request = compose!(FetchRequest {
             max_wait_ms: REPLICATION_WAIT_MS,
@@ -132,9 +164,6 @@ impl Reader for Inbox<'_> {
                 if response.partition == Some(response.subject as u32) =>
             {
                 self.saved.leader_epoch = epoch
-            }
-            (Step::Commands, I32(FetchResponse::throttle_time_ms, millis)) => {
-                response.throttle_ms = millis
             }
             (Step::Commands, I16(PartitionData::error_code, code)) => response.error = code,
             (
@@ -168,10 +197,10 @@ impl Reader for Inbox<'_> {
             (Step::Commands, ErrorCode::None) => self
                 .end_fetch()
                 .or_else(|cause| if throttle_ms > 0 { Ok(()) } else { Err(cause) })?,
-            (Step::Commands, ErrorCode::UnknownServerError) if throttle_ms > 0 => {}
+            (Step::Commands, _) if connection.response.is_withheld() => {}
             // This broker can probably tell what has changed.
             (Step::Commands, _) if connection.command_knowledge == Knowledge::Nothing => {
-                self.saved.route.versions = [0; 5]
+                self.saved.route.set_versions(None)
             }
             (Step::Commands, ErrorCode::OffsetOutOfRange) => {
                 connection.command_knowledge = Knowledge::Gap
@@ -179,14 +208,14 @@ impl Reader for Inbox<'_> {
             (Step::Metadata, ErrorCode::None) => {
                 self.set_log(&connection.response.log()?);
                 // Until this connection has confirmed the leader, the epoch may be another broker's.
-                self.saved.route.versions = [0; 5];
+                self.saved.route.set_versions(None);
                 let knowledge = connection.follow_leader(&mut self.saved.route, config, host)?;
                 connection.command_knowledge = knowledge.unwrap_or(Knowledge::Nothing);
                 return Ok(knowledge.is_some());
             }
             (_, ErrorCode::None) if number < 0 => return Err(Cause::Malformed),
             (_, ErrorCode::None) => {
-                self.set_log_start(number);
+                self.set_start(number);
                 connection.command_knowledge = Knowledge::Leader;
             }
             (_, code) => return Err(Cause::Broker(code)),

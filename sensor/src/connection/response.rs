@@ -2,9 +2,10 @@
 
 use super::request::{API_VERSIONS, AUTHENTICATE, Api, HANDSHAKE, Versions};
 use super::{Connection, Input, Reader, Step};
-use crate::outbox::{Log, Outbox, Search};
+use crate::outbox::{Log, Outbox, RecordSet, Search};
+use crate::party::MISSING_TOPIC;
 use crate::status::Cause;
-use crate::store::fingerprint;
+use crate::store::{TopicId, fingerprint};
 use embedded_storage::nor_flash::NorFlash;
 use kafka_codec::api::api_versions::{ApiVersion, ApiVersionsResponse};
 use kafka_codec::api::fetch::{FetchResponse, PartitionData};
@@ -13,7 +14,9 @@ use kafka_codec::api::list_offsets::{ListOffsetsPartitionResponse, ListOffsetsRe
 use kafka_codec::api::metadata::{
     MetadataResponse, MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
 };
-use kafka_codec::api::produce::{PartitionProduceResponse, ProduceResponse};
+use kafka_codec::api::produce::{
+    BatchIndexAndErrorMessage, PartitionProduceResponse, ProduceResponse,
+};
 use kafka_codec::api::sasl_authenticate::SaslAuthenticateResponse;
 use kafka_codec::api::sasl_handshake::SaslHandshakeResponse;
 use kafka_codec::frame::FrameDecoder;
@@ -23,6 +26,8 @@ use kafka_codec::{ApiKey, Decoder, ErrorCode, EventKind, Message};
 
 /// The size above which a frame is taken for another protocol. An alert of TLS or a reply of HTTP is far above it.
 const MAX_FRAME_LEN: u32 = 100 << 20;
+/// The error until a response names one. A response without the partition is no acknowledgement.
+const NO_PARTITION: i16 = ErrorCode::UnknownServerError.code();
 
 /// The position in a response.
 pub(super) struct Framing {
@@ -45,48 +50,55 @@ pub(crate) struct Response {
     min_version: i16,
 
     pub(super) error: i16,
-    pub(super) throttle_ms: i32,
+    pub(super) throttle_ms: u32,
     pub(super) versions: Versions,
     /// An offset or a producer id.
     pub(super) number: i64,
     pub(super) epoch: i16,
     pub(super) cluster: u32,
-    pub(super) topic_id: [u8; 16],
+    pub(super) topic_id: TopicId,
     /// The device's partition, and its leader if the topic has it.
     pub(super) partition: Option<u32>,
     pub(super) leader: Option<i32>,
     pub(super) port: u16,
     /// The length of the host name or the challenge in the buffer.
     pub(super) text_len: usize,
+    /// The records of the batch that the broker has named as invalid.
+    pub(super) at_fault: RecordSet,
     search: Search,
 }
 
 impl Response {
-    #[inline(never)]
+    #[inline(never)] // A new connection and each next response share it.
     pub(super) fn new() -> Self {
         Self {
             search: Search::new(),
             subject: -1,
             min_version: 0,
-            // A response without the partition is no acknowledgement.
-            error: const { ErrorCode::UnknownServerError.code() },
+            error: NO_PARTITION,
             throttle_ms: 0,
             versions: Versions::UNSUPPORTED,
             number: -1,
             epoch: 0,
             cluster: 0,
-            topic_id: [0; 16],
+            topic_id: TopicId::default(),
             partition: None,
             leader: None,
             port: 0,
             text_len: 0,
+            at_fault: RecordSet::default(),
         }
+    }
+
+    /// Returns `true` if a quota has made the broker leave the partition out of a Fetch response.
+    pub(super) const fn is_withheld(&self) -> bool {
+        self.throttle_ms > 0 && self.error == NO_PARTITION
     }
 
     /// Returns the log that a Metadata response names.
     pub(super) fn log(&self) -> Result<Log, Cause> {
         let partition = self.partition.filter(|_| self.leader.is_some());
-        let partition = partition.ok_or(Cause::Broker(ErrorCode::UnknownTopicOrPartition))?;
+        let partition = partition.ok_or(MISSING_TOPIC)?;
         Ok(Log { cluster: self.cluster, topic_id: self.topic_id, partition })
     }
 }
@@ -123,8 +135,8 @@ impl Connection {
                 framing.body.insert(Decoder::new(schema, version, len).map_err(malformed)?)
             }
         };
-        let old_leader = match &mut reader {
-            Some(reader) => reader.state().route.node_id,
+        let old_leader = match &reader {
+            Some(reader) => reader.route().node_id,
             None => outbox.store.route().node_id,
         };
         while let Some(event) = decoder.next(input).map_err(malformed)? {
@@ -170,7 +182,7 @@ impl Connection {
                     response.cluster = fingerprint(response.cluster, chunk.bytes);
                 }
                 (Step::Metadata, Uuid(MetadataResponseTopic::topic_id, id)) => {
-                    response.topic_id = id.0
+                    response.topic_id.bytes = id.0
                 }
                 (Step::Metadata, Array(field, count))
                     if field == MetadataResponseTopic::partitions =>
@@ -193,6 +205,10 @@ impl Connection {
                     if !is_within_limit && !chunk.is_last() {
                         return Ok(Some(Input::Leave));
                     }
+                }
+
+                (Step::Produce, I32(BatchIndexAndErrorMessage::batch_index, index)) => {
+                    response.at_fault.insert(index as u32)
                 }
 
                 (Step::ProducerId, I16(InitProducerIdResponse::producer_epoch, epoch)) => {
@@ -227,9 +243,9 @@ impl Connection {
                     Step::HighWatermark | Step::LogEnd | Step::LogStart,
                     I32(ListOffsetsResponse::throttle_time_ms, millis),
                 )
-                | (Step::Fetch, I32(FetchResponse::throttle_time_ms, millis))
+                | (Step::Fetch | Step::Commands, I32(FetchResponse::throttle_time_ms, millis))
                 | (Step::Produce, I32(ProduceResponse::throttle_time_ms, millis)) => {
-                    response.throttle_ms = millis
+                    response.throttle_ms = millis.max(0) as u32
                 }
                 _ => {}
             }
@@ -246,7 +262,7 @@ impl Connection {
         outbox: &Outbox<'_, F>,
         reader: Option<&dyn Reader>,
     ) -> (&'static MessageSchema, i16) {
-        let version = |api| self.versions.of(api).into();
+        let version = |api| self.version(api).into();
         match step {
             Step::Versions => (&ApiVersionsResponse::SCHEMA, API_VERSIONS.version()),
             Step::Handshake => (&SaslHandshakeResponse::SCHEMA, HANDSHAKE.version()),

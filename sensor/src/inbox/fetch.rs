@@ -73,6 +73,10 @@ impl Fetch {
 impl Inbox<'_> {
     /// Prepares for a response, and returns the number of bytes to ask for.
     pub(crate) fn begin_fetch(&mut self) -> u32 {
+        debug_assert!(
+            self.queue.is_empty(),
+            "the program takes all commands before the next request"
+        );
         self.fetch = Fetch::new();
         self.queue.clear();
         // A short command takes several times as much room in a batch of its own as in the buffer.
@@ -185,7 +189,8 @@ impl Inbox<'_> {
         self.queue.release();
         if self.fetch.batch_end > self.next.offset {
             (self.next.offset, self.suspect) = (self.fetch.batch_end, None);
-            (self.fetch.has_advanced, self.cause) = (true, Cause::Pending);
+            self.fetch.has_advanced = true;
+            self.attempts.succeed();
         }
         if self.fetch.is_full {
             self.fetch.progress = Progress::Stopped;

@@ -50,7 +50,7 @@ impl<'a> Queue<'a> {
     }
 
     /// Completes the next command. Returns `false` if it has to wait until the buffer is empty.
-    #[inline(never)]
+    #[inline(never)] // Its two callers share it.
     pub(super) fn push(&mut self, offset: i64, mut skip: Option<Skip>) -> bool {
         let (mut key_len, mut value_len) = (self.key_len, self.value_len);
         self.begin();

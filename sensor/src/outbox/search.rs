@@ -12,6 +12,10 @@ use kafka_codec::record::{BATCH_HEADER_LEN, BatchCrc, BatchHeader, BatchScanner}
 const FETCH_BYTES: u32 = 16 * 1024;
 /// The bytes with which a response counts besides its records, so that the limit also ends a search that makes no progress.
 const RESPONSE_BYTES: u32 = 64;
+/// The number of throttled responses in a row that end a search. A quota never lets through a response that is too large for it.
+const MAX_THROTTLES: u8 = 4;
+/// The least pause after each of them. Together, they outlast the 11 seconds over which Kafka measures a quota.
+const MIN_THROTTLE_MS: u32 = 4_000;
 
 /// The search in one Fetch response.
 pub(crate) struct Search {
@@ -47,8 +51,8 @@ impl<F: NorFlash> Outbox<'_, F> {
         while let Some(body) = search.batches.next(&mut input) {
             let header = BatchHeader::read(search.batches.header());
             let saved = self.store.progress();
-            is_own = (header.producer_id, header.producer_epoch, header.base_sequence)
-                == (saved.producer_id - 1, saved.epoch, saved.sequence);
+            is_own = (Some(header.producer_id), header.producer_epoch, header.base_sequence)
+                == (saved.producer_id(), saved.epoch, saved.sequence);
             if body.is_first {
                 search.crc = BatchCrc::new(search.batches.header());
             }
@@ -70,7 +74,10 @@ impl<F: NorFlash> Outbox<'_, F> {
             return self.acknowledge(header.base_offset);
         }
         let progress = self.store.progress_mut();
-        progress.has_gap |= u8::from(header.base_offset > progress.offset);
+        if header.base_offset > progress.offset {
+            progress.note_gap();
+        }
+        progress.set_throttles(0);
         progress.offset = progress.offset.max(header.last_offset().saturating_add(1));
     }
 
@@ -85,7 +92,7 @@ impl<F: NorFlash> Outbox<'_, F> {
         match code {
             ErrorCode::None if self.batch != Batch::InDoubt => {}
             ErrorCode::None if progress.offset < log_end => self.spend(RESPONSE_BYTES),
-            ErrorCode::None if progress.has_gap != 0 => self.end_search(Doubt::LogGap),
+            ErrorCode::None if progress.has_gap() => self.end_search(Doubt::LogGap),
             ErrorCode::None if !is_exact => self.end_search(Doubt::OldBroker),
             ErrorCode::None => self.batch = Batch::Absent,
             ErrorCode::TopicAuthorizationFailed => self.end_search(Doubt::Unreadable),
@@ -95,10 +102,30 @@ impl<F: NorFlash> Outbox<'_, F> {
         Ok(())
     }
 
+    /// Takes the throttle time of a Fetch response. Returns the pause before the next request, or `None` if it has given up
+    /// the search.
+    pub(crate) fn handle_throttle(&mut self, millis: u32) -> Option<u32> {
+        if !self.is_doubt_uncounted() {
+            return Some(millis);
+        }
+        let progress = self.store.progress_mut();
+        progress.set_throttles(progress.throttles() + 1);
+        if progress.throttles() < MAX_THROTTLES {
+            return Some(millis.max(MIN_THROTTLE_MS));
+        }
+        self.end_search(Doubt::SearchLimit);
+        None
+    }
+
+    pub(crate) fn is_search_throttled(&self) -> bool {
+        self.is_doubt_uncounted() && self.store.progress().throttles() > 0
+    }
+
     /// Continues the search at `offset`, since the log no longer has the place where it was.
     pub(crate) fn skip_gap(&mut self, offset: i64) {
         let progress = self.store.progress_mut();
-        (progress.offset, progress.has_gap) = (offset, 1);
+        progress.offset = offset;
+        progress.note_gap();
     }
 
     /// Gives up the search. The batch is counted, and then resent as it is, since the broker may still drop the copy.

@@ -1,7 +1,10 @@
 //! The state that a sensor saves besides its records. `docs/spec/sensor-format.md` lists the same fields in the same order.
 
+use crate::status::Doubt;
+use core::num::NonZeroU32;
 use core::slice::IterMut;
 use heapless::String;
+use kafka_codec::ErrorCode;
 
 /// The longest name in the DNS.
 pub(crate) const MAX_HOST_LEN: usize = 253;
@@ -23,11 +26,11 @@ pub(super) trait Saved {
     fn transfer(&mut self, transfer: &mut Transfer<'_>);
 }
 
-/// Defines structs whose fields are saved in the order of their declaration.
-macro_rules! saved { ($($(#[$meta:meta])* struct $name:ident { $($(#[$doc:meta])* $field:ident: $type:ty,)* })*) => { $(
+/// Defines structs whose fields are saved in the order of their declaration. Private fields have an encoding, and accessors.
+macro_rules! saved { ($($(#[$meta:meta])* struct $name:ident { $($(#[$doc:meta])* $vis:vis $field:ident: $type:ty,)* })*) => { $(
     $(#[$meta])*
     #[derive(Default)]
-    pub(crate) struct $name { $($(#[$doc])* pub(crate) $field: $type,)* }
+    pub(crate) struct $name { $($(#[$doc])* $vis $field: $type,)* }
 
     impl Saved for $name {
         fn transfer(&mut self, transfer: &mut Transfer<'_>) {
@@ -40,37 +43,36 @@ saved! {
     /// The progress of the delivery, which the outbox owns.
     struct Progress {
         /// Fingerprints of the device id, of the topic with the key and the given partition, and of the cluster id.
-        device: u32,
-        target: u32,
-        cluster: u32,
-        /// All zeros if the broker has no topic ids.
-        topic_id: [u8; 16],
+        pub(crate) device: u32,
+        pub(crate) target: u32,
+        pub(crate) cluster: u32,
+        pub(crate) topic_id: TopicId,
         /// The partition plus 1, or 0 until it is chosen.
         partition: u32,
         /// The producer id plus 1, or 0 for none.
         producer_id: i64,
-        epoch: i16,
+        pub(crate) epoch: i16,
         /// The sequence number of the oldest waiting record.
-        sequence: i32,
+        pub(crate) sequence: i32,
         /// The number of the oldest waiting record. Records are numbered from 0 as they are stored.
-        first: u32,
+        pub(crate) first: u32,
         /// The number after the last record that has a sequence number. Above `first`, there is a batch.
-        batch_end: u32,
+        pub(crate) batch_end: u32,
         /// The oldest time, in ticks, by which a broker may expire the producer if it has the batch. 0 if that is unknown.
         batch_time: u32,
         /// An offset before which the log does not have the batch, or the next one.
-        offset: i64,
+        pub(crate) offset: i64,
         /// The number of bytes that the search for the batch has downloaded.
-        searched: u32,
-        /// 1 if the search has passed records that were removed from the log.
-        has_gap: u8,
+        pub(crate) searched: u32,
+        /// [`GAP`], plus [`THROTTLE`] for each throttled response in a row.
+        obstacles: u8,
         /// The records before this number are not counted as uncertain again.
-        uncertain_end: u32,
-        delivered: u32,
-        refused: u32,
-        dropped: u32,
-        lost: u32,
-        uncertain: u32,
+        pub(crate) uncertain_end: u32,
+        pub(crate) delivered: u32,
+        pub(crate) refused: u32,
+        pub(crate) dropped: u32,
+        pub(crate) lost: u32,
+        pub(crate) uncertain: u32,
         /// The error code of the newest refused record, and the number of the newest doubt, or 0.
         refusal: i16,
         doubt: u8,
@@ -79,39 +81,138 @@ saved! {
     /// The way to the leader. It saves round trips, and no guarantee depends on it.
     struct Route {
         /// A fingerprint of the bootstrap list.
-        bootstrap: u32,
+        pub(crate) bootstrap: u32,
         /// The entry of the bootstrap list that is tried next.
-        turn: u8,
-        /// 1 if the leader is tried before that entry.
-        tries_leader: u8,
+        pub(crate) turn: u8,
+        /// `true` if the leader is tried before that entry.
+        pub(crate) tries_leader: bool,
         /// The versions in which the leader gets each `Api`. All zeros if they have to be negotiated.
         versions: [u8; 5],
-        node_id: i32,
-        port: u16,
-        host: String<MAX_HOST_LEN>,
+        pub(crate) node_id: i32,
+        pub(crate) port: u16,
+        pub(crate) host: String<MAX_HOST_LEN>,
+    }
+
+    /// The id of a topic, which is unknown if the broker has none.
+    #[derive(Clone, Copy, PartialEq)]
+    struct TopicId {
+        /// All zeros if it is unknown, as in Kafka's messages.
+        pub(crate) bytes: [u8; 16],
     }
 
     /// An offset in the log of the commands.
     #[derive(Clone, Copy)]
     struct Place {
         /// A fingerprint of the topic and the partition.
-        target: u32,
+        pub(crate) target: u32,
         /// A fingerprint of the cluster id.
-        cluster: u32,
-        topic_id: [u8; 16],
+        pub(crate) cluster: u32,
+        pub(crate) topic_id: TopicId,
         /// The offset of the next command, or -1 for the oldest.
-        offset: i64,
+        pub(crate) offset: i64,
     }
 
     /// The state of the commands, which the inbox owns.
     struct Subscription {
         /// The target that the route leads to.
-        target: u32,
-        confirmed: Place,
-        /// 1 if it is their turn for the next connection, and not that of the readings.
-        goes_first: u8,
-        leader_epoch: i32,
-        route: Route,
+        pub(crate) target: u32,
+        pub(crate) confirmed: Place,
+        /// `true` if it is their turn for the next connection, and not that of the readings.
+        pub(crate) has_turn: bool,
+        pub(crate) leader_epoch: i32,
+        pub(crate) route: Route,
+    }
+}
+
+/// The search has passed records that were removed from the log.
+const GAP: u8 = 1;
+const THROTTLE: u8 = 2;
+
+impl Progress {
+    pub(crate) const fn partition(&self) -> Option<u32> {
+        self.partition.checked_sub(1)
+    }
+
+    pub(crate) fn set_partition(&mut self, index: Option<u32>) {
+        self.partition = index.map_or(0, |index| index.wrapping_add(1));
+    }
+
+    pub(crate) fn producer_id(&self) -> Option<i64> {
+        (self.producer_id > 0).then(|| self.producer_id - 1)
+    }
+
+    pub(crate) fn set_producer_id(&mut self, id: Option<i64>) {
+        self.producer_id = id.map_or(0, |id| id.saturating_add(1));
+    }
+
+    pub(crate) const fn batch_time(&self) -> Option<NonZeroU32> {
+        NonZeroU32::new(self.batch_time)
+    }
+
+    pub(crate) fn set_batch_time(&mut self, ticks: Option<NonZeroU32>) {
+        self.batch_time = ticks.map_or(0, NonZeroU32::get);
+    }
+
+    /// Forgets what the search for the last batch has spent and met.
+    pub(crate) const fn reset_search(&mut self) {
+        (self.searched, self.obstacles) = (0, 0);
+    }
+
+    /// Returns `true` if the search has passed records that were removed from the log.
+    pub(crate) const fn has_gap(&self) -> bool {
+        self.obstacles & GAP != 0
+    }
+
+    pub(crate) const fn note_gap(&mut self) {
+        self.obstacles |= GAP;
+    }
+
+    /// Returns the number of throttled responses since the search last got further.
+    pub(crate) const fn throttles(&self) -> u8 {
+        self.obstacles / THROTTLE
+    }
+
+    pub(crate) const fn set_throttles(&mut self, count: u8) {
+        self.obstacles = self.obstacles & GAP | count.wrapping_mul(THROTTLE);
+    }
+
+    pub(crate) fn refusal(&self) -> Option<ErrorCode> {
+        (self.refusal != 0).then(|| ErrorCode::from_code(self.refusal))
+    }
+
+    /// Takes the number of an error code, since converting an [`ErrorCode`] would link a table.
+    pub(crate) const fn set_refusal(&mut self, code: i16) {
+        self.refusal = code;
+    }
+
+    pub(crate) fn doubt(&self) -> Option<Doubt> {
+        Doubt::from_number(self.doubt)
+    }
+
+    pub(crate) const fn set_doubt(&mut self, doubt: Doubt) {
+        self.doubt = doubt as u8;
+    }
+}
+
+impl Route {
+    /// Returns the versions in which the leader gets each `Api`, unless they have to be negotiated.
+    pub(crate) fn versions(&self) -> Option<[u8; 5]> {
+        Some(self.versions).filter(|versions| *versions != [0; 5])
+    }
+
+    pub(crate) fn set_versions(&mut self, versions: Option<[u8; 5]>) {
+        self.versions = versions.unwrap_or_default();
+    }
+}
+
+impl TopicId {
+    pub(crate) fn is_known(&self) -> bool {
+        *self != Self::default()
+    }
+
+    /// Returns `true` unless the two ids show that they belong to different topics.
+    pub(crate) fn may_be(&self, other: &Self) -> bool {
+        self == other || !self.is_known() || !other.is_known()
     }
 }
 
@@ -145,7 +246,7 @@ impl Tail {
 
 macro_rules! integers { ($($type:ty)*) => { $(
     impl Saved for $type {
-        #[inline(never)]
+        #[inline(never)] // Each field then takes only a call.
         fn transfer(&mut self, transfer: &mut Transfer<'_>) {
             let mut bytes = self.to_le_bytes();
             bytes.transfer(transfer);
@@ -155,8 +256,16 @@ macro_rules! integers { ($($type:ty)*) => { $(
 )* } }
 integers!(u8 u16 i16 u32 i32 i64);
 
+impl Saved for bool {
+    fn transfer(&mut self, transfer: &mut Transfer<'_>) {
+        let mut byte = u8::from(*self);
+        byte.transfer(transfer);
+        *self = byte != 0;
+    }
+}
+
 impl Saved for [u8] {
-    #[inline(never)]
+    #[inline(never)] // Each type then takes only a call.
     fn transfer(&mut self, transfer: &mut Transfer<'_>) {
         for (field, byte) in self.iter_mut().zip(&mut transfer.bytes) {
             if transfer.loads { *field = *byte } else { *byte = *field }

@@ -8,23 +8,6 @@ use kafka_sensor::{Cause, Commands, Config};
 use kafka_sim::{Cluster, Effect, Fault, Release, Service, Settings};
 use std::time::Duration;
 
-/// Returns a cluster with both topics, and the partition of the commands whose leader is that of the readings, or is not.
-fn cluster_for(settings: Settings, shares_leader: bool) -> (Cluster, u32) {
-    let cluster = cluster_with(settings);
-    cluster.create_topic(COMMANDS, 3);
-    let fits =
-        |index| (cluster.leader(COMMANDS, index) == cluster.leader(TOPIC, 0)) == shares_leader;
-    let partition = (0..3).find(|index| fits(*index)).unwrap();
-    (cluster, partition as u32)
-}
-
-fn post(cluster: &Cluster, partition: u32, values: &[&str]) {
-    for value in values {
-        cluster.append(COMMANDS, partition as i32, None, value.as_bytes());
-    }
-    cluster.advance(Duration::from_secs(1));
-}
-
 /// Boots, stores a reading, and confirms each command.
 fn obey(flash: &Chip, cluster: &Cluster, partition: u32) -> Vec<String> {
     let mut sensor = boot(&CONFIG, flash);

@@ -3,12 +3,13 @@
 use std::fs;
 use std::path::Path;
 
-const LAYERS: [&str; 12] = [
+const LAYERS: [&str; 13] = [
     "time",
     "status",
     "command",
     "config",
     "store",
+    "party",
     "outbox",
     "inbox",
     "route",

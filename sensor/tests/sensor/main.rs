@@ -9,6 +9,7 @@ mod rig;
 
 mod batches;
 mod changes;
+mod clocks;
 mod commands;
 mod cost;
 mod doubt;
@@ -17,4 +18,6 @@ mod flash_faults;
 mod format;
 mod layers;
 mod network;
+mod quotas;
 mod records;
+mod refusals;

@@ -1,4 +1,4 @@
-//! Sizes, timestamps, refusals and a full store.
+//! Sizes, refusals and a full store.
 
 use crate::flash::Blocking;
 use crate::rig::*;
@@ -41,51 +41,12 @@ fn a_full_store_says_so_and_drains() {
 }
 
 #[test]
-fn records_have_their_own_time_or_that_of_sending() {
-    let (cluster, flash) = (cluster(), chip());
-    let (mut sensor, measured) = (boot(&CONFIG, &flash), cluster.timestamp());
-    sensor.send(b"1").unwrap();
-    sensor.send_at(b"2", measured).unwrap();
-    sensor.send_at(b"3", -5).unwrap();
-    cluster.advance(DAY);
-    flush(&mut sensor, &cluster).unwrap();
-    let days = cluster
-        .records(TOPIC, 0, 0)
-        .into_iter()
-        .map(|record| (record.timestamp - measured) / 86_400_000);
-    assert!(days.eq([1, 0, 1]));
-}
-
-#[test]
-fn a_wrong_clock_costs_no_record() {
-    for years in [-50, 1] {
-        let (cluster, flash) = (cluster(), chip());
-        let (mut sensor, mut link) = (boot(&CONFIG, &flash), Link::new(&cluster));
-        link.skew = Some(years * 365 * 86_400_000);
-        sensor.send(b"1").unwrap();
-        sensor.flush(&mut link, MINUTE).unwrap();
-        assert_eq!(cluster.records(TOPIC, 0, 0)[0].timestamp, -1);
-    }
-}
-
-#[test]
 fn only_the_records_at_fault_are_refused() {
     let (cluster, flash) = (cluster(), chip());
     cluster.configure_topic(TOPIC, "max.message.bytes", "200");
     let status = wake(&CONFIG, &flash, &cluster, &["1", &"x".repeat(200), "3"]);
     assert_eq!((status.refused, status.refusal), (1, Some(ErrorCode::MessageTooLarge)));
-
-    let mut sensor = boot(&CONFIG, &flash);
-    for (value, hours) in [(b"4", 0), (b"5", 2), (b"6", 0)] {
-        sensor.send_at(value, cluster.timestamp() + hours * 3_600_000).unwrap();
-    }
-    flush(&mut sensor, &cluster).unwrap();
-    let status = boot(&CONFIG, &flash).status();
-    assert_eq!(
-        (status.refused, status.uncertain, status.refusal),
-        (2, 0, Some(ErrorCode::InvalidTimestamp))
-    );
-    assert_eq!(log(&cluster), ["1", "3", "4", "6"]);
+    assert_eq!((log(&cluster).concat(), status.uncertain), ("13".into(), 0));
     assert_eq!(cluster.complaints(), []);
 }
 

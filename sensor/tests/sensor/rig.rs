@@ -31,6 +31,23 @@ pub(crate) fn cluster_with(settings: Settings) -> Cluster {
     cluster
 }
 
+/// Returns a cluster with both topics, and the partition of the commands whose leader is that of the readings, or is not.
+pub(crate) fn cluster_for(settings: Settings, shares_leader: bool) -> (Cluster, u32) {
+    let cluster = cluster_with(settings);
+    cluster.create_topic(COMMANDS, 3);
+    let fits =
+        |index| (cluster.leader(COMMANDS, index) == cluster.leader(TOPIC, 0)) == shares_leader;
+    let partition = (0..3).find(|index| fits(*index)).unwrap();
+    (cluster, partition as u32)
+}
+
+pub(crate) fn post(cluster: &Cluster, partition: u32, values: &[&str]) {
+    for value in values {
+        cluster.append(COMMANDS, partition as i32, None, value.as_bytes());
+    }
+    cluster.advance(Duration::from_secs(1));
+}
+
 /// Restores the power, and opens the whole chip.
 pub(crate) fn boot<'a, const W: usize, const P: usize>(
     config: &'a Config<'a>,

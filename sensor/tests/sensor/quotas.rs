@@ -1,0 +1,97 @@
+//! Brokers that throttle.
+
+use crate::rig::*;
+use kafka_codec::ApiKey;
+use kafka_sensor::{Cause, Doubt};
+use kafka_sim::{Cluster, Effect};
+use std::time::Duration;
+
+/// Returns a device whose "2" is in doubt after about 70 bytes from each of `others` producers.
+fn in_doubt(others: usize, quota: u32) -> (Cluster, Chip) {
+    let (cluster, flash) = (cluster(), chip());
+    wake(&CONFIG, &flash, &cluster, &["1"]);
+    cluster.add_producers(TOPIC, 0, others);
+    let mut sensor = boot(&CONFIG, &flash);
+    sensor.send(b"2").unwrap();
+    leave_in_doubt(&mut sensor, &cluster, Effect::CutResponse(0));
+    cluster.set_fetch_quota(Some(quota));
+    (cluster, flash)
+}
+
+#[test]
+fn a_search_waits_for_its_quota_on_one_connection() {
+    for quota in [1_700, 2_000, 3_200] {
+        let (cluster, flash) = in_doubt(600, quota);
+        let (before, start) = (cluster.traffic().connections, cluster.now());
+        assert_eq!(wake(&CONFIG, &flash, &cluster, &["3"]).uncertain, 0);
+        assert!(cluster.now() - start > Duration::from_secs(10), "nothing was throttled");
+        assert!(cluster.traffic().connections - before <= 2);
+        assert_eq!(log(&cluster), ["1", "2", "3"]);
+    }
+}
+
+#[test]
+fn a_search_that_its_quota_never_lets_through_ends_within_a_few_wakes() {
+    for (quota, seconds, restarts) in
+        [(1_000, 60, true), (1_000, 2, true), (1, 5, true), (1, 5, false), (1, 60, false)]
+    {
+        let (cluster, flash) = in_doubt(600, quota);
+        let mut sensor = boot(&CONFIG, &flash);
+        sensor.send(b"3").unwrap();
+        let is_delivered = (0..4).any(|_| {
+            if restarts {
+                sensor = boot(&CONFIG, &flash);
+            }
+            let result = sensor.flush(&mut Link::new(&cluster), Duration::from_secs(seconds));
+            assert!(matches!(result, Ok(()) | Err(Cause::Throttled)), "{result:?}");
+            result.is_ok()
+        });
+        assert!(is_delivered, "{quota} B/s, {seconds} s");
+        assert_eq!(
+            (sensor.status().uncertain, sensor.status().doubt),
+            (1, Some(Doubt::SearchLimit))
+        );
+        assert_eq!((log(&cluster).concat(), cluster.requests(ApiKey::FETCH)), ("123".into(), 4));
+    }
+}
+
+#[test]
+fn the_next_flush_observes_a_throttle_of_produce() {
+    let (cluster, flash) = (cluster(), chip());
+    cluster.set_produce_quota(Some(1));
+    let mut sensor = boot(&CONFIG, &flash);
+    for expected in [Ok(()), Err(Cause::Throttled), Err(Cause::Throttled)] {
+        sensor.send(b"1").unwrap();
+        assert_eq!(sensor.flush(&mut Link::new(&cluster), Duration::from_secs(10)), expected);
+    }
+    assert_eq!(cluster.requests(ApiKey::PRODUCE), 1);
+}
+
+#[test]
+fn the_throttle_of_one_party_does_not_hold_back_the_other() {
+    for (throttles_commands, shares_leader) in
+        [(true, true), (true, false), (false, true), (false, false)]
+    {
+        let ((cluster, partition), flash) =
+            (cluster_for(Default::default(), shares_leader), chip());
+        let mut sensor = boot(&CONFIG, &flash);
+        (0..3).for_each(|_| sensor.send(&[b'x'; 290]).unwrap());
+        post(&cluster, partition, &["a"]);
+        match throttles_commands {
+            true => cluster.set_fetch_quota(Some(1)),
+            false => cluster.set_produce_quota(Some(1)),
+        }
+        for _ in 0..2 {
+            let (commands, result) =
+                receive(&mut sensor, &mut Link::new(&cluster), partition, 64, MINUTE / 6);
+            assert_eq!((result, sensor.status().uncertain), (Err(Cause::Throttled), 0));
+            if throttles_commands {
+                assert_eq!(sensor.status().waiting, 0);
+            } else {
+                assert_eq!(commands, ["a"]);
+                post(&cluster, partition, &["a"]);
+            }
+            (0..3).for_each(|_| sensor.send(&[b'x'; 290]).unwrap());
+        }
+    }
+}
