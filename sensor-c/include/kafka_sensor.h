@@ -528,8 +528,9 @@ int kafka_sensor_open(struct kafka_sensor **sensor,
                       const struct kafka_sensor_flash *flash);
 
 /**
- * Erases the region, whatever it holds, as for a factory reset or after KAFKA_SENSOR_ERROR_FOREIGN_DATA. A sensor that was open in
- * it has to be opened again. If the power fails meanwhile, call this function again: a part of the old store may still open.
+ * Erases the region, whatever it holds, as after KAFKA_SENSOR_ERROR_FOREIGN_DATA. A sensor that was open in it has to be opened
+ * again. If the power fails meanwhile, call this function again: a part of the old store may still open. The offset of the commands
+ * is erased too, so use kafka_sensor_reset() to obey a command.
  *
  * Returns KAFKA_SENSOR_ERROR_FLASH_GEOMETRY or _FLASH if it fails.
  *
@@ -570,8 +571,9 @@ int kafka_sensor_send(struct kafka_sensor *sensor,
                       size_t size);
 
 /**
- * Stores a record with the time of its measurement, in milliseconds since 1970. Zero or a negative time counts as none. Brokers
- * delete a record once its timestamp is older than the topic's retention. Otherwise like kafka_sensor_send().
+ * Stores a record with the time of its measurement, in milliseconds since 1970. A time before 2020, or one that the broker refuses,
+ * becomes the time of delivery, or failing that none. Brokers delete a record once its timestamp is older than the topic's
+ * retention. Otherwise like kafka_sensor_send().
  *
  * Ownership: `value` is borrowed. It may be NULL if `size` is 0.
  */
@@ -581,13 +583,25 @@ int kafka_sensor_send_at(struct kafka_sensor *sensor,
                          int64_t unix_ms);
 
 /**
+ * Drops the waiting records and erases all records from flash, as for a factory reset. Unlike kafka_sensor_erase(), it keeps the
+ * offset of the commands, so the old ones do not come again. It also keeps the counts, in which the records are dropped.
+ *
+ * If the power fails meanwhile, or this returns KAFKA_SENSOR_ERROR_FLASH, either all records still wait or none does. Call it again
+ * to finish erasing.
+ *
+ * Ownership: Nothing changes hands.
+ */
+int kafka_sensor_reset(struct kafka_sensor *sensor);
+
+/**
  * Connects, delivers the waiting records, and closes the connection. The power may go afterwards, also after an error.
  *
  * KAFKA_SENSOR_OK means that no record waits. The status shows whether some were refused or lost. An error is the reason why records
- * still wait after `timeout_ms`. They stay in flash for the next call.
+ * still wait after `timeout_ms`. They stay in flash for the next call. A refusal that needs a person, such as a wrong password or a
+ * missing permission, ends the call at once. A missing topic ends it after 6 seconds, since the broker may be creating it.
  *
  * Choose a timeout of ten round trips or more. Retries back off within a call, from 128 ms to at most 41 s, but each call tries at
- * once. So pause between calls that fail.
+ * once, unless a broker has asked for a pause. So pause between calls that fail.
  *
  * Ownership: `modem` is borrowed.
  */
@@ -599,7 +613,8 @@ int kafka_sensor_flush(struct kafka_sensor *sensor,
  * Chooses the partition from which kafka_sensor_receive() reads commands. Call it after each kafka_sensor_open(). It needs no network.
  *
  * Reading continues after the last confirmed command. A store has one offset: with a new store, or another topic or partition,
- * reading starts at the oldest command. The former offset is gone once the device has reached the new partition.
+ * reading starts at the oldest command, unless you call kafka_sensor_start_at_newest(). The former offset is gone once the device
+ * has reached the new partition.
  *
  * A second call ends the first subscription, also if it fails. The commands that were not confirmed then come again.
  *
@@ -620,13 +635,25 @@ int kafka_sensor_subscribe(struct kafka_sensor *sensor,
                            uint32_t max_batch_bytes);
 
 /**
+ * Lets a store without an offset for the subscribed partition start after the newest command, and not at the oldest. Call it
+ * directly after each kafka_sensor_subscribe().
+ *
+ * A new or erased device then gets only the commands that are sent after it has first reached the partition. A saved offset still
+ * counts, and a recreated topic or a truncated log is still read from its start.
+ *
+ * Ownership: Nothing changes hands.
+ */
+int kafka_sensor_start_at_newest(struct kafka_sensor *sensor);
+
+/**
  * Delivers the waiting records like kafka_sensor_flush(), and gets the next command. Each comes at least once, and in order.
  * A transaction comes once it is committed, and never if it is aborted. An open one holds back all later commands.
  *
  * - KAFKA_SENSOR_COMMAND: `*command` is a command.
  * - KAFKA_SENSOR_SKIPPED: Commands cannot be read, and `command->skip` has the reason. Confirm this like a command.
  * - KAFKA_SENSOR_OK: No record waits, and the partition is read to its end.
- * - An error: the reason why records still wait after `timeout_ms`, or else why the commands are not read to their end.
+ * - An error: the reason why records still wait after `timeout_ms`, or else why the commands are not read to their end. A
+ *   refusal that needs a person ends the call early, once the records or commands that it does not affect are through.
  *
  * Call it until the result is not positive. That ends the wake: the connection is closed, and the power may go. In the next wake,
  * the commands that were not confirmed come again. An error about the arguments, or _NOT_SUBSCRIBED, ends nothing.

@@ -48,7 +48,8 @@ pub struct Command {
 /// Chooses the partition from which kafka_sensor_receive() reads commands. Call it after each kafka_sensor_open(). It needs no network.
 ///
 /// Reading continues after the last confirmed command. A store has one offset: with a new store, or another topic or partition,
-/// reading starts at the oldest command. The former offset is gone once the device has reached the new partition.
+/// reading starts at the oldest command, unless you call kafka_sensor_start_at_newest(). The former offset is gone once the device
+/// has reached the new partition.
 ///
 /// A second call ends the first subscription, also if it fails. The commands that were not confirmed then come again.
 ///
@@ -89,13 +90,31 @@ pub unsafe extern "C" fn kafka_sensor_subscribe(
     })
 }
 
+/// Lets a store without an offset for the subscribed partition start after the newest command, and not at the oldest. Call it
+/// directly after each kafka_sensor_subscribe().
+///
+/// A new or erased device then gets only the commands that are sent after it has first reached the partition. A saved offset still
+/// counts, and a recreated topic or a truncated log is still read from its start.
+///
+/// Ownership: Nothing changes hands.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_sensor_start_at_newest(sensor: *mut Handle) -> c_int {
+    respond(|| {
+        // SAFETY: The caller passes a sensor.
+        let mut state = unsafe { enter(sensor)? };
+        state.commands.as_mut().ok_or(KAFKA_SENSOR_ERROR_NOT_SUBSCRIBED)?.start_at_newest();
+        Ok(KAFKA_SENSOR_OK)
+    })
+}
+
 /// Delivers the waiting records like kafka_sensor_flush(), and gets the next command. Each comes at least once, and in order.
 /// A transaction comes once it is committed, and never if it is aborted. An open one holds back all later commands.
 ///
 /// - KAFKA_SENSOR_COMMAND: `*command` is a command.
 /// - KAFKA_SENSOR_SKIPPED: Commands cannot be read, and `command->skip` has the reason. Confirm this like a command.
 /// - KAFKA_SENSOR_OK: No record waits, and the partition is read to its end.
-/// - An error: the reason why records still wait after `timeout_ms`, or else why the commands are not read to their end.
+/// - An error: the reason why records still wait after `timeout_ms`, or else why the commands are not read to their end. A
+///   refusal that needs a person ends the call early, once the records or commands that it does not affect are through.
 ///
 /// Call it until the result is not positive. That ends the wake: the connection is closed, and the power may go. In the next wake,
 /// the commands that were not confirmed come again. An error about the arguments, or _NOT_SUBSCRIBED, ends nothing.

@@ -52,8 +52,9 @@ pub struct Flash {
     pub erase: Option<unsafe extern "C" fn(context: *mut c_void, offset: u32, size: u32) -> c_int>,
 }
 
-/// Erases the region, whatever it holds, as for a factory reset or after KAFKA_SENSOR_ERROR_FOREIGN_DATA. A sensor that was open in
-/// it has to be opened again. If the power fails meanwhile, call this function again: a part of the old store may still open.
+/// Erases the region, whatever it holds, as after KAFKA_SENSOR_ERROR_FOREIGN_DATA. A sensor that was open in it has to be opened
+/// again. If the power fails meanwhile, call this function again: a part of the old store may still open. The offset of the commands
+/// is erased too, so use kafka_sensor_reset() to obey a command.
 ///
 /// Returns KAFKA_SENSOR_ERROR_FLASH_GEOMETRY or _FLASH if it fails.
 ///

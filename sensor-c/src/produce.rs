@@ -22,8 +22,9 @@ pub unsafe extern "C" fn kafka_sensor_send(
     unsafe { kafka_sensor_send_at(sensor, value, size, 0) }
 }
 
-/// Stores a record with the time of its measurement, in milliseconds since 1970. Zero or a negative time counts as none. Brokers
-/// delete a record once its timestamp is older than the topic's retention. Otherwise like kafka_sensor_send().
+/// Stores a record with the time of its measurement, in milliseconds since 1970. A time before 2020, or one that the broker refuses,
+/// becomes the time of delivery, or failing that none. Brokers delete a record once its timestamp is older than the topic's
+/// retention. Otherwise like kafka_sensor_send().
 ///
 /// Ownership: `value` is borrowed. It may be NULL if `size` is 0.
 #[unsafe(no_mangle)]
@@ -40,13 +41,27 @@ pub unsafe extern "C" fn kafka_sensor_send_at(
     })
 }
 
+/// Drops the waiting records and erases all records from flash, as for a factory reset. Unlike kafka_sensor_erase(), it keeps the
+/// offset of the commands, so the old ones do not come again. It also keeps the counts, in which the records are dropped.
+///
+/// If the power fails meanwhile, or this returns KAFKA_SENSOR_ERROR_FLASH, either all records still wait or none does. Call it again
+/// to finish erasing.
+///
+/// Ownership: Nothing changes hands.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_sensor_reset(sensor: *mut Handle) -> c_int {
+    // SAFETY: The caller passes a sensor.
+    respond(|| done(unsafe { enter(sensor)? }.sensor.reset()))
+}
+
 /// Connects, delivers the waiting records, and closes the connection. The power may go afterwards, also after an error.
 ///
 /// KAFKA_SENSOR_OK means that no record waits. The status shows whether some were refused or lost. An error is the reason why records
-/// still wait after `timeout_ms`. They stay in flash for the next call.
+/// still wait after `timeout_ms`. They stay in flash for the next call. A refusal that needs a person, such as a wrong password or a
+/// missing permission, ends the call at once. A missing topic ends it after 6 seconds, since the broker may be creating it.
 ///
 /// Choose a timeout of ten round trips or more. Retries back off within a call, from 128 ms to at most 41 s, but each call tries at
-/// once. So pause between calls that fail.
+/// once, unless a broker has asked for a pause. So pause between calls that fail.
 ///
 /// Ownership: `modem` is borrowed.
 #[unsafe(no_mangle)]

@@ -143,6 +143,20 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
         self.outbox.push(if unix_millis < 0 { &[] } else { &timestamp }, value)
     }
 
+    /// Drops the waiting records and erases all records from flash, as for a factory reset.
+    ///
+    /// Unlike [`erase`](crate::erase), it keeps the offset of the commands, so the old ones do not come again. It also keeps
+    /// the counts, in which the records are [`dropped`](Status::dropped). Those that were sent without an acknowledgement are
+    /// uncertain too.
+    ///
+    /// If the power fails meanwhile, either all records still wait or none does. Call it again to finish erasing.
+    ///
+    /// # Errors
+    /// [`Cause::Flash`], which leaves the store as a power cut would.
+    pub fn reset(&mut self) -> Result<(), Cause> {
+        self.outbox.reset()
+    }
+
     /// Returns the counts of the records, and the reason why some wait.
     pub fn status(&self) -> Status {
         self.outbox.status(

@@ -16,7 +16,8 @@ pub struct Status {
     pub delivered: u32,
     /// The number of records that will never be accepted. `refusal` has the cause.
     pub refused: u32,
-    /// The number of records that had to make room in a full store, by [`Config::drop_oldest`](crate::Config::drop_oldest).
+    /// The number of records that had to make room in a full store, by [`Config::drop_oldest`](crate::Config::drop_oldest),
+    /// or that [`Sensor::reset`](crate::Sensor::reset) has dropped.
     pub dropped: u32,
     /// The number of records that were damaged in flash.
     pub lost: u32,
@@ -79,7 +80,8 @@ pub enum Cause {
 #[non_exhaustive]
 pub enum Doubt {
     // The store saves these numbers.
-    /// The search for a batch in doubt has reached [`Config::max_search_bytes`](crate::Config::max_search_bytes).
+    /// The search for a batch in doubt has reached [`Config::max_search_bytes`](crate::Config::max_search_bytes), or a
+    /// quota has let it download nothing four times in a row.
     SearchLimit = 1,
     /// The sensor may not read the topic, so it could not search for a batch in doubt.
     Unreadable = 2,

@@ -4,6 +4,7 @@ use super::producing::secured;
 use super::rig::*;
 use crate::code::*;
 use crate::commands::*;
+use crate::produce::kafka_sensor_reset;
 use crate::sasl::*;
 use kafka_codec::ErrorCode;
 
@@ -23,6 +24,24 @@ fn only_unconfirmed_commands_come_again_after_a_restart() {
     assert_eq!((rig.receive(), rig.send(b"reply"), rig.confirm()), (Ok("1 = 0".into()), OK, OK));
     assert_eq!((rig.receive(), rig.receive()), (Err(OK), Err(OK)));
     assert_eq!(rig.log(), ["1", "reply"]);
+}
+
+#[test]
+fn a_new_store_can_start_after_the_newest_command_and_a_reset_keeps_the_offset() {
+    let rig = Rig::new();
+    rig.cluster.append("commands", 0, None, b"old");
+    let sensor = rig.boot(&config());
+    let start_at_newest = || unsafe { kafka_sensor_start_at_newest(sensor) };
+    assert_eq!(start_at_newest(), KAFKA_SENSOR_ERROR_NOT_SUBSCRIBED);
+    assert_eq!((rig.subscribe(0, 0), start_at_newest(), rig.receive()), (OK, OK, Err(OK)));
+
+    rig.cluster.append("commands", 0, None, b"reset");
+    assert_eq!((rig.receive(), rig.send(b"1")), (Ok("1 =reset 0".into()), OK));
+    assert_eq!((unsafe { kafka_sensor_reset(sensor) }, rig.confirm()), (OK, OK));
+    assert_eq!(rig.receive(), Err(OK));
+    rig.boot(&config());
+    assert_eq!((rig.subscribe(0, 0), rig.receive()), (OK, Err(OK)));
+    assert_eq!((rig.status().dropped, rig.log().len()), (1, 0));
 }
 
 #[test]

@@ -21,3 +21,4 @@ mod network;
 mod quotas;
 mod records;
 mod refusals;
+mod reset;

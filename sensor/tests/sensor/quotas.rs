@@ -33,7 +33,7 @@ fn a_search_waits_for_its_quota_on_one_connection() {
 #[test]
 fn a_search_that_its_quota_never_lets_through_ends_within_a_few_wakes() {
     for (quota, seconds, restarts) in
-        [(1_000, 60, true), (1_000, 2, true), (1, 5, true), (1, 5, false), (1, 60, false)]
+        [(20, 60, true), (20, 2, true), (1, 5, true), (1, 5, false), (1, 60, false)]
     {
         let (cluster, flash) = in_doubt(600, quota);
         let mut sensor = boot(&CONFIG, &flash);

@@ -117,6 +117,7 @@ fn a_refusal_that_needs_a_person_ends_the_wake_early() {
             assert_eq!(run("secret"), (Option::None, [true, true]));
             change(&cluster);
             for _ in 0..4 {
+                cluster.advance(MINUTE);
                 let (before, start) = (cluster.traffic().connections, cluster.now());
                 assert_eq!(run(password), (Some(Cause::Broker(code)), expected));
                 let (count, took) = (cluster.traffic().connections - before, cluster.now() - start);
