@@ -198,12 +198,13 @@ impl Reader for Inbox<'_> {
                 .end_fetch()
                 .or_else(|cause| if throttle_ms > 0 { Ok(()) } else { Err(cause) })?,
             (Step::Commands, _) if connection.response.is_withheld() => {}
+            // Metadata would add nothing, since the broker has accepted the topic id and the leader epoch.
+            (Step::Commands, ErrorCode::OffsetOutOfRange) => {
+                connection.command_knowledge = Knowledge::Gap
+            }
             // This broker can probably tell what has changed.
             (Step::Commands, _) if connection.command_knowledge == Knowledge::Nothing => {
                 self.saved.route.set_versions(None)
-            }
-            (Step::Commands, ErrorCode::OffsetOutOfRange) => {
-                connection.command_knowledge = Knowledge::Gap
             }
             (Step::Metadata, ErrorCode::None) => {
                 self.set_log(&connection.response.log()?);

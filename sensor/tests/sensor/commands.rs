@@ -144,6 +144,23 @@ fn a_deleted_offset_is_reported_but_a_new_device_begins_at_the_oldest() {
 }
 
 #[test]
+fn an_offset_that_is_out_of_range_is_not_fetched_twice() {
+    let ((cluster, partition), flash) = (cluster_for(Settings::default(), false), chip());
+    obey(&flash, &cluster, partition);
+    post(&cluster, partition, &["a", "b"]);
+    cluster.delete_records(COMMANDS, partition as i32, 1);
+    // Each wake ends at the report, and the next one follows at once.
+    let before = cluster.requests(ApiKey::FETCH);
+    for _ in 0..3 {
+        let (mut sensor, buffer) = (boot(&CONFIG, &flash), &mut [0; 64]);
+        let mut commands = Commands::new(COMMANDS, partition, buffer).unwrap();
+        let command = commands.receive(&mut sensor, &mut Link::new(&cluster), MINUTE).unwrap();
+        assert_eq!(command.unwrap().value, Err(kafka_sensor::Skip::Deleted));
+    }
+    assert_eq!((cluster.requests(ApiKey::FETCH) - before, cluster.complaints()), (3, vec![]));
+}
+
+#[test]
 fn a_recreated_topic_is_reported_and_read_from_its_start() {
     for (release, new, report) in [
         (Release::V4_4, ["x", "y", "z"].as_slice(), "Recreated -1"),
