@@ -21,4 +21,5 @@ mod network;
 mod quotas;
 mod records;
 mod refusals;
+mod released;
 mod reset;
