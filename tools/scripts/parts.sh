@@ -289,10 +289,11 @@ part_sensor() {
     run_wide 0..2000 --sensor
 }
 
-# The sensor in 100,000 worlds, the cost of its wakes and of a month on real brokers, and 1,000 sensors with power cuts.
+# The sensor in 100,000 worlds, the cost of its wakes and of a month on real brokers, their faults, and 1,000 sensors with power cuts.
 part_sensor-all() {
     run_wide 0..100000 --sensor --jobs "$(nproc)"
     tools/simulation/fleet/run sensor-wakes
+    tools/simulation/fleet/run sensor-faults
     tools/simulation/fleet/run sensor-month
     tools/simulation/fleet/run sensors
 }

@@ -1,6 +1,7 @@
 //! Requests that do not go through the client under test.
 
 pub(crate) mod log;
+pub(crate) mod quota;
 pub(crate) mod topic;
 
 use crate::cluster::{Cluster, wait_for};

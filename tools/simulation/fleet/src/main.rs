@@ -29,7 +29,9 @@ usage: kafka-codec-fleet COMMAND, where DIR is the directory of a cluster from t
   sensor-commands DIR                           the cost of a wake of kafka-sensor with commands, on two brokers
   sensor-month DIR CERTIFICATES MQTT_PORT MQTT_TLS_PORT SEED
                                                 a month's traffic of kafka-sensor and of MQTT, with TLS and power cuts
-  sensor-denials DIR                            the status of kafka-sensor with a wrong password and without ACLs";
+  sensor-denials DIR                            the status of kafka-sensor with a wrong password and without ACLs
+  sensor-faults DIR                             kafka-sensor with wrong clocks, lasting refusals and fetch quotas
+  sensor-new-topics DIR                         the first wake of kafka-sensor, on a broker that creates topics on demand";
 
 fn main() -> ExitCode {
     let arguments = Vec::from_iter(std::env::args().skip(1));
@@ -69,6 +71,8 @@ fn run(arguments: &[&str]) -> Option<bool> {
             let ports = [port.parse().ok()?, tls_port.parse().ok()?];
             return Some(month::run(&Cluster::open(dir), certificates, ports, seed.parse().ok()?));
         }
+        ["sensor-faults", dir] => return Some(sensor::faults::run(&Cluster::open(dir))),
+        ["sensor-new-topics", dir] => sensor::faults::new_topics::run(&Cluster::open(dir)),
         ["sensor-denials", dir] => sensor::denials::run(&Cluster::open(dir)),
         ["changes", dir] => changes::run(&Cluster::open(dir)),
         ["refusals", dir] => refusals::run(&Cluster::open(dir)),

@@ -1,6 +1,7 @@
 //! A device with kafka-sensor that boots from its flash, delivers a reading to a real broker, and powers off.
 
 pub(crate) mod denials;
+pub(crate) mod faults;
 mod modem;
 
 use crate::cluster::unix_ms;
@@ -27,8 +28,8 @@ pub(crate) struct Program<'a> {
     /// The expiration of producer ids that the program states.
     pub(crate) expiration: Option<Duration>,
     pub(crate) has_clock: bool,
-    /// The time by which the clock is behind, so that a wake seems long ago to later ones.
-    pub(crate) clock_lag: Duration,
+    /// The milliseconds by which the clock is ahead. If they are negative, a wake seems long ago to later ones.
+    pub(crate) clock_error_ms: i64,
     /// The age of a reading, if it carries the time of its measurement.
     pub(crate) age: Option<Duration>,
     /// The topic whose first partition has the device's commands.
@@ -49,6 +50,8 @@ pub(crate) enum Sasl {
 #[derive(Debug, Default)]
 pub(crate) struct Wake {
     pub(crate) cost: Cost,
+    /// The pauses that the sensor has asked the modem for.
+    pub(crate) sleeps: Vec<Duration>,
     /// The status after `open`.
     pub(crate) resumed: Option<Status>,
     /// The status after the last call that has ended before the power failed.
@@ -70,7 +73,7 @@ impl<'a> Program<'a> {
             sasl: Sasl::None,
             expiration: None,
             has_clock: true,
-            clock_lag: Duration::ZERO,
+            clock_error_ms: 0,
             age: None,
             commands: None,
             timeout: PATIENCE,
@@ -90,6 +93,17 @@ impl<'a> Program<'a> {
         self.boot(value, cut, None)
     }
 
+    /// Boots, stores each value with its time in milliseconds since 1970, and powers off without connecting.
+    pub(crate) fn store_at(&self, readings: &[(String, i64)]) {
+        self.flash.power_on(None);
+        let config = self.config();
+        let opened = Sensor::open(&config, &self.flash, 0..Flash::SIZE);
+        let mut sensor = opened.expect("the sensor opens its own flash");
+        for (value, time) in readings {
+            sensor.send_at(value.as_bytes(), *time).expect("the sensor takes a reading");
+        }
+    }
+
     /// Runs a wake over TLS, for as long as `radio` has power.
     pub(crate) fn wake_with_radio(&self, value: &str, radio: &Radio) -> Wake {
         self.boot(Some(value), None, Some(radio.clone()))
@@ -100,19 +114,21 @@ impl<'a> Program<'a> {
             Some(Cut::Flash { after, seed }) => Some((after, seed)),
             _ => None,
         });
-        let clock_lag = self.has_clock.then_some(self.clock_lag);
+        let clock_error_ms = self.has_clock.then_some(self.clock_error_ms);
         let (mut wake, mut modem) =
-            (Wake::default(), Modem::new(&self.flash, clock_lag, cut, radio));
+            (Wake::default(), Modem::new(&self.flash, clock_error_ms, cut, radio));
         self.run(value, &mut modem, &mut wake);
-        Wake { cost: modem.cost(), ..wake }
+        Wake { cost: modem.cost(), sleeps: modem.sleeps, ..wake }
+    }
+
+    fn config(&self) -> Config<'_> {
+        let config = Config::new(self.bootstrap, self.topic, self.key.as_bytes());
+        self.expiration.map_or(config, |expiration| config.producer_id_expiration(expiration))
     }
 
     /// Notes the reports in `wake`. Returns `None` if the power fails.
     fn run(&self, value: Option<&str>, modem: &mut Modem<'_>, wake: &mut Wake) -> Option<()> {
-        let mut config = Config::new(self.bootstrap, self.topic, self.key.as_bytes());
-        if let Some(expiration) = self.expiration {
-            config = config.producer_id_expiration(expiration);
-        }
+        let config = self.config();
         let opened = self.if_powered(Sensor::open(&config, &self.flash, 0..Flash::SIZE))?;
         let mut sensor = opened.expect("the sensor opens its own flash");
         (wake.resumed, wake.status) = (Some(sensor.status()), Some(sensor.status()));

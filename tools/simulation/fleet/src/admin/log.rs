@@ -20,6 +20,8 @@ const CROWD: i64 = 1 << 40;
 /// A record of a log.
 pub(crate) struct Logged {
     pub(crate) producer_id: i64,
+    /// The milliseconds since 1970, or -1 if the record has no timestamp.
+    pub(crate) timestamp: i64,
     pub(crate) value: String,
 }
 
@@ -109,13 +111,18 @@ impl Topic<'_> {
             }
             while let Ok((batch, rest)) = RecordBatch::decode_prefix(unread) {
                 for record in batch.records().expect("is not compressed") {
-                    let value = record.expect("is valid").value.unwrap_or_default();
-                    let value = String::from_utf8_lossy(value).into();
-                    records.push(Logged { producer_id: batch.producer_id(), value });
+                    let Record { timestamp, value, .. } = record.expect("is valid");
+                    let value = String::from_utf8_lossy(value.unwrap_or_default()).into();
+                    records.push(Logged { producer_id: batch.producer_id(), timestamp, value });
                 }
                 (wanted.fetch_offset, unread) = (batch.next_offset(), rest);
             }
         }
+    }
+
+    /// Returns the values in the first partition.
+    pub(crate) fn values(&self) -> Vec<String> {
+        self.records(0).into_iter().map(|record| record.value).collect()
     }
 
     /// Returns the producer ids that the leader remembers.

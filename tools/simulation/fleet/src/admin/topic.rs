@@ -64,12 +64,16 @@ impl<'c> Topic<'c> {
         topic
     }
 
-    pub(crate) fn delete(self) {
+    /// Deletes the topic, and waits until no broker lists it.
+    pub(crate) fn delete(&self) {
         let topics = [DeleteTopicState { topic_id: self.id, ..Default::default() }];
         let mut socket = Socket::open(self.cluster.address());
         let response: DeleteTopicsResponse<'_> =
             socket.call(6, &DeleteTopicsRequest::new((&topics).into()));
         assert!(response.responses.iter().all(|result| result.error_code == 0), "{response:?}");
+        for broker in &self.cluster.brokers {
+            wait_for("the deletion", || self.leader_at(&broker.address, 0).is_none().then_some(()));
+        }
     }
 
     /// Lets the user "alice" write, and nothing else. Without an ACL, everybody may do everything.

@@ -59,7 +59,8 @@ impl Device for KafkaDevice<'_> {
             self.topics.readings.add_crowd(self.others, self.rounds);
             self.rounds += 1;
         }
-        self.program.clock_lag = DAY / 24 * (HOURS - hour.number) as u32;
+        let lag = DAY / 24 * (HOURS - hour.number) as u32;
+        self.program.clock_error_ms = -(lag.as_millis() as i64);
         let wake = self.program.wake_with_radio(&reading, radio);
         assert!(radio.is_off() || wake.flushed == Some(Ok(())), "{reading}: {wake:?}");
         let status = wake.status.expect("the sensor has opened its store");

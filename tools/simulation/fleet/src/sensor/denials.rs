@@ -31,7 +31,7 @@ fn wrong_password(cluster: &Cluster, name: &str, sasl: fn(&'static str) -> Sasl)
         program.sasl = sasl(PASSWORD);
         program.deliver(allowed);
     }
-    assert_eq!(values(&topic), ["1", "2", "3", "4"]);
+    assert_eq!(topic.values(), ["1", "2", "3", "4"]);
 }
 
 fn without_write(cluster: &Cluster) {
@@ -42,7 +42,7 @@ fn without_write(cluster: &Cluster) {
     expect_denial("no WRITE", &mut program, "2", ErrorCode::TopicAuthorizationFailed);
     topic.allow_only_write();
     assert_eq!(program.deliver("3").status.map(|status| status.uncertain), Some(0));
-    assert_eq!(values(&topic), ["1", "2", "3"]);
+    assert_eq!(topic.values(), ["1", "2", "3"]);
 }
 
 /// The sensor cannot search for a batch in doubt, so it resends and counts it. The broker has forgotten the first copy.
@@ -58,7 +58,7 @@ fn without_read(cluster: &Cluster) {
     println!("| no READ, batch in doubt | {uncertain} uncertain, {doubt:?} |");
     assert_eq!((waiting, delivered, uncertain), (0, 2, 1), "{status:?}");
     assert!(doubt.is_some());
-    assert_eq!(values(&topic), ["1", "2", "2"]);
+    assert_eq!(topic.values(), ["1", "2", "2"]);
 }
 
 fn new_program<'a>(topic: &'a Topic<'_>) -> Program<'a> {
@@ -77,8 +77,4 @@ fn expect_denial(name: &str, program: &mut Program<'_>, value: &str, code: Error
     );
     assert_eq!(wake.flushed, Some(Err(Cause::Broker(code))), "{wake:?}");
     assert_eq!((waiting, cause), (1, Some(Cause::Broker(code))), "{wake:?}");
-}
-
-fn values(topic: &Topic<'_>) -> Vec<String> {
-    topic.records(0).into_iter().map(|record| record.value).collect()
 }

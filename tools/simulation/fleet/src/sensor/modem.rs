@@ -16,8 +16,8 @@ use std::time::{Duration, Instant};
 
 pub(super) struct Modem<'f> {
     flash: &'f Flash,
-    /// The time by which the clock is behind, or `None` without a clock.
-    clock_lag: Option<Duration>,
+    /// The milliseconds by which the clock is ahead, or `None` without a clock.
+    clock_error_ms: Option<i64>,
     cut: Option<Cut>,
     radio: Option<Radio>,
     boot: Instant,
@@ -28,6 +28,8 @@ pub(super) struct Modem<'f> {
     socket: Option<Connection>,
     /// The bytes that were written since the last read. They leave at the next read, when the requests are complete.
     unsent: Vec<u8>,
+    /// The pauses that the sensor has asked for while it had power.
+    pub(super) sleeps: Vec<Duration>,
 }
 
 enum Connection {
@@ -39,14 +41,26 @@ impl<'f> Modem<'f> {
     /// Returns a modem that connects through `radio` with TLS, or else without.
     pub(super) fn new(
         flash: &'f Flash,
-        clock_lag: Option<Duration>,
+        clock_error_ms: Option<i64>,
         cut: Option<Cut>,
         radio: Option<Radio>,
     ) -> Self {
-        let (skipped, socket, unsent) = Default::default();
+        let (skipped, socket, unsent, sleeps) = Default::default();
         let meter = radio.as_ref().map(|radio| radio.meter.clone()).unwrap_or_default();
         let (boot, timeout) = (Instant::now(), PATIENCE);
-        Self { flash, clock_lag, cut, radio, boot, skipped, timeout, meter, socket, unsent }
+        Self {
+            flash,
+            clock_error_ms,
+            cut,
+            radio,
+            boot,
+            skipped,
+            timeout,
+            meter,
+            socket,
+            unsent,
+            sleeps,
+        }
     }
 
     pub(super) fn cost(&self) -> Cost {
@@ -109,12 +123,14 @@ impl kafka_sensor::Modem for Modem<'_> {
             self.skipped += PATIENCE;
         }
         let millis = (self.boot.elapsed() + self.skipped).as_millis() as u32;
-        Time { millis, unix_millis: self.clock_lag.map(|lag| unix_ms() - lag.as_millis() as i64) }
+        Time { millis, unix_millis: self.clock_error_ms.map(|error| unix_ms() + error) }
     }
 
     fn sleep(&mut self, millis: u32) {
         if !self.flash.is_off() {
-            std::thread::sleep(Duration::from_millis(millis.into()));
+            let pause = Duration::from_millis(millis.into());
+            self.sleeps.push(pause);
+            std::thread::sleep(pause);
         }
     }
 
