@@ -12,11 +12,12 @@ use crate::sensor::Program;
 use kafka_sensor::{Cause, Doubt, Status};
 use std::time::Duration;
 
-// The trial that downloads something is last, since its bytes would count against the next quota.
+// The trials that download something are last, since their bytes would count against the smallest quotas.
 pub(super) const TRIALS: &[Trial] = &[
     ("quota-short-throttle", short_throttle),
     ("quota-long-throttle", long_throttle),
     ("quota-with-progress", with_progress),
+    ("quota-barely-exceeded", barely_exceeded),
 ];
 
 const CLIENT_ID: &str = "kafka-sensor";
@@ -43,7 +44,13 @@ fn long_throttle(cluster: &Cluster, name: &str) {
 
 /// The search needs two responses. The second only fits the quota once the first has left the broker's average.
 fn with_progress(cluster: &Cluster, name: &str) {
-    let status = settle(cluster, name, Plan { quota: 2_048, others: 140, wake_seconds: 20 });
+    let status = settle(cluster, name, Plan { quota: 2_048, others: 140, wake_seconds: 60 });
+    assert_eq!((status.uncertain, status.doubt), (0, None));
+}
+
+/// The throttle time is below a second, although the second response has to wait as long as in [`with_progress`].
+fn barely_exceeded(cluster: &Cluster, name: &str) {
+    let status = settle(cluster, name, Plan { quota: 2_900, others: 140, wake_seconds: 60 });
     assert_eq!((status.uncertain, status.doubt), (0, None));
 }
 
