@@ -14,8 +14,6 @@ const FETCH_BYTES: u32 = 16 * 1024;
 const RESPONSE_BYTES: u32 = 64;
 /// The number of throttled responses in a row that end a search. A quota never lets through a response that is too large for it.
 const MAX_THROTTLES: u8 = 4;
-/// The least pause after each of them. Together, they outlast the 11 seconds over which Kafka measures a quota.
-const MIN_THROTTLE_MS: u32 = 4_000;
 
 /// The search in one Fetch response.
 pub(crate) struct Search {
@@ -102,19 +100,18 @@ impl<F: NorFlash> Outbox<'_, F> {
         Ok(())
     }
 
-    /// Takes the throttle time of a Fetch response. Returns the pause before the next request, or `None` if it has given up
-    /// the search.
-    pub(crate) fn handle_throttle(&mut self, millis: u32) -> Option<u32> {
+    /// Counts a throttled Fetch response. Returns `true` if that ends the search.
+    pub(crate) fn note_throttle(&mut self) -> bool {
         if !self.is_doubt_uncounted() {
-            return Some(millis);
+            return false;
         }
         let progress = self.store.progress_mut();
         progress.set_throttles(progress.throttles() + 1);
-        if progress.throttles() < MAX_THROTTLES {
-            return Some(millis.max(MIN_THROTTLE_MS));
+        let is_over = progress.throttles() >= MAX_THROTTLES;
+        if is_over {
+            self.end_search(Doubt::SearchLimit);
         }
-        self.end_search(Doubt::SearchLimit);
-        None
+        is_over
     }
 
     pub(crate) fn is_search_throttled(&self) -> bool {

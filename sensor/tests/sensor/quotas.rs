@@ -56,6 +56,17 @@ fn a_search_that_its_quota_never_lets_through_ends_within_a_few_wakes() {
 }
 
 #[test]
+fn commands_just_above_their_quota_are_not_fetched_in_a_tight_loop() {
+    let ((cluster, partition), flash) = (cluster_for(Default::default(), true), chip());
+    post(&cluster, partition, &[&"x".repeat(900)]);
+    cluster.set_fetch_quota(Some(94));
+    let result =
+        receive(&mut boot(&CONFIG, &flash), &mut Link::new(&cluster), partition, 64, MINUTE);
+    assert_eq!(result, (vec![], Err(Cause::Throttled)));
+    assert!(cluster.requests(ApiKey::FETCH) <= 16, "{}", cluster.requests(ApiKey::FETCH));
+}
+
+#[test]
 fn the_next_flush_observes_a_throttle_of_produce() {
     let (cluster, flash) = (cluster(), chip());
     cluster.set_produce_quota(Some(1));
