@@ -3,7 +3,7 @@
 use embedded_storage_async::nor_flash::{ErrorType, NorFlash, NorFlashErrorKind, ReadNorFlash};
 use kafka_edge::FlashStore;
 use std::cell::{RefCell, RefMut};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::future::pending;
 use std::ops::Range;
 use std::rc::Rc;
@@ -30,6 +30,20 @@ pub(crate) struct Chip {
     pub(crate) failing: usize,
     /// The number of reads for which the chip stays busy, and the byte that they return.
     pub(crate) busy: (usize, u8),
+    /// The number of operations for which the chip stays busy after a reset, and the byte that reads return meanwhile.
+    /// It ignores a write or an erase without an error, and the driver then waits until the chip is ready.
+    pub(crate) busy_after_reset: (usize, u8),
+    /// The next read that returns wrong bytes without an error, and the number of reads before it.
+    pub(crate) misread: Option<(Misread, usize)>,
+    /// The number of writes before one that lands, but reports an error.
+    pub(crate) false_error: Option<usize>,
+    /// The number of operations that fail after that write.
+    pub(crate) failing_after_false_error: usize,
+    /// The indices of the pages that keep their contents when they are erased.
+    pub(crate) unerasable: BTreeMap<usize, Unerasable>,
+    /// The number of reads, and the size of the longest.
+    pub(crate) reads: usize,
+    pub(crate) longest_read: usize,
     pub(crate) bytes_read: usize,
     pub(crate) bytes_written: usize,
     /// The number of writes and erases.
@@ -61,6 +75,26 @@ pub(crate) enum Tear {
     Undefined,
     /// Error correction fails.
     Unreadable,
+}
+
+/// The bytes that a silent misread returns.
+#[allow(dead_code, reason = "only the tests of `kafka-sensor` plan it")]
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Misread {
+    FlippedBit,
+    Random,
+    /// All bytes look erased.
+    Blank,
+    /// All bytes are the complement of erased ones.
+    Inverse,
+}
+
+/// The way in which the erase of a worn page fails.
+#[allow(dead_code, reason = "only the tests of `kafka-sensor` plan it")]
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Unerasable {
+    WithError,
+    Silently,
 }
 
 /// The faults of writes and erases.
@@ -133,6 +167,14 @@ impl<const W: usize, const P: usize> Flash<W, P> {
         if fault == Some(Fault::Hang) {
             pending::<()>().await;
         }
+        if std::mem::take(&mut self.chip().busy_after_reset.0) > 0 {
+            return self.chip().ignore(fault, Ok(()));
+        }
+        let unerasable = self.chip().unerasable.get(&(at / P)).copied();
+        if let (None, Some(way)) = (data, unerasable) {
+            let outcome = if way == Unerasable::Silently { Ok(()) } else { FAILURE };
+            return self.chip().ignore(fault, outcome);
+        }
         let outcome = self.chip().change::<W, P>(at, data, fault);
         if let Some(Fault::Busy(byte)) = fault {
             let reads = self.chip().random.usize(1..if data.is_some() { 20 } else { 2250 });
@@ -162,6 +204,42 @@ impl Chip {
             FAILURE?;
         }
         Ok(fault)
+    }
+
+    /// Ends a write or an erase that has no effect. The power can still fail during it.
+    fn ignore(&mut self, fault: Option<Fault>, outcome: Outcome) -> Outcome {
+        if let Some(Fault::Cut(_)) = fault {
+            self.failing = usize::MAX;
+            return FAILURE;
+        }
+        outcome
+    }
+
+    /// Spoils the bytes of a read, if its turn has come.
+    fn misread(&mut self, bytes: &mut [u8]) {
+        match &mut self.misread {
+            Some((_, left @ 1..)) => *left -= 1,
+            misread => match misread.take() {
+                Some((Misread::FlippedBit, _)) => {
+                    bytes[self.random.usize(..bytes.len())] ^= 1 << self.random.u8(..8)
+                }
+                Some((Misread::Random, _)) => self.random.fill(bytes),
+                Some((Misread::Blank, _)) => bytes.fill(0xff),
+                Some((Misread::Inverse, _)) => bytes.fill(0),
+                None => {}
+            },
+        }
+    }
+
+    /// Returns the outcome that the driver reports for a write that has landed.
+    fn report_write(&mut self) -> Outcome {
+        let Some(left) = self.false_error else { return Ok(()) };
+        self.false_error = left.checked_sub(1);
+        if left > 0 {
+            return Ok(());
+        }
+        self.failing = self.failing_after_false_error;
+        FAILURE
     }
 
     /// Writes `data`, or erases a page.
@@ -250,13 +328,19 @@ impl<const W: usize, const P: usize> ReadNorFlash for Flash<W, P> {
         }
         let (chip, range) = (&mut *self.chip(), at as usize..at as usize + bytes.len());
         chip.bytes_read += bytes.len();
-        if chip.busy.0 > 0 {
+        chip.reads += 1;
+        chip.longest_read = chip.longest_read.max(bytes.len());
+        if chip.busy_after_reset.0 > 0 {
+            chip.busy_after_reset.0 -= 1;
+            bytes.fill(chip.busy_after_reset.1);
+        } else if chip.busy.0 > 0 {
             chip.busy.0 -= 1;
             bytes.fill(chip.busy.1);
         } else if !chip.unreadable.is_empty() && chip.unreadable.range(range.clone()).count() > 0 {
             return FAILURE;
         } else {
             bytes.copy_from_slice(&chip.bytes[range]);
+            chip.misread(bytes);
         }
         Ok(())
     }
@@ -277,7 +361,8 @@ impl<const W: usize, const P: usize> NorFlash for Flash<W, P> {
 
     async fn write(&mut self, at: u32, bytes: &[u8]) -> Outcome {
         assert_aligned(at, bytes, W);
-        self.change(at as usize, Some(bytes)).await
+        self.change(at as usize, Some(bytes)).await?;
+        self.chip().report_write()
     }
 }
 
