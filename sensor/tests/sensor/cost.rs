@@ -107,3 +107,32 @@ fn capacity_and_wear_are_as_documented() {
         assert!(wear <= 260 / wakes_per_erase, "{wear} erases with {pages} pages");
     }
 }
+
+#[test]
+fn a_blank_region_is_read_once_by_open_and_once_by_the_first_send() {
+    const LEN: usize = 512 * 4096;
+    let flash = Chip::blank(LEN / 4096, 0xff);
+    let mut sensor = boot(&CONFIG, &flash);
+    let chip = || flash.model.chip().clone();
+    assert_eq!((chip().bytes_read, chip().reads, chip().changes), (LEN, LEN / 32, 0));
+    (0..3).for_each(|_| sensor.send(b"1").unwrap());
+    assert!(chip().bytes_read < 2 * LEN + LEN / 50 && chip().longest_read == 32);
+}
+
+#[test]
+fn open_reads_little_of_large_pages() {
+    const PAGE: usize = 128 * 1024;
+    let (cluster, flash) = (cluster(), crate::flash::Blocking::<8, PAGE>::blank(4, 0xff));
+    let mut sensor = boot(&CONFIG, &flash);
+    // This nearly fills the first page of each ring.
+    for _ in 0..440 {
+        (0..6).for_each(|_| sensor.send(&[b'x'; 20]).unwrap());
+        flush(&mut sensor, &cluster).unwrap();
+    }
+    assert_eq!(flash.model.chip().wear, [1, 1, 1, 0]);
+    flash.model.chip().bytes_read = 0;
+    assert_eq!(boot(&CONFIG, &flash).status().delivered, 2_640);
+    let read = flash.model.chip().bytes_read;
+    println!("open reads {read} bytes");
+    assert!(read < PAGE, "{read}");
+}
