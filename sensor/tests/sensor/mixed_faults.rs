@@ -60,7 +60,7 @@ fn run<const W: usize, const P: usize>(pages: usize, seed: u64) {
 
 #[test]
 fn mixed_faults_cause_no_loss_and_no_uncounted_copy() {
-    for seed in 0..6 {
+    for seed in (0..6).chain([52, 201]) {
         run::<32, 1024>(4, seed);
         run::<4, 128>(22, seed);
         run::<16, 528>(7, seed);
