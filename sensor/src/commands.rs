@@ -111,6 +111,7 @@ impl<'a> Commands<'a> {
         timeout: Duration,
         mechanism: Option<impl FnMut() -> M>,
     ) -> Result<Option<Command<'_>>, Cause> {
+        sensor.outbox.confirm_store()?;
         self.wake(sensor);
         let result = sensor.run(modem, timeout, mechanism, self.reader());
         if result.is_ok() && self.inbox.has_command() {
@@ -124,7 +125,7 @@ impl<'a> Commands<'a> {
         }
     }
 
-    /// Begins a wake, unless one has begun.
+    /// Begins a wake, unless one has begun. The store has to be confirmed, or its offset may be missing.
     fn wake<F: NorFlash, B: AsMut<[u8]>>(&mut self, sensor: &mut Sensor<'_, F, B>) {
         if self.inbox.is_asleep {
             sensor.forget_commands();
@@ -160,7 +161,9 @@ impl<'a> Commands<'a> {
         sensor: &mut Sensor<'_, F, B>,
     ) -> Result<(), Cause> {
         self.inbox.confirm();
-        sensor.save(self.reader())
+        sensor.save(self.reader())?;
+        // With one ring of the state, a power cut can bring an older offset back.
+        if sensor.outbox.store.has_stuck_ring() { Err(Cause::Flash) } else { Ok(()) }
     }
 
     /// Returns the reason why the current or the last wake has not read the commands to their end, or `None` if it has.
@@ -176,6 +179,9 @@ impl<'a> Commands<'a> {
         input: &[u8],
         sasl: Option<&mut (dyn Mechanism + '_)>,
     ) -> Event<'s, 'c> {
+        if let Some(millis) = sensor.confirm_store(now) {
+            return Event::Action(Action::Sleep { millis });
+        }
         self.wake(sensor);
         if sensor.has_command(self.reader().as_deref()) {
             return self
