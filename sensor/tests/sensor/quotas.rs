@@ -67,6 +67,19 @@ fn commands_just_above_their_quota_are_not_fetched_in_a_tight_loop() {
 }
 
 #[test]
+fn a_rejected_batch_is_mended_although_its_throttle_outlasts_each_wake() {
+    let (cluster, flash) = (cluster(), chip());
+    cluster.configure_topic(TOPIC, "max.message.bytes", "200");
+    cluster.set_produce_quota(Some(1));
+    let mut sensor = boot(&CONFIG, &flash);
+    sensor.send_at(b"1", cluster.timestamp() + 7_200_000).unwrap();
+    (0..2).for_each(|_| sensor.send(&[b'x'; 100]).unwrap());
+    let flush = |_| boot(&CONFIG, &flash).flush(&mut Link::new(&cluster), Duration::from_secs(5));
+    assert!((0..3).map(flush).any(|result| result.is_ok()));
+    assert_eq!((log(&cluster).len(), boot(&CONFIG, &flash).status().uncertain), (3, 0));
+}
+
+#[test]
 fn the_next_flush_observes_a_throttle_of_produce() {
     let (cluster, flash) = (cluster(), chip());
     cluster.set_produce_quota(Some(1));
