@@ -82,6 +82,7 @@ impl Attempts {
     }
 
     /// Returns the milliseconds until the party may send. A throttle that holds it back becomes its cause.
+    #[inline(never)] // Its callers share one copy.
     pub(crate) fn wait(&mut self, now: Time) -> u32 {
         let Some(millis) = self.pause.left(now) else { return 0 };
         if self.reason == Pause::Throttle {
@@ -104,6 +105,7 @@ impl Attempts {
     }
 
     /// Notes that records were completed, or commands read.
+    #[inline(never)] // Its callers share one copy.
     pub(crate) fn succeed(&mut self) {
         self.cause = Cause::Pending;
         self.end_backoff();

@@ -59,7 +59,7 @@ pub(crate) const fn millis(duration: Duration) -> u32 {
     duration.as_secs() as u32 * 1_000 + duration.subsec_millis()
 }
 
-/// Returns milliseconds in ticks of 1,024 ms, which need no division and fit 32 bits until 2109.
+/// Returns milliseconds in ticks of 1,024 ms, which need no division and fit 32 bits until 2109. Any other time is 0.
 pub(crate) fn ticks(millis: i64) -> u32 {
-    (millis >> 10).clamp(0, u32::MAX.into()) as u32
+    u32::try_from(millis >> 10).unwrap_or(0)
 }

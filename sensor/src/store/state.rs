@@ -79,6 +79,7 @@ saved! {
     }
 
     /// The way to the leader. It saves round trips, and no guarantee depends on it.
+    #[repr(C)] // For the same reason as `Store`.
     struct Route {
         /// A fingerprint of the bootstrap list.
         pub(crate) bootstrap: u32,
@@ -206,6 +207,7 @@ impl Route {
 }
 
 impl TopicId {
+    #[inline(never)] // Its callers share one copy.
     pub(crate) fn is_known(&self) -> bool {
         *self != Self::default()
     }
