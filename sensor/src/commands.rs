@@ -111,7 +111,7 @@ impl<'a> Commands<'a> {
         timeout: Duration,
         mechanism: Option<impl FnMut() -> M>,
     ) -> Result<Option<Command<'_>>, Cause> {
-        sensor.outbox.confirm_store()?;
+        sensor.outbox.confirm_store().inspect_err(|cause| self.inbox.attempts.cause = *cause)?;
         self.wake(sensor);
         let result = sensor.run(modem, timeout, mechanism, self.reader());
         if result.is_ok() && self.inbox.has_command() {

@@ -159,10 +159,9 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
 
     /// Returns the counts of the records, and the reason why some wait.
     pub fn status(&self) -> Status {
-        self.outbox.status(
-            Some(self.readings.cause)
-                .filter(|cause| self.outbox.waiting() > 0 || *cause == Cause::Flash),
-        )
+        let cause = self.readings.cause;
+        let is_of_store = matches!(cause, Cause::Flash | Cause::ForeignData | Cause::NewerFormat);
+        self.outbox.status((self.outbox.waiting() > 0 || is_of_store).then_some(cause))
     }
 
     /// Takes the bytes that have arrived after [`Action::Read`], and returns what to do next.

@@ -105,3 +105,24 @@ fn a_record_that_fills_the_store_is_not_too_large_after_a_failed_write() {
         assert!(matches!(result, Ok(()) | Err(Cause::Flash)), "{result:?} at write {write}");
     }
 }
+
+#[test]
+fn a_record_whose_send_has_failed_does_not_stand_in_for_a_damaged_one() {
+    let mut landed = 0;
+    for write in 0..4 {
+        let (cluster, flash) = (cluster(), chip());
+        let mut sensor = boot(&CONFIG, &flash);
+        sensor.send(b"one").unwrap();
+        flash.model.chip().false_error = Some(write);
+        flash.model.chip().failing_after_false_error = 10_000;
+        let result = sensor.send(b"two");
+        (flash.model.chip().failing, flash.model.chip().false_error) = (0, None);
+        sensor.send(b"six").unwrap();
+        let at = flash.model.find(b"six");
+        flash.model.chip().bytes[at] ^= 1;
+        flush(&mut sensor, &cluster).unwrap();
+        assert_eq!(sensor.status().lost, 1, "at write {write}");
+        landed += usize::from(result.is_err() && log(&cluster) == ["one", "two"]);
+    }
+    assert!(landed > 0);
+}
