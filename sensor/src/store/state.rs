@@ -139,7 +139,7 @@ impl Progress {
     }
 
     pub(crate) fn producer_id(&self) -> Option<i64> {
-        (self.producer_id > 0).then(|| self.producer_id - 1)
+        (self.producer_id != 0).then(|| self.producer_id.wrapping_sub(1))
     }
 
     pub(crate) fn set_producer_id(&mut self, id: Option<i64>) {
@@ -283,7 +283,7 @@ impl Saved for String<MAX_HOST_LEN> {
         if transfer.loads {
             bytes.for_each(|byte| push_ascii(self, *byte));
         } else {
-            bytes.zip(self.bytes()).for_each(|(byte, own)| *byte = own);
+            self.bytes().zip(bytes).for_each(|(own, byte)| *byte = own);
         }
     }
 }
