@@ -147,6 +147,16 @@ features! {
     // Only `kafka-edge`.
     FullStore 90 needs SmallFlash | DropOldest,
     MissingKeys 30 needs Compaction,
+    // Only `kafka-sensor`. Its brokers.
+    FetchQuota 15,
+    ProduceQuota 8,
+    InvalidIds 10,
+    // Its clock. docs/delivery.md#what-can-go-undetected has a clock that is wrong by hours with a stated expiration.
+    ClockAhead 12 excludes NoClock | StatedExpiry,
+    UnsetClock 7 excludes NoClock | ClockAhead,
+    ClockStamps 70 needs ClockAhead | UnsetClock,
+    ClockChanges 50 needs ClockAhead | UnsetClock,
+    AgeLimit 30 needs OwnTimestamps | Backdated,
 }
 
 struct Rule {

@@ -2,7 +2,8 @@
 //!
 //! For both clients, the [`ledger`] checks the records in the log, [`progress`] the deadlines, and [`cost`] the traffic. For
 //! `kafka-edge`, [`fates`] checks the reports about produced records, [`readings`] the consumed ones, and [`problems`] the status. For
-//! `kafka-sensor`, [`counts`], [`commands`] and [`causes`] check these three.
+//! `kafka-sensor`, [`counts`], [`commands`] and [`causes`] check these three, and [`timestamps`] the times in the log. The
+//! [`witness`] tells them what the brokers have responded.
 
 pub mod causes;
 pub mod commands;
@@ -13,12 +14,15 @@ pub mod ledger;
 pub mod problems;
 pub mod progress;
 pub mod readings;
+pub mod timestamps;
+pub mod witness;
 
 use crate::failure::Verdict;
 use crate::feature::Feature;
 use crate::oracle::fates::Fates;
 use crate::oracle::ledger::{Draft, Ledger};
 use crate::oracle::readings::Readings;
+use crate::oracle::timestamps::Timestamps;
 use crate::program::Consumed;
 use crate::site::{Loss, Site};
 use crate::world::World;
@@ -32,6 +36,8 @@ pub struct Oracle<'w> {
     pub ledger: Ledger<'w>,
     pub fates: Fates<'w>,
     pub readings: Readings<'w>,
+    /// `None` for `kafka-edge`, whose timestamps the ledger checks.
+    pub timestamps: Option<Timestamps<'w>>,
 }
 
 /// All records that a partition has ever had below its high watermark.
@@ -78,6 +84,7 @@ impl<'w> Oracle<'w> {
             ledger: Ledger::new(world),
             fates: Fates::new(world),
             readings: Readings::new(world),
+            timestamps: world.sensor.as_ref().map(|setup| Timestamps::new(world, setup)),
         }
     }
 
@@ -109,8 +116,10 @@ impl<'w> Oracle<'w> {
                 live.len() as i64,
             ) {
                 self.ledger.find(topic, partition, &record)?;
-                if self.world.sensor.is_none() {
-                    self.ledger.check_timestamp(&record, site.cluster().timestamp())?;
+                let now = site.cluster().timestamp();
+                match &self.timestamps {
+                    Some(timestamps) => timestamps.check(&self.ledger, &record, now)?,
+                    None => self.ledger.check_timestamp(&record, now)?,
                 }
                 if live.len() < *former_end {
                     self.ledger.note_reused_offset(&record);

@@ -3,7 +3,7 @@
 //! The program sends [`records`] and receives [`commands`] in its [`wakes`], with a [`modem`], a [`login`] and the flash of a
 //! [`board`]. [`incidents`] plays the faults, the updates and the clones, and [`ending`] the end that all stories share.
 //!
-//! Not simulated are transactions, TLS, throttling, wrong clocks, worn cells, a damaged state, and wakes too short to visit one broker.
+//! Not simulated are transactions, TLS, a clock that is behind by hours, worn cells, a damaged state, and wakes too short to visit one broker.
 
 mod board;
 mod commands;
@@ -23,6 +23,8 @@ use crate::network::Network;
 use crate::oracle::commands::Inbox;
 use crate::oracle::cost::{self, Meter, Period};
 use crate::oracle::counts::Counts;
+use crate::oracle::timestamps::Timestamps;
+use crate::oracle::witness::Evidence;
 use crate::oracle::{Oracle, Work, causes};
 use crate::run::BOOT_TIME;
 use crate::sensor::board::Board;
@@ -74,6 +76,7 @@ fn play_on<const W: usize, const P: usize>(world: &World, setup: &Setup) -> Verd
         sensor: None,
         wake: None,
         next_id: 0,
+        failed_at: Duration::ZERO,
     };
     run.sync()?;
     run.restart(BOOT_TIME)?;
@@ -105,6 +108,8 @@ struct Run<'w, const W: usize, const P: usize> {
     /// The wake that a program with `poll` is in.
     wake: Option<Wake<'w>>,
     next_id: usize,
+    /// The last time at which `flush` or `receive` returned an error.
+    failed_at: Duration,
 }
 
 /// The settings that change between restarts.
@@ -149,6 +154,10 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
         self.sensor.as_ref().expect("the power is on").status()
     }
 
+    fn timestamps(&mut self) -> &mut Timestamps<'w> {
+        self.oracle.timestamps.as_mut().expect("the client is a sensor")
+    }
+
     /// Returns the readings that have stopped waiting, and the commands that the program has got.
     fn work(&self) -> Work {
         self.counts.work().plus(self.inbox.work())
@@ -156,6 +165,8 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
 
     /// Copies the new records of all logs to the oracles.
     fn sync(&mut self) -> Verdict {
+        let untimely = std::mem::take(&mut self.modem.witness.untimely);
+        self.timestamps().untimely.extend(untimely);
         self.inbox.sync(&self.modem.site);
         self.oracle.sync(&self.modem.site)
     }
@@ -169,6 +180,7 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
         self.listener.commands = None;
         self.inbox.interrupt(&self.modem.site);
         self.modem.close();
+        self.modem.witness.cut_power();
     }
 
     /// Cuts the power for the time `off`, and opens the store again.
@@ -229,7 +241,20 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
         let status = self.status();
         self.sync()?;
         status.cause.map_or(Ok(()), |cause| causes::check(self.world, cause))?;
-        self.counts.check(&self.oracle.ledger, status)
+        self.counts.check(&self.oracle.ledger, status, self.modem.witness.evidence)?;
+        if status.cause.is_none() && self.wake.is_none() && !self.modem.is_connected() {
+            self.note_rest();
+        }
+        Ok(())
+    }
+
+    /// Notes that no record waits and all is saved, so that earlier responses and a former clock no longer explain anything.
+    fn note_rest(&mut self) {
+        self.modem.witness.evidence = Evidence::default();
+        if self.modem.wrong_clock.is_none() {
+            let entries = self.oracle.ledger.entries().len();
+            self.timestamps().note_fresh_start(entries);
+        }
     }
 
     fn change(&mut self, change: Change) -> Verdict {

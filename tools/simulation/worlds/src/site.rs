@@ -31,6 +31,7 @@ pub struct Site<'w> {
     partitions: Vec<usize>,
     is_online: bool,
     is_mended: bool,
+    has_quotas: bool,
     appended: usize,
     mailbox: Option<Mailbox<'w>>,
 }
@@ -61,6 +62,7 @@ impl<'w> Site<'w> {
                     .collect(),
                 is_online: true,
                 is_mended: false,
+                has_quotas: true,
                 appended: 0,
                 mailbox: Mailbox::new(world),
             };
@@ -138,6 +140,16 @@ impl<'w> Site<'w> {
         self.mend_mailbox();
     }
 
+    /// Returns `true` if the world has a fetch quota that is not lifted yet.
+    pub fn limits_fetches(&self) -> bool {
+        self.has_quotas && self.world.quotas.fetch.is_some()
+    }
+
+    pub fn lift_quotas(&mut self) {
+        self.has_quotas = false;
+        self.set_quotas();
+    }
+
     pub fn apply(&mut self, change: Change) -> Option<Loss> {
         match change {
             Change::Online(is_online) => {
@@ -153,6 +165,7 @@ impl<'w> Site<'w> {
             Change::AddProducers(topic) => self.add_producers(topic),
             Change::StrikeLeader(topic, effect) => self.strike_leader(topic, effect),
             Change::SpoilProduce => self.spoil_produce(),
+            Change::InvalidateIds => self.cluster.invalidate_producer_ids(),
             Change::Compact(topic) => self.compact(topic),
             Change::DeleteRecords(topic) => self.delete_records(topic),
             Change::Commands(change) => self.change_commands(change),
@@ -209,6 +222,7 @@ impl<'w> Site<'w> {
             cluster.plan(Fault::of_seed(world.seed));
         }
         self.set_cluster_acls();
+        self.set_quotas();
         for (topic, count) in
             self.partitions.clone().into_iter().enumerate().filter(|(_, count)| *count > 0)
         {
@@ -235,6 +249,15 @@ impl<'w> Site<'w> {
     fn set_cluster_acls(&self) {
         self.cluster.set_group_allowed(GROUP, !self.suffers(&[Feature::ForbiddenGroup]));
         self.cluster.set_idempotence_allowed(!self.suffers(&[Feature::ForbiddenIdempotence]));
+    }
+
+    fn set_quotas(&self) {
+        let quotas = &self.world.quotas;
+        // Setting a quota counts as a change of the cluster, which lets waiting requests look again.
+        if quotas.fetch.or(quotas.produce).is_some() {
+            self.cluster.set_fetch_quota(quotas.fetch.filter(|_| self.has_quotas));
+            self.cluster.set_produce_quota(quotas.produce.filter(|_| self.has_quotas));
+        }
     }
 
     fn set_topic_acls(&self, topic: usize, is_allowed: bool) {
@@ -306,6 +329,10 @@ impl<'w> Site<'w> {
         }
         if let Some(limit) = spec.max_message_bytes {
             self.cluster.configure_topic(&spec.name, "max.message.bytes", &limit.to_string());
+        }
+        if let Some(age) = self.world.sensor.as_ref().and_then(|setup| setup.max_age_ms) {
+            let setting = "message.timestamp.before.max.ms";
+            self.cluster.configure_topic(&spec.name, setting, &age.to_string());
         }
     }
 

@@ -64,13 +64,15 @@ pub enum Change {
     Allow(usize, bool),
     StrikeLeader(usize, Effect),
     SpoilProduce,
+    /// The brokers refuse all producer ids that they have issued.
+    InvalidateIds,
     Compact(usize),
     DeleteRecords(usize),
     Commands(CommandChange),
 }
 
 /// The features that are episodes of a story.
-const EPISODES: [Feature; 34] = {
+const EPISODES: [Feature; 37] = {
     use Feature::*;
     [
         InvalidNames,
@@ -107,6 +109,9 @@ const EPISODES: [Feature; 34] = {
         CommandAcls,
         CommandLeaders,
         FullStore,
+        FetchQuota,
+        InvalidIds,
+        ClockChanges,
     ]
 };
 

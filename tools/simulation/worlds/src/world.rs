@@ -1,13 +1,14 @@
 //! Everything that a seed decides before the client starts.
 //!
-//! That is each [`broker`] and [`topic`], the [`link`], and the [`firmware`] or the [`sensor`] with its [`commands`]. Only worlds in
-//! which a client can work are drawn: its memory has a slot for each consumed partition, and a member of a group has a link that is
-//! fast enough for its session.
+//! That is each [`broker`] and [`topic`], the [`link`], and the [`firmware`] or the [`sensor`] with its [`commands`] and
+//! [`quotas`]. Only worlds in which a client can work are drawn: its memory has a slot for each consumed partition, and a member of a
+//! group has a link that is fast enough for its session.
 
 pub mod broker;
 pub mod commands;
 pub mod firmware;
 pub mod link;
+pub mod quotas;
 pub mod sensor;
 pub mod topic;
 
@@ -19,6 +20,7 @@ use crate::world::broker::Broker;
 use crate::world::commands::Subscription;
 use crate::world::firmware::Firmware;
 use crate::world::link::Link;
+use crate::world::quotas::Quotas;
 use crate::world::sensor::Setup;
 use crate::world::topic::Topic;
 use std::fmt;
@@ -39,6 +41,7 @@ pub struct World {
     /// The further settings, if the client is `kafka-sensor`.
     pub sensor: Option<Setup>,
     pub commands: Option<Subscription>,
+    pub quotas: Quotas,
 }
 
 impl World {
@@ -65,6 +68,10 @@ impl World {
         let link = Link::draw(seed, features, largest_message, max_brokers > firmware.connections);
         let sensor = (client == Client::Sensor)
             .then(|| Setup::draw(seed, features, &brokers, &topics, &firmware));
+        let quotas = sensor.as_ref().map_or_else(Quotas::default, |setup| {
+            let commands = commands.as_ref().map_or(0, Subscription::max_response);
+            Quotas::draw(seed, features, setup.buffer.max(commands))
+        });
         Self {
             seed,
             features,
@@ -76,6 +83,7 @@ impl World {
             firmware,
             sensor,
             commands,
+            quotas,
         }
     }
 
@@ -114,12 +122,12 @@ impl World {
 /// Shows one line, or with `#` all details.
 impl fmt::Display for World {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { seed, features, link, firmware, .. } = self;
+        let Self { seed, features, link, firmware, quotas, .. } = self;
         let (brokers, partitions) = (self.brokers.len(), self.partitions());
         let client = if self.sensor.is_some() { " --sensor" } else { "" };
         write!(
             f,
-            "{seed}{client} --only {features}: {brokers} brokers, {partitions} partitions, {link}"
+            "{seed}{client} --only {features}: {brokers} brokers, {partitions} partitions, {link}{quotas}"
         )?;
         if f.alternate() {
             for broker in &self.brokers {

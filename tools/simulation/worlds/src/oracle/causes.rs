@@ -30,6 +30,9 @@ pub fn check(world: &World, cause: Cause) -> Verdict {
         Cause::Broker(ErrorCode::SaslAuthenticationFailed) => &[WrongPassword],
         Cause::Broker(ErrorCode::TopicAuthorizationFailed) => &[UnwritableTopic, AclChanges],
         Cause::Broker(ErrorCode::ClusterAuthorizationFailed) => &[ForbiddenIdempotence],
+        Cause::Throttled => &[FetchQuota, ProduceQuota],
+        Cause::Broker(ErrorCode::UnknownServerError) => &[Faults],
+        Cause::Broker(ErrorCode::InvalidProducerIdMapping) => &[InvalidIds],
         Cause::Broker(_) => return Ok(()),
         _ => &[],
     };

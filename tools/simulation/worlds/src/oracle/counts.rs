@@ -3,7 +3,8 @@
 use crate::failure::{Verdict, ensure};
 use crate::feature::Feature;
 use crate::oracle::Work;
-use crate::oracle::ledger::{Draft, Entry, FUTURE, Ledger};
+use crate::oracle::ledger::{Draft, Entry, Ledger};
+use crate::oracle::witness::Evidence;
 use crate::trace::trace;
 use crate::world::World;
 use crate::world::sensor::{GEOMETRIES, Setup};
@@ -78,14 +79,14 @@ impl<'w> Counts<'w> {
     }
 
     /// Checks the counts against the logs, and against the counts before.
-    pub fn check(&mut self, ledger: &Ledger<'_>, status: Status) -> Verdict {
+    pub fn check(&mut self, ledger: &Ledger<'_>, status: Status, evidence: Evidence) -> Verdict {
         if self.last != Some(status) {
             trace!("status", "{status:?}");
         }
         self.check_sums(ledger, &status)?;
         ledger.check_duplicates(status.uncertain.into())?;
         if let Some(last) = self.last.replace(status) {
-            self.check_changes(ledger, &last, &status)?;
+            self.check_changes(ledger, &last, &status, evidence)?;
         }
         let settled = (stored(&status) - status.waiting) as usize;
         for entry in ledger.entries().iter().take(settled).skip(self.work.records) {
@@ -136,7 +137,13 @@ impl<'w> Counts<'w> {
         Ok(())
     }
 
-    fn check_changes(&mut self, ledger: &Ledger<'_>, last: &Status, status: &Status) -> Verdict {
+    fn check_changes(
+        &mut self,
+        ledger: &Ledger<'_>,
+        last: &Status,
+        status: &Status,
+        evidence: Evidence,
+    ) -> Verdict {
         if status.dropped > last.dropped {
             self.check_full(ledger, last)?;
             self.excuse(ledger);
@@ -144,7 +151,15 @@ impl<'w> Counts<'w> {
         // These services have the APIs of a Kafka before 2.8, so the sensor does not trust the end of their log.
         let is_old =
             self.world.features.any(&[Feature::EventHubs, Feature::Redpanda, Feature::Kafka2_1]);
+        let is_evident = match status.doubt {
+            // docs/delivery.md#a-batch-in-doubt: a broker's quota lets the search download nothing.
+            Some(Doubt::SearchLimit) => evidence.has_throttled_search,
+            // A batch in doubt cannot be resent as it was if the broker refuses its producer id.
+            Some(Doubt::OutOfSequence) => evidence.has_invalid_id && evidence.has_doubt,
+            _ => false,
+        };
         let is_excused = self.excused_at.is_some()
+            || is_evident
             || is_old && status.doubt == Some(Doubt::OldBroker)
             || self.is_damaged
             || self.world.features.any(&[Feature::WriteOnly, Feature::SmallSearch]);
@@ -184,7 +199,7 @@ impl<'w> Counts<'w> {
     fn is_refusable(&self, draft: &Draft) -> bool {
         // An update can take a record to the first topic, which is the only one with a limit.
         let limit = self.world.topics[0].max_message_bytes;
-        limit.is_some_and(|limit| draft.value.len() > limit) || draft.timestamp == Some(FUTURE)
+        limit.is_some_and(|limit| draft.value.len() > limit)
     }
 }
 

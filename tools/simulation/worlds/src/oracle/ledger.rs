@@ -50,7 +50,7 @@ pub struct Ledger<'w> {
 /// A record that the client has taken.
 pub struct Entry {
     pub draft: Draft,
-    taken_at: Duration,
+    pub taken_at: Duration,
     pub is_oversized: bool,
     /// `true` if a broker may reject the record's timestamp, or its lack of a key.
     pub is_invalid: bool,
@@ -240,10 +240,11 @@ impl<'w> Ledger<'w> {
         let entry = &mut self.entries[index];
         let Draft { id, route, value, timestamp, .. } = &entry.draft;
         let is_redirected = index < self.redirected[topic];
+        // A sensor replaces some timestamps, which `Timestamps` checks.
         let is_same = (topic == entry.draft.topic || is_redirected)
             && record.value == value.as_bytes()
             && record.key.as_deref() == route.key()
-            && timestamp.is_none_or(|own| own == record.timestamp);
+            && (self.world.sensor.is_some() || timestamp.is_none_or(|own| own == record.timestamp));
         ensure!(is_same, "truth: a record has changed", "#{id} in topic {topic}: {record:?}");
         entry.copies += 1;
         if std::mem::replace(&mut entry.was_written, true) {

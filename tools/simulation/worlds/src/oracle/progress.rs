@@ -20,8 +20,8 @@ pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 /// The time for which the client waits for a silent address, once that has happened often.
 pub const MAX_CONNECT_TIMEOUT: Duration = Duration::from_secs(135);
 
-/// The longest backoff of `kafka-sensor`, with its jitter.
-const MAX_SENSOR_BACKOFF: Duration = Duration::from_secs(41);
+/// The number of throttle times that may pass without progress, as when a quota lets a search download nothing.
+const THROTTLES: u32 = 6;
 
 /// The time by which the client has to complete its work, or at least the next record.
 pub struct Deadline<'w> {
@@ -34,7 +34,8 @@ pub struct Deadline<'w> {
 impl<'w> Deadline<'w> {
     pub fn new(world: &'w World, work: Work) -> Self {
         let start = (clock::now(), work);
-        Self { world, start, last_progress: start, patience: patience(world) }
+        let patience = patience(world) + THROTTLES * world.quotas.max_throttle();
+        Self { world, start, last_progress: start, patience }
     }
 
     /// Adds the time by which `count` timeouts have lengthened the next one, beyond what [`patience`] has for it.
@@ -43,15 +44,6 @@ impl<'w> Deadline<'w> {
     pub fn after_timeouts(self, count: u32) -> Self {
         let timeout = (REQUEST_TIMEOUT * (1 << count.min(6))).min(10 * MINUTE);
         Self { patience: self.patience + timeout.saturating_sub(3 * MINUTE), ..self }
-    }
-
-    /// Adds the time for a sensor to try `addresses` while its readings or its commands keep failing.
-    ///
-    /// The two take turns and share a backoff, so each address takes two backoffs (sensor/README.md#limits).
-    pub fn with_shared_backoff(self, addresses: u32) -> Self {
-        // A round may be under way already.
-        let rounds = addresses + 1;
-        Self { patience: self.patience + rounds * 2 * MAX_SENSOR_BACKOFF, ..self }
     }
 
     /// Returns the deadline, given the work so far. Each completed record earns a visit to a broker.
@@ -63,7 +55,8 @@ impl<'w> Deadline<'w> {
         let earned = (visit(self.world) + self.world.firmware.linger)
             * done.records as u32
             * attempts(self.world)
-            + self.world.link.transfer_time(4 * done.bytes);
+            + self.world.link.transfer_time(4 * done.bytes)
+            + self.world.quotas.produce_time(done);
         (self.start.0 + earned).min(self.last_progress.0) + self.patience
     }
 }

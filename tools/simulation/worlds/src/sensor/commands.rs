@@ -6,7 +6,6 @@ use crate::failure::{Verdict, ensure};
 use crate::feature::Feature;
 use crate::oracle::causes;
 use crate::sensor::Run;
-use crate::sensor::wakes::FLUSH_PAUSE;
 use crate::trace::trace;
 use crate::world::World;
 use kafka_sensor::{Cause, Commands, Modem as _};
@@ -121,8 +120,8 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
             );
             match result {
                 Ok(Some(command)) => self.inbox.take(&self.modem.site, &command)?,
-                Ok(None) => return self.end_receive(Ok(())),
-                Err(cause) => return self.end_receive(Err(cause)),
+                Ok(None) => return self.end_receive(Ok(()), wake_end),
+                Err(cause) => return self.end_receive(Err(cause), wake_end),
             }
             if !self.obey()? {
                 return self.flush(end.max(clock::now()));
@@ -132,7 +131,7 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
         }
     }
 
-    fn end_receive(&mut self, result: Result<(), Cause>) -> Verdict {
+    fn end_receive(&mut self, result: Result<(), Cause>, end: Duration) -> Verdict {
         let (status, own) = (self.status(), self.listener.cause());
         trace!("receive", "{result:?}, and {own:?} for the commands");
         ensure!(!self.modem.is_connected(), "cost: receive leaves a connection open", "{result:?}");
@@ -150,7 +149,7 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
         );
         self.end_wake()?;
         if result.is_err() {
-            self.modem.pass(FLUSH_PAUSE);
+            self.pause_after_failure(end);
         }
         Ok(())
     }

@@ -17,7 +17,14 @@ use std::time::Duration;
 /// The size of the values that only probe the way to the log.
 const PROBE_LEN: usize = 10;
 
-impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
+/// The most connections, and the time on a fast link, after which a call returns a refusal that needs a person.
+const REFUSAL_CONNECTIONS: u32 = 4;
+const REFUSAL_TIME: Duration = Duration::from_secs(15);
+
+/// The default of `Config::request_timeout`, for which the sensor waits at a silent address.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
+
+impl<const W: usize, const P: usize> Run<'_, W, P> {
     pub(super) fn calm(&mut self) -> Verdict {
         self.modem.site.cluster().clear_faults();
         self.board.calm();
@@ -40,22 +47,9 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
         self.pursue("a record is not delivered", |run| run.status().waiting == 0)
     }
 
-    /// Returns the deadline for progress. An obstacle to the readings or the commands also delays the other.
-    fn deadline(&self) -> Deadline<'w> {
-        let deadline = Deadline::new(self.world, self.work());
-        let is_blocked = self.has_obstacle()
-            || !causes::command_obstacles(self.world, &self.modem.site).is_empty();
-        if self.world.commands.is_none() || !is_blocked {
-            return deadline;
-        }
-        let entries = self.setup.bootstraps[self.image.bootstrap].split(',').count();
-        // The stored leader is an address too.
-        deadline.with_shared_backoff(entries as u32 + 1)
-    }
-
     /// Wakes the device until `is_done` holds, or fails at the deadline.
     fn pursue(&mut self, kind: &str, is_done: impl Fn(&Self) -> bool) -> Verdict {
-        let (start, mut deadline) = (clock::now(), self.deadline());
+        let (start, mut deadline) = (clock::now(), Deadline::new(self.world, self.work()));
         while !is_done(self) {
             ensure!(
                 clock::now() < deadline.update(self.work()),
@@ -79,6 +73,8 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
     }
 
     pub(super) fn mend(&mut self) -> Verdict {
+        // A throttled response hides the error of its partition.
+        self.modem.site.lift_quotas();
         let obstacles = causes::obstacles(&self.modem.site, self.image.topic);
         if !self.name_command_obstacle()? && obstacles.is_empty() {
             return Ok(());
@@ -94,7 +90,7 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
         self.pursue("the status does not name an obstacle", is_named)?;
         self.begin(Period::Obstacle)?;
         let end = clock::now() + self.dice.seconds(5..=2_000) + progress::visit(self.world);
-        self.work_until(end)?;
+        self.meet_obstacles(end)?;
         let status = self.status();
         ensure!(is_named(self), "progress: the status stops naming an obstacle", "{status:?}");
         self.begin(Period::Faults)?;
@@ -105,9 +101,36 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
         self.sweep()
     }
 
+    /// Wakes the device once while only obstacles remain. `flush` and `receive` have to give up early, unlike a loop around `poll`.
+    fn meet_obstacles(&mut self, end: Duration) -> Verdict {
+        let (start, before) = (clock::now(), self.modem.site.cluster().traffic());
+        self.work_until(end)?;
+        if !self.world.has(Feature::Flush) || self.failed_at <= start {
+            return Ok(());
+        }
+        let (took, after) = (self.failed_at - start, self.modem.site.cluster().traffic());
+        let connections = after.connections - before.connections;
+        // The limits begin once the other party has finished, which may have an obstacle of its own.
+        let parties = 1 + u32::from(self.world.commands.is_some());
+        let silent = (after.refused_connections - before.refused_connections) as u32
+            * u32::from(self.world.has(Feature::Blackhole));
+        let link_time =
+            (progress::visit(self.world) - SECOND) * connections as u32 + CONNECT_TIMEOUT * silent;
+        ensure!(
+            connections <= u64::from(REFUSAL_CONNECTIONS * parties)
+                && took <= REFUSAL_TIME * parties + link_time,
+            "cost: a call goes on after a refusal that needs a person",
+            "{connections} connections and {took:.1?}; {:?}, and {:?} for commands",
+            self.status().cause,
+            self.listener.cause()
+        );
+        Ok(())
+    }
+
     /// Checks that a wake in a healthy world takes one connection, and at best one request.
     pub(super) fn wake_as_usual(&mut self) -> Verdict {
         use Feature::*;
+        self.set_clock(true)?;
         self.work_until(clock::now() + self.wake_time())?;
         self.listen_as_usual()?;
         self.restart(MINUTE)?;

@@ -1,4 +1,4 @@
-//! The faults of the flash, the firmware updates and the clones of a sensor.
+//! The faults of the flash, the changes of the clock, the firmware updates and the clones of a sensor.
 
 use crate::failure::Verdict;
 use crate::feature::Feature;
@@ -16,6 +16,7 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
             Incident::Tear(after) => self.board.plan_tear(after),
             Incident::Glitch(after) => self.board.plan_glitch(after),
             Incident::Damage => self.damage(),
+            Incident::ClockChange => self.set_clock(self.modem.wrong_clock.is_some())?,
             Incident::NewBootstrap => {
                 self.image.bootstrap ^= 1;
                 return self.restart(BOOT_TIME);
@@ -34,6 +35,15 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
                 self.counts.allow_move(&self.oracle.ledger);
                 return self.restart(BOOT_TIME);
             }
+        }
+        Ok(())
+    }
+
+    pub(super) fn set_clock(&mut self, is_right: bool) -> Verdict {
+        self.sync()?;
+        self.modem.wrong_clock = self.setup.wrong_clock.filter(|_| !is_right);
+        if !is_right {
+            self.timestamps().note_wrong_clock();
         }
         Ok(())
     }

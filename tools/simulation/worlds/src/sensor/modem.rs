@@ -3,10 +3,12 @@
 use crate::clock;
 use crate::feature::Feature;
 use crate::network::{Network, Socket};
+use crate::oracle::witness::Witness;
 use crate::site::Site;
 use crate::trace::{short, trace};
 use crate::world::World;
 use crate::world::broker::address;
+use crate::world::sensor::WrongClock;
 use embedded_io::{ErrorKind, ErrorType, Read, Write};
 use kafka_sensor::Time;
 use std::panic::{self, AssertUnwindSafe};
@@ -33,6 +35,9 @@ pub struct Modem<'w> {
     /// The number of times that the device has waited for bytes after a write.
     pub round_trips: u64,
     has_written: bool,
+    pub witness: Witness,
+    /// `None` while the time of day is right.
+    pub wrong_clock: Option<WrongClock>,
 }
 
 #[derive(Clone, Copy)]
@@ -75,6 +80,18 @@ impl<'w> Modem<'w> {
             busy,
             round_trips,
             has_written,
+            witness: Witness::default(),
+            wrong_clock: world.sensor.as_ref().and_then(|setup| setup.wrong_clock),
+        }
+    }
+
+    /// Returns the time of day as the device's clock has it.
+    pub fn unix_millis(&self) -> i64 {
+        let now = self.site.cluster().timestamp();
+        match self.wrong_clock {
+            None => now,
+            Some(WrongClock::Ahead(by)) => now + by,
+            Some(WrongClock::Unset(start)) => start + clock::uptime().as_millis() as i64,
         }
     }
 
@@ -101,7 +118,10 @@ impl<'w> Modem<'w> {
         loop {
             match socket.try_read(buffer) {
                 Poll::Ready(read) => {
-                    return read.inspect(|len| self.busy.1 *= usize::from(*len == 0));
+                    let len = read?;
+                    self.busy.1 *= usize::from(len == 0);
+                    self.witness.receive(&buffer[..len]);
+                    return Ok(len);
                 }
                 Poll::Pending if clock::now() >= end => return Err(ErrorKind::TimedOut),
                 Poll::Pending => self.site.advance_to(self.site.next_event().min(end)),
@@ -135,7 +155,7 @@ impl kafka_sensor::Modem for Modem<'_> {
         let has_clock = !self.world.has(Feature::NoClock);
         Time {
             millis: clock::uptime().as_millis() as u32,
-            unix_millis: has_clock.then(|| self.site.cluster().timestamp()),
+            unix_millis: has_clock.then(|| self.unix_millis()),
         }
     }
 
@@ -152,6 +172,7 @@ impl kafka_sensor::Modem for Modem<'_> {
     fn connect(&mut self, host: &str, port: u16) -> Result<(), ErrorKind> {
         self.begin_operation();
         assert!(self.socket.is_none(), "the client opens a second connection");
+        self.witness.connect();
         let address = address(host, port);
         let socket = self.network.open(&address);
         let is_silent = socket.is_err() && self.world.has(Feature::Blackhole);
@@ -168,6 +189,7 @@ impl kafka_sensor::Modem for Modem<'_> {
 
     fn close(&mut self) {
         self.socket = None;
+        self.witness.close();
     }
 }
 
@@ -186,7 +208,11 @@ impl Write for Modem<'_> {
         self.begin_operation();
         (self.busy.1, self.has_written) = (0, true);
         self.site.post_during_wake();
-        self.socket.as_mut().expect("the client writes to an open connection").send(bytes)
+        let socket = self.socket.as_mut().expect("the client writes to an open connection");
+        let sent = socket.send(bytes);
+        // The sensor cannot tell how much of a failed write has left.
+        self.witness.send(&bytes[..sent.unwrap_or(bytes.len())]);
+        sent
     }
 
     fn flush(&mut self) -> Result<(), ErrorKind> {

@@ -21,6 +21,7 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
             };
             let now = self.modem.site.cluster().timestamp();
             let timestamp = draw_timestamp(self.world, &mut self.dice, now)
+                .or(self.world.has(Feature::ClockStamps).then(|| self.modem.unix_millis()))
                 .filter(|_| self.dice.percent(timed));
             self.send(len, timestamp)?;
         }

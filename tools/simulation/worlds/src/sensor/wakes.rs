@@ -14,7 +14,10 @@ use kafka_sensor::{Action, Cause, Commands, Event, Modem as _};
 use std::time::Duration;
 
 /// The least time after a flush that has failed. A backoff ends with its wake, so the pause is the program's job.
-pub const FLUSH_PAUSE: Duration = Duration::from_millis(25);
+const FLUSH_PAUSE: Duration = Duration::from_millis(25);
+
+/// The time after a flush that has failed before its timeout, as it does after a refusal that needs a person.
+const REFUSAL_PAUSE: Duration = Duration::from_secs(5);
 
 /// The state of a loop around `poll`. It lasts over the events of the story.
 pub struct Wake<'w> {
@@ -128,9 +131,17 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
             "{result:?}"
         );
         if result.is_err() {
-            self.modem.pass(FLUSH_PAUSE);
+            self.pause_after_failure(start + timeout);
         }
         self.check_flush(result)
+    }
+
+    /// Pauses after a call that has failed, as the documentation of `flush` demands. Its timeout was at `end`.
+    pub(super) fn pause_after_failure(&mut self, end: Duration) {
+        self.failed_at = clock::now();
+        // The sensor's timer counts whole milliseconds.
+        let is_early = self.failed_at + Duration::from_millis(2) < end;
+        self.modem.pass(if is_early { REFUSAL_PAUSE } else { FLUSH_PAUSE });
     }
 
     fn poll_until(&mut self, end: Duration) -> Verdict {

@@ -4,7 +4,7 @@ use crate::feature::Feature;
 use crate::story::{Change, Episode, Event};
 use kafka_sim::Effect;
 
-/// Something that happens to a device. Only `kafka-sensor` has glitches, updates and clones.
+/// Something that happens to a device. Only `kafka-sensor` has those that follow `Damage`, and glitches.
 #[derive(Clone, Copy, Debug)]
 pub enum Incident {
     /// The device runs until it has sent a Produce request.
@@ -21,6 +21,8 @@ pub enum Incident {
     NewTopic(usize),
     /// A device with another id starts with a copy of the flash, after the original has sent more records.
     Clone,
+    /// A wrong clock is set, or a right one goes wrong again.
+    ClockChange,
 }
 
 impl Episode<'_> {
@@ -43,6 +45,16 @@ impl Episode<'_> {
             Feature::BootstrapUpdates => Event::Incident(Incident::NewBootstrap),
             Feature::TopicUpdates => Event::Incident(Incident::NewTopic(topic)),
             Feature::Clones => Event::Incident(Incident::Clone),
+            Feature::ClockChanges => Event::Incident(Incident::ClockChange),
+            // Only a search fetches readings.
+            Feature::FetchQuota if self.world.has(Feature::Doubts) => return self.doubt(topic),
+            Feature::FetchQuota => return self.interrupt(topic),
+            Feature::InvalidIds => {
+                if self.dice.percent(50) {
+                    self.interrupt(topic);
+                }
+                Event::Change(Change::InvalidateIds)
+            }
             _ => return self.add_for_commands(feature),
         };
         self.events.push(event);
@@ -88,6 +100,12 @@ impl Episode<'_> {
         if is_outage {
             self.events.push(Event::Change(Change::Online(true)));
         }
+    }
+
+    /// Leaves a batch in doubt by cutting the power.
+    fn interrupt(&mut self, topic: usize) {
+        self.produce(topic);
+        self.sleep();
     }
 
     /// Sends more records in an outage than the store has room for. A batch may be in doubt meanwhile.

@@ -13,7 +13,7 @@ const ELEMENTS: usize = 12;
 /// The fields that only `--full` shows.
 const HIDDEN: &str = "acks allowAutoTopicCreation apiKeys authBytes clientSoftwareName clientSoftwareVersion \
     clusterAuthorizedOperations controllerId finalizedFeatures finalizedFeaturesEpoch isolationLevel isrNodes lastStableOffset \
-    logStartOffset minBytes replicaNodes sessionId supportedFeatures throttleTimeMs topicAuthorizedOperations transactionTimeoutMs";
+    logStartOffset minBytes replicaNodes sessionId supportedFeatures topicAuthorizedOperations transactionTimeoutMs";
 
 /// Finds the messages in the bytes of a connection, and traces them.
 #[derive(Default)]
@@ -62,7 +62,8 @@ impl Tap {
     }
 }
 
-fn take_frame(bytes: &mut Vec<u8>) -> Option<Vec<u8>> {
+/// Removes the first complete frame from `bytes`, and returns it with its size.
+pub fn take_frame(bytes: &mut Vec<u8>) -> Option<Vec<u8>> {
     let len = 4 + u32::from_be_bytes(*bytes.first_chunk()?) as usize;
     (len <= bytes.len()).then(|| bytes.drain(..len).collect())
 }
@@ -111,6 +112,7 @@ fn render_field(name: &str, value: &Value) -> Option<String> {
     let is_empty =
         matches!(&*text, "" | "null" | "false" | "-1" | "[]" | "{}" | "AAAAAAAAAAAAAAAAAAAAAA");
     match name {
+        "throttleTimeMs" if text == "0" => None,
         _ if is_empty || HIDDEN.split(' ').any(|hidden| hidden == name) => None,
         "name" | "topic" | "host" | "topics" | "responses" | "topicData" | "partitions"
         | "partitionData" | "partitionResponses" => Some(text),

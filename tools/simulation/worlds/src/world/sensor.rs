@@ -21,6 +21,9 @@ const DEFAULT_SEARCH: usize = 64 * 1_024;
 /// The room in the buffer for all but names, secrets and values.
 const BUFFER_OVERHEAD: usize = 250;
 
+const HOUR_MS: i64 = 3_600_000;
+const START_OF_2000: i64 = 946_684_800_000;
+
 pub struct Setup {
     pub key: String,
     pub partition: Option<usize>,
@@ -33,6 +36,27 @@ pub struct Setup {
     pub max_search_bytes: usize,
     /// The time by which a short wake exceeds a visit to one broker.
     pub wake_margin: Duration,
+    pub wrong_clock: Option<WrongClock>,
+    /// The topics' `message.timestamp.before.max.ms`.
+    pub max_age_ms: Option<i64>,
+}
+
+/// The way in which the time of day is wrong.
+#[derive(Clone, Copy, Debug)]
+pub enum WrongClock {
+    /// It is ahead by these milliseconds, like a clock on local time.
+    Ahead(i64),
+    /// It counts from this Unix time at each start, like a clock that was never set.
+    Unset(i64),
+}
+
+impl WrongClock {
+    fn draw(seed: u64, features: Features) -> Option<Self> {
+        let mut dice = Dice::new(seed, "clock");
+        let (hours, start) = (dice.size(2..=14) as i64, dice.pick(&[0, START_OF_2000]));
+        let ahead = features.has(Feature::ClockAhead).then_some(Self::Ahead(hours * HOUR_MS));
+        ahead.or(features.has(Feature::UnsetClock).then_some(Self::Unset(start)))
+    }
 }
 
 impl Setup {
@@ -62,6 +86,10 @@ impl Setup {
             pages: (size + 2 * firmware.max_value) / page + (3_072 / page).max(4),
             buffer: (BUFFER_OVERHEAD + name + longest).max(512),
             wake_margin: Duration::from_millis(dice.below(40_000) as u64),
+            wrong_clock: WrongClock::draw(seed, features),
+            max_age_ms: features
+                .has(AgeLimit)
+                .then(|| Dice::new(seed, "age").size(1..=200) as i64 * HOUR_MS),
             max_search_bytes: match (features.has(SmallSearch), features.has(OtherProducers)) {
                 (true, _) => budget,
                 (false, true) => 16 * DEFAULT_SEARCH,
@@ -94,6 +122,11 @@ impl fmt::Display for Setup {
         let Self { pages, buffer, max_search_bytes, bootstraps, .. } = self;
         let (word, page) = GEOMETRIES[self.geometry];
         write!(f, "{:?}, {pages} pages of {page} B, words of {word} B, ", self.route())?;
-        write!(f, "buffer of {buffer} B, search of {max_search_bytes} B, bootstrap {bootstraps:?}")
+        write!(
+            f,
+            "buffer of {buffer} B, search of {max_search_bytes} B, bootstrap {bootstraps:?}"
+        )?;
+        self.wrong_clock.iter().try_for_each(|clock| write!(f, ", clock {clock:?}"))?;
+        self.max_age_ms.iter().try_for_each(|age| write!(f, ", timestamps up to {age} ms old"))
     }
 }

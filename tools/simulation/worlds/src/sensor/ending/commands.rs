@@ -8,6 +8,7 @@ use crate::run::BOOT_TIME;
 use crate::sensor::Run;
 use crate::sensor::commands::Mood;
 use crate::sensor::ending::PROBE_LEN;
+use kafka_sensor::Cause;
 use std::time::Duration;
 
 impl<const W: usize, const P: usize> Run<'_, W, P> {
@@ -21,7 +22,11 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
         }
         self.end_open_wakes()?;
         self.inbox.sync(&self.modem.site);
-        self.pursue("a command does not arrive", |run| run.inbox.is_complete())
+        // A quota whose window is smaller than a response is an obstacle to any consumer. It is lifted with the others.
+        let is_throttled = |run: &Self| {
+            run.modem.site.limits_fetches() && run.listener.cause() == Some(Cause::Throttled)
+        };
+        self.pursue("a command does not arrive", |run| run.inbox.is_complete() || is_throttled(run))
     }
 
     /// Ends a plain wake and one with commands, which need not read what was posted after they began.
