@@ -157,6 +157,10 @@ features! {
     ClockStamps 70 needs ClockAhead | UnsetClock,
     ClockChanges 50 needs ClockAhead | UnsetClock,
     AgeLimit 30 needs OwnTimestamps | Backdated,
+    // Its flash driver.
+    Misreads 12,
+    FalseErrors 12,
+    BusyChip 12,
 }
 
 struct Rule {

@@ -188,21 +188,32 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
         self.cut_power();
         self.modem.pass(off);
         // Each planned fault of the flash can spoil one attempt.
-        for _ in 0..3 {
-            trace!("story", "power on, {:?}", self.image);
-            clock::set_uptime(self.world.firmware.uptime);
-            self.board.power_on();
-            match self.open(self.board.flash(), self.world.has(Feature::DropOldest)) {
-                Ok(sensor) if !self.board.is_torn() => {
-                    self.sensor = Some(sensor);
-                    self.open_commands();
-                    return self.audit();
-                }
-                Ok(_) => {}
-                Err(cause) => causes::check(self.world, cause)?,
+        for _ in 0..4 {
+            self.power_on();
+            if self.boot()? {
+                return self.audit();
             }
         }
         fail!("progress: the store cannot be opened", "{:?}", self.image)
+    }
+
+    fn power_on(&mut self) {
+        trace!("story", "power on, {:?}", self.image);
+        clock::set_uptime(self.world.firmware.uptime);
+        self.board.power_on();
+    }
+
+    /// Opens the store and the commands. Returns `false` if a fault of the flash prevents that.
+    fn boot(&mut self) -> Verdict<bool> {
+        match self.open(self.board.flash(), self.world.has(Feature::DropOldest)) {
+            Ok(sensor) if !self.board.is_torn() => {
+                self.sensor = Some(sensor);
+                self.open_commands();
+            }
+            Ok(_) => {}
+            Err(cause) => causes::check(self.world, cause)?,
+        }
+        Ok(self.sensor.is_some())
     }
 
     fn open(&self, flash: Blocking<W, P>, drops: bool) -> Result<Device<'w, W, P>, Cause> {
@@ -234,6 +245,7 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
         if self.board.is_torn() {
             return self.restart(BOOT_TIME);
         }
+        self.board.plan_driver_faults();
         self.check_status()
     }
 

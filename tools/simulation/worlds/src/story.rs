@@ -72,7 +72,7 @@ pub enum Change {
 }
 
 /// The features that are episodes of a story.
-const EPISODES: [Feature; 37] = {
+const EPISODES: [Feature; 40] = {
     use Feature::*;
     [
         InvalidNames,
@@ -112,6 +112,9 @@ const EPISODES: [Feature; 37] = {
         FetchQuota,
         InvalidIds,
         ClockChanges,
+        Misreads,
+        FalseErrors,
+        BusyChip,
     ]
 };
 

@@ -25,7 +25,7 @@ pub fn check(world: &World, cause: Cause) -> Verdict {
             BrokersMove,
             ClusterReplaced,
         ],
-        Cause::Flash => &[TornFlash, FlashGlitches],
+        Cause::Flash => &[TornFlash, FlashGlitches, Misreads, FalseErrors, BusyChip],
         Cause::Sasl | Cause::Malformed => &[Faults],
         Cause::Broker(ErrorCode::SaslAuthenticationFailed) => &[WrongPassword],
         Cause::Broker(ErrorCode::TopicAuthorizationFailed) => &[UnwritableTopic, AclChanges],

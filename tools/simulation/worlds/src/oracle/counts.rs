@@ -185,8 +185,12 @@ impl<'w> Counts<'w> {
         let values = ledger.entries().iter().rev().take(count).map(|entry| entry.draft.value.len());
         let used: usize = values.map(|len| len + RECORD_OVERHEAD + 2 * word).sum();
         // A torn or failed write can waste the rest of its page.
-        let wastes =
-            self.world.features.any(&[Feature::TornFlash, Feature::FlashGlitches, Feature::Damage]);
+        let wastes = self.world.features.any(&[
+            Feature::TornFlash,
+            Feature::FlashGlitches,
+            Feature::FalseErrors,
+            Feature::Damage,
+        ]);
         let reserve = (5 * page).max(2_048) + 2 * self.world.firmware.max_value;
         ensure!(
             status.waiting > 0 && (wastes || 3 * used + reserve >= self.setup.flash_size()),

@@ -1,14 +1,18 @@
 //! The flash of a sensor, and its faults.
 
-use crate::chip::{Fault, Tear};
+use crate::chip::{Chip, Fault, Misread, Tear};
 use crate::dice::Dice;
 use crate::feature::Feature;
 use crate::flash::Blocking;
+use crate::trace::trace;
 use crate::world::World;
 use crate::world::sensor::Setup;
 
 /// The most operations that a glitch spoils. After a power cut, the model lets nearly `usize::MAX` fail.
 const MAX_GLITCH: usize = 300;
+
+/// The most operations for which a chip is busy after a reset. It is more than `open` needs for any flash.
+const MAX_BUSY: usize = 200_000;
 
 /// The number of bytes before a value in which a bit can flip, which reaches the header of its frame.
 const HEADER_REACH: usize = 8;
@@ -16,6 +20,9 @@ const HEADER_REACH: usize = 8;
 pub struct Board<const W: usize, const P: usize> {
     flash: Blocking<W, P>,
     dice: Dice,
+    /// The number of misreads and of false errors that are yet to be planned.
+    pub misreads: usize,
+    pub false_errors: usize,
 }
 
 impl<const W: usize, const P: usize> Board<W, P> {
@@ -23,7 +30,7 @@ impl<const W: usize, const P: usize> Board<W, P> {
         let erased = if world.has(Feature::ErasesToZero) { 0 } else { 0xff };
         let flash = Blocking::blank(setup.pages, erased);
         flash.model.chip().random.seed(world.seed);
-        Self { flash, dice: Dice::new(world.seed, "board") }
+        Self { flash, dice: Dice::new(world.seed, "board"), misreads: 0, false_errors: 0 }
     }
 
     pub fn flash(&self) -> Blocking<W, P> {
@@ -33,13 +40,20 @@ impl<const W: usize, const P: usize> Board<W, P> {
     /// Returns another chip with the same contents, and without faults.
     pub fn copy(&self) -> Blocking<W, P> {
         let model = self.flash.model.fork();
-        model.chip().fault = None;
-        model.chip().failing = 0;
+        end_faults(&mut model.chip());
         Blocking { model, erased: self.flash.erased }
     }
 
     pub fn power_on(&self) {
-        self.flash.model.chip().failing = 0;
+        let mut chip = self.flash.model.chip();
+        (chip.failing, chip.busy_after_reset.0) = (0, 0);
+    }
+
+    /// Lets the chip ignore its next operations, while its data line is idle high or low.
+    pub fn stay_busy(&mut self) {
+        let busy = (self.dice.size(1..=MAX_BUSY), self.dice.pick(&[0, 0xff]));
+        trace!("world", "the chip is busy: {busy:?}");
+        self.flash.model.chip().busy_after_reset = busy;
     }
 
     /// Returns `true` if the power has failed during a write or an erase.
@@ -63,10 +77,33 @@ impl<const W: usize, const P: usize> Board<W, P> {
         self.flash.model.chip().fault = Some((Fault::Glitch(count), after));
     }
 
+    /// Plans the next misread and the next false error, if the former ones have happened.
+    pub fn plan_driver_faults(&mut self) {
+        use Misread::*;
+        let (dice, mut chip) = (&mut self.dice, self.flash.model.chip());
+        if chip.misread.is_none() && self.misreads > 0 {
+            self.misreads -= 1;
+            let way = dice.pick(&[FlippedBit, Random, Blank, Inverse]);
+            chip.misread = Some((way, dice.size(1..=3_000) - 1));
+            trace!("world", "a misread is planned: {:?}", chip.misread);
+        }
+        if chip.false_error.is_none() && self.false_errors > 0 {
+            self.false_errors -= 1;
+            chip.false_error = Some(dice.size(1..=30) - 1);
+            let failing = dice.size(1..=MAX_GLITCH);
+            chip.failing_after_false_error = dice.pick(&[0, 0, failing]);
+            trace!(
+                "world",
+                "a false error is planned: {:?}",
+                (chip.false_error, chip.failing_after_false_error)
+            );
+        }
+    }
+
     /// Ends the faults, and drops those that are planned.
-    pub fn calm(&self) {
-        self.flash.model.chip().fault = None;
-        self.power_on();
+    pub fn calm(&mut self) {
+        (self.misreads, self.false_errors) = (0, 0);
+        end_faults(&mut self.flash.model.chip());
     }
 
     /// Flips a bit in or right before a value. Returns `false` if the flash does not have it in one piece.
@@ -80,4 +117,9 @@ impl<const W: usize, const P: usize> Board<W, P> {
         bytes[at] ^= 1 << self.dice.below(8);
         true
     }
+}
+
+fn end_faults(chip: &mut Chip) {
+    (chip.fault, chip.misread, chip.false_error) = (None, None, None);
+    (chip.failing, chip.busy_after_reset.0) = (0, 0);
 }

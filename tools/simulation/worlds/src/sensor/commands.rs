@@ -165,7 +165,7 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
         self.modem.sleep(listener.dice.pick(&[0, 0, 1, 30]));
         if replies {
             self.check_status()?;
-            self.store(REPLY_LEN, None)?;
+            _ = self.store(REPLY_LEN, None)?;
             self.modem.check_power();
             self.check_status()?;
             self.meter.wake();

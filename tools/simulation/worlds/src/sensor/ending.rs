@@ -15,7 +15,7 @@ use crate::trace::trace;
 use std::time::Duration;
 
 /// The size of the values that only probe the way to the log.
-const PROBE_LEN: usize = 10;
+pub const PROBE_LEN: usize = 10;
 
 /// The most connections, and the time on a fast link, after which a call returns a refusal that needs a person.
 const REFUSAL_CONNECTIONS: u32 = 4;

@@ -1,12 +1,15 @@
 //! The faults of the flash, the changes of the clock, the firmware updates and the clones of a sensor.
 
+use crate::clock;
 use crate::failure::Verdict;
 use crate::feature::Feature;
 use crate::run::BOOT_TIME;
 use crate::sensor::Run;
+use crate::sensor::ending::PROBE_LEN;
 use crate::sensor::login::Login;
 use crate::story::incidents::Incident;
 use crate::trace::trace;
+use kafka_sensor::Cause;
 
 impl<const W: usize, const P: usize> Run<'_, W, P> {
     pub(super) fn suffer(&mut self, incident: Incident) -> Verdict {
@@ -15,6 +18,9 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
             Incident::Produce => unreachable!("it is a cue"),
             Incident::Tear(after) => self.board.plan_tear(after),
             Incident::Glitch(after) => self.board.plan_glitch(after),
+            Incident::Misreads(count) => self.board.misreads = count,
+            Incident::FalseErrors(count) => self.board.false_errors = count,
+            Incident::BusyReset => return self.reset_while_busy(),
             Incident::Damage => self.damage(),
             Incident::ClockChange => self.set_clock(self.modem.wrong_clock.is_some())?,
             Incident::NewBootstrap => {
@@ -36,7 +42,29 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
                 return self.restart(BOOT_TIME);
             }
         }
+        self.board.plan_driver_faults();
         Ok(())
+    }
+
+    /// Opens the store on a chip that is still busy.
+    ///
+    /// Only a write can tell such a chip from a blank one, so the status is checked after the first `send` or wake.
+    fn reset_while_busy(&mut self) -> Verdict {
+        self.cut_power();
+        self.modem.pass(BOOT_TIME);
+        self.power_on();
+        self.board.stay_busy();
+        if !self.boot()? {
+            return self.restart(BOOT_TIME);
+        }
+        let has_failed = if self.dice.percent(60) {
+            self.store(PROBE_LEN, None)? == Err(Cause::Flash)
+        } else {
+            self.meter.wake();
+            self.work_unaudited(clock::now() + self.wake_time())?;
+            self.status().cause == Some(Cause::Flash)
+        };
+        if has_failed { self.restart(BOOT_TIME) } else { self.audit() }
     }
 
     pub(super) fn set_clock(&mut self, is_right: bool) -> Verdict {

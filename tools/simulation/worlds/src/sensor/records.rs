@@ -29,13 +29,17 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
     }
 
     pub(super) fn send(&mut self, len: usize, timestamp: Option<i64>) -> Verdict {
-        self.store(len, timestamp)?;
+        _ = self.store(len, timestamp)?;
         self.audit()
     }
 
-    /// Passes a record to the sensor. The program discards it if the flash is full.
-    pub(super) fn store(&mut self, len: usize, timestamp: Option<i64>) -> Verdict {
-        let (id, before) = (self.next_id, self.status());
+    /// Passes a record to the sensor, and returns the result. The program discards it if the flash is full.
+    pub(super) fn store(
+        &mut self,
+        len: usize,
+        timestamp: Option<i64>,
+    ) -> Verdict<Result<(), Cause>> {
+        let id = self.next_id;
         let value = self.dice.pad(format!("#{id}-"), len);
         self.next_id += 1;
         let result = match timestamp {
@@ -44,12 +48,14 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
         };
         trace!("send", "#{id}, {len} B at {timestamp:?}: {result:?}");
         if result == Err(Cause::Full) {
+            // The record stays out of the ledger, so the oracles fail if it is ever counted or written.
+            let status = self.status();
             ensure!(
                 !self.world.has(Feature::DropOldest),
                 "progress: the oldest record is not dropped",
-                "{before:?}"
+                "{status:?}"
             );
-            self.counts.check_full(&self.oracle.ledger, &before)?;
+            self.counts.check_full(&self.oracle.ledger, &status)?;
         } else {
             result.err().map_or(Ok(()), |cause| causes::check(self.world, cause))?;
             let draft =
@@ -58,6 +64,6 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
             let is_confirmed = result.is_ok() && !self.board.is_torn();
             self.counts.take(&mut self.oracle.ledger, draft, is_confirmed);
         }
-        Ok(())
+        Ok(result)
     }
 }

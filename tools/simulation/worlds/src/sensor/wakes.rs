@@ -87,6 +87,11 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
 
     /// Works until the wake ends, or until `end` or the cue.
     pub(super) fn work_until(&mut self, end: Duration) -> Verdict {
+        self.work_unaudited(end)?;
+        self.audit()
+    }
+
+    pub(super) fn work_unaudited(&mut self, end: Duration) -> Verdict {
         if self.wake.is_none() && self.status().waiting > 0 {
             self.meter.wake();
         }
@@ -99,8 +104,7 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
                 self.flush(end)
             }
         });
-        result.unwrap_or_else(|| self.restart(BOOT_TIME))?;
-        self.audit()
+        result.unwrap_or_else(|| self.restart(BOOT_TIME))
     }
 
     pub(super) fn login(&self) -> impl Fn() -> Option<Login<'w>> + use<'w, W, P> {

@@ -23,6 +23,12 @@ pub enum Incident {
     Clone,
     /// A wrong clock is set, or a right one goes wrong again.
     ClockChange,
+    /// This number of reads will return wrong bytes without an error, at most one in each call of the sensor.
+    Misreads(usize),
+    /// This number of writes will land but report an error, at most one in each call of the sensor.
+    FalseErrors(usize),
+    /// The processor restarts while the chip is still busy.
+    BusyReset,
 }
 
 impl Episode<'_> {
@@ -46,6 +52,15 @@ impl Episode<'_> {
             Feature::TopicUpdates => Event::Incident(Incident::NewTopic(topic)),
             Feature::Clones => Event::Incident(Incident::Clone),
             Feature::ClockChanges => Event::Incident(Incident::ClockChange),
+            Feature::Misreads => Event::Incident(Incident::Misreads(self.dice.size(1..=40))),
+            Feature::FalseErrors => {
+                // The records fill a small flash, so that a write can land in its last room.
+                let counts = if self.world.has(Feature::SmallFlash) { 60..=150 } else { 1..=40 };
+                let count = self.dice.size(counts);
+                self.events.push(Event::Incident(Incident::FalseErrors(count)));
+                Event::Records { topic, count }
+            }
+            Feature::BusyChip => Event::Incident(Incident::BusyReset),
             // Only a search fetches readings.
             Feature::FetchQuota if self.world.has(Feature::Doubts) => return self.doubt(topic),
             Feature::FetchQuota => return self.interrupt(topic),
