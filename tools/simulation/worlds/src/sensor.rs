@@ -3,7 +3,8 @@
 //! The program sends [`records`] and receives [`commands`] in its [`wakes`], with a [`modem`], a [`login`] and the flash of a
 //! [`board`]. [`incidents`] plays the faults, the updates and the clones, and [`ending`] the end that all stories share.
 //!
-//! Not simulated are transactions, TLS, a clock that is behind by hours, worn cells, a damaged state, and wakes too short to visit one broker.
+//! Not simulated are transactions, TLS, a clock that is behind by hours, worn cells, a damaged state, and wakes too short to
+//! visit one broker.
 
 mod board;
 mod commands;

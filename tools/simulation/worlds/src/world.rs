@@ -1,8 +1,8 @@
 //! Everything that a seed decides before the client starts.
 //!
 //! That is each [`broker`] and [`topic`], the [`link`], and the [`firmware`] or the [`sensor`] with its [`commands`] and
-//! [`quotas`]. Only worlds in which a client can work are drawn: its memory has a slot for each consumed partition, and a member of a
-//! group has a link that is fast enough for its session.
+//! [`quotas`]. Only worlds in which a client can work are drawn: its memory has a slot for each consumed partition, and a member
+//! of a group has a link that is fast enough for its session.
 
 pub mod broker;
 pub mod commands;

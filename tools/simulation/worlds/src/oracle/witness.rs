@@ -1,4 +1,4 @@
-//! What the brokers have told a sensor, as seen on its connections. Some counts and timestamps are true only after such a response.
+//! The responses that a sensor has received. Some counts and timestamps are true only after such a response.
 
 use crate::trace::message::take_frame;
 use kafka_codec::api::fetch::{FetchRequest, FetchResponse};

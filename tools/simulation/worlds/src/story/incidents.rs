@@ -4,7 +4,7 @@ use crate::feature::Feature;
 use crate::story::{Change, Episode, Event};
 use kafka_sim::Effect;
 
-/// Something that happens to a device. Only `kafka-sensor` has those that follow `Damage`, and glitches.
+/// Something that happens to a device. `kafka-edge` has only `Produce`, `Tear` and `Damage`.
 #[derive(Clone, Copy, Debug)]
 pub enum Incident {
     /// The device runs until it has sent a Produce request.
