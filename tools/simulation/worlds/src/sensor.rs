@@ -254,6 +254,10 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
         let status = self.status();
         self.sync()?;
         status.cause.map_or(Ok(()), |cause| causes::check(self.world, cause))?;
+        // A loop around `poll` can stop before it has passed the response to the sensor.
+        if self.modem.witness.is_throttled && self.world.has(Feature::Flush) {
+            causes::check_throttled(&status)?;
+        }
         self.counts.check(&self.oracle.ledger, status, self.modem.witness.evidence)?;
         if status.cause.is_none() && self.wake.is_none() && !self.modem.is_connected() {
             self.note_rest();

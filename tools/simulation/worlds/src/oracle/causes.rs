@@ -6,7 +6,7 @@ use crate::site::Site;
 use crate::world::World;
 use crate::world::topic::Obstacle;
 use kafka_codec::ErrorCode;
-use kafka_sensor::Cause;
+use kafka_sensor::{Cause, Doubt, Status};
 
 /// Checks that the world can have a cause.
 pub fn check(world: &World, cause: Cause) -> Verdict {
@@ -58,6 +58,17 @@ pub fn check_commands(world: &World, cause: Cause) -> Verdict {
         world.features.any(reasons),
         format!("truth: the commands have no reason for {cause:?}"),
         ""
+    );
+    Ok(())
+}
+
+/// Checks the status of a sensor whose search a broker has just throttled. It names the quota, unless it has given up the search.
+pub fn check_throttled(status: &Status) -> Verdict {
+    ensure!(
+        matches!(status.cause, None | Some(Cause::Throttled | Cause::Flash))
+            || status.doubt == Some(Doubt::SearchLimit),
+        "truth: the status does not name a quota",
+        "{status:?}"
     );
     Ok(())
 }

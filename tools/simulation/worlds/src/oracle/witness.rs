@@ -16,6 +16,8 @@ pub struct Witness {
     received: Vec<u8>,
     in_flight: VecDeque<Request>,
     pub evidence: Evidence,
+    /// `true` if a throttled response to a search is the last thing that has happened.
+    pub is_throttled: bool,
     /// The values of the records whose batch a broker has refused for a timestamp.
     pub untimely: BTreeSet<Vec<u8>>,
 }
@@ -38,10 +40,11 @@ enum Request {
 
 impl Witness {
     pub fn connect(&mut self) {
-        self.evidence.has_connected = true;
+        (self.evidence.has_connected, self.is_throttled) = (true, false);
     }
 
     pub fn send(&mut self, bytes: &[u8]) {
+        self.is_throttled = false;
         self.sent.extend(bytes);
         while let Some(frame) = take_frame(&mut self.sent) {
             self.in_flight.push_back(Request::decode(&frame[4..]).unwrap_or(Request::Other));
@@ -49,6 +52,7 @@ impl Witness {
     }
 
     pub fn receive(&mut self, bytes: &[u8]) {
+        self.is_throttled &= bytes.is_empty();
         self.received.extend(bytes);
         while let Some(frame) = take_frame(&mut self.received) {
             match self.in_flight.pop_front().expect("a response has a request") {
@@ -64,7 +68,8 @@ impl Witness {
                 }
                 Request::Search { version } => {
                     let response: FetchResponse = decode(version, &frame[4..]);
-                    self.evidence.has_throttled_search |= response.throttle_time_ms > 0;
+                    self.is_throttled = response.throttle_time_ms > 0;
+                    self.evidence.has_throttled_search |= self.is_throttled;
                 }
                 Request::Other => {}
             }
@@ -82,6 +87,7 @@ impl Witness {
     /// Notes a restart, after which the flash does not tell whether its batch was sent.
     pub fn cut_power(&mut self) {
         self.evidence.has_doubt |= self.evidence.has_connected;
+        self.is_throttled = false;
     }
 }
 
