@@ -12,6 +12,8 @@ use crate::run::BOOT_TIME;
 use crate::sensor::Run;
 use crate::sensor::commands::Mood;
 use crate::trace::trace;
+use crate::world::quotas;
+use kafka_sensor::Cause;
 use std::time::Duration;
 
 /// The size of the values that only probe the way to the log.
@@ -20,6 +22,9 @@ pub const PROBE_LEN: usize = 10;
 /// The most connections, and the time on a fast link, after which a call returns a refusal that needs a person.
 const REFUSAL_CONNECTIONS: u32 = 4;
 const REFUSAL_TIME: Duration = Duration::from_secs(15);
+
+/// The number of times that a connection asks again for a missing topic, which the broker may be creating.
+const TOPIC_RETRIES: u32 = 4;
 
 /// The default of `Config::request_timeout`, for which the sensor waits at a silent address.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
@@ -61,7 +66,9 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
             );
             self.work_until(clock::now() + self.wake_time())?;
             if self.world.has(Feature::Sleeps) && !is_done(self) {
-                self.restart(BOOT_TIME)?;
+                // A restart forgets a throttle time, so a program that restarted at once would keep its quota exhausted.
+                let is_throttled = self.status().cause == Some(Cause::Throttled);
+                self.restart(if is_throttled { quotas::WINDOW } else { BOOT_TIME })?;
             }
         }
         Ok(())
@@ -112,10 +119,12 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
         let connections = after.connections - before.connections;
         // The limits begin once the other party has finished, which may have an obstacle of its own.
         let parties = 1 + u32::from(self.world.commands.is_some());
-        let silent = (after.refused_connections - before.refused_connections) as u32
-            * u32::from(self.world.has(Feature::Blackhole));
-        let link_time =
-            (progress::visit(self.world) - SECOND) * connections as u32 + CONNECT_TIMEOUT * silent;
+        let (dead, round_trip) =
+            (after.refused_connections - before.refused_connections, self.world.link.round_trip);
+        let dial = if self.world.has(Feature::Blackhole) { CONNECT_TIMEOUT } else { round_trip };
+        let link_time = (progress::visit(self.world) - SECOND + TOPIC_RETRIES * round_trip)
+            * connections as u32
+            + dial * dead as u32;
         ensure!(
             connections <= u64::from(REFUSAL_CONNECTIONS * parties)
                 && took <= REFUSAL_TIME * parties + link_time,

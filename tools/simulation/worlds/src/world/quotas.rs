@@ -8,7 +8,7 @@ use std::fmt;
 use std::time::Duration;
 
 /// The time over which a broker averages the bytes of a client.
-const WINDOW: Duration = Duration::from_secs(11);
+pub const WINDOW: Duration = Duration::from_secs(11);
 
 /// The bytes of a Fetch response or a Produce request besides its records, with the longest topic name.
 const ENVELOPE: usize = 400;
