@@ -1,7 +1,7 @@
 //! The faults of the flash, the changes of the clock, the firmware updates and the clones of a sensor.
 
 use crate::clock;
-use crate::failure::Verdict;
+use crate::failure::{Verdict, ensure};
 use crate::feature::Feature;
 use crate::run::BOOT_TIME;
 use crate::sensor::Run;
@@ -64,6 +64,15 @@ impl<const W: usize, const P: usize> Run<'_, W, P> {
             self.work_unaudited(clock::now() + self.wake_time())?;
             self.status().cause == Some(Cause::Flash)
         };
+        // A driver waits for its chip once it writes or erases, so only another fault can spoil the whole call.
+        let faults =
+            [Feature::TornFlash, Feature::FlashGlitches, Feature::Misreads, Feature::FalseErrors];
+        ensure!(
+            !has_failed || self.world.features.any(&faults),
+            "progress: a chip that was busy at the start spoils a call",
+            "{:?}",
+            self.status()
+        );
         if has_failed { self.restart(BOOT_TIME) } else { self.audit() }
     }
 
