@@ -120,7 +120,7 @@
 #define KAFKA_SENSOR_ERROR_NEWER_FORMAT -313
 
 /**
- * The flash reports errors, or does not keep what is written to it.
+ * The flash reports errors, does not keep what is written to it, or has a page that can no longer be erased.
  */
 #define KAFKA_SENSOR_ERROR_FLASH -314
 
@@ -255,7 +255,8 @@
 #define KAFKA_SENSOR_DOUBT_INHERITED 7
 
 /**
- * Both copies of the state in flash were damaged. The counts have started again.
+ * Both copies of the state in flash were damaged, and the counts have started again. Or a page of one can no longer be erased, and
+ * the counts may have gone back.
  */
 #define KAFKA_SENSOR_DOUBT_STATE_LOST 8
 
@@ -335,9 +336,9 @@ typedef struct kafka_sensor_config {
  * The library is built for pages of KAFKA_SENSOR_FLASH_PAGE_SIZE bytes, by default 4,096, and words of
  * KAFKA_SENSOR_FLASH_WORD_SIZE bytes, by default 8. These CMake variables must be multiples of the sizes of the chip.
  *
- * Each callback blocks until it is done, and returns 0, or any other number for a failure. It has to wait while the chip is busy,
- * also after a reset. The store verifies what it writes, writes no word twice, and survives a loss of power at any moment. The
- * pointers that callbacks get are borrowed, and aligned to 4 bytes.
+ * Each callback blocks until it is done, and returns 0, or any other number for a failure. The store allows for a chip that is still
+ * busy after a reset. It verifies what it writes, writes no word twice, and survives a loss of power at any moment. The pointers that
+ * callbacks get are borrowed, and aligned to 4 bytes.
  */
 typedef struct kafka_sensor_flash {
     /**

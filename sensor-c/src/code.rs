@@ -43,7 +43,7 @@ pub const KAFKA_SENSOR_ERROR_FLASH_GEOMETRY: c_int = -311;
 pub const KAFKA_SENSOR_ERROR_FOREIGN_DATA: c_int = -312;
 /// A later release has written the store. It is left untouched.
 pub const KAFKA_SENSOR_ERROR_NEWER_FORMAT: c_int = -313;
-/// The flash reports errors, or does not keep what is written to it.
+/// The flash reports errors, does not keep what is written to it, or has a page that can no longer be erased.
 pub const KAFKA_SENSOR_ERROR_FLASH: c_int = -314;
 /// The store has no room for the record.
 pub const KAFKA_SENSOR_ERROR_FULL: c_int = -315;

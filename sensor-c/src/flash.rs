@@ -16,9 +16,9 @@ const WORD_SIZE: usize = setting(option_env!("KAFKA_SENSOR_FLASH_WORD_SIZE"), 8)
 /// The library is built for pages of KAFKA_SENSOR_FLASH_PAGE_SIZE bytes, by default 4,096, and words of
 /// KAFKA_SENSOR_FLASH_WORD_SIZE bytes, by default 8. These CMake variables must be multiples of the sizes of the chip.
 ///
-/// Each callback blocks until it is done, and returns 0, or any other number for a failure. It has to wait while the chip is busy,
-/// also after a reset. The store verifies what it writes, writes no word twice, and survives a loss of power at any moment. The
-/// pointers that callbacks get are borrowed, and aligned to 4 bytes.
+/// Each callback blocks until it is done, and returns 0, or any other number for a failure. The store allows for a chip that is still
+/// busy after a reset. It verifies what it writes, writes no word twice, and survives a loss of power at any moment. The pointers that
+/// callbacks get are borrowed, and aligned to 4 bytes.
 #[repr(C)]
 #[derive(Clone, Copy)]
 pub struct Flash {

@@ -20,7 +20,8 @@ pub const KAFKA_SENSOR_DOUBT_BATCH_BROKEN: c_int = 5;
 pub const KAFKA_SENSOR_DOUBT_OUT_OF_SEQUENCE: c_int = 6;
 /// The records were stored with another device id.
 pub const KAFKA_SENSOR_DOUBT_INHERITED: c_int = 7;
-/// Both copies of the state in flash were damaged. The counts have started again.
+/// Both copies of the state in flash were damaged, and the counts have started again. Or a page of one can no longer be erased, and
+/// the counts may have gone back.
 pub const KAFKA_SENSOR_DOUBT_STATE_LOST: c_int = 8;
 /// The search has not found an unacknowledged batch, but the broker has the APIs of a Kafka before 2.8, and may hide it.
 pub const KAFKA_SENSOR_DOUBT_OLD_BROKER: c_int = 9;

@@ -75,8 +75,14 @@ impl<'a, F: NorFlash> Sensor<'a, F> {
     /// example to call [`erase`](crate::erase) after an error.
     ///
     /// The flash may have words of 1 to 32 bytes, and may erase to `0xff` or to zero. Pages below 1 KiB waste room and wear out sooner.
-    /// A wake reads the start of every page and the newest pages several times, which is hundreds of KB with thousands of pages, or
-    /// with pages of 128 KiB.
+    ///
+    /// It writes nothing. It reads a blank region once, and the first `send` or wake does so once more. Of a store, it reads
+    /// the start of every page and the headers in the newest ones, which is hundreds of KB with thousands of pages, and 94 KB
+    /// with nearly full pages of 128 KiB (docs/spec/sensor-format.md#cost-of-open).
+    ///
+    /// A chip that is still busy after a reset reads as blank. The status then shows an empty store until the first `send`,
+    /// `reset` or wake, which finds the old one. That erases a page, which the chip may ignore. So turn off a check by which
+    /// the driver would panic, such as the feature `readback-check` of `w25q32jv`. The store verifies its changes itself.
     ///
     /// # Errors
     /// - [`Cause::InvalidBootstrap`], [`Cause::InvalidTopic`] or [`Cause::BufferTooSmall`] if the settings cannot work.
@@ -121,6 +127,7 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
     /// # Errors
     /// - [`Cause::Full`] or [`Cause::TooLarge`] if the record was not stored.
     /// - [`Cause::Flash`] if it may or may not have been stored, as after a power cut during this call.
+    /// - [`Cause::ForeignData`] or [`Cause::NewerFormat`] if a busy chip has hidden them from `open`. The record was not stored.
     pub fn send(&mut self, value: &[u8]) -> Result<(), Cause> {
         self.send_at(value, NO_TIMESTAMP)
     }
@@ -152,7 +159,7 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
     /// If the power fails meanwhile, either all records still wait or none does. Call it again to finish erasing.
     ///
     /// # Errors
-    /// [`Cause::Flash`], which leaves the store as a power cut would.
+    /// [`Cause::Flash`], which leaves the store as a power cut would. It also fails so if a page can no longer be erased.
     pub fn reset(&mut self) -> Result<(), Cause> {
         self.outbox.reset()
     }

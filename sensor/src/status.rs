@@ -23,7 +23,8 @@ pub struct Status {
     pub lost: u32,
     /// The number of records that may be in the log more often than the other counts say. `doubt` has the cause.
     pub uncertain: u32,
-    /// The reason why records wait. It is never `None` while they do.
+    /// The reason why records wait. It is never `None` while they do. It is also [`Cause::Flash`] if the store takes no
+    /// more records, since a page can no longer be erased.
     pub cause: Option<Cause>,
     /// The reason for the newest refused record. It is `MessageTooLarge` also if the record no longer fits the buffer.
     pub refusal: Option<ErrorCode>,
@@ -46,7 +47,7 @@ pub enum Cause {
     ForeignData,
     /// A later release has written the store. It is left untouched.
     NewerFormat,
-    /// The flash reports errors, or does not keep what is written to it.
+    /// The flash reports errors, does not keep what is written to it, or has a page that can no longer be erased.
     Flash,
     /// The store has no room for the record.
     Full,
@@ -95,7 +96,8 @@ pub enum Doubt {
     OutOfSequence = 6,
     /// The records were stored with another [device id](crate::Config::device_id).
     Inherited = 7,
-    /// Both copies of the state in flash were damaged. The counts have started again.
+    /// Both copies of the state in flash were damaged, and the counts have started again. Or a page of one can no longer be
+    /// erased, and the counts may have gone back.
     StateLost = 8,
     /// The search has not found a batch in doubt, but the broker has the APIs of a Kafka before 2.8. Some of those, such as
     /// Redpanda, hide the records that are not replicated yet.
