@@ -11,9 +11,9 @@ use kafka_codec::ErrorCode;
 #[derive(Clone, Copy, PartialEq)]
 enum Verdict {
     Written,
-    /// The same batch may work later. Errors such as NOT_LEADER_OR_FOLLOWER can also come after it was written.
+    /// A resend may work. Errors such as NOT_LEADER_OR_FOLLOWER can also come after the batch was written.
     Unclear,
-    /// The same batch may work later.
+    /// A resend may work, once the link, a permission or the metadata has changed.
     Rejected,
     /// The broker does not take the producer id any more.
     ProducerGone,

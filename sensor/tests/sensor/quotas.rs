@@ -80,6 +80,19 @@ fn a_rejected_batch_is_mended_although_its_throttle_outlasts_each_wake() {
 }
 
 #[test]
+fn a_fetch_after_a_throttled_produce_does_not_wait_for_the_muted_connection() {
+    let ((cluster, partition), flash) = (cluster_for(Default::default(), true), chip());
+    for round in 0..3 {
+        post(&cluster, partition, &["a"]);
+        let mut sensor = boot(&CONFIG, &flash);
+        sensor.send(b"1").unwrap();
+        let result = receive(&mut sensor, &mut Link::new(&cluster), partition, 64, MINUTE / 6);
+        assert_eq!(result, (vec!["a".into()], Ok(())), "in round {round}");
+        cluster.set_produce_quota(Some(1));
+    }
+}
+
+#[test]
 fn the_next_flush_observes_a_throttle_of_produce() {
     let (cluster, flash) = (cluster(), chip());
     cluster.set_produce_quota(Some(1));

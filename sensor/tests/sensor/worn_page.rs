@@ -109,14 +109,17 @@ fn an_old_state_is_not_trusted_when_its_page_recovers() {
 }
 
 #[test]
-fn commands_are_confirmed_with_one_ring() {
+fn a_confirmation_with_one_ring_is_saved_but_not_promised() {
     let mut device = Device::<32, 1024>::new(4, 0xff);
     device.flash.model.chip().unerasable.insert(0, Unerasable::Silently);
     device.cluster.create_topic(COMMANDS, 1);
     for _ in 0..5 {
         device.cluster.append(COMMANDS, 0, None, b"open");
         let (mut sensor, mut link) = (boot(&CONFIG, &device.flash), Link::new(&device.cluster));
-        assert_eq!(receive(&mut sensor, &mut link, 0, 64, MINUTE), (vec!["open".into()], Ok(())));
+        assert_eq!(
+            receive(&mut sensor, &mut link, 0, 64, MINUTE),
+            (vec!["open".into()], Err(Cause::Flash))
+        );
     }
     assert_eq!(device.wake().cause, Some(Cause::Flash));
 }
