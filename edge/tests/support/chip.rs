@@ -39,6 +39,8 @@ pub(crate) struct Chip {
     pub(crate) false_error: Option<usize>,
     /// The number of operations that fail after that write.
     pub(crate) failing_after_false_error: usize,
+    /// The number of next writes that all land, but report an error.
+    pub(crate) false_errors: usize,
     /// The indices of the pages that keep their contents when they are erased.
     pub(crate) unerasable: BTreeMap<usize, Unerasable>,
     /// The number of reads, and the size of the longest.
@@ -233,6 +235,10 @@ impl Chip {
 
     /// Returns the outcome that the driver reports for a write that has landed.
     fn report_write(&mut self) -> Outcome {
+        if self.false_errors > 0 {
+            self.false_errors -= 1;
+            return FAILURE;
+        }
         let Some(left) = self.false_error else { return Ok(()) };
         self.false_error = left.checked_sub(1);
         if left > 0 {

@@ -126,3 +126,41 @@ fn a_record_whose_send_has_failed_does_not_stand_in_for_a_damaged_one() {
     }
     assert!(landed > 0);
 }
+
+#[test]
+fn writes_that_keep_failing_leave_one_copy_of_the_state() {
+    let (cluster, flash) = (cluster(), Blocking::<8, 128>::blank(20, 0xff));
+    let mut sensor = boot(&CONFIG, &flash);
+    sensor.send(b"1").unwrap();
+    flush(&mut sensor, &cluster).unwrap();
+    sensor.send(b"2").unwrap();
+    flash.model.chip().false_errors = usize::MAX;
+    assert_eq!(flush(&mut sensor, &cluster), Err(Cause::Flash));
+    flash.model.chip().false_errors = 0;
+    let mut sensor = boot(&CONFIG, &flash);
+    flush(&mut sensor, &cluster).unwrap();
+    assert_eq!((log(&cluster).concat(), sensor.status().uncertain), ("12".into(), 0));
+}
+
+#[test]
+fn failed_writes_do_not_make_a_new_store_foreign() {
+    fn check<const P: usize>(pages: usize) {
+        for (errors, cut) in
+            [1, 2, 5, 40].into_iter().flat_map(|n| (0..45).map(move |cut| (n, cut)))
+        {
+            let _context = Context(format!("pages of {P}, {errors} errors, cut at {cut}"));
+            let flash = Blocking::<8, P>::blank(pages, 0xff);
+            flash.model.chip().false_errors = errors;
+            flash.model.chip().fault = Some((Fault::Cut(Tear::Undefined), cut));
+            let mut sensor = boot(&CONFIG, &flash);
+            let is_stored = (0..5).any(|_| sensor.send(b"1").is_ok());
+            flash.model.chip().false_errors = 0;
+            flash.model.chip().fault = None;
+            let mut sensor = boot(&CONFIG, &flash);
+            sensor.send(b"2").unwrap();
+            assert!(sensor.status().waiting > is_stored.into() && sensor.status().lost == 0);
+        }
+    }
+    check::<128>(20);
+    check::<256>(10);
+}
