@@ -197,7 +197,7 @@ impl Reader for Inbox<'_> {
             (Step::Commands, ErrorCode::None) => self
                 .end_fetch()
                 .or_else(|cause| if throttle_ms > 0 { Ok(()) } else { Err(cause) })?,
-            (Step::Commands, _) if connection.response.is_withheld() => {}
+            (Step::Commands, _) if connection.response.is_withheld() => self.is_rationed = true,
             // Metadata would add nothing, since the broker has accepted the topic id and the leader epoch.
             (Step::Commands, ErrorCode::OffsetOutOfRange) => {
                 connection.command_knowledge = Knowledge::Gap

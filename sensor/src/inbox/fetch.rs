@@ -79,6 +79,10 @@ impl Inbox<'_> {
         );
         self.fetch = Fetch::new();
         self.queue.clear();
+        if self.is_rationed {
+            // A quota never lets through a response that is too large for it. Brokers send the first batch in any case.
+            return 1;
+        }
         // A short command takes several times as much room in a batch of its own as in the buffer.
         (2 * self.queue.capacity() as u32).min(MAX_FETCH_BYTES)
     }

@@ -3,7 +3,7 @@
 use crate::rig::*;
 use kafka_codec::ApiKey;
 use kafka_sensor::{Cause, Doubt};
-use kafka_sim::{Cluster, Effect};
+use kafka_sim::{Cluster, Effect, Fault};
 use std::time::Duration;
 
 /// Returns a device whose "2" is in doubt after about 70 bytes from each of `others` producers.
@@ -90,6 +90,29 @@ fn a_fetch_after_a_throttled_produce_does_not_wait_for_the_muted_connection() {
         assert_eq!(result, (vec!["a".into()], Ok(())), "in round {round}");
         cluster.set_produce_quota(Some(1));
     }
+}
+
+#[test]
+fn commands_leave_the_quota_to_a_throttled_search() {
+    let ((cluster, partition), flash) = (cluster_for(Default::default(), true), chip());
+    post(&cluster, partition, &["a"; 100]);
+    let mut sensor = boot(&CONFIG, &flash);
+    (0..60).for_each(|_| sensor.send(&[b'x'; 20]).unwrap());
+    cluster.set_fetch_quota(Some(200));
+    cluster.plan([Fault { skip: 2, ..Fault::at(ApiKey::PRODUCE, Effect::CutResponse(0)) }]);
+    let (commands, _) = receive(&mut sensor, &mut Link::new(&cluster), partition, 256, MINUTE);
+    assert_eq!((sensor.status().waiting, sensor.status().uncertain), (0, 0));
+    assert!(!commands.is_empty());
+}
+
+#[test]
+fn commands_come_one_batch_at_a_time_under_a_small_quota() {
+    let ((cluster, partition), flash) = (cluster_for(Default::default(), true), chip());
+    post(&cluster, partition, &["a"; 10]);
+    cluster.set_fetch_quota(Some(20));
+    let mut sensor = boot(&CONFIG, &flash);
+    let result = receive(&mut sensor, &mut Link::new(&cluster), partition, 256, MINUTE);
+    assert_eq!(result, (vec!["a".into(); 10], Ok(())));
 }
 
 #[test]
