@@ -639,8 +639,8 @@ int kafka_sensor_subscribe(struct kafka_sensor *sensor,
  * Lets a store without an offset for the subscribed partition start after the newest command, and not at the oldest. Call it
  * directly after each kafka_sensor_subscribe().
  *
- * A new or erased device then gets only the commands that are sent after it has first reached the partition. A saved offset still
- * counts, and a recreated topic or a truncated log is still read from its start.
+ * A new or erased device then gets only the commands that are sent after its first wake has saved the end of the partition. A saved
+ * offset still counts, and a recreated topic or a truncated log is still read from its start.
  *
  * Ownership: Nothing changes hands.
  */

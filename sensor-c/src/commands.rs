@@ -93,8 +93,8 @@ pub unsafe extern "C" fn kafka_sensor_subscribe(
 /// Lets a store without an offset for the subscribed partition start after the newest command, and not at the oldest. Call it
 /// directly after each kafka_sensor_subscribe().
 ///
-/// A new or erased device then gets only the commands that are sent after it has first reached the partition. A saved offset still
-/// counts, and a recreated topic or a truncated log is still read from its start.
+/// A new or erased device then gets only the commands that are sent after its first wake has saved the end of the partition. A saved
+/// offset still counts, and a recreated topic or a truncated log is still read from its start.
 ///
 /// Ownership: Nothing changes hands.
 #[unsafe(no_mangle)]

@@ -54,8 +54,8 @@ impl<'a> Commands<'a> {
     /// Lets a store without an offset for this partition start after the newest command, and not at the oldest. Call it before
     /// the first wake.
     ///
-    /// A new or erased device then gets only the commands that are sent after it has first reached the partition. A saved
-    /// offset still counts, and a recreated topic or a truncated log is still read from its start.
+    /// A new or erased device then gets only the commands that are sent after its first wake has saved the end of the partition.
+    /// A saved offset still counts, and a recreated topic or a truncated log is still read from its start.
     #[doc(alias("auto.offset.reset", "latest"))]
     pub const fn start_at_newest(&mut self) {
         self.inbox.starts_at_end = true;
@@ -155,7 +155,7 @@ impl<'a> Commands<'a> {
     /// Confirm a command that restarts the device before obeying it.
     ///
     /// # Errors
-    /// [`Cause::Flash`] if the commands may come again after a restart.
+    /// [`Cause::Flash`] if the commands may come again after a restart. The wake goes on, so keep calling `receive`.
     pub fn confirm<F: NorFlash, B: AsMut<[u8]>>(
         &mut self,
         sensor: &mut Sensor<'_, F, B>,

@@ -53,7 +53,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
     /// The reason why records still wait after `timeout`. They stay in flash for the next call.
     ///
     /// A refusal that needs a person, such as a wrong password or a missing permission, ends the call at once. A missing topic
-    /// ends it after 6 seconds, since the broker may be creating it.
+    /// is asked for again for 6 seconds first, since the broker may be creating it.
     pub fn flush(&mut self, modem: &mut impl Modem, timeout: Duration) -> Result<(), Cause> {
         self.readings.end_backoff();
         self.run(modem, timeout, NO_SASL, None)

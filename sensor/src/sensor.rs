@@ -159,7 +159,8 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
     /// If the power fails meanwhile, either all records still wait or none does. Call it again to finish erasing.
     ///
     /// # Errors
-    /// [`Cause::Flash`], which leaves the store as a power cut would. It also fails so if a page can no longer be erased.
+    /// [`Cause::Flash`], which leaves the store as a power cut would. If a page can no longer be erased, the records are
+    /// dropped, but not all are erased. Confirm the command anyway, or it holds back all later ones.
     pub fn reset(&mut self) -> Result<(), Cause> {
         self.outbox.reset()
     }

@@ -23,8 +23,8 @@ pub struct Status {
     pub lost: u32,
     /// The number of records that may be in the log more often than the other counts say. `doubt` has the cause.
     pub uncertain: u32,
-    /// The reason why records wait. It is never `None` while they do. It is also [`Cause::Flash`] if the store takes no
-    /// more records, since a page can no longer be erased.
+    /// The reason why records wait. It is never `None` while they do. It is also [`Cause::Flash`] once the sensor has
+    /// found a page that can no longer be erased. After a restart, that can take another `send`.
     pub cause: Option<Cause>,
     /// The reason for the newest refused record. It is `MessageTooLarge` also if the record no longer fits the buffer.
     pub refusal: Option<ErrorCode>,

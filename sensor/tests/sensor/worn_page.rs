@@ -125,6 +125,20 @@ fn a_confirmation_with_one_ring_is_saved_but_not_promised() {
 }
 
 #[test]
+fn a_reset_drops_the_readings_although_a_page_is_worn() {
+    for page in 0..4 {
+        let mut device = Device::<32, 1024>::new(4, 0xff);
+        device.flash.model.chip().unerasable.insert(page, Unerasable::WithError);
+        device.cluster.set_online(false);
+        assert!((0..40).any(|_| {
+            device.wake();
+            boot(&CONFIG, &device.flash).reset() == Err(Cause::Flash)
+        }));
+        assert_eq!(boot(&CONFIG, &device.flash).status().waiting, 0, "page {page}");
+    }
+}
+
+#[test]
 fn erase_reports_a_page_that_keeps_its_frames() {
     let flash = chip();
     boot(&CONFIG, &flash).send(b"1").unwrap();
