@@ -66,6 +66,18 @@ fn a_backdated_batch_is_searched_for() {
 }
 
 #[test]
+fn a_batch_with_one_backdated_record_is_searched_for() {
+    let (cluster, flash) = (cluster(), chip());
+    let mut sensor = boot(&STATED, &flash);
+    // Compaction keeps only the second, and a broker that reads the log again expires the producer by its time.
+    sensor.send_at(b"1", cluster.timestamp()).unwrap();
+    sensor.send_at(b"2", cluster.timestamp() - 2 * DAY.as_millis() as i64).unwrap();
+    leave_in_doubt(&mut sensor, &cluster, WRITTEN);
+    assert_eq!(wake(&STATED, &flash, &cluster, &[]).uncertain, 0);
+    assert_eq!((log(&cluster).len(), cluster.requests(ApiKey::PRODUCE)), (2, 1));
+}
+
+#[test]
 fn an_attempt_without_a_clock_ends_the_trust_in_the_broker() {
     let (cluster, flash) = in_doubt(&STATED, 0, UNWRITTEN);
     let (mut sensor, mut link) = (boot(&STATED, &flash), Link::new(&cluster));
