@@ -116,6 +116,19 @@ fn commands_come_one_batch_at_a_time_under_a_small_quota() {
 }
 
 #[test]
+fn throttled_commands_do_not_cost_a_backlog_its_connection() {
+    let ((cluster, partition), flash) = (cluster_for(Default::default(), true), chip());
+    let mut sensor = boot(&CONFIG, &flash);
+    sensor.send(b"1").unwrap();
+    receive(&mut sensor, &mut Link::new(&cluster), partition, 64, MINUTE).1.unwrap();
+    cluster.set_fetch_quota(Some(1));
+    (0..3).for_each(|_| sensor.send(&[b'x'; 290]).unwrap());
+    let before = cluster.traffic().connections;
+    _ = receive(&mut sensor, &mut Link::new(&cluster), partition, 64, MINUTE / 60);
+    assert_eq!((sensor.status().waiting, cluster.traffic().connections - before), (0, 1));
+}
+
+#[test]
 fn the_next_flush_observes_a_throttle_of_produce() {
     let (cluster, flash) = (cluster(), chip());
     cluster.set_produce_quota(Some(1));

@@ -146,6 +146,18 @@ fn a_topic_that_is_being_created_works_in_the_first_wake() {
 }
 
 #[test]
+fn a_wake_waits_for_a_missing_topic_only_once() {
+    let ((cluster, partition), flash) = (cluster_for(Settings::default(), true), chip());
+    cluster.delete_topic(TOPIC);
+    // The commands keep the wake going.
+    cluster.set_fetch_quota(Some(1));
+    let mut sensor = boot(&CONFIG, &flash);
+    sensor.send(b"1").unwrap();
+    _ = receive(&mut sensor, &mut Link::new(&cluster), partition, 64, 10 * MINUTE);
+    assert!(cluster.requests(ApiKey::METADATA) < 30, "{}", cluster.requests(ApiKey::METADATA));
+}
+
+#[test]
 fn poll_backs_off_after_a_refusal_and_tries_again() {
     let (cluster, flash) = (cluster(), chip());
     cluster.set_writable(TOPIC, false);
