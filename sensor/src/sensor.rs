@@ -160,7 +160,8 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
     ///
     /// # Errors
     /// [`Cause::Flash`], which leaves the store as a power cut would. If a page can no longer be erased, the records are
-    /// dropped, but not all are erased. Confirm the command anyway, or it holds back all later ones.
+    /// dropped, but not all are erased, and a later power cut can bring them back. Confirm the command anyway, or it holds back
+    /// all later ones.
     pub fn reset(&mut self) -> Result<(), Cause> {
         self.outbox.reset()
     }
