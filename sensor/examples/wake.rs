@@ -11,13 +11,13 @@ use kafka_sensor::{Config, Modem, Sensor, Time};
 use std::io::{self, Read, Write};
 use std::net::{TcpStream, ToSocketAddrs};
 use std::time::Duration;
-use support::flash::{self, FileFlash};
+use support::flash::{FileFlash, STORE};
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let [bootstrap, path, reading] = support::arguments()?;
     // The key is also the device id, so each device of a fleet needs its own.
     let config = Config::new(&bootstrap, "readings", b"boiler-7");
-    let mut sensor = Sensor::open(&config, FileFlash::open(&path)?, 0..flash::LEN)?;
+    let mut sensor = Sensor::open(&config, FileFlash::open(&path)?, STORE)?;
     sensor.send(reading.as_bytes())?;
     let result = sensor.flush(&mut Socket::default(), Duration::from_secs(60));
     println!("{:?}", sensor.status());

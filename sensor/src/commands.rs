@@ -18,7 +18,7 @@ use kafka_codec::session::sasl::Mechanism;
 /// A wake reads from the confirmed offset to the end that the log has at that time. So each command comes at least once, in
 /// order. Transactions come only once they are committed.
 pub struct Commands<'a> {
-    inbox: Inbox<'a>,
+    pub(crate) inbox: Inbox<'a>,
 }
 
 /// The result of [`Commands::poll`].
@@ -111,9 +111,27 @@ impl<'a> Commands<'a> {
         timeout: Duration,
         mechanism: Option<impl FnMut() -> M>,
     ) -> Result<Option<Command<'_>>, Cause> {
+        self.begin_call(sensor)?;
+        let result = sensor.run(modem, timeout, mechanism, self.reader());
+        self.end_call(sensor, result)
+    }
+
+    /// Prepares for a call of the blocking or the asynchronous loop.
+    pub(crate) fn begin_call<F: NorFlash, B: AsMut<[u8]>>(
+        &mut self,
+        sensor: &mut Sensor<'_, F, B>,
+    ) -> Result<(), Cause> {
         sensor.outbox.confirm_store().inspect_err(|cause| self.inbox.attempts.cause = *cause)?;
         self.wake(sensor);
-        let result = sensor.run(modem, timeout, mechanism, self.reader());
+        Ok(())
+    }
+
+    /// Takes the `result` of a loop, and returns the next command or else ends the wake.
+    pub(crate) fn end_call<F: NorFlash, B: AsMut<[u8]>>(
+        &mut self,
+        sensor: &mut Sensor<'_, F, B>,
+        result: Result<(), Cause>,
+    ) -> Result<Option<Command<'_>>, Cause> {
         if result.is_ok() && self.inbox.has_command() {
             return Ok(self.take(sensor));
         }

@@ -10,7 +10,7 @@ use embedded_storage::nor_flash::NorFlash;
 use kafka_codec::session::sasl::{Mechanism, Plain};
 
 /// The number of bytes that are read at once, into the stack.
-const CHUNK_LEN: usize = 128;
+pub(crate) const CHUNK_LEN: usize = 128;
 pub(crate) const NO_SASL: Option<fn() -> Plain<'static>> = None;
 
 /// A link that has one connection at a time, and tells the time. TLS is its job too.

@@ -86,10 +86,11 @@ part_coverage() {
 part_oldest() {
     local version
     version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
-    cargo "+$version" check --all-features -p kafka-codec -p kafka-codec-cli -p kafka-sensor -p kafka-sim
+    cargo "+$version" check --all-features -p kafka-codec -p kafka-codec-cli -p kafka-sim
     cargo "+$version" check -p kafka-edge-c -p kafka-sensor-c --profile c
     # smoltcp needs a newer compiler.
     cargo "+$version" check -p kafka-edge --features "$(cd edge && features embassy-net | xargs)"
+    cargo "+$version" check -p kafka-sensor --features "$(cd sensor && features embassy-net | xargs)"
 }
 
 # Each feature compiles by itself, without warnings.

@@ -3,8 +3,10 @@
 use embedded_storage::nor_flash::{ErrorType, NorFlash, NorFlashErrorKind, ReadNorFlash};
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::ops::Range;
 
-pub(crate) const LEN: u32 = 0x4000;
+/// The region of the store, which is the whole file. A device has to reserve one that its firmware does not use.
+pub(crate) const STORE: Range<u32> = 0..0x4000;
 
 pub(crate) struct FileFlash(File);
 
@@ -13,7 +15,7 @@ impl FileFlash {
         let file =
             File::options().read(true).write(true).create(true).truncate(false).open(path)?;
         if file.metadata()?.len() == 0 {
-            file.set_len(LEN.into())?;
+            file.set_len(STORE.end.into())?;
         }
         Ok(Self(file))
     }
@@ -42,7 +44,7 @@ impl ReadNorFlash for FileFlash {
     }
 
     fn capacity(&self) -> usize {
-        LEN as usize
+        STORE.end as usize
     }
 }
 

@@ -1,8 +1,12 @@
-//! The traffic and the flash reads of a usual wake.
+//! The traffic of a usual wake, and its work in flash.
 
+use crate::futures::{AsyncLink, drop_after};
 use crate::rig::*;
+use kafka_sensor::Commands;
 use kafka_sensor::sasl::Plain;
 use kafka_sim::{Cluster, Settings};
+use std::cell::Cell;
+use std::pin::pin;
 
 fn bytes(cluster: &Cluster) -> u64 {
     cluster.traffic().bytes_sent + cluster.traffic().bytes_received
@@ -135,4 +139,44 @@ fn open_reads_little_of_large_pages() {
     let read = flash.model.chip().bytes_read;
     println!("open reads {read} bytes");
     assert!(read < PAGE, "{read}");
+}
+
+#[test]
+fn no_step_blocks_for_more_flash_work_than_documented() {
+    let config = CONFIG.drop_oldest(true);
+    let ((cluster, partition), flash) = (cluster_for(Settings::default(), true), chip());
+    let mut random = fastrand::Rng::with_seed(1);
+    let (most, before) = (Cell::new((0, 0)), Cell::new((0, 0)));
+    let end_step = || {
+        let chip = flash.model.chip();
+        let (erases, written) = (chip.wear.iter().sum::<usize>(), chip.bytes_written);
+        let (old, peak) = (before.replace((erases, written)), most.get());
+        most.set((peak.0.max(erases - old.0), peak.1.max(written - old.1)));
+    };
+    for _ in 0..150 {
+        let (mut sensor, mut link) = (boot(&config, &flash), AsyncLink::new(&cluster));
+        // Some backlogs overflow the store.
+        for _ in 0..random.choice([1, 1, 3, 60]).unwrap() {
+            sensor.send(&vec![b'x'; random.usize(..=296)]).unwrap();
+            end_step();
+        }
+        post(&cluster, partition, &["on"]);
+        let wake = async {
+            let buffer = &mut [0; 64];
+            let mut commands = Commands::new(COMMANDS, partition, buffer).unwrap();
+            while commands.receive_async(&mut sensor, &mut link, MINUTE).await.unwrap().is_some() {
+                end_step();
+                commands.confirm(&mut sensor).unwrap();
+                end_step();
+            }
+        };
+        let mut wake = pin!(wake);
+        while drop_after(1, &mut wake).is_none() {
+            end_step();
+        }
+        end_step();
+    }
+    let (erases, written) = most.get();
+    println!("a step erases at most {erases} pages, and writes at most {written} bytes");
+    assert!(erases <= 3 && written <= 2_048);
 }

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-const LAYERS: [&str; 13] = [
+const LAYERS: [&str; 15] = [
     "time",
     "status",
     "command",
@@ -17,6 +17,8 @@ const LAYERS: [&str; 13] = [
     "sensor",
     "modem",
     "commands",
+    "async_modem",
+    "embassy",
 ];
 
 #[test]
