@@ -3,12 +3,15 @@
 mod flash;
 mod network;
 
+use core::ops::Range;
 use embassy_executor::Spawner;
 use flash::Flash;
 use kafka_edge::{Event, FlashStore, Kafka, Memory, Options, Start, Tcp};
 use network::Network;
 use static_cell::ConstStaticCell;
 
+/// The region of the store. A device has to reserve one that its firmware does not use.
+const STORE: Range<u32> = 0..0x4000;
 static MEMORY: ConstStaticCell<Memory<4096>> = ConstStaticCell::new(Memory::new());
 
 #[embassy_executor::main]
@@ -16,7 +19,7 @@ async fn main(spawner: Spawner) {
     let options = Options::new("localhost:9092");
     let (kafka, mut runner) = kafka_edge::with_options(MEMORY.take(), options);
     spawner.spawn(obey(kafka).unwrap());
-    let store = FlashStore::<_, 128>::new(Flash::open("gate.flash"), 0..0x4000);
+    let store = FlashStore::<_, 128>::new(Flash::open("gate.flash"), STORE);
     runner.run(Tcp::new(Network, Network), store).await
 }
 

@@ -4,6 +4,7 @@
 mod flash;
 mod network;
 
+use core::ops::Range;
 use embassy_executor::Spawner;
 use embassy_time::{Duration, WithTimeout};
 use flash::Flash;
@@ -14,6 +15,8 @@ use std::time::UNIX_EPOCH;
 
 /// Each device needs its own id, such as the serial number of its chip.
 const ID: &[u8] = b"sensor-7";
+/// The region of the store. A device has to reserve one that its firmware does not use.
+const STORE: Range<u32> = 0..0x10000;
 static MEMORY: ConstStaticCell<Memory<4096, 2, 1>> = ConstStaticCell::new(Memory::new());
 
 #[embassy_executor::main]
@@ -42,7 +45,7 @@ async fn main(_spawner: Spawner) {
         Ok::<_, Cause>(kafka.finish().await)
     };
     // Without a network, the reading waits in flash for a later wake.
-    let store = FlashStore::<_, 256>::new(Flash::open("deep_sleep.flash"), 0..0x10000);
+    let store = FlashStore::<_, 256>::new(Flash::open("deep_sleep.flash"), STORE);
     let _ = runner
         .run_until(Tcp::new(Network, Network), store, work.with_timeout(Duration::from_secs(20)))
         .await;

@@ -4,6 +4,7 @@
 mod flash;
 mod network;
 
+use core::ops::Range;
 use embassy_executor::Spawner;
 use embassy_time::{Duration, Ticker, WithTimeout};
 use flash::Flash;
@@ -11,6 +12,8 @@ use kafka_edge::{FlashStore, Kafka, Memory, Options, Record, Tcp};
 use network::Network;
 use static_cell::ConstStaticCell;
 
+/// The region of the store. A device has to reserve one that its firmware does not use.
+const STORE: Range<u32> = 0..0x10000;
 static MEMORY: ConstStaticCell<Memory<4096>> = ConstStaticCell::new(Memory::new());
 
 #[embassy_executor::main]
@@ -19,7 +22,7 @@ async fn main(spawner: Spawner) {
     let (kafka, mut runner) = kafka_edge::with_options(MEMORY.take(), options);
     spawner.spawn(measure(kafka).unwrap());
     // On a device, pass the driver of its flash, and an `EmbassyTcp`.
-    let store = FlashStore::<_, 128>::new(Flash::open("sensor.flash"), 0..0x10000);
+    let store = FlashStore::<_, 128>::new(Flash::open("sensor.flash"), STORE);
     runner.run(Tcp::new(Network, Network), store).await
 }
 

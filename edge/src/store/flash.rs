@@ -61,9 +61,12 @@ use embedded_storage_async::nor_flash::NorFlash;
 /// # use embedded_storage_async::nor_flash::NorFlash;
 /// use kafka_edge::FlashStore;
 ///
+/// // The 256 KB that the linker script or the partition table keeps free of firmware.
+/// const STORE: core::ops::Range<u32> = 0x40000..0x80000;
+///
 /// # fn start(flash: impl NorFlash) {
-/// // The 256 KB from 0x40000 on, for entries of up to 247 bytes.
-/// let store = FlashStore::<_, 256>::new(flash, 0x40000..0x80000);
+/// // Entries can have up to 247 bytes.
+/// let store = FlashStore::<_, 256>::new(flash, STORE);
 /// # }
 /// ```
 #[derive(Debug)]

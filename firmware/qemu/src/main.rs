@@ -4,16 +4,20 @@
 #![no_std]
 #![no_main]
 
+use core::ops::Range;
 use embassy_executor::Spawner;
 use embassy_time::Timer;
 use gateway::{Flash, stack};
 use sensor::Board;
 
+/// The region of the store, in a flash that has no firmware. A real board has to reserve one.
+const STORE: Range<u32> = 0..0x10000;
+
 #[embassy_executor::main]
 async fn main(spawner: Spawner) {
     let (network, random) = gateway::start(spawner);
     spawner.spawn(log_stack().unwrap());
-    let board = Board { id: 1, network, random, flash: Flash::open(), store: 0..0x10000 };
+    let board = Board { id: 1, network, random, flash: Flash::open(), store: STORE };
     sensor::run(spawner, board).await
 }
 
