@@ -16,8 +16,8 @@ use wake::Wake;
 
 /// A producer for one partition, whose queue is in flash.
 ///
-/// [`send`](Self::send) stores records. [`flush`](Self::flush) delivers them through a blocking modem, and
-/// [`poll`](Self::poll) through any other. `B` is the buffer in which requests are built.
+/// [`send`](Self::send) stores records. [`flush`](Self::flush) delivers them through a blocking modem, `flush_async`
+/// through an asynchronous one, and [`poll`](Self::poll) through any other. `B` is the buffer in which requests are built.
 // With a small field between any two large ones, the compiler builds the result of `open` in place. Otherwise, it needs
 // a second and a third copy on the stack. It also does so if the tag of that result lies inside a large field, and not in `silence`.
 #[repr(C)]
@@ -71,6 +71,9 @@ pub enum Action<'s> {
 impl<'a, F: NorFlash> Sensor<'a, F> {
     /// Opens the store in `region` of `flash`, or starts one if the region is blank. The buffer has 512 bytes.
     ///
+    /// `region` counts in the offsets of the driver. Reserve it in the linker script or the partition table, so that the
+    /// firmware can never grow into it.
+    ///
     /// The region needs four pages, or up to 20 if they are as small as 128 bytes. Pass `&mut flash` to keep the driver, for
     /// example to call [`erase`](crate::erase) after an error.
     ///
@@ -96,6 +99,7 @@ impl<'a, F: NorFlash> Sensor<'a, F> {
 
 impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
     /// Opens the store with a buffer of any size, such as `&mut [0; 2048]`. It has to hold a batch, or a SASL token.
+    /// SCRAM with Redpanda needs 640 bytes.
     ///
     /// A value can have the size of the buffer, less the key, less 144 bytes, less the longer of the topic's name and 64 bytes.
     /// It has to cross the link within one flush, and within [`Config::request_timeout`] once the modem has taken it.
