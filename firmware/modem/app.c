@@ -8,10 +8,21 @@
 
 #include <string.h>
 
-enum { READINGS_PER_WAKE = 2, MAX_COMMAND = 64, ATTACH_MS = 180000, RECEIVE_MS = 60000 };
+enum { READINGS_PER_WAKE = 2, MAX_COMMAND = 64 };
 
-static const kafka_sensor_config config = {
-    .bootstrap = BROKERS, .topic = "readings-" DEVICE, .key = DEVICE, .key_size = sizeof DEVICE - 1};
+enum {
+    ATTACH_MS = 180000,
+    /* This limits each call of the driver, which allows 150 s to connect after some commands of setup. */
+    REQUEST_MS = 160000,
+    /* This covers two slow connections, to a bootstrap broker and to the leader, with a slow send and fetch on each. */
+    RECEIVE_MS = 600000,
+};
+
+static const kafka_sensor_config config = {.bootstrap = BROKERS,
+                                           .topic = "readings-" DEVICE,
+                                           .key = DEVICE,
+                                           .key_size = sizeof DEVICE - 1,
+                                           .request_timeout_ms = REQUEST_MS};
 
 static kafka_sensor *sensor;
 

@@ -49,9 +49,7 @@ static int modem_connect(void *context, const char *host, uint16_t port, uint32_
 }
 
 static int modem_write(void *context, const uint8_t *bytes, size_t size, uint32_t timeout_ms) {
-    /* The modem only buffers the bytes, so this does not wait for the network. */
-    (void)timeout_ms;
-    return bg95_write(context, bytes, size);
+    return bg95_write(context, bytes, size, timeout_ms);
 }
 
 static int modem_read(void *context, uint8_t *buffer, size_t size, uint32_t timeout_ms) {

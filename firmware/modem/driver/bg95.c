@@ -10,6 +10,9 @@ enum {
     PROBE_MS = 400,
     ACTIVATE_MS = 150000,
     DEACTIVATE_MS = 40000,
+    OPEN_MS = 150000,
+    /* The time for one send, or one fetch of received data. */
+    DATA_MS = 50000,
     /* The time for which the modem may wait for the peer when it closes the socket. */
     CLOSE_S = 2,
     /* A pause of this length means that a response has ended. */
@@ -26,8 +29,10 @@ static uint64_t after(uint32_t ms) {
     return serial_now() + ms;
 }
 
-static uint64_t earlier(uint64_t first, uint64_t second) {
-    return first < second ? first : second;
+/* Returns the end of an allowance of `ms`, or the caller's `deadline` if that is earlier. */
+static uint64_t within(uint64_t deadline, uint32_t ms) {
+    const uint64_t end = after(ms);
+    return end < deadline ? end : deadline;
 }
 
 /* Reads a line. Unsolicited result codes can come between any two lines, so they are all handled here. */
@@ -102,6 +107,13 @@ static bool close_socket(bg95 *self) {
     return self->is_synchronized;
 }
 
+/* Without this setting, the modem may report received data on a USB port. */
+static bool route_notices(bg95 *self) {
+    /* Firmware that lacks the setting may still report on the UART, so ERROR is no failure. */
+    (void)run(self, "AT+QURCCFG=\"urcport\",\"uart1\"");
+    return self->is_synchronized;
+}
+
 /* Brings the modem to command mode from the middle of any command, payload or response. */
 static bool synchronize(bg95 *self, uint64_t deadline) {
     /* An unsolicited result code may get lost here. */
@@ -113,7 +125,8 @@ static bool synchronize(bg95 *self, uint64_t deadline) {
          */
         self->is_synchronized = true;
         if (at_send("AT+IFC?") && await(self, "+IFC:", after(PROBE_MS)) && await_ok(self) &&
-            at_discard(&self->reader, QUIET_MS, deadline) && run(self, "ATE0") && run(self, "AT+IFC=2,2")) {
+            at_discard(&self->reader, QUIET_MS, deadline) && run(self, "ATE0") && run(self, "AT+IFC=2,2") &&
+            route_notices(self)) {
             return true;
         }
         if (serial_now() >= deadline) {
@@ -146,16 +159,25 @@ static bool await_network(bg95 *self, uint64_t deadline) {
     return true;
 }
 
+/* A context that the network has ended must be deactivated too, and a reset may have hidden that end. */
+static bool deactivate(bg95 *self, uint64_t deadline) {
+    if (!at_send("AT+QIDEACT=1")) {
+        return false;
+    }
+    /* There may be neither a context nor a network yet, so ERROR is no failure. */
+    (void)await(self, "OK", within(deadline, DEACTIVATE_MS));
+    return self->is_synchronized;
+}
+
 static bool activate(bg95 *self, uint64_t deadline) {
     if (self->failures < MAX_FAILURES && query(self, "AT+QIACT?", "+QIACT: 1,", 1) == 1) {
         return true;
     }
     self->failures = 0;
-    /* A context that the network has ended must be deactivated too, and a reset may have hidden that end. */
-    return self->is_synchronized && await_network(self, deadline) && at_send("AT+QIDEACT=1") &&
-           await(self, "OK", earlier(deadline, after(DEACTIVATE_MS))) &&
-           at_send("AT+QICSGP=1,1,\"%s\",\"\",\"\",0", self->apn) && await_ok(self) && at_send("AT+QIACT=1") &&
-           await(self, "OK", earlier(deadline, after(ACTIVATE_MS)));
+    /* Some SIMs register only once the APN is set. */
+    return self->is_synchronized && deactivate(self, deadline) &&
+           at_send("AT+QICSGP=1,1,\"%s\",\"\",\"\",0", self->apn) && await_ok(self) && await_network(self, deadline) &&
+           at_send("AT+QIACT=1") && await(self, "OK", within(deadline, ACTIVATE_MS));
 }
 
 bool bg95_attach(bg95 *self, uint32_t timeout_ms) {
@@ -205,7 +227,7 @@ bool bg95_connect(bg95 *self, const char *host, uint16_t port, uint32_t timeout_
         return false;
     }
     if (configure_tls(self) && at_send("AT+QSSLOPEN=1,0,0,\"%s\",%u,0", host, (unsigned)port) && await_ok(self) &&
-        await(self, "+QSSLOPEN: 0,", deadline)) {
+        await(self, "+QSSLOPEN: 0,", within(deadline, OPEN_MS))) {
         self->open_error = at_number(&self->reader, 1);
         self->is_connected = self->open_error == 0;
     }
@@ -225,14 +247,15 @@ static int fail(bg95 *self) {
 }
 
 /* Fetches up to `size` bytes from the modem's buffer, and returns their number. */
-static int receive(bg95 *self, uint8_t *buffer, size_t size) {
-    const uint64_t deadline = after(COMMAND_MS);
+static int receive(bg95 *self, uint8_t *buffer, size_t size, uint64_t deadline) {
+    /* Giving up ends the connection, so a fetch just before the deadline still gets the time of a command. */
+    const uint64_t end = within(deadline + COMMAND_MS, DATA_MS);
     self->is_readable = false;
-    if (!at_send("AT+QSSLRECV=0,%u", (unsigned)size) || !await(self, "+QSSLRECV:", deadline)) {
+    if (!at_send("AT+QSSLRECV=0,%u", (unsigned)size) || !await(self, "+QSSLRECV:", end)) {
         return fail(self);
     }
     const int32_t count = at_number(&self->reader, 0);
-    if (count < 0 || (size_t)count > size || !at_read_data(buffer, (size_t)count, deadline) || !await_ok(self)) {
+    if (count < 0 || (size_t)count > size || !at_read_data(buffer, (size_t)count, end) || !await_ok(self)) {
         return fail(self);
     }
     /* The modem announces data again only after its buffer has been empty. */
@@ -244,7 +267,7 @@ int bg95_read(bg95 *self, uint8_t *buffer, size_t size, uint32_t timeout_ms) {
     const uint64_t deadline = after(timeout_ms);
     do {
         if (self->is_readable) {
-            const int count = receive(self, buffer, size < MAX_RECEIVE ? size : MAX_RECEIVE);
+            const int count = receive(self, buffer, size < MAX_RECEIVE ? size : MAX_RECEIVE, deadline);
             if (count != 0) {
                 return count;
             }
@@ -257,11 +280,12 @@ int bg95_read(bg95 *self, uint8_t *buffer, size_t size, uint32_t timeout_ms) {
     return 0;
 }
 
-int bg95_write(bg95 *self, const uint8_t *bytes, size_t size) {
+int bg95_write(bg95 *self, const uint8_t *bytes, size_t size, uint32_t timeout_ms) {
+    const uint64_t deadline = after(timeout_ms);
     size = size < MAX_SEND ? size : MAX_SEND;
     /* SEND FAIL means that the modem's buffer is full. Requests are small, so the link has stalled. */
     if (!self->is_connected || !at_send("AT+QSSLSEND=0,%u", (unsigned)size) || !await(self, ">", after(COMMAND_MS)) ||
-        !serial_write(bytes, size) || !await(self, "SEND OK", after(COMMAND_MS))) {
+        !serial_write(bytes, size) || !await(self, "SEND OK", within(deadline, DATA_MS))) {
         return fail(self);
     }
     return (int)size;

@@ -5,6 +5,8 @@
  * at any moment while the modem keeps running. A call may exceed its timeout by about two seconds, since it finishes
  * the command that it has begun.
  *
+ * The modem gets 150 s to connect and 50 s for each send or fetch of data, unless the call's timeout ends earlier.
+ *
  * The BG95's own manuals were not available, so the driver and the imitation follow Quectel's manuals for the BG96:
  * - SSL AT Commands Manual 1.0: QSSLCFG, QSSLOPEN, QSSLSEND, QSSLRECV (1,500 bytes), QSSLCLOSE, +QSSLURC and the error
  *   codes. It gives both 1,460 and 1,500 bytes as the limit of a send.
@@ -12,11 +14,17 @@
  *   failures.
  * - AT Commands Manual 2.2: ATE, IFC, CEREG, CGREG, RDY, and the response time of 300 ms.
  *
- * The settings "sni" and "checkhost" are in none of these, but open-source drivers for Quectel's modems use them. If
- * the modem rejects one, the driver does not connect.
+ * They also follow drivers that run on real modems:
+ * - Zephyr's drivers for the BG9x set the APN before they wait for the network.
+ * - FreeRTOS's port for the BG96 routes unsolicited result codes to the UART with QURCCFG, and allows the same times
+ *   for connecting and for data.
+ *
+ * The settings "sni" and "checkhost" are in none of the manuals, but open-source drivers for Quectel's modems use them.
+ * If the modem rejects one, the driver does not connect.
  *
  * The driver also assumes that a send with a length ends only after that number of bytes, that the modem discards input
- * during a slow command, and that received data stays readable after "closed".
+ * during a slow command, and that received data stays readable after "closed". It assumes that the modem takes an APN
+ * as soon as it takes commands and uses it in the current search, and that RDY reaches the UART without QURCCFG.
  */
 
 #ifndef BG95_H
@@ -51,7 +59,7 @@ typedef struct bg95 {
 } bg95;
 
 /*
- * Waits for the network, and activates the PDP context unless it is active. Returns `true` on success.
+ * Sets the APN, waits for the network and activates the PDP context, unless that is active. Returns `true` on success.
  *
  * bg95_connect() does this too, but a search for the network can take minutes. If this fails for that long, switch the
  * modem off and on.
@@ -65,7 +73,7 @@ bool bg95_connect(bg95 *self, const char *host, uint16_t port, uint32_t timeout_
 int bg95_read(bg95 *self, uint8_t *buffer, size_t size, uint32_t timeout_ms);
 
 /* Returns the number of bytes that the modem has taken, or BG95_ENDED. `size` is not 0. */
-int bg95_write(bg95 *self, const uint8_t *bytes, size_t size);
+int bg95_write(bg95 *self, const uint8_t *bytes, size_t size, uint32_t timeout_ms);
 
 /* Closes the connection. Call it after each bg95_connect(), also after one that has failed. It takes up to 5 seconds.
  */
