@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Resets the device again and again, as an image in QEMU and as a program with sanitizers, while it talks through an
 # imitation of a modem to a real broker. Fails unless each reading arrives once, and each command is handled.
+# Then it tests the driver's setup and timeouts with a slow modem.
 #
 #   firmware/modem/run.sh
 #
@@ -56,6 +57,10 @@ build() { # NAME [CMAKE_ARGUMENT]...
     } >build.log 2>&1 || fail "cannot build the device for $1: $(cat build.log)"
 }
 build host
+build slow
+cc -std=c99 -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror -fsanitize=address,undefined -fno-sanitize-recover=all \
+    '-DAPN="internet"' "-DPORT=$secure" -I"$here"/{.,driver,../../sensor-c/include} \
+    "$here"/{bench/calls.c,ports.c,host/board.c,driver/*.c} -o calls
 build qemu "-DCMAKE_TOOLCHAIN_FILE=$here/nrf51/cortex-m0.cmake"
 javac -J-XX:TieredStopAtLevel=1 -proc:none -Xlint:all,-path -Werror -cp "$classes" -d bench "$here"/bench/*.java
 
@@ -75,4 +80,5 @@ failed=
 "${java[@]}" ModemTest ca.pem stranger.pem "$secure" || failed+=" imitation"
 wait "$host" || failed+=" host"
 wait "$qemu" || failed+=" qemu"
+"${java[@]}" DriverTest slow/device ./calls ca.pem "$plaintext" "$secure" || failed+=" driver"
 [ -z "$failed" ] || fail "these trials have failed:$failed"

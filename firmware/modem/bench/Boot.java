@@ -111,13 +111,7 @@ final class Boot {
             size = isDue ? occasionsLeft - 1 : size;
             occasionsLeft -= size;
         }
-        var bytes = new byte[size];
-        for (int i = 0; i < size; i++) {
-            bytes[i] = modem.output.remove();
-        }
-        if (size > 0) {
-            device.send(bytes);
-        }
+        device.send(modem.output, size);
         return isDue;
     }
 }

@@ -3,6 +3,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 
 /** A device from its start to its reset: a process whose standard streams are the serial line and the log. */
 abstract class Device {
@@ -26,9 +27,17 @@ abstract class Device {
         return process.getInputStream().readNBytes(process.getInputStream().available());
     }
 
-    final void send(byte[] bytes) throws IOException {
-        process.getOutputStream().write(bytes);
+    /** Moves the first {@code count} symbols of {@code output} to the serial line. */
+    final void send(Queue<Modem.Symbol> output, int count) throws IOException {
+        for (int i = 0; i < count; i++) {
+            process.getOutputStream().write(encode(output.remove()));
+        }
         process.getOutputStream().flush();
+    }
+
+    /** Returns the form in which the process reads {@code symbol}. */
+    protected byte[] encode(Modem.Symbol symbol) {
+        return new byte[] {symbol.value()};
     }
 
     /** Returns the lines that the device has logged since the last call. */

@@ -2,15 +2,24 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
-/** The program for the host. host/board.c describes its arguments. */
+/** The program for the host. host/board.c describes its arguments and its input. */
 final class HostDevice extends Device {
-    HostDevice(Path program, Path flash, Trap trap) throws IOException {
+    HostDevice(Path program, Path flash, Trap trap, Map<String, String> environment) throws IOException {
         var command = new ArrayList<>(List.of(program.toString(), flash.toString()));
         if (trap != null) {
             command.addAll(List.of(trap.operation(), Integer.toString(trap.count())));
         }
-        process = new ProcessBuilder(command).start();
+        var builder = new ProcessBuilder(command);
+        builder.environment().putAll(environment);
+        process = builder.start();
+    }
+
+    @Override
+    protected byte[] encode(Modem.Symbol symbol) {
+        Trial.require(symbol.delay() <= 0xff, "a delay of %d s does not fit in a byte", symbol.delay());
+        return new byte[] {(byte) symbol.delay(), symbol.value()};
     }
 
     @Override

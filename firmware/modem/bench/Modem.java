@@ -15,6 +15,9 @@ import java.util.regex.Pattern;
  *
  * <p>It throws a {@link Violation} at a command that it does not know, that exceeds the manual's limits or that comes out
  * of order, and at a connection without full verification. Now and then it fails as a modem may.
+ *
+ * <p>Its SIM registers only once the APN is set. Its notices about the socket and the context go to another port until
+ * they are routed to the UART. A restart loses both settings.
  */
 final class Modem {
     static final class Violation extends AssertionError {
@@ -27,7 +30,18 @@ final class Modem {
 
     enum Fault { REFUSED_OPEN, FULL_BUFFER, CLOSED_SOCKET, ENDED_CONTEXT, RESTART }
 
+    /** The seconds that each connection takes to open, for its first send, and for its first fetch of received data. */
+    record Delays(int open, int send, int fetch) {
+        static final Delays NONE = new Delays(0, 0, 0);
+    }
+
+    /** A byte of output, which arrives no earlier than {@code delay} seconds after the device's last byte. */
+    record Symbol(int delay, byte value) {}
+
     private enum Context { INACTIVE, ACTIVE, ENDED }
+
+    /** The time from the setting of the APN to the registration. */
+    static final int SEARCH_MS = 300;
 
     private static final int MAX_SEND = 1460, MAX_RECEIVE = 1500, ESCAPE = 0x1b;
     private static final Map<String, String> TLS_RANGES = Map.of(
@@ -39,13 +53,17 @@ final class Modem {
     private static final Map<String, Pattern> PATTERNS = new ConcurrentHashMap<>();
 
     /** The bytes that wait for the serial line. */
-    final Queue<Byte> output = new ArrayDeque<>();
+    final Queue<Symbol> output = new ArrayDeque<>();
 
     final Map<Fault, Integer> faults = new TreeMap<>();
     /** If this is {@code true}, one in about 25 openings and sends fails. */
     boolean isFaulty;
+    /** If this is {@code true}, the modem rejects AT+QURCCFG, and sends all notices to the UART. */
+    boolean lacksRouting;
     /** The number of connections that have been opened. */
     int connections;
+    /** Only a {@link HostDevice} observes these delays, since they pass in its virtual time. */
+    Delays delays = Delays.NONE;
 
     private final Link.Network network;
     private final Random random;
@@ -53,10 +71,12 @@ final class Modem {
     private final StringBuilder buffer = new StringBuilder();
     private final Map<String, String> tls = new HashMap<>();
     private Matcher match;
-    private boolean echoes, hasApn;
+    private boolean echoes, hasApn, routesNotices, hasSent, hasFetched;
     private Context context;
     private int successesLeft, faultCount;
     private long registeredAt;
+    /** The delay of the next byte of output. */
+    private int delay;
     /** The length of the payload that the modem waits for, or 0 in command mode. */
     private int payloadSize;
     /** The end of a slow command, before which the modem discards its input. */
@@ -95,7 +115,7 @@ final class Modem {
             return;
         }
         if (echoes) {
-            output.add(symbol);
+            write(symbol);
         }
         input.append((char) (symbol & 0xff));
         if (payloadSize > 0) {
@@ -133,17 +153,18 @@ final class Modem {
         if (reported == Link.State.OPENING && state != Link.State.OPENING) {
             reported = state == Link.State.FAILED ? Link.State.FAILED : Link.State.OPEN;
             connections += reported == Link.State.OPEN ? 1 : 0;
+            delay = delays.open;
             say("+QSSLOPEN: 0," + (reported == Link.State.OPEN ? 0 : 566));
         }
         for (byte[] bytes; reported == Link.State.OPEN && (bytes = link.received.poll()) != null; ) {
             if (buffer.isEmpty()) {
-                say("+QSSLURC: \"recv\",0");
+                announce("+QSSLURC: \"recv\",0");
             }
             buffer.append(new String(bytes, ISO_8859_1));
         }
         if (reported == Link.State.OPEN && state == Link.State.ENDED) {
             reported = state;
-            say("+QSSLURC: \"closed\",0");
+            announce("+QSSLURC: \"closed\",0");
         }
     }
 
@@ -160,6 +181,9 @@ final class Modem {
             say("+IFC: 2,2", "OK");
         } else if (matches(line, "AT\\+IFC=2,2")) {
             say("OK");
+        } else if (matches(line, "AT\\+QURCCFG=\"urcport\",\"(usbat|usbmodem|uart1)\"")) {
+            routesNotices = match.group(1).equals("uart1");
+            say(lacksRouting ? "ERROR" : "OK");
         } else if (matches(line, "AT\\+(CEREG|CGREG)\\?")) {
             say("+%s: 0,%d".formatted(match.group(1), match.group(1).equals("CGREG") ? 0 : isRegistered() ? 5 : 2), "OK");
         } else if (!executeForContext(line) && !executeForSocket(line)) {
@@ -169,6 +193,7 @@ final class Modem {
 
     private boolean executeForContext(String line) {
         if (matches(line, "AT\\+QICSGP=1,1,\"[^\"]+\",\"[^\"]*\",\"[^\"]*\",[0-3]")) {
+            registeredAt = hasApn ? registeredAt : Trial.now() + SEARCH_MS;
             hasApn = true;
             say("OK");
         } else if (matches(line, "AT\\+QIACT\\?")) {
@@ -177,7 +202,7 @@ final class Modem {
             }
             say("OK");
         } else if (matches(line, "AT\\+QIACT=1")) {
-            require(hasApn && isRegistered() && context == Context.INACTIVE, "the context cannot be activated now");
+            require(isRegistered() && context == Context.INACTIVE, "the context cannot be activated now");
             later(150, () -> {
                 context = Context.ACTIVE;
                 say("OK");
@@ -185,7 +210,8 @@ final class Modem {
         } else if (matches(line, "AT\\+QIDEACT=1")) {
             context = Context.INACTIVE;
             release();
-            later(40, () -> say("OK"));
+            // No source promises OK without a network.
+            later(40, () -> say(isRegistered() ? "OK" : "ERROR"));
         } else {
             return false;
         }
@@ -213,6 +239,8 @@ final class Modem {
             if (link == null) {
                 say("ERROR");
             } else {
+                delay = hasFetched ? 0 : delays.fetch;
+                hasFetched = true;
                 say("+QSSLRECV: " + size + (size > 0 ? "\r\n" + buffer.substring(0, size) : ""), "OK");
                 buffer.delete(0, size);
             }
@@ -233,9 +261,12 @@ final class Modem {
         say("OK");
         link = new Link(network, drawFault(true) == null ? host : "", port);
         reported = Link.State.OPENING;
+        hasSent = hasFetched = false;
     }
 
     private void transmit(byte[] payload) {
+        delay = hasSent ? 0 : delays.send;
+        hasSent = true;
         var fault = drawFault(false);
         if (fault == Fault.FULL_BUFFER) {
             say("SEND FAIL");
@@ -253,10 +284,10 @@ final class Modem {
         }
         link.close();
         reported = Link.State.ENDED;
-        say("+QSSLURC: \"closed\",0");
+        announce("+QSSLURC: \"closed\",0");
         if (fault == Fault.ENDED_CONTEXT) {
             context = Context.ENDED;
-            say("+QIURC: \"pdpdeact\",1");
+            announce("+QIURC: \"pdpdeact\",1");
         }
     }
 
@@ -275,9 +306,8 @@ final class Modem {
     private void restart() {
         release();
         echoes = true;
-        hasApn = false;
+        hasApn = routesNotices = false;
         context = Context.INACTIVE;
-        registeredAt = Trial.now() + 300;
         later(50, () -> say("RDY", "APP RDY"));
     }
 
@@ -292,7 +322,7 @@ final class Modem {
     }
 
     private boolean isRegistered() {
-        return Trial.now() >= registeredAt;
+        return hasApn && Trial.now() >= registeredAt;
     }
 
     private void later(int maxMs, Runnable action) {
@@ -323,6 +353,12 @@ final class Modem {
         }
     }
 
+    private void announce(String notice) {
+        if (routesNotices || lacksRouting) {
+            say(notice);
+        }
+    }
+
     private void say(String... lines) {
         for (var line : lines) {
             write("\r\n" + line + "\r\n");
@@ -331,7 +367,12 @@ final class Modem {
 
     private void write(String text) {
         for (byte symbol : text.getBytes(ISO_8859_1)) {
-            output.add(symbol);
+            write(symbol);
         }
+    }
+
+    private void write(byte symbol) {
+        output.add(new Symbol(delay, symbol));
+        delay = 0;
     }
 }

@@ -10,8 +10,9 @@ import java.util.Random;
  * of another one, and the port of the broker's SASL_SSL listener.
  */
 final class ModemTest {
+    private static final String SET_APN = "AT+QICSGP=1,1,\"internet\",\"\",\"\",0";
     private static final List<String> SETUP = List.of(
-            "AT+QICSGP=1,1,\"internet\",\"\",\"\",0", "AT+QIACT=1", "AT+QSSLCFG=\"sslversion\",0,3",
+            "AT+QIACT=1", "AT+QSSLCFG=\"sslversion\",0,3",
             "AT+QSSLCFG=\"seclevel\",0,1", "AT+QSSLCFG=\"ignorelocaltime\",0,0", "AT+QSSLCFG=\"checkhost\",0,1",
             "AT+QSSLCFG=\"sni\",0,1", "AT+QSSLCFG=\"cacert\",0,\"ca.pem\"");
 
@@ -37,17 +38,52 @@ final class ModemTest {
         expect("without AT+QSSLCLOSE", network, open, open);
         expect("opened with only", network, "AT+QSSLCFG=\"checkhost\",0,0", open);
         expect("opened with only", network, "AT+QSSLCLOSE=0,1", open);
+        simRegistersOnlyWithApn(network);
+        noticesArriveOnlyOnceRouted(network, open);
         System.out.println("The imitation rejects another CA, and commands beyond the manual's limits.");
+    }
+
+    private static void simRegistersOnlyWithApn(Link.Network network) throws InterruptedException {
+        var modem = new Modem(network, new Random(0));
+        respond(modem, "");
+        Thread.sleep(2 * Modem.SEARCH_MS);
+        Trial.require(respond(modem, "AT+CEREG?").contains("+CEREG: 0,2"), "the SIM registers without an APN");
+    }
+
+    private static void noticesArriveOnlyOnceRouted(Link.Network network, String open) throws InterruptedException {
+        for (var port : List.of("", "usbat", "uart1")) {
+            var modem = setUp(network);
+            respond(modem, port.isEmpty() ? "" : "AT+QURCCFG=\"urcport\",\"%s\"".formatted(port));
+            respond(modem, open);
+            respond(modem, "AT+QSSLSEND=0,4");
+            // The broker closes the connection at a request of a negative size.
+            var output = respond(modem, "\u00ff".repeat(4));
+            for (long deadline = Trial.now() + 60_000; modem.isConnected(); Thread.sleep(1)) {
+                Trial.require(Trial.now() < deadline, "the broker keeps the connection open");
+                modem.poll();
+            }
+            output += respond(modem, "");
+            Trial.require(output.contains("+QSSLURC") == port.equals("uart1"),
+                    "with the port \"%s\", the UART gets %s", port, output);
+        }
+    }
+
+    private static Modem setUp(Link.Network network) throws InterruptedException {
+        var modem = new Modem(network, new Random(0));
+        // The modem discards its input until it has started.
+        respond(modem, "");
+        respond(modem, SET_APN);
+        Thread.sleep(Modem.SEARCH_MS + 1);
+        for (var command : SETUP) {
+            respond(modem, command);
+        }
+        return modem;
     }
 
     /** Sends the commands to a modem that is set up, and requires {@code wanted} in the last response or violation. */
     private static void expect(String wanted, Link.Network network, String... commands) throws InterruptedException {
-        var modem = new Modem(network, new Random(0));
-        while (!respond(modem, "AT+CEREG?").contains("+CEREG: 0,5")) {
-            Thread.sleep(20);
-        }
-        var all = new ArrayList<>(SETUP);
-        all.addAll(List.of(commands));
+        var modem = setUp(network);
+        var all = new ArrayList<>(List.of(commands));
         var last = all.remove(all.size() - 1);
         for (var command : all) {
             respond(modem, command);
@@ -71,7 +107,7 @@ final class ModemTest {
         }
         var response = new StringBuilder();
         while (!modem.output.isEmpty()) {
-            response.append((char) (byte) modem.output.remove());
+            response.append((char) modem.output.remove().value());
         }
         return response.toString();
     }

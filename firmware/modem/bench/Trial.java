@@ -99,7 +99,7 @@ final class Trial {
         var boot = new Boot(moment, random, modem, ledger);
         var device = image != null
                 ? new QemuDevice(image, flash.file(), boot.trap())
-                : new HostDevice(program, flash.file(), boot.trap());
+                : new HostDevice(program, flash.file(), boot.trap(), Map.of());
         try {
             boot.run(device);
             device.reset();

@@ -5,6 +5,9 @@
  *
  * With the last two arguments, the program stalls before that write of a word or erase of a page, so that the bench can
  * tear it. With `confirm`, it counts the writes from the first command on.
+ *
+ * The input has two bytes for each byte from the modem: a delay, and then the byte. The byte arrives no earlier than
+ * that number of seconds after the program's last output. The clock skips such a delay, so it takes no real time.
  */
 
 #define _POSIX_C_SOURCE 200809L
@@ -24,6 +27,7 @@
 static int flash_file;
 static const char *stall_operation = "";
 static long operations_left;
+static uint64_t skipped_ms, written_at;
 
 static void require(bool condition, const char *failure) {
     if (!condition) {
@@ -104,20 +108,37 @@ uint64_t serial_now(void) {
     if (start == 0) {
         start = monotonic_ms();
     }
-    return monotonic_ms() - start;
+    return monotonic_ms() - start + skipped_ms;
 }
 
 bool serial_write(const uint8_t *bytes, size_t size) {
+    written_at = serial_now();
     return write(STDOUT_FILENO, bytes, size) == (ssize_t)size;
 }
 
-int serial_read(uint64_t deadline) {
+static uint64_t time_until(uint64_t time) {
     const uint64_t now = serial_now();
-    struct pollfd line = {.fd = STDIN_FILENO, .events = POLLIN};
-    uint8_t byte;
-    if (poll(&line, 1, deadline > now ? (int)(deadline - now) : 0) != 1) {
+    return time > now ? time - now : 0;
+}
+
+int serial_read(uint64_t deadline) {
+    static int next = -1;
+    static uint64_t arrival;
+    if (next < 0) {
+        struct pollfd line = {.fd = STDIN_FILENO, .events = POLLIN};
+        uint8_t pair[2];
+        if (poll(&line, 1, (int)time_until(deadline)) != 1) {
+            return -1;
+        }
+        require(read(STDIN_FILENO, pair, sizeof pair) == sizeof pair, "the serial line has ended");
+        arrival = written_at + 1000u * pair[0];
+        next = pair[1];
+    }
+    skipped_ms += time_until(arrival < deadline ? arrival : deadline);
+    if (serial_now() < arrival) {
         return -1;
     }
-    require(read(STDIN_FILENO, &byte, 1) == 1, "the serial line has ended");
+    const int byte = next;
+    next = -1;
     return byte;
 }
