@@ -49,7 +49,7 @@ static int modem_connect(void *context, const char *host, uint16_t port, uint32_
 }
 
 static int modem_write(void *context, const uint8_t *bytes, size_t size, uint32_t timeout_ms) {
-    return bg95_write(context, bytes, size, timeout_ms);
+    return bg95_write_within(context, bytes, size, timeout_ms);
 }
 
 static int modem_read(void *context, uint8_t *buffer, size_t size, uint32_t timeout_ms) {

@@ -280,7 +280,7 @@ int bg95_read(bg95 *self, uint8_t *buffer, size_t size, uint32_t timeout_ms) {
     return 0;
 }
 
-int bg95_write(bg95 *self, const uint8_t *bytes, size_t size, uint32_t timeout_ms) {
+int bg95_write_within(bg95 *self, const uint8_t *bytes, size_t size, uint32_t timeout_ms) {
     const uint64_t deadline = after(timeout_ms);
     size = size < MAX_SEND ? size : MAX_SEND;
     /* SEND FAIL means that the modem's buffer is full. Requests are small, so the link has stalled. */
@@ -289,6 +289,10 @@ int bg95_write(bg95 *self, const uint8_t *bytes, size_t size, uint32_t timeout_m
         return fail(self);
     }
     return (int)size;
+}
+
+int bg95_write(bg95 *self, const uint8_t *bytes, size_t size) {
+    return bg95_write_within(self, bytes, size, DATA_MS);
 }
 
 void bg95_close(bg95 *self) {

@@ -73,7 +73,10 @@ bool bg95_connect(bg95 *self, const char *host, uint16_t port, uint32_t timeout_
 int bg95_read(bg95 *self, uint8_t *buffer, size_t size, uint32_t timeout_ms);
 
 /* Returns the number of bytes that the modem has taken, or BG95_ENDED. `size` is not 0. */
-int bg95_write(bg95 *self, const uint8_t *bytes, size_t size, uint32_t timeout_ms);
+int bg95_write_within(bg95 *self, const uint8_t *bytes, size_t size, uint32_t timeout_ms);
+
+/* Calls bg95_write_within() with the whole allowance of 50 s. */
+int bg95_write(bg95 *self, const uint8_t *bytes, size_t size);
 
 /* Closes the connection. Call it after each bg95_connect(), also after one that has failed. It takes up to 5 seconds.
  */
