@@ -1,5 +1,6 @@
 //! The APIs, versions and limits that the brokers offer.
 
+use crate::sasl::Lengths;
 use crate::service::Service;
 use crate::settings::Release;
 use crate::time::Time;
@@ -84,6 +85,14 @@ impl Apis {
         match self.service {
             Some(Service::Redpanda) => 7 * DAY_MS,
             _ => DAY_MS,
+        }
+    }
+
+    /// Returns the lengths of SCRAM's nonces and salts.
+    pub(crate) const fn scram_lengths(&self) -> Lengths {
+        match self.service {
+            Some(Service::Redpanda) => Lengths::REDPANDA,
+            _ => Lengths::SHORT,
         }
     }
 

@@ -2,6 +2,8 @@
 
 mod scram;
 
+pub(crate) use scram::Lengths;
+
 use crate::error::{Result, ensure};
 use kafka_codec::ErrorCode;
 use scram::{Credentials, Exchange};
@@ -37,7 +39,7 @@ pub(crate) struct Sasl {
     users: Vec<(String, String)>,
     mechanisms: Vec<Mechanism>,
     /// The salted passwords, which take milliseconds to compute.
-    credentials: BTreeMap<(Mechanism, String), Credentials>,
+    credentials: BTreeMap<(Mechanism, String, Lengths), Credentials>,
     /// By connection.
     logins: BTreeMap<u64, Login>,
     exchanges: BTreeMap<u64, Exchange>,
@@ -91,7 +93,12 @@ impl Sasl {
     }
 
     /// Takes a message of a connection's client. Returns the broker's message, and the state of the login after it.
-    pub(crate) fn authenticate(&mut self, id: u64, message: &[u8]) -> Result<(String, Login)> {
+    pub(crate) fn authenticate(
+        &mut self,
+        id: u64,
+        message: &[u8],
+        lengths: Lengths,
+    ) -> Result<(String, Login)> {
         let Login::Begun(mechanism) = *self.login(id) else {
             return Err(ErrorCode::IllegalSaslState);
         };
@@ -108,7 +115,7 @@ impl Sasl {
                 self.users.iter().any(|(_, password)| token == Some(password))
             }
             Mechanism::ScramSha256 | Mechanism::ScramSha512 => {
-                return self.continue_scram(id, mechanism, message).ok_or(FAILED);
+                return self.continue_scram(id, mechanism, message, lengths).ok_or(FAILED);
             }
         };
         ensure(is_valid, FAILED).map(|()| (String::new(), Login::Done))
@@ -119,18 +126,22 @@ impl Sasl {
         id: u64,
         mechanism: Mechanism,
         message: &str,
+        lengths: Lengths,
     ) -> Option<(String, Login)> {
         let Some(exchange) = self.exchanges.remove(&id) else {
-            let exchange = Exchange::begin(message, id)?;
+            let exchange = Exchange::begin(message, id, lengths)?;
             let challenge = exchange.challenge().into();
             self.exchanges.insert(id, exchange);
             return Some((challenge, Login::Begun(mechanism)));
         };
         let (name, password) = self.users.iter().find(|(name, _)| name == exchange.user())?;
-        let credentials =
-            self.credentials.entry((mechanism, name.clone())).or_insert_with(|| match mechanism {
-                Mechanism::ScramSha256 => Credentials::new::<sha2::Sha256>(password),
-                _ => Credentials::new::<sha2::Sha512>(password),
+        let lengths = exchange.lengths();
+        let credentials = self
+            .credentials
+            .entry((mechanism, name.clone(), lengths))
+            .or_insert_with(|| match mechanism {
+                Mechanism::ScramSha256 => Credentials::new::<sha2::Sha256>(password, lengths),
+                _ => Credentials::new::<sha2::Sha512>(password, lengths),
             });
         Some((exchange.finish(credentials, message)?, Login::Done))
     }

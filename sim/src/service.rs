@@ -22,7 +22,7 @@ pub enum Service {
     ///
     /// Known: Produce up to version 7, Fetch up to 11, ListOffsets up to 4, and DescribeProducers. ListOffsets ignores the
     /// replica id. A follower refuses a Fetch request without a rack id, with `NotLeaderOrFollower`. Producers expire after
-    /// 7 days.
+    /// 7 days. In SCRAM, the salt and the broker's part of the nonce have 130 bytes each.
     ///
     /// Assumed: there are no topic ids, with Metadata up to version 8 and OffsetCommit and OffsetFetch up to 7.
     Redpanda,

@@ -53,8 +53,9 @@ pub(super) fn sasl_handshake(state: &mut State, call: &Call) -> Handled {
 
 pub(super) fn sasl_authenticate(state: &mut State, call: &Call) -> Handled {
     let request: SaslAuthenticateRequest = call.decode()?;
+    let lengths = state.apis.scram_lengths();
     let (message, next) =
-        match state.sasl.authenticate(call.origin().connection, request.auth_bytes) {
+        match state.sasl.authenticate(call.origin().connection, request.auth_bytes, lengths) {
             Ok((message, login)) => (message, Ok(login)),
             Err(error) => (String::new(), Err(error)),
         };

@@ -7,6 +7,24 @@ use sha2::Digest;
 const SALT: &[u8] = b"kafka-sim";
 const ITERATIONS: u32 = 4_096;
 
+/// The lengths of the parts that a broker adds to an exchange.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Lengths {
+    /// The least number of characters in the broker's part of the nonce.
+    nonce: usize,
+    /// The number of bytes in the salt, before base64.
+    salt: usize,
+}
+
+impl Lengths {
+    pub(crate) const SHORT: Self = Self { nonce: 1, salt: SALT.len() };
+    pub(crate) const REDPANDA: Self = Self { nonce: 130, salt: 130 };
+
+    fn salt(self) -> Vec<u8> {
+        SALT.iter().copied().cycle().take(self.salt).collect()
+    }
+}
+
 /// The salted password of a user, and the hash function.
 #[derive(Debug)]
 pub(super) struct Credentials {
@@ -16,9 +34,9 @@ pub(super) struct Credentials {
 }
 
 impl Credentials {
-    pub(super) fn new<H: EagerHash + Digest>(password: &str) -> Self {
+    pub(super) fn new<H: EagerHash + Digest>(password: &str, lengths: Lengths) -> Self {
         let mut salted = vec![0; <H as Digest>::output_size()];
-        pbkdf2::pbkdf2_hmac::<H>(password.as_bytes(), SALT, ITERATIONS, &mut salted);
+        pbkdf2::pbkdf2_hmac::<H>(password.as_bytes(), &lengths.salt(), ITERATIONS, &mut salted);
         Self {
             salted,
             hash: |text| H::digest(text).to_vec(),
@@ -38,16 +56,18 @@ pub(super) struct Exchange {
     /// The client's message, without the header of GS2.
     first: String,
     challenge: String,
+    lengths: Lengths,
 }
 
 impl Exchange {
     /// Takes the client's first message. `unique` differs for each exchange.
-    pub(super) fn begin(message: &str, unique: u64) -> Option<Self> {
+    pub(super) fn begin(message: &str, unique: u64, lengths: Lengths) -> Option<Self> {
         let first = message.splitn(3, ',').nth(2)?;
         let user = attribute(first, "n=")?.replace("=2C", ",").replace("=3D", "=");
-        let nonce = format!("{}{unique}", attribute(first, "r=")?);
-        let challenge = format!("r={nonce},s={},i={ITERATIONS}", Base64::encode_string(SALT));
-        Some(Self { user, nonce, first: first.into(), challenge })
+        let nonce = format!("{}{unique:0width$}", attribute(first, "r=")?, width = lengths.nonce);
+        let salt = Base64::encode_string(&lengths.salt());
+        let challenge = format!("r={nonce},s={salt},i={ITERATIONS}");
+        Some(Self { user, nonce, first: first.into(), challenge, lengths })
     }
 
     pub(super) fn user(&self) -> &str {
@@ -56,6 +76,10 @@ impl Exchange {
 
     pub(super) fn challenge(&self) -> &str {
         &self.challenge
+    }
+
+    pub(super) const fn lengths(&self) -> Lengths {
+        self.lengths
     }
 
     /// Takes the client's final message. Returns the server's if the proof is right.
