@@ -44,6 +44,8 @@ pub enum Cause {
     /// The region is not whole pages of the flash, or has too few. Or the flash has words above 32 bytes or pages below 128.
     InvalidRegion,
     /// The region holds other data, or a store whose range or page size was different. It is left untouched.
+    ///
+    /// The data may be the firmware. Check that the region is reserved for the store before you [`erase`](crate::erase) it.
     ForeignData,
     /// A later release has written the store. It is left untouched.
     NewerFormat,
@@ -54,6 +56,8 @@ pub enum Cause {
     /// The record is too large for the buffer, or for the whole store.
     TooLarge,
     /// The buffer is too small for the topic and the key, a SASL message or a host name.
+    ///
+    /// SCRAM with Redpanda needs more than the default of 512 bytes. Pass 640 to [`Sensor::open_with`](crate::Sensor::open_with).
     BufferTooSmall,
     /// Nothing has failed. The records wait for a flush, or for its end.
     Pending,
@@ -133,14 +137,14 @@ impl fmt::Display for Cause {
                 "the region is not whole pages of a supported flash, or has too few"
             }
             Self::ForeignData => {
-                "the region holds other data, or a store with another range; erase it to use it"
+                "the region holds other data, or a store with another range; check that it is reserved for the store before erasing it"
             }
             Self::NewerFormat => "a later release has written the store",
             Self::Flash => "the flash has failed",
             Self::Full => "the store is full",
             Self::TooLarge => "the record is too large for the buffer or the store",
             Self::BufferTooSmall => {
-                "the buffer is too small for a request, a SASL message or a host name"
+                "the buffer is too small for a request, a SASL message or a host name; SCRAM with Redpanda needs 640 bytes"
             }
             Self::Pending => "the records wait for a flush",
             Self::Unreachable => "the broker cannot be reached",

@@ -28,4 +28,5 @@ mod records;
 mod refusals;
 mod released;
 mod reset;
+mod scram;
 mod worn_page;
