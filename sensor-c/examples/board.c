@@ -14,12 +14,15 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { FLASH_SIZE = 16384, FLASH_PAGE = 4096 };
+/* The region that is reserved for the store. On a chip, take its start and its size from the linker script or the
+ * partition table, so that it cannot overlap the firmware. The callbacks add the start to each offset. */
+enum { FLASH_PAGE = 4096, STORE_START = 0, STORE_SIZE = 4 * FLASH_PAGE };
 
 /* Returns the file of the flash, or -1. The bytes of a new file are zeros, so this flash erases to zero. */
 static int flash_file(void) {
     static int file = -1;
-    if (file < 0 && (file = open("sensor.flash", O_RDWR | O_CREAT, 0600)) >= 0 && ftruncate(file, FLASH_SIZE) != 0) {
+    if (file < 0 && (file = open("sensor.flash", O_RDWR | O_CREAT, 0600)) >= 0 &&
+        ftruncate(file, STORE_START + STORE_SIZE) != 0) {
         close(file);
         file = -1;
     }
@@ -28,12 +31,12 @@ static int flash_file(void) {
 
 static int read_flash(void *context, uint32_t offset, uint8_t *buffer, size_t size) {
     (void)context;
-    return pread(flash_file(), buffer, size, (off_t)offset) != (ssize_t)size;
+    return pread(flash_file(), buffer, size, STORE_START + (off_t)offset) != (ssize_t)size;
 }
 
 static int write_flash(void *context, uint32_t offset, const uint8_t *bytes, size_t size) {
     (void)context;
-    return pwrite(flash_file(), bytes, size, (off_t)offset) != (ssize_t)size || fsync(flash_file()) != 0;
+    return pwrite(flash_file(), bytes, size, STORE_START + (off_t)offset) != (ssize_t)size || fsync(flash_file()) != 0;
 }
 
 static int erase_flash(void *context, uint32_t offset, uint32_t size) {
@@ -47,7 +50,7 @@ static int erase_flash(void *context, uint32_t offset, uint32_t size) {
 }
 
 const kafka_sensor_flash board_flash = {
-    .size = FLASH_SIZE,
+    .size = STORE_SIZE,
     .page_size = FLASH_PAGE,
     .word_size = 1,
     .read = read_flash,
