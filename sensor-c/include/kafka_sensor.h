@@ -90,7 +90,8 @@
 #define KAFKA_SENSOR_ERROR_ARGUMENT -307
 
 /**
- * The memory is too small for the state, or its buffer for a request, a SASL message or a host name.
+ * The memory is too small for the state, or its buffer for a request, a SASL message or a host name. SCRAM with Redpanda needs a
+ * buffer of 640 bytes.
  */
 #define KAFKA_SENSOR_ERROR_MEMORY -308
 
@@ -110,7 +111,8 @@
 #define KAFKA_SENSOR_ERROR_FLASH_GEOMETRY -311
 
 /**
- * The region holds other data, or a store with another size or page size. It is left untouched. See kafka_sensor_erase().
+ * The region holds other data, or a store with another size or page size. It is left untouched. The data may be the firmware,
+ * so check that the region is reserved for the store before you call kafka_sensor_erase().
  */
 #define KAFKA_SENSOR_ERROR_FOREIGN_DATA -312
 
@@ -331,7 +333,8 @@ typedef struct kafka_sensor_config {
 } kafka_sensor_config;
 
 /**
- * A region of NOR flash, such as a partition. Offsets are relative to its start.
+ * A region of NOR flash, such as a partition. Offsets are relative to its start. Reserve it for the store in the linker script or the
+ * partition table, and take its start and its size from there by name.
  *
  * The library is built for pages of KAFKA_SENSOR_FLASH_PAGE_SIZE bytes, by default 4,096, and words of
  * KAFKA_SENSOR_FLASH_WORD_SIZE bytes, by default 8. These CMake variables must be multiples of the sizes of the chip.
@@ -514,10 +517,11 @@ const char *kafka_sensor_code_text(int code);
  *
  * `memory` is aligned to 8 bytes, as an array of `uint64_t` is. The first KAFKA_SENSOR_STATE_SIZE bytes hold the state, and the rest
  * is the buffer for requests. A buffer of 512 bytes takes values of up to 304 bytes, less the key, and less the part of the topic's
- * name after its 64th byte.
+ * name after its 64th byte. SCRAM with Redpanda needs a buffer of 640 bytes.
  *
  * Returns KAFKA_SENSOR_ERROR_MEMORY, _BOOTSTRAP, _TOPIC_NAME or _FLASH_GEOMETRY if the settings cannot work, and _FOREIGN_DATA,
- * _NEWER_FORMAT or _FLASH if the store cannot be opened.
+ * _NEWER_FORMAT or _FLASH if the store cannot be opened. After _FOREIGN_DATA, check that the region is reserved for the store before
+ * you erase it.
  *
  * Ownership: The sensor owns `memory`, which must not move. No call may be running in it, which this function cannot check. Both
  * structs are copied, but the sensor keeps the pointers in them.
@@ -529,9 +533,11 @@ int kafka_sensor_open(struct kafka_sensor **sensor,
                       const struct kafka_sensor_flash *flash);
 
 /**
- * Erases the region, whatever it holds, as after KAFKA_SENSOR_ERROR_FOREIGN_DATA. A sensor that was open in it has to be opened
- * again. If the power fails meanwhile, call this function again: a part of the old store may still open. The offset of the commands
- * is erased too, so use kafka_sensor_reset() to obey a command.
+ * Erases the region, whatever it holds. After KAFKA_SENSOR_ERROR_FOREIGN_DATA, first check that the region is reserved for the store
+ * and that the callbacks add its start to each offset, since the data may be the firmware.
+ *
+ * A sensor that was open in the region has to be opened again. If the power fails meanwhile, call this function again: a part of the
+ * old store may still open. The offset of the commands is erased too, so use kafka_sensor_reset() to obey a command.
  *
  * Returns KAFKA_SENSOR_ERROR_FLASH_GEOMETRY or _FLASH if it fails.
  *
@@ -550,11 +556,26 @@ int kafka_sensor_set_sasl_plain(struct kafka_sensor *sensor,
 
 /**
  * Authenticates the following connections with SCRAM-SHA-256. For each, the sensor calls `random` and computes 4,096 or more
- * iterations of HMAC, which takes a small microcontroller seconds.
+ * iterations of HMAC, which takes a small microcontroller seconds. On a Cortex-M0, a call that connects needs about 3.9 KB of stack.
+ *
+ * With Redpanda, whose challenges are long, give kafka_sensor_open() a buffer of 640 bytes instead of 512.
  *
  * Ownership: The sensor keeps the pointers to the strings, and `context`, which may be NULL.
  */
 int kafka_sensor_set_sasl_scram_sha256(struct kafka_sensor *sensor,
+                                       const char *username,
+                                       const char *password,
+                                       kafka_sensor_random_callback random,
+                                       void *context);
+
+/**
+ * Authenticates the following connections with SCRAM-SHA-512, which Amazon MSK requires. Otherwise like
+ * kafka_sensor_set_sasl_scram_sha256(), so Redpanda needs a buffer of 640 bytes. On a Cortex-M0, a call that connects needs about
+ * 5.2 KB of stack. A program links only the hash that it names.
+ *
+ * Ownership: The sensor keeps the pointers to the strings, and `context`, which may be NULL.
+ */
+int kafka_sensor_set_sasl_scram_sha512(struct kafka_sensor *sensor,
                                        const char *username,
                                        const char *password,
                                        kafka_sensor_random_callback random,

@@ -31,7 +31,8 @@ pub const KAFKA_SENSOR_ERROR_IN_CALLBACK: c_int = -305;
 pub const KAFKA_SENSOR_ERROR_UTF8: c_int = -306;
 /// An argument is out of its range.
 pub const KAFKA_SENSOR_ERROR_ARGUMENT: c_int = -307;
-/// The memory is too small for the state, or its buffer for a request, a SASL message or a host name.
+/// The memory is too small for the state, or its buffer for a request, a SASL message or a host name. SCRAM with Redpanda needs a
+/// buffer of 640 bytes.
 pub const KAFKA_SENSOR_ERROR_MEMORY: c_int = -308;
 /// The bootstrap list is empty or malformed, or has a scheme for TLS, such as `SSL://`. TLS is the modem's job.
 pub const KAFKA_SENSOR_ERROR_BOOTSTRAP: c_int = -309;
@@ -39,7 +40,8 @@ pub const KAFKA_SENSOR_ERROR_BOOTSTRAP: c_int = -309;
 pub const KAFKA_SENSOR_ERROR_TOPIC_NAME: c_int = -310;
 /// The flash does not suit the library's page and word sizes, or is too small. See kafka_sensor_flash.
 pub const KAFKA_SENSOR_ERROR_FLASH_GEOMETRY: c_int = -311;
-/// The region holds other data, or a store with another size or page size. It is left untouched. See kafka_sensor_erase().
+/// The region holds other data, or a store with another size or page size. It is left untouched. The data may be the firmware,
+/// so check that the region is reserved for the store before you call kafka_sensor_erase().
 pub const KAFKA_SENSOR_ERROR_FOREIGN_DATA: c_int = -312;
 /// A later release has written the store. It is left untouched.
 pub const KAFKA_SENSOR_ERROR_NEWER_FORMAT: c_int = -313;
@@ -119,11 +121,11 @@ texts! {
     KAFKA_SENSOR_ERROR_IN_CALLBACK => "a callback has called its own sensor",
     KAFKA_SENSOR_ERROR_UTF8 => "a string is not UTF-8",
     KAFKA_SENSOR_ERROR_ARGUMENT => "an argument is out of its range",
-    KAFKA_SENSOR_ERROR_MEMORY => "the memory is too small",
+    KAFKA_SENSOR_ERROR_MEMORY => "the memory is too small; SCRAM with Redpanda needs a buffer of 640 bytes",
     KAFKA_SENSOR_ERROR_BOOTSTRAP => "the bootstrap list needs entries such as host:9092, without a scheme for TLS",
     KAFKA_SENSOR_ERROR_TOPIC_NAME => "the name of the topic is invalid",
     KAFKA_SENSOR_ERROR_FLASH_GEOMETRY => "the flash does not suit KAFKA_SENSOR_FLASH_PAGE_SIZE and _WORD_SIZE, or has too few pages",
-    KAFKA_SENSOR_ERROR_FOREIGN_DATA => "the region holds other data, or a store of another size; erase it to use it",
+    KAFKA_SENSOR_ERROR_FOREIGN_DATA => "the region holds other data, or a store of another size; check that it is reserved for the store before erasing it",
     KAFKA_SENSOR_ERROR_NEWER_FORMAT => "a later release has written the store",
     KAFKA_SENSOR_ERROR_FLASH => "the flash has failed",
     KAFKA_SENSOR_ERROR_FULL => "the store is full",

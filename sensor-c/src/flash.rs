@@ -11,7 +11,8 @@ use embedded_storage::nor_flash::{ErrorType, NorFlash, NorFlashErrorKind, ReadNo
 const PAGE_SIZE: usize = setting(option_env!("KAFKA_SENSOR_FLASH_PAGE_SIZE"), 4_096);
 const WORD_SIZE: usize = setting(option_env!("KAFKA_SENSOR_FLASH_WORD_SIZE"), 8);
 
-/// A region of NOR flash, such as a partition. Offsets are relative to its start.
+/// A region of NOR flash, such as a partition. Offsets are relative to its start. Reserve it for the store in the linker script or the
+/// partition table, and take its start and its size from there by name.
 ///
 /// The library is built for pages of KAFKA_SENSOR_FLASH_PAGE_SIZE bytes, by default 4,096, and words of
 /// KAFKA_SENSOR_FLASH_WORD_SIZE bytes, by default 8. These CMake variables must be multiples of the sizes of the chip.
@@ -52,9 +53,11 @@ pub struct Flash {
     pub erase: Option<unsafe extern "C" fn(context: *mut c_void, offset: u32, size: u32) -> c_int>,
 }
 
-/// Erases the region, whatever it holds, as after KAFKA_SENSOR_ERROR_FOREIGN_DATA. A sensor that was open in it has to be opened
-/// again. If the power fails meanwhile, call this function again: a part of the old store may still open. The offset of the commands
-/// is erased too, so use kafka_sensor_reset() to obey a command.
+/// Erases the region, whatever it holds. After KAFKA_SENSOR_ERROR_FOREIGN_DATA, first check that the region is reserved for the store
+/// and that the callbacks add its start to each offset, since the data may be the firmware.
+///
+/// A sensor that was open in the region has to be opened again. If the power fails meanwhile, call this function again: a part of the
+/// old store may still open. The offset of the commands is erased too, so use kafka_sensor_reset() to obey a command.
 ///
 /// Returns KAFKA_SENSOR_ERROR_FLASH_GEOMETRY or _FLASH if it fails.
 ///

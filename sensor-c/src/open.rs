@@ -50,10 +50,11 @@ pub struct Config {
 ///
 /// `memory` is aligned to 8 bytes, as an array of `uint64_t` is. The first KAFKA_SENSOR_STATE_SIZE bytes hold the state, and the rest
 /// is the buffer for requests. A buffer of 512 bytes takes values of up to 304 bytes, less the key, and less the part of the topic's
-/// name after its 64th byte.
+/// name after its 64th byte. SCRAM with Redpanda needs a buffer of 640 bytes.
 ///
 /// Returns KAFKA_SENSOR_ERROR_MEMORY, _BOOTSTRAP, _TOPIC_NAME or _FLASH_GEOMETRY if the settings cannot work, and _FOREIGN_DATA,
-/// _NEWER_FORMAT or _FLASH if the store cannot be opened.
+/// _NEWER_FORMAT or _FLASH if the store cannot be opened. After _FOREIGN_DATA, check that the region is reserved for the store before
+/// you erase it.
 ///
 /// Ownership: The sensor owns `memory`, which must not move. No call may be running in it, which this function cannot check. Both
 /// structs are copied, but the sensor keeps the pointers in them.

@@ -6,8 +6,9 @@ use crate::pointers::text;
 use core::cell::RefCell;
 use core::ffi::{c_char, c_int, c_void};
 use core::ptr;
+use kafka_codec::session::sasl::Hash;
 use kafka_codec::{Error, ErrorKind, SessionFault};
-use kafka_sensor::sasl::{Mechanism, Plain, Scram, Sha256, Step};
+use kafka_sensor::sasl::{Mechanism, Plain, Scram, Sha256, Sha512, Step};
 
 /// Fills `buffer` with `size` bytes from a cryptographically secure generator. Returns 0, or any other number for a failure.
 pub type RandomCallback =
@@ -38,11 +39,42 @@ pub unsafe extern "C" fn kafka_sensor_set_sasl_plain(
 }
 
 /// Authenticates the following connections with SCRAM-SHA-256. For each, the sensor calls `random` and computes 4,096 or more
-/// iterations of HMAC, which takes a small microcontroller seconds.
+/// iterations of HMAC, which takes a small microcontroller seconds. On a Cortex-M0, a call that connects needs about 3.9 KB of stack.
+///
+/// With Redpanda, whose challenges are long, give kafka_sensor_open() a buffer of 640 bytes instead of 512.
 ///
 /// Ownership: The sensor keeps the pointers to the strings, and `context`, which may be NULL.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn kafka_sensor_set_sasl_scram_sha256(
+    sensor: *mut Handle,
+    username: *const c_char,
+    password: *const c_char,
+    random: RandomCallback,
+    context: *mut c_void,
+) -> c_int {
+    // SAFETY: The contract is the same.
+    unsafe { set_scram::<Sha256>(sensor, username, password, random, context) }
+}
+
+/// Authenticates the following connections with SCRAM-SHA-512, which Amazon MSK requires. Otherwise like
+/// kafka_sensor_set_sasl_scram_sha256(), so Redpanda needs a buffer of 640 bytes. On a Cortex-M0, a call that connects needs about
+/// 5.2 KB of stack. A program links only the hash that it names.
+///
+/// Ownership: The sensor keeps the pointers to the strings, and `context`, which may be NULL.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_sensor_set_sasl_scram_sha512(
+    sensor: *mut Handle,
+    username: *const c_char,
+    password: *const c_char,
+    random: RandomCallback,
+    context: *mut c_void,
+) -> c_int {
+    // SAFETY: The contract is the same.
+    unsafe { set_scram::<Sha512>(sensor, username, password, random, context) }
+}
+
+/// Sets SCRAM with the hash `H`. The arguments are as [`kafka_sensor_set_sasl_scram_sha256`] requires.
+unsafe fn set_scram<H: Hash>(
     sensor: *mut Handle,
     username: *const c_char,
     password: *const c_char,
@@ -54,7 +86,7 @@ pub unsafe extern "C" fn kafka_sensor_set_sasl_scram_sha256(
         let mut state = enter(sensor)?;
         let (username, password) = (text(username)?, text(password)?);
         random.ok_or(NULL)?;
-        state.login = Some(Login { username, password, random, context, lend: lend_scram });
+        state.login = Some(Login { username, password, random, context, lend: lend_scram::<H> });
         Ok(KAFKA_SENSOR_OK)
     })
 }
@@ -81,7 +113,7 @@ impl Login {
         result
     }
 
-    fn new_scram(&self) -> Option<Scram<'static, Sha256>> {
+    fn new_scram<H: Hash>(&self) -> Option<Scram<'static, H>> {
         let mut nonce = [0; _];
         // SAFETY: The callback is valid, and so is the buffer.
         let result = unsafe { self.random?(self.context, nonce.as_mut_ptr(), size_of_val(&nonce)) };
@@ -117,15 +149,15 @@ fn lend_plain(login: &Login, run: &mut dyn FnMut(Lent<'_>)) {
     });
 }
 
-fn lend_scram(login: &Login, run: &mut dyn FnMut(Lent<'_>)) {
+fn lend_scram<H: Hash>(login: &Login, run: &mut dyn FnMut(Lent<'_>)) {
     const FAILURE: Error = Error::new(ErrorKind::Session(SessionFault::Authentication), 0);
     let exchange = RefCell::new(None);
     let respond: Respond<'_> = &|challenge, out| {
         let mut exchange = exchange.try_borrow_mut().map_err(|_| FAILURE)?;
         if challenge.is_none() {
-            *exchange = login.new_scram();
+            *exchange = login.new_scram::<H>();
         }
         exchange.as_mut().ok_or(FAILURE)?.respond(challenge, out)
     };
-    run(Lent { name: "SCRAM-SHA-256", respond });
+    run(Lent { name: H::NAME, respond });
 }

@@ -7,6 +7,7 @@ use crate::commands::*;
 use crate::produce::kafka_sensor_reset;
 use crate::sasl::*;
 use kafka_codec::ErrorCode;
+use kafka_sim::Mechanism;
 
 #[test]
 fn only_unconfirmed_commands_come_again_after_a_restart() {
@@ -111,7 +112,7 @@ fn a_second_subscription_can_begin_while_the_connection_is_open() {
 
 #[test]
 fn a_login_with_scram_lasts_for_all_commands_of_a_wake() {
-    let rig = secured();
+    let rig = secured(Mechanism::ScramSha256);
     (0..3).for_each(|_| rig.cluster.append("commands", 0, None, &[b'x'; 40]));
     let (sensor, username, password) = (rig.boot(&config()), c"user".as_ptr(), c"sécret".as_ptr());
     assert_eq!(

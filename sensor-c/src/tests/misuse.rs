@@ -1,6 +1,6 @@
 //! Bad arguments and bad callbacks are errors, and harm nothing.
 
-use super::producing::secured;
+use super::producing::{SCRAMS, secured};
 use super::rig::*;
 use crate::code::*;
 use crate::commands::*;
@@ -13,6 +13,7 @@ use crate::sasl::*;
 use crate::status::*;
 use core::ffi::{CStr, c_int};
 use kafka_codec::ApiKey;
+use kafka_sim::Mechanism;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::ffi::CString;
@@ -21,12 +22,13 @@ use std::ptr::{self, null, null_mut};
 use std::rc::Rc;
 
 /// Calls each function that takes a sensor, with other arguments that are right.
-fn call_all(rig: &Rig, sensor: *mut Handle) -> [c_int; 9] {
+fn call_all(rig: &Rig, sensor: *mut Handle) -> [c_int; 10] {
     let (name, modem) = (c"name".as_ptr(), rig.modem());
     unsafe {
         [
             kafka_sensor_set_sasl_plain(sensor, name, name),
             kafka_sensor_set_sasl_scram_sha256(sensor, name, name, Some(random), rig.context()),
+            kafka_sensor_set_sasl_scram_sha512(sensor, name, name, Some(random), rig.context()),
             kafka_sensor_send(sensor, name.cast(), 4),
             kafka_sensor_send_at(sensor, name.cast(), 4, 0),
             kafka_sensor_flush(sensor, &modem, 1),
@@ -45,12 +47,12 @@ fn shifted<T>(value: &T) -> *mut T {
 #[test]
 fn each_function_refuses_what_is_not_a_sensor() {
     let rig = Rig::new();
-    assert_eq!(call_all(&rig, null_mut()), [NULL; 9]);
-    assert_eq!(call_all(&rig, rig.block(0).cast()), [KAFKA_SENSOR_ERROR_NOT_A_SENSOR; 9]);
+    assert_eq!(call_all(&rig, null_mut()), [NULL; 10]);
+    assert_eq!(call_all(&rig, rig.block(0).cast()), [KAFKA_SENSOR_ERROR_NOT_A_SENSOR; 10]);
     let sensor = rig.boot(&config());
-    assert_eq!(call_all(&rig, sensor.wrapping_byte_add(1)), [MISALIGNED; 9]);
+    assert_eq!(call_all(&rig, sensor.wrapping_byte_add(1)), [MISALIGNED; 10]);
     unsafe { rig.block(1).copy_from(rig.block(0), MEMORY) };
-    assert_eq!(call_all(&rig, rig.block(1).cast()), [KAFKA_SENSOR_ERROR_NOT_A_SENSOR; 9]);
+    assert_eq!(call_all(&rig, rig.block(1).cast()), [KAFKA_SENSOR_ERROR_NOT_A_SENSOR; 10]);
     assert_eq!((rig.send(b"1"), rig.flush(), rig.log().len()), (OK, OK, 1));
 }
 
@@ -61,12 +63,12 @@ fn a_failed_open_leaves_no_sensor_in_the_memory() {
     rig.chip.borrow_mut().fill(0x5a);
     assert_eq!(rig.open_with(&config(), &rig.flash()), KAFKA_SENSOR_ERROR_FOREIGN_DATA);
     assert!(rig.sensor.get().is_null());
-    assert_eq!(call_all(&rig, old), [KAFKA_SENSOR_ERROR_NOT_A_SENSOR; 9]);
+    assert_eq!(call_all(&rig, old), [KAFKA_SENSOR_ERROR_NOT_A_SENSOR; 10]);
 }
 
 #[test]
 fn no_callback_can_enter_its_sensor() {
-    let (rig, names) = (secured(), Rc::new(RefCell::new(BTreeSet::new())));
+    let (rig, names) = (secured(Mechanism::ScramSha256), Rc::new(RefCell::new(BTreeSet::new())));
     let (sensor, context, seen) = (rig.boot(&config()), rig.context(), names.clone());
     let (username, password) = (c"user".as_ptr(), c"sécret".as_ptr());
     assert_eq!(
@@ -76,7 +78,7 @@ fn no_callback_can_enter_its_sensor() {
         OK
     );
     rig.set_hook(move |name, result| {
-        assert_eq!(call_all(Rig::of(context), sensor), [KAFKA_SENSOR_ERROR_IN_CALLBACK; 9]);
+        assert_eq!(call_all(Rig::of(context), sensor), [KAFKA_SENSOR_ERROR_IN_CALLBACK; 10]);
         seen.borrow_mut().insert(name.to_owned());
         result
     });
@@ -178,19 +180,17 @@ fn the_other_functions_check_their_pointers() {
         for (bad, error) in [(null(), NULL), (c"\xff".as_ptr(), UTF8)] {
             for (username, password) in [(bad, name), (name, bad)] {
                 assert_eq!(kafka_sensor_set_sasl_plain(sensor, username, password), error);
-                assert_eq!(
-                    kafka_sensor_set_sasl_scram_sha256(
-                        sensor,
-                        username,
-                        password,
-                        Some(random),
-                        null_mut()
-                    ),
-                    error
-                );
+                for (_, set_scram) in SCRAMS {
+                    assert_eq!(
+                        set_scram(sensor, username, password, Some(random), null_mut()),
+                        error
+                    );
+                }
             }
         }
-        assert_eq!(kafka_sensor_set_sasl_scram_sha256(sensor, name, name, None, null_mut()), NULL);
+        for (_, set_scram) in SCRAMS {
+            assert_eq!(set_scram(sensor, name, name, None, null_mut()), NULL);
+        }
         assert_eq!(kafka_sensor_send(sensor, null(), 1), NULL);
         assert_eq!(kafka_sensor_send(sensor, name.cast(), usize::MAX), ARGUMENT);
         assert_eq!(kafka_sensor_get_status(sensor, null_mut()), NULL);

@@ -3,13 +3,15 @@
 use super::rig::*;
 use crate::code::*;
 use crate::flash::kafka_sensor_erase;
+use crate::handle::{Handle, STATE_SIZE};
 use crate::modem::Modem;
-use crate::open::Config;
+use crate::open::{Config, kafka_sensor_open};
 use crate::produce::*;
 use crate::sasl::*;
 use crate::status::*;
+use core::ffi::{c_char, c_int, c_void};
 use kafka_codec::{ApiKey, ErrorCode};
-use kafka_sim::{Effect, Fault, Mechanism, Settings};
+use kafka_sim::{Effect, Fault, Mechanism, Service, Settings};
 use std::cell::{Cell, RefCell};
 use std::ptr;
 use std::rc::Rc;
@@ -179,18 +181,18 @@ fn any_other_result_than_zero_is_a_failure_of_the_flash() {
     }
 }
 
-pub(super) fn secured() -> Box<Rig> {
+pub(super) fn secured(mechanism: Mechanism) -> Box<Rig> {
     let rig = Rig::with(Settings {
         users: vec![("user".into(), "sécret".into())],
         ..Settings::default()
     });
-    rig.cluster.enable_sasl_mechanism(Mechanism::ScramSha256);
+    rig.cluster.enable_sasl_mechanism(mechanism);
     rig
 }
 
 #[test]
 fn a_wrong_password_can_be_corrected() {
-    let rig = secured();
+    let rig = secured(Mechanism::Plain);
     let sensor = rig.boot(&config());
     assert_eq!(rig.send(b"1"), OK);
     assert_eq!(
@@ -206,36 +208,91 @@ fn a_wrong_password_can_be_corrected() {
     assert_eq!((rig.flush(), rig.log().len()), (OK, 1));
 }
 
+type SetScram = unsafe extern "C" fn(
+    *mut Handle,
+    *const c_char,
+    *const c_char,
+    RandomCallback,
+    *mut c_void,
+) -> c_int;
+
+pub(super) const SCRAMS: [(Mechanism, SetScram); 2] = [
+    (Mechanism::ScramSha256, kafka_sensor_set_sasl_scram_sha256),
+    (Mechanism::ScramSha512, kafka_sensor_set_sasl_scram_sha512),
+];
+
+/// Opens the sensor with a buffer of `len` bytes, and gives it the credentials that [`secured`] accepts.
+fn boot_with_scram(rig: &Rig, len: usize, set_scram: SetScram) {
+    let (size, username, password) = (STATE_SIZE + len, c"user".as_ptr(), c"sécret".as_ptr());
+    unsafe {
+        assert_eq!(
+            kafka_sensor_open(rig.sensor.as_ptr(), rig.block(0), size, &config(), &rig.flash()),
+            OK
+        );
+        assert_eq!(
+            set_scram(rig.sensor.get(), username, password, Some(random), rig.context()),
+            OK
+        );
+    }
+}
+
+#[test]
+fn each_function_for_scram_uses_its_own_hash() {
+    for (enabled, _) in SCRAMS {
+        for (mechanism, set_scram) in SCRAMS {
+            let rig = secured(enabled);
+            boot_with_scram(&rig, 512, set_scram);
+            let expected = if mechanism == enabled {
+                (OK, 0)
+            } else {
+                (KAFKA_SENSOR_ERROR_BROKER, ErrorCode::UnsupportedSaslMechanism.code().into())
+            };
+            assert_eq!(rig.send(b"1"), OK);
+            assert_eq!((rig.flush(), rig.status().detail), expected);
+        }
+    }
+}
+
 #[test]
 fn scram_needs_new_random_bytes_for_each_connection() {
-    let (rig, calls) = (secured(), Rc::new(RefCell::new(Vec::new())));
-    let (sensor, username, password) = (rig.boot(&config()), c"user".as_ptr(), c"sécret".as_ptr());
-    assert_eq!(
-        unsafe {
-            kafka_sensor_set_sasl_scram_sha256(
-                sensor,
-                username,
-                password,
-                Some(random),
-                rig.context(),
-            )
-        },
-        OK
-    );
-    rig.set_hook(|name, result| if name == "random" { 1 } else { result });
-    assert_eq!((rig.send(b"1"), rig.flush()), (OK, KAFKA_SENSOR_ERROR_SASL));
+    for (mechanism, set_scram) in SCRAMS {
+        let (rig, calls) = (secured(mechanism), Rc::new(RefCell::new(Vec::new())));
+        boot_with_scram(&rig, 512, set_scram);
+        rig.set_hook(|name, result| if name == "random" { 1 } else { result });
+        assert_eq!((rig.send(b"1"), rig.flush()), (OK, KAFKA_SENSOR_ERROR_SASL));
 
-    let seen = calls.clone();
-    rig.set_hook(move |name, result| {
-        seen.borrow_mut()
-            .extend(["connect", "random"].into_iter().filter(|wanted| *wanted == name));
-        result
-    });
-    rig.cluster.plan([Fault::at(ApiKey::PRODUCE, Effect::CutRequest)]);
-    assert_eq!((rig.flush(), rig.log().len()), (OK, 1));
-    let calls = calls.take();
-    assert!(
-        calls.len() >= 4 && calls.chunks(2).all(|pair| pair == ["connect", "random"]),
-        "{calls:?}"
-    );
+        let seen = calls.clone();
+        rig.set_hook(move |name, result| {
+            seen.borrow_mut()
+                .extend(["connect", "random"].into_iter().filter(|wanted| *wanted == name));
+            result
+        });
+        rig.cluster.plan([Fault::at(ApiKey::PRODUCE, Effect::CutRequest)]);
+        assert_eq!((rig.flush(), rig.log().len()), (OK, 1));
+        let calls = calls.take();
+        assert!(
+            calls.len() >= 4 && calls.chunks(2).all(|pair| pair == ["connect", "random"]),
+            "{calls:?}"
+        );
+    }
+}
+
+#[test]
+fn scram_on_redpanda_fails_at_once_with_512_bytes_and_works_with_640() {
+    for (mechanism, set_scram) in SCRAMS {
+        let rig = secured(mechanism);
+        rig.cluster.imitate(Service::Redpanda);
+        boot_with_scram(&rig, 512, set_scram);
+        assert_eq!((rig.send(b"1"), rig.flush()), (OK, KAFKA_SENSOR_ERROR_MEMORY));
+        assert_eq!((rig.status().waiting, rig.status().cause), (1, KAFKA_SENSOR_ERROR_MEMORY));
+        assert_eq!(rig.cluster.requests(ApiKey::SASL_AUTHENTICATE), 1);
+        assert!(rig.cluster.now() < Duration::from_millis(100));
+
+        boot_with_scram(&rig, 640, set_scram);
+        rig.cluster.append("commands", 0, None, b"on");
+        assert_eq!((rig.flush(), rig.subscribe(0, 0)), (OK, OK));
+        assert_eq!((rig.log(), rig.status().uncertain), (vec!["1".into()], 0));
+        assert_eq!(rig.receive(), Ok("0 =on 0".into()));
+    }
+    assert!(text_of(KAFKA_SENSOR_ERROR_MEMORY).to_string_lossy().contains("640"));
 }

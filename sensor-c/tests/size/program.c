@@ -4,6 +4,8 @@
 
 void start(void);
 
+enum { PAGE_SIZE = 4096, WORD_SIZE = 4, STORE_SIZE = 4 * PAGE_SIZE };
+
 static uint64_t memory[(KAFKA_SENSOR_STATE_SIZE + 512) / 8];
 
 static int read_flash(void *context, uint32_t offset, uint8_t *buffer, size_t size) {
@@ -42,7 +44,7 @@ static uint32_t now_ms(void *context) {
     return (void)context, 0;
 }
 
-#ifdef SCRAM
+#if defined(SCRAM_SHA256) || defined(SCRAM_SHA512)
 static int fill_random(void *context, uint8_t *buffer, size_t size) {
     return (void)context, (void)buffer, (void)size, 0;
 }
@@ -50,14 +52,16 @@ static int fill_random(void *context, uint8_t *buffer, size_t size) {
 
 static const kafka_sensor_config config = {
     .bootstrap = "kafka:9092", .topic = "readings", .key = "boiler-7", .key_size = 8};
-static const kafka_sensor_flash flash = {NULL, 0x4000, 4096, 4, read_flash, write_flash, erase_flash};
+static const kafka_sensor_flash flash = {NULL, STORE_SIZE, PAGE_SIZE, WORD_SIZE, read_flash, write_flash, erase_flash};
 static const kafka_sensor_modem modem = {NULL, open_line, write_line, read_line, close_line, sleep_ms, now_ms, NULL};
 
 void start(void) {
     kafka_sensor *sensor;
     kafka_sensor_open(&sensor, memory, sizeof memory, &config, &flash);
-#ifdef SCRAM
+#if defined(SCRAM_SHA256)
     kafka_sensor_set_sasl_scram_sha256(sensor, "user", "password", fill_random, NULL);
+#elif defined(SCRAM_SHA512)
+    kafka_sensor_set_sasl_scram_sha512(sensor, "user", "password", fill_random, NULL);
 #else
     kafka_sensor_set_sasl_plain(sensor, "user", "password");
 #endif
