@@ -72,6 +72,8 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
 
     /// Flushes with SASL. `mechanism` is called for each connection, since SCRAM needs a new nonce each time.
     ///
+    /// SCRAM with Redpanda needs a buffer of 640 bytes, through [`open_with`](Self::open_with).
+    ///
     /// # Errors
     /// Those of [`flush`](Self::flush).
     ///

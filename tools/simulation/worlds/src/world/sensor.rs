@@ -78,13 +78,15 @@ impl Setup {
         let size = if features.has(SmallFlash) { small } else { large };
         let name = topics.iter().map(|topic| topic.name.len()).max().unwrap_or(0);
         let longest = firmware.max_value.max(firmware.secret.len());
+        // `Sensor::open_with` states the buffer that Redpanda's SCRAM needs.
+        let least_buffer = if features.has(Redpanda) && features.has(Scram) { 640 } else { 512 };
         Self {
             key: dice.pad(String::new(), key_len),
             partition,
             bootstraps: [firmware.bootstrap.clone(), bootstrap_list(!seed, features, brokers)],
             geometry,
             pages: (size + 2 * firmware.max_value) / page + (3_072 / page).max(4),
-            buffer: (BUFFER_OVERHEAD + name + longest).max(512),
+            buffer: (BUFFER_OVERHEAD + name + longest).max(least_buffer),
             wake_margin: Duration::from_millis(dice.below(40_000) as u64),
             wrong_clock: WrongClock::draw(seed, features),
             max_age_ms: features
