@@ -21,7 +21,7 @@ enum { FLASH_PAGE = 4096, STORE_START = 0, STORE_SIZE = 4 * FLASH_PAGE };
 /* Returns the file of the flash, or -1. The bytes of a new file are zeros, so this flash erases to zero. */
 static int flash_file(void) {
     static int file = -1;
-    if (file < 0 && (file = open("sensor.flash", O_RDWR | O_CREAT, 0600)) >= 0 &&
+    if (file < 0 && (file = open("sensor.flash", O_RDWR | O_CREAT, 0600)) >= 0 && lseek(file, 0, SEEK_END) == 0 &&
         ftruncate(file, STORE_START + STORE_SIZE) != 0) {
         close(file);
         file = -1;

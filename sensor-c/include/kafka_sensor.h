@@ -162,7 +162,8 @@
 #define KAFKA_SENSOR_ERROR_THROTTLED -321
 
 /**
- * The broker has responded with an error, such as for a wrong password. The status has its code.
+ * The broker has responded with an error. The status has its code. It is 58 for a wrong password, or for a user who has none for
+ * this mechanism, since Kafka keeps one for each hash of SCRAM. It is 34 for SASL on a port that expects none.
  */
 #define KAFKA_SENSOR_ERROR_BROKER -322
 
@@ -177,7 +178,7 @@
 #define KAFKA_SENSOR_ERROR_MALFORMED -324
 
 /**
- * SCRAM has rejected the broker's challenge, or has got no random bytes.
+ * SCRAM has rejected the broker's challenge, or the callback `random` has failed. The call ends at once.
  */
 #define KAFKA_SENSOR_ERROR_SASL -325
 

@@ -61,13 +61,14 @@ pub const KAFKA_SENSOR_ERROR_DISCONNECTED: c_int = -319;
 pub const KAFKA_SENSOR_ERROR_TIMED_OUT: c_int = -320;
 /// The broker has asked for a pause, because of a quota.
 pub const KAFKA_SENSOR_ERROR_THROTTLED: c_int = -321;
-/// The broker has responded with an error, such as for a wrong password. The status has its code.
+/// The broker has responded with an error. The status has its code. It is 58 for a wrong password, or for a user who has none for
+/// this mechanism, since Kafka keeps one for each hash of SCRAM. It is 34 for SASL on a port that expects none.
 pub const KAFKA_SENSOR_ERROR_BROKER: c_int = -322;
 /// The broker has no version of an API that the sensor can use. The status has its key.
 pub const KAFKA_SENSOR_ERROR_UNSUPPORTED_API: c_int = -323;
 /// The peer has sent bytes that are no valid response.
 pub const KAFKA_SENSOR_ERROR_MALFORMED: c_int = -324;
-/// SCRAM has rejected the broker's challenge, or has got no random bytes.
+/// SCRAM has rejected the broker's challenge, or the callback `random` has failed. The call ends at once.
 pub const KAFKA_SENSOR_ERROR_SASL: c_int = -325;
 /// A failure without a code of its own.
 pub const KAFKA_SENSOR_ERROR_OTHER: c_int = -399;
