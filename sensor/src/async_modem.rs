@@ -11,6 +11,7 @@ use crate::sensor::{Action, Sensor};
 use crate::status::Cause;
 use crate::time::{Time, Timer, millis};
 use core::time::Duration;
+use embassy_futures::yield_now;
 use embedded_io_async::{Error, ErrorKind, Read, Write};
 use embedded_storage::nor_flash::NorFlash;
 use kafka_codec::session::sasl::Mechanism;
@@ -31,7 +32,7 @@ pub trait AsyncModem: Read + Write {
     /// Returns the current time.
     fn now(&mut self) -> Time;
 
-    /// Waits for `millis` milliseconds. For 0, it should let other tasks run.
+    /// Waits for `millis` milliseconds.
     async fn sleep(&mut self, millis: u32);
 
     /// Limits the time for which each of the following calls of `connect`, `read`, `write` and `flush` waits. It is never 0.
@@ -52,7 +53,7 @@ pub trait AsyncModem: Read + Write {
 
 impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
     /// Delivers the waiting records as [`flush`](Self::flush) does, but lets other tasks run while it waits for the network.
-    /// The flash still blocks.
+    /// The flash still blocks. The future is `Send` if the flash, the modem and the modem's futures are.
     ///
     /// # Errors
     /// Those of [`flush`](Self::flush).
@@ -179,7 +180,11 @@ impl<'c, 'a, F: NorFlash, B: AsMut<[u8]>, N: AsyncModem> Call<'c, 'a, F, B, N> {
             let input = chunk.get(..core::mem::take(&mut len)).unwrap_or_default();
             let sasl = mechanism.as_mut().map(|mechanism| mechanism as _);
             let action = self.sensor.poll_with(now, input, sasl, lend(&mut self.reader));
-            self.is_waiting = action != Action::Done;
+            if !matches!(action, Action::Done) {
+                self.is_waiting = true;
+                // A modem that is always ready would otherwise keep the executor for the whole wake.
+                yield_now().await;
+            }
             let works = match action {
                 Action::Connect { host, port, timeout_ms } => {
                     mechanism = new_mechanism.as_mut().map(|new| new());
@@ -257,7 +262,7 @@ async fn write_all(
         }
         match modem.write(bytes).await {
             Ok(len @ 1..) => bytes = bytes.get(len..)?,
-            Err(error) if error.kind() == ErrorKind::Interrupted => {}
+            Err(error) if error.kind() == ErrorKind::Interrupted => yield_now().await,
             _ => return None,
         }
     }

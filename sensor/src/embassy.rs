@@ -71,6 +71,8 @@ impl<'d> EmbassyTcp<'d> {
     }
 
     /// Sets the time of day, in milliseconds since 1970. It runs on with `embassy-time`. Until this call, the sensor has no clock.
+    ///
+    /// A time before 2020 counts as no clock too, and so does a count of seconds by mistake.
     pub fn set_time(&mut self, unix_millis: i64) {
         self.epoch = unix_millis.checked_sub_unsigned(Instant::now().as_millis());
     }
@@ -83,6 +85,9 @@ impl<'d> EmbassyTcp<'d> {
         }
         if let Ok(address) = host.parse() {
             return self.connect_to_address(address, port).await;
+        } else if host.contains(':') {
+            // This is an IPv6 address that the stack cannot use, and no name.
+            return Err(ErrorKind::Unsupported);
         }
         let [first, second] = match stack.config_v4() {
             Some(_) => [DnsQueryType::A, DnsQueryType::Aaaa],

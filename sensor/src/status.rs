@@ -61,7 +61,7 @@ pub enum Cause {
     BufferTooSmall,
     /// Nothing has failed. The records wait for a flush, or for its end.
     Pending,
-    /// The modem could not connect.
+    /// The modem could not connect: the link is down, the name is unknown, or the address is silent or refuses.
     Unreachable,
     /// The connection has ended. Brokers also close it if they expect TLS or SASL.
     Disconnected,

@@ -196,6 +196,7 @@ fn hosts_of_either_family_are_reached() {
         {
             assert_eq!(dial(&mut tcp, host, server, wire).await, [version]);
         }
+        assert_eq!(tcp.connect("fe80::1%v4", PORT).await, Err(ErrorKind::Unsupported));
         assert_eq!(tcp.connect("none.test", PORT).await, Err(ErrorKind::AddrNotAvailable));
         assert_eq!(tcp.connect(&longest.repeat(2), PORT).await, Err(ErrorKind::AddrNotAvailable));
         assert_eq!(tcp.connect("v4.test", PORT).await, Err(ErrorKind::ConnectionRefused));

@@ -18,15 +18,20 @@ pub(crate) struct AsyncLink<'c> {
     link: Link<'c>,
     /// The most bytes that one write takes.
     write_len: usize,
+    /// `false` if the calls return at once, as those of a driver that polls a buffer do.
+    waits: bool,
     is_open: bool,
 }
 
 impl<'c> AsyncLink<'c> {
     pub(crate) fn new(cluster: &'c Cluster) -> Self {
-        Self { link: Link::new(cluster), write_len: usize::MAX, is_open: false }
+        Self { link: Link::new(cluster), write_len: usize::MAX, waits: true, is_open: false }
     }
 
     async fn call<T>(&mut self, effect: impl FnOnce(&mut Self) -> T) -> T {
+        if !self.waits {
+            return effect(self);
+        }
         yield_now().await;
         let result = effect(self);
         yield_now().await;
@@ -269,8 +274,10 @@ fn scram_begins_anew_after_a_drop_at_any_await() {
     let login = || Scram::<Sha256>::new("sensor", "secret", [7; _]);
     let mut values = Vec::new();
     for awaits in 1..1_000 {
-        values.push(awaits.to_string());
-        sensor.send(awaits.to_string().as_bytes()).unwrap();
+        if sensor.status().waiting == 0 {
+            values.push(awaits.to_string());
+            sensor.send(awaits.to_string().as_bytes()).unwrap();
+        }
         if let Some(result) =
             drop_after(awaits, sensor.flush_with_sasl_async(&mut link, MINUTE, login))
         {
@@ -294,6 +301,28 @@ fn futures_that_are_all_dropped_early_get_past_a_silent_address() {
         while cluster.now() < deadline && drop_after(1, &mut future).is_none() {}
     }
     assert_eq!(log(&cluster), ["1"]);
+}
+
+#[test]
+fn other_tasks_run_even_if_the_modem_never_waits() {
+    for (trickles, reads_slowly) in [(true, false), (false, true)] {
+        let (cluster, flash) = (cluster(), chip());
+        let mut sensor = boot(&CONFIG, &flash);
+        sensor.send(b"1").unwrap();
+        let mut link = AsyncLink { waits: false, ..AsyncLink::new(&cluster) };
+        (link.link.trickles, link.link.reads_slowly) = (trickles, reads_slowly);
+        let mut future = pin!(sensor.flush_async(&mut link, MINUTE));
+        let mut before = cluster.now();
+        loop {
+            let result = drop_after(1, &mut future);
+            // An interrupted write follows each one that takes bytes, and each takes 100 ms.
+            assert!(cluster.now() - before <= Duration::from_millis(250));
+            before = cluster.now();
+            if let Some(result) = result {
+                break result.unwrap();
+            }
+        }
+    }
 }
 
 #[test]
