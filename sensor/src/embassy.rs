@@ -120,9 +120,9 @@ impl<'d> EmbassyTcp<'d> {
         })
     }
 
-    /// Resets the connection, unless both sides have closed it.
+    /// Resets the connection, unless it has ended or was reset before.
     async fn reset(&mut self) {
-        if self.socket.state() != State::TimeWait {
+        if !matches!(self.socket.state(), State::TimeWait | State::Closed) {
             self.socket.abort();
             _ = with_timeout(RST_TIMEOUT, self.socket.flush()).await;
         }
@@ -150,8 +150,9 @@ impl AsyncModem for EmbassyTcp<'_> {
 
     async fn close(&mut self) {
         let socket = &mut self.socket;
-        // A FIN would first deliver the rest of a request that the sensor has given up.
-        if socket.send_queue() == 0 {
+        // A FIN would first deliver the rest of a request that the sensor has given up. After a dropped call, the FIN has had
+        // its chance: to wait for it again would stall a program that drops each future before `FIN_TIMEOUT`.
+        if socket.send_queue() == 0 && socket.may_send() {
             socket.close();
             let finished = async {
                 // If a late response arrives instead of the broker's FIN, the connection is reset.

@@ -10,6 +10,7 @@ use embassy_net::tcp::{State, TcpSocket};
 use embassy_net::{ConfigV4, ConfigV6, Stack};
 use embassy_time::Timer;
 use embedded_io_async::{ErrorKind, Read as _, Write as _};
+use futures_lite::future::poll_once;
 use kafka_sensor::{AsyncModem, Cause, Commands, Config, EmbassyTcp};
 use kafka_sim::{Cluster, Settings};
 use link::{FIN, RST, SYN, Wire};
@@ -184,6 +185,22 @@ fn a_broker_that_keeps_its_side_open_is_reset() {
         result.unwrap();
         tcp.close().await;
         assert_eq!(wire.flags.take(), [(4, SYN), (4, FIN), (4, RST)]);
+    });
+}
+
+#[test]
+fn closing_a_dead_connection_ends_although_each_call_is_dropped() {
+    link::run(async |device, server, wire| {
+        let mut tcp = tcp(device);
+        let (_socket, result) = join(accept(server), tcp.connect("192.0.2.2", PORT)).await;
+        result.unwrap();
+        wire.is_down.set(true);
+        // The first call waits for the broker's FIN, and the second for the stack to transmit the RST.
+        assert_eq!(poll_once(tcp.close()).await, None);
+        assert_eq!(poll_once(tcp.close()).await, None);
+        assert_eq!(poll_once(tcp.close()).await, Some(()));
+        wire.is_down.set(false);
+        assert_eq!(dial(&mut tcp, "v6.test", server, wire).await.last(), Some(&6));
     });
 }
 
