@@ -162,8 +162,8 @@
 #define KAFKA_SENSOR_ERROR_THROTTLED -321
 
 /**
- * The broker has responded with an error. The status has its code. It is 58 for a wrong password, or for a user who has none for
- * this mechanism, since Kafka keeps one for each hash of SCRAM. It is 34 for SASL on a port that expects none.
+ * The broker has responded with an error. The status has its code. Code 58 means that the password is wrong, or is not set for
+ * this mechanism: Kafka keeps one for each hash of SCRAM. Code 34 means that the broker expects no SASL on this port.
  */
 #define KAFKA_SENSOR_ERROR_BROKER -322
 
@@ -559,7 +559,7 @@ int kafka_sensor_set_sasl_plain(struct kafka_sensor *sensor,
  * Authenticates the following connections with SCRAM-SHA-256. For each, the sensor calls `random` and computes 4,096 or more
  * iterations of HMAC, which takes a small microcontroller seconds. On a Cortex-M0, a call that connects needs about 3.9 KB of stack.
  *
- * With Redpanda, whose challenges are long, give kafka_sensor_open() a buffer of 640 bytes instead of 512.
+ * Redpanda's challenges are long, so give kafka_sensor_open() a buffer of 640 bytes for it, instead of 512.
  *
  * Ownership: The sensor keeps the pointers to the strings, and `context`, which may be NULL.
  */

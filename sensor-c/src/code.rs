@@ -61,8 +61,8 @@ pub const KAFKA_SENSOR_ERROR_DISCONNECTED: c_int = -319;
 pub const KAFKA_SENSOR_ERROR_TIMED_OUT: c_int = -320;
 /// The broker has asked for a pause, because of a quota.
 pub const KAFKA_SENSOR_ERROR_THROTTLED: c_int = -321;
-/// The broker has responded with an error. The status has its code. It is 58 for a wrong password, or for a user who has none for
-/// this mechanism, since Kafka keeps one for each hash of SCRAM. It is 34 for SASL on a port that expects none.
+/// The broker has responded with an error. The status has its code. Code 58 means that the password is wrong, or is not set for
+/// this mechanism: Kafka keeps one for each hash of SCRAM. Code 34 means that the broker expects no SASL on this port.
 pub const KAFKA_SENSOR_ERROR_BROKER: c_int = -322;
 /// The broker has no version of an API that the sensor can use. The status has its key.
 pub const KAFKA_SENSOR_ERROR_UNSUPPORTED_API: c_int = -323;

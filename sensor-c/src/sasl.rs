@@ -41,7 +41,7 @@ pub unsafe extern "C" fn kafka_sensor_set_sasl_plain(
 /// Authenticates the following connections with SCRAM-SHA-256. For each, the sensor calls `random` and computes 4,096 or more
 /// iterations of HMAC, which takes a small microcontroller seconds. On a Cortex-M0, a call that connects needs about 3.9 KB of stack.
 ///
-/// With Redpanda, whose challenges are long, give kafka_sensor_open() a buffer of 640 bytes instead of 512.
+/// Redpanda's challenges are long, so give kafka_sensor_open() a buffer of 640 bytes for it, instead of 512.
 ///
 /// Ownership: The sensor keeps the pointers to the strings, and `context`, which may be NULL.
 #[unsafe(no_mangle)]

@@ -1,4 +1,4 @@
-//! The same program as `sensor.rs`, with an asynchronous modem as in the example `async_wake`.
+//! One wake that delivers a reading with PLAIN through an asynchronous modem, as the example `async_wake` does without SASL.
 #![no_std]
 #![no_main]
 
