@@ -33,6 +33,8 @@ pub const KAFKA_EDGE_ASSIGNED: c_int = 5;
 pub const KAFKA_EDGE_REVOKED: c_int = 6;
 /// The client has lost its partitions without a chance to commit. See kafka_edge_consume().
 pub const KAFKA_EDGE_LOST: c_int = 7;
+/// The client cannot read until a setting or a permission changes, and keeps trying. See kafka_edge_consume().
+pub const KAFKA_EDGE_PROBLEM: c_int = 8;
 
 // Errors begin below the negated values of `errno`, which drivers return and callbacks pass on.
 
@@ -202,6 +204,7 @@ texts! {
     KAFKA_EDGE_ASSIGNED => "a partition was assigned",
     KAFKA_EDGE_REVOKED => "a partition is revoked",
     KAFKA_EDGE_LOST => "the partitions were lost",
+    KAFKA_EDGE_PROBLEM => "the topic cannot be read; see the status",
     KAFKA_EDGE_ERROR_NULL => "a required pointer or callback is NULL",
     KAFKA_EDGE_ERROR_MISALIGNED => "a pointer is misaligned; the client's memory needs 8 bytes",
     KAFKA_EDGE_ERROR_NOT_A_CLIENT => "the client was closed, moved or never initialized",

@@ -179,6 +179,8 @@ unsafe fn follower(kafka: *mut Client, topic: *const c_char) -> Result<Follower<
 /// - KAFKA_EDGE_ASSIGNED: The client reads `message->partition` from now on.
 /// - KAFKA_EDGE_REVOKED: The client is about to lose `message->partition`. Commit before the next call, which can give it up.
 /// - KAFKA_EDGE_LOST: All partitions were lost without a chance to commit. KAFKA_EDGE_ASSIGNED follows for those that it has again.
+/// - KAFKA_EDGE_PROBLEM: The client cannot read, as with a wrong password or a forbidden group or topic, and keeps trying. This
+///   comes once for each such problem. Call kafka_edge_get_problem() with index 0 next, to get its cause.
 /// - KAFKA_EDGE_ERROR_CONSUMER_SLOTS: The topic has more partitions than there are slots.
 ///
 /// Ownership: All pointers are borrowed. `*message` is valid for as long as `buffer` is unchanged.
@@ -221,6 +223,7 @@ pub unsafe extern "C" fn kafka_edge_consume(
                 (KAFKA_EDGE_REVOKED, Message { partition, ..Message::NONE })
             }
             Some(Event::Lost) => (KAFKA_EDGE_LOST, Message::NONE),
+            Some(Event::Problem(_)) => (KAFKA_EDGE_PROBLEM, Message::NONE),
             Some(Event::Error(cause)) => (code_of(cause), Message::NONE),
             Some(_) => (KAFKA_EDGE_ERROR_OTHER, Message::NONE),
         };

@@ -162,6 +162,25 @@ fn without_automatic_commits_only_the_program_commits() {
 }
 
 #[test]
+fn without_automatic_commits_a_forbidden_topic_is_reported_once_and_is_no_error() {
+    let cluster = cluster(1);
+    cluster.append("readings", 0, None, b"0");
+    cluster.set_readable("readings", false);
+    let manual = Device::new(&Board::new(&cluster)).option(KAFKA_EDGE_OPTION_ENABLE_AUTO_COMMIT, 0);
+    let (manual, automatic) = (manual.start(), Device::started(&cluster));
+    [&manual, &automatic].iter().for_each(|device| device.subscribe(KAFKA_EDGE_OLDEST));
+    let codes = [0, 1].map(|_| manual.consume(&mut [0; 100]).0);
+    assert_eq!(codes, [KAFKA_EDGE_ASSIGNED, KAFKA_EDGE_PROBLEM]);
+    assert_eq!(manual.problem(), (KAFKA_EDGE_ERROR_BROKER, 29));
+    for device in [&manual, &automatic] {
+        device.run(100);
+        assert_eq!(device.try_consume(&mut [0; 100]).0, KAFKA_EDGE_PENDING);
+    }
+    cluster.set_readable("readings", true);
+    assert_eq!(manual.next_value(), b"0");
+}
+
+#[test]
 fn a_member_continues_where_another_has_left_the_group() {
     let cluster = cluster(1);
     let member = || {

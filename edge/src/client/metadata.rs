@@ -6,6 +6,7 @@ use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::client::Client;
 use crate::client::route::Route;
+use crate::cluster::topics::Refusal;
 use crate::connection::request::{Api, RequestWriter};
 use crate::connection::response::Response;
 use crate::consumer::FETCH_FROM_FOLLOWER;
@@ -347,18 +348,19 @@ impl MetadataRequest {
         if failures > 1 {
             cx.topics.pause_retries(cx.now() + 2 * (cx.now() - self.sent_at));
         }
-        let is_refused = matches!(
-            error,
-            ErrorCode::UnknownTopicOrPartition
-                | ErrorCode::TopicAuthorizationFailed
-                | ErrorCode::InvalidTopicException
-        );
+        let refusal = match error {
+            ErrorCode::UnknownTopicOrPartition | ErrorCode::InvalidTopicException => {
+                Some(Refusal::Missing)
+            }
+            ErrorCode::TopicAuthorizationFailed => Some(Refusal::Forbidden),
+            _ => None,
+        };
         // Topics that fail alike share their jitter, and so their next request.
         let next_at = match self.backoff {
             Some((known, time)) if known == failures => time,
             _ => self.backoff.insert((failures, cx.retry_at(failures))).1,
         };
-        cx.topics.end_refresh(topic, failures, is_refused, next_at);
+        cx.topics.end_refresh(topic, failures, refusal, next_at);
         // A task that waits for room may get an error now.
         cx.wake(Interest::Room);
         // Other connections can serve the leaders, and the store can have records for them.

@@ -64,10 +64,16 @@ pub(crate) struct Topic {
     expires_at: Time,
     /// The number of consecutive refreshes that lacked a leader.
     failures: u8,
-    /// `true` if the cluster does not have the topic, or hides it.
-    is_refused: bool,
+    refusal: Option<Refusal>,
     /// `true` if the metadata is from the store, and no broker has confirmed it since.
     is_recalled: bool,
+}
+
+/// The reason why the cluster does not describe a topic.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Refusal {
+    Missing,
+    Forbidden,
 }
 
 /// The XOR of the four words of a topic id. It is part of the store format.
@@ -114,7 +120,7 @@ impl Topic {
             refresh_at: 0,
             expires_at: 0,
             failures: 0,
-            is_refused: false,
+            refusal: None,
             is_recalled: false,
         }
     }
@@ -309,7 +315,7 @@ impl<'d> Topics<'d> {
     pub(crate) fn set_partition_count(&mut self, id: TopicId, count: i32, expires_at: Time) {
         if let Some(topic) = self.get_mut(id) {
             (topic.partition_count, topic.expires_at) = (count, expires_at);
-            (topic.is_refused, topic.is_recalled) = (false, false);
+            (topic.refusal, topic.is_recalled) = (None, false);
         }
         self.refreshes = self.refreshes.wrapping_add(1);
     }
@@ -379,7 +385,11 @@ impl<'d> Topics<'d> {
 
     /// Returns `true` if the cluster does not have a topic, or hides it.
     pub(crate) fn is_refused(&self, id: TopicId) -> bool {
-        self.get(id).is_some_and(|topic| topic.is_refused)
+        self.refusal(id).is_some()
+    }
+
+    pub(crate) fn refusal(&self, id: TopicId) -> Option<Refusal> {
+        self.get(id)?.refusal
     }
 
     /// Returns the topics with stale metadata, and the times at which it may be refreshed.
@@ -435,17 +445,12 @@ impl<'d> Topics<'d> {
         &mut self,
         id: TopicId,
         failures: u8,
-        is_refused: bool,
+        refusal: Option<Refusal>,
         next_at: Time,
     ) {
         if let Some(topic) = self.get_mut(id) {
-            *topic = Topic {
-                is_stale: failures > 0,
-                failures,
-                is_refused,
-                refresh_at: next_at,
-                ..*topic
-            };
+            *topic =
+                Topic { is_stale: failures > 0, failures, refusal, refresh_at: next_at, ..*topic };
         }
     }
 

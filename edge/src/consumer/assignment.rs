@@ -1,11 +1,12 @@
 //! Decides which partitions the consumer reads.
 //!
 //! [`position`] finds where it continues in them, [`offsets`] tracks their commits, and [`ends`] tells how far they are read.
-//! [`key`] follows the partition of a key, and [`events`] tells the program of changes.
+//! [`key`] follows the partition of a key, [`events`] tells the program of changes, and [`obstacles`] of problems.
 
 mod ends;
 pub(crate) mod events;
 mod key;
+mod obstacles;
 pub(crate) mod offsets;
 mod position;
 

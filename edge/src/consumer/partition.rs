@@ -76,6 +76,8 @@ pub(crate) struct AssignedPartition {
     pub(super) retry_at: Time,
     /// The number of consecutive failures.
     pub(super) failures: u8,
+    /// The error code with which the leader refuses to serve the partition, or the group to commit its start. Otherwise 0.
+    pub(super) refusal: i16,
     /// The number of times that the next batch has arrived corrupt.
     pub(super) corruptions: u8,
 
@@ -189,6 +191,7 @@ impl AssignedPartition {
             seeks_time: false,
             retry_at: 0,
             failures: 0,
+            refusal: 0,
             corruptions: 0,
             commit_limit: Offset::new(position)
                 .filter(|_| commits == Commits::Manual && position >= 0),
@@ -354,12 +357,13 @@ impl AssignedPartition {
     pub(super) fn succeed(&mut self, cx: &mut Context<'_>) {
         cx.resolve(self.scope());
         // The corrupt batch can follow again.
-        self.failures = self.corruptions;
+        (self.failures, self.refusal) = (self.corruptions, 0);
     }
 
     /// Ends the partition's part in a request with an error.
     pub(super) fn fail(&mut self, cx: &mut Context<'_>, error: ErrorCode) {
         if self.broker() == self.leader {
+            self.refusal = error.code();
             cx.raise(self.scope(), Cause::Refused(error));
         } else {
             // The followers of some services serve no consumers. An error is a problem only if the leader has it too.

@@ -6,7 +6,7 @@ use crate::consumer::Consumer;
 use crate::consumer::assignment::events::PolledEvent;
 use crate::consumer::partition::Commits;
 use crate::consumer::reader::{ANY_HANDLE, Hold, Reader};
-use crate::consumer::received::Polled;
+use crate::consumer::received::{Event, Polled};
 use crate::consumer::subscription::Loss;
 use crate::context::Context;
 use crate::status::cause::{Cause, SelectionFault};
@@ -86,6 +86,7 @@ impl Consumer<'_> {
         let subscription = subscription.ok_or(Cause::Selection(SelectionFault::InUse))?;
         debug_assert!(subscription.commits == Commits::Manual);
         (subscription.handles, subscription.loss, subscription.events_from) = (1, Loss::None, 0);
+        subscription.known_obstacles = 0;
         let mut has_moved = subscription.long_record.is_some();
         self.assignment.partitions.update(topic, |partition| {
             if let Some(limit) =
@@ -101,7 +102,7 @@ impl Consumer<'_> {
         Ok(())
     }
 
-    /// Returns the next change of the assignment, or else copies the next record to `out`.
+    /// Returns the next change of the assignment, or else copies the next record to `out`, or else returns a new problem.
     pub(crate) fn poll_event(
         &mut self,
         cx: &mut Context<'_>,
@@ -116,7 +117,10 @@ impl Consumer<'_> {
         self.take_next(cx, reader, topic, out).map(PolledEvent::Next).or_else(|| {
             // A key may have moved.
             self.assignment.subscriptions.get_mut(topic)?.events_from = 0;
-            self.assignment.next_change(cx, topic).map(PolledEvent::Other)
+            let change = self.assignment.next_change(cx, topic);
+            change
+                .or_else(|| self.assignment.next_obstacle(cx, topic).map(Event::Problem))
+                .map(PolledEvent::Other)
         })
     }
 

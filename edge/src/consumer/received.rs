@@ -3,7 +3,7 @@
 use crate::status::cause::Cause;
 use kafka_codec::record::{BATCH_HEADER_LEN, BatchHeader, Headers, Record};
 
-/// The result of a [`Consumer`](crate::Consumer)'s poll: a record, a gap between records, or a change of its partitions.
+/// The result of a [`Consumer`](crate::Consumer)'s poll: a record, a gap between records, a change of its partitions, or a problem.
 #[doc(alias("ConsumerRebalanceListener", "rebalance_cb"))]
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
@@ -45,6 +45,15 @@ pub enum Event<'b> {
     /// The consumer cannot read some or all of its partitions, and no retry changes that. The cause is
     /// [`Limit::ConsumerPartitions`](crate::Limit::ConsumerPartitions) if the topic turns out to have more partitions than slots.
     Error(Cause),
+    /// The consumer cannot read some or all of its partitions until somebody changes a setting or a permission, or repairs the store.
+    /// Examples are a wrong password, a certificate that is not accepted, and a forbidden group or topic.
+    ///
+    /// The client keeps trying, so the program can go on polling. The event comes after the records that have arrived, and once for
+    /// each kind of cause, however many partitions, brokers and retries meet it. It comes again only after a poll that has found no
+    /// problem. [`Kafka::problems`](crate::Kafka::problems) has the details, and shows when the problem is over. Problems that
+    /// can pass by themselves, such as an outage or a missing topic, are only there.
+    #[doc(alias("AuthenticationException", "AuthorizationException"))]
+    Problem(Cause),
 }
 
 /// A record, or a gap between records, that a [`Follower`](crate::Follower) has read.

@@ -30,6 +30,8 @@ pub(crate) struct Subscription {
     pub(super) has_lost_partitions: bool,
     /// `true` if a partition has found no slot, until the program is told.
     pub(super) lacks_slots: bool,
+    /// A bit for each kind of obstacle that the program has been told of.
+    pub(super) known_obstacles: u8,
     /// `true` if records were skipped or replaced, until the program is told.
     pub(super) has_gap: bool,
     /// The number of records in that gap, as far as it is known.
@@ -154,6 +156,7 @@ impl Subscription {
             events_from: 0,
             has_lost_partitions: false,
             lacks_slots: false,
+            known_obstacles: 0,
             has_gap: false,
             missed: 0,
             long_record: None,

@@ -39,7 +39,7 @@ impl Rig {
         consumer.assignment.follow(&mut cx, topic, Start::Oldest).unwrap();
         consumer.assign_topic(&mut cx, topic, 1);
         consumer.assignment.partitions.find_mut(topic, 0).unwrap().seek(0);
-        cx.topics.end_refresh(topic, 0, false, 0);
+        cx.topics.end_refresh(topic, 0, None, 0);
         Self { cx, consumer, topic, reader: Reader::new(Some(topic)) }
     }
 

@@ -28,10 +28,12 @@ impl<'d> Kafka<'d> {
     ///     let mut commands = kafka.subscribe("commands", Start::Newest)?;
     ///     let mut buffer = [0; 256];
     ///     loop {
-    ///         if let Event::Record(command) = commands.poll(&mut buffer).await {
-    ///             // Do what `command.value` says.
-    ///             commands.commit().await?;
+    ///         match commands.poll(&mut buffer).await {
+    ///             Event::Record(command) => { /* Do what `command.value` says. */ }
+    ///             Event::Problem(cause) => { /* Log it. The client keeps trying. */ }
+    ///             _ => {}
     ///         }
+    ///         commands.commit().await?;
     ///     }
     /// }
     /// ```
@@ -71,7 +73,7 @@ impl<'d> Kafka<'d> {
 }
 
 impl Consumer<'_> {
-    /// Waits for the next record or change of the partitions. A record is copied to `buffer`.
+    /// Waits for the next record, change of the partitions or [problem](Event::Problem). A record is copied to `buffer`.
     ///
     /// A record is whole if both `buffer` and half of the client's memory have room for it, with about 20 bytes for its
     /// offset, time and sizes. `buffer` must have room for the key.

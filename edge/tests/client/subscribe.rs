@@ -4,6 +4,7 @@ mod commits;
 mod connections;
 mod followers;
 mod membership;
+mod problems;
 mod rebalances;
 
 use crate::device::Device;

@@ -253,6 +253,10 @@ impl Assignment<'_> {
     ) {
         let Some(partition) = self.partitions.find_mut(topic, index) else { return };
         let Some(offset) = partition.committing.take().map(Offset::get) else { return };
+        if partition.committed < 0 {
+            // No record is read before the start is committed.
+            partition.refusal = error.code();
+        }
         if error != ErrorCode::None {
             partition.commit_failures = partition.commit_failures.saturating_add(1);
             // Without jitter, the partitions of a request stay together.

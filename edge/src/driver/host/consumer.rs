@@ -39,10 +39,11 @@ impl Client {
     /// let kafka = Client::builder(Options::new("localhost:9092").group_id("printers")).start();
     /// let mut lines = kafka.subscribe("lines", Start::Oldest)?;
     /// loop {
-    ///     if let Event::Record(line) = lines.poll() {
-    ///         println!("{}", String::from_utf8_lossy(line.value));
-    ///         lines.commit()?;
+    ///     match lines.poll() {
+    ///         Event::Record(line) => println!("{}", String::from_utf8_lossy(line.value)),
+    ///         other => eprintln!("{other:?}"),
     ///     }
+    ///     lines.commit()?;
     /// }
     /// # Ok::<(), kafka_edge::Cause>(())
     /// ```
@@ -76,7 +77,7 @@ impl Client {
 }
 
 impl Consumer<'_> {
-    /// Waits for the next record or change of the partitions.
+    /// Waits for the next record, change of the partitions or [problem](Event::Problem).
     ///
     /// A record is [long](Event::Long) only if it exceeds the fetch buffer, which has up to half of the
     /// [memory limit](crate::host::Builder::memory_limit).
@@ -181,7 +182,7 @@ impl Consumer<'_> {
 }
 
 impl AsyncConsumer<'_> {
-    /// Waits for the next record or change of the partitions.
+    /// Waits for the next record, change of the partitions or [problem](Event::Problem).
     pub async fn poll(&mut self) -> Event<'_> {
         let Self { handle } = self;
         let polled = handle.client.until(Interest::Progress, handle.poller(Core::poll_event)).await;
