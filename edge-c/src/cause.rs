@@ -66,6 +66,7 @@ pub(crate) fn code_of(cause: Cause) -> c_int {
         Cause::NoOffsetStore => KAFKA_EDGE_ERROR_NO_OFFSET_STORE,
         Cause::SessionExpired | Cause::PollIntervalExceeded => KAFKA_EDGE_ERROR_MEMBERSHIP_ENDED,
         Cause::Throttled | Cause::Rebalancing => KAFKA_EDGE_ERROR_CONNECTION_BLOCKED,
+        Cause::RebalanceHeldUp => KAFKA_EDGE_ERROR_REBALANCE_HELD_UP,
         Cause::StoreFailed => KAFKA_EDGE_ERROR_FLASH,
         Cause::RecordsLost => KAFKA_EDGE_ERROR_RECORDS_LOST,
         Cause::StateLost => KAFKA_EDGE_ERROR_STATE_LOST,

@@ -142,6 +142,8 @@ pub const KAFKA_EDGE_ERROR_UNDECODABLE: c_int = -270;
 
 // Consumers.
 
+/// The group's rebalance waits for a commit of the consumed records. The status names the topic.
+pub const KAFKA_EDGE_ERROR_REBALANCE_HELD_UP: c_int = -279;
 /// Records were skipped: their batch needs more memory or a missing codec, or is damaged.
 pub const KAFKA_EDGE_ERROR_UNREADABLE: c_int = -280;
 /// The topic was recreated, and is read from its start.
@@ -250,6 +252,7 @@ texts! {
     KAFKA_EDGE_ERROR_CONSUMER_SLOTS => "too few slots for partitions to consume; raise KAFKA_EDGE_OPTION_CONSUMER_SLOTS",
     KAFKA_EDGE_ERROR_BUFFERS => "a name, a setting, a request or a response does not fit; give the client more memory",
     KAFKA_EDGE_ERROR_UNDECODABLE => "a broker has sent a response that cannot be decoded",
+    KAFKA_EDGE_ERROR_REBALANCE_HELD_UP => "the rebalance waits for a commit of the consumed records",
     KAFKA_EDGE_ERROR_UNREADABLE => "records were skipped: their batch needs more memory or a missing codec, or is damaged",
     KAFKA_EDGE_ERROR_TOPIC_RECREATED => "the topic was recreated, and is read from its start",
     KAFKA_EDGE_ERROR_LOG_TRUNCATED => "the log was truncated, and is read again from there",

@@ -177,7 +177,7 @@ unsafe fn follower(kafka: *mut Client, topic: *const c_char) -> Result<Follower<
 /// KAFKA_EDGE_OPTION_ENABLE_AUTO_COMMIT at 0, only the program commits, and there are further results:
 ///
 /// - KAFKA_EDGE_ASSIGNED: The client reads `message->partition` from now on.
-/// - KAFKA_EDGE_REVOKED: The client is about to lose `message->partition`. Commit before the next call, which can give it up.
+/// - KAFKA_EDGE_REVOKED: No more records of `message->partition` follow. Commit before the next call, which can give it up.
 /// - KAFKA_EDGE_LOST: All partitions were lost without a chance to commit. KAFKA_EDGE_ASSIGNED follows for those that it has again.
 /// - KAFKA_EDGE_PROBLEM: The client cannot read, as with a wrong password or a forbidden group or topic, and keeps trying. This
 ///   comes once for each such problem. Call kafka_edge_get_problem() with index 0 next, to get its cause.

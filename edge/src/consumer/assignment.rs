@@ -335,9 +335,25 @@ impl<'d> Assignment<'d> {
             }
             return false;
         }
-        let Some(partition) = self.add_partition(cx, topic, index) else { return false };
+        self.add_from_group(cx, topic, index).is_some()
+    }
+
+    /// Adds a partition, if need be in the slot of a released one.
+    fn add_from_group(&mut self, cx: &mut Context<'_>, topic: TopicId, index: i32) -> Option<()> {
+        let partition = if let Some(old) = self.partitions.find_entry(topic, index) {
+            let (id, is_untold) = (old.id(), old.notice == Some(Notice::Revoking));
+            let position = self.subscriptions.get(topic)?.initial_position(index);
+            let new = self.partitions.replace(cx, id, index, position)?;
+            new.notice = Some(if is_untold { Notice::Returned } else { Notice::Unannounced });
+            new
+        } else {
+            if self.partitions.vacancies() == 0 {
+                self.give_up(cx, &AssignedPartition::is_released);
+            }
+            self.add_partition(cx, topic, index)?
+        };
         partition.state = FetchState::AwaitingCommitted;
-        true
+        Some(())
     }
 
     /// Revokes the partitions that the assignment has not named.
@@ -380,34 +396,58 @@ impl<'d> Assignment<'d> {
         let is_due = |known: &AssignedPartition| {
             release_at(known, grace_ends_at).is_some_and(|time| time <= now)
         };
-        self.note_losses(&is_due);
-        self.partitions.remove_if(cx, is_due);
+        for partition in self.partitions.values_mut() {
+            if is_due(partition) && partition.is_in_use() && !partition.holds_rebalance_up() {
+                partition.ownership = Ownership::Released;
+                cx.resolve(partition.scope());
+                cx.resolve(Scope::Revoke(partition.topic()));
+            }
+        }
+        self.give_up(cx, &is_due);
+    }
+
+    /// Raises a problem for each topic whose revoked partitions wait for the program's commit.
+    pub(crate) fn report_holdups(&self, cx: &mut Context<'_>) {
+        let held = self.partitions().filter(|known| known.holds_rebalance_up());
+        for partition in held.filter(|known| known.commits() == Commits::Manual) {
+            cx.raise(Scope::Revoke(partition.topic()), Cause::RebalanceHeldUp);
+        }
     }
 
     /// Gives up all partitions without a commit, since other members have them already.
     pub(crate) fn release_all(&mut self, cx: &mut Context<'_>) {
-        self.note_losses(&|_| true);
-        self.partitions.remove_if(cx, |_| true);
+        self.give_up(cx, &|_| true);
+    }
+
+    fn give_up(&mut self, cx: &mut Context<'_>, matches: &dyn Fn(&AssignedPartition) -> bool) {
+        self.note_losses(cx, matches);
+        self.partitions.remove_if(cx, matches);
     }
 
     /// Notes what the program loses with the partitions that match.
-    fn note_losses(&mut self, matches: &dyn Fn(&AssignedPartition) -> bool) {
+    fn note_losses(&mut self, cx: &mut Context<'_>, matches: &dyn Fn(&AssignedPartition) -> bool) {
         let has_place = self.offset_store != Some(OffsetStore::Nowhere);
-        for partition in self.partitions.values().filter(|known| matches(known)) {
+        let entries = self.partitions.ranks().filter_map(|rank| self.partitions.entry_at(rank));
+        for partition in entries.filter(|known| matches(known)) {
+            if partition.is_revoked() {
+                cx.resolve(Scope::Revoke(partition.topic()));
+            }
             let Some(subscription) = self.subscriptions.get_mut(partition.topic()) else {
                 continue;
             };
             if has_place && (partition.has_moved() || partition.has_uncommitted_records()) {
                 subscription.loss = Loss::Unreported;
             }
-            subscription.has_lost_partitions |=
-                matches!(partition.notice, Some(Notice::Assigned | Notice::Revoking));
+            subscription.has_lost_partitions |= matches!(
+                partition.notice,
+                Some(Notice::Assigned | Notice::Revoking | Notice::Returned)
+            );
         }
     }
 
     /// Gives up all positions, since the cluster was replaced.
     pub(super) fn forget_cluster(&mut self, cx: &mut Context<'_>) {
-        self.note_losses(&|_| true);
+        self.note_losses(cx, &|_| true);
         let choice_of =
             |topic| self.subscriptions.get(topic).map(|known| (known.choice, known.start));
         self.partitions.remove_if(cx, |known| {
@@ -472,8 +512,17 @@ impl<'d> Assignment<'d> {
     }
 }
 
+impl AssignedPartition {
+    /// Returns `true` if the partition is revoked, and the program has work in it that it may still commit.
+    fn holds_rebalance_up(&self) -> bool {
+        self.is_revoked()
+            && self.is_in_use()
+            && (self.commits() == Commits::Automatic || !self.is_committed())
+    }
+}
+
 /// Returns the time at which a revoked partition is given up, once there is nothing to commit.
 fn release_at(partition: &AssignedPartition, grace_ends_at: Time) -> Option<Time> {
-    let time = if partition.is_in_use() { grace_ends_at } else { 0 };
+    let time = if partition.holds_rebalance_up() { grace_ends_at } else { 0 };
     (partition.is_revoked() && partition.group_commit_at().is_none()).then_some(time)
 }

@@ -65,6 +65,8 @@ impl Consumer<'_> {
         }
         match offsets {
             None => self.choose_positions(cx, reader, topic),
+            // A partition that the consumer has given up and got again has no position yet.
+            Some(offsets) if self.awaits_committed(topic, offsets) => return None,
             Some(offsets) => {
                 if let Err(fault) = self.choose_offsets(topic, offsets) {
                     return Some(Err(Cause::Selection(fault)));
@@ -122,6 +124,12 @@ impl Consumer<'_> {
         });
     }
 
+    fn awaits_committed(&self, topic: TopicId, offsets: &[(i32, i64)]) -> bool {
+        let mut named =
+            offsets.iter().filter_map(|(index, _)| self.assignment.partitions.find(topic, *index));
+        named.any(AssignedPartition::awaits_committed)
+    }
+
     /// Makes these the offsets to commit, unless one of them is invalid.
     fn choose_offsets(
         &mut self,
@@ -134,8 +142,14 @@ impl Consumer<'_> {
             if index < 0 || offset < 0 {
                 return Err(SelectionFault::Negative);
             }
-            let partition =
-                self.assignment.partitions.find(topic, index).ok_or(SelectionFault::NotAssigned)?;
+            let entry = self.assignment.partitions.find_entry(topic, index);
+            // The group has all polled records of a released partition, and takes no other offset.
+            let is_valid = |known: &&AssignedPartition| {
+                !known.is_released()
+                    || offset <= known.committed
+                        && known.last_polled.is_none_or(|last| last.get() < offset)
+            };
+            let partition = entry.filter(is_valid).ok_or(SelectionFault::NotAssigned)?;
             // The position passes a long record only at its end.
             let long_record = long_record.filter(|long| long.partition == partition.id());
             if offset > long_record.map_or(partition.position, |long| long.offset.saturating_add(1))

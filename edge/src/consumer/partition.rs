@@ -110,6 +110,8 @@ pub(super) enum Ownership {
     Unconfirmed,
     /// Another member gets the partition once the program has finished its records, or its time for that is over.
     Revoked,
+    /// The consumer has given the partition up, with all its records committed. It has a slot only until the program knows that.
+    Released,
 }
 
 /// The program's knowledge of a partition.
@@ -119,10 +121,12 @@ pub(super) enum Notice {
     Assigned,
     /// `Event::Revoked` is due.
     Revoking,
+    /// That event is due for a partition that the consumer has given up and got again. `Event::Assigned` follows it.
+    Returned,
     /// The program has got that event, and may commit.
     Revoked,
     /// It has polled again, which gives the partition up.
-    Released,
+    Done,
 }
 
 /// The party that decides which offsets of a subscription are committed.
@@ -224,6 +228,10 @@ impl AssignedPartition {
 
     pub(crate) fn is_revoked(&self) -> bool {
         self.ownership == Ownership::Revoked
+    }
+
+    pub(super) fn is_released(&self) -> bool {
+        self.ownership == Ownership::Released
     }
 
     pub(crate) fn awaits_committed(&self) -> bool {

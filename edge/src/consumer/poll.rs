@@ -4,7 +4,7 @@ use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
 use crate::consumer::Consumer;
 use crate::consumer::assignment::events::PolledEvent;
-use crate::consumer::partition::Commits;
+use crate::consumer::partition::{AssignedPartition, Commits};
 use crate::consumer::reader::{ANY_HANDLE, Hold, Reader};
 use crate::consumer::received::{Event, Polled};
 use crate::consumer::subscription::Loss;
@@ -87,10 +87,23 @@ impl Consumer<'_> {
         debug_assert!(subscription.commits == Commits::Manual);
         (subscription.handles, subscription.loss, subscription.events_from) = (1, Loss::None, 0);
         subscription.known_obstacles = 0;
-        let mut has_moved = subscription.long_record.is_some();
+        let has_long_record = subscription.long_record.is_some();
+        self.rewind(cx, topic, has_long_record, |_| true);
+        Ok(())
+    }
+
+    /// Goes back to the last commit in the partitions of a topic that match. Returns `true` if a position `has_moved`.
+    fn rewind(
+        &mut self,
+        cx: &mut Context<'_>,
+        topic: TopicId,
+        mut has_moved: bool,
+        matches: fn(&AssignedPartition) -> bool,
+    ) -> bool {
         self.assignment.partitions.update(topic, |partition| {
             if let Some(limit) =
                 partition.commit_limit.filter(|limit| limit.get() != partition.position)
+                && matches(partition)
             {
                 partition.rewind(limit.get());
                 has_moved = true;
@@ -99,7 +112,7 @@ impl Consumer<'_> {
         if has_moved {
             self.collector.drop_records(&mut self.assignment, cx, topic);
         }
-        Ok(())
+        has_moved
     }
 
     /// Returns the next change of the assignment, or else copies the next record to `out`, or else returns a new problem.
@@ -112,6 +125,12 @@ impl Consumer<'_> {
         let topic = reader.topic()?;
         self.begin_poll(cx, reader);
         if let Some(event) = self.assignment.next_change(cx, topic) {
+            // The program drops all its uncommitted records now, also those of the partitions that stay.
+            if matches!(event, Event::Lost)
+                && self.rewind(cx, topic, false, AssignedPartition::has_uncommitted_records)
+            {
+                self.assignment.subscriptions.get_mut(topic)?.loss = Loss::Unreported;
+            }
             return Some(PolledEvent::Other(event));
         }
         self.take_next(cx, reader, topic, out).map(PolledEvent::Next).or_else(|| {

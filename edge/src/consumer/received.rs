@@ -29,17 +29,20 @@ pub enum Event<'b> {
         /// The partition.
         partition: i32,
     },
-    /// The consumer is about to lose this partition, and gets no more of its records. Finish the polled ones, and commit them.
+    /// The consumer gets no more records of this partition. Finish the polled ones, and commit them.
     ///
-    /// The first poll that finds no further change gives the partition up. The group waits for that, for up to
-    /// [`max_poll_interval`](crate::Options::max_poll_interval).
+    /// If some are uncommitted, the group waits for that commit, or for the first poll that finds no further change, but for no longer
+    /// than [`max_poll_interval`](crate::Options::max_poll_interval). Otherwise, another member may have the partition already, and
+    /// the commit succeeds all the same.
     #[doc(alias = "onPartitionsRevoked")]
     Revoked {
         /// The partition.
         partition: i32,
     },
-    /// The consumer has lost its partitions without a chance to commit, as after its session has expired. Their next owners get the
-    /// uncommitted records again. [`Assigned`](Self::Assigned) follows for each partition that it keeps or gets.
+    /// The consumer has lost its partitions without a chance to commit, as after its session has expired. All uncommitted records
+    /// come again, to this consumer or another. [`Assigned`](Self::Assigned) follows for each partition that it keeps or gets.
+    ///
+    /// This also replaces [`Revoked`](Self::Revoked) if new partitions need the slots of the revoked ones before the next poll.
     #[doc(alias = "onPartitionsLost")]
     Lost,
     /// The consumer cannot read some or all of its partitions, and no retry changes that. The cause is

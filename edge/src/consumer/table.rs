@@ -3,6 +3,8 @@
 //! A partition keeps its slot, so that its id leads to it at once. A sorted list of the slots finds it by its topic and index. A
 //! position in that list is a rank. Each slot holds one entry of the list, so that it needs no memory of its own, and the ranks
 //! after the last partition name the vacant slots.
+//!
+//! A [released](AssignedPartition::is_released) partition keeps its rank, but only the functions for entries return it.
 
 use crate::base::ids::TopicId;
 use crate::base::slots::{SlotId, SlotMemory, Slots};
@@ -52,7 +54,7 @@ impl<'d> AssignedPartitions<'d> {
         index: i32,
         position: i64,
     ) -> Option<&mut AssignedPartition> {
-        let old = self.get(id)?;
+        let old = self.slots.get(id.slot)?;
         let (topic, commits) = (old.topic(), old.commits());
         cx.resolve(old.scope());
         cx.topics.invalidate(topic);
@@ -82,7 +84,7 @@ impl<'d> AssignedPartitions<'d> {
         matches: impl Fn(&AssignedPartition) -> bool,
     ) {
         for rank in 0..core::mem::take(&mut self.len) {
-            if let Some(partition) = self.at(rank).filter(|known| matches(known)) {
+            if let Some(partition) = self.entry_at(rank).filter(|known| matches(known)) {
                 cx.resolve(partition.scope());
                 // Tasks may wait for its commit, or behind its records.
                 cx.wake(Interest::Progress);
@@ -108,15 +110,19 @@ impl<'d> AssignedPartitions<'d> {
     }
 
     pub(super) fn get(&self, id: AssignmentId) -> Option<&AssignedPartition> {
-        self.slots.get(id.slot).filter(|known| known.id() == id)
+        self.slots.get(id.slot).filter(|known| known.id() == id && is_live(known))
     }
 
     pub(super) fn get_mut(&mut self, id: AssignmentId) -> Option<&mut AssignedPartition> {
-        self.slots.get_mut(id.slot).filter(|known| known.id() == id)
+        self.slots.get_mut(id.slot).filter(|known| known.id() == id && is_live(known))
     }
 
     pub(super) fn find(&self, topic: TopicId, index: i32) -> Option<&AssignedPartition> {
-        let next = self.at(self.first_rank(topic, index));
+        self.find_entry(topic, index).filter(|known| is_live(known))
+    }
+
+    pub(super) fn find_entry(&self, topic: TopicId, index: i32) -> Option<&AssignedPartition> {
+        let next = self.entry_at(self.first_rank(topic, index));
         next.filter(|known| known.topic() == topic && known.index() == index)
     }
 
@@ -151,14 +157,17 @@ impl<'d> AssignedPartitions<'d> {
 
     /// Returns the partitions that no request in flight has, in any order.
     pub(super) fn idle(&self) -> impl Iterator<Item = &AssignedPartition> {
-        (self.slots.values())
-            .filter(|known| known.requested_by.is_none() && known.topic() != TopicId::NONE)
+        (self.slots.values()).filter(|known| known.requested_by.is_none() && is_live(known))
     }
 
     /// Returns all partitions, in any order.
     pub(super) fn values_mut(&mut self) -> impl Iterator<Item = &mut AssignedPartition> {
-        self.slots.values_mut().filter(|known| known.topic() != TopicId::NONE)
+        self.slots.values_mut().filter(|known| is_live(known))
     }
+}
+
+fn is_live(partition: &AssignedPartition) -> bool {
+    partition.topic() != TopicId::NONE && !partition.is_released()
 }
 
 /// The sorted list. Ranks do not borrow the table, and are valid until a partition is added or removed.
@@ -184,10 +193,18 @@ impl AssignedPartitions<'_> {
     }
 
     pub(super) fn at(&self, rank: u16) -> Option<&AssignedPartition> {
-        self.slots.get(self.slot_at(rank)).filter(|known| known.topic() != TopicId::NONE)
+        self.entry_at(rank).filter(|known| is_live(known))
     }
 
     pub(super) fn at_mut(&mut self, rank: u16) -> Option<&mut AssignedPartition> {
+        self.entry_at_mut(rank).filter(|known| is_live(known))
+    }
+
+    pub(super) fn entry_at(&self, rank: u16) -> Option<&AssignedPartition> {
+        self.slots.get(self.slot_at(rank)).filter(|known| known.topic() != TopicId::NONE)
+    }
+
+    pub(super) fn entry_at_mut(&mut self, rank: u16) -> Option<&mut AssignedPartition> {
         self.slots.get_mut(self.slot_at(rank))
     }
 
@@ -201,7 +218,7 @@ impl AssignedPartitions<'_> {
         let (mut low, mut high) = (0, self.len);
         while low < high {
             let middle = low + (high - low) / 2;
-            let is_before = self.at(middle).is_some_and(|known| {
+            let is_before = self.entry_at(middle).is_some_and(|known| {
                 (known.topic().slot(), known.index().into()) < (topic.slot(), index)
             });
             (low, high) = if is_before { (middle + 1, high) } else { (low, middle) };

@@ -109,7 +109,10 @@ impl Member<'_> {
             self.depart(cx, consumer, reason);
         }
         let is_heartbeat_due = self.stage == Stage::Stable && cx.now() >= self.heartbeat_at;
-        if !is_heartbeat_due {
+        if is_heartbeat_due {
+            // In a healthy rebalance, the program has committed by the next heartbeat.
+            consumer.assignment().report_holdups(cx);
+        } else {
             if let Some(request) = self.poll_offset_commit(cx, consumer, out) {
                 return Some(GroupRequest::Offsets(request));
             }

@@ -80,6 +80,9 @@ pub enum Cause {
     Throttled,
     /// Records wait, since the only connection waits for the other members of a classic group to join.
     Rebalancing,
+    /// The group's rebalance waits, since the program has not committed its records or seeks in the [topic](crate::Problem::topic). After
+    /// [`max_poll_interval`](crate::Options::max_poll_interval), the consumer loses the partitions.
+    RebalanceHeldUp,
 }
 
 /// The reason why a [`Selection`](crate::Selection) is refused.
@@ -283,7 +286,7 @@ impl From<Cause> for Trouble {
             | Cause::Store(_)
             | Cause::InheritedRecords => Self::Store,
             Cause::ClusterReplaced => Self::Refused(ErrorCode::InconsistentClusterId),
-            Cause::PartitionLost | Cause::Rebalancing => {
+            Cause::PartitionLost | Cause::Rebalancing | Cause::RebalanceHeldUp => {
                 Self::Refused(ErrorCode::RebalanceInProgress)
             }
             Cause::NoOffsetStore => Self::Refused(ErrorCode::InvalidGroupId),
@@ -342,6 +345,7 @@ impl fmt::Display for Cause {
             Self::SessionExpired => f.write_str("the session has expired, and the partitions are lost"),
             Self::Throttled => f.write_str("all requests wait, since the broker's quota throttles the connection"),
             Self::Rebalancing => f.write_str("records wait for the group's rebalance, which blocks the connection"),
+            Self::RebalanceHeldUp => f.write_str("the rebalance waits for a commit of the polled records"),
             Self::ClusterReplaced => {
                 f.write_str("the cluster was replaced: producer id and offsets begin anew")
             }

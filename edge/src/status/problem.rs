@@ -76,7 +76,9 @@ impl Problem {
             | Scope::Fetch(..)
             | Scope::Decode(..) => Activity::Consume,
             Scope::Commit(..) | Scope::Done(_) => Activity::Commit,
-            Scope::Group | Scope::GroupLeader | Scope::Polling => Activity::Group,
+            Scope::Group | Scope::GroupLeader | Scope::Revoke(_) | Scope::Polling => {
+                Activity::Group
+            }
             Scope::Store
             | Scope::Intake
             | Scope::StoredTopics

@@ -54,6 +54,8 @@ pub(crate) enum Scope {
     Done(TopicId),
     /// Being a member of the group.
     Group,
+    /// Giving up the revoked partitions of a topic.
+    Revoke(TopicId),
     /// Polling often enough to stay a member.
     Polling,
     /// Sending records during a rebalance.
@@ -84,6 +86,7 @@ impl Scope {
             Self::Metadata(topic)
             | Self::Select(topic)
             | Self::Assign(topic)
+            | Self::Revoke(topic)
             | Self::Done(topic) => Some(topic),
             _ => self.partition().map(|(topic, _)| topic),
         }
@@ -111,6 +114,7 @@ impl Problems {
                 | Scope::Subscribe
                 | Scope::Select(_)
                 | Scope::Assign(_)
+                | Scope::Revoke(_)
                 | Scope::GroupLeader
                 | Scope::Rebalance
                 | Scope::Quota

@@ -4,6 +4,7 @@ mod commits;
 mod connections;
 mod followers;
 mod membership;
+mod paused;
 mod problems;
 mod rebalances;
 

@@ -1,6 +1,7 @@
 //! Tells a program that commits by itself which partitions it has.
 //!
-//! It learns of a partition before the first record, and keeps a revoked one until it polls after that event, so that it can commit.
+//! It learns of a partition before the first record. It keeps a revoked one with uncommitted records until it commits them, or polls
+//! after that event.
 
 use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
@@ -33,7 +34,7 @@ impl PolledEvent {
 impl AssignedPartition {
     /// Has the program told that it is about to lose the partition, if it knows of it.
     pub(super) fn announce_revocation(&mut self, cx: &mut Context<'_>) {
-        if self.notice == Some(Notice::Assigned) {
+        if matches!(self.notice, Some(Notice::Assigned | Notice::Returned)) {
             self.notice = Some(Notice::Revoking);
             cx.wake(Interest::Progress);
         }
@@ -53,7 +54,7 @@ impl Assignment<'_> {
     /// Returns `true` if a key has moved, and its next partition waits until the program commits the records of the last one.
     pub(crate) fn awaits_commit(&self, topic: TopicId) -> bool {
         let is_left = |known: &AssignedPartition| {
-            known.notice == Some(Notice::Released) && known.has_uncommitted_records()
+            known.notice == Some(Notice::Done) && known.has_uncommitted_records()
         };
         self.offset_store == Some(OffsetStore::Store) && self.partitions.of(topic).any(is_left)
     }
@@ -79,7 +80,7 @@ impl Assignment<'_> {
         let first = self.partitions.first_rank(topic, subscription.events_from);
         let mut first_waiting = NO_EVENTS;
         for rank in first..self.partitions.ranks_of(topic).end {
-            let partition = self.partitions.at_mut(rank)?;
+            let partition = self.partitions.entry_at_mut(rank)?;
             let index = partition.index();
             let (notice, event) = match partition.notice? {
                 Notice::Unannounced if !partition.is_revoked() && index != UNKNOWN_INDEX => {
@@ -91,23 +92,35 @@ impl Assignment<'_> {
                     (Notice::Assigned, Event::Assigned { partition: index })
                 }
                 Notice::Revoking => (Notice::Revoked, Event::Revoked { partition: index }),
+                Notice::Returned => (Notice::Unannounced, Event::Revoked { partition: index }),
                 _ => continue,
             };
             (partition.notice, subscription.events_from) = (Some(notice), first_waiting.min(index));
             return Some(event);
         }
         subscription.events_from = first_waiting;
-        self.partitions.update(topic, |partition| {
+        let mut has_released = false;
+        for rank in self.partitions.ranks_of(topic) {
+            let partition = self.partitions.entry_at_mut(rank)?;
             if partition.notice == Some(Notice::Revoked) {
-                partition.notice = Some(Notice::Released);
+                partition.notice = Some(Notice::Done);
+                has_released |= partition.is_released();
                 cx.wake(Interest::Network);
             }
-        });
+        }
+        if has_released {
+            self.remove_released(cx, topic);
+        }
         None
+    }
+
+    fn remove_released(&mut self, cx: &mut Context<'_>, topic: TopicId) {
+        self.partitions.remove_if(cx, |known| known.topic() == topic && known.is_released());
     }
 
     /// Has the partitions of a topic announced anew.
     fn forget_notices(&mut self, cx: &mut Context<'_>, topic: TopicId) {
+        self.remove_released(cx, topic);
         self.partitions.update(topic, |partition| partition.notice = Some(Notice::Unannounced));
         if let Some(subscription) = self.subscriptions.get_mut(topic) {
             subscription.events_from = 0;

@@ -341,11 +341,17 @@ impl AssignedPartition {
         (is_wanted && self.needs_commit()).then_some(self.next_commit_at)
     }
 
+    /// Returns `true` if the program would lose nothing with the partition: no record, no seek, and no rest of a long record.
+    pub(super) fn is_committed(&self) -> bool {
+        !self.has_moved()
+            && self.last_polled.is_none_or(|last| last.get() < self.committed.min(self.position))
+    }
+
     /// Returns `true` if the program has to finish its work before the partition is given up.
     pub(super) fn is_in_use(&self) -> bool {
         match self.notice {
             None => self.processed() != self.position && self.sought.is_none(),
-            Some(notice) => !matches!(notice, Notice::Unannounced | Notice::Released),
+            Some(notice) => !matches!(notice, Notice::Unannounced | Notice::Done),
         }
     }
 }

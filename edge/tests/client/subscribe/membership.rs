@@ -126,8 +126,9 @@ fn a_member_whose_session_has_expired_hands_out_no_records() {
 #[test]
 fn a_record_that_waits_for_a_classic_rebalance_is_reported() {
     let site = Site::new(Release::V3_9, 2);
+    site.append(1);
     let mut slow = site.join(MEMBER);
-    site.poll(&mut slow, 2);
+    site.poll(&mut slow, 4);
     let kafka = site.start(MEMBER);
     let _jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
     site.work(10);
