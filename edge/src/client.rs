@@ -2,14 +2,13 @@
 //!
 //! The files of this folder pass facts from one part to another. [`session`] is what a driver runs for each connection.
 //!
-//! - Start: `setup` builds the client from its `options` or `config`.
+//! - Start: `setup` builds the client from its `options`.
 //! - Requests: `route` is the broker of a connection, and `opening` its first requests. `dispatch` asks the parts for the others,
 //!   and `metadata` refreshes topics.
 //! - Parts: `producer`, and the optional `durability` (store), `consuming` and `membership` (group). `rhythm` shortens Fetch waits
 //!   when a record is likely.
 //! - Calls: `reading` serves consumers, `health` the status, and `hosted` the driver on a host.
 
-pub(crate) mod config;
 mod consuming;
 mod dispatch;
 mod durability;

@@ -6,7 +6,7 @@
 
 pub(crate) mod arena;
 #[cfg(feature = "std")]
-pub mod host;
+pub(crate) mod host;
 pub(crate) mod memory;
 pub(crate) mod poller;
 pub(crate) mod runner;

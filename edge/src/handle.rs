@@ -1,12 +1,10 @@
 //! The handle that tasks use.
 //!
-//! A handle only locks the client and delegates. This file has [`Kafka`], and [`refusal`] has its `refusal_cause`. The handles of a
-//! subscription are in [`consumer`] and [`follower`], and their common calls in [`reading`].
+//! A handle only locks the client and delegates. This file has [`Kafka`], and [`consumer`] the handle of a subscription, whose calls for
+//! long records and positions are in [`reading`].
 
 pub(crate) mod consumer;
-pub(crate) mod follower;
-mod reading;
-mod refusal;
+pub(crate) mod reading;
 
 use crate::base::wakers::Interest;
 use crate::client::Client;
@@ -16,7 +14,7 @@ use crate::producer::record::{Record, SendError, Ticket};
 use crate::status::Status;
 use crate::status::cause::Cause;
 use crate::status::problem::Problem;
-use crate::status::report::{Fate, Outcome, PowerOff, Report};
+use crate::status::report::{Outcome, PowerOff, RefusalCause, Report};
 use core::cell::{RefCell, RefMut};
 use core::future::poll_fn;
 use core::task::{Poll, Waker};
@@ -132,22 +130,6 @@ impl<'d> Kafka<'d> {
 
     /// Waits for the delivery report of a record: until the cluster has acknowledged it, or refuses it for good.
     ///
-    /// It never calls a refused record delivered. It calls one refused whose [`outcome`](Self::outcome) is unknown.
-    ///
-    /// New programs should prefer [`outcome`](Self::outcome).
-    pub async fn fate(&self, ticket: Ticket) -> Fate {
-        self.outcome(ticket).await.into()
-    }
-
-    /// Does the same as [`fate`](Self::fate) without waiting.
-    ///
-    /// New programs should prefer [`try_outcome`](Self::try_outcome).
-    pub fn try_fate(&self, ticket: Ticket) -> Option<Fate> {
-        self.try_outcome(ticket).map(Fate::from)
-    }
-
-    /// Waits for the delivery report of a record: until the cluster has acknowledged it, or refuses it for good.
-    ///
     /// The outcome is [`Unknown`](Outcome::Unknown) if the client no longer knows what became of the record.
     #[doc(alias("delivery report", "ack", "dr_msg_cb"))]
     pub async fn outcome(&self, ticket: Ticket) -> Outcome {
@@ -157,6 +139,20 @@ impl<'d> Kafka<'d> {
     /// Does the same as [`outcome`](Self::outcome) without waiting.
     pub fn try_outcome(&self, ticket: Ticket) -> Option<Outcome> {
         self.with(|client| client.outcome(ticket))
+    }
+
+    /// Returns the cause for which a record was refused, or `None` if it is delivered or still waits. It does not wait.
+    ///
+    /// ```
+    /// use kafka_edge::{Kafka, Outcome, RefusalCause, Ticket};
+    ///
+    /// async fn was_dropped(kafka: Kafka<'_>, ticket: Ticket) -> bool {
+    ///     kafka.outcome(ticket).await != Outcome::Delivered
+    ///         && kafka.refusal_cause(ticket) == Some(RefusalCause::Dropped)
+    /// }
+    /// ```
+    pub fn refusal_cause(&self, ticket: Ticket) -> Option<RefusalCause> {
+        self.with(|client| client.refusal_cause(ticket))
     }
 
     /// Waits until no loss of power can take a record away: until the store has it or, without a store, the cluster.
@@ -214,9 +210,9 @@ impl<'d> Kafka<'d> {
     /// Returns once the offsets are committed and the member has left. If the group keeps refusing that last commit,
     /// the client leaves without it after a few seconds, and reports the error. While there is no working coordinator, this waits.
     ///
-    /// The last record of each [`Follower`](crate::Follower) counts as processed. A [`Consumer`](crate::Consumer) has to commit first.
+    /// A [`Consumer`](crate::Consumer) has to commit its records first.
     /// Call this before the device sleeps for longer than the [session timeout](crate::Options::session_timeout). The next
-    /// [`subscribe`](Self::subscribe) or [`follow`](Self::follow) joins the group again.
+    /// [`subscribe`](Self::subscribe) joins the group again.
     #[doc(alias("LeaveGroup", "leave_group"))]
     pub async fn leave(&self) {
         self.wait(Client::poll_leave).await;
@@ -278,23 +274,6 @@ impl<'d> Kafka<'d> {
     pub fn problems(&self) -> impl Iterator<Item = Problem> {
         let problems = self.with(|client| client.problems());
         problems.map(|problem| self.with(|client| client.describe(problem)))
-    }
-
-    /// Returns a summary of the [`status`](Self::status).
-    ///
-    /// New programs should prefer the full [`status`](Self::status).
-    pub fn report(&self) -> Report {
-        self.with(|client| client.report())
-    }
-
-    /// Waits until the report is different from `seen`.
-    ///
-    /// New programs should prefer [`status_changed`](Self::status_changed).
-    pub async fn changed(&self, seen: Report) -> Report {
-        self.wait_for(Interest::Status, |client| {
-            Some(client.report()).filter(|report| *report != seen)
-        })
-        .await
     }
 
     /// Waits until the status is different from `seen`.
@@ -383,7 +362,7 @@ impl<'d> Kafka<'d> {
     }
 }
 
-fn wake_after(delay: Duration, waker: &Waker) {
+pub(crate) fn wake_after(delay: Duration, waker: &Waker) {
     // `with_cloned_waker` explains the clone.
     embassy_time_driver::schedule_wake((Instant::now() + delay).as_ticks(), &waker.clone());
 }

@@ -99,10 +99,11 @@ mod connecting {}
 // bundles these three for the parts. `connection` speaks to one broker, and `schedule` chooses the next. `producer` sends batches,
 // `consumer` fetches them, `group` is the member of a consumer group, `outbox` tracks stored records, and `persist` orders the
 // saves. `client` joins the parts, and `handle` has the program's calls. `store`, `transport` and `driver` do the I/O.
-// `outbox::checkpoint` explains what happens in a power cut.
+// `compat` has the deprecated API. `outbox::checkpoint` explains what happens in a power cut.
 mod base;
 mod client;
 mod cluster;
+mod compat;
 mod connection;
 mod consumer;
 mod context;
@@ -117,21 +118,22 @@ mod status;
 mod store;
 mod transport;
 
-pub use client::config::Config;
-pub use client::membership::Group;
 pub use client::options::Options;
+#[expect(deprecated, reason = "programs written for a release still use them")]
+pub use compat::{
+    config::{Config, Group, new},
+    follower::{Follower, Next},
+    report::Fate,
+};
 pub use connection::login::Login;
-pub use consumer::received::{Event, Next, Received};
+pub use consumer::received::{Event, Received};
 pub use consumer::selection::Selection;
 pub use consumer::subscription::{Start, StartAt};
-#[cfg(feature = "std")]
-pub use driver::host;
-pub use driver::memory::{Memory, new, with_options};
+pub use driver::memory::{Memory, with_options};
 pub use driver::runner::Runner;
 pub use driver::steps::{Line, Step, Steps};
 pub use handle::Kafka;
 pub use handle::consumer::Consumer;
-pub use handle::follower::Follower;
 pub use kafka_codec::record::RecordHeader;
 pub use kafka_codec::session::sasl::OauthBearer;
 pub use kafka_codec::{ApiKey, ErrorCode};
@@ -140,7 +142,7 @@ pub use producer::record::{Record, SendError, Ticket};
 pub use status::Status;
 pub use status::cause::{Cause, Limit, SelectionFault, StoreFault, TlsFault};
 pub use status::problem::{Activity, Problem};
-pub use status::report::{Fate, Outcome, PowerOff, Promise, Reason, RefusalCause, Report, Trouble};
+pub use status::report::{Outcome, PowerOff, Promise, Reason, RefusalCause, Report, Trouble};
 #[cfg(feature = "std")]
 pub use store::file::FileStore;
 #[cfg(feature = "flash")]
@@ -152,6 +154,14 @@ pub use transport::connect::{Connect, Tcp};
 pub use transport::embassy::{EmbassyConnection, EmbassyTcp};
 #[cfg(feature = "tls")]
 pub use transport::tls::{self, Tls};
+
+/// A client for programs with an operating system. Threads do its work, and its calls block or return futures.
+#[cfg(feature = "std")]
+pub mod host {
+    #[expect(deprecated, reason = "programs written for a release still use them")]
+    pub use crate::compat::host::follower::{AsyncFollower, Follower};
+    pub use crate::driver::host::*;
+}
 
 /// The parts that only `kafka-edge-c` needs. Any release can change them.
 #[doc(hidden)]

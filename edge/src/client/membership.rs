@@ -7,36 +7,22 @@ use crate::status::cause::Cause;
 use crate::status::problems::Scope;
 use core::fmt;
 
-/// A consumer group. Its members share the partitions of the topics to which they subscribe.
-///
-/// New programs should prefer [`Options::group_id`](crate::Options::group_id).
-///
-/// ```
-/// use kafka_edge::{Config, Group};
-///
-/// let config = Config { group: Group::new("heaters"), ..Config::new("broker.local:9092") };
-/// ```
-///
-/// The cluster keeps the group's committed offsets. So a member continues where another one has stopped, and no store is
-/// needed for that.
-#[doc(alias = "consumer group")]
+/// The consumer group in the options, with the code for it.
 #[derive(Clone, Copy)]
-pub struct Group<'c> {
+pub(crate) struct GroupSetting<'c> {
     pub(super) id: &'c str,
     pub(super) hooks: Option<&'static GroupHooks>,
 }
 
-impl<'c> Group<'c> {
-    /// No group: the client reads all partitions.
-    pub const NONE: Self = Self { id: "", hooks: None };
+impl<'c> GroupSetting<'c> {
+    pub(crate) const NONE: Self = Self { id: "", hooks: None };
 
-    /// Returns the group with this name. It need not exist.
-    pub const fn new(name: &'c str) -> Self {
-        Self { id: name, hooks: Some(&HOOKS) }
+    pub(crate) const fn new(id: &'c str) -> Self {
+        Self { id, hooks: Some(&HOOKS) }
     }
 }
 
-impl fmt::Debug for Group<'_> {
+impl fmt::Debug for GroupSetting<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("Group").field(&self.id).finish()
     }

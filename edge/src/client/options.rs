@@ -2,7 +2,7 @@
 
 use crate::base::random::DEFAULT_SEED;
 use crate::base::timing::TimingSettings;
-use crate::client::membership::Group;
+use crate::client::membership::GroupSetting;
 use crate::connection::login::Login;
 use crate::consumer::decompressor::Decompressor;
 use crate::group::Member;
@@ -60,7 +60,7 @@ pub struct Options<'o> {
     pub(super) decompressor: Decompressor,
     #[cfg(feature = "std")]
     pub(super) max_decompressed_size: u32,
-    pub(super) group: Group<'o>,
+    pub(super) group: GroupSetting<'o>,
     pub(super) fetch_max_bytes: u32,
     /// In milliseconds, or 0 for the platform's default.
     pub(super) fetch_max_wait: u32,
@@ -96,7 +96,7 @@ impl<'o> Options<'o> {
             decompressor: Decompressor::BuiltIn,
             #[cfg(feature = "std")]
             max_decompressed_size: 64 << 20,
-            group: Group::NONE,
+            group: GroupSetting::NONE,
             fetch_max_bytes: u32::MAX,
             fetch_max_wait: 0,
             max_poll_interval: 5 * 60_000,
@@ -185,7 +185,7 @@ impl<'o> Options<'o> {
     /// group, and reads all partitions.
     #[doc(alias("group.id", "consumer group", "group.protocol", "partition.assignment.strategy"))]
     pub const fn group_id(self, group_id: &'o str) -> Self {
-        Self { group: Group::new(group_id), ..self }
+        self.group(GroupSetting::new(group_id))
     }
 
     /// Sets `fetch.max.bytes`, the size of the buffer for fetched records. The first [subscription](crate::Kafka::subscribe) takes it
@@ -329,6 +329,10 @@ impl<'o> Options<'o> {
     #[inline]
     pub const fn drop_oldest(self, drops: bool) -> Self {
         Self { drop_hooks: if drops { Some(&DROP_OLDEST) } else { None }, ..self }
+    }
+
+    pub(crate) const fn group(self, group: GroupSetting<'o>) -> Self {
+        Self { group, ..self }
     }
 
     /// Returns the number of bytes that the client's copies of the strings take.

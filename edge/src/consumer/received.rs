@@ -17,9 +17,10 @@ pub enum Event<'b> {
         /// The size of the complete value in bytes.
         length: usize,
     },
-    /// Records that cannot be read, as in [`Next::Missed`]. Most often, the topic has deleted them.
+    /// Records that cannot be read. Most often, the topic has deleted them. Otherwise, a [problem](crate::Kafka::problems) has the reason.
     Missed {
-        /// The number of records, or more if the topic is compacted. 0 if it is not known.
+        /// The number of records, or more if the topic is compacted. 0 if the topic was [recreated](crate::Cause::TopicRecreated)
+        /// or a log was [truncated](crate::Cause::LogTruncated), so that their number is not known. Offsets can then repeat.
         records: u64,
     },
     /// The consumer reads this partition from now on. This comes before its first record, also without a group, and after the
@@ -59,41 +60,6 @@ pub enum Event<'b> {
     Problem(Cause),
 }
 
-/// A record, or a gap between records, that a [`Follower`](crate::Follower) has read.
-///
-/// New programs should prefer a [`Consumer`](crate::Consumer), whose poll returns an [`Event`].
-// Not an error for long records. A loop with `?` would end at the same record after each restart.
-#[derive(Clone, Copy, Debug)]
-pub enum Next<'b> {
-    /// A record.
-    Record(Received<'b>),
-    /// A record that is larger than the buffer or the client's memory. [`Follower::rest`](crate::Follower::rest) returns the rest of its value.
-    Long {
-        /// The record, with the beginning of its value and without its headers.
-        begin: Received<'b>,
-        /// The size of the complete value in bytes.
-        length: usize,
-    },
-    /// Records that cannot be read. Most often, the topic has deleted them. Otherwise, [`Report::trouble`] is the reason.
-    ///
-    /// [`Report::trouble`]: crate::Report::trouble
-    Missed {
-        /// The number of records, or more if the topic is compacted. 0 if the topic was [recreated](crate::Cause::TopicRecreated)
-        /// or a log was [truncated](crate::Cause::LogTruncated), so that their number is not known. Offsets can then repeat.
-        records: u64,
-    },
-}
-
-impl<'b> From<Next<'b>> for Event<'b> {
-    fn from(next: Next<'b>) -> Self {
-        match next {
-            Next::Record(record) => Self::Record(record),
-            Next::Long { begin, length } => Self::Long { begin, length },
-            Next::Missed { records } => Self::Missed { records },
-        }
-    }
-}
-
 /// A record that a consumer has read.
 #[doc(alias("ConsumerRecord", "Message"))]
 #[derive(Clone, Copy, Debug)]
@@ -114,7 +80,7 @@ pub struct Received<'b> {
     pub headers: Headers<'b>,
 }
 
-/// A [`Next`] that does not borrow the program's buffer yet.
+/// A record, or a gap between records, that does not borrow the program's buffer yet.
 pub(crate) enum Polled {
     Missed(u64),
     /// The first bytes of the buffer contain the record as it was sent.
@@ -133,24 +99,27 @@ pub(crate) struct Copied {
 
 impl Polled {
     /// Returns what was found, given the buffer.
-    pub(crate) fn view(self, buffer: &[u8]) -> Next<'_> {
-        let header = absent_batch();
+    pub(crate) fn view(self, buffer: &[u8]) -> Event<'_> {
         match self {
-            Self::Missed(records) => Next::Missed { records },
-            // These records have been read before, so this cannot fail.
-            Self::Record(copied) => {
-                let record = header.split_record(copied.of(buffer)).map(|(record, _)| record);
-                Next::Record(copied.view(record.unwrap_or_default()))
-            }
-            Self::Long(copied, length) => {
-                let record = header.begin_record(copied.of(buffer)).map(|start| start.record);
-                Next::Long { begin: copied.view(record.unwrap_or_default()), length }
-            }
+            Self::Missed(records) => Event::Missed { records },
+            Self::Record(copied) => Event::Record(copied.whole(buffer)),
+            Self::Long(copied, length) => Event::Long { begin: copied.beginning(buffer), length },
         }
     }
 }
 
+// The records have been read before, so reading them again cannot fail.
 impl Copied {
+    pub(crate) fn whole(self, buffer: &[u8]) -> Received<'_> {
+        let record = absent_batch().split_record(self.of(buffer)).map(|(record, _)| record);
+        self.view(record.unwrap_or_default())
+    }
+
+    pub(crate) fn beginning(self, buffer: &[u8]) -> Received<'_> {
+        let record = absent_batch().begin_record(self.of(buffer)).map(|start| start.record);
+        self.view(record.unwrap_or_default())
+    }
+
     fn of<'b>(&self, buffer: &'b [u8]) -> &'b [u8] {
         buffer.get(..self.len).unwrap_or_default()
     }
@@ -168,7 +137,7 @@ impl Copied {
     }
 }
 
-/// Returns the headers of the [`Next::Record`] that was last copied to `buffer`.
+/// Returns the headers of the [`Event::Record`] that was last copied to `buffer`.
 pub fn headers_in(buffer: &[u8]) -> Option<Headers<'_>> {
     absent_batch().split_record(buffer).ok().map(|(record, _)| record.headers)
 }

@@ -1,19 +1,19 @@
-//! A client for programs with an operating system. Threads do its work, and its calls block or return futures.
+//! The driver for programs with an operating system.
+//!
+//! `builder` divides the memory by `limits`, and starts the threads. Each `connection` runs one session over a `socket` from
+//! `dialer`, and `storing` runs the store through `worker`. `threads` has the lock. The client only records events under it, and
+//! `waiters` are woken once it is free. The public calls are in `client`, `timeouts`, `futures`, `consumer` and `reading`, and `handle`
+//! has the state of a consumer.
 
-// `builder` divides the memory by `limits`, and starts the threads. Each `connection` runs one session over a `socket` from
-// `dialer`, and `storing` runs the store through `worker`. `threads` has the lock. The client only records events under it, and
-// `waiters` are woken once it is free. The public calls are in `client`, `timeouts`, `futures`, `consumer` and `follower`; the last
-// two share `handle` and `reading`.
 mod builder;
 mod client;
 mod connection;
 mod consumer;
 mod dialer;
-mod follower;
 mod futures;
-mod handle;
+pub(crate) mod handle;
 mod limits;
-mod reading;
+pub(crate) mod reading;
 mod socket;
 mod storing;
 mod threads;
@@ -26,7 +26,6 @@ mod worker;
 pub use crate::driver::host::builder::Builder;
 pub use crate::driver::host::client::Client;
 pub use crate::driver::host::consumer::{AsyncConsumer, Consumer};
-pub use crate::driver::host::follower::{AsyncFollower, Follower};
 #[cfg(feature = "rustls")]
 pub use crate::driver::host::tls::{Tls, TlsStream};
 pub use crate::producer::host::receipts::Receipt;

@@ -4,7 +4,6 @@ use crate::base::ids::NodeId;
 use crate::base::index::Link;
 use crate::base::slots::Slot;
 use crate::client::Client;
-use crate::client::config::Config;
 use crate::client::options::Options;
 use crate::client::setup::{Platform, Resources};
 use crate::cluster::directory::MAX_ENTRY;
@@ -106,16 +105,6 @@ impl<const N: usize, const PARTITIONS: usize, const FOLLOWED: usize> Default
     fn default() -> Self {
         Self::new()
     }
-}
-
-/// Starts a client with the basic settings.
-///
-/// New programs should prefer [`with_options`], which takes all settings.
-pub fn new<'d, const N: usize, const PARTITIONS: usize, const FOLLOWED: usize>(
-    memory: &'d mut Memory<'d, N, PARTITIONS, FOLLOWED>,
-    config: Config<'_>,
-) -> (Kafka<'d>, Runner<'d>) {
-    with_options(memory, config.into())
 }
 
 /// Starts a client in this memory. Returns the handle that tasks use to send records, and the runner that does the work.

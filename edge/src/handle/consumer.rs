@@ -52,7 +52,7 @@ impl<'d> Kafka<'d> {
     /// # Errors
     /// - [`Cause::InvalidTopicName`] if Kafka does not allow the name.
     /// - [`Cause::Limit`] if there is no room for the topic, or no slot for its partitions.
-    /// - [`Cause::Selection`] if the selection is refused, or if the topic has a consumer or was [followed](Self::follow).
+    /// - [`Cause::Selection`] if the selection is refused, or if the topic has a consumer or was subscribed with automatic commits.
     #[doc(alias("assign", "consume"))]
     pub fn subscribe<'s>(
         &self,

@@ -1,13 +1,14 @@
-//! The calls that a [`Consumer`] and a [`Follower`] have in common.
+//! The calls of a [`Consumer`] for long records, partitions and positions.
 
 use crate::consumer::subscription::StartAt;
 use crate::handle::consumer::Consumer;
-use crate::handle::follower::Follower;
 use crate::status::cause::Cause;
 
+/// Defines these calls for a type with the fields `kafka` and `reader`.
 macro_rules! reading_calls {
-    ($handle:ident) => {
+    ($(#[$attribute:meta])* $handle:ident) => {
         /// # Long records, partitions and positions
+        $(#[$attribute])*
         impl<'d> $handle<'d> {
             /// Copies the next chunk of a [long](crate::Event::Long) record to `buffer`, and returns its size. Returns 0 after the last
             /// chunk, and if there is no long record.
@@ -41,7 +42,7 @@ macro_rules! reading_calls {
                 self.kafka.with(|client| client.is_caught_up(&self.reader))
             }
 
-            /// Continues at another record of a partition. A follower's last record counts as processed.
+            /// Continues at another record of a partition.
             ///
             /// ```
             /// use kafka_edge::{Cause, Consumer, StartAt};
@@ -78,8 +79,7 @@ macro_rules! reading_calls {
                 self.kafka.with(|client| client.poll_seek(&self.reader, partition, to))
             }
 
-            /// Reads these partitions from now on, and no others, as if they had been [selected](crate::Selection::partitions). A follower's
-            /// last record counts as processed.
+            /// Reads these partitions from now on, and no others, as if they had been [selected](crate::Selection::partitions).
             ///
             /// A partition that stays keeps its position and its buffered records. One that is added begins where the consumer was told to
             /// start, or where it [seeks](Self::seek) next. The consumer gets no more records of one that is removed, and a store forgets
@@ -136,6 +136,6 @@ macro_rules! reading_calls {
         }
     };
 }
+pub(crate) use reading_calls;
 
 reading_calls!(Consumer);
-reading_calls!(Follower);

@@ -4,20 +4,6 @@ use core::fmt;
 use kafka_codec::ErrorCode;
 
 /// The delivery report of a record.
-///
-/// New programs should prefer [`Outcome`].
-#[doc(alias = "delivery report")]
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[cfg_attr(feature = "defmt", derive(defmt::Format))]
-pub enum Fate {
-    /// The cluster has acknowledged it.
-    Delivered,
-    /// The cluster will never store it. This also stands for [`Outcome::Unknown`], which may have been delivered, so check the
-    /// [outcome](crate::Kafka::outcome) before sending a record again.
-    Refused(Reason),
-}
-
-/// The delivery report of a record. Unlike a [`Fate`], it tells if the client no longer knows.
 #[doc(alias = "delivery report")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
@@ -30,17 +16,6 @@ pub enum Outcome {
     /// It was delivered or refused. A device remembers eight ranges of refused records, and merges the oldest if there are more.
     /// Likewise, any client remembers four ranges that its store has lost. The counts in the status stay exact.
     Unknown,
-}
-
-/// An unknown outcome counts as refused, so that no record is falsely reported as delivered.
-impl From<Outcome> for Fate {
-    fn from(outcome: Outcome) -> Self {
-        match outcome {
-            Outcome::Delivered => Self::Delivered,
-            Outcome::Refused(reason) => Self::Refused(reason),
-            Outcome::Unknown => Self::Refused(Reason::Invalid),
-        }
-    }
 }
 
 /// The reason why a record was given up.
@@ -84,9 +59,8 @@ impl RefusalCause {
     }
 }
 
-/// The work of a client so far, and its delivery guarantee: a summary of its [`Status`](crate::Status).
-///
-/// New programs should prefer [`Kafka::status`](crate::Kafka::status), which has more counts and the whole problem.
+/// The work of a client so far, and its delivery guarantee: a summary of its [`Status`](crate::Status), which has more counts and
+/// the whole problem.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Report {
@@ -146,9 +120,8 @@ pub enum Promise {
 
 /// The reason why a client cannot work: a summary of a [`Cause`](crate::Cause). The client tries again by itself.
 ///
-/// New programs should prefer [`Problem`](crate::Problem), which also says what fails and where.
-///
-/// Some reasons are usual for a moment, and go away: for example, a topic that is being created is unknown at first.
+/// Some reasons are usual for a moment, and go away: for example, a topic that is being created is unknown at first. A
+/// [`Problem`](crate::Problem) also says what fails and where.
 #[doc(alias = "error")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]

@@ -26,7 +26,7 @@ impl PolledEvent {
     pub(crate) fn view(self, buffer: &[u8]) -> Event<'_> {
         match self {
             Self::Other(event) => event,
-            Self::Next(polled) => polled.view(buffer).into(),
+            Self::Next(polled) => polled.view(buffer),
         }
     }
 }

@@ -1,7 +1,6 @@
 //! Starts a client on a host.
 
 use crate::client::Client as Core;
-use crate::client::config::Config;
 use crate::client::options::Options;
 use crate::client::setup::Platform;
 use crate::driver::host::client::{Client, random};
@@ -188,66 +187,10 @@ impl Client {
     ///
     /// It does not wait for a connection. If there is none, it tries again until there is.
     pub fn new(brokers: &str) -> Self {
-        Self::with_config(Config::new(brokers))
+        Self::builder(Options::new(brokers)).start()
     }
 
-    /// Returns a client that keeps records in a store until the cluster has them, and sends each once, even if the process
-    /// is killed. A new record is [stored](Self::stored) within the [sync interval](Builder::sync_interval), by default a second.
-    ///
-    /// New programs should prefer [`builder`](Self::builder) with [`Builder::store`].
-    ///
-    /// ```no_run
-    /// use kafka_edge::{Config, FileStore, Record, host::Client};
-    ///
-    /// let store = FileStore::open("lines.state")?;
-    /// let kafka = Client::with_store(Config::new("localhost:9092"), store);
-    /// let taken = kafka.resumed().taken as usize;
-    /// for line in std::io::stdin().lines().skip(taken) {
-    ///     kafka.send("lines", Record::new(line?.as_bytes()))?;
-    /// }
-    /// println!("{} acknowledged", kafka.flush().delivered);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
-    pub fn with_store(config: Config<'_>, store: impl Store + Send + 'static) -> Self {
-        Self::builder(config.into()).store(store).start()
-    }
-
-    /// Does the same as [`new`](Self::new) with other settings.
-    ///
-    /// New programs should prefer [`builder`](Self::builder), which takes [`Options`].
-    pub fn with_config(config: Config<'_>) -> Self {
-        Self::builder(config.into()).start()
-    }
-
-    /// Returns a client that encrypts its connections.
-    ///
-    /// New programs should prefer [`builder`](Self::builder) with [`Builder::tls`].
-    ///
-    /// `store` keeps records until the cluster has them, as for [`with_store`](Self::with_store). Without one, pass
-    /// [`Ram`].
-    ///
-    /// ```no_run
-    /// use kafka_edge::{Config, Login, Ram, host::{Client, Tls}};
-    ///
-    /// let login = Login::plain("sensor-7", "secret");
-    /// let config = Config { login, ..Config::new("kafka.example.com:9093") };
-    /// let kafka = Client::with_tls(config, Tls::new()?, Ram);
-    /// # Ok::<(), std::io::Error>(())
-    /// ```
-    #[cfg(feature = "rustls")]
-    pub fn with_tls(config: Config<'_>, tls: Tls, store: impl Store + Send + 'static) -> Self {
-        Self::builder(config.into()).store(store).tls(tls).start()
-    }
-
-    /// Prepares a client with these options, to which a store, TLS and limits can be added.
-    ///
-    /// ```no_run
-    /// use kafka_edge::{FileStore, Options, host::Client};
-    ///
-    /// let options = Options::new("localhost:9092").client_id("gateway-3");
-    /// let kafka = Client::builder(options).store(FileStore::open("gateway.state")?).start();
-    /// # Ok::<(), std::io::Error>(())
-    /// ```
+    /// Prepares a client with these options, to which the [`Builder`] can add a store, TLS and limits.
     pub fn builder(options: Options<'_>) -> Builder<'_> {
         Builder {
             options,

@@ -10,7 +10,7 @@ use crate::producer::record::{Record, SendError, Ticket};
 use crate::status::Status;
 use crate::status::cause::Cause;
 use crate::status::problem::Problem;
-use crate::status::report::{Fate, Outcome, RefusalCause, Report};
+use crate::status::report::{Outcome, RefusalCause, Report};
 use crate::store::worker::SharedClient;
 use std::fmt;
 use std::hash::{BuildHasher, RandomState};
@@ -47,7 +47,7 @@ impl Client {
         Self(shared)
     }
 
-    pub(super) fn shared(&self) -> &Arc<Shared> {
+    pub(crate) fn shared(&self) -> &Arc<Shared> {
         &self.0
     }
 
@@ -120,20 +120,6 @@ impl Client {
 
     /// Waits for the delivery report of a record: until the cluster has acknowledged it, or refuses it for good.
     ///
-    /// New programs should prefer [`outcome`](Self::outcome).
-    pub fn fate(&self, ticket: Ticket) -> Fate {
-        self.outcome(ticket).into()
-    }
-
-    /// Does the same as [`fate`](Self::fate) without waiting.
-    ///
-    /// New programs should prefer [`try_outcome`](Self::try_outcome).
-    pub fn try_fate(&self, ticket: Ticket) -> Option<Fate> {
-        self.try_outcome(ticket).map(Fate::from)
-    }
-
-    /// Waits for the delivery report of a record: until the cluster has acknowledged it, or refuses it for good.
-    ///
     /// The outcome is [`Unknown`](Outcome::Unknown) if the client no longer knows what became of the record.
     #[doc(alias("delivery report", "ack", "dr_msg_cb"))]
     pub fn outcome(&self, ticket: Ticket) -> Outcome {
@@ -200,11 +186,9 @@ impl Client {
     }
 
     /// Leaves the [consumer group](crate::Options::group_id), so that its other members get the partitions at once. Returns
-    /// once the offsets are committed and the member has left. The last record of each [`Follower`](crate::host::Follower) counts as
-    /// processed. A [`Consumer`](crate::host::Consumer) has to commit first.
+    /// once the offsets are committed and the member has left. A [`Consumer`](crate::host::Consumer) has to commit its records first.
     ///
-    /// A client that is dropped leaves too, but waits for a second at most, and commits only the records before a follower's last
-    /// poll or [`done`](crate::host::Follower::done).
+    /// A client that is dropped leaves too, but waits for a second at most.
     #[doc(alias("LeaveGroup", "leave_group"))]
     pub fn leave(&self) {
         self.0.wait(Interest::Progress, Core::poll_leave);
@@ -212,8 +196,8 @@ impl Client {
 
     /// Delivers the records and [leaves](Self::leave) the group, but waits for `timeout` at most. Then ends the client's threads.
     ///
-    /// A store takes the records that it does not have yet, and the offsets of those that followers have processed. Then it is
-    /// released. For that, this waits up to `timeout` again, and up to a second in any case.
+    /// A store takes the records and the committed offsets that it does not have yet. Then it is released.
+    /// For that, this waits up to `timeout` again, and up to a second in any case.
     ///
     /// Returns the last status. Of the records that it counts as [waiting](Status::waiting), the next start delivers those that
     /// are [stored](Status::stored). The cluster may have some of the others.
@@ -295,18 +279,11 @@ impl Client {
         let problems = self.0.with(|client| client.problems());
         problems.map(|problem| self.0.with(|client| client.describe(problem)))
     }
-
-    /// Returns a summary of the [`status`](Self::status).
-    ///
-    /// New programs should prefer the full [`status`](Self::status).
-    pub fn report(&self) -> Report {
-        self.0.with(|client| client.report())
-    }
 }
 
 impl fmt::Debug for Client {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Client").field(&self.report()).finish()
+        f.debug_tuple("Client").field(&self.0.with(|client| client.report())).finish()
     }
 }
 

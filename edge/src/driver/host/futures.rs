@@ -4,7 +4,7 @@ use crate::base::wakers::Interest;
 use crate::client::Client as Core;
 use crate::driver::host::client::{Client, unless_full};
 use crate::producer::record::{Record, SendError, Ticket};
-use crate::status::report::{Fate, Outcome, Report};
+use crate::status::report::{Outcome, Report};
 
 /// # Futures
 /// These futures are `Send`, and work on any executor, since the client's own threads do the I/O. Any number of tasks can wait.
@@ -54,13 +54,6 @@ impl Client {
         unix_ms: i64,
     ) -> Result<Ticket, SendError> {
         self.send_when_room(topic, &record, Some(unix_ms)).await
-    }
-
-    /// Does the same as [`fate`](Self::fate) without blocking the thread.
-    ///
-    /// New programs should prefer [`outcome_async`](Self::outcome_async).
-    pub async fn fate_async(&self, ticket: Ticket) -> Fate {
-        self.outcome_async(ticket).await.into()
     }
 
     /// Does the same as [`outcome`](Self::outcome) without blocking the thread.

@@ -1,14 +1,16 @@
-//! The state of a consumer or a follower on a host.
+//! The state of a consumer on a host.
 
+use crate::base::wakers::Interest;
 use crate::client::Client as Core;
 use crate::consumer::reader::Reader;
 use crate::driver::host::threads::Shared;
 use crate::store::worker::SharedClient;
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
-/// The state of a consumer or a follower.
-pub(super) struct Handle<'c> {
+/// The state of a consumer.
+pub(crate) struct Handle<'c> {
     pub(super) client: &'c Shared,
     attachment: Attachment,
     /// The last record.
@@ -23,7 +25,7 @@ struct Attachment {
 }
 
 impl<'c> Handle<'c> {
-    pub(super) fn new(
+    pub(crate) fn new(
         client: &'c Arc<Shared>,
         reader: Reader,
         on_drop: fn(&mut Core<'_>, &Reader),
@@ -33,12 +35,46 @@ impl<'c> Handle<'c> {
         Self { client, attachment, buffer: vec![0; client.capacities().fetch()] }
     }
 
-    pub(super) fn reader(&self) -> Reader {
+    pub(crate) fn reader(&self) -> Reader {
         self.attachment.reader
     }
 
+    pub(crate) fn client(&self) -> &'c Shared {
+        self.client
+    }
+
+    pub(crate) fn buffer(&self) -> &[u8] {
+        &self.buffer
+    }
+
+    /// Runs `f` under the lock.
+    pub(crate) fn with<T>(&self, f: impl FnOnce(&mut Core<'static>, &Reader) -> T) -> T {
+        self.client.call(|core| f(core, &self.attachment.reader))
+    }
+
+    /// Blocks until `poll` returns a value.
+    pub(crate) fn wait<T>(&self, mut poll: impl FnMut(&mut Core<'_>, &Reader) -> Option<T>) -> T {
+        self.client.wait(Interest::Progress, |core| poll(core, &self.attachment.reader))
+    }
+
+    pub(crate) fn wait_timeout<T>(
+        &self,
+        timeout: Duration,
+        mut poll: impl FnMut(&mut Core<'_>, &Reader) -> Option<T>,
+    ) -> Option<T> {
+        self.client.wait_timeout(Interest::Progress, timeout, |core| poll(core, &self.reader()))
+    }
+
+    /// Returns a future that is ready once `poll` returns a value.
+    pub(crate) fn until<T>(
+        &self,
+        mut poll: impl FnMut(&mut Core<'_>, &Reader) -> Option<T>,
+    ) -> impl Future<Output = T> {
+        self.client.until(Interest::Progress, move |core| poll(core, &self.attachment.reader))
+    }
+
     /// Returns a function that polls the topic with `poll`, and copies a record to the buffer.
-    pub(super) fn poller<T>(
+    pub(crate) fn poller<T>(
         &mut self,
         poll: impl Fn(&mut Core<'static>, &mut Reader, &mut [u8]) -> Option<T>,
     ) -> impl FnMut(&mut Core<'static>) -> Option<T> {
@@ -51,7 +87,7 @@ impl<'c> Handle<'c> {
         }
     }
 
-    pub(super) fn fmt(&self, name: &str, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    pub(crate) fn fmt(&self, name: &str, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct(name)
             .field("client", &self.client.with(|client| client.report()))
             .finish_non_exhaustive()

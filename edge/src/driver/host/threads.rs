@@ -16,7 +16,7 @@ use std::time::{Duration, Instant, SystemTime};
 pub(super) const LOG_TARGET: &str = "kafka_edge::host";
 
 /// The part of a client that its threads share.
-pub(super) struct Shared {
+pub(crate) struct Shared {
     inner: Mutex<Inner>,
     start: Instant,
     capacities: Capacities,
@@ -73,7 +73,7 @@ impl Shared {
     }
 
     /// Runs `f` on the client, under the lock.
-    pub(super) fn call<T>(&self, f: impl FnOnce(&mut Client<'static>) -> T) -> T {
+    pub(crate) fn call<T>(&self, f: impl FnOnce(&mut Client<'static>) -> T) -> T {
         self.lock(|inner| f(&mut inner.client))
     }
 
@@ -119,7 +119,7 @@ impl Shared {
     }
 
     /// Blocks until `poll` returns a value.
-    pub(super) fn wait<T>(
+    pub(crate) fn wait<T>(
         &self,
         interest: Interest,
         mut poll: impl FnMut(&mut Client<'static>) -> Option<T>,
@@ -131,7 +131,7 @@ impl Shared {
         }
     }
 
-    pub(super) fn wait_timeout<T>(
+    pub(crate) fn wait_timeout<T>(
         &self,
         interest: Interest,
         timeout: Duration,
@@ -158,7 +158,7 @@ impl Shared {
     }
 
     /// Returns a future that is ready once `poll` returns a value.
-    pub(super) fn until<T>(
+    pub(crate) fn until<T>(
         &self,
         interest: Interest,
         mut poll: impl FnMut(&mut Client<'static>) -> Option<T>,

@@ -4,7 +4,7 @@ use crate::base::wakers::Interest;
 use crate::client::Client as Core;
 use crate::driver::host::client::Client;
 use crate::producer::record::{Record, SendError, Ticket};
-use crate::status::report::{Fate, Outcome, Report};
+use crate::status::report::{Outcome, Report};
 use std::time::{Duration, Instant};
 
 /// # Timeouts
@@ -49,14 +49,6 @@ impl Client {
         timeout: Duration,
     ) -> Result<Ticket, SendError> {
         self.send_within(topic, &record, Some(unix_ms), timeout)
-    }
-
-    /// Does the same as [`fate`](Self::fate), but returns `None` if the record still waits after `timeout`.
-    ///
-    /// New programs should prefer [`outcome_timeout`](Self::outcome_timeout).
-    #[must_use]
-    pub fn fate_timeout(&self, ticket: Ticket, timeout: Duration) -> Option<Fate> {
-        self.outcome_timeout(ticket, timeout).map(Fate::from)
     }
 
     /// Does the same as [`outcome`](Self::outcome), but returns `None` if the record still waits after `timeout`.

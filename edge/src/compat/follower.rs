@@ -4,10 +4,11 @@ use crate::base::ids::TopicId;
 use crate::client::Client;
 use crate::consumer::commit::Done;
 use crate::consumer::reader::{Identity, Reader};
-use crate::consumer::received::Next;
+use crate::consumer::received::{Event, Polled, Received};
 use crate::consumer::seat::Seat;
 use crate::consumer::selection::Selection;
-use crate::consumer::subscription::Start;
+use crate::consumer::subscription::{Start, StartAt};
+use crate::handle::reading::reading_calls;
 use crate::handle::{Kafka, wake_after};
 use crate::status::cause::Cause;
 use core::future::poll_fn;
@@ -19,41 +20,23 @@ const DROP_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A consumer that commits automatically. [`Kafka::follow`] returns it.
 ///
-/// New programs should prefer [`Kafka::subscribe`].
-///
 /// Each poll marks the record before it as processed. So a program that collects several records before it processes them needs a
 /// [`Consumer`](crate::Consumer), or it loses them in a crash.
 ///
-/// [`done`](Self::done) also marks the last record as processed, and so does [`Kafka::leave`] in a group. The client
+/// [`done`](Self::done), `seek` and `assign` also mark the last record as processed, and so does [`Kafka::leave`] in a group. The client
 /// commits processed records at intervals, and before it gives a partition up. A follower gets no events about partitions, and stays in
 /// its group without polls. Call `done` before it goes idle, since its last record otherwise holds a rebalance up for
 /// [`max_poll_interval`](crate::Options::max_poll_interval).
-#[doc(alias("enable.auto.commit", "auto.commit.interval.ms"))]
+#[deprecated(since = "0.1.2", note = "use `Consumer`, which `subscribe` returns")]
 pub struct Follower<'d> {
-    pub(super) kafka: Kafka<'d>,
-    pub(super) reader: Reader,
+    kafka: Kafka<'d>,
+    reader: Reader,
     // A follower must not have a destructor of its own. The module of `Seat` has the reason.
     _seat: Option<Seat>,
 }
 
 impl<'d> Kafka<'d> {
     /// Subscribes to a topic like [`subscribe`](Self::subscribe), and returns a consumer that commits automatically.
-    ///
-    /// New programs should prefer [`subscribe`](Self::subscribe), with which the program decides when to commit.
-    ///
-    /// ```
-    /// use kafka_edge::{Kafka, Next, Start};
-    ///
-    /// async fn obey(kafka: Kafka<'_>) {
-    ///     let mut commands = kafka.follow("commands", Start::Newest);
-    ///     let mut buffer = [0; 256];
-    ///     loop {
-    ///         if let Next::Record(command) = commands.next(&mut buffer).await {
-    ///             // Do what `command.value` says.
-    ///         }
-    ///     }
-    /// }
-    /// ```
     ///
     /// If the subscription fails, the follower gets no records, and the client reports the [problem](Self::problems).
     ///
@@ -67,29 +50,30 @@ impl<'d> Kafka<'d> {
     /// not share a topic if two clients can interrupt each other.
     ///
     /// Without the feature `std`, at most three followers can work on a record, besides the latest one of each topic. Further ones wait.
-    #[doc(alias = "consume")]
+    #[deprecated(since = "0.1.2", note = "use `subscribe`, and commit the records")]
     pub fn follow(&self, topic: &str, start: Start) -> Follower<'d> {
         Follower::new(*self, self.with(|client| client.follow(topic, start)).ok())
     }
 
     /// Subscribes like [`follow`](Self::follow), to chosen partitions, or from an offset or a time on.
     ///
-    /// New programs should prefer [`subscribe`](Self::subscribe), which also takes a [`Selection`].
-    ///
     /// The follower gets no records if there are too few slots, or if the selection is [refused](crate::SelectionFault), as in a
     /// group. The client reports that.
+    #[deprecated(since = "0.1.2", note = "use `subscribe`, and commit the records")]
     pub fn follow_with(&self, topic: &str, selection: Selection<'_>) -> Follower<'d> {
         Follower::new(*self, self.with(|client| client.follow_with(topic, &selection)).ok())
     }
 
     /// Subscribes like [`follow_with`](Self::follow_with), and returns the reason if the follower would get no records.
     #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "use `subscribe`")]
     pub fn try_follow(&self, topic: &str, selection: Selection<'_>) -> Result<(), Cause> {
         self.with(|client| client.follow_with(topic, &selection)).map(drop)
     }
 
     /// Returns a consumer of a topic to which the client has already subscribed.
     #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "use `consumer`")]
     pub fn follower(&self, topic: &str) -> Option<Follower<'d>> {
         let topic = self.with(|client| client.subscribed_topic(topic))?;
         Some(Follower { kafka: *self, reader: Reader::new(Some(topic)), _seat: None })
@@ -120,6 +104,7 @@ impl<'d> Follower<'d> {
     }
 }
 
+#[deprecated(since = "0.1.2", note = "use `Consumer`, which `subscribe` returns")]
 impl Follower<'_> {
     /// Polls the topic: waits for the next record, and copies it to `buffer`.
     ///
@@ -132,13 +117,13 @@ impl Follower<'_> {
     /// The future can be dropped at any time. No record is lost.
     pub async fn next<'b>(&mut self, buffer: &'b mut [u8]) -> Next<'b> {
         let polled = self.wait(|client, reader| client.poll_record(reader, buffer)).await;
-        polled.view(buffer)
+        Next::new(polled, buffer)
     }
 
     /// Returns the next record, or `None` if it has not arrived yet.
     pub fn try_next<'b>(&mut self, buffer: &'b mut [u8]) -> Option<Next<'b>> {
         let polled = self.kafka.with(|client| client.poll_record(&mut self.reader, buffer))?;
-        Some(polled.view(buffer))
+        Some(Next::new(polled, buffer))
     }
 
     /// Does the same as [`next`](Self::next), but returns `None` if the consumer [is caught up](Self::is_caught_up).
@@ -151,7 +136,7 @@ impl Follower<'_> {
     pub async fn next_until_caught_up<'b>(&mut self, buffer: &'b mut [u8]) -> Option<Next<'b>> {
         let polled =
             self.wait(|client, reader| client.poll_until_caught_up(reader, buffer)).await?;
-        Some(polled.view(buffer))
+        Some(Next::new(polled, buffer))
     }
 
     /// Commits the offsets of all records that the follower has got. Returns once the store or the group has them.
@@ -185,5 +170,50 @@ impl Follower<'_> {
     pub fn try_commit(&mut self) -> Option<Result<(), Cause>> {
         let done = self.kafka.with(|client| client.poll_done(&self.reader))?;
         Some(if done == Done::Committed { Ok(()) } else { Err(Cause::PartitionLost) })
+    }
+}
+
+reading_calls!(
+    #[deprecated(since = "0.1.2", note = "use `Consumer`, which `subscribe` returns")]
+    Follower
+);
+
+/// A record, or a gap between records, that a [`Follower`] has read.
+#[deprecated(since = "0.1.2", note = "use `Event`, which `Consumer::poll` returns")]
+#[derive(Clone, Copy, Debug)]
+pub enum Next<'b> {
+    /// A record.
+    Record(Received<'b>),
+    /// A record that is larger than the buffer or the client's memory. [`Follower::rest`] returns the rest of its value.
+    Long {
+        /// The record, with the beginning of its value and without its headers.
+        begin: Received<'b>,
+        /// The size of the complete value in bytes.
+        length: usize,
+    },
+    /// Records that cannot be read, as in [`Event::Missed`].
+    Missed {
+        /// The number of records, or more if the topic is compacted. 0 if it is not known.
+        records: u64,
+    },
+}
+
+impl<'b> Next<'b> {
+    pub(super) fn new(polled: Polled, buffer: &'b [u8]) -> Self {
+        match polled {
+            Polled::Missed(records) => Self::Missed { records },
+            Polled::Record(copied) => Self::Record(copied.whole(buffer)),
+            Polled::Long(copied, length) => Self::Long { begin: copied.beginning(buffer), length },
+        }
+    }
+}
+
+impl<'b> From<Next<'b>> for Event<'b> {
+    fn from(next: Next<'b>) -> Self {
+        match next {
+            Next::Record(record) => Self::Record(record),
+            Next::Long { begin, length } => Self::Long { begin, length },
+            Next::Missed { records } => Self::Missed { records },
+        }
     }
 }
