@@ -1,4 +1,5 @@
 //! Subscriptions, and their records.
+#![expect(deprecated, reason = "automatic commits need a follower")]
 
 use crate::cause::code_of;
 use crate::client::{Client, enter, started};

@@ -1,6 +1,7 @@
 //! A device with a store, in simulated time.
 //!
 //! The generator is built against old releases, so this module uses only the API of the first one.
+#![expect(deprecated, reason = "this is also built against the first release")]
 
 use crate::records::{COMMANDS, GROUP, with_record};
 use crate::snapshot::BROKER;

@@ -1,4 +1,5 @@
 //! Writes store images, each with a snapshot of its cluster. Run it with `tools/released/stores`.
+#![expect(deprecated, reason = "this is also built against the first release")]
 
 mod device;
 mod flash;

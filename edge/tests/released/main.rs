@@ -164,7 +164,7 @@ fn check<S: Store>(snapshot: &Value, upgrade: Upgrade, open: impl Fn() -> S) {
     for _ in 0..2 {
         let mut memory = Memory::new();
         let mut device = Device::start::<8>(&cluster, &mut memory, open(), is_member);
-        assert_eq!(device.kafka.report().taken, count, "records found in the store");
+        assert_eq!(device.kafka.status().taken, count, "records found in the store");
         // New records queue up after the stored ones.
         device.send(count..count + 4);
         if let Some(offsets) = &mut offsets {
@@ -179,9 +179,9 @@ fn check<S: Store>(snapshot: &Value, upgrade: Upgrade, open: impl Fn() -> S) {
         count += 100;
 
         assert_delivered(&cluster, count);
-        let report = device.kafka.report();
-        assert_eq!((report.delivered, report.refused), (count, 0));
-        assert_eq!((report.promise, report.trouble), (Promise::Once, None));
+        let status = device.kafka.status();
+        assert_eq!((status.delivered, status.refused), (count, 0));
+        assert_eq!((status.promise, status.problem), (Promise::Once, None));
     }
     assert_eq!(cluster.complaints(), complaints);
 }

@@ -1,5 +1,6 @@
 //! Runs the client as on an executor. The clock, the connections and the random numbers do nothing, so that only the client's part
 //! is measured.
+#![expect(deprecated, reason = "the figures stay comparable with those of the releases")]
 
 use core::hint::black_box;
 use core::pin::pin;

@@ -17,7 +17,7 @@ use core::time::Duration;
 #[cfg(feature = "codecs")]
 use kafka_codec::record::{Compress, Decompress};
 #[cfg(feature = "edge")]
-use kafka_edge::{Config, Kafka, Memory, Record, Steps};
+use kafka_edge::{Kafka, Memory, Record, Steps};
 
 /// Returns bytes that the compiler does not know.
 pub fn input() -> &'static [u8] {
@@ -45,7 +45,8 @@ pub fn decompress(codec: &mut impl Decompress) {
 
 /// Runs a client of `kafka-edge` without an executor. `program` uses it before each step.
 #[cfg(feature = "edge")]
-pub fn run(config: Config<'_>, mut program: impl FnMut(Kafka<'_>, &mut Steps<'_>)) {
+#[expect(deprecated, reason = "the figures stay comparable with those of the releases")]
+pub fn run(config: kafka_edge::Config<'_>, mut program: impl FnMut(Kafka<'_>, &mut Steps<'_>)) {
     let mut memory = Memory::<4096>::new();
     let (kafka, runner) = kafka_edge::new(&mut memory, config);
     let mut steps = runner.into_steps();

@@ -1,6 +1,7 @@
 //! A device that keeps its readings in a `FlashStore`. The driver does nothing, but may have to wait or fail.
 #![no_std]
 #![no_main]
+#![expect(deprecated, reason = "the figures stay comparable with those of the releases")]
 
 use core::future::poll_fn;
 use core::hint::black_box;

@@ -1,6 +1,7 @@
 //! A device that sends readings, and follows a topic as a member of a group.
 #![no_std]
 #![no_main]
+#![expect(deprecated, reason = "the figures stay comparable with those of the releases")]
 
 use core::hint::black_box;
 use kafka_edge::{Config, Group, Start};

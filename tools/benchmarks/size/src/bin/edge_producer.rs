@@ -1,6 +1,7 @@
 //! A device that sends readings with `kafka-edge`, without an executor.
 #![no_std]
 #![no_main]
+#![expect(deprecated, reason = "the figures stay comparable with those of the releases")]
 
 use kafka_edge::Config;
 

@@ -2,6 +2,7 @@
 //! client's part is measured.
 #![no_std]
 #![no_main]
+#![expect(deprecated, reason = "the figures stay comparable with those of the releases")]
 
 use core::convert::Infallible;
 use core::hint::black_box;
