@@ -7,7 +7,7 @@ mod disk;
 mod network;
 
 use disk::Disk;
-use kafka_edge::{Config, Memory, Record, Store, StoreError, Tcp};
+use kafka_edge::{Memory, Options, Record, Store, StoreError, Tcp};
 use network::Network;
 use std::cell::Cell;
 use std::future::pending;
@@ -49,7 +49,7 @@ fn assert_sleeps(future: impl Future) {
 #[test]
 fn an_idle_runner_sleeps() {
     let mut memory: Memory<4096> = Memory::new();
-    let (_, mut runner) = kafka_edge::new(&mut memory, Config::new("localhost:9092"));
+    let (_, mut runner) = kafka_edge::with_options(&mut memory, Options::new("localhost:9092"));
     let (network, mut disk) = (|| Tcp::new(Network, Network), Disk::default());
     assert_sleeps(runner.run(network(), &mut disk));
     assert_sleeps(runner.run_until(network(), &mut disk, pending::<()>()));
@@ -62,17 +62,18 @@ fn an_idle_runner_sleeps() {
 #[test]
 fn a_waiting_task_sleeps() {
     let mut memory: Memory<4096> = Memory::new();
-    let (kafka, _) = kafka_edge::new(&mut memory, Config::new("localhost:9092"));
+    let (kafka, _) = kafka_edge::with_options(&mut memory, Options::new("localhost:9092"));
     let ticket = kafka.try_send("readings", Record::new(b"1")).unwrap();
-    assert_sleeps(kafka.fate(ticket));
+    assert_sleeps(kafka.outcome(ticket));
     assert_sleeps(kafka.flush());
 }
 
 #[test]
 fn each_of_many_tasks_is_polled_twice() {
     let mut memory: Memory<4096> = Memory::new();
-    let (kafka, _) = kafka_edge::new(&mut memory, Config::new("localhost:9092"));
-    let spawn = |_| (Arc::new(Task), Box::pin(kafka.changed(kafka.report())));
+    let (kafka, _) = kafka_edge::with_options(&mut memory, Options::new("localhost:9092"));
+    let seen = kafka.status();
+    let spawn = |_| (Arc::new(Task), Box::pin(kafka.status_changed(&seen)));
     let mut tasks: Vec<_> = (0..200).map(spawn).collect();
     assert!(tasks.iter_mut().all(|(task, future)| poll(task, future.as_mut()).is_pending()));
     assert_eq!(WAKES.take(), 0);

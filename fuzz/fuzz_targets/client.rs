@@ -9,8 +9,8 @@ use embassy_futures::block_on;
 use fastrand::Rng;
 use kafka_codec_fuzz::{Adversary, Flash, Wire};
 use kafka_edge::{
-    ApiKey, Compression, FlashStore, Follower, Kafka, Line, Login, Memory, Next, OauthBearer,
-    Options, Record, Start, Status, Steps, Ticket,
+    ApiKey, Compression, Consumer, Event, FlashStore, Kafka, Line, Login, Memory, OauthBearer,
+    Options, Record, Report, Start, Status, Steps, Ticket,
 };
 use kafka_sim::{Cluster, Effect, Release, Service, Settings};
 use libfuzzer_sys::fuzz_target;
@@ -208,7 +208,7 @@ impl Device<'_> {
 struct Program<'d> {
     kafka: Kafka<'d>,
     is_producer: bool,
-    followers: Vec<Follower<'d>>,
+    consumers: Vec<Consumer<'d>>,
     tickets: Vec<Ticket>,
     /// The status at the last check, with the records that were taken since.
     status: Status,
@@ -217,27 +217,30 @@ struct Program<'d> {
 impl<'d> Program<'d> {
     fn new(kafka: Kafka<'d>, rng: &mut Rng) -> Self {
         let role = rng.u8(..3);
-        let (followers, tickets, status) = (vec![], vec![], kafka.status());
-        let mut program = Self { kafka, is_producer: role != 0, followers, tickets, status };
+        let (consumers, tickets, status) = (vec![], vec![], kafka.status());
+        let mut program = Self { kafka, is_producer: role != 0, consumers, tickets, status };
         if role != 1 {
-            program.follow(rng);
+            program.subscribe(rng);
         }
         program
     }
 
-    fn follow(&mut self, rng: &mut Rng) {
-        let follow = |topic| {
-            self.kafka.follow(topic, if rng.bool() { Start::Oldest } else { Start::Newest })
-        };
-        self.followers = TOPICS.map(follow).into();
+    fn subscribe(&mut self, rng: &mut Rng) {
+        // A topic has one consumer at a time.
+        self.consumers.clear();
+        for topic in TOPICS {
+            let start = if rng.bool() { Start::Oldest } else { Start::Newest };
+            // Corrupt metadata can claim more partitions than there are slots.
+            self.consumers.extend(self.kafka.subscribe(topic, start));
+        }
     }
 
     fn act(&mut self, rng: &mut Rng) {
         match rng.u8(..100) {
             0..20 if self.is_producer => (0..rng.u8(1..4)).for_each(|_| self.send(rng)),
-            20..28 => self.followers.iter_mut().for_each(|follower| _ = follower.try_done()),
+            20..28 => self.consumers.iter_mut().for_each(|consumer| _ = consumer.try_commit()),
             28 => _ = self.kafka.try_leave(),
-            29..34 if !self.followers.is_empty() => self.follow(rng),
+            29..34 if !self.consumers.is_empty() => self.subscribe(rng),
             _ => {}
         }
     }
@@ -253,13 +256,13 @@ impl<'d> Program<'d> {
         }
     }
 
-    /// Reads a record or a chunk of each topic. Returns `true` if there was any.
+    /// Polls for an event or a chunk of each topic. Returns `true` if there was any.
     fn read(&mut self, rng: &mut Rng) -> bool {
         let (mut buffer, mut has_read) = ([0; 256], false);
-        for follower in &mut self.followers {
+        for consumer in &mut self.consumers {
             // Some long records are abandoned.
             if rng.u8(..64) > 0 {
-                match follower.try_rest(&mut buffer) {
+                match consumer.try_rest(&mut buffer) {
                     Some(0) => {}
                     chunk => {
                         assert!(chunk <= Some(buffer.len()));
@@ -268,14 +271,14 @@ impl<'d> Program<'d> {
                     }
                 }
             }
-            let Some(next) = follower.try_next(&mut buffer) else { continue };
+            let Some(event) = consumer.try_poll(&mut buffer) else { continue };
             has_read = true;
-            match next {
-                Next::Record(record) => {
+            match event {
+                Event::Record(record) => {
                     assert_eq!(record.headers.iter().count(), record.headers.len())
                 }
-                Next::Long { begin, length } => assert!(begin.value.len() <= length, "{next:?}"),
-                Next::Missed { .. } => {}
+                Event::Long { begin, length } => assert!(begin.value.len() <= length, "{event:?}"),
+                _ => {}
             }
         }
         has_read
@@ -296,7 +299,7 @@ impl<'d> Program<'d> {
                 new.waiting() > 0 || self.tickets.is_empty(),
                 "a record has no outcome: {new:?}"
             );
-            black_box((new.to_string(), self.kafka.report().to_string()));
+            black_box((new.to_string(), Report::from(&new).to_string()));
             self.kafka.problems().for_each(|problem| _ = black_box(problem.to_string()));
         }
         self.status = new;

@@ -8,7 +8,7 @@ use super::session::{Action, Session};
 use super::setup::{Platform, Resources};
 use super::*;
 use crate::base::ids::ConnectionId;
-use crate::{Config, Start, Trouble};
+use crate::{Cause, Options, Selection, Start};
 use kafka_codec::api::api_versions::{ApiVersion, ApiVersionsResponse};
 use kafka_codec::api::metadata::{
     MetadataResponse, MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
@@ -16,10 +16,10 @@ use kafka_codec::api::metadata::{
 use kafka_codec::frame::{self, RequestIds, ResponseHeader};
 use kafka_codec::{ApiKey, Message};
 
-const CONFIG: Config<'_> = Config::new("broker:9092");
+const OPTIONS: Options<'_> = Options::new("broker:9092");
 
-fn new_client(config: Config<'_>) -> Client<'static> {
-    Client::new(&config.into(), &Platform::DEVICE, Resources::allocate(2_000, 500, 8, 8))
+fn new_client(options: Options<'_>) -> Client<'static> {
+    Client::new(&options, &Platform::DEVICE, Resources::allocate(2_000, 500, 8, 8))
 }
 
 /// A client and one session, without a driver.
@@ -31,15 +31,15 @@ struct Script {
 }
 
 impl Script {
-    fn new(config: Config<'_>) -> Self {
-        let mut client = new_client(config);
+    fn new(options: Options<'_>) -> Self {
+        let mut client = new_client(options);
         client.start();
         let session = Session::new(&client, ConnectionId::new(0));
         Self { client, session, buffer: [0xa5; 600], now: 0 }
     }
 
-    fn with_record(config: Config<'_>) -> Self {
-        let mut script = Self::new(config);
+    fn with_record(options: Options<'_>) -> Self {
+        let mut script = Self::new(options);
         script.client.send("readings", &Record::new(b"20.5")).unwrap();
         script
     }
@@ -87,7 +87,7 @@ impl Script {
 
 #[test]
 fn the_response_to_another_request_is_refused() {
-    let mut script = Script::with_record(CONFIG);
+    let mut script = Script::with_record(OPTIONS);
     script.open();
     let mut request = script.request();
     // The last byte of the correlation id.
@@ -97,7 +97,7 @@ fn the_response_to_another_request_is_refused() {
 
 #[test]
 fn a_broker_gets_no_requests_while_it_throttles_the_client() {
-    let mut script = Script::with_record(CONFIG);
+    let mut script = Script::with_record(OPTIONS);
     script.connect(&[(ApiKey::METADATA, 7), (ApiKey::INIT_PRODUCER_ID, 1)]);
     script.now = 500;
     script.exchange(&MetadataResponse { throttle_time_ms: 60_000, ..Default::default() });
@@ -109,14 +109,14 @@ fn a_broker_gets_no_requests_while_it_throttles_the_client() {
 
 #[test]
 fn a_client_without_an_address_says_so() {
-    let mut script = Script::with_record(Config::new("broker:port"));
+    let mut script = Script::with_record(Options::new("broker:port"));
     assert!(matches!(script.poll(), Action::Wait(1..)));
-    assert_eq!(script.client.report().trouble, Some(Trouble::Address));
+    assert_eq!(script.client.status().problem.unwrap().cause(), Cause::InvalidAddress);
 }
 
 #[test]
 fn one_connection_serves_a_broker() {
-    let (mut client, node) = (new_client(CONFIG), NodeId::new(1));
+    let (mut client, node) = (new_client(OPTIONS), NodeId::new(1));
     let served = [0, 1].map(|index| {
         let mut route = Route::new(ConnectionId::new(index));
         client.learn_broker(&mut route, node.unwrap());
@@ -132,9 +132,9 @@ fn a_single_connection_fetches_from_a_follower_that_supports_it() {
     for (fetch_version, connections, uses_follower) in
         [(11, 1, true), (10, 1, false), (11, 2, false)]
     {
-        let mut script = Script::new(CONFIG);
+        let mut script = Script::new(OPTIONS);
         script.client.set_connections(connections, 500);
-        script.client.follow("commands", Start::Oldest).unwrap();
+        script.client.subscribe("commands", &Selection::from(Start::Oldest)).unwrap();
         script.connect(&[(ApiKey::METADATA, 7), (ApiKey::FETCH, fetch_version)]);
         let brokers = [MetadataResponseBroker {
             node_id: 1,

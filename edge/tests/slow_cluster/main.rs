@@ -10,7 +10,7 @@ use kafka_codec::Connection;
 use kafka_codec::api::create_topics::{
     CreatableReplicaAssignment, CreatableTopic, CreateTopicsRequest,
 };
-use kafka_edge::{Kafka, Login, Memory, Next, Options, Ram, Record, Start, Tcp};
+use kafka_edge::{Event, Kafka, Login, Memory, Options, Ram, Record, Start, Tcp};
 use network::Network;
 use proxy::Proxy;
 use std::collections::BTreeMap;
@@ -45,7 +45,7 @@ fn each_record_is_delivered_and_consumed_once_and_in_order() {
     });
     let tasks = select3(work, runner.run(Tcp::new(Network, Network), Ram), proxy.run());
     let Either3::First(result) = futures_lite::future::block_on(tasks);
-    let (delivered, seconds) = (kafka.report().delivered, start.elapsed().as_secs());
+    let (delivered, seconds) = (kafka.status().delivered, start.elapsed().as_secs());
     println!("{delivered} records delivered and {consumed} consumed after {seconds} s");
     println!(
         "{} connections, one at a time: {:?}",
@@ -89,12 +89,15 @@ async fn produce(kafka: Kafka<'_>) {
 
 /// Reads all records, including those that are still being sent.
 async fn consume(kafka: Kafka<'_>, consumed: &mut usize) {
-    let (mut follower, mut buffer) = (kafka.follow(TOPIC, Start::Oldest), [0; 128]);
+    let (mut consumer, mut buffer) = (kafka.subscribe(TOPIC, Start::Oldest).unwrap(), [0; 128]);
     let mut numbers: Vec<_> = (0..KEYS).collect();
     let mut offsets = BTreeMap::new();
     while *consumed < RECORDS + KEYS {
-        let next = follower.next(&mut buffer).await;
-        let Next::Record(record) = next else { panic!("{next:?}") };
+        let record = match consumer.poll(&mut buffer).await {
+            Event::Record(record) => record,
+            Event::Assigned { .. } => continue,
+            event => panic!("{event:?}"),
+        };
         let number = &mut numbers[usize::from(record.key.unwrap()[0])];
         let offset = offsets.entry(record.partition).or_insert(0);
         assert_eq!((record.value, record.offset), (&number.to_be_bytes()[..], *offset));

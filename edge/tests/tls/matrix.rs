@@ -12,7 +12,7 @@ use futures_lite::future::block_on;
 use kafka_edge::TlsFault::*;
 use kafka_edge::tls::{Algorithm, MAX_RECORD_LEN, P256, P384, PrivateKey, RSA, Settings};
 use kafka_edge::{
-    Cause, Connect, Fate, Login, Memory, Next, Options, Ram, Record, Start, Tls, TlsFault, host,
+    Cause, Connect, Event, Login, Memory, Options, Outcome, Ram, Record, Start, Tls, TlsFault, host,
 };
 use rand_core::OsRng;
 use std::time::{Duration, Instant};
@@ -276,7 +276,7 @@ fn check(
         let kafka = host::Client::builder(Options::new(&to("plaintext").address())).start();
         for (topic, value) in [("large", LARGE), ("readings", b"first")] {
             let ticket = kafka.send(topic, Record::new(value)).unwrap();
-            assert_eq!(kafka.fate_timeout(ticket, PATIENCE), Some(Fate::Delivered));
+            assert_eq!(kafka.outcome_timeout(ticket, PATIENCE), Some(Outcome::Delivered));
         }
     });
     let wrong = Vec::from_iter(cases.into_iter().filter_map(|(name, case, expected)| {
@@ -299,11 +299,10 @@ fn on_device(case: &Case, network: impl Connect) -> Verdict {
     }
     let program = async {
         let ticket = kafka.send("readings", Record::new(b"21.5")).await.unwrap();
-        assert_eq!(kafka.fate(ticket).await, Fate::Delivered);
-        let (mut large, mut buffer) = (kafka.follow("large", Start::Oldest), vec![0; 50_000]);
-        assert!(
-            matches!(large.next(&mut buffer).await, Next::Record(record) if record.value == LARGE)
-        );
+        assert_eq!(kafka.outcome(ticket).await, Outcome::Delivered);
+        let mut large = kafka.subscribe("large", Start::Oldest).unwrap();
+        let mut buffer = vec![0; 50_000];
+        while !is_large_record(large.poll(&mut buffer).await) {}
     };
     let problem = async {
         let mut status = kafka.status();
@@ -325,17 +324,27 @@ fn on_device(case: &Case, network: impl Connect) -> Verdict {
 
 fn on_host(kafka: host::Client) -> Verdict {
     kafka.send("readings", Record::new(b"21.5")).unwrap();
-    let (mut large, start) = (kafka.follow("large", Start::Oldest), Instant::now());
+    let (mut large, start) = (kafka.subscribe("large", Start::Oldest).unwrap(), Instant::now());
     loop {
         if let Some(problem) = kafka.status().problem {
             return problem.cause().into();
-        } else if let Some(next) = large.read_timeout(Duration::from_millis(10)) {
-            assert!(matches!(next, Next::Record(record) if record.value == LARGE));
+        } else if large.poll_timeout(Duration::from_millis(10)).is_some_and(is_large_record) {
             assert_eq!(kafka.flush().delivered, 1);
             return Works;
         }
         assert!(start.elapsed() < PATIENCE, "a silent stall");
     }
+}
+
+/// Returns `true` for the large record, and `false` for an event without records. Other records and gaps fail the test.
+fn is_large_record(event: Event<'_>) -> bool {
+    match event {
+        Event::Record(record) => assert!(record.value == LARGE),
+        Event::Long { .. } | Event::Missed { .. } => panic!("not the whole record"),
+        // The caller finds a problem in the status.
+        _ => return false,
+    }
+    true
 }
 
 impl Case {

@@ -1,7 +1,6 @@
 //! Several connections of one client and a slow store, in simulated time.
 
 use super::*;
-use crate::status::cause::Cause;
 use crate::store::worker::{SharedClient, catch_up};
 use crate::store::{Store, StoreError};
 use core::cell::RefCell;
@@ -97,8 +96,7 @@ impl SharedClient for Host<'_> {
 
 impl<'c> Host<'c> {
     fn new(cluster: &'c Cluster, mut random: Rng) -> Self {
-        let mut client =
-            new_client(Config { seed: random.u32(..), ..Config::new("localhost:9092") });
+        let mut client = new_client(Options::new("localhost:9092").seed(random.u32(..)));
         client.set_unix_time(cluster.now().as_millis() as u64, cluster.timestamp());
         let connections =
             (0..random.u8(1..=3)).map(|index| Connection::new(&client, index)).collect();
@@ -185,12 +183,12 @@ fn work(
         let is_done = host.with(|client| {
             // Before the client has read the store, it does not know how many records it has taken.
             if client.is_started()
-                && let Some((topic, partition, value)) = records.get(client.report().taken as usize)
+                && let Some((topic, partition, value)) = records.get(client.status().taken as usize)
             {
                 let _ = client
                     .send(topic, &Record { partition: Some(*partition), ..Record::new(value) });
             }
-            client.report().taken as usize == records.len() && client.producer.is_idle()
+            client.status().taken as usize == records.len() && client.producer.is_idle()
         });
         if is_done {
             return Ok(true);
@@ -199,7 +197,7 @@ fn work(
         let pause = host.random.borrow_mut().u64(1..30);
         host.cluster.advance(Duration::from_millis(pause));
     }
-    Err(format!("no end: {:?}", host.with(|client| client.report())))
+    Err(format!("no end: {:?}", host.with(|client| client.status())))
 }
 
 #[test]
@@ -228,7 +226,7 @@ fn leaders_are_found_before_a_slow_store_is_read() {
 fn a_connection_leaves_another_leader_to_a_spare_one() {
     let cluster = Cluster::default();
     cluster.create_topic("readings", 3);
-    let mut client = new_client(Config::new("localhost:9092"));
+    let mut client = new_client(Options::new("localhost:9092"));
     client.start();
     let mut connections = [0, 1, 2].map(|index| Connection::new(&client, index));
     for partition in [0, 1, 2, 0, 1, 2] {
@@ -237,10 +235,10 @@ fn a_connection_leaves_another_leader_to_a_spare_one() {
             .unwrap();
         for _ in 0..300 {
             connections.iter_mut().for_each(|own| own.serve(&mut client, &cluster));
-            assert_eq!(client.report().trouble, None, "a connection was closed");
+            assert_eq!(client.status().problem, None, "a connection was closed");
             cluster.advance(Duration::from_millis(10));
         }
     }
-    assert_eq!(client.report().delivered, 6);
+    assert_eq!(client.status().delivered, 6);
     assert!(connections.iter().all(|own| own.stream.is_some()));
 }

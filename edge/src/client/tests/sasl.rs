@@ -4,9 +4,8 @@ use super::*;
 use kafka_codec::api::sasl_authenticate::SaslAuthenticateResponse;
 use kafka_codec::api::sasl_handshake::SaslHandshakeResponse;
 
-const PLAIN: Config<'_> = Config { login: Login::plain("sensor-7", "secret"), ..CONFIG };
-const SCRAM: Config<'_> =
-    Config { login: Login::scram_sha256("sensor-7", "secret", [7; 16]), ..CONFIG };
+const PLAIN: Options<'_> = OPTIONS.sasl(Login::plain("sensor-7", "secret"));
+const SCRAM: Options<'_> = OPTIONS.sasl(Login::scram_sha256("sensor-7", "secret", [7; 16]));
 
 /// Connects, and returns the request with the mechanism's first message.
 fn begin(script: &mut Script) -> Vec<u8> {

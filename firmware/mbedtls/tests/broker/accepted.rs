@@ -1,7 +1,7 @@
 //! Connections that have to work.
 
 use crate::{address, anonymous, connector, deliver_at, deliver_to, host, identified, port, run};
-use kafka_edge::{Login, Next, Options, Record, Start};
+use kafka_edge::{Event, Login, Options, Record, Start};
 
 #[test]
 fn both_versions_work_with_either_of_two_roots() {
@@ -49,8 +49,14 @@ fn requests_and_responses_span_several_records() {
             kafka.send(listener, Record::new(&value)).await.unwrap();
             assert_eq!(kafka.flush().await.delivered, 1);
             let mut buffer = vec![0; 50_000];
-            let next = kafka.follow(listener, Start::Oldest).next(&mut buffer).await;
-            assert!(matches!(next, Next::Record(record) if record.value == value), "{listener}");
+            let mut consumer = kafka.subscribe(listener, Start::Oldest).unwrap();
+            loop {
+                match consumer.poll(&mut buffer).await {
+                    Event::Assigned { .. } => {}
+                    Event::Record(record) => break assert!(record.value == value, "{listener}"),
+                    _ => panic!("{listener}: not the whole record"),
+                }
+            }
         });
     }
 }

@@ -14,7 +14,7 @@ use crate::device::modem::{Cost, Modem};
 use crate::device::tls::Security;
 use embassy_futures::block_on;
 use kafka_edge::{
-    Fate, Follower, Login, Memory, Next, Options, PowerOff, Promise, Record, Selection, Start,
+    Consumer, Event, Login, Memory, Options, Outcome, PowerOff, Promise, Record, Selection, Start,
     Status,
 };
 use std::time::Duration;
@@ -116,24 +116,24 @@ impl<'a> Sensor<'a> {
             };
             ticket.expect("the client takes a reading")
         });
-        let mut follower = self.commands.map(|(topic, key)| {
+        let mut consumer = self.commands.map(|(topic, key)| {
             let selection = Selection::new().key(key.as_bytes()).start(Start::Oldest);
-            (kafka.follow_with(topic, selection), key)
+            (kafka.subscribe(topic, selection).expect("has a slot"), key)
         });
         let (mut may_repeat, mut commands) = (false, Vec::new());
         let was_cut = loop {
             block_on(link.steps.keep(store));
-            may_repeat |= kafka.report().promise == Promise::AtLeastOnce;
+            may_repeat |= kafka.status().promise == Promise::AtLeastOnce;
             if self.flash.is_off() {
                 break true;
             }
             let has_commands =
-                follower.as_mut().is_none_or(|(follower, key)| read(follower, key, &mut commands));
+                consumer.as_mut().is_none_or(|(consumer, key)| read(consumer, key, &mut commands));
             let power_off = kafka.try_finish();
             let is_stored = ticket.is_none_or(|ticket| kafka.is_stored(ticket));
             assert!(is_stored || power_off == PowerOff::Unsafe, "safe, but {}", kafka.status());
             if has_commands && power_off == PowerOff::Done {
-                assert_eq!(kafka.report().waiting(), 0, "done, but {}", kafka.status());
+                assert_eq!(kafka.status().waiting(), 0, "done, but {}", kafka.status());
                 break false;
             }
             assert!(link.now < PATIENCE, "stuck: {}, {:?}", kafka.status(), link.modem.cost());
@@ -147,7 +147,8 @@ impl<'a> Sensor<'a> {
             resumed,
             status: kafka.status(),
             is_stored: ticket.is_some_and(|ticket| kafka.is_stored(ticket)),
-            is_delivered: ticket.and_then(|ticket| kafka.try_fate(ticket)) == Some(Fate::Delivered),
+            is_delivered: ticket.and_then(|ticket| kafka.try_outcome(ticket))
+                == Some(Outcome::Delivered),
             may_repeat,
             commands,
         }
@@ -155,13 +156,13 @@ impl<'a> Sensor<'a> {
 }
 
 /// Collects the commands with `key`. Returns `true` once all are read, and the position is saved.
-fn read(follower: &mut Follower<'_>, key: &str, commands: &mut Vec<String>) -> bool {
-    while let Some(next) = follower.try_next(&mut [0; 256]) {
-        if let Next::Record(command) = next
+fn read(consumer: &mut Consumer<'_>, key: &str, commands: &mut Vec<String>) -> bool {
+    while let Some(event) = consumer.try_poll(&mut [0; 256]) {
+        if let Event::Record(command) = event
             && command.key == Some(key.as_bytes())
         {
             commands.push(String::from_utf8_lossy(command.value).into());
         }
     }
-    follower.is_caught_up() && follower.try_done()
+    consumer.is_caught_up() && consumer.try_commit() == Some(Ok(()))
 }

@@ -3,7 +3,7 @@
 use super::migration::{RESERVE, frame, mark_synced};
 use super::model::{Disk, FAULTS, at_every_operation};
 use super::*;
-use crate::{Config, Line, Memory, Options, Promise, Record, Report, Steps};
+use crate::{Line, Memory, Options, Promise, Record, Status, Steps};
 use kafka_sim::{Cluster, Settings, Stream};
 use std::io::{ErrorKind, Read, Write};
 use std::time::Duration;
@@ -21,8 +21,8 @@ fn stored_records_arrive_once_after_a_fault_at_any_operation() {
             let mut gateway = Gateway::new(disk, 300 + seed as usize % 200);
             gateway.run(2, true);
             gateway.run(14, false);
-            let report = gateway.run(16, true);
-            assert_eq!((report.delivered, report.refused, report.promise), (16, 0, Promise::Once));
+            let status = gateway.run(16, true);
+            assert_eq!((status.delivered, status.refused, status.promise), (16, 0, Promise::Once));
             assert_eq!(gateway.delivered(), Vec::from_iter(0..16));
         });
     }
@@ -37,8 +37,8 @@ fn format_1_drains_on_a_full_disk_with_a_fault_at_any_operation() {
             disk.state().free = 0;
             disk.state().is_contested = true;
             let mut gateway = Gateway { stored: 14, ..Gateway::new(disk, 100) };
-            let report = gateway.run(16, true);
-            assert_eq!((report.delivered, report.refused, report.promise), (16, 0, Promise::Once));
+            let status = gateway.run(16, true);
+            assert_eq!((status.delivered, status.refused, status.promise), (16, 0, Promise::Once));
             assert_eq!(gateway.delivered(), Vec::from_iter(0..16));
         });
     }
@@ -62,15 +62,15 @@ fn a_record_for_a_missing_topic_does_not_pin_a_full_disk() {
     disk.state().free = 100 << 10;
     let cluster = Gateway::new(&disk, 0).cluster;
     let (mut store, mut memory) = (disk.open().unwrap(), Memory::<16_384>::new());
-    let (kafka, runner) = crate::new(&mut memory, Config::new(BROKER));
+    let (kafka, runner) = crate::with_options(&mut memory, Options::new(BROKER));
     let (mut steps, mut link) = (runner.into_steps(), Link::default());
     steps.set_time(cluster.now(), cluster.timestamp());
     now(steps.keep(&mut store));
     kafka.try_send("missing", Record::new(b"stuck")).unwrap();
     for delivered in [400, 401] {
-        while kafka.report().delivered < delivered {
+        while kafka.status().delivered < delivered {
             assert!(cluster.now() < Duration::from_secs(3600), "{:?}", kafka.status());
-            while kafka.report().taken <= 400
+            while kafka.status().taken <= 400
                 && kafka.try_send(TOPIC, Record::new(&[1; 500])).is_ok()
             {}
             now(steps.keep(&mut store));
@@ -104,7 +104,7 @@ fn senders_wait_at_the_limit_and_a_record_that_can_never_fit_is_refused() {
     let cluster = Gateway::new(&disk, 0).cluster;
     let mut store = disk.open().unwrap().max_size(128 << 10).unwrap();
     let mut memory = Memory::<200_000>::new();
-    let (kafka, runner) = crate::new(&mut memory, Config::new(BROKER));
+    let (kafka, runner) = crate::with_options(&mut memory, Options::new(BROKER));
     let (mut steps, mut link) = (runner.into_steps(), Link::default());
     kafka.try_send(TOPIC, Record::new(&[1; 33_000])).unwrap();
     let send = |number| {
@@ -114,9 +114,9 @@ fn senders_wait_at_the_limit_and_a_record_that_can_never_fit_is_refused() {
         now(steps.keep(&mut store));
         send(*number).is_ok()
     });
-    let (taken, report) = (taken.count() as u64, kafka.report());
-    assert!(report.refused == 1 && (70..150).contains(&report.stored), "{report:?}");
-    while kafka.report().waiting() > 0 {
+    let (taken, status) = (taken.count() as u64, kafka.status());
+    assert!(status.refused == 1 && (70..150).contains(&status.stored), "{status:?}");
+    while kafka.status().waiting() > 0 {
         assert!(cluster.now() < Duration::from_secs(600), "{:?}", kafka.status());
         link.step(&cluster, &mut steps, true);
         now(steps.keep(&mut store));
@@ -138,7 +138,7 @@ fn check_drop_oldest(disk: &Disk, mut store: FileStore) {
         now(steps.keep(&mut store));
         assert!(kafka.is_stored(ticket.unwrap()), "{:?}", kafka.status());
     }
-    while kafka.report().waiting() > 0 {
+    while kafka.status().waiting() > 0 {
         assert!(cluster.now() < Duration::from_secs(600), "{:?}", kafka.status());
         link.step(&cluster, &mut steps, true);
         now(steps.keep(&mut store));
@@ -159,14 +159,14 @@ fn a_full_disk_drains_to_more_partitions_than_its_journal_holds() {
     let cluster = Gateway::new(&disk, 0).cluster;
     cluster.create_topic("wide", COUNT as i32);
     let (mut store, mut memory) = (disk.open().unwrap(), Memory::<65_536, COUNT, 0>::new());
-    let (kafka, runner) = crate::new(&mut memory, Config::new(BROKER));
+    let (kafka, runner) = crate::with_options(&mut memory, Options::new(BROKER));
     let (mut steps, mut link) = (runner.into_steps(), Link::default());
     for partition in (0..COUNT as i32).map(Some) {
         kafka.try_send("wide", Record { partition, ..Record::new(b"reading") }).unwrap();
     }
     now(steps.keep(&mut store));
     disk.state().free = 0;
-    while kafka.report().waiting() > 0 {
+    while kafka.status().waiting() > 0 {
         assert!(cluster.now() < Duration::from_secs(600), "{:?}", kafka.status());
         link.step(&cluster, &mut steps, true);
         now(steps.keep(&mut store));
@@ -186,12 +186,12 @@ fn records_in_a_bad_sector_are_counted_as_refused() {
         let mut file = disk.file();
         file[at..at + 512].fill(0);
         disk.install(&file, &[]);
-        let (report, delivered) = (gateway.run(25, true), gateway.delivered());
+        let (status, delivered) = (gateway.run(25, true), gateway.delivered());
         assert!(delivered.is_sorted_by(|a, b| a < b), "{at}: {delivered:?}");
         let count = delivered.len() as u64;
-        assert_eq!((report.delivered, report.refused), (count, 25 - count), "{at}");
-        assert!(report.refused <= 4, "{at}: {report:?}");
-        total += report.refused;
+        assert_eq!((status.delivered, status.refused), (count, 25 - count), "{at}");
+        assert!(status.refused <= 4, "{at}: {status:?}");
+        total += status.refused;
     }
     assert!(total >= 15);
 }
@@ -214,42 +214,42 @@ impl Gateway {
     }
 
     /// Sends the records before `end` with as many restarts as it takes, and then loses power.
-    fn run(&mut self, end: u64, is_online: bool) -> Report {
+    fn run(&mut self, end: u64, is_online: bool) -> Status {
         loop {
             let mut store = self.disk.open_through_faults();
-            let report = self.run_process(&mut store, end, is_online);
+            let status = self.run_process(&mut store, end, is_online);
             self.disk.kill(store);
-            if let Some(report) = report {
+            if let Some(status) = status {
                 self.disk.state().lose_power();
-                return report;
+                return status;
             }
         }
     }
 
     /// Returns `None` if the process dies.
-    fn run_process(&mut self, store: &mut FileStore, end: u64, is_online: bool) -> Option<Report> {
+    fn run_process(&mut self, store: &mut FileStore, end: u64, is_online: bool) -> Option<Status> {
         let mut memory = Memory::<16_384>::new();
-        let (kafka, runner) = crate::new(&mut memory, Config::new(BROKER));
+        let (kafka, runner) = crate::with_options(&mut memory, Options::new(BROKER));
         let (mut steps, mut link) = (runner.into_steps(), Link::default());
         steps.set_time(self.cluster.now(), self.cluster.timestamp());
         for round in 0..10_000 {
             let operations = self.disk.state().operations;
             now(steps.keep(store));
-            let report = kafka.report();
-            self.stored = self.stored.max(report.stored);
+            let status = kafka.status();
+            self.stored = self.stored.max(status.stored);
             if self.disk.is_down() {
                 return None;
-            } else if round > 0 && report.taken == end && (!is_online || report.waiting() == 0) {
-                return Some(report);
+            } else if round > 0 && status.taken == end && (!is_online || status.waiting() == 0) {
+                return Some(status);
             }
             // Until the store has loaded, the count of records is unknown.
             if !self.disk.has_failed_since(operations) {
                 assert!(
-                    report.taken >= self.stored,
-                    "{report:?} after {} were stored",
+                    status.taken >= self.stored,
+                    "{status:?} after {} were stored",
                     self.stored
                 );
-                for number in (report.taken..end).take(4) {
+                for number in (status.taken..end).take(4) {
                     let (value, partition) =
                         (entry(number, self.record_len), Some(number as i32 % PARTITIONS));
                     if kafka.try_send(TOPIC, Record { partition, ..Record::new(&value) }).is_err() {

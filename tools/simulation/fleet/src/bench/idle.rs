@@ -1,10 +1,10 @@
-//! A day of a device that stays up, follows an idle partition and also produces. It runs on `kafka-sim`, in virtual time.
+//! A day of a device that stays up, consumes an idle partition and also produces. It runs on `kafka-sim`, in virtual time.
 
 use crate::bench::table::{Table, Target};
 use crate::device::flash::Flash;
 use crate::device::{DAY, MINUTE, reading};
 use embassy_futures::block_on;
-use kafka_edge::{Line, Memory, Next, Options, Record, Start};
+use kafka_edge::{Event, Line, Memory, Options, Record, Start};
 use kafka_sim::{Cluster, Settings};
 use std::io::{ErrorKind, Read, Write};
 use std::time::Duration;
@@ -37,7 +37,7 @@ fn day(options: Options<'_>, readings: u32) -> usize {
     let (kafka, runner) = kafka_edge::with_options(&mut memory, options);
     let (mut steps, store) = (runner.into_steps(), &mut flash.boot(None));
     steps.set_time(cluster.now(), cluster.timestamp());
-    let mut follower = kafka.follow("commands", Start::Oldest);
+    let mut commands = kafka.subscribe("commands", Start::Oldest).expect("has a slot");
     let (mut stream, mut unread, mut bytes, mut sent) = (None, Vec::new(), 0, 0);
     let mut is_over = false;
     loop {
@@ -52,7 +52,8 @@ fn day(options: Options<'_>, readings: u32) -> usize {
             cluster.append("commands", 0, None, b"stop");
         }
         block_on(steps.keep(store));
-        if let Some(Next::Record(_)) = follower.try_next(&mut buffer) {
+        while let Some(event) = commands.try_poll(&mut buffer) {
+            let Event::Record(_) = event else { continue };
             assert_eq!(cluster.end_offset("readings", 0), i64::from(readings) + 1);
             return bytes;
         }
