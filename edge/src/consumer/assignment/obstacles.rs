@@ -8,6 +8,8 @@ use crate::status::cause::{Cause, TlsFault};
 use crate::status::problems::Scope;
 use kafka_codec::{ApiKey, ErrorCode, Remedy};
 
+const FORBIDDEN: Cause = Cause::Refused(ErrorCode::TopicAuthorizationFailed);
+
 impl Assignment<'_> {
     /// Returns an obstacle to reading a topic, unless its consumer knows of one of that kind.
     ///
@@ -31,13 +33,15 @@ impl Assignment<'_> {
         }
         // The list of problems has no room for those of many topics.
         if cx.topics.refusal(topic) == Some(Refusal::Forbidden) {
-            review(Scope::Metadata(topic), Cause::Refused(ErrorCode::TopicAuthorizationFailed));
+            review(Scope::Metadata(topic), FORBIDDEN);
         }
         for partition in self.partitions.of(topic).filter(|known| known.refusal != 0) {
             review(partition.scope(), Cause::Refused(ErrorCode::from_code(partition.refusal)));
         }
         if is_healthy {
-            subscription.known_obstacles = 0;
+            // A rebalance takes the refusals away with the partitions, so only a Fetch response shows that the topic is allowed.
+            let is_read = self.partitions.of(topic).any(|known| known.end.is_some());
+            subscription.known_obstacles &= if is_read { 0 } else { kind_of(FORBIDDEN) };
         }
         let (scope, cause) = found?;
         subscription.known_obstacles |= kind_of(cause);
@@ -64,13 +68,13 @@ fn concerns_consumers(scope: Scope) -> bool {
 /// Returns the bit for the kind of an obstacle, or 0 if the cause can pass by itself.
 fn kind_of(cause: Cause) -> u8 {
     1 << match cause {
-        Cause::Authentication(_) => 0,
+        Cause::Authentication(error) if error.remedy() == Remedy::GiveUp => 0,
         Cause::Tls(TlsFault::Other, _) => return 0,
         Cause::Tls(..) | Cause::TlsRequired | Cause::TlsExpected | Cause::InvalidAddress => 1,
         Cause::UnsupportedApi | Cause::Undecodable(..) => 2,
         Cause::Limit(_) => 3,
         Cause::Store(_) | Cause::StoreFailed => 4,
-        Cause::Refused(ErrorCode::TopicAuthorizationFailed) => 5,
+        FORBIDDEN => 5,
         Cause::Refused(ErrorCode::GroupAuthorizationFailed) => 6,
         Cause::Refused(error) if error.remedy() == Remedy::GiveUp => 7,
         _ => return 0,

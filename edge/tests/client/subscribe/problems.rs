@@ -1,8 +1,9 @@
 //! Consumers that cannot read, and say so.
 
 use super::*;
-use kafka_codec::ErrorCode;
+use kafka_codec::{ApiKey, ErrorCode};
 use kafka_edge::Login;
+use kafka_sim::{Effect, Fault};
 
 const NO_READ: &str = "Problem(Refused(TopicAuthorizationFailed))";
 const NO_GROUP: &str = "Problem(Refused(GroupAuthorizationFailed))";
@@ -18,13 +19,18 @@ fn news(site: &Site, consumer: &mut Consumer<'_>) -> Vec<String> {
     events
 }
 
-#[test]
-fn a_wrong_password_wakes_a_waiting_poll_once_and_the_client_keeps_trying() {
+fn site_with_user() -> Site {
     let users = vec![("gate".into(), "secret".into())];
     let cluster = Cluster::new(Settings { users, ..Settings::default() });
     cluster.create_topic("jobs", 1);
     let site = Site { cluster, devices: RefCell::default() };
     site.append(1);
+    site
+}
+
+#[test]
+fn a_wrong_password_wakes_a_waiting_poll_once_and_the_client_keeps_trying() {
+    let site = site_with_user();
     let options = Options::new("localhost:9092,localhost:9093,localhost:9094");
     let kafka = site.start(options.sasl(Login::plain("gate", "public")));
     let mut jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
@@ -103,6 +109,26 @@ fn each_of_many_topics_gets_only_its_own_problem() {
     });
     assert_eq!(Vec::from_iter(others.iter().map(|other| other.2)), [1; 20]);
     site.append(1);
+    assert_eq!(news(&site, &mut jobs), ["0:0"]);
+}
+
+#[test]
+fn a_rebalance_does_not_bring_a_problem_again() {
+    for site in sites(2) {
+        site.cluster.set_readable("jobs", false);
+        let mut jobs = site.join(MEMBER);
+        assert_eq!(news(&site, &mut jobs), [NO_READ]);
+        let _second = site.join(MEMBER);
+        assert_eq!(news(&site, &mut jobs), [""; 0]);
+    }
+}
+
+#[test]
+fn a_login_that_has_timed_out_is_not_reported() {
+    let site = site_with_user();
+    site.cluster
+        .plan([Fault::at(ApiKey::SASL_HANDSHAKE, Effect::Refuse(ErrorCode::RequestTimedOut))]);
+    let mut jobs = site.join(ALONE.sasl(Login::plain("gate", "secret")));
     assert_eq!(news(&site, &mut jobs), ["0:0"]);
 }
 
