@@ -167,20 +167,20 @@ impl Consumer<'_> {
 
     /// Has the processed records of a topic committed. Returns `true` once they are.
     fn poll_committed(&mut self, cx: &mut Context<'_>, topic: TopicId) -> bool {
-        let mut is_committed = true;
+        let (mut is_seeking, mut has_work) = (false, false);
         self.assignment.partitions.update(topic, |partition| {
-            is_committed &= partition.sought.is_none();
+            is_seeking |= partition.sought.is_some();
             if partition.needs_commit() {
-                (partition.wants_commit, is_committed) = (true, false);
+                (partition.wants_commit, has_work) = (true, true);
             }
         });
-        if !is_committed {
+        if has_work {
             // `Steps` does not sleep while the store may have work.
             if !self.assignment.uses_group() {
                 cx.wake(Interest::Store);
             }
             cx.wake(Interest::Network);
         }
-        is_committed
+        !is_seeking && !has_work
     }
 }
