@@ -76,7 +76,8 @@ impl Consumer<'_> {
         gate: Gate,
     ) -> Option<Time> {
         let is_fetch = partition.next_request() == Kind::Fetch;
-        let reads_ahead = partition.reads_ahead && gate.may_read_ahead;
+        // A lookup can move the position back, and buffered records would then move it on again.
+        let reads_ahead = is_fetch && partition.reads_ahead && gate.may_read_ahead;
         let is_wanted =
             (gate.may_fetch || !is_fetch) && self.wants_request(cx, partition, reads_ahead);
         let waits = !reads_ahead && partition.sought.is_none();

@@ -6,6 +6,7 @@ mod followers;
 mod membership;
 mod paused;
 mod problems;
+mod read_ahead;
 mod rebalances;
 
 use crate::device::Device;
