@@ -20,7 +20,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         for _ in 0..500 {
             match records.poll_timeout(Duration::from_millis(100)) {
                 Some(Event::Record(record)) => lines.extend([record.value, b"\n"].concat()),
-                // A revoked partition is kept until the next poll, so that there is time to commit.
+                // The group waits for the commit of a revoked partition's records until the next poll.
                 Some(Event::Revoked { .. }) | None => break,
                 Some(Event::Long { length, .. }) => Err(format!("a record has {length} bytes"))?,
                 Some(Event::Error(cause)) => Err(cause)?,

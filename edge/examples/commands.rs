@@ -34,7 +34,9 @@ async fn obey(kafka: Kafka<'static>) {
             Event::Record(command) => println!("what does {} mean?", command.value.escape_ascii()),
             Event::Long { length, .. } => println!("no command has {length} bytes"),
             Event::Missed { records } => println!("{records} commands are gone"),
-            Event::Error(cause) => println!("commands cannot be read: {cause}"),
+            Event::Error(cause) | Event::Problem(cause) => {
+                println!("commands cannot be read: {cause}")
+            }
             _ => continue,
         }
         if let Err(cause) = commands.commit().await {
