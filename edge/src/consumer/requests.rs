@@ -95,7 +95,11 @@ impl Consumer<'_> {
             return false;
         };
         let is_assigned = match self.assignment.offset_store() {
-            Some(OffsetStore::Group) => !partition.is_revoked() && !partition.awaits_committed(),
+            // The last commit of a revoked partition waits for its seek.
+            Some(OffsetStore::Group) => {
+                (!partition.is_revoked() || partition.sought.is_some())
+                    && !partition.awaits_committed()
+            }
             // The offset of a key comes with a number of partitions, before the rest of the store is loaded.
             _ => {
                 subscription.partition_count.is_some()

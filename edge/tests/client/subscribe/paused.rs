@@ -1,6 +1,9 @@
 //! Rebalances while the program does not poll one of its topics.
 
 use super::*;
+use kafka_codec::{ApiKey, ErrorCode};
+use kafka_edge::StartAt;
+use kafka_sim::{Effect, Fault};
 
 /// A member that reads `jobs` and `reports`.
 struct Worker {
@@ -119,6 +122,25 @@ fn uncommitted_records_hold_a_rebalance_up_until_their_commit_and_a_problem_name
         assert!(share_within(&site, 30, [&mut first, &mut second]));
         assert_eq!(causes(first.kafka), []);
         assert_eq!(kinds(&mut first.reports)[..2], ["revoked"; 2]);
+    }
+}
+
+#[test]
+fn a_commit_includes_a_seek_that_a_revocation_has_overtaken() {
+    for site in sites(4) {
+        let mut first = Worker::with_reports(&site);
+        site.commit(&mut first.reports).unwrap();
+        // The lookups fail until the partitions are revoked.
+        let refusal = Effect::Refuse(ErrorCode::OffsetNotAvailable);
+        site.cluster.plan((0..100).map(|_| Fault::at(ApiKey::LIST_OFFSETS, refusal)));
+        (0..4).for_each(|index| first.reports.try_seek(index, StartAt::Oldest).unwrap().unwrap());
+        let _second = Worker::join(&site);
+        assert!(site.poll(&mut first.reports, 1).starts_with("revoked"));
+        site.cluster.clear_faults();
+        assert_eq!(site.commit(&mut first.reports), Ok(()));
+        let offsets =
+            [0, 1, 2, 3].map(|index| site.cluster.committed_offset("workers", "reports", index));
+        assert_eq!(offsets, [Some(0); 4]);
     }
 }
 
