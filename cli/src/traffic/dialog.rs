@@ -8,7 +8,7 @@ mod evidence;
 mod start;
 
 use super::pairs::{Asked, Pairs, Request, Response};
-use super::search::{self, ClientId, Guess};
+use super::search::{self, ClientId, Guess, newer};
 use super::side::{Frame, Place, Side};
 use super::stream::Piece;
 use super::{Client, Direction, Notice, Ports, Seen, Time, Watch};
@@ -233,6 +233,12 @@ impl Dialog {
         {
             return next;
         }
+        if let Some(start) = start
+            && self.gives_way(from, bytes, start)
+        {
+            self.withdraw(time, watch);
+            return Next::Pass(start);
+        }
         match self.sides[from].place {
             Place::Sure if self.client_side != Some(from) && search::is_tls(bytes) => {
                 self.leave(Notice::TlsExpected, time, watch);
@@ -280,6 +286,7 @@ impl Dialog {
             }
             // A new client begins with the newest version that it knows.
             Guess::No if self.is_opening => search::new_request(bytes),
+            Guess::No => newer::request(bytes, self.client_id(is_aligned), is_aligned),
             guess => guess,
         }
     }

@@ -1,6 +1,8 @@
 //! Tells whether bytes can be the start of a frame. Needed where the place of the next frame is unknown: in connections
 //! that had begun before the capture, and after bytes that it lacks.
 
+pub(super) mod newer;
+
 use super::side::Frame;
 use kafka_codec::frame::{self, RequestHeader, RequestIds, ResponseHeader};
 use kafka_codec::schema::MessageSchema;
@@ -93,7 +95,9 @@ pub(super) fn response(bytes: &[u8], find: impl Fn(i32) -> Option<RequestIds>) -
         Some((schema, version, body)) => {
             sample(schema, version, body, frame.len - (content.len() - body.len()))
         }
-        None => Guess::No,
+        None if is_known(ids) => Guess::No,
+        // The correlation id is all that can be checked.
+        None => Guess::Yes,
     }
 }
 
@@ -117,7 +121,7 @@ pub(super) fn is_evident(frame: Frame<'_>) -> bool {
     match check_request(frame.content(), frame.len) {
         Some((true, trailing)) => trailing <= MAX_TRAILING,
         Some((false, trailing)) => trailing == 0 && frame.missing() == 0,
-        None => false,
+        None => newer::is_newer(frame) && newer::is_evident(frame),
     }
 }
 
@@ -178,7 +182,7 @@ pub(super) fn is_known(ids: RequestIds) -> bool {
     api::find_api(ids.api_key).is_some_and(|api| api.request.version(ids.api_version).is_some())
 }
 
-/// Looks for a request with an API or version that this crate does not know.
+/// Looks for a request with an API or version that this crate does not know, in the first bytes that a client sends.
 pub(super) fn new_request(bytes: &[u8]) -> Guess {
     let Some(Frame { len: 8.., .. }) = Frame::at(bytes) else { return more_if(bytes.len() < 4) };
     let header = bytes.get(4..).unwrap_or_default();
@@ -187,7 +191,7 @@ pub(super) fn new_request(bytes: &[u8]) -> Guess {
         return Guess::No;
     }
     match RequestHeader::decode_prefix(Mode::Lenient, 1, header) {
-        Ok((RequestHeader { client_id: Some(id), .. }, _)) if is_text(id) => Guess::Yes,
+        Ok((header, _)) if header.client_id.is_none_or(is_text) => Guess::Yes,
         Ok(_) => Guess::No,
         Err(_) => more_if(header.len() < LONGEST_HEADER),
     }

@@ -2,7 +2,7 @@
 //! the records in other requests can contain frames too. Where no response comes, they are judged by themselves.
 
 use super::Dialog;
-use crate::traffic::search::{self, Guess};
+use crate::traffic::search::{self, Guess, newer};
 use crate::traffic::side::{Frame, Place};
 use crate::traffic::{Time, Watch};
 use kafka_codec::frame::RequestIds;
@@ -34,6 +34,11 @@ impl Dialog {
     /// Holds back a request that was found by its content, unless there is enough evidence for it.
     pub(super) fn hold(&mut self, frame: Frame<'_>, time: Time, watch: &mut Watch<'_>) {
         let Ok(ids) = RequestIds::of(frame.content()) else { return };
+        if (self.is_guessed || !newer::is_named(frame))
+            && self.held.last().is_some_and(|last| newer::contradicts(last.ids, ids))
+        {
+            self.drop_held();
+        }
         self.held.push(Held { time, bytes: frame.bytes.to_vec(), ids });
         let is_first = mem::take(&mut self.is_opening);
         let is_certain = is_first && search::is_request(frame.content(), frame.len);
@@ -59,10 +64,45 @@ impl Dialog {
             search::is_evident(frame)
                 || self.has_port
                     && is_telling
+                    && (newer::is_named(frame) || !newer::is_newer(frame))
                     && self.guess_request(&held.bytes, true) == Guess::Yes
         };
         if self.holds_many() || self.held.iter().any(is_enough) {
             self.believe(watch);
+        }
+    }
+
+    /// Returns `true` if the segment at `start` in `bytes` begins a request that is better evidence than the newer requests
+    /// that were found so far. Only the headers of those were checked, and a false one would hide all bytes up to its size.
+    pub(super) fn gives_way(&self, from: usize, bytes: &[u8], start: usize) -> bool {
+        let Some(client) = self.client_side else { return false };
+        let side = &self.sides[client];
+        if side.place != Place::Likely || self.is_opening {
+            return false;
+        }
+        let is_doubtful = if from == client {
+            let is_weak =
+                |frame| newer::is_newer(frame) && !(side.is_aligned && newer::is_named(frame));
+            start > 0 && self.held.is_empty() && Frame::at(bytes).is_some_and(is_weak)
+        } else {
+            let is_newer = match &self.held[..] {
+                [] => Frame::at(side.bytes()).is_some_and(newer::is_newer),
+                all => all.iter().all(|held| !search::is_known(held.ids)),
+            };
+            start == 0 && self.is_guessed && is_newer && self.guess(from, bytes) == Guess::No
+        };
+        let segment = bytes.get(start..).unwrap_or_default();
+        is_doubtful
+            && self.guess_request(segment, true) == Guess::Yes
+            && Frame::at(segment)
+                .is_some_and(|frame| !newer::is_newer(frame) || newer::is_evident(frame))
+    }
+
+    /// Passes over the requests that are not certain, and looks for others.
+    pub(super) fn withdraw(&mut self, time: Time, watch: &mut Watch<'_>) {
+        if let Some(client) = self.client_side {
+            self.mistake(client, time, watch);
+            self.sides[client].lose();
         }
     }
 
@@ -79,7 +119,7 @@ impl Dialog {
         let agrees = |ids: &RequestIds| {
             frame.content().starts_with(&ids.correlation_id.to_be_bytes())
                 && (search::is_response_to(*ids, frame.content(), frame.len)
-                    || is_sure && !search::is_known(*ids))
+                    || !search::is_known(*ids))
         };
         let is_followed = after.is_empty() || self.guess(from, after) != Guess::No;
         let request = self.requests().find(agrees).filter(|_| is_sure || is_followed);
