@@ -6,8 +6,8 @@ use anyhow::{Context as _, Result};
 use kafka_codec::inspect::Tree;
 use kafka_codec_cli::records;
 use kafka_codec_cli::traffic::{
-    Event, Filter, Groups, Lines, MessageJson, Packets, Ports, Selection, Summary, Totals, Traffic,
-    Unread,
+    Direction, Event, Filter, Groups, Lines, Message, MessageJson, Packets, Ports, Selection,
+    Summary, Totals, Traffic, Undecoded, Unread,
 };
 use std::fmt::{self, Write as _};
 use std::io::Read;
@@ -21,7 +21,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 /// response, `>` for requests and `<` for responses, and what the message is about. `orders-3@1700` is partition 3 of the
 /// topic `orders`, from offset 1700. At the end follow a summary of all APIs and clients, and the history of consumer
 /// groups. The summary names signs of trouble, such as records that are sent again, and requests that Kafka 4.4 does not
-/// accept.
+/// accept. Whatever the filters are, it also counts the messages that could not be read, such as those of a newer Kafka.
+/// With `--as json`, that count goes to standard error.
 ///
 /// Reads VLANs and tunnels: VXLAN, Geneve, IP-in-IP, GRE, ERSPAN, MPLS, GTP-U, PPPoE and TZSP. If a tunnel exceeds the
 /// MTU, capture without a filter, since a filter by port keeps only the first fragment. A connection that is captured
@@ -37,7 +38,8 @@ pub(crate) struct Args {
     /// `client=web-3,api=Produce,Fetch`. A topic is given by its name or id
     #[arg(long, value_name = "NAME=VALUE,...")]
     filter: Vec<Filter>,
-    /// Print only responses with errors, without those that are a usual step, such as MEMBER_ID_REQUIRED
+    /// Print only responses with errors, without those that are a usual step, such as MEMBER_ID_REQUIRED, and responses
+    /// that could not be read
     #[arg(long)]
     errors: bool,
     /// Ports of the brokers [default: finds connections of Kafka by their content]
@@ -105,7 +107,7 @@ fn print(mut input: impl Read, mut traffic: Traffic, output: &mut Output<'_>) ->
     let unread = traffic.unread();
     let totals = traffic.finish(&mut |event| output.add(&event));
     output.out.flush()?;
-    if result.is_ok() || !output.summary.is_empty() {
+    if result.is_ok() || !output.summary.is_empty() || output.is_filtered {
         output.finish(totals, unread)?;
     }
     if let Some(warning) = output.selection.warning() {
@@ -137,6 +139,7 @@ struct Output<'a> {
     selection: Selection,
     lines: Lines,
     summary: Summary,
+    undecoded: Undecoded,
     groups: Groups,
     out: Out,
     /// The line of the present event.
@@ -156,6 +159,7 @@ impl<'a> Output<'a> {
             selection: Selection::new(args.filter.clone()),
             lines: Lines::new(screen.width, screen.is_colored),
             summary: Summary::new(screen.width),
+            undecoded: Undecoded::default(),
             groups: Groups::default(),
             out: Out::direct(),
             line: String::new(),
@@ -166,6 +170,7 @@ impl<'a> Output<'a> {
 
     fn add(&mut self, event: &Event<'_>) {
         let fits = self.selection.fits(event);
+        self.undecoded.add(event);
         self.groups.add(event, fits);
         if !fits {
             self.is_filtered |= matches!(event, Event::Message(_));
@@ -180,7 +185,7 @@ impl<'a> Output<'a> {
         let Args { form, errors, show_secrets, .. } = *self.args;
         match event {
             _ if form == Form::Summary => return Ok(()),
-            Event::Message(message) if errors && !message.gist.has_errors() => return Ok(()),
+            Event::Message(message) if errors && !can_have_errors(message) => return Ok(()),
             Event::Notice(.., notice) if notice.is_usual() && (errors || form == Form::Json) => {
                 return Ok(());
             }
@@ -221,9 +226,9 @@ impl<'a> Output<'a> {
         };
         if self.args.form == Form::Json {
             let summary = if self.summary.is_empty() { &summary } else { "" };
-            warn(&format!("{summary}{totals}"));
+            warn(&format!("{summary}{}{totals}", self.undecoded));
         } else {
-            let parts = [summary, totals.to_string(), self.groups.to_string()];
+            let parts = [summary, format!("{}{totals}", self.undecoded), self.groups.to_string()];
             let parts: Vec<_> = parts.into_iter().filter(|part| !part.is_empty()).collect();
             if self.has_lines {
                 self.out.write_char('\n')?;
@@ -232,4 +237,10 @@ impl<'a> Output<'a> {
         }
         Ok(())
     }
+}
+
+/// Returns `true` if a message has errors, or is a response with a part that could not be read.
+fn can_have_errors(message: &Message<'_>) -> bool {
+    message.gist.has_errors()
+        || message.direction == Direction::Response && message.fault().is_some()
 }

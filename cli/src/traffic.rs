@@ -46,6 +46,7 @@ mod stream;
 mod summary;
 mod time;
 mod topics;
+mod undecoded;
 mod units;
 mod unread;
 mod waiting;
@@ -60,6 +61,7 @@ pub use packets::{Packet, Packets};
 pub use proxy::without_proxy_header;
 pub use summary::Summary;
 pub use time::{Time, TimeOfDay};
+pub use undecoded::Undecoded;
 pub use units::{Duration, Size};
 pub use unread::Unread;
 
@@ -78,6 +80,7 @@ use std::collections::HashMap;
 use std::io::Read;
 use std::net::SocketAddr;
 use topics::Topics;
+use undecoded::Reason;
 use watch::{Seen, Watch};
 
 /// Finds the messages in packets.
@@ -198,11 +201,12 @@ impl<'a> Message<'a> {
 
     /// Describes why the message could not be decoded completely.
     pub fn fault(&self) -> Option<String> {
-        match (self.missing, self.gist.malformed) {
-            (_, Some(error)) => Some(error.to_string()),
-            (0, None) => None,
-            (missing, None) => Some(format!("the last {missing} bytes are missing")),
-        }
+        Some(match Reason::of(self)? {
+            Reason::UnknownVersion => "not read: unknown version".to_owned(),
+            Reason::UnknownApi => "not read: unknown API".to_owned(),
+            Reason::Incomplete => format!("the last {} bytes are missing", self.missing),
+            Reason::Malformed => self.gist.malformed?.to_string(),
+        })
     }
 }
 

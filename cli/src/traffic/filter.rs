@@ -73,7 +73,11 @@ impl FromStr for Filter {
 fn api(name: &str) -> Result<ApiKey> {
     match inspect::find(name).find(|message| message.role == Role::Request) {
         Some(message) => Ok(message.api_key),
-        None => bail!("{name}: no API of this name or key"),
+        // A capture can contain APIs that are newer than this crate.
+        None => match name.parse() {
+            Ok(key @ 0..) => Ok(ApiKey(key)),
+            _ => bail!("{name}: no API of this name or key"),
+        },
     }
 }
 

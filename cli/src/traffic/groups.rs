@@ -27,7 +27,7 @@ pub struct Groups {
 #[derive(Clone, Debug)]
 enum Step {
     Message(Box<Message>),
-    /// The capture lacks messages.
+    /// The capture lacks messages, or they cannot be read.
     Missing {
         connection: u32,
         direction: Direction,
@@ -59,6 +59,17 @@ impl Groups {
     /// seems to be silent may have sent other requests.
     pub fn add(&mut self, event: &Event<'_>, is_chosen: bool) {
         match *event {
+            // The member may have sent a heartbeat, or have left.
+            Event::Message(super::Message {
+                time,
+                client,
+                direction,
+                ids: Some(ids),
+                schema: None,
+                ..
+            }) if is_for_members(ids.api_key) => {
+                self.steps.push(time, Step::Missing { connection: client.connection, direction });
+            }
             Event::Message(message) => {
                 let Some(ids) = message.ids.filter(|ids| is_for_members(ids.api_key)) else {
                     return;

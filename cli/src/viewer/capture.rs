@@ -1,6 +1,8 @@
 //! The messages in captured traffic.
 
-use crate::traffic::{Client, Direction, Event, Packet, Packets, Ports, Time, Traffic, Unread};
+use crate::traffic::{
+    Client, Direction, Event, Packet, Packets, Ports, Time, Traffic, Undecoded, Unread,
+};
 use anyhow::Result;
 use kafka_codec::Mode;
 use kafka_codec::inspect::{Framing, Subject};
@@ -30,14 +32,17 @@ impl Capture {
     /// Reads a capture, up to the first damaged packet.
     pub(super) fn read(bytes: &[u8]) -> Self {
         let (mut capture, mut traffic) = (Self::default(), Traffic::new(Ports::default()));
-        let end = packets(bytes, |packet| {
-            traffic.read(packet, &mut |event| capture.add(&event));
-        });
+        let mut undecoded = Undecoded::default();
+        let mut each = |event: Event<'_>| {
+            undecoded.add(&event);
+            capture.add(&event);
+        };
+        let end = packets(bytes, |packet| traffic.read(packet, &mut each));
         let unread = traffic.unread();
-        let totals = traffic.finish(&mut |event| capture.add(&event));
+        let totals = traffic.finish(&mut each);
         let unread = if capture.messages.is_empty() { unread } else { Unread::default() };
         let fault = end.err().map(|error| format!("{error:#}. ")).unwrap_or_default();
-        capture.line([&format!("{fault}{totals}{unread}")]);
+        capture.line([&format!("{fault}{undecoded}{totals}{unread}")]);
         capture
     }
 

@@ -134,6 +134,30 @@ fn a_process_that_ends_is_told_from_one_that_hangs() {
 }
 
 #[test]
+fn a_member_whose_requests_cannot_be_read_is_not_accused() {
+    for closes in [false, true] {
+        let (mut a, mut b) = (Consumer::new(50_001, "a"), Consumer::new(50_002, "b"));
+        a.join(1_000, 1, None);
+        b.join(2_000, 2, None);
+        // This is a LeaveGroup request in an unknown version.
+        let (request, response) = super::newer::call([13, 50], 1, Some("me"), 10);
+        b.call(3_000, &request, &response);
+        if closes {
+            b.connection.close();
+        }
+        a.heartbeat(14_000, ErrorCode::RebalanceInProgress);
+        let groups = read_all(&[a, b]).groups;
+        assert!(
+            groups.contains(
+                "me#2 is silent, or the capture lacks its requests, or they cannot be read"
+            ),
+            "{groups}"
+        );
+        assert!(!groups.contains("without leaving") && !groups.contains("ended"), "{groups}");
+    }
+}
+
+#[test]
 fn members_keep_their_name_on_other_connections() {
     let (mut a, mut b) = (Consumer::new(50_001, "a"), Consumer::new(50_002, "a"));
     let join = JoinGroupRequest {

@@ -12,6 +12,7 @@ mod real;
 mod transactions;
 mod tunnels;
 mod unanswered;
+mod undecoded;
 mod wire;
 
 use kafka_codec::api::heartbeat::{HeartbeatRequest, HeartbeatResponse};

@@ -37,7 +37,7 @@ struct Member {
     connection: u32,
     /// `true` if the connection was closed after that request.
     is_gone: bool,
-    /// `true` if the capture lacks requests after that one.
+    /// `true` if requests after that one are missing, or cannot be read.
     is_unsure: bool,
     timeouts: Timeouts,
     /// `true` if the coordinator has told it to join again, or may have done so.
@@ -187,10 +187,11 @@ impl Group {
         let mut closed = Vec::new();
         for member in self.members.values_mut().filter(|member| member.connection == connection) {
             member.is_gone = true;
-            closed.push(member.name.clone());
+            closed.push((member.name.clone(), member.is_unsure));
         }
-        for name in closed {
+        for (name, is_unsure) in closed {
             let line = match by_client {
+                true if is_unsure => format!("{name} closes its connection"),
                 true => format!("{name} closes its connection without leaving the group"),
                 false => format!("{name} is disconnected by the broker"),
             };
@@ -278,12 +279,12 @@ impl Group {
         let ended: Vec<_> = self.members.extract_if(|_, member| is_over(member)).collect();
         for (_, Member { name, seen, is_gone, is_unsure, .. }) in ended {
             let why = match (is_gone, is_unsure) {
-                (true, _) => "has not come back".to_owned(),
+                (true, false) => "has not come back".to_owned(),
                 (false, false) => {
                     format!("is connected, but silent for {}", Duration(now.since(seen) as u64))
                 }
-                (false, true) => {
-                    self.say(now, format!("{name} is silent, or the capture lacks its requests"));
+                (_, true) => {
+                    self.say(now, format!("{name} is silent, or the capture lacks its requests, or they cannot be read"));
                     continue;
                 }
             };
