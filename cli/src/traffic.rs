@@ -34,6 +34,7 @@ mod groups;
 mod json;
 mod layers;
 mod lines;
+mod nat;
 mod order;
 mod packets;
 mod pairs;
@@ -75,8 +76,8 @@ use kafka_codec::inspect::{Framing, Subject};
 use kafka_codec::schema::MessageSchema;
 use kafka_codec::{Mode, Uuid};
 use layers::{Content, Layers};
-use segment::Segment;
-use std::collections::HashMap;
+use nat::{Connections, Nat};
+use segment::{Route, Segment};
 use std::io::Read;
 use std::net::SocketAddr;
 use topics::Topics;
@@ -88,9 +89,9 @@ use watch::{Seen, Watch};
 pub struct Traffic {
     ports: Ports,
     fragments: Fragments,
-    /// The connections between two addresses. There are several if virtual networks use the same addresses.
-    connections: HashMap<[SocketAddr; 2], Vec<Connection>>,
-    /// The number of connections at which those that are over are removed next.
+    connections: Connections,
+    nat: Nat,
+    /// The number of connections and their aliases at which those that are over are removed next.
     sweep_at: usize,
     state: State,
     unread: Unread,
@@ -300,7 +301,8 @@ impl Traffic {
         Self {
             ports,
             fragments: Fragments::default(),
-            connections: HashMap::new(),
+            connections: Connections::new(),
+            nat: Nat::default(),
             sweep_at: 1_024,
             state: State::default(),
             unread: Unread::default(),
@@ -355,17 +357,14 @@ impl Traffic {
     }
 
     fn read_segment(&mut self, segment: &Segment<'_>, each: &mut dyn FnMut(Event<'_>)) {
-        let Self { ports, connections, state, .. } = self;
-        // Both directions have the same key.
-        let from = usize::from(segment.from > segment.to);
-        let mut key = [segment.from, segment.to];
-        key.rotate_left(from);
-        if !ports.include(key) {
+        let Self { ports, connections, nat, state, .. } = self;
+        if !ports.include([segment.from, segment.to]) {
             self.unread.other_ports += 1;
             return;
         }
         state.totals.cut += u64::from(segment.missing > 0);
         let mut watch = Watch { ports, state, each };
+        let Route { addresses: key, from } = nat.route(segment, connections);
         let all = connections.entry(key).or_insert_with(|| Vec::with_capacity(1));
         let index = Connection::find(all, segment, from).unwrap_or_else(|| {
             all.push(Connection::new(key, ports));
@@ -376,7 +375,7 @@ impl Traffic {
             std::mem::replace(connection, Connection::new(key, ports)).finish(&mut watch);
         }
         connection.read(segment, from, &mut watch);
-        if self.connections.len() > self.sweep_at {
+        if self.connections.len() + self.nat.len() > self.sweep_at {
             self.sweep(segment.time, each);
         }
     }
@@ -390,7 +389,8 @@ impl Traffic {
             }
             !all.is_empty()
         });
-        self.sweep_at = self.connections.len() * 2 + 1_024;
+        self.nat.sweep(&self.connections);
+        self.sweep_at = (self.connections.len() + self.nat.len()) * 2 + 1_024;
     }
 
     /// Returns the numbers of the packets so far that were not searched for messages.

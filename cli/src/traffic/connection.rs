@@ -9,7 +9,7 @@ use std::net::SocketAddr;
 /// The number of connections between the same addresses that are told apart.
 const MAX_NETWORKS: usize = 64;
 
-/// The distance of sequence numbers up to which segments in two networks belong to one connection.
+/// The distance of sequence numbers up to which segments in two networks, or with two pairs of addresses, belong to one connection.
 const NEAR: u32 = 4 << 20;
 
 /// A TCP connection.
@@ -26,6 +26,8 @@ pub(super) struct Connection {
     networks: [Option<u32>; 2],
     /// The last sequence number of each side that a segment has named.
     sequences: [Option<u32>; 2],
+    /// The time of the first segment with data.
+    first_data: Option<Time>,
     /// The time of the last segment.
     seen: Time,
     /// The number of segments.
@@ -55,6 +57,7 @@ impl Connection {
             dialog: Dialog::new(addresses, ports),
             networks: [None; 2],
             sequences: [None; 2],
+            first_data: None,
             seen: Time::default(),
             segments: 0,
         }
@@ -86,6 +89,16 @@ impl Connection {
             .min(between(self.sequences[1 - from], segment.acknowledged))
     }
 
+    /// Returns `true` if the numbers of a segment from the side `from` fit this connection.
+    pub(super) fn is_near(&self, segment: &Segment<'_>, from: usize) -> bool {
+        self.distance(segment, from) <= NEAR
+    }
+
+    /// Returns the time of the first segment with data.
+    pub(super) fn first_data(&self) -> Option<Time> {
+        self.first_data
+    }
+
     /// Returns the time of the last segment.
     pub(super) fn last_seen(&self) -> Time {
         self.seen
@@ -108,6 +121,9 @@ impl Connection {
     pub(super) fn read(&mut self, segment: &Segment<'_>, from: usize, watch: &mut Watch<'_>) {
         let Segment { time, sequence, data, missing, .. } = *segment;
         self.seen = time;
+        if !data.is_empty() {
+            self.first_data.get_or_insert(time);
+        }
         self.segments += 1;
         self.networks[from] = Some(segment.network);
         self.sequences[from] = Some(sequence);

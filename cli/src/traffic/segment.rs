@@ -45,6 +45,28 @@ impl<'a> Segment<'a> {
             missing: if is_partial { 0 } else { missing },
         })
     }
+
+    /// Returns the addresses of the segment.
+    pub(super) fn route(&self) -> Route {
+        let addresses = [self.from.min(self.to), self.from.max(self.to)];
+        Route { addresses, from: usize::from(self.from > self.to) }
+    }
+}
+
+/// One direction between two addresses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Route {
+    /// The addresses in ascending order, so that both directions have the same ones.
+    pub(super) addresses: [SocketAddr; 2],
+    /// The index of the sender.
+    pub(super) from: usize,
+}
+
+impl Route {
+    /// Returns the opposite direction.
+    pub(super) fn reversed(self) -> Self {
+        Self { from: 1 - self.from, ..self }
+    }
 }
 
 /// Returns the data of the TCP segment in a packet, which begins with the header of IP, of Ethernet or of Linux's

@@ -6,6 +6,7 @@ mod formats;
 mod groups;
 mod ids;
 mod logins;
+mod nat;
 mod newer;
 mod proxies;
 mod real;
