@@ -314,7 +314,11 @@ impl Dialog {
     fn find_request(&mut self, from: usize, bytes: &[u8], start: Option<usize>) -> Next {
         // The first place at which more bytes could show a request. A later request shows that they will not.
         let mut possible = None;
-        for at in 0..bytes.len() {
+        for (at, byte) in bytes.iter().enumerate() {
+            // All traffic of other protocols passes through this loop.
+            if *byte > search::MAX_FIRST_BYTE {
+                continue;
+            }
             let is_aligned = start == Some(at) || at == 0 && self.sides[from].is_aligned;
             match self.guess_request(&bytes[at..], is_aligned) {
                 Guess::No => {}

@@ -12,6 +12,9 @@ use std::ops::RangeInclusive;
 /// The sizes that a frame can have where its place is uncertain. The lower limit is that of a response without a body.
 const LENGTHS: RangeInclusive<usize> = 4..=128 << 20;
 
+/// The highest byte with which one of these sizes begins.
+pub(super) const MAX_FIRST_BYTE: u8 = (*LENGTHS.end() >> 24) as u8;
+
 /// The number of bytes of a body that are decoded before a frame is complete.
 const SAMPLE: usize = 1_024;
 
