@@ -83,7 +83,7 @@ pub(crate) enum Doubt {
     None,
     /// A batch was sent, or may have been before a restart, and is not acknowledged.
     Unacknowledged,
-    /// The leader did not expect the sequence number or epoch of a batch.
+    /// The leader did not expect the sequence number, epoch or producer id of a batch.
     OutOfSequence,
     /// The records are from store format 1, so the producer id may belong to another cluster.
     Migrated,
@@ -106,7 +106,7 @@ pub(crate) enum Event {
     Acknowledged,
     /// The broker will never accept the content of that batch.
     Refused,
-    /// The broker did not expect the sequence number or the epoch of that batch.
+    /// The broker did not expect the sequence number, the epoch or the producer id of that batch.
     OutOfSequence,
     /// The batch has failed, the connection has closed, or the leader has changed.
     ///

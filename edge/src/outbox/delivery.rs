@@ -8,7 +8,7 @@ use crate::context::Context;
 use crate::outbox::catalog::Catalog;
 use crate::outbox::checkpoint::findings::Verdict;
 use crate::outbox::checkpoint::{Checkpoint, Doubt, Event};
-use crate::producer::keeper::{BatchResult, Keeper, Notice, is_about_sequence};
+use crate::producer::keeper::{BatchResult, Keeper, Notice, is_about_sequence, needs_new_id};
 use crate::producer::record::PartitionId;
 use crate::producer::sender::Sender;
 use crate::status::report::RefusalCause;
@@ -106,16 +106,16 @@ impl Catalog<'_> {
                 self.refuse_invalid(sender, cx, id);
             }
             (Err(error), None) => {
+                let has_attempt = partition.has_attempt();
                 sender.retry(cx, id, error);
-                self.apply(
-                    sender,
-                    id,
-                    if is_about_sequence(error) {
-                        Event::OutOfSequence
-                    } else {
-                        Event::Interrupted
-                    },
-                );
+                match is_about_sequence(error) {
+                    // With an attempt that may be in the log, the leader is asked about the old id first.
+                    true if needs_new_id(error) && !has_attempt => {
+                        self.drop_sequence(sender, cx, id)
+                    }
+                    true => self.apply(sender, id, Event::OutOfSequence),
+                    false => self.apply(sender, id, Event::Interrupted),
+                }
             }
         }
         if is_foreign {

@@ -61,6 +61,10 @@ impl Exposure {
         self.remembered_until = self.memory_end(cx);
     }
 
+    pub(super) fn end_recognition(&mut self) {
+        self.recognized_until = 0;
+    }
+
     /// Notes that the next batch has an epoch that the leader has not seen.
     pub(super) fn note_new_epoch(&mut self) {
         self.remembered_until = 0;

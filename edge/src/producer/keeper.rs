@@ -61,8 +61,24 @@ pub(crate) struct BatchResult {
     pub(crate) sent_at: i64,
 }
 
-/// Returns `true` if an error is about the sequence number or the epoch of a batch.
+/// Returns `true` if an error is about the sequence number, the epoch or the producer id of a batch.
 pub(crate) fn is_about_sequence(error: ErrorCode) -> bool {
     use ErrorCode::{InvalidProducerEpoch, OutOfOrderSequenceNumber, UnknownProducerId};
     matches!(error, InvalidProducerEpoch | OutOfOrderSequenceNumber | UnknownProducerId)
+        || needs_new_id(error)
+}
+
+/// Returns `true` if an error says that the broker takes no more batches with this producer id, in any epoch.
+pub(crate) fn needs_new_id(error: ErrorCode) -> bool {
+    use ErrorCode::*;
+    // Event Hubs is reported to return the first after timeouts. Kafka returns these only in transactions.
+    matches!(
+        error,
+        InvalidProducerIdMapping
+            | InvalidTxnState
+            | ProducerFenced
+            | TransactionAbortable
+            | TransactionCoordinatorFenced
+            | TransactionalIdNotFound
+    )
 }

@@ -13,6 +13,7 @@ mod clones;
 mod crowded;
 mod firmware;
 mod hints;
+mod identity;
 mod invalid;
 mod keys;
 mod lost;

@@ -5,7 +5,7 @@
 
 use crate::context::Context;
 use crate::producer::accumulator::Accumulator;
-use crate::producer::keeper::{BatchResult, Keeper, Notice};
+use crate::producer::keeper::{BatchResult, Keeper, Notice, is_about_sequence};
 use crate::producer::permit::Completed;
 use crate::producer::record::PartitionId;
 use crate::producer::sender::Sender;
@@ -72,8 +72,16 @@ impl Accumulator {
             // The batches after one that failed fail too.
             _ if partition.is_draining() => {}
             // Either the broker has this batch, and remembers only later ones, or it lacks an earlier one.
-            (Err(ErrorCode::OutOfOrderSequenceNumber | ErrorCode::UnknownProducerId), _) => {
-                partition.doubt_earlier()
+            (Err(ErrorCode::OutOfOrderSequenceNumber), _) => partition.doubt_earlier(),
+            (Err(ErrorCode::UnknownProducerId), _) => {
+                partition.end_recognition();
+                partition.doubt_earlier();
+            }
+            // The broker has dropped the producer id, or another client has the same one.
+            (Err(error), _) if is_about_sequence(error) => {
+                partition.end_recognition();
+                sender.retry(cx, id, error);
+                sender.drop_sequence(id);
             }
             // A refusal matters only once the earlier batches are settled.
             (Err(_), Some(_)) if partition.is_in_doubt() => {}
@@ -90,13 +98,7 @@ impl Accumulator {
                     sender.drop_sequence(id);
                 }
             }
-            (Err(error), None) => {
-                sender.retry(cx, id, error);
-                // Another client has the same producer id.
-                if error == ErrorCode::InvalidProducerEpoch {
-                    sender.drop_sequence(id);
-                }
-            }
+            (Err(error), None) => sender.retry(cx, id, error),
         }
     }
 

@@ -142,6 +142,11 @@ impl Partition {
         self.exposure.may_be_unrecognized(now) && base_offset != self.log_offset
     }
 
+    /// Notes that the leader will not recognize the retry of a batch that may be written.
+    pub(crate) fn end_recognition(&mut self) {
+        self.exposure.end_recognition();
+    }
+
     /// Notes that the unacknowledged records are counted as uncertain. Returns `false` if they already are.
     pub(crate) fn mark_uncertain(&mut self) -> bool {
         !core::mem::replace(&mut self.is_uncertain, true)

@@ -3,7 +3,7 @@
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use crate::producer::compression::Compression;
-use crate::producer::keeper::{BatchResult, is_about_sequence};
+use crate::producer::keeper::{BatchResult, is_about_sequence, needs_new_id};
 use crate::producer::permit::{Completed, Permit};
 use crate::producer::record::PartitionId;
 use crate::producer::sender::Sender;
@@ -63,6 +63,10 @@ impl Sender<'_> {
             // A task that waits for room may get an error now.
             ErrorCode::TopicAuthorizationFailed => cx.wake(Interest::Room),
             ErrorCode::InvalidTimestamp => cx.clock.forget_unix_time(),
+            // Another partition may have replaced the id already.
+            _ if needs_new_id(error) && partition.producer().id == self.identity.current().id => {
+                self.identity.renounce()
+            }
             _ if is_about_sequence(error) => {}
             _ => cx.topics.invalidate(partition.topic()),
         }

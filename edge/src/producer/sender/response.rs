@@ -7,7 +7,7 @@ use crate::base::wakers::Interest;
 use crate::connection::response::Response;
 use crate::context::Context;
 use crate::producer::flights::RequestId;
-use crate::producer::keeper::{BatchResult, Keeper, Notice};
+use crate::producer::keeper::{BatchResult, Keeper, Notice, needs_new_id};
 use crate::producer::record::{PartitionId, Property, Target};
 use crate::producer::record_errors::RecordErrors;
 use crate::producer::sender::Sender;
@@ -320,5 +320,6 @@ fn precedes_append(error: ErrorCode, is_by_id: bool) -> bool {
             | TopicAuthorizationFailed
             | UnknownTopicId
             | UnknownTopicOrPartition
-    ) || is_by_id && error == NotLeaderOrFollower
+    ) || needs_new_id(error)
+        || is_by_id && error == NotLeaderOrFollower
 }
