@@ -46,14 +46,25 @@ impl Outbox<'_> {
             || sender.outcomes().refused() < self.catalog.totals().undelivered()
     }
 
-    /// Retires a discarded backlog. Returns `false` if there is none, or if it has to wait for a response.
-    pub(super) fn advance_discard(&mut self, sender: &mut Sender<'_>) -> bool {
+    /// Takes the next step in retiring a discarded backlog. Returns `false` if there is none, or if it has to wait for a response.
+    pub(super) fn advance_discard(
+        &mut self,
+        sender: &mut Sender<'_>,
+        cx: &mut Context<'_>,
+    ) -> bool {
         let catalog = &mut self.catalog;
         let due = catalog.backlogs().iter().find(|(id, backlog)| {
             backlog.is_discarded()
                 && catalog.partitions_of(sender, *id).all(|partition| !partition.is_in_flight())
         });
         let Some((backlog, _)) = due else { return false };
+        // The checkpoint is saved with the count before it retires, so that a power cut does not count its batch twice.
+        if let Some(id) = catalog.checkpoints().position(|checkpoint| {
+            checkpoint.backlog() == backlog && checkpoint.has_uncounted_doubt()
+        }) {
+            catalog.count_as_uncertain(sender, cx, id, 0);
+            return true;
+        }
         for (id, _) in
             catalog.checkpoints().iter().filter(|(_, checkpoint)| checkpoint.backlog() == backlog)
         {

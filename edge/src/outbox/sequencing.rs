@@ -29,7 +29,7 @@ impl Outbox<'_> {
                 && self.catalog.checkpoints().values().all(|value| value.saved() == Saved::Current),
             "a change would mix with one that is not synced"
         );
-        self.advance_discard(sender)
+        self.advance_discard(sender, cx)
             || sender
                 .partitions()
                 .ids()

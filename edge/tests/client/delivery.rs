@@ -11,6 +11,7 @@ mod capacity;
 mod causes;
 mod clones;
 mod crowded;
+mod discarded;
 mod firmware;
 mod hints;
 mod identity;

@@ -100,6 +100,11 @@ impl Checkpoint {
         self.is_uncertain
     }
 
+    /// Returns `true` if the log may have reserved records that are not counted as uncertain.
+    pub(crate) fn has_uncounted_doubt(&self) -> bool {
+        self.reservation.count() > 0 && self.doubt() != Doubt::None && !self.is_uncertain
+    }
+
     pub(crate) fn has_create_time(&self) -> bool {
         self.has_create_time
     }
