@@ -245,7 +245,7 @@ impl<'d> Kafka<'d> {
     }
 
     /// Discards the records that earlier runs have stored for a topic, such as one with a mistyped name, and waits until they are
-    /// gone. They count as refused, although the cluster may have a batch that was in doubt. If the topic takes records, those that
+    /// gone. They count as refused, and a batch in doubt also as [uncertain](Status::uncertain). If the topic takes records, those that
     /// the client has already read back into memory may still be delivered, and then count as that.
     ///
     /// Returns `false`, and discards nothing, if the program has sent or subscribed to the topic since it started. Otherwise
