@@ -51,7 +51,7 @@ fn work(job: &Job, records: &Records, meter: &Meter) -> Result<Infallible> {
             meter.finish()
         }
         (Task::Consume | Task::Listen { .. }, Client::Edge) => {
-            receive(&mut edge::Edge::open(job)?.follow(job), job, meter)
+            receive(&mut edge::Edge::open(job)?.subscribe(job)?, job, meter)
         }
         (Task::Consume | Task::Listen { .. }, Client::Librdkafka) => {
             receive(&mut librdkafka::Reader::open(job)?, job, meter)

@@ -3,7 +3,7 @@
 use crate::Result;
 use crate::clients::{Codec, Consumed, Consumer, LINGER, Producer};
 use crate::job::Job;
-use kafka_edge::{Compression, FileStore, Next, Options, Record, Start, Ticket, host};
+use kafka_edge::{Compression, Event, FileStore, Options, Record, Start, Ticket, host};
 
 pub struct Edge {
     client: host::Client,
@@ -37,8 +37,8 @@ impl Edge {
         self.client.resumed();
     }
 
-    pub fn follow(&self, job: &Job) -> host::Follower<'_> {
-        self.client.follow(&job.topics[0], Start::Oldest)
+    pub fn subscribe(&self, job: &Job) -> Result<host::Consumer<'_>> {
+        Ok(self.client.subscribe(&job.topics[0], Start::Oldest)?)
     }
 }
 
@@ -49,24 +49,30 @@ impl Producer for Edge {
     }
 
     fn flush(&mut self) -> Result<()> {
-        let report = self.client.flush();
-        if report.delivered != report.taken {
-            return Err(report.to_string().into());
+        self.client.flush();
+        let status = self.client.status();
+        if status.delivered != status.taken {
+            return Err(format!("{status:?}").into());
         }
         Ok(())
     }
 }
 
-impl Consumer for host::Follower<'_> {
+impl Consumer for host::Consumer<'_> {
     fn read(&mut self, visit: impl FnOnce(Consumed<'_>) -> Result<()>) -> Result<()> {
-        match host::Follower::read(self) {
-            Next::Record(record) => visit(Consumed {
-                partition: record.partition,
-                offset: record.offset,
-                key: record.key.unwrap_or_default(),
-                value: record.value,
-            }),
-            other => Err(format!("{other:?} instead of a record").into()),
+        loop {
+            match self.poll() {
+                Event::Record(record) => {
+                    return visit(Consumed {
+                        partition: record.partition,
+                        offset: record.offset,
+                        key: record.key.unwrap_or_default(),
+                        value: record.value,
+                    });
+                }
+                Event::Assigned { .. } => {}
+                other => return Err(format!("{other:?} instead of a record").into()),
+            }
         }
     }
 }
