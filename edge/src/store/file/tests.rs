@@ -22,6 +22,12 @@ fn seeds() -> Range<u64> {
     first.parse().unwrap()..end.parse().unwrap()
 }
 
+fn empty_store() -> (model::Disk, FileStore) {
+    let disk = model::Disk::new(0);
+    let store = disk.open().unwrap();
+    (disk, store)
+}
+
 /// Returns an entry that begins with its number, and has no zeros.
 fn entry(number: u64, len: usize) -> Vec<u8> {
     [format!("#{number:07}").into_bytes(), vec![number as u8 | 0x80; len - 8]].concat()

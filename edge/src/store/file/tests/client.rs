@@ -3,7 +3,7 @@
 use super::migration::{RESERVE, frame, mark_synced};
 use super::model::{Disk, FAULTS, at_every_operation};
 use super::*;
-use crate::{Line, Memory, Options, Promise, Record, Status, Steps};
+use crate::{Kafka, Line, Memory, Options, Promise, Record, Status, Steps};
 use kafka_sim::{Cluster, Settings, Stream};
 use std::io::{ErrorKind, Read, Write};
 use std::time::Duration;
@@ -105,7 +105,7 @@ fn senders_wait_at_the_limit_and_a_record_that_can_never_fit_is_refused() {
     let mut store = disk.open().unwrap().max_size(128 << 10).unwrap();
     let mut memory = Memory::<200_000>::new();
     let (kafka, runner) = crate::with_options(&mut memory, Options::new(BROKER));
-    let (mut steps, mut link) = (runner.into_steps(), Link::default());
+    let mut steps = runner.into_steps();
     kafka.try_send(TOPIC, Record::new(&[1; 33_000])).unwrap();
     let send = |number| {
         kafka.try_send(TOPIC, Record { partition: Some(0), ..Record::new(&entry(number, 500)) })
@@ -116,11 +116,7 @@ fn senders_wait_at_the_limit_and_a_record_that_can_never_fit_is_refused() {
     });
     let (taken, status) = (taken.count() as u64, kafka.status());
     assert!(status.refused == 1 && (70..150).contains(&status.stored), "{status:?}");
-    while kafka.status().waiting() > 0 {
-        assert!(cluster.now() < Duration::from_secs(600), "{:?}", kafka.status());
-        link.step(&cluster, &mut steps, true);
-        now(steps.keep(&mut store));
-    }
+    drain(kafka, &cluster, &mut steps, &mut store);
     assert!(cluster.values(TOPIC, 0).iter().map(|value| number_of(value)).eq(0..taken));
     assert!(disk.state().longest_file <= 128 << 10);
 }
@@ -130,7 +126,7 @@ fn check_drop_oldest(disk: &Disk, mut store: FileStore) {
     cluster.create_topic("alarms", 1);
     let mut memory = Memory::<16_384>::new();
     let (kafka, runner) = crate::with_options(&mut memory, Options::new(BROKER).drop_oldest(true));
-    let (mut steps, mut link) = (runner.into_steps(), Link::default());
+    let mut steps = runner.into_steps();
     kafka.try_send("alarms", Record::new(b"fire")).unwrap();
     for number in 0..600 {
         let value = entry(number, 500);
@@ -138,11 +134,7 @@ fn check_drop_oldest(disk: &Disk, mut store: FileStore) {
         now(steps.keep(&mut store));
         assert!(kafka.is_stored(ticket.unwrap()), "{:?}", kafka.status());
     }
-    while kafka.status().waiting() > 0 {
-        assert!(cluster.now() < Duration::from_secs(600), "{:?}", kafka.status());
-        link.step(&cluster, &mut steps, true);
-        now(steps.keep(&mut store));
-    }
+    drain(kafka, &cluster, &mut steps, &mut store);
     let dropped = kafka.status().dropped;
     assert!((400..550).contains(&dropped), "{dropped}");
     assert_eq!(
@@ -160,17 +152,13 @@ fn a_full_disk_drains_to_more_partitions_than_its_journal_holds() {
     cluster.create_topic("wide", COUNT as i32);
     let (mut store, mut memory) = (disk.open().unwrap(), Memory::<65_536, COUNT, 0>::new());
     let (kafka, runner) = crate::with_options(&mut memory, Options::new(BROKER));
-    let (mut steps, mut link) = (runner.into_steps(), Link::default());
+    let mut steps = runner.into_steps();
     for partition in (0..COUNT as i32).map(Some) {
         kafka.try_send("wide", Record { partition, ..Record::new(b"reading") }).unwrap();
     }
     now(steps.keep(&mut store));
     disk.state().free = 0;
-    while kafka.status().waiting() > 0 {
-        assert!(cluster.now() < Duration::from_secs(600), "{:?}", kafka.status());
-        link.step(&cluster, &mut steps, true);
-        now(steps.keep(&mut store));
-    }
+    drain(kafka, &cluster, &mut steps, &mut store);
     (0..COUNT as i32).for_each(|index| assert_eq!(cluster.values("wide", index), [b"reading"]));
 }
 
@@ -194,6 +182,16 @@ fn records_in_a_bad_sector_are_counted_as_refused() {
         total += status.refused;
     }
     assert!(total >= 15);
+}
+
+/// Connects, and runs the client until no record waits.
+fn drain(kafka: Kafka<'_>, cluster: &Cluster, steps: &mut Steps<'_>, store: &mut FileStore) {
+    let mut link = Link::default();
+    while kafka.status().waiting() > 0 {
+        assert!(cluster.now() < Duration::from_secs(600), "{:?}", kafka.status());
+        link.step(cluster, steps, true);
+        now(steps.keep(store));
+    }
 }
 
 /// A program that numbers its records, and continues after those that its store has.

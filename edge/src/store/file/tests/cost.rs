@@ -5,8 +5,7 @@ use super::*;
 
 #[test]
 fn a_batch_takes_one_sync_and_is_read_once() {
-    let disk = Disk::new(0);
-    let mut store = disk.open().unwrap();
+    let (disk, mut store) = empty_store();
     let (syncs, count, payload) = (disk.state().syncs, 20_000, 20_000 * 150);
     for first in (0..count).step_by(1000) {
         (first..first + 1000).for_each(|number| assert!(push(&mut store, number, 150).unwrap()));
@@ -31,8 +30,7 @@ fn a_batch_takes_one_sync_and_is_read_once() {
 #[test]
 fn the_values_of_many_partitions_share_the_sync_of_a_batch() {
     for keys in [400, 4000] {
-        let disk = Disk::new(0);
-        let mut store = disk.open().unwrap();
+        let (disk, mut store) = empty_store();
         let mut round = |round: u64| {
             for key in 1..=keys {
                 assert!(push(&mut store, round * 4000 + u64::from(key), 20).unwrap());
@@ -71,8 +69,7 @@ fn a_sync_writes_few_pages_besides_its_entries() {
     for (interval_ms, is_online) in
         [20, 100, 1000].into_iter().flat_map(|ms| [(ms, false), (ms, true)])
     {
-        let disk = Disk::new(0);
-        let mut store = disk.open().unwrap();
+        let (disk, mut store) = empty_store();
         let (before, count) = (disk.state().bytes_written, 30 * PER_SECOND);
         let batch = PER_SECOND * interval_ms / 1000;
         for number in 0..count {
@@ -98,8 +95,7 @@ fn a_sync_writes_few_pages_besides_its_entries() {
 
 #[test]
 fn calls_that_change_nothing_take_no_operation() {
-    let disk = Disk::new(0);
-    let mut store = disk.open().unwrap();
+    let (disk, mut store) = empty_store();
     now(store.save(1, b"value")).unwrap();
     let operations = disk.state().operations;
     now(store.save(1, b"value")).unwrap();
@@ -112,8 +108,7 @@ fn calls_that_change_nothing_take_no_operation() {
 #[test]
 fn a_short_queue_keeps_the_file_small_even_behind_a_stuck_entry() {
     for is_stuck in [false, true] {
-        let disk = Disk::new(0);
-        let mut store = disk.open().unwrap();
+        let (disk, mut store) = empty_store();
         now(store.reserve_values(0, 744_000)).unwrap();
         for number in 0..3000 {
             assert!(push(&mut store, number, 500).unwrap());
@@ -131,8 +126,7 @@ fn a_short_queue_keeps_the_file_small_even_behind_a_stuck_entry() {
 
 #[test]
 fn numbers_can_repeat_and_jump() {
-    let disk = Disk::new(0);
-    let mut store = disk.open().unwrap();
+    let (disk, mut store) = empty_store();
     for (index, number) in (0..).zip([None, Some(0), Some(7), None, Some(7), Some(1 << 40)]) {
         let fill = |out: &mut [u8]| copy(&entry(index, 10), out);
         match number {

@@ -135,8 +135,7 @@ fn compaction_keeps_the_trace_of_damage() {
 
 #[test]
 fn frames_in_a_payload_are_not_entries() {
-    let disk = Disk::new(0);
-    let mut store = disk.open().unwrap();
+    let (disk, mut store) = empty_store();
     now(store.push(|out| copy(&entry(0, 20), out))).unwrap();
     let file = disk.file();
     let end = find(&file, &entry(0, 20))[0] + 20;
@@ -153,8 +152,7 @@ fn frames_in_a_payload_are_not_entries() {
 
 #[test]
 fn a_truncated_entry_is_lost_even_if_only_zeros_are_missing() {
-    let disk = Disk::new(0);
-    let mut store = disk.open().unwrap();
+    let (disk, mut store) = empty_store();
     now(store.push(|out| copy(b"entry\0\0", out))).unwrap();
     now(store.sync()).unwrap();
     let file = disk.file();

@@ -104,8 +104,7 @@ fn a_loss_of_power_during_recovery_from_a_kill_loses_nothing() {
 
 #[test]
 fn entries_from_push_survive_a_killed_process() {
-    let disk = Disk::new(0);
-    let mut store = disk.open().unwrap();
+    let (disk, mut store) = empty_store();
     for number in 0..60 {
         // Every few rounds, this makes a snapshot due.
         now(store.save_deferred(0, &entry(number, 5000))).unwrap();

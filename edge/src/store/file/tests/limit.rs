@@ -61,8 +61,7 @@ fn a_longer_file_keeps_its_entries_and_shrinks_to_the_limit_while_in_use() {
 
 #[test]
 fn shrinking_to_a_limit_survives_a_fault_at_any_operation() {
-    let disk = Disk::new(0);
-    let mut store = disk.open().unwrap();
+    let (disk, mut store) = empty_store();
     now(store.save(1, &entry(1, 15_000))).unwrap();
     now(store.save(1, &entry(2, 20))).unwrap();
     (0..4).for_each(|number| assert!(push(&mut store, number, 9000).unwrap()));
