@@ -86,14 +86,6 @@ impl<'d> Kafka<'d> {
     /// Does the same as [`send`](Self::send), and gives the record a timestamp in milliseconds since 1970, such as the time of its
     /// measurement. A store keeps it. A negative one counts as none, so the record gets the time at which it is sent.
     ///
-    /// ```
-    /// use kafka_edge::{Kafka, Record};
-    ///
-    /// async fn report(kafka: Kafka<'_>, reading: &[u8], measured_at: i64) {
-    ///     kafka.send_at("readings", Record::new(reading), measured_at).await.unwrap();
-    /// }
-    /// ```
-    ///
     /// Retention goes by timestamps, so a broker can delete a backdated record at once. A record whose timestamp the topic does not
     /// accept, by default one more than an hour ahead, is refused with [`Reason::Invalid`](crate::Reason::Invalid).
     ///

@@ -141,7 +141,6 @@ impl<'d> Client<'d> {
             compression: options.compression.with_heap(platform.has_heap),
             request_size: memory.request_size,
             client_id_len: client_id.capacity(),
-
             spreads_keyless: options.spreads_keyless,
         };
         let consumer = ConsumerSettings {

@@ -97,3 +97,15 @@ pub fn new<'d, const N: usize, const PARTITIONS: usize, const FOLLOWED: usize>(
 ) -> (Kafka<'d>, Runner<'d>) {
     with_options(memory, config.into())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::format;
+
+    #[test]
+    fn the_defaults_are_those_of_options() {
+        let converted = Options::from(Config::new("broker:9092"));
+        assert_eq!(format!("{converted:?}"), format!("{:?}", Options::new("broker:9092")));
+    }
+}

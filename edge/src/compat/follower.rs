@@ -28,6 +28,7 @@ const DROP_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// its group without polls. Call `done` before it goes idle, since its last record otherwise holds a rebalance up for
 /// [`max_poll_interval`](crate::Options::max_poll_interval).
 #[deprecated(since = "0.1.2", note = "use `Consumer`, which `subscribe` returns")]
+#[doc(alias("enable.auto.commit", "auto.commit.interval.ms"))]
 pub struct Follower<'d> {
     kafka: Kafka<'d>,
     reader: Reader,

@@ -55,7 +55,6 @@ pub fn with_arena<'d>(
             records: <&mut [u8]>::default().into(),
             partitions: arena.fill(partitions, Slot::Free).into(),
             topics: arena.fill(partitions, Slot::Free).into(),
-
             indexes: array::from_fn(|_| arena.fill(partitions, Link::NONE).into()),
             refusals: arena.fill(REFUSALS + 1, Refusal::NONE).into(),
         },

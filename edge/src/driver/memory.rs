@@ -128,7 +128,6 @@ pub fn with_options<'d, const N: usize, const PARTITIONS: usize, const FOLLOWED:
             records: records.into(),
             partitions: memory.produced.as_mut_slice().into(),
             topics: memory.produced_topics.as_mut_slice().into(),
-
             indexes: memory.producer_indexes.each_mut().map(|links| links.as_mut_slice().into()),
             refusals: memory.refusals.as_mut_slice().into(),
         },

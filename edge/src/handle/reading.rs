@@ -1,10 +1,9 @@
-//! The calls of a [`Consumer`] for long records, partitions and positions.
+//! The calls of a [`Consumer`] for long records, partitions and positions. The macro takes a type with the fields `kafka` and `reader`.
 
 use crate::consumer::subscription::StartAt;
 use crate::handle::consumer::Consumer;
 use crate::status::cause::Cause;
 
-/// Defines these calls for a type with the fields `kafka` and `reader`.
 macro_rules! reading_calls {
     ($(#[$attribute:meta])* $handle:ident) => {
         /// # Long records, partitions and positions

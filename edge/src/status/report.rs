@@ -64,18 +64,15 @@ impl RefusalCause {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Report {
-    /// The number of records accepted, since the store was first used. A source that can be read again continues here
-    /// after a restart. Read it from the result of [`resumed`](crate::Kafka::resumed), since it is 0 until the store is loaded.
+    /// The number of records [accepted](crate::Status::taken), since the store was first used.
     pub taken: u64,
-    /// The number of records that no loss of power can take away, since they were in the store. It includes those that were
-    /// delivered since.
+    /// The number of records that [no loss of power can take away](crate::Status::stored).
     pub stored: u64,
     /// The number of records that were sent, and are not acknowledged yet.
     pub in_flight: u64,
-    /// The number of records that the cluster has stored. With a store, it counts those whose acknowledgement is saved.
+    /// The number of records that [the cluster has stored](crate::Status::delivered).
     pub delivered: u64,
-    /// The number of records that the cluster will never store: it refuses them, the store has lost them, or the program
-    /// has discarded them.
+    /// The number of records that [the cluster will never store](crate::Status::refused).
     pub refused: u64,
     /// The delivery guarantee for records that the client accepts now.
     pub promise: Promise,

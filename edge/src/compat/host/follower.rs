@@ -22,6 +22,7 @@ use std::time::Duration;
 /// [`Consumer`](crate::host::Consumer). `seek`, `assign` and [`Client::leave`] also mark the last record as processed. A client that
 /// is dropped commits only the records before the last poll or [`done`](Self::done).
 #[deprecated(since = "0.1.2", note = "use `Consumer`, which `subscribe` returns")]
+#[doc(alias("enable.auto.commit", "auto.commit.interval.ms"))]
 pub struct Follower<'c> {
     handle: Handle<'c>,
 }

@@ -127,18 +127,6 @@ impl Client {
     }
 
     /// Returns the cause for which a record was refused, or `None` if it is delivered or still waits. It does not wait.
-    ///
-    /// ```no_run
-    /// use kafka_edge::{Record, host::Client};
-    ///
-    /// let kafka = Client::new("localhost:9092");
-    /// let ticket = kafka.send("orders", Record::keyed(b"4711", b"paid"))?;
-    /// kafka.flush();
-    /// if let Some(cause) = kafka.refusal_cause(ticket) {
-    ///     eprintln!("order 4711 was refused: {cause:?}");
-    /// }
-    /// # Ok::<(), kafka_edge::SendError>(())
-    /// ```
     pub fn refusal_cause(&self, ticket: Ticket) -> Option<RefusalCause> {
         self.shared().with(|client| client.refusal_cause(ticket))
     }
@@ -218,27 +206,19 @@ impl Client {
         self.0.close(timeout.max(DROP_TIMEOUT));
     }
 
-    /// Sends the records that the store has [inherited](crate::Options::device_id) from another device, if there are any. Use this
-    /// if the store has moved here, for example from a broken gateway.
-    ///
-    /// The other device may have sent them too, so the guarantee becomes [`AtLeastOnce`](crate::Promise::AtLeastOnce).
+    /// Sends the records that the store has inherited from another device, like [`Kafka::send_inherited`](crate::Kafka::send_inherited).
+    /// The guarantee then becomes [`AtLeastOnce`](crate::Promise::AtLeastOnce).
     pub fn send_inherited(&self) {
         self.0.with(|client| client.decide_inheritance(Inheritance::Send));
     }
 
-    /// Discards the records that the store has inherited. Use this if devices start with copies of one image. They count as refused.
-    ///
-    /// This and [`send_inherited`](Self::send_inherited) can be called before the store is loaded.
+    /// Discards the records that the store has inherited, like [`Kafka::discard_inherited`](crate::Kafka::discard_inherited).
     pub fn discard_inherited(&self) {
         self.0.with(|client| client.decide_inheritance(Inheritance::Discard));
     }
 
-    /// Discards the records that earlier runs have stored for a topic, such as one with a mistyped name, and waits until they are
-    /// gone. They count as refused, and a batch in doubt also as [uncertain](Status::uncertain). If the topic takes records, those that
-    /// the client has already read back into memory may still be delivered, and then count as that.
-    ///
-    /// Returns `false`, and discards nothing, if the program has sent or subscribed to the topic since it started. Otherwise
-    /// returns `true`, also offline or without such records; [`Status::discarded`] counts them.
+    /// Discards the records that earlier runs have stored for a topic, and waits until they are gone, like
+    /// [`Kafka::discard_topic`](crate::Kafka::discard_topic). Returns `false`, and discards nothing, if this run has used the topic.
     pub fn discard_topic(&self, topic: &str) -> bool {
         let has_begun = self.0.wait(Interest::Progress, |client| client.begin_discard(topic));
         if has_begun {
@@ -255,13 +235,10 @@ impl Client {
         self.0.with(|client| client.set_login(login));
     }
 
-    /// Replaces the [bootstrap list](crate::Options::new), and reconnects unless it is the same. Waiting records go to these brokers.
-    /// If they are another cluster, the client reports [`Cause::ClusterReplaced`]. A store does not keep the list.
+    /// Replaces the bootstrap list, and reconnects unless it is the same, like [`Kafka::set_brokers`](crate::Kafka::set_brokers).
     ///
     /// # Errors
-    /// The old list stays in use.
-    /// - [`Cause::InvalidAddress`] if no entry is an address.
-    /// - [`Limit::Settings`](crate::Limit::Settings) if the list is longer than earlier ones, and the room for names is too small.
+    /// The errors on a device, such as for a list without an address. The old list stays in use.
     #[doc(alias = "bootstrap.servers")]
     pub fn set_brokers(&self, bootstrap_servers: &str) -> Result<(), Cause> {
         self.0.with(|client| client.set_brokers(bootstrap_servers))

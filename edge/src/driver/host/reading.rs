@@ -30,17 +30,6 @@ macro_rules! blocking_calls {
             /// Continues at another record of a partition, like [`Consumer::seek`](crate::Consumer::seek) on a device. It waits only until the
             /// client knows its partitions of the topic.
             ///
-            /// ```no_run
-            /// use kafka_edge::{Start, StartAt, host::Client};
-            ///
-            /// let kafka = Client::new("localhost:9092");
-            /// let mut lines = kafka.subscribe("lines", Start::Newest)?;
-            /// lines.seek(0, StartAt::Offset(100))?;
-            /// println!("{:?}", lines.poll());
-            /// println!("{:?} records behind", lines.lag());
-            /// # Ok::<(), kafka_edge::Cause>(())
-            /// ```
-            ///
             /// # Errors
             /// The errors on a device, such as for a partition that the consumer does not read.
             pub fn seek(&mut self, partition: i32, to: StartAt) -> Result<(), Cause> {

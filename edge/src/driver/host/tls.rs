@@ -51,15 +51,7 @@ impl Tls {
         }
     }
 
-    /// Trusts only some CAs. `certificates` are theirs, in PEM.
-    ///
-    /// ```no_run
-    /// use kafka_edge::{Options, host::{Client, Tls}};
-    ///
-    /// let tls = Tls::with_authorities(&std::fs::read("authority.pem")?)?;
-    /// let kafka = Client::builder(Options::new("kafka.example.com:9093")).tls(tls).start();
-    /// # Ok::<(), std::io::Error>(())
-    /// ```
+    /// Trusts only some CAs. `certificates` are theirs, in PEM. [`client_certificate`](Self::client_certificate) has an example.
     ///
     /// # Errors
     /// If `certificates` is not PEM, or contains no certificate or a malformed one.
