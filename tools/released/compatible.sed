@@ -9,3 +9,6 @@
 # would notice either. Programs cannot have one, since the required method and its types have always been internal.
 /^pub trait kafka_codec::pinned::Source<.* has exactly \[\]$/d
 s/^pub trait kafka_codec::pinned::Source<T, V: kafka_codec::wire::version_set::VersionSet>/&: SourceOf<T>/
+
+# `refusal_cause` has moved to the block of the other calls, which names its lifetime.
+/^impl kafka_edge::Kafka<'_> \{ .*::refusal_cause\(/{s/^impl/impl<'d>/;s/Kafka<'_>/Kafka<'d>/g}

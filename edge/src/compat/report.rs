@@ -28,7 +28,7 @@ impl From<Outcome> for Fate {
     }
 }
 
-impl Kafka<'_> {
+impl<'d> Kafka<'d> {
     /// Waits until the cluster has acknowledged a record, or refuses it for good.
     #[deprecated(since = "0.1.2", note = "use `outcome`")]
     pub async fn fate(&self, ticket: Ticket) -> Fate {
