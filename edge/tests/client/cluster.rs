@@ -4,20 +4,21 @@ mod life;
 
 use crate::device::{Device, UPTIME};
 use crate::disk::Disk;
+use crate::items::{Item, Items};
 use crate::seeds;
+use crate::status::newest_cause;
 use crate::woken::Woken;
 use embassy_futures::block_on;
 use kafka_codec::{ApiKey, ErrorCode};
 use kafka_edge::{
-    Config, Fate, Memory, Next, Promise, Ram, Reason, Record, Report, SendError, Start, Store,
-    Trouble,
+    Cause, Memory, Options, Outcome, Promise, Ram, Reason, Record, SendError, Start, Status, Store,
 };
 use kafka_sim::{Cluster, Effect, Fault, Settings};
 use life::{Flaw, POWER, SEQUENCE, change_partitions, kind, life};
 use std::collections::BTreeSet;
 use std::pin::pin;
 use std::sync::Arc;
-use std::task::Context;
+use std::task::{Context, Poll};
 use std::time::Duration;
 
 /// Returns the faults that each life has met.
@@ -68,23 +69,23 @@ fn cluster() -> Cluster {
     cluster
 }
 
-/// Lets a device work until all records have met their fate.
-fn deliver(device: &mut Device<'_>, store: &mut impl Store) -> Report {
+/// Lets a device work until all records are delivered or refused.
+fn deliver(device: &mut Device<'_>, store: &mut impl Store) -> Status {
     for _ in 0..10_000 {
         block_on(device.steps.keep(store));
-        let report = device.kafka.report();
-        if report.waiting() == 0 {
-            return report;
+        let status = device.kafka.status();
+        if status.waiting() == 0 {
+            return status;
         }
         device.step(Duration::from_secs(1));
     }
-    panic!("no end: {:?}", device.kafka.report());
+    panic!("no end: {:?}", device.kafka.status());
 }
 
 #[test]
 fn records_with_and_without_keys_keep_their_order() {
     let (cluster, mut memory) = (cluster(), Memory::<2048>::new());
-    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    let mut device = Device::new(&cluster, &mut memory, Options::new("localhost:9092"));
     for number in 0..20 {
         let key = (number % 3 == 0).then_some(&b"cellar"[..]);
         device.kafka.try_send("readings", Record { key, ..Record::new(&[number]) }).unwrap();
@@ -99,7 +100,7 @@ fn records_with_and_without_keys_keep_their_order() {
 #[test]
 fn the_client_chooses_if_the_partition_is_negative() {
     let (cluster, mut memory) = (cluster(), Memory::<2048>::new());
-    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    let mut device = Device::new(&cluster, &mut memory, Options::new("localhost:9092"));
     for partition in [0, -1, -5] {
         let record = Record { partition: Some(partition), ..Record::new(b"20.5") };
         device.kafka.try_send("readings", record).unwrap();
@@ -112,7 +113,7 @@ fn the_client_chooses_if_the_partition_is_negative() {
 fn batches_that_are_too_large_are_split() {
     let (cluster, mut memory) = (cluster(), Memory::<8192>::new());
     cluster.configure_topic("readings", "max.message.bytes", "300");
-    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    let mut device = Device::new(&cluster, &mut memory, Options::new("localhost:9092"));
     let mut values = [5, 400, 100, 100, 100, 5, 400, 5].map(|len| vec![b'.'; len]).to_vec();
     for value in &values {
         device.kafka.try_send("readings", Record::new(value)).unwrap();
@@ -129,7 +130,7 @@ fn no_record_is_doubled_after_one_that_was_refused() {
     let values = [5, 400, 6, 7, 8].map(|len| vec![b'.'; len]);
     for some in [&values[..4], &values[4..]] {
         let mut memory: Memory<8192> = Memory::new();
-        let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+        let mut device = Device::new(&cluster, &mut memory, Options::new("localhost:9092"));
         block_on(device.steps.keep(&mut store));
         for value in some {
             device.kafka.try_send("readings", Record::new(value)).unwrap();
@@ -155,7 +156,7 @@ fn a_late_batch_is_not_doubled() {
         let mut store = Disk::default();
         {
             let mut memory: Memory<4096> = Memory::new();
-            let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+            let mut device = Device::new(&cluster, &mut memory, Options::new("localhost:9092"));
             for number in 0..5 {
                 device.kafka.try_send("readings", Record::new(&[number])).unwrap();
             }
@@ -166,8 +167,8 @@ fn a_late_batch_is_not_doubled() {
         }
         let mut memory: Memory<4096> = Memory::new();
         // Now there is a batch for each record.
-        let config = Config { batch: 1, ..Config::new("localhost:9092") };
-        deliver(&mut Device::new(&cluster, &mut memory, config), &mut store);
+        let options = Options::new("localhost:9092").batch_size(1);
+        deliver(&mut Device::new(&cluster, &mut memory, options), &mut store);
         let values: Vec<_> = cluster.values("readings", 0).concat();
         assert_eq!(values, [0, 1, 2, 3, 4], "after {late:?}");
     }
@@ -185,8 +186,8 @@ fn a_late_batch_is_not_taken_for_another_one() {
         let mut memory: Memory<8192> = Memory::new();
         let linger = Duration::from_millis(100);
         // There is a batch for each record.
-        let config = Config { batch: 1, linger, ..Config::new("localhost:9092") };
-        let mut device = Device::new(&cluster, &mut memory, config);
+        let options = Options::new("localhost:9092").batch_size(1).linger(linger);
+        let mut device = Device::new(&cluster, &mut memory, options);
         // Only a client that knows the time sends several batches at once.
         device.steps.set_time(UPTIME, cluster.timestamp());
         for lengths in [&[1][..], &[400, 2, 3, 4, 5]] {
@@ -206,7 +207,7 @@ fn a_device_goes_on_if_the_cluster_has_lost_records() {
     let (cluster, mut store) = (cluster(), Disk::default());
     for number in 0..2 {
         let mut memory: Memory<4096> = Memory::new();
-        let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+        let mut device = Device::new(&cluster, &mut memory, Options::new("localhost:9092"));
         block_on(device.steps.keep(&mut store));
         device.kafka.try_send("readings", Record::new(&[number])).unwrap();
         deliver(&mut device, &mut store);
@@ -220,7 +221,7 @@ fn a_device_goes_on_if_its_store_has_lost_records() {
     let (cluster, mut store) = (cluster(), Disk::default());
     for numbers in [&[0, 1][..], &[2]] {
         let mut memory: Memory<4096> = Memory::new();
-        let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+        let mut device = Device::new(&cluster, &mut memory, Options::new("localhost:9092"));
         block_on(device.steps.keep(&mut store));
         for number in numbers {
             device.kafka.try_send("readings", Record::new(&[*number])).unwrap();
@@ -240,7 +241,7 @@ fn a_device_goes_on_if_its_store_has_lost_the_newest_records() {
         let (cluster, mut store) = (cluster(), Disk::default());
         for numbers in [0..4, 4..4 + new] {
             let mut memory: Memory<4096> = Memory::new();
-            let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+            let mut device = Device::new(&cluster, &mut memory, Options::new("localhost:9092"));
             block_on(device.steps.keep(&mut store));
             for number in numbers {
                 device.kafka.try_send("readings", Record::new(&[number])).unwrap();
@@ -257,7 +258,7 @@ fn a_device_goes_on_if_its_store_has_lost_the_newest_records() {
 #[test]
 fn a_batch_that_is_sent_again_does_not_turn_the_clock_back() {
     let (cluster, mut memory) = (cluster(), Memory::<4096>::new());
-    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    let mut device = Device::new(&cluster, &mut memory, Options::new("localhost:9092"));
     device.steps.set_time(UPTIME, cluster.timestamp());
     cluster.plan([Fault::at(ApiKey::PRODUCE, Effect::CutResponse(0))]);
     device.kafka.try_send("readings", Record::new(b"1")).unwrap();
@@ -270,10 +271,10 @@ fn a_batch_that_is_sent_again_does_not_turn_the_clock_back() {
     let sent_at = cluster.timestamp();
     device.kafka.try_send("readings", Record::new(b"2")).unwrap();
     deliver(&mut device, &mut Ram);
-    let (mut records, mut buffer) = (device.kafka.follow("readings", Start::Oldest), [0; 100]);
+    let mut records = device.kafka.subscribe("readings", Start::Oldest).unwrap();
     let timestamp = loop {
-        match records.try_next(&mut buffer) {
-            Some(Next::Record(record)) if record.value == b"2" => break record.timestamp,
+        match records.try_item() {
+            Some(Item::Record(record)) if record.value == b"2" => break record.timestamp,
             _ => device.step(Duration::from_secs(1)),
         }
     };
@@ -286,8 +287,8 @@ fn a_new_record_does_not_shorten_a_pause() {
     let step = Duration::from_millis(1);
     let cluster = Cluster::new(Settings { latency: 5 * step, ..Settings::default() });
     let mut memory = Memory::<4096>::new();
-    let config = Config { linger: Duration::ZERO, ..Config::new("localhost:9092") };
-    let mut device = Device::new(&cluster, &mut memory, config);
+    let options = Options::new("localhost:9092").linger(Duration::ZERO);
+    let mut device = Device::new(&cluster, &mut memory, options);
     // Only a client that knows the time sends several batches at once.
     device.steps.set_time(UPTIME, cluster.timestamp());
     device.kafka.try_send("readings", Record::new(b"1")).unwrap();
@@ -300,7 +301,7 @@ fn a_new_record_does_not_shorten_a_pause() {
         device.step(step);
         cluster.advance(step);
     }
-    while device.kafka.report().trouble.is_none() {
+    while device.kafka.status().problem.is_none() {
         device.step(step);
     }
     // The answer to the second batch is still on its way.
@@ -323,7 +324,7 @@ fn batches_wait_for_the_leader_of_their_partition() {
     cluster.plan([Fault { node: Some(1), ..Fault::at(ApiKey::PRODUCE, Effect::Delay) }]);
     let mut memory: Memory<4096> = Memory::new();
     // The broker has another name in the metadata, so the client does not know which one it is.
-    let mut device = Device::new(&cluster, &mut memory, Config::new("kafka.local:9092"));
+    let mut device = Device::new(&cluster, &mut memory, Options::new("kafka.local:9092"));
     let record = Record { partition: Some(1), ..Record::new(b"20.5") };
     device.kafka.try_send("readings", record).unwrap();
     deliver(&mut device, &mut Ram);
@@ -333,7 +334,7 @@ fn batches_wait_for_the_leader_of_their_partition() {
 #[test]
 fn a_full_store_becomes_empty_again() {
     let (cluster, mut memory, mut store) = (cluster(), Memory::<2048>::new(), Disk::default());
-    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    let mut device = Device::new(&cluster, &mut memory, Options::new("localhost:9092"));
     let mut count = 0;
     // Once the store is full, records wait in memory.
     loop {
@@ -351,15 +352,15 @@ fn a_full_store_becomes_empty_again() {
 #[test]
 fn a_device_waits_for_a_store_that_fails() {
     let (cluster, mut memory, mut store) = (cluster(), Memory::<2048>::new(), Disk::default());
-    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    let mut device = Device::new(&cluster, &mut memory, Options::new("localhost:9092"));
     device.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
     store.power.set(0);
     for _ in 0..100 {
         block_on(device.steps.keep(&mut store));
         device.step(Duration::from_secs(1));
     }
-    let report = device.kafka.report();
-    assert_eq!((report.delivered, report.trouble), (0, Some(Trouble::Store)));
+    let status = device.kafka.status();
+    assert_eq!((status.delivered, newest_cause(device.kafka)), (0, Some(Cause::StoreFailed)));
     store.power.set(u32::MAX);
     assert_eq!(deliver(&mut device, &mut store).promise, Promise::Once);
 }
@@ -369,7 +370,7 @@ fn records_fill_the_store_while_there_is_no_network() {
     let mut store = Disk::default();
     for life in 1..=2 {
         let mut memory: Memory<2048> = Memory::new();
-        let (kafka, runner) = kafka_edge::new(&mut memory, Config::new("localhost:9092"));
+        let (kafka, runner) = kafka_edge::with_options(&mut memory, Options::new("localhost:9092"));
         let mut steps = runner.into_steps();
         for number in 0..50_u64 {
             block_on(steps.keep(&mut store));
@@ -377,7 +378,7 @@ fn records_fill_the_store_while_there_is_no_network() {
             assert!(taken.is_ok(), "record {number} of life {life}: {taken:?}");
         }
         block_on(steps.keep(&mut store));
-        assert_eq!(kafka.report().stored, 50 * life);
+        assert_eq!(kafka.status().stored, 50 * life);
     }
 }
 
@@ -385,13 +386,13 @@ fn records_fill_the_store_while_there_is_no_network() {
 fn a_record_that_is_too_long_for_the_store_is_refused() {
     let cluster = Cluster::default();
     let mut memory: Memory<4096> = Memory::new();
-    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    let mut device = Device::new(&cluster, &mut memory, Options::new("localhost:9092"));
     let (kafka, long) = (device.kafka, [7; 720]);
     // Nobody knows the store yet.
     let early = kafka.try_send("readings", Record::new(&long)).unwrap();
     block_on(device.steps.keep(&mut Disk::default()));
-    assert_eq!(block_on(kafka.fate(early)), Fate::Refused(Reason::TooLarge));
-    assert_eq!(kafka.report().refused, 1);
+    assert_eq!(block_on(kafka.outcome(early)), Outcome::Refused(Reason::TooLarge));
+    assert_eq!(kafka.status().refused, 1);
 
     let error = kafka.try_send("readings", Record::new(&long)).unwrap_err();
     let SendError::TooLarge { limit } = error else { panic!("{error}") };
@@ -403,18 +404,18 @@ fn a_record_that_is_too_long_for_the_store_is_refused() {
 #[test]
 fn a_program_learns_when_the_store_has_its_position() {
     let (cluster, mut memory, mut store) = (cluster(), Memory::<4096>::new(), Disk::default());
-    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    let mut device = Device::new(&cluster, &mut memory, Options::new("localhost:9092"));
     device.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
-    let (mut records, mut buffer) = (device.kafka.follow("readings", Start::Oldest), [0; 100]);
-    while records.try_next(&mut buffer).is_none() {
+    let mut records = device.kafka.subscribe("readings", Start::Oldest).unwrap();
+    while records.try_record().is_none() {
         block_on(device.steps.keep(&mut store));
         device.step(Duration::from_secs(1));
     }
     let woken = Arc::new(Woken::default());
     let waker = woken.clone().into();
-    let mut done = pin!(records.done());
-    assert!(done.as_mut().poll(&mut Context::from_waker(&waker)).is_pending());
+    let mut commit = pin!(records.commit());
+    assert!(commit.as_mut().poll(&mut Context::from_waker(&waker)).is_pending());
     block_on(device.steps.keep(&mut store));
     assert!(woken.take());
-    assert!(done.as_mut().poll(&mut Context::from_waker(&waker)).is_ready());
+    assert_eq!(commit.as_mut().poll(&mut Context::from_waker(&waker)), Poll::Ready(Ok(())));
 }

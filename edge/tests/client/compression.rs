@@ -5,7 +5,7 @@ mod host;
 
 use crate::device::Device;
 use kafka_codec::{ApiKey, ErrorCode};
-use kafka_edge::{Compression, Config, Memory, Record};
+use kafka_edge::{Compression, Memory, Options, Record};
 use kafka_sim::{Cluster, Effect, Fault};
 use std::time::Duration;
 
@@ -13,17 +13,17 @@ use std::time::Duration;
 fn send(cluster: &Cluster, compression: Compression, values: &[Vec<u8>]) -> usize {
     cluster.create_topic("readings", 1);
     let mut memory: Memory<8192> = Memory::new();
-    let config = Config { compression, ..Config::new("localhost:9092") };
-    let mut device = Device::new(cluster, &mut memory, config);
+    let options = Options::new("localhost:9092").compression(compression);
+    let mut device = Device::new(cluster, &mut memory, options);
     let mut left = values.iter().peekable();
-    while left.peek().is_some() || device.kafka.report().waiting() > 0 {
+    while left.peek().is_some() || device.kafka.status().waiting() > 0 {
         while let Some(value) = left.peek()
             && device.kafka.try_send("readings", Record::new(value)).is_ok()
         {
             left.next();
         }
         device.step(Duration::from_secs(1));
-        assert!(cluster.now() < Duration::from_secs(600), "{:?}", device.kafka.report());
+        assert!(cluster.now() < Duration::from_secs(600), "{:?}", device.kafka.status());
     }
     assert_eq!(cluster.values("readings", 0), values);
     assert_eq!(cluster.complaints(), []);

@@ -2,19 +2,21 @@
 
 use crate::device::{Device, UPTIME};
 use crate::disk::Disk;
+use crate::items::Items;
+use crate::status::newest_cause;
 use embassy_futures::{block_on, poll_once};
 use kafka_codec::api::api_versions::ApiVersionsResponse;
 use kafka_codec::api::produce::ProduceResponse;
 use kafka_codec::frame::{self, ResponseHeader};
-use kafka_edge::{Config, Group, Line, Memory, Ram, Record, Start, Store, Trouble};
+use kafka_edge::{Cause, Line, Memory, Options, Ram, Record, Start, Store};
 use kafka_sim::{Cluster, Release, Settings};
 use std::time::Duration;
 
 const SECOND: Duration = Duration::from_secs(1);
-const CONFIG: Config<'_> = Config::new("localhost:9092");
+const OPTIONS: Options<'_> = Options::new("localhost:9092");
 
-fn device(cluster: &Cluster, config: Config<'_>) -> Device<'static> {
-    Device::new(cluster, Box::leak(Box::new(Memory::<4096>::new())), config)
+fn device(cluster: &Cluster, options: Options<'_>) -> Device<'static> {
+    Device::new(cluster, Box::leak(Box::new(Memory::<4096>::new())), options)
 }
 
 fn work(cluster: &Cluster, device: &mut Device<'_>, time: Duration) {
@@ -34,7 +36,7 @@ fn an_unsolicited_response_closes_the_connection() {
     for batches in 1..20 {
         let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
         cluster.create_topic("readings", 1);
-        let mut device = device(&cluster, CONFIG);
+        let mut device = device(&cluster, OPTIONS);
         for _ in 0..batches {
             device.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
             work(&cluster, &mut device, SECOND / 10);
@@ -49,7 +51,7 @@ fn an_unsolicited_response_closes_the_connection() {
         };
         let step = device.steps.poll(UPTIME + cluster.now(), response.unwrap(), &mut [0; 100]);
         assert_eq!(step.line, Line::Close, "after {batches} batches");
-        assert_eq!(device.kafka.report().trouble, Some(Trouble::Disconnected));
+        assert_eq!(newest_cause(device.kafka), Some(Cause::Disconnected));
 
         device.kafka.try_send("readings", Record::new(b"20.6")).unwrap();
         work(&cluster, &mut device, SECOND);
@@ -62,18 +64,18 @@ fn a_join_outlasts_a_slow_rebalance() {
     let cluster =
         Cluster::new(Settings { brokers: 1, release: Release::V3_9, ..Settings::default() });
     cluster.create_topic("commands", 1);
-    let config = Config { group: Group::new("heaters"), ..CONFIG };
-    let mut silent = device(&cluster, config);
-    silent.kafka.follow("commands", Start::Oldest);
+    let options = OPTIONS.group_id("heaters");
+    let mut silent = device(&cluster, options);
+    let _silent_commands = silent.kafka.subscribe("commands", Start::Oldest).unwrap();
     silent.kafka.try_send("commands", Record::new(b"open")).unwrap();
     work(&cluster, &mut silent, SECOND);
 
     // The coordinator holds the response until the session of the first member has timed out.
-    let mut joining = device(&cluster, config);
-    let mut commands = joining.kafka.follow("commands", Start::Oldest);
-    while commands.try_next(&mut [0; 100]).is_none() {
+    let mut joining = device(&cluster, options);
+    let mut commands = joining.kafka.subscribe("commands", Start::Oldest).unwrap();
+    while commands.try_record().is_none() {
         joining.step(SECOND);
-        assert_ne!(joining.kafka.report().trouble, Some(Trouble::NoAnswer), "{:?}", cluster.now());
+        assert_ne!(newest_cause(joining.kafka), Some(Cause::TimedOut), "{:?}", cluster.now());
         assert!(cluster.now() < 60 * SECOND);
     }
     assert!(cluster.now() > 40 * SECOND);
@@ -89,14 +91,14 @@ fn a_closed_connection_opens_only_when_a_batch_is_due() {
 fn check_linger(store: &mut impl Store) {
     let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
     cluster.create_topic("readings", 1);
-    let mut device = device(&cluster, Config { linger: 600 * SECOND, batch: 200, ..CONFIG });
+    let mut device = device(&cluster, OPTIONS.linger(600 * SECOND).batch_size(200));
     let kafka = device.kafka;
     let send = |value: &[u8]| kafka.try_send("readings", Record::new(value)).unwrap();
     // Returns the number of connections and of deliveries in this time.
     let mut during = |seconds: u32| {
-        let (opened, delivered) = (device.opened, kafka.report().delivered);
+        let (opened, delivered) = (device.opened, kafka.status().delivered);
         work_with(&cluster, &mut device, store, seconds * SECOND);
-        (device.opened - opened, kafka.report().delivered - delivered)
+        (device.opened - opened, kafka.status().delivered - delivered)
     };
     send(b"needs metadata");
     during(1_000);
@@ -122,7 +124,7 @@ fn check_linger(store: &mut impl Store) {
 fn one_connection_visits_a_leader_only_when_its_batch_is_due() {
     let cluster = Cluster::default();
     cluster.create_topic("readings", 3);
-    let (mut device, mut steps) = (device(&cluster, Config { linger: 100 * SECOND, ..CONFIG }), 0);
+    let (mut device, mut steps) = (device(&cluster, OPTIONS.linger(100 * SECOND)), 0);
     for number in 0..120 {
         let record = Record { partition: Some(2 - number % 3), ..Record::new(b"20.5") };
         device.kafka.try_send("readings", record).unwrap();
@@ -133,6 +135,6 @@ fn one_connection_visits_a_leader_only_when_its_batch_is_due() {
         }
     }
     // Each partition has ten batches.
-    assert!(device.kafka.report().delivered > 100);
+    assert!(device.kafka.status().delivered > 100);
     assert!(device.opened <= 32 && steps < 1_000, "{} connections, {steps} steps", device.opened);
 }

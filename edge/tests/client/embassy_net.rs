@@ -10,7 +10,7 @@ use embassy_net::tcp::TcpSocket;
 use embassy_net::tcp::client::{TcpClient, TcpClientState};
 use embedded_io_async::{ErrorKind, Write as _};
 use kafka_edge::{
-    Cause, Config, Connect, EmbassyTcp, Memory, Ram, Record, Runner, Tcp, Tls, TlsFault,
+    Cause, Connect, EmbassyTcp, Memory, Options, Ram, Record, Runner, Tcp, Tls, TlsFault,
 };
 use kafka_sim::{Cluster, Settings};
 use link::{FIN, RST, SYN, Wire};
@@ -39,7 +39,7 @@ fn tls(stack: Stack<'_>) -> impl Connect {
 /// Returns the runner of a client that has a record to send.
 fn runner() -> Runner<'static> {
     let memory = Box::leak(Box::new(Memory::<4096>::new()));
-    let (kafka, runner) = kafka_edge::new(memory, Config::new("v4.test:9092"));
+    let (kafka, runner) = kafka_edge::with_options(memory, Options::new("v4.test:9092"));
     kafka.try_send("readings", Record::new(b"1")).unwrap();
     runner
 }
@@ -95,7 +95,8 @@ fn each_upload_ends_with_fin() {
             socket.flush().await.unwrap();
         };
         let mut memory: Memory<4096> = Memory::new();
-        let (kafka, mut runner) = kafka_edge::new(&mut memory, Config::new("v4.test:9092"));
+        let (kafka, mut runner) =
+            kafka_edge::with_options(&mut memory, Options::new("v4.test:9092"));
         let mut network = embassy(device);
         for value in [b"1", b"2"] {
             kafka.try_send("readings", Record::new(value)).unwrap();
@@ -214,7 +215,7 @@ fn embassy_tcp_finds_the_routed_family() {
 /// Returns the IP versions of a client's first attempts, if the server closes each connection at its first bytes.
 async fn attempts_after_closes(network: impl Connect, server: Stack<'_>, wire: &Wire) -> Vec<u8> {
     let memory = Box::leak(Box::new(Memory::<4096>::new()));
-    let (kafka, mut runner) = kafka_edge::new(memory, Config::new("v4.v6.test:9092"));
+    let (kafka, mut runner) = kafka_edge::with_options(memory, Options::new("v4.v6.test:9092"));
     kafka.try_send("readings", Record::new(b"1")).unwrap();
     let server = async {
         for _ in 0..3 {

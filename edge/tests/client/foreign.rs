@@ -1,7 +1,10 @@
 //! Brokers whose responses differ from Kafka's. The tests rewrite those of `kafka-sim`.
 
+use crate::items::Items;
 use kafka_codec::{ApiKey, FieldId};
-use kafka_edge::{Cause, Kafka, Line, Login, Memory, Options, Problem, Record, Start, Steps};
+use kafka_edge::{
+    Cause, Consumer, Kafka, Line, Login, Memory, Options, Problem, Record, Start, Steps,
+};
 use kafka_sim::{Cluster, Settings, Stream};
 use std::collections::VecDeque;
 use std::io::{Read, Write};
@@ -115,7 +118,7 @@ fn a_broker_that_lists_old_versions_of_init_producer_id_and_refuses_them_takes_r
         }
     });
     rig.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
-    rig.until(|kafka| kafka.report().delivered == 1);
+    rig.until(|kafka| kafka.status().delivered == 1);
     assert_eq!(rig.cluster.complaints(), []);
 }
 
@@ -130,22 +133,26 @@ fn a_tagged_field_of_another_version_is_skipped() {
             }
         });
         rig.chunk = chunk;
-        let mut readings = rig.kafka.follow("readings", Start::Oldest);
+        let mut readings = rig.kafka.subscribe("readings", Start::Oldest).unwrap();
         for _ in 0..3 {
             rig.cluster.append("readings", 0, None, b"20.5");
-            rig.until(|_| readings.try_next(&mut [0; 100]).is_some());
+            rig.until(|_| readings.try_record().is_some());
         }
         assert_eq!((rig.opened, rig.kafka.problems().count()), (1, 0), "chunks of {chunk}");
     }
 }
 
-/// Returns the first problem of a device that produces and consumes, and the device.
-fn first_problem(options: Options<'_>, settings: Settings, rewrite: Rewrite) -> (Problem, Rig) {
+/// Returns the first problem of a device that produces and consumes, the device, and its consumer.
+fn first_problem(
+    options: Options<'_>,
+    settings: Settings,
+    rewrite: Rewrite,
+) -> (Problem, Rig, Consumer<'static>) {
     let mut rig = Rig::new(settings, options, rewrite);
-    rig.kafka.follow("readings", Start::Oldest);
+    let readings = rig.kafka.subscribe("readings", Start::Oldest).unwrap();
     rig.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
     rig.until(|kafka| kafka.problems().next().is_some());
-    (rig.kafka.status().problem.unwrap(), rig)
+    (rig.kafka.status().problem.unwrap(), rig, readings)
 }
 
 /// Cuts the last byte off the responses of the API with the key `KEY`.
@@ -167,16 +174,15 @@ fn a_malformed_response_is_reported_with_its_api_and_field() {
     for (rewrite, api, field) in cases {
         let users = vec![("sensor".into(), "secret".into())];
         let options = OPTIONS.sasl(Login::plain("sensor", "secret"));
-        let (problem, mut rig) =
+        let (problem, mut rig, _readings) =
             first_problem(options, Settings { users, ..Settings::default() }, rewrite);
         assert!(matches!(problem.cause(), Cause::Undecodable(of, _) if of == api), "{problem}");
         assert_eq!(problem.api(), Some(api));
-        assert_eq!(rig.kafka.report().trouble, Some(kafka_edge::Trouble::Unsupported));
         let text = format!(", API {api}: the {api} response cannot be decoded at {field}");
         assert!(problem.to_string().ends_with(&text), "{problem}");
 
         rig.rewrite = |_, _, _| {};
-        rig.until(|kafka| kafka.report().delivered == 1 && kafka.problems().next().is_none());
+        rig.until(|kafka| kafka.status().delivered == 1 && kafka.problems().next().is_none());
         assert_eq!(rig.cluster.values("readings", 0).len(), 1);
     }
 }
@@ -193,7 +199,7 @@ fn a_malformed_header_is_reported_with_its_api() {
         },
     ];
     for rewrite in rewrites {
-        let (problem, _) = first_problem(OPTIONS, Settings::default(), rewrite);
+        let (problem, ..) = first_problem(OPTIONS, Settings::default(), rewrite);
         assert_eq!(problem.cause(), Cause::Undecodable(ApiKey::INIT_PRODUCER_ID, FieldId::NONE));
         assert!(problem.to_string().ends_with("cannot be decoded at its header"), "{problem}");
     }

@@ -1,8 +1,9 @@
 //! Logins to a simulated cluster.
 
 use crate::device::Device;
+use crate::status::newest_cause;
 use kafka_codec::ErrorCode;
-use kafka_edge::{Config, Login, Memory, OauthBearer, Record, Trouble};
+use kafka_edge::{Cause, Limit, Login, Memory, OauthBearer, Options, Record};
 use kafka_sim::{Cluster, Fault, Mechanism, Settings};
 use std::cell::Cell;
 use std::time::Duration;
@@ -17,19 +18,19 @@ fn cluster() -> Cluster {
 }
 
 /// Sends ten records. Returns what keeps the client from it after 10 minutes, if anything does.
-fn send(cluster: &Cluster, login: Login<'_>) -> Option<Trouble> {
+fn send(cluster: &Cluster, login: Login<'_>) -> Option<Cause> {
     let mut memory: Memory<2048> = Memory::new();
-    let config = Config { login, ..Config::new("localhost:9092") };
-    let mut device = Device::new(cluster, &mut memory, config);
+    let options = Options::new("localhost:9092").sasl(login);
+    let mut device = Device::new(cluster, &mut memory, options);
     let values: Vec<_> = (0..10).map(|number: u8| vec![number]).collect();
     for value in &values {
         device.kafka.try_send("readings", Record::new(value)).unwrap();
     }
     let end = cluster.now() + Duration::from_secs(600);
-    while device.kafka.report().waiting() > 0 {
+    while device.kafka.status().waiting() > 0 {
         device.step(Duration::from_secs(1));
         if cluster.now() > end {
-            return device.kafka.report().trouble;
+            return newest_cause(device.kafka);
         }
     }
     cluster.advance(Duration::from_secs(20));
@@ -54,19 +55,19 @@ fn the_client_logs_in_again_after_faults() {
 
 #[test]
 fn refusals_are_reported() {
-    let wrong = Some(Trouble::Login(ErrorCode::SaslAuthenticationFailed));
+    let wrong = Some(Cause::Authentication(ErrorCode::SaslAuthenticationFailed));
     assert_eq!(send(&cluster(), Login::plain("sensor-7", "secre")), wrong);
     assert_eq!(send(&cluster(), Login::plain("sensor-8", "secret")), wrong);
 
-    let unsupported = Some(Trouble::Login(ErrorCode::UnsupportedSaslMechanism));
+    let unsupported = Some(Cause::Authentication(ErrorCode::UnsupportedSaslMechanism));
     assert_eq!(send(&cluster(), Login::scram_sha256("sensor-7", "secret", [7; 16])), unsupported);
     let token = |log_in: &mut dyn FnMut(OauthBearer<'_>)| {
         log_in(OauthBearer { token: "token", extensions: &[] });
     };
     assert_eq!(send(&cluster(), Login::oauth_bearer(token)), unsupported);
 
-    assert_eq!(send(&cluster(), Login::NONE), Some(Trouble::Disconnected));
-    let no_login = Some(Trouble::Login(ErrorCode::IllegalSaslState));
+    assert_eq!(send(&cluster(), Login::NONE), Some(Cause::Disconnected));
+    let no_login = Some(Cause::Authentication(ErrorCode::IllegalSaslState));
     assert_eq!(send(&Cluster::default(), Login::plain("sensor-7", "secret")), no_login);
 }
 
@@ -75,8 +76,8 @@ fn a_refused_login_is_tried_again_rarely() {
     let cluster = cluster();
     let mut memory: Memory<2048> = Memory::new();
     let login = Login::plain("sensor-7", "old secret");
-    let config = Config { login, ..Config::new("localhost:9092") };
-    let mut device = Device::new(&cluster, &mut memory, config);
+    let options = Options::new("localhost:9092").sasl(login);
+    let mut device = Device::new(&cluster, &mut memory, options);
     device.kafka.try_send("readings", Record::new(b"1")).unwrap();
     while cluster.now() < Duration::from_secs(600) {
         device.step(Duration::from_secs(1));
@@ -96,15 +97,15 @@ fn a_token_that_is_renewed_late_is_tried_after_the_usual_backoff() {
         let cluster = cluster();
         cluster.enable_sasl_mechanism(Mechanism::OauthBearer);
         let mut memory: Memory<2048> = Memory::new();
-        let config = Config { login, ..Config::new("localhost:9092") };
-        let mut device = Device::new(&cluster, &mut memory, config);
+        let options = Options::new("localhost:9092").sasl(login);
+        let mut device = Device::new(&cluster, &mut memory, options);
         device.kafka.try_send("readings", Record::new(b"1")).unwrap();
         for (token, until, delivered) in [(stale, 2, 0), (Some("secret"), 6, 1)] {
             TOKEN.set(token);
             while cluster.now() < Duration::from_secs(until) {
                 device.step(Duration::from_millis(100));
             }
-            assert_eq!(device.kafka.report().delivered, delivered, "{stale:.9?}");
+            assert_eq!(device.kafka.status().delivered, delivered, "{stale:.9?}");
         }
         assert!(device.opened < 10, "{} connections", device.opened);
     }
@@ -114,7 +115,7 @@ fn a_token_that_is_renewed_late_is_tried_after_the_usual_backoff() {
 fn a_login_can_be_corrected() {
     let cluster = cluster();
     let mut memory: Memory<2048> = Memory::new();
-    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    let mut device = Device::new(&cluster, &mut memory, Options::new("localhost:9092"));
     device.kafka.try_send("readings", Record::new(b"1")).unwrap();
     // The shorter ones take no new room.
     let wrong = ["a longer secret", "old", "a wrong secret"].into_iter().cycle().take(100);
@@ -123,15 +124,18 @@ fn a_login_can_be_corrected() {
         for _ in 0..100 {
             device.step(Duration::from_millis(50));
         }
-        let is_delivered = device.kafka.report().delivered == 1;
-        assert_eq!(is_delivered, password == "secret", "{:?}", device.kafka.report());
+        let is_delivered = device.kafka.status().delivered == 1;
+        assert_eq!(is_delivered, password == "secret", "{:?}", device.kafka.status());
     }
 }
 
 #[test]
 fn a_login_that_does_not_fit_is_reported() {
     let long = "secret".repeat(300);
-    assert_eq!(send(&cluster(), Login::plain("sensor-7", &long)), Some(Trouble::Memory));
+    assert_eq!(
+        send(&cluster(), Login::plain("sensor-7", &long)),
+        Some(Cause::Limit(Limit::Settings))
+    );
 }
 
 #[test]

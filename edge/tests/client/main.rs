@@ -15,14 +15,16 @@ mod woken;
 mod backlog;
 mod batches;
 mod cluster;
+mod compat;
 mod compression;
 mod connections;
+mod consume;
 mod delivery;
 #[cfg(feature = "std")]
 mod embassy_net;
 mod flash;
-mod follow;
 mod foreign;
+mod items;
 #[cfg(feature = "std")]
 mod layers;
 mod login;

@@ -2,9 +2,9 @@
 
 mod brokers;
 mod consuming;
-mod followers;
 mod links;
 mod producing;
+mod replicas;
 mod requests;
 mod settings;
 mod tls;
@@ -12,8 +12,9 @@ mod tls;
 use crate::chip::Flash;
 use crate::device::Device;
 use crate::disk::Disk;
+use crate::items::Items;
 use embassy_futures::block_on;
-use kafka_edge::{Cause, FlashStore, Follower, Memory, Next, Options, Record, Ticket};
+use kafka_edge::{Cause, Consumer, FlashStore, Memory, Options, Record, Ticket};
 use kafka_sim::{Cluster, Settings};
 use std::time::Duration;
 
@@ -99,17 +100,13 @@ impl Rig {
     }
 
     /// Returns the next `count` values of a subscription, or those that come within `time`.
-    fn read(&mut self, follower: &mut Follower<'_>, count: usize, time: Duration) -> Vec<String> {
+    fn read(&mut self, consumer: &mut Consumer<'_>, count: usize, time: Duration) -> Vec<String> {
         let mut values = Vec::new();
         self.within(time, |_| {
-            let mut buffer = [0; 200];
             while values.len() < count
-                && let Some(next) = follower.try_next(&mut buffer)
+                && let Some(item) = consumer.try_item()
             {
-                values.push(match next {
-                    Next::Record(record) => record.value.escape_ascii().to_string(),
-                    other => format!("{other:?}"),
-                });
+                values.push(item.text());
             }
             values.len() == count
         });

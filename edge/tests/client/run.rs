@@ -1,12 +1,14 @@
 //! The asynchronous client.
 
 use crate::disk::Disk;
+use crate::items::{Item, Items};
+use crate::status::newest_cause;
 use embassy_futures::select::{Either, select};
 use embassy_futures::{block_on, poll_once, yield_now};
 use embassy_time::with_timeout;
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
 use kafka_codec::ApiKey;
-use kafka_edge::{Config, Connect, Memory, Next, Ram, Record, Runner, SendError, Start, Trouble};
+use kafka_edge::{Cause, Connect, Limit, Memory, Options, Ram, Record, Runner, SendError, Start};
 use kafka_sim::{Cluster, Effect, Fault, Stream};
 use std::cell::Cell;
 use std::future::pending;
@@ -56,7 +58,7 @@ impl Write for Socket {
 fn the_client_connects_again_after_its_future_was_dropped() {
     let attempts = Cell::new(0);
     let mut memory: Memory<2048> = Memory::new();
-    let (kafka, mut runner) = kafka_edge::new(&mut memory, Config::new("broker:9092"));
+    let (kafka, mut runner) = kafka_edge::with_options(&mut memory, Options::new("broker:9092"));
     kafka.try_send("readings", Record::new(b"1")).unwrap();
     for count in 1..4 {
         {
@@ -120,7 +122,7 @@ fn records_are_sent_and_read_over_two_connections() {
     let cluster = Cluster::default();
     cluster.create_topic("readings", 2);
     let mut memory: Memory<4096> = Memory::new();
-    let (kafka, mut runner) = kafka_edge::new(&mut memory, Config::new("localhost:9092"));
+    let (kafka, mut runner) = kafka_edge::with_options(&mut memory, Options::new("localhost:9092"));
     let program = async {
         let begin = cluster.timestamp();
         kafka.set_time(begin);
@@ -130,13 +132,14 @@ fn records_are_sent_and_read_over_two_connections() {
             kafka.send("readings", record).await.unwrap();
         }
         assert_eq!(kafka.flush().await.delivered, 100);
-        let (mut readings, mut buffer) = (kafka.follow("readings", Start::Oldest), [0; 100]);
+        let (mut readings, mut buffer) =
+            (kafka.subscribe("readings", Start::Oldest).unwrap(), [0; 100]);
         let mut numbers = Vec::new();
         while numbers.len() < 100 {
-            let next = readings.next(&mut buffer).await;
-            let Next::Record(record) = next else { panic!("{next:?}") };
+            let next = readings.item_in(&mut buffer).await;
+            let Item::Record(record) = next else { panic!("{next:?}") };
             assert!(record.timestamp >= begin);
-            numbers.extend_from_slice(record.value);
+            numbers.extend(record.value);
         }
         numbers.sort_unstable();
         assert!(numbers.into_iter().eq(0..100));
@@ -157,7 +160,7 @@ fn every_record_that_is_accepted_for_two_connections_is_delivered() {
     let cluster = Cluster::default();
     cluster.create_topic("readings", 1);
     let mut memory: Memory<32_768> = Memory::new();
-    let (kafka, mut runner) = kafka_edge::new(&mut memory, Config::new("localhost:9092"));
+    let (kafka, mut runner) = kafka_edge::with_options(&mut memory, Options::new("localhost:9092"));
     let large = Record::new(&[7; 5_000]);
     // The client does not know yet that its buffer will be divided.
     for record in [Record::new(b"20.5"), large] {
@@ -171,7 +174,8 @@ fn every_record_that_is_accepted_for_two_connections_is_delivered() {
         // The sizes of key, value and headers take 4 bytes.
         lengths.push(limit - 4);
         kafka.send("readings", Record::new(&vec![7; limit - 4])).await.unwrap();
-        assert_eq!(kafka.flush().await.trouble, None);
+        kafka.flush().await;
+        assert_eq!(kafka.status().problem, None);
     });
     finish(runner.run(Simulation(&cluster), Ram), async {
         lengths.push(5_000);
@@ -197,7 +201,7 @@ fn resend_over_three_connections(run_before: impl AsyncFnOnce(&mut Runner<'_>, &
     cluster.create_topic("readings", 1);
     cluster.plan([Fault { count: 2, ..Fault::at(ApiKey::PRODUCE, Effect::CutResponse(0)) }]);
     let mut memory: Memory<32_768> = Memory::new();
-    let (kafka, mut runner) = kafka_edge::new(&mut memory, Config::new("localhost:9092"));
+    let (kafka, mut runner) = kafka_edge::with_options(&mut memory, Options::new("localhost:9092"));
     for number in 0..7 {
         kafka.try_send("readings", Record::new(&[number; 1_000])).unwrap();
     }
@@ -215,7 +219,7 @@ fn resend_over_three_connections(run_before: impl AsyncFnOnce(&mut Runner<'_>, &
 /// Returns a store with these records, of a device that has never connected.
 fn store_with(records: &[Record<'_>]) -> Disk {
     let (mut memory, mut disk) = (Memory::<4096>::new(), Disk::default());
-    let (kafka, runner) = kafka_edge::new(&mut memory, Config::new("localhost:9092"));
+    let (kafka, runner) = kafka_edge::with_options(&mut memory, Options::new("localhost:9092"));
     for record in records {
         kafka.try_send("readings", *record).unwrap();
     }
@@ -227,13 +231,13 @@ fn store_with(records: &[Record<'_>]) -> Disk {
 fn a_stored_record_that_fits_no_request_does_not_block_the_executor() {
     let (cluster, disk) = (Cluster::default(), store_with(&[Record::new(&[7; 450])]));
     let mut memory: Memory<2048> = Memory::new();
-    let (kafka, mut runner) = kafka_edge::new(&mut memory, Config::new("localhost:9092"));
+    let (kafka, mut runner) = kafka_edge::with_options(&mut memory, Options::new("localhost:9092"));
     finish(runner.run_on([Simulation(&cluster)], disk), async {
-        while kafka.report().trouble != Some(Trouble::Memory) {
+        while newest_cause(kafka) != Some(Cause::Limit(Limit::RequestBuffer)) {
             yield_now().await;
         }
     });
-    assert_eq!(kafka.report().waiting(), 1);
+    assert_eq!(kafka.status().waiting(), 1);
 }
 
 #[test]
@@ -247,7 +251,8 @@ fn a_leader_is_visited_although_the_store_has_lost_its_next_record() {
         );
         disk.entries.remove(0);
         let mut memory: Memory<4096> = Memory::new();
-        let (kafka, mut runner) = kafka_edge::new(&mut memory, Config::new("localhost:9092"));
+        let (kafka, mut runner) =
+            kafka_edge::with_options(&mut memory, Options::new("localhost:9092"));
         finish(runner.run_on([&cluster; 2].map(Simulation), disk), async {
             assert_eq!(kafka.flush().await.refused, 1);
         });

@@ -9,9 +9,10 @@ mod skipped;
 
 use crate::device::Device;
 use crate::disk::Disk;
+use crate::items::Items;
 use embassy_futures::block_on;
 use kafka_codec::{ApiKey, ErrorCode};
-use kafka_edge::{Cause, Follower, Memory, Next, Options, Selection, Start, Store};
+use kafka_edge::{Cause, Consumer, Memory, Options, Selection, Start, Store};
 use kafka_sim::{Cluster, Settings};
 use std::time::Duration;
 
@@ -68,8 +69,8 @@ impl<'s, S: Store> Rig<'s, S> {
         }
     }
 
-    fn follow(&self, selection: Selection<'_>) -> Follower<'static> {
-        self.device.kafka.follow_with(TOPIC, selection)
+    fn subscribe(&self, selection: Selection<'_>) -> Consumer<'static> {
+        self.device.kafka.subscribe(TOPIC, selection).unwrap()
     }
 
     /// Lets the device work until `is_done`. Returns `false` if that takes longer than `time`.
@@ -89,22 +90,22 @@ impl<'s, S: Store> Rig<'s, S> {
     }
 
     /// Returns the values that arrive within `time`.
-    fn read_for(&mut self, follower: &mut Follower<'_>, time: Duration) -> Vec<String> {
+    fn read_for(&mut self, consumer: &mut Consumer<'_>, time: Duration) -> Vec<String> {
         let mut values = Vec::new();
         self.within(time, || {
-            take(follower, &mut values);
+            take(consumer, &mut values);
             false
         });
         values
     }
 
-    /// Returns the values until the follower is caught up, and commits them.
+    /// Returns the values until the consumer is caught up, and commits them.
     #[track_caller]
-    fn catch_up(&mut self, follower: &mut Follower<'_>) -> Vec<String> {
+    fn catch_up(&mut self, consumer: &mut Consumer<'_>) -> Vec<String> {
         let mut values = Vec::new();
-        let is_caught_up = self.within(MINUTE, || take(follower, &mut values));
+        let is_caught_up = self.within(MINUTE, || take(consumer, &mut values));
         assert!(is_caught_up, "after {values:?}: {}", self.device.kafka.status());
-        assert!(self.within(MINUTE, || follower.try_done()));
+        assert!(self.within(MINUTE, || consumer.poll_commit()));
         values
     }
 
@@ -113,15 +114,10 @@ impl<'s, S: Store> Rig<'s, S> {
     }
 }
 
-/// Adds the values that have arrived. Returns `true` if the follower is caught up.
-fn take(follower: &mut Follower<'_>, values: &mut Vec<String>) -> bool {
-    while let Some(next) = follower.try_next(&mut [0; 200]) {
-        values.push(match next {
-            Next::Record(record) => record.value.escape_ascii().to_string(),
-            other => format!("{other:?}"),
-        });
-    }
-    follower.is_caught_up()
+/// Adds the values that have arrived. Returns `true` if the consumer is caught up.
+fn take(consumer: &mut Consumer<'_>, values: &mut Vec<String>) -> bool {
+    values.extend(std::iter::from_fn(|| consumer.try_item()).map(|item| item.text()));
+    consumer.is_caught_up()
 }
 
 /// Boots a device, reads until it is caught up, and powers it off.
@@ -132,6 +128,6 @@ fn wake<const FOLLOWED: usize>(
     selection: Selection<'_>,
 ) -> Vec<String> {
     let mut rig = Rig::boot::<FOLLOWED>(cluster, OPTIONS, Some(store));
-    let mut follower = rig.follow(selection);
-    rig.catch_up(&mut follower)
+    let mut consumer = rig.subscribe(selection);
+    rig.catch_up(&mut consumer)
 }

@@ -1,8 +1,7 @@
-//! Consumers whose program commits, and the membership and commits that they share with followers.
+//! The events, the commits and the membership of consumers.
 
 mod commits;
 mod connections;
-mod followers;
 mod membership;
 mod paused;
 mod problems;
@@ -21,33 +20,37 @@ use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-const SECOND: Duration = Duration::from_secs(1);
-const ALONE: Options<'_> = Options::new("localhost:9092");
-const MEMBER: Options<'_> = ALONE.group_id("workers");
+pub(crate) const SECOND: Duration = Duration::from_secs(1);
+pub(crate) const ALONE: Options<'_> = Options::new("localhost:9092");
+pub(crate) const MEMBER: Options<'_> = ALONE.group_id("workers");
 
 /// A broker with the topic `jobs`, and the devices that are switched on.
-struct Site {
-    cluster: Cluster,
+pub(crate) struct Site {
+    pub(crate) cluster: Cluster,
     devices: RefCell<Vec<(Device<'static>, Option<Disk>)>>,
 }
 
 /// Returns a site for the protocol of KIP-848, and one for the classic protocol.
-fn sites(partitions: i32) -> [Site; 2] {
+pub(crate) fn sites(partitions: i32) -> [Site; 2] {
     [Release::V4_4, Release::V3_9].map(|release| Site::new(release, partitions))
 }
 
 impl Site {
-    fn new(release: Release, partitions: i32) -> Self {
+    pub(crate) fn new(release: Release, partitions: i32) -> Self {
         let cluster = Cluster::new(Settings { brokers: 1, release, ..Settings::default() });
         cluster.create_topic("jobs", partitions);
         Self { cluster, devices: RefCell::default() }
     }
 
-    fn start(&self, options: Options<'_>) -> Kafka<'static> {
+    pub(crate) fn start(&self, options: Options<'_>) -> Kafka<'static> {
         self.start_with(options, None)
     }
 
-    fn start_with(&self, options: Options<'_>, mut disk: Option<Disk>) -> Kafka<'static> {
+    pub(crate) fn start_with(
+        &self,
+        options: Options<'_>,
+        mut disk: Option<Disk>,
+    ) -> Kafka<'static> {
         let mut device =
             Device::new(&self.cluster, Box::leak(Box::new(Memory::<4096>::new())), options);
         disk.iter_mut().for_each(|disk| block_on(device.steps.keep(disk)));
@@ -61,21 +64,21 @@ impl Site {
     }
 
     /// Cuts the power of the newest device, and starts another one with its store.
-    fn restart(&self, options: Options<'_>) -> Kafka<'static> {
+    pub(crate) fn restart(&self, options: Options<'_>) -> Kafka<'static> {
         let (_, mut disk) = self.devices.borrow_mut().pop().unwrap();
         disk.iter_mut().for_each(|disk| disk.restart(&mut fastrand::Rng::with_seed(0)));
         self.start_with(options, disk)
     }
 
     /// Appends `count` records to each partition.
-    fn append(&self, count: usize) {
+    pub(crate) fn append(&self, count: usize) {
         for partition in 0..self.cluster.partitions("jobs") {
             (0..count).for_each(|_| self.cluster.append("jobs", partition, None, b"job"));
         }
     }
 
     /// Returns the group's offset in each partition.
-    fn committed(&self) -> Vec<i64> {
+    pub(crate) fn committed(&self) -> Vec<i64> {
         let offset = |partition| self.cluster.committed_offset("workers", "jobs", partition);
         (0..self.cluster.partitions("jobs"))
             .map(|partition| offset(partition).unwrap_or(-1))
@@ -83,7 +86,7 @@ impl Site {
     }
 
     /// Lets the devices work until `poll` returns a value, but not for longer than `seconds`.
-    fn within<T>(&self, seconds: u32, mut poll: impl FnMut() -> Option<T>) -> Option<T> {
+    pub(crate) fn within<T>(&self, seconds: u32, mut poll: impl FnMut() -> Option<T>) -> Option<T> {
         let end = self.cluster.now() + seconds * SECOND;
         while self.cluster.now() < end {
             if let Some(value) = poll() {
@@ -98,7 +101,7 @@ impl Site {
     }
 
     /// Lets the devices work until a future is ready. It is polled only when it has been woken.
-    fn run_within<T>(&self, seconds: u32, future: impl Future<Output = T>) -> Option<T> {
+    pub(crate) fn run_within<T>(&self, seconds: u32, future: impl Future<Output = T>) -> Option<T> {
         let woken = Arc::new(Woken::default());
         let (mut future, waker) = (pin!(future), Waker::from(woken.clone()));
         waker.wake_by_ref();
@@ -110,12 +113,12 @@ impl Site {
         })
     }
 
-    fn work(&self, seconds: u32) {
+    pub(crate) fn work(&self, seconds: u32) {
         self.within(seconds, || None::<()>);
     }
 
     #[track_caller]
-    fn wait<T>(&self, poll: impl FnMut() -> Option<T>) -> T {
+    pub(crate) fn wait<T>(&self, poll: impl FnMut() -> Option<T>) -> T {
         self.within(100, poll).expect("it takes too long")
     }
 
@@ -146,6 +149,6 @@ fn try_poll(consumer: &mut Consumer<'_>) -> Option<String> {
     })
 }
 
-fn causes(kafka: Kafka<'_>) -> Vec<Cause> {
+pub(crate) fn causes(kafka: Kafka<'_>) -> Vec<Cause> {
     kafka.problems().map(|problem| problem.cause()).collect()
 }

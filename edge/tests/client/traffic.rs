@@ -8,44 +8,54 @@ use crate::device::Device;
 use crate::disk::Disk;
 use embassy_futures::block_on;
 use kafka_codec::{ApiKey, ErrorCode};
-use kafka_edge::{Config, Follower, Group, Memory, Next, Options, Record, Start, Trouble};
+use kafka_edge::{Cause, Consumer, Event, Memory, Options, Problem, Record, Start};
 use kafka_sim::{Cluster, Effect, Fault, Release, Settings};
 use std::fs;
 use std::time::Duration;
 
 const SECOND: Duration = Duration::from_secs(1);
-const CONFIG: Config<'_> = Config::new("localhost:9092");
+const OPTIONS: Options<'_> = Options::new("localhost:9092");
 
-/// The time for which a device has run when its client starts. In the first minute, followers ask more often.
-const UPTIME: Duration = Duration::from_secs(60);
+/// The time for which a device has run when its client starts. In the first minute, consumers ask more often.
+pub(crate) const UPTIME: Duration = Duration::from_secs(60);
 
 /// A device that works in a simulated cluster, and its program.
 struct Run {
     cluster: Cluster,
     start: Duration,
-    config: Options<'static>,
+    options: Options<'static>,
     device: Device<'static>,
     store: Option<Disk>,
-    followers: Vec<Follower<'static>>,
-    trouble: Option<Trouble>,
+    consumers: Vec<Consumer<'static>>,
+    /// `true` while the program waits for a commit.
+    is_committing: bool,
+    problem: Option<Problem>,
 }
 
 impl Run {
-    fn new(cluster: &Cluster, config: impl Into<Options<'static>>) -> Self {
-        Self::with_memory::<4096, 8, 8>(cluster, config)
+    fn new(cluster: &Cluster, options: Options<'static>) -> Self {
+        Self::with_memory::<4096, 8, 8>(cluster, options)
     }
 
-    /// Returns a device with this number of bytes, of places for partitions that get records, and of those that it follows.
+    /// Returns a device with this number of bytes, of places for partitions that get records, and of those that it reads.
     fn with_memory<const N: usize, const PARTITIONS: usize, const FOLLOWED: usize>(
         cluster: &Cluster,
-        config: impl Into<Options<'static>>,
+        options: Options<'static>,
     ) -> Self {
-        let config = config.into();
         let memory = Box::leak(Box::new(Memory::<N, PARTITIONS, FOLLOWED>::new()));
-        let mut device = Device::new(cluster, memory, config);
+        let mut device = Device::new(cluster, memory, options);
         (device.uptime, device.traffic.is_wanted) = (UPTIME, true);
         let (cluster, start) = (cluster.clone(), cluster.now());
-        Self { cluster, start, config, device, store: None, followers: Vec::new(), trouble: None }
+        Self {
+            cluster,
+            start,
+            options,
+            device,
+            store: None,
+            consumers: Vec::new(),
+            is_committing: false,
+            problem: None,
+        }
     }
 
     /// Loses the power, and begins again with the same store.
@@ -57,7 +67,7 @@ impl Run {
     fn restart_in(&mut self, cluster: &Cluster) -> Self {
         let mut store = self.store.take();
         store.iter_mut().for_each(|store| store.restart(&mut fastrand::Rng::with_seed(0)));
-        let mut run = Self { store, ..Self::new(cluster, self.config) };
+        let mut run = Self { store, ..Self::new(cluster, self.options) };
         run.device.uptime = self.device.uptime;
         run
     }
@@ -75,8 +85,8 @@ impl Run {
         self.note(&format!("- sends {}", show(record.value.unwrap())));
     }
 
-    fn follow(&mut self, topic: &str) {
-        self.followers.push(self.device.kafka.follow(topic, Start::Oldest));
+    fn subscribe(&mut self, topic: &str) {
+        self.consumers.push(self.device.kafka.subscribe(topic, Start::Oldest).unwrap());
     }
 
     /// Lets the device and its program do one step.
@@ -84,16 +94,41 @@ impl Run {
         if let Some(store) = &mut self.store {
             block_on(self.device.steps.keep(store));
         }
-        for place in 0..self.followers.len() {
-            while let Some(next) = self.followers[place].try_next(&mut [0; 100]) {
-                self.note(&describe(&next));
-            }
+        if !self.is_committing {
+            self.poll();
+        }
+        if self.is_committing {
+            self.commit();
         }
         self.device.step(pause);
-        let trouble = self.device.kafka.report().trouble;
-        if std::mem::replace(&mut self.trouble, trouble) != trouble {
-            let text = trouble.map_or("no trouble".into(), |trouble| trouble.to_string());
+        let problem = self.device.kafka.problems().next();
+        if self.problem != problem {
+            let text = problem.as_ref().map_or("no problem".into(), Problem::to_string);
             self.note(&format!("- reports: {text}"));
+            self.problem = problem;
+        }
+    }
+
+    /// Takes all events that have arrived. The program commits after records and gaps, before it polls again.
+    fn poll(&mut self) {
+        for index in 0..self.consumers.len() {
+            while let Some(event) = self.consumers[index].try_poll(&mut [0; 100]) {
+                self.is_committing |=
+                    matches!(event, Event::Record(_) | Event::Long { .. } | Event::Missed { .. });
+                self.note(&describe(&event));
+            }
+        }
+    }
+
+    /// Commits the records of all topics, and notes the result once there is one.
+    fn commit(&mut self) {
+        let results = Vec::from_iter(self.consumers.iter_mut().map(Consumer::try_commit));
+        let Some(result) = results.into_iter().collect() else { return };
+        self.is_committing = false;
+        match result {
+            Ok(()) => self.note("- has committed"),
+            Err(Cause::NoOffsetStore) => {}
+            Err(cause) => self.note(&format!("- cannot commit: {cause}")),
         }
     }
 
@@ -115,19 +150,23 @@ fn work(runs: &mut [&mut Run], time: Duration) {
     }
 }
 
-/// Returns what a program has read.
-fn describe(next: &Next<'_>) -> String {
-    match next {
-        Next::Record(record) => format!("- reads {}", show(record.value)),
-        Next::Long { begin, length } => {
+/// Returns what a program has polled.
+fn describe(event: &Event<'_>) -> String {
+    match event {
+        Event::Record(record) => format!("- reads {}", show(record.value)),
+        Event::Long { begin, length } => {
             format!("- reads {} of {length} bytes", begin.value.len())
         }
-        Next::Missed { records } => format!("- misses {records}"),
+        Event::Missed { records } => format!("- misses {records}"),
+        Event::Assigned { partition } => format!("- is assigned partition {partition}"),
+        Event::Revoked { partition } => format!("- has to give up partition {partition}"),
+        Event::Lost => "- has lost its partitions".into(),
+        other => format!("- polls {other:?}"),
     }
 }
 
 /// Returns a value as text. Long ones are cut.
-fn show(value: &[u8]) -> String {
+pub(crate) fn show(value: &[u8]) -> String {
     let end = if value.len() > 20 { "..." } else { "" };
     format!("{}{end}", value[..value.len().min(20)].escape_ascii())
 }
@@ -138,14 +177,18 @@ fn cluster(partitions: i32) -> Cluster {
     cluster
 }
 
+fn check(name: &str, runs: &[&Run]) {
+    check_file(&format!("traffic/{name}"), runs.iter().map(|run| &run.device));
+}
+
 /// Compares traffic with a file. If it is meant to be different,
 /// `UPDATE_TRAFFIC=1 cargo test -p kafka-edge --test client traffic::` changes the file.
-fn check(name: &str, runs: &[&Run]) {
+pub(crate) fn check_file<'d>(name: &str, devices: impl Iterator<Item = &'d Device<'static>>) {
     // Without `std`, the manifest is the one in `tests/no-std`.
     let tests = if cfg!(feature = "std") { "tests" } else { ".." };
-    let path = format!("{}/{tests}/client/traffic/{name}.txt", env!("CARGO_MANIFEST_DIR"));
-    let lines = |run: &&Run| run.device.traffic.lines.join("\n") + "\n";
-    let found = runs.iter().map(lines).collect::<Vec<_>>().join("\n");
+    let path = format!("{}/{tests}/client/{name}.txt", env!("CARGO_MANIFEST_DIR"));
+    let lines = |device: &Device<'_>| device.traffic.lines.join("\n") + "\n";
+    let found = devices.map(lines).collect::<Vec<_>>().join("\n");
     if std::env::var_os("UPDATE_TRAFFIC").is_some() {
         fs::write(&path, &found).unwrap();
     }
@@ -158,7 +201,7 @@ fn check(name: &str, runs: &[&Run]) {
 
 #[test]
 fn a_reading_each_minute() {
-    let mut run = Run::new(&cluster(3), CONFIG);
+    let mut run = Run::new(&cluster(3), OPTIONS);
     for reading in ["20.5", "20.6", "20.7"] {
         run.send(reading);
         run.work(60 * SECOND);
@@ -170,7 +213,7 @@ fn a_reading_each_minute() {
 #[test]
 fn many_readings_at_once() {
     let cluster = cluster(1);
-    let mut run = Run::new(&cluster, Config { batch: 90, ..CONFIG });
+    let mut run = Run::new(&cluster, OPTIONS.batch_size(90));
     run.device.steps.set_time(UPTIME, cluster.timestamp());
     for number in 0..24 {
         run.device.kafka.try_send("readings", Record::new(&[b'a' + number])).unwrap();
@@ -180,30 +223,30 @@ fn many_readings_at_once() {
 }
 
 #[test]
-fn a_follower() {
+fn a_consumer() {
     let cluster = cluster(1);
-    let mut run = Run::new(&cluster, CONFIG);
+    let mut run = Run::new(&cluster, OPTIONS);
     run.store = Some(Disk::default());
     run.device.uptime = SECOND;
-    run.follow("readings");
+    run.subscribe("readings");
     run.work(3 * SECOND);
     run.send("20.5");
     run.work(5 * SECOND);
     let mut again = run.restart();
-    again.follow("readings");
+    again.subscribe("readings");
     again.work(SECOND);
-    check("a_follower", &[&run, &again]);
+    check("a_consumer", &[&run, &again]);
 }
 
 #[test]
-fn a_follower_of_two_brokers() {
-    let mut run = Run::new(&cluster(2), CONFIG);
+fn a_consumer_of_two_brokers() {
+    let mut run = Run::new(&cluster(2), OPTIONS);
     run.device.uptime = SECOND;
-    run.follow("readings");
+    run.subscribe("readings");
     run.work(3 * SECOND);
     run.send("20.5");
     run.work(3 * SECOND);
-    check("a_follower_of_two_brokers", &[&run]);
+    check("a_consumer_of_two_brokers", &[&run]);
 }
 
 #[test]
@@ -211,10 +254,10 @@ fn members_of_a_group() {
     for (release, name) in [(Release::V4_4, "a_member"), (Release::V3_9, "a_classic_member")] {
         let cluster = Cluster::new(Settings { release, ..Settings::default() });
         cluster.create_topic("readings", 2);
-        let config = Config { group: Group::new("heaters"), ..CONFIG };
-        let mut run = Run::new(&cluster, config);
+        let options = OPTIONS.group_id("heaters");
+        let mut run = Run::new(&cluster, options);
         run.device.uptime = SECOND;
-        run.follow("readings");
+        run.subscribe("readings");
         run.work(3 * SECOND);
         run.send("20.5");
         run.work(6 * SECOND);
@@ -228,7 +271,7 @@ fn members_of_a_group() {
 #[test]
 fn a_loss_of_power() {
     let cluster = cluster(1);
-    let mut run = Run::new(&cluster, CONFIG);
+    let mut run = Run::new(&cluster, OPTIONS);
     run.store = Some(Disk::default());
     run.send("20.5");
     run.work(SECOND);
@@ -243,7 +286,7 @@ fn a_loss_of_power() {
 #[test]
 fn a_topic_that_is_created_late() {
     let cluster = Cluster::new(Settings { creates_topics: false, ..Settings::default() });
-    let mut run = Run::new(&cluster, CONFIG);
+    let mut run = Run::new(&cluster, OPTIONS);
     run.send("20.5");
     run.work(100 * SECOND);
     cluster.create_topic("readings", 1);
@@ -267,7 +310,7 @@ fn brokers_with_faults() {
     ] {
         let cluster = cluster(1);
         cluster.plan([fault]);
-        let mut run = Run::new(&cluster, CONFIG);
+        let mut run = Run::new(&cluster, OPTIONS);
         run.send("20.5");
         run.work(60 * SECOND);
         check(name, &[&run]);

@@ -2,9 +2,10 @@
 
 use crate::device::Device;
 use crate::disk::Disk;
+use crate::items::{Item, Items};
 use crate::woken::Woken;
 use embassy_futures::{block_on, poll_once};
-use kafka_edge::{Config, Fate, Group, Kafka, Memory, Next, Record, SendError, Start};
+use kafka_edge::{Kafka, Memory, Options, Outcome, Record, SendError, Start};
 use kafka_sim::{Cluster, Settings};
 use std::pin::pin;
 use std::sync::Arc;
@@ -24,30 +25,33 @@ fn finish<T>(device: &mut Device<'_>, task: impl Future<Output = T>) -> T {
         }
         device.step(Duration::from_millis(100));
     }
-    panic!("the task was not woken: {:?}", device.kafka.report());
+    panic!("the task was not woken: {:?}", device.kafka.status());
 }
 
 #[test]
 fn tasks_are_woken_when_they_can_go_on() {
     let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
     let mut memory: Memory<4096> = Memory::new();
-    let config = Config { group: Group::new("heaters"), ..Config::new("localhost:9092") };
-    let mut device = Device::new(&cluster, &mut memory, config);
+    let options = Options::new("localhost:9092").group_id("heaters");
+    let mut device = Device::new(&cluster, &mut memory, options);
     let kafka: Kafka<'_> = device.kafka;
 
-    let (ticket, taken) = (kafka.try_send("readings", Record::new(b"20.5")), kafka.report());
+    let (ticket, taken) = (kafka.try_send("readings", Record::new(b"20.5")), kafka.status());
     let ticket = ticket.unwrap();
-    assert_eq!(kafka.try_fate(ticket), None);
-    assert_ne!(finish(&mut device, kafka.changed(taken)), taken);
+    assert_eq!(kafka.try_outcome(ticket), None);
+    assert_ne!(finish(&mut device, kafka.status_changed(&taken)), taken);
     finish(&mut device, kafka.stored(ticket));
-    assert_eq!((kafka.report().delivered, kafka.try_fate(ticket)), (1, Some(Fate::Delivered)));
+    assert_eq!(
+        (kafka.status().delivered, kafka.try_outcome(ticket)),
+        (1, Some(Outcome::Delivered))
+    );
 
-    let mut readings = kafka.follow("readings", Start::Oldest);
+    let mut readings = kafka.subscribe("readings", Start::Oldest).unwrap();
     let mut buffer = [0; 100];
-    let next = finish(&mut device, readings.next(&mut buffer));
-    assert!(matches!(next, Next::Record(record) if record.value == b"20.5"), "{next:?}");
-    finish(&mut device, readings.done());
-    assert!(readings.try_done());
+    let next = finish(&mut device, readings.item_in(&mut buffer));
+    assert!(matches!(&next, Item::Record(record) if record.value == b"20.5"), "{next:?}");
+    assert_eq!(finish(&mut device, readings.commit()), Ok(()));
+    assert_eq!(readings.try_commit(), Some(Ok(())));
     finish(&mut device, kafka.leave());
     assert!(kafka.try_leave());
 }
@@ -68,17 +72,17 @@ fn errors_say_what_to_do() {
 fn flush_waits_for_the_records_of_a_store_that_is_not_loaded_yet() {
     let (cluster, mut disk) = (Cluster::default(), Disk::default());
     let mut memory: Memory<4096> = Memory::new();
-    let mut offline = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    let mut offline = Device::new(&cluster, &mut memory, Options::new("localhost:9092"));
     offline.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
     block_on(offline.steps.keep(&mut disk));
     disk.restart(&mut fastrand::Rng::with_seed(0));
 
     let mut memory: Memory<4096> = Memory::new();
-    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    let mut device = Device::new(&cluster, &mut memory, Options::new("localhost:9092"));
     while poll_once(device.kafka.flush()).is_pending() {
         block_on(device.steps.keep(&mut disk));
         device.step(Duration::from_millis(100));
-        assert!(cluster.now() < Duration::from_secs(10), "{}", device.kafka.report());
+        assert!(cluster.now() < Duration::from_secs(10), "{}", device.kafka.status());
     }
     assert_eq!(cluster.values("readings", 0), [b"20.5"]);
 }
@@ -87,7 +91,7 @@ fn flush_waits_for_the_records_of_a_store_that_is_not_loaded_yet() {
 fn a_task_that_watches_the_status_is_woken_by_each_change() {
     let cluster = Cluster::default();
     let mut memory: Memory<4096> = Memory::new();
-    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    let mut device = Device::new(&cluster, &mut memory, Options::new("localhost:9092"));
     let (kafka, woken) = (device.kafka, Arc::new(Woken::default()));
     for step in 0..100 {
         let seen = kafka.status();
@@ -106,16 +110,16 @@ fn a_task_that_watches_the_status_is_woken_by_each_change() {
 }
 
 #[test]
-fn the_fate_of_a_record_from_before_the_start_does_not_wait_for_later_records() {
+fn the_outcome_of_a_record_from_before_the_start_does_not_wait_for_later_records() {
     let (cluster, mut disk) = (Cluster::default(), Disk::default());
     let mut memory: Memory<4096> = Memory::new();
-    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9092"));
+    let mut device = Device::new(&cluster, &mut memory, Options::new("localhost:9092"));
     let first = device.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
-    while device.kafka.report().delivered == 0 {
-        assert_eq!(device.kafka.try_fate(first), None);
+    while device.kafka.status().delivered == 0 {
+        assert_eq!(device.kafka.try_outcome(first), None);
         block_on(device.steps.keep(&mut disk));
         device.step(Duration::from_millis(100));
     }
     device.kafka.try_send("readings", Record::new(b"20.6")).unwrap();
-    assert_eq!(device.kafka.try_fate(first), Some(Fate::Delivered));
+    assert_eq!(device.kafka.try_outcome(first), Some(Outcome::Delivered));
 }

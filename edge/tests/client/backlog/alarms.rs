@@ -1,7 +1,7 @@
 //! A record on its own topic, beside a backlog of readings on a slow link.
 
 use super::{Flash, OPTIONS, Rig, cluster, log, reading};
-use kafka_edge::{Fate, Ram, Record, SendError, Store, Ticket};
+use kafka_edge::{Outcome, Ram, Record, SendError, Store, Ticket};
 use kafka_sim::{Cluster, Link};
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ fn slow_cluster((brokers, partitions): (u16, i32)) -> Cluster {
 impl<S: Store> Rig<S> {
     /// Sends readings with keys until `count` are taken, or there is no room.
     fn fill(&mut self, count: u64) {
-        while let taken = self.kafka.report().taken
+        while let taken = self.kafka.status().taken
             && taken < count
         {
             let (key, value) = ([taken as u8], reading(taken as usize));
@@ -39,14 +39,15 @@ impl<S: Store> Rig<S> {
     }
 
     fn drain_some(&mut self) {
-        let delivered = self.kafka.report().delivered;
-        self.until(|rig| rig.kafka.report().delivered >= delivered + 100);
+        let delivered = self.kafka.status().delivered;
+        self.until(|rig| rig.kafka.status().delivered >= delivered + 100);
     }
 
     /// Returns the number of round trips from now until an alarm is delivered. If the program `is_busy`, it keeps sending readings.
     fn time_alarm(&mut self, mut ticket: Option<Ticket>, is_busy: bool) -> u128 {
         let start = self.cluster.now();
-        while ticket.is_none_or(|ticket| self.kafka.try_fate(ticket) != Some(Fate::Delivered)) {
+        while ticket.is_none_or(|ticket| self.kafka.try_outcome(ticket) != Some(Outcome::Delivered))
+        {
             assert!(self.cluster.now() < start + 1_000 * ROUND_TRIP, "{}", self.kafka.status());
             if is_busy {
                 self.fill(u64::MAX);
@@ -69,7 +70,7 @@ impl<S: Store> Rig<S> {
         readings.sort();
         assert!(readings.is_sorted_by(|a, b| a < b), "a reading is there twice");
         let count = readings.len() + log(&self.cluster, "alarms").len();
-        assert_eq!(count as u64, self.kafka.report().taken);
+        assert_eq!(count as u64, self.kafka.status().taken);
     }
 }
 
@@ -141,7 +142,7 @@ fn an_alarm_passes_the_readings_in_memory() {
     assert_round_trips([4, 7, 4, 7], |cluster| {
         let mut rig = Rig::start(cluster, Ram, OPTIONS.batch_size(1));
         rig.fill(70);
-        rig.until(|rig| rig.kafka.report().delivered > 1);
+        rig.until(|rig| rig.kafka.status().delivered > 1);
         let round_trips = rig.time_alarm(None, false);
         rig.assert_drains();
         round_trips
@@ -153,7 +154,7 @@ fn an_alarm_passes_readings_that_keep_the_memory_full() {
     assert_round_trips([3, 6, 3, 7], |cluster| {
         let mut rig = Rig::start(cluster, Ram, OPTIONS);
         rig.fill(70);
-        rig.until(|rig| rig.kafka.report().delivered > 1);
+        rig.until(|rig| rig.kafka.status().delivered > 1);
         let ticket = rig.kafka.try_send("alarms", ALARM).unwrap();
         rig.time_alarm(Some(ticket), true)
     });
@@ -166,7 +167,7 @@ fn alarms_do_not_make_a_backlog_be_read_again_and_again() {
         let mut rig = with_backlog(&cluster, &flash, count);
         rig.go_online();
         flash.chip().bytes_read = 0;
-        while rig.kafka.report().waiting() > 0 {
+        while rig.kafka.status().waiting() > 0 {
             rig.time_alarm(None, false);
         }
         flash.chip().bytes_read

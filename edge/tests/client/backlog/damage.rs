@@ -3,7 +3,7 @@
 use super::full::{DROPPING, with_full_store};
 use super::{Flash, OPTIONS, Rig, cluster, log, reading};
 use crate::chip::{Fault, Tear};
-use kafka_edge::{Fate, Outcome, Status};
+use kafka_edge::{Outcome, Status};
 use kafka_sim::Effect;
 
 fn damage(flash: &Flash<4, 512>, number: usize) {
@@ -33,7 +33,7 @@ fn a_delivered_record_is_not_called_lost() {
     // This record keeps the later ones in the store.
     rig.send("missing", "first");
     let delivered = rig.send("readings", &reading(0));
-    rig.until(|rig| rig.kafka.try_fate(delivered).is_some());
+    rig.until(|rig| rig.kafka.try_outcome(delivered).is_some());
     rig = rig.offline();
     let lost = rig.store_readings(1..200)[189];
     damage(&flash, 0);
@@ -43,7 +43,7 @@ fn a_delivered_record_is_not_called_lost() {
 
     let outcome = rig.kafka.try_outcome(delivered);
     assert!(matches!(outcome, Some(Outcome::Delivered | Outcome::Unknown)), "{outcome:?}");
-    assert!(matches!(rig.kafka.try_fate(lost), Some(Fate::Refused(_))));
+    assert!(matches!(rig.kafka.try_outcome(lost), Some(Outcome::Refused(_) | Outcome::Unknown)));
     assert_eq!(rig.kafka.status().lost, 1);
 }
 
@@ -59,11 +59,14 @@ fn a_damaged_record_in_memory_is_not_called_delivered_when_later_ones_are_droppe
         damage(&flash, number);
         for later in 10..150 {
             rig.store_readings(later..later + 1);
-            assert_ne!(rig.kafka.try_fate(ticket), Some(Fate::Delivered), "reading {number}");
+            assert_ne!(rig.kafka.try_outcome(ticket), Some(Outcome::Delivered), "reading {number}");
         }
         rig.go_online();
         rig.flush();
-        assert!(matches!(rig.kafka.try_fate(ticket), Some(Fate::Refused(_))), "reading {number}");
+        assert!(
+            matches!(rig.kafka.try_outcome(ticket), Some(Outcome::Refused(_))),
+            "reading {number}"
+        );
         assert_eq!(rig.kafka.status().delivered, log(&cluster, "readings").len() as u64);
     }
 }

@@ -9,8 +9,8 @@ use crate::woken::Woken;
 use embassy_futures::poll_once;
 use fastrand::Rng;
 use kafka_edge::{
-    ApiKey, Fate, FlashStore, Memory, Options, Outcome, Promise, Reason, Record, RefusalCause,
-    Status, Store, Ticket,
+    ApiKey, FlashStore, Memory, Options, Outcome, Promise, Reason, Record, RefusalCause, Status,
+    Store, Ticket,
 };
 use kafka_sim::{Cluster, Effect, Fault, Link};
 use std::collections::BTreeMap;
@@ -187,7 +187,7 @@ fn a_missing_topic_does_not_make_send_wait() {
     for number in 0..300 {
         rig.store_now("missing", &reading(number)).unwrap();
         let ticket = rig.store_now("readings", &reading(number)).unwrap();
-        rig.until(|rig| rig.kafka.try_fate(ticket).is_some());
+        rig.until(|rig| rig.kafka.try_outcome(ticket).is_some());
     }
     assert_eq!(log(&cluster, "readings"), readings(0..300));
 }
@@ -349,7 +349,7 @@ impl Reports {
         all.sort();
         all.dedup();
         for (value, outcome) in &self.outcomes {
-            if all.binary_search(value).is_ok() != (Fate::from(*outcome) == Fate::Delivered) {
+            if all.binary_search(value).is_ok() != (*outcome == Outcome::Delivered) {
                 return Err(format!("{value} was reported as {outcome:?}"));
             }
         }

@@ -1,7 +1,7 @@
 //! Records with the time of their measurement.
 
 use super::{Flash, OPTIONS, Rig, SECOND, cluster, log, reading};
-use kafka_edge::{ApiKey, Fate, Promise, Ram, Reason, Record, SendError, Store};
+use kafka_edge::{ApiKey, Outcome, Promise, Ram, Reason, Record, SendError, Store};
 use kafka_sim::{Cluster, Effect, Link};
 
 const HOUR: i64 = 3_600_000;
@@ -56,7 +56,7 @@ fn a_record_keeps_its_timestamp_if_its_partition_yields_its_slot() {
         rig.kafka.try_send_at("readings", record, index.into()).unwrap();
     }
     let alarm = rig.send("alarms", "fire");
-    rig.until(|rig| rig.kafka.try_fate(alarm).is_some());
+    rig.until(|rig| rig.kafka.try_outcome(alarm).is_some());
     cluster.add_partitions("readings", 9);
     rig.flush();
     assert!(
@@ -111,8 +111,9 @@ fn refuse_future(store: impl Store) {
     let tickets = times.map(|time| rig.send_at("readings", "20.5", time));
     rig.flush();
     for (ticket, time) in tickets.iter().zip(times) {
-        let fate = if time > now { Fate::Refused(Reason::Invalid) } else { Fate::Delivered };
-        assert_eq!(rig.kafka.try_fate(*ticket), Some(fate));
+        let outcome =
+            if time > now { Outcome::Refused(Reason::Invalid) } else { Outcome::Delivered };
+        assert_eq!(rig.kafka.try_outcome(*ticket), Some(outcome));
     }
     let found = timestamps(&cluster);
     assert_eq!((found.len(), found[1]), (4, now - HOUR));

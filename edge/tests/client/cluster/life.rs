@@ -1,11 +1,12 @@
-//! The life of a device that sends records, and may follow a topic, while things go wrong. All of it follows from a seed.
+//! The life of a device that sends records, and may read a topic, while things go wrong. All of it follows from a seed.
 
 use crate::device::{Device, UPTIME};
 use crate::disk::Disk;
+use crate::items::{Item, Items};
 use embassy_futures::block_on;
 use fastrand::Rng;
 use kafka_edge::{
-    Compression, Config, Kafka, Memory, Next, Ram, Record, Report, SendError, Start, Store,
+    Compression, Kafka, Memory, Options, Ram, Record, SendError, Start, Status, Store,
 };
 use kafka_sim::{Cluster, Effect, Fault, Release, Settings};
 use std::cell::{Cell, RefCell};
@@ -19,7 +20,7 @@ const COUNT: u64 = 200;
 
 const TOPICS: [&str; 2] = ["readings", "alarms"];
 
-/// The topic that the device follows, and the number of its records.
+/// The topic that the device reads, and the number of its records.
 const COMMANDS: (&str, u8) = ("commands", 20);
 
 /// The size of the largest batch that the topics accept.
@@ -68,12 +69,13 @@ pub(crate) fn change_partitions(disk: &mut Disk, position: usize, add: u64) {
 struct Life {
     seed: u64,
     cluster: Cluster,
-    config: Config<'static>,
+    compression: Compression,
+    linger: Duration,
     has_store: bool,
     topics: &'static [&'static str],
     /// The times at which topics are created or grow, the last one first, with the number of new partitions.
     changes: RefCell<Vec<(Duration, &'static str, i32)>>,
-    /// The commands that the device has not got yet, if it follows them.
+    /// The commands that the device has not got yet, if it reads them.
     commands: RefCell<BTreeSet<u8>>,
     /// `true` if the device has a network until the next loss of power.
     has_network: Cell<bool>,
@@ -96,12 +98,8 @@ pub(crate) fn life(seed: u64, flaw: Flaw, faults: Vec<Fault>) -> Result<BTreeSet
     let life = Life {
         seed,
         cluster: Cluster::new(Settings { release, creates_topics: false, ..Settings::default() }),
-        config: Config {
-            compression: *random.choice(&codecs).unwrap(),
-            linger: Duration::from_millis(*random.choice(&[0, 5, 500]).unwrap()),
-            seed: seed as u32,
-            ..Config::new("localhost:9092,localhost:9093")
-        },
+        compression: *random.choice(&codecs).unwrap(),
+        linger: Duration::from_millis(*random.choice(&[0, 5, 500]).unwrap()),
         has_store,
         topics,
         changes: RefCell::default(),
@@ -129,7 +127,7 @@ pub(crate) fn life(seed: u64, flaw: Flaw, faults: Vec<Fault>) -> Result<BTreeSet
     loop {
         life.power.set(if losses > 0 { random.u32(..1_000) } else { u32::MAX });
         life.has_network.set(losses == 0 || random.u8(..4) > 0);
-        let report = match (has_store, size) {
+        let status = match (has_store, size) {
             (true, 0) => life.run::<1_024, 3>(&mut disk),
             (true, 1) => life.run::<2_048, 12>(&mut disk),
             (true, _) => life.run::<16_384, 8>(&mut disk),
@@ -137,10 +135,10 @@ pub(crate) fn life(seed: u64, flaw: Flaw, faults: Vec<Fault>) -> Result<BTreeSet
             (false, 1) => life.run::<2_048, 8>(&mut Ram),
             (false, _) => life.run::<16_384, 8>(&mut Ram),
         };
-        if let Some(report) = report? {
+        if let Some(status) = status? {
             // Late requests arrive.
             life.cluster.advance(Duration::from_secs(20));
-            life.check(report.refused)?;
+            life.check(status.refused)?;
             break;
         }
         // In half an hour, brokers forget a producer whose records have no time.
@@ -169,18 +167,23 @@ pub(crate) fn kind(fault: &Fault) -> String {
 }
 
 impl Life {
-    /// Lets the device work until all records have met their fate. Returns `None` if the power fails before.
+    /// Lets the device work until all records are delivered or refused. Returns `None` if the power fails before.
     fn run<const N: usize, const PARTITIONS: usize>(
         &self,
         store: &mut impl Store,
-    ) -> Result<Option<Report>, String> {
+    ) -> Result<Option<Status>, String> {
         let end = self.cluster.now() + END;
         let mut memory: Memory<N, PARTITIONS> = Memory::new();
-        let brokers = if self.has_network.get() { self.config.brokers } else { "nowhere:9092" };
-        let config = Config { brokers, ..self.config };
-        let mut device = Device::new(&self.cluster, &mut memory, config);
-        let follows = !self.commands.borrow().is_empty();
-        let mut commands = follows.then(|| device.kafka.follow(COMMANDS.0, Start::Oldest));
+        let brokers =
+            if self.has_network.get() { "localhost:9092,localhost:9093" } else { "nowhere:9092" };
+        let options = Options::new(brokers)
+            .compression(self.compression)
+            .linger(self.linger)
+            .seed(self.seed as u32);
+        let mut device = Device::new(&self.cluster, &mut memory, options);
+        let reads = !self.commands.borrow().is_empty();
+        let mut commands =
+            reads.then(|| device.kafka.subscribe(COMMANDS.0, Start::Oldest).unwrap());
         if self.has_clock {
             device.steps.set_time(UPTIME, self.cluster.timestamp());
         }
@@ -190,20 +193,21 @@ impl Life {
             let Some(power) = self.power.get().checked_sub(1) else { return Ok(None) };
             self.power.set(power);
             if let Some(commands) = &mut commands
-                && let Some(Next::Record(command)) = commands.try_next(&mut [0; 100])
+                && let Some(Item::Record(command)) = commands.try_item()
             {
                 self.commands.borrow_mut().remove(&command.value[0]);
+                commands.try_commit();
             }
-            let report = device.kafka.report();
-            let is_done = report.taken == COUNT && report.waiting() == 0;
+            let status = device.kafka.status();
+            let is_done = status.taken == COUNT && status.waiting() == 0;
             if is_done && self.commands.borrow().is_empty() {
-                return Ok(Some(report));
-            } else if report.taken < COUNT {
-                self.send(device.kafka, report.taken);
+                return Ok(Some(status));
+            } else if status.taken < COUNT {
+                self.send(device.kafka, status.taken);
             }
             device.step(self.pause);
             if self.cluster.now() > end {
-                return Err(format!("no end: {report:?}, without {:?}", self.commands.borrow()));
+                return Err(format!("no end: {status:?}, without {:?}", self.commands.borrow()));
             }
         }
     }
@@ -227,11 +231,11 @@ impl Life {
         }
     }
 
-    /// Creates the topic that the device follows, with all its records.
+    /// Creates the topic that the device reads, with all its records.
     fn send_commands(&self, partitions: i32) {
         self.cluster.create_topic(COMMANDS.0, partitions);
         let mut memory: Memory<4096> = Memory::new();
-        let mut sender = Device::new(&self.cluster, &mut memory, Config::new("localhost:9092"));
+        let mut sender = Device::new(&self.cluster, &mut memory, Options::new("localhost:9092"));
         for number in 0..COMMANDS.1 {
             let partition = Some(i32::from(number) % partitions);
             let value = [number];
@@ -239,7 +243,7 @@ impl Life {
             sender.kafka.try_send(COMMANDS.0, record).unwrap();
             self.commands.borrow_mut().insert(number);
         }
-        while sender.kafka.report().waiting() > 0 {
+        while sender.kafka.status().waiting() > 0 {
             sender.step(Duration::from_secs(1));
         }
     }

@@ -7,6 +7,7 @@ use super::rig::Rig;
 use super::site::Site;
 use super::stores::erased_flash;
 use super::{OPTIONS, assert_values, numbered, sorted};
+use crate::items::Items;
 use kafka_edge::{Record, Start};
 use std::time::Duration;
 
@@ -27,8 +28,8 @@ fn flash_keeps_the_state_of_as_many_partitions_as_the_memory_has_slots() {
         }
         let mut rig = start();
         rig.flush();
-        let mut follower = rig.kafka.follow("t", Start::Oldest);
-        assert_values(&sorted(rig.consume(&mut follower, 48)), values);
+        let mut consumer = rig.kafka.subscribe("t", Start::Oldest).unwrap();
+        assert_values(&sorted(rig.consume(&mut consumer, 48)), values);
         assert_eq!(rig.status().problem, None);
     }
     site.check();
@@ -38,12 +39,12 @@ fn flash_keeps_the_state_of_as_many_partitions_as_the_memory_has_slots() {
 fn a_record_does_not_wait_behind_quiet_partitions() {
     let (site, flash) = (Site::new("a", &[("t", 128)]), erased_flash::<4_096>(16));
     let mut rig = Rig::unloaded::<65_536, 1, 128>(&site, flash.open(), OPTIONS);
-    let mut follower = rig.kafka.follow("t", Start::Oldest);
-    rig.consume(&mut follower, 0);
+    let mut consumer = rig.kafka.subscribe("t", Start::Oldest).unwrap();
+    rig.consume(&mut consumer, 0);
     for partition in (0..128).step_by(13) {
         site.produce("t", partition, &numbered("a", 0..1));
         let sent_at = site.cluster.now();
-        rig.until(|_| follower.try_next(&mut [0; 100]).is_some());
+        rig.until(|_| consumer.try_record().is_some());
         // The time is simulated.
         assert!(site.cluster.now() - sent_at < Duration::from_secs(2), "partition {partition}");
     }

@@ -5,7 +5,8 @@ use super::site::Site;
 use super::stores::cut_at_every_call;
 use super::{OPTIONS, assert_values, numbered, sorted, text};
 use crate::disk::Disk;
-use kafka_edge::{Cause, Next, Promise, Start};
+use crate::items::{Item, Items};
+use kafka_edge::{Cause, Promise, Start};
 use kafka_sim::{Release, Settings};
 
 fn start(site: &Site, disk: Disk, id: &str) -> Rig<Disk> {
@@ -138,7 +139,7 @@ fn a_clone_does_not_use_the_member_id_of_the_original() {
             let options = OPTIONS.group_id("g").device_id(id.as_bytes());
             let mut rig = Rig::with_options(&site, disk, options);
             rig.device.traffic.is_wanted = true;
-            (rig.kafka.follow("c", Start::Oldest), rig, Vec::new())
+            (rig.kafka.subscribe("c", Start::Oldest).unwrap(), rig, Vec::new())
         };
         let mut original = join(Disk::default(), "original");
         original.1.consume(&mut original.0, 0);
@@ -150,8 +151,8 @@ fn a_clone_does_not_use_the_member_id_of_the_original() {
             for (commands, rig, values) in &mut members {
                 rig.keep();
                 rig.poll();
-                if let Some(Next::Record(record)) = commands.try_next(&mut [0; 100]) {
-                    values.push(text(record.value));
+                if let Some(Item::Record(record)) = commands.try_item() {
+                    values.push(text(&record.value));
                 }
             }
         }

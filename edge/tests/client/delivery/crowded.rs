@@ -41,7 +41,10 @@ fn a_minimal_store_of_format_1_migrates_with_all_keys_in_use() {
         site.produce("c", 127, values);
         let mut rig = Rig::unloaded::<65_536, 128, 128>(&site, disk, OPTIONS);
         assert_eq!(rig.flush().delivered, 127);
-        assert_values(&rig.consume(&mut rig.kafka.follow("c", Start::Newest), 2), values);
+        assert_values(
+            &rig.consume(&mut rig.kafka.subscribe("c", Start::Newest).unwrap(), 2),
+            values,
+        );
         disk = rig.store.image();
     }
     topics.chunks(1).for_each(|topic| assert_eq!(site.partition(&topic[0], 0), topic));
@@ -106,7 +109,7 @@ fn new_topics_leave_room_for_the_delivery_of_stored_records() {
 fn offsets_without_room_are_reported_and_do_not_stop_the_producer() {
     let (site, flash) = (site_with(&["t".into()], 1, 64), erased_flash::<512>(4));
     let mut rig = Rig::unloaded::<16_384, 8, 64>(&site, flash.open(), OPTIONS);
-    let _follower = rig.kafka.follow("c", Start::Oldest);
+    let _consumer = rig.kafka.subscribe("c", Start::Oldest).unwrap();
     rig.idle();
     let status = rig.deliver("t", &numbered("a", 0..100));
     assert_eq!((status.delivered, status.promise), (100, Promise::Once));
@@ -123,7 +126,7 @@ fn idle_partitions_make_room_for_offsets() {
     rig.flush();
     let values = numbered("c", 0..1);
     site.produce("c", 31, &values);
-    assert_values(&rig.consume(&mut rig.kafka.follow("c", Start::Oldest), 1), &values);
+    assert_values(&rig.consume(&mut rig.kafka.subscribe("c", Start::Oldest).unwrap(), 1), &values);
     assert_eq!(rig.status().problem, None);
 }
 
@@ -134,7 +137,10 @@ fn offsets_of_an_earlier_firmware_make_room() {
     for topic in topics.chunks(1) {
         site.produce(&topic[0], 7, topic);
         let mut rig = Rig::unloaded::<16_384, 8, 64>(&site, flash.open(), OPTIONS);
-        assert_values(&rig.consume(&mut rig.kafka.follow(&topic[0], Start::Oldest), 1), topic);
+        assert_values(
+            &rig.consume(&mut rig.kafka.subscribe(&topic[0], Start::Oldest).unwrap(), 1),
+            topic,
+        );
         assert_eq!(rig.deliver("c", topic).problem, None);
     }
 }

@@ -39,8 +39,8 @@ fn update<const SLOTS: usize>(roles: &[Role], waits_for_store: bool) {
             let values = numbered(topic, 0..10);
             if *role == Consumer {
                 site.produce(topic, 0, &values);
-                let mut follower = rig.kafka.follow(topic, Start::Oldest);
-                assert_values(&rig.consume(&mut follower, 10), &values);
+                let mut consumer = rig.kafka.subscribe(topic, Start::Oldest).unwrap();
+                assert_values(&rig.consume(&mut consumer, 10), &values);
             } else {
                 rig.send(topic, &values);
             }
@@ -107,7 +107,7 @@ fn a_topic_that_stays_keeps_its_offset() {
         let mut rig = Rig::unloaded::<4_096, 2, 1>(&site, disk, OPTIONS);
         // The new topic needs a slot before the program has subscribed.
         rig.deliver(&topic, &values);
-        let mut commands = rig.kafka.follow("c", Start::Oldest);
+        let mut commands = rig.kafka.subscribe("c", Start::Oldest).unwrap();
         assert_values(&rig.consume(&mut commands, 3), &values);
         disk = rig.store.image();
     }

@@ -15,15 +15,15 @@ fn a_consumer_reads_after_a_power_cut_at_any_time_of_its_first_run() {
         site.produce("t", 0, &numbered("a", 0..2));
         site.cluster.set_link(Link::default().bandwidth(200));
         let mut rig = Rig::start(&site, flash.open());
-        let _follower = rig.kafka.follow("t", Start::Oldest);
+        let _consumer = rig.kafka.subscribe("t", Start::Oldest).unwrap();
         for _ in 0..steps {
             rig.poll();
             rig.keep();
         }
 
         let mut rig = Rig::start(&site, flash.open());
-        let mut follower = rig.kafka.follow("t", Start::Oldest);
-        assert_eq!(rig.consume(&mut follower, 2), numbered("a", 0..2), "{steps} steps");
+        let mut consumer = rig.kafka.subscribe("t", Start::Oldest).unwrap();
+        assert_eq!(rig.consume(&mut consumer, 2), numbered("a", 0..2), "{steps} steps");
     }
 }
 

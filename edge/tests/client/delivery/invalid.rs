@@ -350,7 +350,7 @@ fn run_with_indexes(is_keyless: Pattern, change: fn(i32) -> i32) -> usize {
     let tickets: Vec<_> = numbered("a", 0..COUNT).iter().enumerate().flat_map(send).collect();
     let (mut steps, mut stream) = (runner.into_steps(), None);
     let (mut buffer, mut unread, mut sent) = (vec![0; 1 << 17], Vec::new(), 0);
-    while kafka.report().waiting() > 0 {
+    while kafka.status().waiting() > 0 {
         let now = site.cluster.now();
         assert!(now < Duration::from_secs(300));
         let step = steps.poll(now, &unread, &mut buffer);

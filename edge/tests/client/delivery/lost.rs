@@ -4,7 +4,7 @@ use super::rig::{REQUEST_LOST, RESPONSE_LOST, Rig};
 use super::site::{KEY, Site};
 use super::stores::Tracked;
 use super::{OPTIONS, assert_values, java_partition, numbered};
-use kafka_edge::{Cause, Fate, Record};
+use kafka_edge::{Cause, Outcome, Record};
 use kafka_sim::Effect;
 
 /// The size of a backlog that does not fit into the client's memory.
@@ -49,7 +49,7 @@ impl Case<'_> {
         assert_values(&site.values("t", "later"), &numbered("later", 0..3));
         site.check();
         for (index, ticket) in tickets.into_iter().enumerate() {
-            let is_delivered = rig.kafka.try_fate(ticket).unwrap() == Fate::Delivered;
+            let is_delivered = rig.kafka.try_outcome(ticket).unwrap() == Outcome::Delivered;
             assert!(
                 !(is_delivered && missing.contains(&index)),
                 "{index} is reported as delivered"
@@ -179,9 +179,9 @@ fn a_record_that_is_lost_before_the_first_connection_is_never_reported_as_delive
     let ticket = rig.send("t", &values)[2];
     assert!(rig.store.disk.lose(&values[2]));
     rig.go_online(&site);
-    rig.until(|rig| rig.kafka.try_fate(ticket).is_some());
+    rig.until(|rig| rig.kafka.try_outcome(ticket).is_some());
     let is_written = site.values("t", "").contains(&values[2]);
-    assert_eq!(rig.kafka.try_fate(ticket) == Some(Fate::Delivered), is_written);
+    assert_eq!(rig.kafka.try_outcome(ticket) == Some(Outcome::Delivered), is_written);
     assert_eq!(rig.flush().lost, u64::from(!is_written));
 }
 

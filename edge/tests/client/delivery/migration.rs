@@ -184,7 +184,7 @@ fn consumer_offsets_are_kept() {
         let mut rig = Rig::start(&site, disk);
         rig.until(|rig| rig.store.power.get() == 0 || rig.is_flushed());
         let mut rig = Rig::start(&site, rig.store.image());
-        let mut commands = rig.kafka.follow("c", Start::Oldest);
+        let mut commands = rig.kafka.subscribe("c", Start::Oldest).unwrap();
         assert_values(&rig.consume(&mut commands, 3), &numbered("c", 2..5));
     });
 }

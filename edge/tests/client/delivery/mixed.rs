@@ -6,7 +6,7 @@ use super::site::Site;
 use super::stores::Tracked;
 use crate::seeds;
 use fastrand::Rng;
-use kafka_edge::{ApiKey, Cause, Fate, Promise, Record, SendError, Status, Ticket};
+use kafka_edge::{ApiKey, Cause, Promise, Record, SendError, Status, Ticket};
 use kafka_sim::{Effect, Fault};
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::catch_unwind;
@@ -193,7 +193,7 @@ impl World {
             }
             sent.extend(self.poll(&mut rig));
             self.note_reports(&rig, &mut tickets);
-            was_at_least_once |= rig.kafka.report().promise == Promise::AtLeastOnce;
+            was_at_least_once |= rig.kafka.status().promise == Promise::AtLeastOnce;
             if step < 80
                 && self.random.u8(..100) == 0
                 && let Some(event) = self.random.choice(self.events.clone())
@@ -246,17 +246,17 @@ impl World {
         site.sent()[count..].iter().map(|sent| sent.value.clone()).collect()
     }
 
-    /// Notes what the client reports about records, and removes the tickets of those that have met their fate.
+    /// Notes what the client reports about records, and removes the tickets of those that have an outcome.
     fn note_reports(&mut self, rig: &Rig<&mut Tracked>, tickets: &mut BTreeMap<String, Ticket>) {
         tickets.retain(|value, ticket| {
             if rig.kafka.is_stored(*ticket) && !self.stored.contains(value) {
                 self.stored.insert(value.clone());
             }
-            let fate = rig.kafka.try_fate(*ticket);
-            if fate == Some(Fate::Delivered) {
+            let outcome = rig.kafka.try_outcome(*ticket);
+            if outcome == Some(kafka_edge::Outcome::Delivered) {
                 self.delivered.insert(value.clone());
             }
-            fate.is_none()
+            outcome.is_none()
         });
     }
 

@@ -180,7 +180,7 @@ fn reset_offsets<S: Store>(store: impl Fn() -> S, move_to: impl Fn(&mut Rig<S>, 
         let new = with_commands("new", partitions, 8, Release::V4_4);
         let mut rig = Rig::start(&old, store());
         let consume = |rig: &mut Rig<S>, site: &Site| {
-            let mut commands = rig.kafka.follow("c", start);
+            let mut commands = rig.kafka.subscribe("c", start).unwrap();
             let expected = if start == Start::Oldest { site.values("c", "") } else { Vec::new() };
             assert_values(&sorted(rig.consume(&mut commands, 0)), &expected);
             site.produce("c", 0, &numbered("live", 0..1));
@@ -223,12 +223,12 @@ fn a_group_member_joins_the_group_of_the_new_cluster() {
             let (old, new) =
                 (with_commands("old", 2, 5, release), with_commands("new", 3, 8, release));
             let mut rig = Rig::with_options(&old, Disk::default(), options);
-            let mut commands = rig.kafka.follow("c", Start::Oldest);
+            let mut commands = rig.kafka.subscribe("c", Start::Oldest).unwrap();
             assert_eq!(rig.consume(&mut commands, 10).len(), 10);
             rig.go_online(&new);
             if restarts {
                 rig = Rig::with_options(&new, rig.store.image(), options);
-                commands = rig.kafka.follow("c", Start::Oldest);
+                commands = rig.kafka.subscribe("c", Start::Oldest).unwrap();
             }
             assert_values(&sorted(rig.consume(&mut commands, 24)), &new.values("c", ""));
             assert_eq!(rig.status().cluster_changes, 1);
@@ -237,7 +237,7 @@ fn a_group_member_joins_the_group_of_the_new_cluster() {
             // The next member finds the committed offsets.
             new.produce("c", 0, &numbered("live", 0..1));
             let mut next = Rig::with_options(&new, Ram, options.seed(2));
-            let mut commands = next.kafka.follow("c", Start::Oldest);
+            let mut commands = next.kafka.subscribe("c", Start::Oldest).unwrap();
             assert_values(&next.consume(&mut commands, 1), &numbered("live", 0..1));
         }
     }

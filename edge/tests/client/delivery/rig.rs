@@ -3,9 +3,10 @@
 use super::site::{KEY, Site};
 use super::{OPTIONS, text};
 use crate::device::Device;
+use crate::items::{Item, Items};
 use embassy_futures::block_on;
 use kafka_edge::{
-    ApiKey, Cause, Follower, Kafka, Memory, Next, Options, Record, SendError, Status, Store, Ticket,
+    ApiKey, Cause, Consumer, Kafka, Memory, Options, Record, SendError, Status, Store, Ticket,
 };
 use kafka_sim::{Effect, Fault};
 use std::time::Duration;
@@ -159,18 +160,18 @@ impl<S: Store> Rig<S> {
 
     /// Consumes at least `count` records and all that follow within seconds, and commits their offsets.
     #[track_caller]
-    pub(crate) fn consume(&mut self, follower: &mut Follower<'_>, count: usize) -> Vec<String> {
+    pub(crate) fn consume(&mut self, consumer: &mut Consumer<'_>, count: usize) -> Vec<String> {
         let (mut values, mut end) = (Vec::new(), None);
         self.until(|rig| {
-            while let Some(next) = follower.try_next(&mut [0; 100]) {
-                if let Next::Record(record) = next {
-                    values.push(text(record.value));
+            while let Some(item) = consumer.try_item() {
+                if let Item::Record(record) = item {
+                    values.push(text(&record.value));
                 }
             }
             let now = rig.site.cluster.now();
             values.len() >= count && now > *end.get_or_insert(now + Duration::from_secs(10))
         });
-        self.until(|_| follower.try_done());
+        self.until(|_| consumer.poll_commit());
         values
     }
 }

@@ -66,7 +66,7 @@ impl Imitation {
                 for (value, partition) in numbered(run, 0..2).iter().zip(0..) {
                     site.cluster.append("commands", partition, None, value.as_bytes());
                 }
-                let mut commands = rig.kafka.follow("commands", Start::Oldest);
+                let mut commands = rig.kafka.subscribe("commands", Start::Oldest).unwrap();
                 assert_values(&sorted(rig.consume(&mut commands, 2)), &numbered(run, 0..2));
                 // A member falls back to the classic protocol, or finds that its session has expired.
                 let usual =

@@ -6,7 +6,7 @@ use super::stores::Tracked;
 use super::{OPTIONS, assert_values, numbered};
 use embassy_futures::{block_on, yield_now};
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
-use kafka_edge::{Connect, Memory, Record, Report, Runner};
+use kafka_edge::{Connect, Memory, Record, Runner, Status};
 use kafka_sim::Stream;
 use std::io;
 use std::time::{Duration, Instant};
@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 /// Calls `run` with a stop during the first store call, the second one, and so on, until the work `is_done` before the stop.
 fn stop_during_every_call(
     run: impl Fn(&mut Runner<'_>, &Site, &mut Tracked, &dyn Fn() -> bool),
-    is_done: fn(Report) -> bool,
+    is_done: fn(Status) -> bool,
 ) {
     let values = numbered("a", 0..5);
     for call in 1.. {
@@ -27,13 +27,13 @@ fn stop_during_every_call(
         }
         let calls = store.calls.clone();
         run(&mut runner, &site, &mut store, &|| {
-            calls.begun.get() >= call || is_done(kafka.report())
+            calls.begun.get() >= call || is_done(kafka.status())
         });
         assert_eq!(calls.finished, calls.begun, "stopped during call {call}");
         let was_last = calls.begun.get() < call;
 
         // The runner can continue, and so can the next start.
-        block_on(runner.hold_until(&mut store, until(|| kafka.report().stored == 5)));
+        block_on(runner.hold_until(&mut store, until(|| kafka.status().stored == 5)));
         Rig::start(&site, store.image()).flush();
         assert_values(&site.values("t", ""), &values);
         if was_last {
@@ -54,7 +54,7 @@ async fn until(condition: impl Fn() -> bool) {
 fn run_until_never_drops_a_store_call() {
     stop_during_every_call(
         |runner, site, store, stop| block_on(runner.run_until(site, store, until(stop))),
-        |report| report.delivered == 5,
+        |status| status.delivered == 5,
     );
 }
 
@@ -62,7 +62,7 @@ fn run_until_never_drops_a_store_call() {
 fn hold_until_never_drops_a_store_call() {
     stop_during_every_call(
         |runner, _, store, stop| block_on(runner.hold_until(store, until(stop))),
-        |report| report.stored == 5,
+        |status| status.stored == 5,
     );
 }
 

@@ -5,7 +5,7 @@ use super::site::Site;
 use super::stores::erased_flash;
 use super::{assert_values, numbered, sorted};
 use crate::disk::Disk;
-use kafka_edge::{ApiKey, Fate, Kafka, Promise, Ticket};
+use kafka_edge::{ApiKey, Kafka, Outcome, Promise, Ticket};
 
 fn write_only() -> Site {
     let site = Site::new("a", &[("t", 1)]);
@@ -49,7 +49,7 @@ fn restarts_without_describe_producers_duplicate_nothing() {
 #[test]
 fn a_reported_acknowledgement_survives_an_immediate_power_cut() {
     let reports: [fn(Kafka<'_>, Ticket) -> bool; 2] = [
-        |kafka, ticket| kafka.try_fate(ticket) == Some(Fate::Delivered),
+        |kafka, ticket| kafka.try_outcome(ticket) == Some(Outcome::Delivered),
         |kafka, _| kafka.status().delivered == 5,
     ];
     for is_reported in reports {

@@ -5,7 +5,7 @@ use super::migration::write_page;
 use super::seeds;
 use crate::chip::{Context, Fault, Flash, Tear};
 use crate::device::Device;
-use kafka_edge::{Config, FlashStore, Memory, Promise, Record, Store};
+use kafka_edge::{FlashStore, Memory, Options, Promise, Record, Store};
 use kafka_sim::{Cluster, Settings};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -30,7 +30,7 @@ impl<const W: usize, const P: usize> Sensor<W, P> {
     /// Starts the device, and takes bursts of readings. If it `is_online`, it delivers each burst. Returns `None` after a power cut.
     fn wake(&mut self, bursts: &[usize], is_online: bool) -> Option<()> {
         let mut memory = Memory::<4096>::new();
-        let device = &mut Device::new(&self.cluster, &mut memory, Config::new("localhost:9092"));
+        let device = &mut Device::new(&self.cluster, &mut memory, Options::new("localhost:9092"));
         device.steps.set_time(device.uptime, self.cluster.timestamp());
         let store = &mut self.flash.boot();
         self.keep(device, store)?;
@@ -46,10 +46,10 @@ impl<const W: usize, const P: usize> Sensor<W, P> {
                 power?;
             }
             for step in 0.. {
-                if !is_online || device.kafka.report().waiting() == 0 {
+                if !is_online || device.kafka.status().waiting() == 0 {
                     break;
                 }
-                assert!(step < 2000, "stuck: {:?}", device.kafka.report());
+                assert!(step < 2000, "stuck: {:?}", device.kafka.status());
                 device.step(Duration::from_millis(100));
                 self.keep(device, store)?;
             }
@@ -63,9 +63,9 @@ impl<const W: usize, const P: usize> Sensor<W, P> {
         store: &mut FlashStore<Flash<W, P>, 256>,
     ) -> Option<()> {
         while attempt(device.steps.keep(store)).is_none() {}
-        let report = device.kafka.report();
-        self.refused = self.refused.max(report.refused);
-        self.may_repeat |= report.promise == Promise::AtLeastOnce;
+        let status = device.kafka.status();
+        self.refused = self.refused.max(status.refused);
+        self.may_repeat |= status.promise == Promise::AtLeastOnce;
         (self.flash.chip().failing == 0).then_some(())
     }
 

@@ -18,7 +18,7 @@ fn wake<const W: usize, const P: usize>(cluster: &Cluster, flash: &Flash<W, P>) 
     let ticket = device.kafka.try_send("readings", Record::new(&[7; 20])).unwrap();
     for step in 0.. {
         now(device.steps.keep(store));
-        if device.kafka.try_fate(ticket).is_some() {
+        if device.kafka.try_outcome(ticket).is_some() {
             break;
         }
         assert!(step < 2000, "stuck: {}", device.kafka.status());

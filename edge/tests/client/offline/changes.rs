@@ -3,25 +3,27 @@
 use super::{NOWHERE, fail, work};
 use crate::device::{Device, UPTIME};
 use crate::disk::Disk;
+use crate::items::{Item, Items};
+use crate::status::newest_cause;
 use embassy_futures::block_on;
 use kafka_codec::ApiKey;
 use kafka_edge::{
-    Config, ErrorCode, Follower, Login, Memory, Next, Promise, Record, SendError, Start, Trouble,
+    Cause, Consumer, ErrorCode, Limit, Login, Memory, Options, Promise, Record, SendError, Start,
 };
 use kafka_sim::{Cluster, Effect, Fault, Settings};
 use std::time::Duration;
 
-const CONFIG: Config<'_> = Config::new("localhost:9092");
+const OPTIONS: Options<'_> = Options::new("localhost:9092");
 
 /// Sends a record to each of the first partitions of a topic.
 fn send(cluster: &Cluster, partitions: i32, value: &[u8]) {
     let mut memory: Memory<4096> = Memory::new();
-    let mut device = Device::new(cluster, &mut memory, CONFIG);
+    let mut device = Device::new(cluster, &mut memory, OPTIONS);
     for partition in 0..partitions {
         let record = Record { partition: Some(partition), ..Record::new(value) };
         device.kafka.try_send("commands", record).unwrap();
     }
-    while device.kafka.report().waiting() > 0 {
+    while device.kafka.status().waiting() > 0 {
         device.step(Duration::from_secs(1));
     }
 }
@@ -31,12 +33,12 @@ fn read(
     cluster: &Cluster,
     device: &mut Device<'_>,
     store: &mut Disk,
-    commands: &mut Follower<'_>,
+    commands: &mut Consumer<'_>,
 ) -> Vec<Vec<u8>> {
     let (mut values, end) = (Vec::new(), cluster.now() + Duration::from_secs(20));
     while cluster.now() < end {
-        if let Some(Next::Record(record)) = commands.try_next(&mut [0; 100]) {
-            values.push(record.value.to_vec());
+        if let Some(Item::Record(record)) = commands.try_item() {
+            values.push(record.value);
         }
         work(device, store, 1);
     }
@@ -51,7 +53,7 @@ fn records_with_a_key_keep_their_order_if_their_leader_is_found_late() {
     cluster.strike(1, Effect::Crash, Duration::from_secs(60));
     cluster.advance(Duration::from_secs(10));
     let (mut memory, mut store) = (Memory::<4096>::new(), Disk::default());
-    let mut device = Device::new(&cluster, &mut memory, Config::new("localhost:9093"));
+    let mut device = Device::new(&cluster, &mut memory, Options::new("localhost:9093"));
     for number in 0..20 {
         device.kafka.try_send("readings", Record::keyed(b"cellar", &[number])).unwrap();
         work(&mut device, &mut store, 10);
@@ -71,15 +73,15 @@ fn a_device_that_may_not_read_goes_on_after_a_loss_of_power() {
     for start in 1..=3 {
         let mut memory: Memory<4096> = Memory::new();
         // Brokers recognize only the last batches of a device. Here, each record is one.
-        let mut device = Device::new(&cluster, &mut memory, Config { batch: 1, ..CONFIG });
+        let mut device = Device::new(&cluster, &mut memory, OPTIONS.batch_size(1));
         device.steps.set_time(UPTIME, cluster.timestamp());
         for number in 0..20 {
             device.kafka.try_send("readings", Record::new(&[number])).unwrap();
             work(&mut device, &mut store, 10);
         }
         work(&mut device, &mut store, 1_000);
-        let report = device.kafka.report();
-        assert_eq!((report.delivered, report.promise), (start * 20, Promise::Once));
+        let status = device.kafka.status();
+        assert_eq!((status.delivered, status.promise), (start * 20, Promise::Once));
         fail(&mut store);
     }
 }
@@ -90,8 +92,8 @@ fn no_command_is_missed_in_partitions_that_were_added_while_the_device_was_off()
     cluster.create_topic("commands", 1);
     for count in 0..2 {
         let mut memory: Memory<4096> = Memory::new();
-        let mut device = Device::new(&cluster, &mut memory, CONFIG);
-        let mut commands = device.kafka.follow("commands", Start::Newest);
+        let mut device = Device::new(&cluster, &mut memory, OPTIONS);
+        let mut commands = device.kafka.subscribe("commands", Start::Newest).unwrap();
         assert_eq!(
             read(&cluster, &mut device, &mut store, &mut commands),
             vec![b"open"; count * 2]
@@ -105,14 +107,14 @@ fn no_command_is_missed_in_partitions_that_were_added_while_the_device_was_off()
 }
 
 #[test]
-fn a_device_follows_a_topic_that_was_made_anew_with_fewer_partitions() {
+fn a_device_reads_a_topic_that_was_made_anew_with_fewer_partitions() {
     let mut store = Disk::default();
     for count in [6, 3] {
         let cluster = Cluster::default();
         cluster.create_topic("commands", count);
         let mut memory: Memory<4096> = Memory::new();
-        let mut device = Device::new(&cluster, &mut memory, CONFIG);
-        let mut commands = device.kafka.follow("commands", Start::Newest);
+        let mut device = Device::new(&cluster, &mut memory, OPTIONS);
+        let mut commands = device.kafka.subscribe("commands", Start::Newest).unwrap();
         read(&cluster, &mut device, &mut store, &mut commands);
         send(&cluster, 3, b"open");
         assert_eq!(read(&cluster, &mut device, &mut store, &mut commands), [b"open"; 3]);
@@ -131,7 +133,7 @@ fn a_device_sends_to_a_topic_that_was_made_anew_with_fewer_partitions() {
             }
             cluster.create_topic("readings", count);
             let mut memory: Memory<4096> = Memory::new();
-            let mut device = Device::new(&cluster, &mut memory, Config { seed, ..CONFIG });
+            let mut device = Device::new(&cluster, &mut memory, OPTIONS.seed(seed));
             let numbers: Vec<_> = (start * 10..start * 10 + 10).collect();
             for number in &numbers {
                 device.kafka.try_send("readings", Record::new(&[*number])).unwrap();
@@ -154,7 +156,7 @@ fn devices_with_neighbouring_numbers_choose_different_partitions() {
     cluster.create_topic("readings", 4);
     for seed in 1..=40 {
         let mut memory: Memory<4096> = Memory::new();
-        let mut device = Device::new(&cluster, &mut memory, Config { seed, ..CONFIG });
+        let mut device = Device::new(&cluster, &mut memory, OPTIONS.seed(seed));
         device.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
         work(&mut device, &mut Disk::default(), 100);
     }
@@ -168,8 +170,8 @@ fn old_commands_stay_unread_if_the_network_is_faster_than_the_store() {
     cluster.create_topic("commands", 1);
     send(&cluster, 1, b"old");
     let mut memory: Memory<4096> = Memory::new();
-    let mut device = Device::new(&cluster, &mut memory, CONFIG);
-    let mut commands = device.kafka.follow("commands", Start::Newest);
+    let mut device = Device::new(&cluster, &mut memory, OPTIONS);
+    let mut commands = device.kafka.subscribe("commands", Start::Newest).unwrap();
     store.power.set(0);
     work(&mut device, &mut store, 50);
     store.power.set(u32::MAX);
@@ -185,7 +187,7 @@ fn a_program_with_too_few_places_leaves_the_store_as_it_is() {
     let topics = ["readings", "alarms"];
     {
         let mut memory: Memory<4096, 2> = Memory::new();
-        let mut device = Device::new(&cluster, &mut memory, Config::new(NOWHERE));
+        let mut device = Device::new(&cluster, &mut memory, Options::new(NOWHERE));
         for topic in topics {
             device.kafka.try_send(topic, Record::new(topic.as_bytes())).unwrap();
         }
@@ -194,14 +196,14 @@ fn a_program_with_too_few_places_leaves_the_store_as_it_is() {
     }
     {
         let mut memory: Memory<4096, 1> = Memory::new();
-        let mut device = Device::new(&cluster, &mut memory, CONFIG);
+        let mut device = Device::new(&cluster, &mut memory, OPTIONS);
         device.kafka.try_send("events", Record::new(b"start")).unwrap();
         work(&mut device, &mut store, 100);
-        assert_eq!(device.kafka.report().trouble, Some(Trouble::Partitions));
+        assert_eq!(newest_cause(device.kafka), Some(Cause::Limit(Limit::Topics)));
         fail(&mut store);
     }
     let mut memory: Memory<4096, 3> = Memory::new();
-    let mut device = Device::new(&cluster, &mut memory, CONFIG);
+    let mut device = Device::new(&cluster, &mut memory, OPTIONS);
     work(&mut device, &mut store, 100);
     assert_eq!(
         topics.map(|topic| cluster.values(topic, 0)),
@@ -213,7 +215,7 @@ fn a_program_with_too_few_places_leaves_the_store_as_it_is() {
 fn partitions_take_turns_if_there_are_too_few_places() {
     let (cluster, mut store) = (Cluster::default(), Disk::default());
     let mut memory: Memory<4096, 2> = Memory::new();
-    let mut device = Device::new(&cluster, &mut memory, CONFIG);
+    let mut device = Device::new(&cluster, &mut memory, OPTIONS);
     let topics = ["readings", "alarms"];
     for topic in topics {
         cluster.create_topic(topic, 12);
@@ -222,7 +224,7 @@ fn partitions_take_turns_if_there_are_too_few_places() {
         }
     }
     work(&mut device, &mut store, 600);
-    assert_eq!(device.kafka.report().delivered, 20);
+    assert_eq!(device.kafka.status().delivered, 20);
     for topic in topics {
         let mut values = (0..12).flat_map(|index| cluster.values(topic, index)).collect::<Vec<_>>();
         values.sort();
@@ -234,13 +236,13 @@ fn partitions_take_turns_if_there_are_too_few_places() {
 fn a_device_that_sends_rarely_opens_one_connection_for_each_batch() {
     let cluster = Cluster::default();
     let (mut memory, mut store) = (Memory::<16_384>::new(), Disk::default());
-    let config = Config { linger: Duration::from_secs(1_000), ..CONFIG };
-    let mut device = Device::new(&cluster, &mut memory, config);
+    let options = OPTIONS.linger(Duration::from_secs(1_000));
+    let mut device = Device::new(&cluster, &mut memory, options);
     for _ in 0..100 {
         device.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
         work(&mut device, &mut store, 1_000);
     }
-    assert!(device.kafka.report().delivered > 80);
+    assert!(device.kafka.status().delivered > 80);
     assert!(device.opened <= 11, "{} connections in 10,000 seconds", device.opened);
 }
 
@@ -249,8 +251,8 @@ fn a_device_rests_while_its_store_fails() {
     for calls in 0..20 {
         let (cluster, mut store) = (Cluster::default(), Disk::default());
         let mut memory: Memory<4096> = Memory::new();
-        let mut device = Device::new(&cluster, &mut memory, CONFIG);
-        let mut commands = device.kafka.follow("commands", Start::Newest);
+        let mut device = Device::new(&cluster, &mut memory, OPTIONS);
+        let mut commands = device.kafka.subscribe("commands", Start::Newest).unwrap();
         read(&cluster, &mut device, &mut store, &mut commands);
         device.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
         store.power.set(calls);
@@ -272,8 +274,8 @@ fn topics_without_a_place_leave_room_for_another_login() {
     let (cluster, mut store) =
         (Cluster::new(Settings { users, ..Settings::default() }), Disk::default());
     let mut memory: Memory<2048, 1> = Memory::new();
-    let config = Config { login: Login::plain("sensor", "secret"), ..CONFIG };
-    let mut device = Device::new(&cluster, &mut memory, config);
+    let options = OPTIONS.sasl(Login::plain("sensor", "secret"));
+    let mut device = Device::new(&cluster, &mut memory, options);
     device.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
     for _ in 0..20 {
         let error = device.kafka.try_send("alarms", Record::new(b"20.5")).unwrap_err();
@@ -281,7 +283,7 @@ fn topics_without_a_place_leave_room_for_another_login() {
     }
     device.kafka.set_login(Login::plain("sensor", "new-secret"));
     work(&mut device, &mut store, 100);
-    assert_eq!(cluster.values("readings", 0), [b"20.5"], "{:?}", device.kafka.report());
+    assert_eq!(cluster.values("readings", 0), [b"20.5"], "{:?}", device.kafka.status());
 }
 
 /// The records that cannot be sent stay in the store, and leave room for others.
@@ -293,7 +295,7 @@ fn a_topic_that_takes_no_records_does_not_stop_others() {
         cluster.create_topic("events", 1);
         cluster.configure_topic("events", "min.insync.replicas", "9");
         let mut memory: Memory<2048> = Memory::new();
-        let mut device = Device::new(&cluster, &mut memory, CONFIG);
+        let mut device = Device::new(&cluster, &mut memory, OPTIONS);
         work(&mut device, &mut store, 1);
         for number in 0..40 {
             let value = [number; 50];
@@ -308,7 +310,7 @@ fn a_topic_that_takes_no_records_does_not_stop_others() {
         if topic == "events" {
             cluster.configure_topic("events", "min.insync.replicas", "1");
             work(&mut device, &mut store, 1_000);
-            assert_eq!(cluster.values("events", 0).len(), 40, "{:?}", device.kafka.report());
+            assert_eq!(cluster.values("events", 0).len(), 40, "{:?}", device.kafka.status());
         }
     }
 }
@@ -321,8 +323,8 @@ fn records_after_a_damaged_one_are_sent() {
             let (cluster, mut store) = (Cluster::default(), Disk::default());
             {
                 let mut memory: Memory<4096> = Memory::new();
-                let config = Config::new(address);
-                let mut device = Device::new(&cluster, &mut memory, config);
+                let options = Options::new(address);
+                let mut device = Device::new(&cluster, &mut memory, options);
                 for number in 0..10 {
                     device.kafka.try_send("readings", Record::new(&[number])).unwrap();
                 }
@@ -332,7 +334,7 @@ fn records_after_a_damaged_one_are_sent() {
             store.entries.remove(lost);
             store.synced -= 1;
             let mut memory: Memory<4096> = Memory::new();
-            let mut device = Device::new(&cluster, &mut memory, CONFIG);
+            let mut device = Device::new(&cluster, &mut memory, OPTIONS);
             work(&mut device, &mut store, 1);
             device.kafka.try_send("readings", Record::new(b"\x0a")).unwrap();
             work(&mut device, &mut store, 600);
@@ -340,9 +342,9 @@ fn records_after_a_damaged_one_are_sent() {
             if address == NOWHERE {
                 expected.remove(lost);
             }
-            let report = device.kafka.report();
-            assert_eq!(cluster.values("readings", 0).concat(), expected, "{report:?}");
-            assert_eq!(report.waiting(), 0, "{report:?}");
+            let status = device.kafka.status();
+            assert_eq!(cluster.values("readings", 0).concat(), expected, "{status:?}");
+            assert_eq!(status.waiting(), 0, "{status:?}");
         }
     }
 }

@@ -11,7 +11,7 @@ fn every_partition_is_written_and_read_however_many_brokers_lead_them() {
         let cluster = cluster(brokers);
         cluster.create_topic("readings", 12);
         let mut rig = Rig::new(&cluster, OPTIONS);
-        let mut readings = rig.device.kafka.follow("readings", Start::Oldest);
+        let mut readings = rig.device.kafka.subscribe("readings", Start::Oldest).unwrap();
         let sent: Vec<_> = (0..12).map(|partition| format!("{partition:02}")).collect();
         for (partition, value) in (0..).zip(&sent) {
             rig.send_to("readings", partition, value);
@@ -73,7 +73,7 @@ fn host_names_have_up_to_253_bytes() {
 fn round_trip(cluster: &Cluster, disk: Option<Disk>) {
     cluster.create_topic("readings", 1);
     let mut rig = Rig::new(cluster, OPTIONS).with_store(disk);
-    let mut readings = rig.device.kafka.follow("readings", Start::Oldest);
+    let mut readings = rig.device.kafka.subscribe("readings", Start::Oldest).unwrap();
     rig.send("readings", "20.5");
     assert_eq!(rig.read(&mut readings, 1, MINUTE), ["20.5"]);
     assert_eq!((rig.causes(), cluster.complaints()), (vec![], vec![]));

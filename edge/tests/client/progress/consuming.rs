@@ -14,8 +14,8 @@ fn a_topic_that_is_not_polled_holds_no_other_up() {
         let values: Vec<_> = (0..200).map(|number| format!("{number:050}")).collect();
         append(&cluster, "updates", &values.join(" "));
         let mut rig = Rig::new(&cluster, options);
-        let mut updates = rig.device.kafka.follow("updates", Start::Oldest);
-        let mut commands = rig.device.kafka.follow("commands", Start::Oldest);
+        let mut updates = rig.device.kafka.subscribe("updates", Start::Oldest).unwrap();
+        let mut commands = rig.device.kafka.subscribe("commands", Start::Oldest).unwrap();
         for command in ["open", "close", "stop"] {
             rig.work(MINUTE);
             append(&cluster, "commands", command);
@@ -41,13 +41,13 @@ fn read_across(kept: Kept, count: usize, change: fn(&Cluster)) -> (Vec<String>, 
     append(&cluster, "commands", "a b c");
     let options = if kept == Kept::Group { OPTIONS.group_id("heaters") } else { OPTIONS };
     let mut rig = Rig::new(&cluster, options).with_store((kept == Kept::Store).then(Disk::default));
-    let mut commands = rig.device.kafka.follow("commands", Start::Oldest);
+    let mut commands = rig.device.kafka.subscribe("commands", Start::Oldest).unwrap();
     assert_eq!(rig.read(&mut commands, 3, MINUTE), ["a", "b", "c"]);
-    assert!(rig.within(MINUTE, |_| commands.try_done()));
+    assert!(rig.within(MINUTE, |_| commands.poll_commit()));
     if kept != Kept::Memory {
         assert!(rig.within(MINUTE, |rig| rig.device.kafka.try_leave()));
         rig = Rig::new(&cluster, options).with_store(rig.disk.take());
-        commands = rig.device.kafka.follow("commands", Start::Oldest);
+        commands = rig.device.kafka.subscribe("commands", Start::Oldest).unwrap();
     }
     change(&cluster);
     let mut values = rig.read(&mut commands, 1, 2 * MINUTE);
@@ -103,7 +103,7 @@ fn partitions_that_are_added_later_are_read_from_their_start() {
         cluster.create_topic("commands", 1);
         append(&cluster, "commands", "old");
         let mut rig = Rig::new(&cluster, options);
-        let mut commands = rig.device.kafka.follow("commands", Start::Newest);
+        let mut commands = rig.device.kafka.subscribe("commands", Start::Newest).unwrap();
         rig.work(MINUTE);
         cluster.add_partitions("commands", 1);
         cluster.append("commands", 1, None, b"new");
@@ -116,7 +116,7 @@ fn the_ends_of_all_partitions_are_looked_up_before_any_fetch() {
     let cluster = cluster(12);
     cluster.create_topic("commands", 12);
     let mut rig = Rig::new(&cluster, OPTIONS);
-    let mut commands = rig.device.kafka.follow("commands", Start::Newest);
+    let mut commands = rig.device.kafka.subscribe("commands", Start::Newest).unwrap();
     rig.work(SECOND / 4);
     (0..12).for_each(|partition| cluster.append("commands", partition, None, b"open"));
     assert_eq!(rig.read(&mut commands, 12, MINUTE), ["open"; 12]);
@@ -134,7 +134,7 @@ fn cluster_with_a_large_batch(brokers: u16) -> Cluster {
 }
 
 /// Reads these commands, and works on each for 10 ms. That empties the fetch buffer within a turn.
-fn obey(rig: &mut Rig, commands: &mut Follower<'_>, numbers: std::ops::Range<usize>) {
+fn obey(rig: &mut Rig, commands: &mut Consumer<'_>, numbers: std::ops::Range<usize>) {
     for number in numbers {
         assert_eq!(rig.read(commands, 1, MINUTE), [format!("{number:012}")]);
         rig.work(SECOND / 100);
@@ -147,8 +147,12 @@ fn a_member_that_reads_a_large_batch_slowly_stays_in_its_group() {
         for brokers in [1, 5] {
             let cluster = cluster_with_a_large_batch(brokers);
             let mut rig = Rig::new(&cluster, options.group_id("heaters"));
-            let mut commands = rig.device.kafka.follow("commands", Start::Oldest);
-            obey(&mut rig, &mut commands, 0..5_500);
+            let mut commands = rig.device.kafka.subscribe("commands", Start::Oldest).unwrap();
+            for first in (0..5_500).step_by(500) {
+                obey(&mut rig, &mut commands, first..first + 500);
+                // The program reads on without waiting for the result.
+                commands.poll_commit();
+            }
             assert!(cluster.committed_offset("heaters", "commands", 0) > Some(3_500));
             obey(&mut rig, &mut commands, 5_500..6_000);
             assert_eq!(rig.read(&mut commands, 1, MINUTE), [""; 0]);
@@ -160,7 +164,7 @@ fn a_member_that_reads_a_large_batch_slowly_stays_in_its_group() {
 fn a_large_batch_that_is_read_slowly_gives_way_only_if_a_record_waits() {
     let cluster = cluster_with_a_large_batch(3);
     let mut rig = Rig::new(&cluster, OPTIONS);
-    let mut commands = rig.device.kafka.follow("commands", Start::Oldest);
+    let mut commands = rig.device.kafka.subscribe("commands", Start::Oldest).unwrap();
     obey(&mut rig, &mut commands, 0..1);
     let opened = rig.device.opened;
     obey(&mut rig, &mut commands, 1..1_000);

@@ -42,7 +42,7 @@ fn the_default_timeouts_adapt_to_a_round_trip_of_16_seconds() {
         cluster.create_topic("readings", 1);
         cluster.set_link(Link::default().round_trip(16 * SECOND));
         let mut rig = Rig::new(&cluster, options);
-        let mut readings = rig.device.kafka.follow("readings", Start::Oldest);
+        let mut readings = rig.device.kafka.subscribe("readings", Start::Oldest).unwrap();
         rig.send("readings", "20.5");
         assert_eq!(rig.read(&mut readings, 1, 30 * MINUTE), ["20.5"]);
         assert_eq!(log(&cluster, "readings", 0), "20.5");

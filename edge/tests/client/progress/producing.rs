@@ -2,11 +2,11 @@
 
 use super::*;
 use kafka_codec::{ApiKey, ErrorCode};
-use kafka_edge::{Fate, Outcome, Promise, Reason, SendError};
+use kafka_edge::{Outcome, Promise, Reason, SendError};
 use kafka_sim::{Effect, Fault, Link};
 
 /// Sends `count` records, waiting for room, of which every `period`th is too large for the topic. Returns their outcomes.
-fn send_oversized(count: usize, period: usize, disk: Option<Disk>) -> Vec<(Fate, Outcome)> {
+fn send_oversized(count: usize, period: usize, disk: Option<Disk>) -> Vec<Outcome> {
     let cluster = cluster(1);
     cluster.create_topic("readings", 1);
     cluster.configure_topic("readings", "max.message.bytes", "200");
@@ -27,13 +27,12 @@ fn send_oversized(count: usize, period: usize, disk: Option<Disk>) -> Vec<(Fate,
     let refused = count.div_ceil(period);
     assert_eq!(kafka.status().refused, refused as u64);
     assert_eq!(cluster.end_offset("readings", 0), (count - refused) as i64);
-    let outcome = |ticket| (kafka.try_fate(ticket).unwrap(), kafka.try_outcome(ticket).unwrap());
-    tickets.into_iter().map(outcome).collect()
+    tickets.into_iter().map(|ticket| kafka.try_outcome(ticket).unwrap()).collect()
 }
 
 #[test]
 fn each_of_twenty_oversized_records_is_called_refused() {
-    let refused = (Fate::Refused(Reason::TooLarge), Outcome::Refused(Reason::TooLarge));
+    let refused = Outcome::Refused(Reason::TooLarge);
     for disk in [None, Some(Disk::default())] {
         assert_eq!(send_oversized(20, 1, disk), [refused; 20]);
     }
@@ -43,14 +42,13 @@ fn each_of_twenty_oversized_records_is_called_refused() {
 fn more_refusals_than_a_device_remembers_never_make_one_delivered() {
     for disk in [None, Some(Disk::default())] {
         let outcomes = send_oversized(60, 2, disk);
-        for (number, (fate, outcome)) in outcomes.iter().enumerate() {
+        for (number, outcome) in outcomes.iter().enumerate() {
             let truth = [Outcome::Refused(Reason::TooLarge), Outcome::Delivered][number % 2];
             assert!([truth, Outcome::Unknown].contains(outcome), "{number}: {outcome:?}");
-            assert_eq!(*fate == Fate::Delivered, *outcome == Outcome::Delivered, "{number}");
         }
-        assert!(outcomes.iter().any(|(_, outcome)| *outcome == Outcome::Unknown));
+        assert!(outcomes.contains(&Outcome::Unknown));
         // The newest ranges are exact.
-        assert!(outcomes[48..].iter().all(|(_, outcome)| *outcome != Outcome::Unknown));
+        assert!(!outcomes[48..].contains(&Outcome::Unknown));
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::*;
 use kafka_codec::ApiKey;
-use kafka_edge::{Compression, Fate, Promise, Reason};
+use kafka_edge::{Compression, Outcome, Promise, Reason};
 use kafka_sim::{Effect, Fault, Link};
 
 const TOPICS: [&str; 4] = ["a", "b", "c", "d"];
@@ -38,7 +38,7 @@ fn assert_everywhere(rig: &Rig, values: &str) {
     {
         assert_eq!(log(&rig.cluster, topic, partition), values, "{topic} {partition}");
     }
-    assert_ne!(rig.device.kafka.report().promise, Promise::AtLeastOnce);
+    assert_ne!(rig.device.kafka.status().promise, Promise::AtLeastOnce);
 }
 
 #[test]
@@ -115,9 +115,10 @@ fn a_refused_batch_does_not_affect_the_others_in_its_request() {
         rig.cluster.set_writable("c", false);
         let tickets = TOPICS.map(|topic| rig.send(topic, &"x".repeat(100)));
         rig.work(5 * SECOND);
-        let (delivered, refused) = (Some(Fate::Delivered), Some(Fate::Refused(Reason::TooLarge)));
+        let (delivered, refused) =
+            (Some(Outcome::Delivered), Some(Outcome::Refused(Reason::TooLarge)));
         assert_eq!(
-            tickets.map(|ticket| rig.device.kafka.try_fate(ticket)),
+            tickets.map(|ticket| rig.device.kafka.try_outcome(ticket)),
             [delivered, refused, None, delivered]
         );
         assert_eq!(TOPICS.map(|topic| rig.cluster.end_offset(topic, 0)), [1, 0, 0, 1]);
@@ -148,7 +149,7 @@ fn new_topics_share_their_syncs_and_requests() {
         let cluster = Cluster::new(Settings::default());
         let mut rig = restart::<65_536>(&cluster, OPTIONS, Some(Disk::default()));
         (0..topics).for_each(|topic| _ = rig.send(&format!("t{topic}"), "20.5"));
-        assert!(rig.within(SECOND, |rig| rig.device.kafka.report().stored == topics as u64));
+        assert!(rig.within(SECOND, |rig| rig.device.kafka.status().stored == topics as u64));
         let syncs = rig.disk.as_ref().unwrap().syncs;
         rig.flush(MINUTE);
         (syncs, cluster.requests(ApiKey::METADATA), cluster.requests(ApiKey::PRODUCE))

@@ -78,7 +78,7 @@ fn connections_for_readings(options: Options<'_>, is_encrypted: bool, latency: D
     ["commands", "readings"].iter().for_each(|topic| cluster.create_topic(topic, 1));
     let mut rig = Rig::new(&cluster, options);
     rig.device.steps.set_encrypted(is_encrypted);
-    let mut commands = rig.device.kafka.follow("commands", Start::Oldest);
+    let mut commands = rig.device.kafka.subscribe("commands", Start::Oldest).unwrap();
     rig.work(2 * SECOND);
     for _ in 0..11 {
         let next_at = cluster.now() + 30 * SECOND;

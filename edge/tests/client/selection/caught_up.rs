@@ -1,6 +1,7 @@
-//! When a follower is caught up, and when it no longer is.
+//! When a consumer is caught up, and when it no longer is.
 
 use super::*;
+use crate::items::Item;
 use embassy_time::with_timeout;
 use embedded_io_async::{ErrorKind, ErrorType};
 use kafka_edge::{Connect, Ram};
@@ -8,16 +9,16 @@ use kafka_sim::{Effect, Fault, Stream};
 use std::io::{Read, Write};
 
 #[test]
-fn a_follower_is_caught_up_only_after_the_last_record_of_all_partitions() {
+fn a_consumer_is_caught_up_only_after_the_last_record_of_all_partitions() {
     for options in [OPTIONS, OPTIONS.group_id("heaters")] {
         let cluster = cluster(6, 6);
         // They fill the fetch buffer many times.
         (0..300).for_each(|number| append(&cluster, number % 6, &format!("{number:050}")));
         let mut rig = Rig::without_store::<6>(&cluster, options);
-        let (mut follower, mut count) = (rig.follow(Selection::new()), 0);
+        let (mut consumer, mut count) = (rig.subscribe(Selection::new()), 0);
         assert!(rig.within(10 * MINUTE, || {
-            count += usize::from(follower.try_next(&mut [0; 200]).is_some());
-            follower.is_caught_up()
+            count += usize::from(consumer.try_record().is_some());
+            consumer.is_caught_up()
         }));
         assert_eq!(count, 300);
     }
@@ -27,14 +28,14 @@ fn a_follower_is_caught_up_only_after_the_last_record_of_all_partitions() {
 fn a_newer_record_ends_it_until_the_program_takes_that() {
     let cluster = cluster(1, 1);
     let mut rig = Rig::without_store::<1>(&cluster, OPTIONS);
-    let mut follower = rig.follow(Selection::new().start(Start::Newest));
-    assert!(!follower.is_caught_up());
-    rig.catch_up(&mut follower);
-    assert!(!rig.within(4 * MINUTE, || !follower.is_caught_up()));
+    let mut consumer = rig.subscribe(Selection::new().start(Start::Newest));
+    assert!(!consumer.is_caught_up());
+    rig.catch_up(&mut consumer);
+    assert!(!rig.within(4 * MINUTE, || !consumer.is_caught_up()));
     append(&cluster, 0, "a");
-    assert!(rig.within(SECOND, || !follower.is_caught_up()));
-    assert!(!rig.within(MINUTE / 2, || follower.is_caught_up()));
-    assert_eq!(rig.catch_up(&mut follower), ["a"]);
+    assert!(rig.within(SECOND, || !consumer.is_caught_up()));
+    assert!(!rig.within(MINUTE / 2, || consumer.is_caught_up()));
+    assert_eq!(rig.catch_up(&mut consumer), ["a"]);
 }
 
 #[test]
@@ -49,21 +50,21 @@ fn a_log_whose_last_records_are_compacted_or_deleted_is_caught_up() {
 
 #[test]
 fn partitions_that_fail_or_have_no_slot_are_not_caught_up() {
-    let troubles: [fn(&Cluster); 3] = [
+    let failures: [fn(&Cluster); 3] = [
         |cluster| cluster.set_readable(TOPIC, false),
         |cluster| cluster.add_partitions(TOPIC, 1),
         |cluster| {
             cluster.plan([Fault { count: u32::MAX, ..Fault::at(ApiKey::FETCH, Effect::Silence) }])
         },
     ];
-    for trouble in troubles {
+    for fail in failures {
         let cluster = cluster(1, 1);
         let mut rig = Rig::without_store::<1>(&cluster, OPTIONS);
-        let mut follower = rig.follow(Selection::new());
-        rig.catch_up(&mut follower);
-        trouble(&cluster);
-        rig.read_for(&mut follower, 6 * MINUTE);
-        assert!(!rig.within(10 * MINUTE, || follower.is_caught_up()));
+        let mut consumer = rig.subscribe(Selection::new());
+        rig.catch_up(&mut consumer);
+        fail(&cluster);
+        rig.read_for(&mut consumer, 6 * MINUTE);
+        assert!(!rig.within(10 * MINUTE, || consumer.is_caught_up()));
         assert_ne!(rig.causes(), []);
     }
 }
@@ -72,15 +73,15 @@ fn partitions_that_fail_or_have_no_slot_are_not_caught_up() {
 fn an_end_from_an_hour_ago_does_not_count() {
     let cluster = cluster(3, 3);
     let mut rig = Rig::without_store::<3>(&cluster, OPTIONS);
-    let mut follower = rig.follow(Selection::new());
-    rig.catch_up(&mut follower);
+    let mut consumer = rig.subscribe(Selection::new());
+    rig.catch_up(&mut consumer);
     for partition in 0..3 {
         // The response to the Fetch request in flight waits in the modem.
-        rig.read_for(&mut follower, SECOND / 4);
+        rig.read_for(&mut consumer, SECOND / 4);
         cluster.advance(HOUR);
         append(&cluster, partition, "a");
         rig.device.step(SECOND);
-        assert_eq!(rig.catch_up(&mut follower), ["a"]);
+        assert_eq!(rig.catch_up(&mut consumer), ["a"]);
     }
 }
 
@@ -123,13 +124,13 @@ impl embedded_io_async::Write for Socket {
 fn an_end_from_before_the_radio_was_off_does_not_count() {
     let (cluster, mut memory) = (cluster(1, 100), Memory::<4096, 2, 1>::new());
     let (kafka, mut runner) = kafka_edge::with_options(&mut memory, OPTIONS);
-    let mut commands = kafka.follow_with(TOPIC, Selection::new().key(keys::KEY));
+    let mut commands = kafka.subscribe(TOPIC, Selection::new().key(keys::KEY)).unwrap();
     for sent in [1, 0, 2] {
         (0..sent).for_each(|_| keys::command(&cluster, "open"));
         let read = with_timeout(embassy_time::Duration::from_secs(60), async {
             let mut count = 0;
-            while commands.next_until_caught_up(&mut [0; 100]).await.is_some() {
-                count += 1;
+            while let Some(event) = commands.poll_until_caught_up(&mut [0; 100]).await {
+                count += Item::of(event).map(Item::record).iter().count();
             }
             count
         });
@@ -157,9 +158,9 @@ fn a_host_reads_the_partition_of_a_key_until_it_is_caught_up() {
         kafka.send(TOPIC, Record { key: Some(key), ..Record::new(value) }).unwrap();
     }
     kafka.flush();
-    let mut commands = kafka.follow_with(TOPIC, Selection::new().key(keys::KEY).start_offset(1));
-    assert!(
-        matches!(commands.read_until_caught_up(), Some(Next::Record(record)) if record.value == b"c")
-    );
-    assert!(commands.read_until_caught_up_timeout(MINUTE).is_none() && commands.is_caught_up());
+    let mut commands =
+        kafka.subscribe(TOPIC, Selection::new().key(keys::KEY).start_offset(1)).unwrap();
+    let items = std::iter::from_fn(|| commands.poll_until_caught_up().map(Item::of)).flatten();
+    assert_eq!(Vec::from_iter(items.map(|item| item.text())), ["c"]);
+    assert!(commands.is_caught_up());
 }

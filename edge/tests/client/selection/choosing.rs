@@ -41,7 +41,7 @@ fn a_selection_leaves_the_offsets_of_other_topics_alone() {
     cluster.append("updates", 0, None, b"v2");
     let read_updates = |disk: &mut Disk| {
         let mut rig = Rig::boot::<3>(&cluster, OPTIONS, Some(disk));
-        let mut updates = rig.device.kafka.follow("updates", Start::Oldest);
+        let mut updates = rig.device.kafka.subscribe("updates", Start::Oldest).unwrap();
         rig.catch_up(&mut updates)
     };
     assert_eq!(read_updates(disk), ["v2"]);
@@ -67,8 +67,8 @@ fn a_start_that_was_not_looked_up_before_the_power_went_still_holds() {
     append(&cluster, 0, "a b c");
     cluster.plan([Fault::at(ApiKey::LIST_OFFSETS, Effect::Silence)]);
     let mut rig = Rig::boot::<1>(&cluster, OPTIONS, Some(&mut *disk));
-    let mut follower = rig.follow(FIRST.start_offset(2));
-    assert_eq!(rig.read_for(&mut follower, SECOND), NOTHING);
+    let mut consumer = rig.subscribe(FIRST.start_offset(2));
+    assert_eq!(rig.read_for(&mut consumer, SECOND), NOTHING);
     assert_eq!(stored_offsets(disk), 1);
     assert_eq!(wake::<1>(&cluster, disk, FIRST.start_offset(2)), ["c"]);
 }
@@ -83,11 +83,11 @@ fn an_offset_outside_of_the_log_starts_at_its_nearer_end() {
 
     for (offset, causes) in [(4, vec![]), (99, vec![Cause::Refused(ErrorCode::OffsetOutOfRange)])] {
         let mut rig = Rig::without_store::<1>(&cluster, OPTIONS);
-        let mut follower = rig.follow(FIRST.start_offset(offset));
-        assert_eq!(rig.catch_up(&mut follower), NOTHING);
+        let mut consumer = rig.subscribe(FIRST.start_offset(offset));
+        assert_eq!(rig.catch_up(&mut consumer), NOTHING);
         assert_eq!(rig.causes(), causes);
         append(&cluster, 0, "e");
-        assert_eq!(rig.read_for(&mut follower, SECOND), ["e"]);
+        assert_eq!(rig.read_for(&mut consumer, SECOND), ["e"]);
     }
 }
 
@@ -100,10 +100,10 @@ fn a_time_starts_at_the_first_later_record_or_at_the_end() {
         let time = cluster.timestamp();
         append(&cluster, 0, "a b");
         let mut rig = Rig::without_store::<2>(&cluster, options);
-        let mut follower = rig.follow(Selection::new().start_time(time));
-        assert_eq!(rig.catch_up(&mut follower), ["a", "b"]);
+        let mut consumer = rig.subscribe(Selection::new().start_time(time));
+        assert_eq!(rig.catch_up(&mut consumer), ["a", "b"]);
         append(&cluster, 1, "c");
-        assert_eq!(rig.read_for(&mut follower, MINUTE), ["c"]);
+        assert_eq!(rig.read_for(&mut consumer, MINUTE), ["c"]);
     }
 }
 
@@ -112,10 +112,10 @@ fn a_record_that_arrives_during_the_search_for_a_time_is_read() {
     for lookups in 1..=2 {
         let cluster = cluster(1, 1);
         let mut rig = Rig::without_store::<1>(&cluster, OPTIONS);
-        let mut follower = rig.follow(FIRST.start_time(cluster.timestamp()));
+        let mut consumer = rig.subscribe(FIRST.start_time(cluster.timestamp()));
         assert!(rig.within(MINUTE, || cluster.requests(ApiKey::LIST_OFFSETS) == lookups));
         append(&cluster, 0, "a");
-        assert_eq!(rig.catch_up(&mut follower), ["a"]);
+        assert_eq!(rig.catch_up(&mut consumer), ["a"]);
     }
 }
 
@@ -124,18 +124,18 @@ fn a_missing_partition_is_reported_and_read_once_it_exists() {
     for list in [&[0, 2][..], &[2]] {
         let cluster = cluster(1, 2);
         let mut rig = Rig::without_store::<2>(&cluster, OPTIONS);
-        let mut follower = rig.follow(Selection::new().partitions(list).start(Start::Newest));
-        rig.read_for(&mut follower, 10 * MINUTE);
+        let mut consumer = rig.subscribe(Selection::new().partitions(list).start(Start::Newest));
+        rig.read_for(&mut consumer, 10 * MINUTE);
         append(&cluster, 0, "a");
-        assert_eq!(rig.read_for(&mut follower, SECOND).len(), list.len() - 1);
+        assert_eq!(rig.read_for(&mut consumer, SECOND).len(), list.len() - 1);
         let problem = rig.device.kafka.problems().next().unwrap();
         assert_eq!(problem.cause(), Cause::Refused(ErrorCode::UnknownTopicOrPartition));
         assert_eq!((problem.topic(), problem.partition()), (Some(TOPIC), Some(2)));
-        assert!(!follower.is_caught_up());
+        assert!(!consumer.is_caught_up());
 
         cluster.add_partitions(TOPIC, 1);
         append(&cluster, 2, "b");
-        assert_eq!(rig.catch_up(&mut follower), ["b"]);
+        assert_eq!(rig.catch_up(&mut consumer), ["b"]);
         assert_eq!((rig.causes(), cluster.complaints()), (vec![], vec![]));
     }
 }
@@ -155,33 +155,27 @@ fn a_refused_selection_names_its_reason_and_takes_no_slot() {
         let cluster = cluster(1, 1);
         append(&cluster, 0, "a");
         let mut rig = Rig::without_store::<1>(&cluster, options);
-        let mut refused = rig.follow(selection);
-        let problem = rig.device.kafka.problems().next().unwrap();
-        assert_eq!((problem.cause(), problem.topic()), (cause, Some(TOPIC)));
-        let mut follower = rig.follow(new);
-        assert_eq!(rig.read_for(&mut refused, SECOND), NOTHING);
-        assert_eq!(rig.catch_up(&mut follower), ["a"]);
-        assert!(!refused.is_caught_up());
+        assert_eq!(rig.device.kafka.subscribe(TOPIC, selection).err(), Some(cause));
+        let mut consumer = rig.subscribe(new);
+        assert_eq!(rig.catch_up(&mut consumer), ["a"]);
+        assert_eq!(rig.causes(), []);
     }
 }
 
 #[test]
-fn a_second_follower_shares_the_same_partitions_and_conflicts_with_others() {
+fn a_second_consumer_is_refused_and_leaves_the_first_one_its_records() {
     let new = Selection::new();
     let choices = [new, FIRST, new.partitions(&[0, 1]), new.key(b"a"), new.key(b"b")];
     for (first, second) in choices.iter().flat_map(|first| choices.map(|second| (*first, second))) {
         let cluster = cluster(1, 2);
         (0..2).for_each(|partition| append(&cluster, partition, "a"));
         let mut rig = Rig::without_store::<2>(&cluster, OPTIONS);
-        let mut followers = [rig.follow(first), rig.device.kafka.follow(TOPIC, Start::Newest)];
-        if second != new {
-            rig = Rig::without_store::<2>(&cluster, OPTIONS);
-            followers = [rig.follow(first), rig.follow(second.start(Start::Newest))];
-        }
-        let conflict = (first != second).then_some(Cause::Selection(SelectionFault::Conflict));
-        assert_eq!(rig.causes(), conflict.as_slice());
-        assert_eq!(rig.read_for(&mut followers[1], SECOND).is_empty(), first != second);
-        assert_eq!(rig.catch_up(&mut followers[0]).is_empty(), first == second);
+        let mut consumer = rig.subscribe(first);
+        let fault = if first == second { SelectionFault::InUse } else { SelectionFault::Conflict };
+        let refusal = rig.device.kafka.subscribe(TOPIC, second.start(Start::Newest)).err();
+        assert_eq!(refusal, Some(Cause::Selection(fault)));
+        assert_eq!(rig.catch_up(&mut consumer), vec!["a"; consumer.partitions().count().max(1)]);
+        assert_eq!(rig.causes(), []);
     }
 }
 
@@ -194,12 +188,12 @@ fn a_selection_outlasts_its_cluster() {
         append(&new, 3, "new");
         keys::command(&new, "new");
         let mut rig = Rig::boot::<1>(&old, OPTIONS, Some(&mut *disk));
-        let mut follower = rig.follow(selection);
-        assert_eq!(rig.catch_up(&mut follower), ["a", "b", "c"]);
+        let mut consumer = rig.subscribe(selection);
+        assert_eq!(rig.catch_up(&mut consumer), ["a", "b", "c"]);
         rig.cluster = new.clone();
         rig.device.reroute(Some(&new));
-        assert_eq!(rig.read_for(&mut follower, MINUTE), ["new"]);
-        rig.catch_up(&mut follower);
+        assert_eq!(rig.read_for(&mut consumer, MINUTE), ["new"]);
+        rig.catch_up(&mut consumer);
         assert_eq!(wake::<1>(&new, disk, selection), NOTHING);
     }
 }

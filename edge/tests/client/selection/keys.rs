@@ -33,7 +33,7 @@ fn a_sleeping_sensor_reads_the_commands_in_the_partition_of_its_key() {
     let wake = || {
         let mut store = flash.boot();
         let mut rig = Rig::boot::<1>(&cluster, OPTIONS, Some(&mut store));
-        let mut commands = rig.follow(OWN);
+        let mut commands = rig.subscribe(OWN);
         (rig.catch_up(&mut commands), rig.causes())
     };
     command(&cluster, "old");
@@ -83,7 +83,7 @@ fn a_device_that_stays_up_reads_the_old_partition_until_producers_have_left_it()
     for mut disk in [None, Some(Disk::default())] {
         let (cluster, old) = (cluster(3, 10), partition_among(10));
         let mut rig = Rig::boot::<1>(&cluster, OPTIONS, disk.as_mut());
-        let mut commands = rig.follow(OWN);
+        let mut commands = rig.subscribe(OWN);
         rig.catch_up(&mut commands);
         rig.read_for(&mut commands, 4 * MINUTE);
         grow(&cluster, |new| new != old);
@@ -152,7 +152,7 @@ fn life(seed: u64) -> Result<(), String> {
             cluster.advance(SECOND);
             disk.power.set(random.u32(0..60));
             let mut rig = Rig::boot::<1>(&cluster, OPTIONS, Some(&mut *disk));
-            let mut commands = rig.follow(OWN);
+            let mut commands = rig.subscribe(OWN);
             let time = Duration::from_millis(random.u64(0..400));
             if rig.within(time, || take(&mut commands, &mut values))
                 && !values.contains(&sent[sent.len() - 1])
@@ -163,9 +163,9 @@ fn life(seed: u64) -> Result<(), String> {
         // The sensor has to see each number of partitions.
         disk.power.set(u32::MAX);
         let mut rig = Rig::boot::<1>(&cluster, OPTIONS, Some(&mut *disk));
-        let mut commands = rig.follow(OWN);
+        let mut commands = rig.subscribe(OWN);
         let is_done =
-            rig.within(10 * MINUTE, || take(&mut commands, &mut values) && commands.try_done());
+            rig.within(10 * MINUTE, || take(&mut commands, &mut values) && commands.poll_commit());
         if !is_done || !sent.iter().all(|value| values.contains(value)) {
             return Err(format!("round {round}: {values:?}, {}", rig.device.kafka.status()));
         }

@@ -23,11 +23,13 @@ fn wake(
     cluster.advance(10 * MINUTE);
     let mut store = flash.boot();
     let mut rig = Rig::boot::<8>(cluster, OPTIONS, Some(&mut store));
-    let (mut follower, kafka, mut values) = (rig.follow(selection), rig.device.kafka, Vec::new());
+    let (mut consumer, kafka, mut values) =
+        (rig.subscribe(selection), rig.device.kafka, Vec::new());
     rig.device.steps.set_time(rig.device.uptime, cluster.timestamp());
     kafka.try_send("readings", Record::new(b"20.5")).unwrap();
     let is_done = rig.within(MINUTE, || {
-        take(&mut follower, &mut values);
+        take(&mut consumer, &mut values);
+        consumer.poll_commit();
         kafka.try_finish() == PowerOff::Done
     });
     assert!(is_done, "after {values:?}: {}", kafka.status());

@@ -23,16 +23,18 @@ fn skipped_records_at_the_end_of_the_log_are_reported_in_one_wake() {
 }
 
 #[test]
-fn finishing_commits_skipped_records_once_the_program_knows_of_them() {
+fn a_commit_includes_skipped_records_once_the_program_knows_of_them() {
     for is_told in [false, true] {
         let (cluster, disk) = (cluster_with_long_key(), &mut Disk::default());
         cluster.append(TOPIC, 0, Some(&[b'k'; 2_000]), b"y");
         let mut rig = Rig::boot::<1>(&cluster, OPTIONS, Some(&mut *disk));
-        let (mut follower, kafka, mut count) = (rig.follow(Selection::new()), rig.device.kafka, 0);
+        let (mut consumer, kafka, mut count) =
+            (rig.subscribe(Selection::new()), rig.device.kafka, 0);
         let is_done = rig.within(MINUTE, || {
             if count < 1 + usize::from(is_told) {
-                count += usize::from(follower.try_next(&mut [0; 200]).is_some());
+                count += usize::from(consumer.try_item().is_some());
             }
+            consumer.poll_commit();
             kafka.try_finish() == PowerOff::Done
         });
         assert_eq!(is_done, is_told);
@@ -47,8 +49,8 @@ fn a_key_that_does_not_fit_names_a_buffer_size_that_is_enough() {
     cluster.append(TOPIC, 0, Some(&[b'k'; 500]), &[0; 300]);
     let read = |size| {
         let mut rig = Rig::without_store::<1>(&cluster, OPTIONS.fetch_max_bytes(size));
-        let mut follower = rig.follow(Selection::new());
-        assert!(rig.within(MINUTE, || follower.try_next(&mut [0; 1_000]).is_some()));
+        let mut consumer = rig.subscribe(Selection::new());
+        assert!(rig.within(MINUTE, || consumer.try_item_in(&mut [0; 1_000]).is_some()));
         rig.causes()
     };
     let causes = read(300);
@@ -66,8 +68,8 @@ fn the_smallest_fetch_sizes_deliver_short_records() {
             cluster.append(TOPIC, 0, Some(keys::KEY), value);
         }
         let mut rig = Rig::without_store::<1>(&cluster, OPTIONS.fetch_max_bytes(size));
-        let mut follower = rig.follow(Selection::new());
-        assert_eq!(rig.catch_up(&mut follower), ["a", "b"], "{size}");
+        let mut consumer = rig.subscribe(Selection::new());
+        assert_eq!(rig.catch_up(&mut consumer), ["a", "b"], "{size}");
         assert_eq!(rig.causes(), [], "{size}");
     }
 }

@@ -1,8 +1,9 @@
 //! `host::Client` with a `FileStore`, through a full disk, damage and a large backlog.
 
 use super::file::{place, size};
+use crate::items::{HostItems, Item};
 use kafka_edge::host::Client;
-use kafka_edge::{Config, FileStore, Next, Promise, Record, Report, Start};
+use kafka_edge::{FileStore, Options, Promise, Record, Start, Status};
 use kafka_sim::{Settings, serve};
 use std::io::ErrorKind;
 use std::net::{TcpListener, TcpStream};
@@ -33,13 +34,13 @@ fn a_disk_that_fills_while_offline_drains_after_a_restart() {
     let stored = store_offline(path, 0..20_000, 20);
     assert!((2_000..20_000).contains(&stored), "{stored}");
 
-    let kafka = Client::with_store(Config::new(&address), open(path));
+    let kafka = Client::builder(Options::new(&address)).store(open(path)).start();
     assert_eq!(kafka.resumed().taken, stored);
     for number in stored..2 * stored {
         kafka.send(TOPIC, Record::new(&value(number, 20))).unwrap();
     }
-    let report = flush(kafka);
-    assert_eq!((report.delivered, report.refused, report.promise), (2 * stored, 0, Promise::Once));
+    let status = flush(kafka);
+    assert_eq!((status.delivered, status.refused, status.promise), (2 * stored, 0, Promise::Once));
     assert_topic(&address, 0..2 * stored, 20);
 }
 
@@ -56,8 +57,8 @@ fn a_flipped_bit_loses_one_record_and_counts_it() {
         if damaged >= 10 {
             flip(&path, &value(damaged, 50));
         }
-        let (report, lost) = (deliver(&address, &path), u64::from(damaged >= 10));
-        assert_eq!((report.delivered, report.refused), (20 - lost, lost), "{damaged}");
+        let (status, lost) = (deliver(&address, &path), u64::from(damaged >= 10));
+        assert_eq!((status.delivered, status.refused), (20 - lost, lost), "{damaged}");
         assert_topic(&address, (0..20).filter(|number| lost == 0 || *number != damaged), 50);
     }
 }
@@ -68,14 +69,14 @@ fn a_restart_with_30_mb_of_backlog_drains() {
     let megabytes: u64 = env::var("BACKLOG_MB").map_or(30, |text| text.parse().unwrap());
     let ((_directory, path), count) = (place(), megabytes * 500);
     assert_eq!(store_offline(&path, 0..count, 2_000), count);
-    let report = deliver(&start_cluster(), &path);
-    assert_eq!((report.delivered, report.refused, report.promise), (count, 0, Promise::Once));
+    let status = deliver(&start_cluster(), &path);
+    assert_eq!((status.delivered, status.refused, status.promise), (count, 0, Promise::Once));
 }
 
 /// Sends records without a network until the store is full. Returns the number of records that it has ever stored.
 fn store_offline(path: &Path, numbers: Range<u64>, len: usize) -> u64 {
     let (mut store, mut memory) = (open(path), kafka_edge::Memory::<65_536>::new());
-    let (kafka, runner) = kafka_edge::new(&mut memory, Config::new("localhost:9092"));
+    let (kafka, runner) = kafka_edge::with_options(&mut memory, Options::new("localhost:9092"));
     let mut steps = runner.into_steps();
     let mut keep = || embassy_futures::block_on(steps.keep(&mut store));
     keep();
@@ -89,7 +90,7 @@ fn store_offline(path: &Path, numbers: Range<u64>, len: usize) -> u64 {
         }
     }
     keep();
-    kafka.report().stored
+    kafka.status().stored
 }
 
 /// Flips a bit of a record's value in the file.
@@ -101,15 +102,16 @@ fn flip(path: &Path, value: &[u8]) {
     fs::write(path, bytes).unwrap();
 }
 
-fn deliver(address: &str, path: &Path) -> Report {
-    flush(Client::with_store(Config::new(address), open(path)))
+fn deliver(address: &str, path: &Path) -> Status {
+    flush(Client::builder(Options::new(address)).store(open(path)).start())
 }
 
-fn flush(kafka: Client) -> Report {
+fn flush(kafka: Client) -> Status {
     let (sender, receiver) = mpsc::channel();
     thread::spawn(move || {
         kafka.resumed();
-        sender.send(kafka.flush())
+        kafka.flush();
+        sender.send(kafka.status()).ok()
     });
     receiver.recv_timeout(PATIENCE).expect("flush hangs")
 }
@@ -117,10 +119,13 @@ fn flush(kafka: Client) -> Report {
 fn assert_topic(address: &str, numbers: impl Iterator<Item = u64>, len: usize) {
     let kafka = Client::new(address);
     kafka.send(TOPIC, Record::new(b"end")).unwrap();
-    let mut consumer = kafka.follow(TOPIC, Start::Oldest);
+    let mut consumer = kafka.subscribe(TOPIC, Start::Oldest).unwrap();
     for expected in numbers.map(|number| value(number, len)).chain([b"end".to_vec()]) {
-        let next = consumer.read_timeout(PATIENCE);
-        assert!(matches!(next, Some(Next::Record(record)) if record.value == expected), "{next:?}");
+        let next = consumer.item_within(PATIENCE);
+        assert!(
+            matches!(&next, Some(Item::Record(record)) if record.value == expected),
+            "{next:?}"
+        );
     }
 }
 

@@ -1,7 +1,7 @@
 //! Only the program commits, and it learns the result.
 
 use super::*;
-use crate::follow::produce;
+use crate::consume::produce;
 use kafka_codec::record::Compression;
 use kafka_codec::{ApiKey, ErrorCode};
 use kafka_edge::{Limit, PowerOff, Selection, SelectionFault, StartAt};
@@ -156,11 +156,7 @@ fn a_subscription_that_cannot_work_is_an_error() {
     assert_eq!(subscribe("other"), Some(Cause::Limit(Limit::ConsumerPartitions)));
 
     let kafka = site.start(ALONE);
-    kafka.follow("jobs", Start::Oldest);
-    assert_eq!(
-        kafka.subscribe("jobs", Start::Oldest).err(),
-        Some(Cause::Selection(SelectionFault::InUse))
-    );
+    let _jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
     let errors =
         (0..8).filter_map(|number| kafka.subscribe(&format!("t{number}"), Start::Oldest).err());
     assert!(errors.eq([Cause::Limit(Limit::Topics)]));

@@ -28,12 +28,14 @@ fn a_member_that_has_left_finishes_and_can_join_again() {
     for site in sites(1) {
         site.append(2);
         let kafka = site.start_with(MEMBER, Some(Disk::default()));
-        let mut jobs = kafka.follow("jobs", Start::Oldest);
-        site.wait(|| jobs.try_next(&mut [0; 100]).map(drop));
+        let mut jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
+        assert_eq!(site.poll(&mut jobs, 2), "assigned 0, 0:0");
+        site.commit(&mut jobs).unwrap();
         site.wait(|| kafka.try_leave().then_some(()));
         site.wait(|| (kafka.try_finish() == PowerOff::Done).then_some(()));
         for _ in 0..2 {
-            kafka.follow("jobs", Start::Oldest);
+            drop(jobs);
+            jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
             assert_ne!(kafka.try_finish(), PowerOff::Done);
             site.work(20);
             assert!(jobs.partitions().eq([0]));
@@ -47,11 +49,11 @@ fn a_member_that_has_left_finishes_and_can_join_again() {
 fn a_restart_with_the_id_of_a_member_that_has_left_has_no_problem() {
     for site in sites(1) {
         let kafka = site.start_with(MEMBER, Some(Disk::default()));
-        let jobs = kafka.follow("jobs", Start::Oldest);
+        let jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
         site.wait(|| jobs.lag());
         site.wait(|| kafka.try_leave().then_some(()));
         let kafka = site.restart(MEMBER);
-        let jobs = kafka.follow("jobs", Start::Oldest);
+        let jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
         site.wait(|| {
             assert_eq!(causes(kafka), []);
             jobs.lag()
@@ -88,14 +90,13 @@ fn a_member_that_stops_polling_leaves_until_it_polls_again() {
 }
 
 #[test]
-fn a_poll_that_waits_for_records_keeps_the_membership_and_so_does_a_follower() {
+fn a_poll_that_waits_for_records_keeps_the_membership() {
     for site in sites(1) {
         let kafka = site.start(IMPATIENT);
         let mut jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
-        let follower = site.start(IMPATIENT.group_id("others")).follow("jobs", Start::Oldest);
         assert_eq!(site.poll(&mut jobs, 1), "assigned 0");
         assert!(site.run_within(100, jobs.poll(&mut [0; 100])).is_none());
-        assert_eq!((causes(kafka), follower.partitions().count()), (vec![], 1));
+        assert_eq!((causes(kafka), jobs.partitions().count()), (vec![], 1));
     }
 }
 

@@ -1,6 +1,7 @@
 //! Partitions that move between members.
 
 use super::*;
+use crate::items::Items;
 use crate::seeds;
 use kafka_edge::{Limit, Record};
 use kafka_sim::Fault;
@@ -75,19 +76,20 @@ fn a_consumer_that_was_dropped_holds_no_rebalance_up() {
 fn a_leader_without_slots_for_the_topics_of_others_resigns() {
     let site = Site::new(Release::V3_9, 1);
     let small = site.start(MEMBER);
-    let mut jobs = small.follow("jobs", Start::Oldest);
+    let mut jobs = small.subscribe("jobs", Start::Oldest).unwrap();
     site.wait(|| jobs.partitions().next());
 
     let memory = Box::leak(Box::new(Memory::<8192, 16, 16>::new()));
     let large = Device::new(&site.cluster, memory, MEMBER);
-    let topics: Vec<_> =
-        (0..12).map(|number| large.kafka.follow(&format!("t{number}"), Start::Oldest)).collect();
+    let topics: Vec<_> = (0..12)
+        .map(|number| large.kafka.subscribe(&format!("t{number}"), Start::Oldest).unwrap())
+        .collect();
     site.devices.borrow_mut().push((large, None));
     site.wait(|| causes(small).contains(&Cause::Limit(Limit::Topics)).then_some(()));
     site.wait(|| topics.iter().all(|topic| topic.partitions().eq([0])).then_some(()));
 
     site.append(1);
-    site.wait(|| jobs.try_next(&mut [0; 100]).map(drop));
+    site.wait(|| jobs.try_record());
     small.try_send("readings", Record::new(b"20.5")).expect("its slots are free again");
     site.wait(|| small.try_flush());
     assert_eq!(causes(small), []);

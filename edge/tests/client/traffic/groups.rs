@@ -1,8 +1,9 @@
 //! Members of groups.
 
 use super::*;
+use crate::items::Items;
 
-const MEMBER: Config<'_> = Config { group: Group::new("heaters"), ..CONFIG };
+const MEMBER: Options<'_> = OPTIONS.group_id("heaters");
 
 /// Returns a cluster with one broker for each kind of group, and the beginning of the names of its files.
 fn clusters() -> [(Cluster, &'static str); 2] {
@@ -24,17 +25,17 @@ fn leave(run: &mut Run) {
 #[test]
 fn two_members() {
     for (cluster, kind) in clusters() {
-        let mut sender = Run::new(&cluster, CONFIG);
+        let mut sender = Run::new(&cluster, OPTIONS);
         for partition in 0..3 {
             let record = Record { partition: Some(partition), ..Record::new(b"20.5") };
             sender.send_to("readings", record);
         }
         sender.work(SECOND);
         let mut first = Run::new(&cluster, MEMBER);
-        first.follow("readings");
+        first.subscribe("readings");
         first.work(2 * SECOND);
         let mut second = Run::new(&cluster, MEMBER);
-        second.follow("readings");
+        second.subscribe("readings");
         work(&mut [&mut first, &mut second], 7 * SECOND);
         leave(&mut first);
         second.work(4 * SECOND);
@@ -47,31 +48,36 @@ fn a_member_that_loses_its_power() {
     for (cluster, kind) in clusters() {
         let mut run = Run::new(&cluster, MEMBER);
         run.store = Some(Disk::default());
-        run.follow("readings");
+        run.subscribe("readings");
         run.work(3 * SECOND);
         let mut again = run.restart();
-        again.follow("readings");
+        again.subscribe("readings");
         again.work(3 * SECOND);
         check(&format!("a_{kind}member_that_loses_its_power"), &[&run, &again]);
     }
 }
 
+/// The commit comes while a Fetch request waits.
 #[test]
-fn a_member_that_is_done_with_a_record() {
+fn a_member_that_commits_a_record() {
     for (cluster, kind) in clusters() {
-        let mut sender = Run::new(&cluster, CONFIG);
+        let mut sender = Run::new(&cluster, OPTIONS);
         sender.send("20.5");
         sender.work(SECOND);
         let mut run = Run::new(&cluster, MEMBER);
-        run.follow("readings");
-        run.work(SECOND);
-        run.note("- is done");
-        while !run.followers[0].try_done() {
-            run.device.step(SECOND);
+        run.subscribe("readings");
+        let mut consumer = run.consumers.pop().unwrap();
+        while consumer.try_record().is_none() {
+            run.step(SECOND / 10);
         }
-        run.note("- knows that the group knows it");
         run.work(SECOND);
-        check(&format!("a_{kind}member_that_is_done_with_a_record"), &[&run]);
+        run.note("- commits");
+        while !consumer.poll_commit() {
+            run.step(SECOND);
+        }
+        run.note("- has committed");
+        run.work(SECOND);
+        check(&format!("a_{kind}member_that_commits_a_record"), &[&run]);
     }
 }
 
@@ -79,7 +85,7 @@ fn a_member_that_is_done_with_a_record() {
 fn a_topic_that_grows() {
     for (cluster, kind) in clusters() {
         let mut run = Run::new(&cluster, MEMBER);
-        run.follow("readings");
+        run.subscribe("readings");
         run.work(SECOND);
         cluster.add_partitions("readings", 1);
         run.work(12 * SECOND);
@@ -92,10 +98,11 @@ fn a_topic_that_grows() {
 fn a_program_that_leaves_at_once() {
     for (cluster, kind) in clusters() {
         let mut run = Run::new(&cluster, MEMBER);
-        run.follow("readings");
+        run.subscribe("readings");
         leave(&mut run);
         run.work(10 * SECOND);
-        run.follow("readings");
+        run.consumers.clear();
+        run.subscribe("readings");
         run.work(SECOND);
         check(&format!("a_{kind}member_that_leaves_at_once"), &[&run]);
     }
@@ -109,7 +116,7 @@ fn a_member_that_only_sends_at_first() {
         run.send("20.5");
         run.work(SECOND);
         let mut again = run.restart();
-        again.follow("readings");
+        again.subscribe("readings");
         again.work(SECOND);
         check(&format!("a_{kind}member_that_only_sends_at_first"), &[&run, &again]);
     }
@@ -122,7 +129,7 @@ fn a_topic_that_is_created_late() {
             Settings { brokers: 1, creates_topics: false, release, ..Settings::default() };
         let cluster = Cluster::new(settings);
         let mut run = Run::new(&cluster, MEMBER);
-        run.follow("readings");
+        run.subscribe("readings");
         run.work(3 * SECOND);
         cluster.create_topic("readings", 1);
         run.note("- the topic is created");
@@ -136,7 +143,7 @@ fn more_partitions_than_a_request_has() {
     let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
     cluster.create_topic("readings", 18);
     let mut run = Run::with_memory::<4096, 1, 18>(&cluster, MEMBER);
-    run.follow("readings");
+    run.subscribe("readings");
     run.work(SECOND);
     check("a_member_with_18_partitions", &[&run]);
 }
@@ -145,11 +152,11 @@ fn more_partitions_than_a_request_has() {
 #[test]
 fn too_little_memory_to_assign_partitions() {
     let [_, (cluster, _)] = clusters();
-    let mut first = Run::new(&cluster, Config { inbox: 120, ..MEMBER });
-    first.follow("readings");
+    let mut first = Run::new(&cluster, MEMBER.fetch_max_bytes(120));
+    first.subscribe("readings");
     first.work(SECOND);
     let mut second = Run::new(&cluster, MEMBER);
-    second.follow("readings");
+    second.subscribe("readings");
     work(&mut [&mut first, &mut second], 15 * SECOND);
     check("a_classic_member_with_little_memory", &[&first, &second]);
 }
@@ -161,7 +168,7 @@ fn a_full_memory() {
         let mut run = Run::new(&cluster, MEMBER);
         run.step(Duration::ZERO);
         (0..4).for_each(|_| run.send(&"x".repeat(600)));
-        run.follow("readings");
+        run.subscribe("readings");
         run.work(SECOND);
         check(&format!("a_{kind}member_with_a_full_memory"), &[&run]);
     }
@@ -175,7 +182,7 @@ fn node_0() {
         let cluster = Cluster::new(settings);
         cluster.create_topic("readings", 1);
         let mut run = Run::new(&cluster, MEMBER);
-        run.follow("readings");
+        run.subscribe("readings");
         run.send_to("readings", Record::keyed(b"cellar", b"20.5"));
         run.work(6 * SECOND);
         check(&format!("a_{kind}member_at_node_0"), &[&run]);
@@ -187,7 +194,7 @@ fn node_0() {
 fn a_member_that_sleeps() {
     for (cluster, kind) in clusters() {
         let mut run = Run::new(&cluster, MEMBER);
-        run.follow("readings");
+        run.subscribe("readings");
         run.work(SECOND);
         cluster.advance(60 * SECOND);
         run.note("- has slept for a minute");
@@ -196,22 +203,23 @@ fn a_member_that_sleeps() {
     }
 }
 
+/// The record holds a rebalance up until the member leaves, since it has not polled in time.
 #[test]
 fn a_member_that_works_on_a_record() {
     for (cluster, kind) in clusters() {
-        let mut sender = Run::new(&cluster, CONFIG);
+        let mut sender = Run::new(&cluster, OPTIONS);
         ["20.5", "20.6"].iter().for_each(|value| sender.send(value));
         sender.work(SECOND);
-        let mut run = Run::new(&cluster, Options::from(MEMBER).max_poll_interval(10 * SECOND));
-        run.follow("readings");
-        let mut follower = run.followers.pop().unwrap();
-        while follower.try_next(&mut [0; 100]).is_none() {
+        let mut run = Run::new(&cluster, MEMBER.max_poll_interval(10 * SECOND));
+        run.subscribe("readings");
+        let mut consumer = run.consumers.pop().unwrap();
+        while consumer.try_record().is_none() {
             run.step(SECOND);
         }
         run.note("- works on 20.5");
-        run.work(7 * SECOND);
+        run.work(SECOND);
         let mut second = Run::new(&cluster, MEMBER);
-        second.follow("readings");
+        second.subscribe("readings");
         work(&mut [&mut run, &mut second], 20 * SECOND);
         check(&format!("a_{kind}member_that_works_on_a_record"), &[&run, &second]);
     }
@@ -222,12 +230,12 @@ fn members_of_two_topics() {
     for (cluster, kind) in clusters() {
         cluster.create_topic("commands", 2);
         let mut first = Run::new(&cluster, MEMBER);
-        first.follow("readings");
+        first.subscribe("readings");
         first.work(2 * SECOND);
         let mut second = Run::new(&cluster, MEMBER);
-        second.follow("commands");
+        second.subscribe("commands");
         work(&mut [&mut first, &mut second], 6 * SECOND);
-        first.follow("commands");
+        first.subscribe("commands");
         work(&mut [&mut first, &mut second], 6 * SECOND);
         check(&format!("{kind}members_of_two_topics"), &[&first, &second]);
     }
@@ -238,7 +246,7 @@ fn members_of_two_topics() {
 fn a_broker_that_crashes() {
     let cluster = cluster(1);
     let mut run = Run::new(&cluster, MEMBER);
-    run.follow("readings");
+    run.subscribe("readings");
     run.work(SECOND);
     cluster.strike(1, Effect::Crash, 60 * SECOND);
     run.note("- the broker crashes");
@@ -253,7 +261,7 @@ fn a_long_name() {
     let topic = "r".repeat(130);
     cluster.create_topic(&topic, 1);
     let mut run = Run::new(&cluster, MEMBER);
-    run.follow(&topic);
+    run.subscribe(&topic);
     run.work(SECOND);
     check("a_member_whose_topic_has_a_long_name", &[&run]);
 }
@@ -263,7 +271,7 @@ fn a_long_name() {
 fn a_lost_assignment() {
     let [(cluster, _), _] = clusters();
     let mut run = Run::new(&cluster, MEMBER);
-    run.follow("readings");
+    run.subscribe("readings");
     run.work(SECOND);
     cluster.add_partitions("readings", 1);
     cluster.plan([Fault::at(ApiKey::CONSUMER_GROUP_HEARTBEAT, Effect::CutResponse(40))]);
@@ -292,7 +300,7 @@ fn refusals() {
         let [(cluster, _), _] = clusters();
         cluster.plan([refuse(api, error)]);
         let mut run = Run::new(&cluster, MEMBER);
-        run.follow("readings");
+        run.subscribe("readings");
         run.work(6 * SECOND);
         leave(&mut run);
         check(name, &[&run]);

@@ -1,20 +1,21 @@
-//! Devices that follow topics.
+//! Devices that read topics.
 
 use super::*;
+use crate::items::Items;
 
 /// Returns a cluster with one broker, and a device that sends records to a topic.
 fn start(partitions: i32) -> (Cluster, Run) {
     let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
     cluster.create_topic("readings", partitions);
-    let sender = Run::new(&cluster, CONFIG);
+    let sender = Run::new(&cluster, OPTIONS);
     (cluster, sender)
 }
 
 #[test]
 fn deleted_records() {
     let (cluster, mut sender) = start(1);
-    let mut run = Run::new(&cluster, CONFIG);
-    run.follow("readings");
+    let mut run = Run::new(&cluster, OPTIONS);
+    run.subscribe("readings");
     sender.send("20.5");
     sender.work(SECOND);
     run.work(3 * SECOND);
@@ -31,20 +32,20 @@ fn deleted_records() {
 #[test]
 fn positions_in_the_store() {
     let (cluster, mut sender) = start(2);
-    let mut run = Run::new(&cluster, CONFIG);
+    let mut run = Run::new(&cluster, OPTIONS);
     run.store = Some(Disk::default());
-    run.follow("readings");
+    run.subscribe("readings");
     for value in ["20.5", "20.6"] {
         sender.send(value);
         work(&mut [&mut sender, &mut run], 5 * SECOND);
     }
     let mut again = run.restart();
-    again.follow("readings");
+    again.subscribe("readings");
     again.work(65 * SECOND);
     let mut last = again.restart();
-    last.follow("readings");
+    last.subscribe("readings");
     last.work(SECOND);
-    check("a_follower_that_loses_its_power", &[&run, &again, &last]);
+    check("a_consumer_that_loses_its_power", &[&run, &again, &last]);
 }
 
 #[test]
@@ -52,18 +53,15 @@ fn a_topic_that_was_made_anew() {
     let (cluster, mut sender) = start(1);
     ["a", "b", "c"].iter().for_each(|value| sender.send(value));
     sender.work(SECOND);
-    let mut run = Run::new(&cluster, CONFIG);
+    let mut run = Run::new(&cluster, OPTIONS);
     run.store = Some(Disk::default());
-    run.follow("readings");
+    run.subscribe("readings");
     run.work(SECOND);
-    while !run.followers[0].try_done() {
-        run.step(SECOND);
-    }
     let (cluster, mut sender) = start(1);
     sender.send("d");
     sender.work(SECOND);
     let mut again = run.restart_in(&cluster);
-    again.follow("readings");
+    again.subscribe("readings");
     again.work(SECOND);
     check("a_topic_that_was_made_anew", &[&run, &again]);
 }
@@ -72,17 +70,17 @@ fn a_topic_that_was_made_anew() {
 fn two_topics() {
     let (cluster, mut sender) = start(1);
     cluster.create_topic("commands", 2);
-    let mut run = Run::new(&cluster, CONFIG);
-    run.follow("readings");
-    run.follow("commands");
+    let mut run = Run::new(&cluster, OPTIONS);
+    run.subscribe("readings");
+    run.subscribe("commands");
     run.work(2 * SECOND);
     sender.send("20.5");
     sender.send_to("commands", Record::new(b"on"));
     work(&mut [&mut sender, &mut run], 2 * SECOND);
-    check("a_follower_of_two_topics", &[&run]);
+    check("a_consumer_of_two_topics", &[&run]);
 }
 
-/// The program gets the record again after a loss of power, since it was not done with it.
+/// The program gets the record again after a loss of power, since it has not committed it.
 #[test]
 fn a_record_in_hand() {
     let (cluster, mut sender) = start(2);
@@ -91,19 +89,22 @@ fn a_record_in_hand() {
         sender.send_to("readings", record);
     }
     sender.work(SECOND);
-    let mut run = Run::new(&cluster, CONFIG);
+    let mut run = Run::new(&cluster, OPTIONS);
     run.store = Some(Disk::default());
-    run.follow("readings");
-    let mut follower = run.followers.pop().unwrap();
+    run.subscribe("readings");
+    let mut consumer = run.consumers.pop().unwrap();
     for _ in 0..3 {
-        while follower.try_next(&mut [0; 100]).is_none() {
+        while !consumer.poll_commit() {
+            run.step(SECOND);
+        }
+        while consumer.try_record().is_none() {
             run.step(SECOND);
         }
     }
     run.note("- works on the third record for a minute");
     run.work(70 * SECOND);
     let mut again = run.restart();
-    again.follow("readings");
+    again.subscribe("readings");
     again.work(SECOND);
     check("a_record_that_takes_a_minute", &[&run, &again]);
 }
@@ -117,12 +118,12 @@ fn a_large_batch() {
         ("a_large_batch_that_is_damaged", Effect::Corrupt),
     ] {
         let (cluster, _) = start(1);
-        let mut sender = Run::with_memory::<16_384, 1, 0>(&cluster, CONFIG);
+        let mut sender = Run::with_memory::<16_384, 1, 0>(&cluster, OPTIONS);
         (0..6).for_each(|number| sender.send(&format!("{number:0400}")));
         sender.work(SECOND);
         cluster.plan([Fault::at(ApiKey::FETCH, effect)]);
-        let mut run = Run::new(&cluster, CONFIG);
-        run.follow("readings");
+        let mut run = Run::new(&cluster, OPTIONS);
+        run.subscribe("readings");
         run.work(3 * SECOND);
         check(name, &[&run]);
     }
@@ -131,8 +132,8 @@ fn a_large_batch() {
 #[test]
 fn a_topic_that_grows() {
     let (cluster, mut sender) = start(1);
-    let mut run = Run::new(&cluster, CONFIG);
-    run.follow("readings");
+    let mut run = Run::new(&cluster, OPTIONS);
+    run.subscribe("readings");
     run.work(SECOND);
     cluster.add_partitions("readings", 1);
     sender.send_to("readings", Record { partition: Some(1), ..Record::new(b"20.5") });
@@ -148,10 +149,10 @@ fn a_topic_that_grows() {
 fn more_partitions_than_a_request_has() {
     let (cluster, mut sender) = start(10);
     sender.send_to("readings", Record { partition: Some(9), ..Record::new(b"20.5") });
-    let mut run = Run::with_memory::<4096, 1, 10>(&cluster, CONFIG);
-    run.follow("readings");
+    let mut run = Run::with_memory::<4096, 1, 10>(&cluster, OPTIONS);
+    run.subscribe("readings");
     work(&mut [&mut sender, &mut run], 4 * SECOND);
-    check("a_follower_of_ten_partitions", &[&run]);
+    check("a_consumer_of_ten_partitions", &[&run]);
 }
 
 #[test]
@@ -159,26 +160,26 @@ fn new_records_only() {
     let (cluster, mut sender) = start(1);
     sender.send("20.5");
     sender.work(SECOND);
-    let mut run = Run::new(&cluster, CONFIG);
+    let mut run = Run::new(&cluster, OPTIONS);
     run.work(SECOND);
-    run.followers.push(run.device.kafka.follow("readings", Start::Newest));
+    run.consumers.push(run.device.kafka.subscribe("readings", Start::Newest).unwrap());
     run.work(SECOND);
     sender.send("20.6");
     work(&mut [&mut sender, &mut run], SECOND);
-    check("a_follower_of_new_records", &[&run]);
+    check("a_consumer_of_new_records", &[&run]);
 }
 
 #[test]
 fn a_busy_program() {
     let (cluster, _) = start(1);
-    let mut sender = Run::with_memory::<16_384, 1, 0>(&cluster, CONFIG);
+    let mut sender = Run::with_memory::<16_384, 1, 0>(&cluster, OPTIONS);
     (0..6).for_each(|number| sender.send(&format!("{number:0400}")));
     sender.work(SECOND);
-    let mut run = Run::new(&cluster, CONFIG);
-    run.follow("readings");
-    let follower = run.followers.pop().unwrap();
+    let mut run = Run::new(&cluster, OPTIONS);
+    run.subscribe("readings");
+    let consumer = run.consumers.pop().unwrap();
     run.work(70 * SECOND);
-    run.followers.push(follower);
+    run.consumers.push(consumer);
     run.note("- was busy");
     run.work(SECOND);
     check("a_program_that_is_busy_for_a_minute", &[&run]);
@@ -188,18 +189,18 @@ fn a_busy_program() {
 #[test]
 fn a_long_record() {
     let (cluster, _) = start(1);
-    let mut sender = Run::with_memory::<16_384, 1, 0>(&cluster, CONFIG);
+    let mut sender = Run::with_memory::<16_384, 1, 0>(&cluster, OPTIONS);
     ["20.5", &"x".repeat(3_000), "20.6"].iter().for_each(|value| sender.send(value));
     sender.work(SECOND);
     cluster.plan([Fault::at(ApiKey::FETCH, Effect::CutResponse(1_800))]);
-    let mut run = Run::new(&cluster, CONFIG);
-    run.follow("readings");
-    let mut follower = run.followers.pop().unwrap();
+    let mut run = Run::new(&cluster, OPTIONS);
+    run.subscribe("readings");
+    let mut consumer = run.consumers.pop().unwrap();
     let end = cluster.now() + SECOND;
     while cluster.now() < end {
         let mut buffer = [0; 700];
-        let text = match follower.try_rest(&mut buffer) {
-            Some(0) => follower.try_next(&mut buffer).as_ref().map(describe),
+        let text = match consumer.try_rest(&mut buffer) {
+            Some(0) => consumer.try_poll(&mut buffer).as_ref().map(describe),
             rest => rest.map(|len| format!("- reads {len} more bytes")),
         };
         match text {
@@ -223,7 +224,7 @@ fn faults() {
         ),
         ("an_answer_that_breaks_off", Fault::at(ApiKey::FETCH, Effect::CutResponse(150))),
         (
-            "a_follower_without_permission",
+            "a_consumer_without_permission",
             Fault {
                 count: 4,
                 ..Fault::at(ApiKey::FETCH, Effect::Refuse(ErrorCode::TopicAuthorizationFailed))
@@ -234,8 +235,8 @@ fn faults() {
         ["20.5", "20.6"].iter().for_each(|value| sender.send(value));
         sender.work(SECOND);
         cluster.plan([fault]);
-        let mut run = Run::new(&cluster, CONFIG);
-        run.follow("readings");
+        let mut run = Run::new(&cluster, OPTIONS);
+        run.subscribe("readings");
         run.work(3 * SECOND);
         check(name, &[&run]);
     }

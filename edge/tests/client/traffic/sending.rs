@@ -5,7 +5,7 @@ use kafka_edge::Login;
 
 #[test]
 fn keys() {
-    let mut run = Run::new(&cluster(3), CONFIG);
+    let mut run = Run::new(&cluster(3), OPTIONS);
     for (key, value) in [("cellar", "20.5"), ("attic", "21.5"), ("cellar", "20.6")] {
         run.send_to("readings", Record::keyed(key.as_bytes(), value.as_bytes()));
     }
@@ -21,7 +21,7 @@ fn keys() {
 fn two_topics() {
     let cluster = cluster(1);
     cluster.create_topic("alarms", 1);
-    let mut run = Run::new(&cluster, CONFIG);
+    let mut run = Run::new(&cluster, OPTIONS);
     for value in ["20.5", "99.5"] {
         run.send(value);
         run.send_to("alarms", Record::new(b"hot"));
@@ -34,7 +34,7 @@ fn two_topics() {
 fn more_partitions_than_places() {
     let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
     cluster.create_topic("readings", 5);
-    let mut run = Run::with_memory::<4096, 2, 0>(&cluster, CONFIG);
+    let mut run = Run::with_memory::<4096, 2, 0>(&cluster, OPTIONS);
     for (partition, value) in [(0, "a"), (1, "b"), (2, "c"), (0, "d"), (4, "e")] {
         let record = Record { partition: Some(partition), ..Record::new(value.as_bytes()) };
         run.send_to("readings", record);
@@ -47,7 +47,7 @@ fn more_partitions_than_places() {
 fn records_that_are_too_large() {
     let cluster = cluster(1);
     cluster.configure_topic("readings", "max.message.bytes", "120");
-    let mut run = Run::new(&cluster, CONFIG);
+    let mut run = Run::new(&cluster, OPTIONS);
     let long = "z".repeat(60);
     for value in ["aaaaaaaaaa", "bbbbbbbbbb", "cccccccccc", "dddddddddd", &long, "eeeeeeeeee"] {
         run.send(value);
@@ -63,7 +63,7 @@ fn records_that_are_too_large() {
 fn a_batch_that_is_too_large() {
     let cluster = cluster(1);
     cluster.configure_topic("readings", "max.message.bytes", "300");
-    let mut run = Run::new(&cluster, Config { linger: 2 * SECOND, ..CONFIG });
+    let mut run = Run::new(&cluster, OPTIONS.linger(2 * SECOND));
     for letter in ["a", "b", "c", "d", "e", "f", "g", "h"] {
         run.send(&letter.repeat(60));
     }
@@ -75,7 +75,7 @@ fn a_batch_that_is_too_large() {
 fn a_record_that_is_invalid() {
     let cluster = cluster(1);
     cluster.configure_topic("readings", "cleanup.policy", "compact");
-    let mut run = Run::new(&cluster, CONFIG);
+    let mut run = Run::new(&cluster, OPTIONS);
     for (key, value) in [(Some(b"cellar"), b"20.5"), (None, b"20.6"), (Some(b"cellar"), b"20.7")] {
         let key = key.map(|key| &key[..]);
         run.send_to("readings", Record { key, partition: Some(0), ..Record::new(value) });
@@ -91,7 +91,7 @@ fn a_record_that_is_invalid() {
 #[test]
 fn a_clock_that_is_wrong() {
     let cluster = cluster(1);
-    let mut run = Run::new(&cluster, CONFIG);
+    let mut run = Run::new(&cluster, OPTIONS);
     run.device.steps.set_time(UPTIME, cluster.timestamp() + 7_200_000);
     run.send("20.5");
     run.work(10 * SECOND);
@@ -102,7 +102,7 @@ fn a_clock_that_is_wrong() {
 fn a_topic_with_the_time_of_brokers() {
     let cluster = cluster(1);
     cluster.configure_topic("readings", "message.timestamp.type", "LogAppendTime");
-    let mut run = Run::new(&cluster, CONFIG);
+    let mut run = Run::new(&cluster, OPTIONS);
     for value in ["20.5", "20.6"] {
         run.send(value);
         run.work(SECOND);
@@ -121,7 +121,7 @@ fn faults_between_batches() {
     ] {
         let cluster = cluster(1);
         cluster.plan([Fault { skip: 3, ..Fault::at(ApiKey::PRODUCE, effect) }]);
-        let mut run = Run::new(&cluster, Config { batch: 75, linger: Duration::ZERO, ..CONFIG });
+        let mut run = Run::new(&cluster, OPTIONS.batch_size(75).linger(Duration::ZERO));
         run.device.steps.set_time(UPTIME, cluster.timestamp());
         for number in 0..12 {
             run.device.kafka.try_send("readings", Record::new(&[b'a' + number])).unwrap();
@@ -136,8 +136,8 @@ fn logins() {
     let users = vec![("sensor-7".into(), "secret".into())];
     let cluster = Cluster::new(Settings { users, ..Settings::default() });
     cluster.create_topic("readings", 1);
-    let config = Config { login: Login::plain("sensor-7", "old"), ..CONFIG };
-    let mut run = Run::new(&cluster, config);
+    let options = OPTIONS.sasl(Login::plain("sensor-7", "old"));
+    let mut run = Run::new(&cluster, options);
     run.send("20.5");
     run.work(200 * SECOND);
     run.device.kafka.set_login(Login::plain("sensor-7", "secret"));
@@ -151,7 +151,7 @@ fn logins() {
 fn six_brokers() {
     let cluster = Cluster::new(Settings { brokers: 6, replicas: 1, ..Settings::default() });
     cluster.create_topic("readings", 6);
-    let mut run = Run::new(&cluster, CONFIG);
+    let mut run = Run::new(&cluster, OPTIONS);
     for partition in 0..6 {
         let record = Record { partition: Some(partition), ..Record::new(b"20.5") };
         run.send_to("readings", record);
@@ -165,7 +165,7 @@ fn six_brokers() {
 fn a_long_loss_of_power() {
     for (name, deleted) in [("a_long_loss_of_power", 0), ("a_long_loss_of_power_and_records", 3)] {
         let cluster = cluster(1);
-        let mut run = Run::new(&cluster, CONFIG);
+        let mut run = Run::new(&cluster, OPTIONS);
         run.store = Some(Disk::default());
         for value in ["20.5", "20.6"] {
             run.send(value);
@@ -192,11 +192,11 @@ fn send_unacknowledged(cluster: &Cluster, run: &mut Run, value: &str) {
 #[test]
 fn a_long_loss_of_power_with_other_devices() {
     let cluster = cluster(1);
-    let mut run = Run::new(&cluster, CONFIG);
+    let mut run = Run::new(&cluster, OPTIONS);
     run.store = Some(Disk::default());
     run.send("20.5");
     run.work(SECOND);
-    let mut other = Run::new(&cluster, CONFIG);
+    let mut other = Run::new(&cluster, OPTIONS);
     for _ in 0..100 {
         other.send(&"x".repeat(800));
         other.work(SECOND / 100);
@@ -213,7 +213,7 @@ fn a_long_loss_of_power_with_other_devices() {
 #[test]
 fn a_slow_replica() {
     let cluster = cluster(1);
-    let mut run = Run::new(&cluster, CONFIG);
+    let mut run = Run::new(&cluster, OPTIONS);
     run.store = Some(Disk::default());
     run.send("20.5");
     run.work(SECOND);

@@ -24,7 +24,7 @@ fn wake(sensor: &mut Sensor<'_>, partition: i32) -> (Duration, usize) {
         awake.measure();
         let partitions = [partition];
         let selection = Selection::new().partitions(&partitions);
-        awake.finish(&mut awake.kafka.follow_with("commands", selection));
+        awake.finish(&mut awake.kafka.subscribe("commands", selection).unwrap());
         (cluster.now() - start, awake.cost.connections)
     })
 }
@@ -82,7 +82,8 @@ fn a_long_poll_moves_to_the_leader_of_the_readings() {
         let cluster = with_topic(3, "commands");
         let options = Options::new(bootstrap).fetch_max_wait(5 * MINUTE);
         Sensor::new(&cluster, options).boot(|awake| {
-            awake.finish(&mut awake.kafka.follow("commands", Start::Oldest));
+            let mut commands = awake.kafka.subscribe("commands", Start::Oldest).unwrap();
+            awake.finish(&mut commands);
             for _ in 0..100 {
                 awake.measure();
                 awake.work(2 * SECOND);

@@ -2,16 +2,17 @@
 
 use super::sensor::{Awake, Sensor};
 use super::{DAY, MINUTE, OPTIONS, SECOND, one_broker};
-use kafka_edge::{Follower, Options, Start};
+use crate::items::Items;
+use kafka_edge::{Consumer, Options, Start};
 use kafka_sim::{Cluster, Link};
 use std::time::Duration;
 
-fn listen(options: Options<'_>, program: impl Fn(&Cluster, &mut Awake<'_>, &mut Follower<'_>)) {
+fn listen(options: Options<'_>, program: impl Fn(&Cluster, &mut Awake<'_>, &mut Consumer<'_>)) {
     for has_store in [false, true] {
         let cluster = one_broker();
         cluster.create_topic("commands", 1);
         Sensor { has_store, ..Sensor::new(&cluster, options) }.boot(|awake| {
-            let mut commands = awake.kafka.follow("commands", Start::Oldest);
+            let mut commands = awake.kafka.subscribe("commands", Start::Oldest).unwrap();
             awake.measure();
             awake.finish(&mut commands);
             awake.cost = Default::default();
@@ -43,7 +44,7 @@ fn listening_is_cheap_and_delays_neither_commands_nor_readings() {
                 assert!(delay(cluster, awake) < 2 * SECOND);
                 awake.work(3 * SECOND);
                 cluster.append("commands", 0, None, b"cool");
-                assert!(awake.within(SECOND, |_| commands.try_next(&mut [0; 100]).is_some()));
+                assert!(awake.within(SECOND, |_| commands.try_record().is_some()));
             }
             assert_eq!((awake.kafka.status().problem, cluster.complaints()), (None, vec![]));
         });
@@ -70,8 +71,8 @@ fn a_new_subscription_does_not_wait_for_a_long_poll() {
         cluster.create_topic("firmware", 1);
         cluster.append("firmware", 0, None, b"2.0");
         awake.work(MINUTE);
-        let mut firmware = awake.kafka.follow("firmware", Start::Oldest);
-        assert!(awake.within(3 * SECOND, |_| firmware.try_next(&mut [0; 100]).is_some()));
+        let mut firmware = awake.kafka.subscribe("firmware", Start::Oldest).unwrap();
+        assert!(awake.within(3 * SECOND, |_| firmware.try_record().is_some()));
     });
 }
 
@@ -80,11 +81,11 @@ fn a_topic_that_was_left_unread_does_not_wait_for_a_long_poll() {
     listen(OPTIONS.fetch_max_wait(5 * MINUTE), |cluster, awake, _| {
         cluster.create_topic("firmware", 1);
         (0..40).for_each(|_| cluster.append("firmware", 0, None, &[7; 90]));
-        let mut firmware = awake.kafka.follow("firmware", Start::Oldest);
+        let mut firmware = awake.kafka.subscribe("firmware", Start::Oldest).unwrap();
         awake.work(12 * MINUTE);
         let mut count = 0;
         assert!(awake.within(15 * SECOND, |_| {
-            count += std::iter::from_fn(|| firmware.try_next(&mut [0; 100]).map(drop)).count();
+            count += std::iter::from_fn(|| firmware.try_record()).count();
             count == 40
         }));
     });
@@ -98,7 +99,7 @@ fn a_reading_does_not_close_a_connection_whose_fetch_request_does_not_wait() {
         (0..40).for_each(|_| cluster.append("commands", 0, None, &[7; 90]));
         let mut count = 0;
         let mut read = || {
-            count += std::iter::from_fn(|| commands.try_next(&mut [0; 100]).map(drop)).count();
+            count += std::iter::from_fn(|| commands.try_record()).count();
             count
         };
         // From the second response on, the consumer knows that it is behind, and its requests have no wait.

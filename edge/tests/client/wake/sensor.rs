@@ -2,10 +2,10 @@
 
 use super::{MINUTE, TOPIC};
 use crate::chip::Flash;
+use crate::items::Items;
 use embassy_futures::block_on;
 use kafka_edge::{
-    ApiKey, FlashStore, Follower, Kafka, Line, Memory, Next, Options, PowerOff, Record, Status,
-    Steps,
+    ApiKey, Consumer, FlashStore, Kafka, Line, Memory, Options, PowerOff, Record, Status, Steps,
 };
 use kafka_sim::{Cluster, Stream};
 use std::io::{ErrorKind, Read, Write};
@@ -116,14 +116,15 @@ impl Awake<'_> {
         assert!(is_delivered, "{} after {:?}", self.kafka.status(), self.cost);
     }
 
-    /// Works until nothing is left, and returns the commands.
+    /// Reads and commits until nothing is left, and returns the commands.
     #[track_caller]
-    pub(crate) fn finish(&mut self, commands: &mut Follower<'_>) -> Vec<String> {
+    pub(crate) fn finish(&mut self, commands: &mut Consumer<'_>) -> Vec<String> {
         let mut values = Vec::new();
         let is_done = self.within(MINUTE, |awake| {
-            while let Some(Next::Record(command)) = commands.try_next(&mut [0; 100]) {
+            while let Some(command) = commands.try_record() {
                 values.push(command.value.escape_ascii().to_string());
             }
+            commands.poll_commit();
             awake.kafka.try_finish() == PowerOff::Done
         });
         assert!(is_done, "{} after {:?}", self.kafka.status(), self.cost);

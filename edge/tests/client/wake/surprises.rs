@@ -2,6 +2,7 @@
 
 use super::sensor::Sensor;
 use super::{MINUTE, OPTIONS, SECOND, TOPIC, cluster, log, one_broker};
+use crate::items::Items;
 use kafka_edge::{ApiKey, Cause, ErrorCode, Limit, Login, Options, Promise, Start};
 use kafka_sim::{Cluster, Effect, Fault, Release, Settings};
 
@@ -210,9 +211,9 @@ fn a_new_firmware_can_join_a_group() {
     sensor.wake();
     sensor.options = OPTIONS.group_id("sensors");
     sensor.boot(|awake| {
-        let mut readings = awake.kafka.follow(TOPIC, Start::Oldest);
+        let mut readings = awake.kafka.subscribe(TOPIC, Start::Oldest).unwrap();
         awake.measure();
-        assert!(awake.within(MINUTE, |_| readings.try_next(&mut [0; 100]).is_some()));
+        assert!(awake.within(MINUTE, |_| readings.try_record().is_some()));
         assert_eq!((awake.cost.flights[0][0], awake.cost.connections), (ApiKey::API_VERSIONS, 1));
     });
 }

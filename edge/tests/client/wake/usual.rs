@@ -136,7 +136,7 @@ fn commands_come_in_the_same_round_trip() {
             expected.iter().for_each(|value| cluster.append("commands", 0, None, value.as_bytes()));
             let start = cluster.now();
             let (commands, cost) = sensor.boot(|awake| {
-                let mut commands = awake.kafka.follow("commands", Start::Oldest);
+                let mut commands = awake.kafka.subscribe("commands", Start::Oldest).unwrap();
                 awake.measure();
                 (awake.finish(&mut commands), awake.cost.clone())
             });

@@ -2,8 +2,9 @@
 
 use super::record_for;
 use crate::delivery::{assert_values, numbered, text};
+use crate::items::{HostItems, Item};
 use kafka_edge::host::Client;
-use kafka_edge::{FileStore, Next, Options, Start};
+use kafka_edge::{FileStore, Options, Start};
 use kafka_sim::{Settings, serve};
 use std::net::{TcpListener, TcpStream};
 use std::sync::mpsc;
@@ -25,6 +26,8 @@ fn use_200_partitions(producer_has_store: bool) {
         Client::builder(Options::new(address)).store(store).start()
     };
     let other = Client::new(&address);
+    // Without a store, the position lasts only as long as the consumer.
+    let mut lasting = producer_has_store.then(|| other.subscribe("t", Start::Oldest).unwrap());
     for values in numbered("a", 0..400).chunks(200) {
         let durable = start(&address);
         let (producer, consumer) =
@@ -33,13 +36,17 @@ fn use_200_partitions(producer_has_store: bool) {
             producer.send("t", record_for(partition, value)).unwrap();
         }
         assert_eq!(producer.flush().refused, 0);
-        let mut follower = consumer.follow("t", Start::Oldest);
+        let mut own = (!producer_has_store).then(|| durable.subscribe("t", Start::Oldest).unwrap());
         let mut found = vec![String::new(); 200];
         for _ in values {
-            let Next::Record(record) = follower.read() else { panic!("{}", consumer.status()) };
-            found[record.partition as usize] = text(record.value);
+            let item = match &mut own {
+                Some(own) => own.item_within(Duration::MAX),
+                None => lasting.as_mut().unwrap().item_within(Duration::MAX),
+            };
+            let Some(Item::Record(record)) = item else { panic!("{}", consumer.status()) };
+            found[record.partition as usize] = text(&record.value);
         }
-        follower.done();
+        own.iter_mut().for_each(|own| own.commit().unwrap());
         assert_values(&found, values);
     }
 }

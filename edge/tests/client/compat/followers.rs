@@ -1,19 +1,10 @@
 //! Automatic commits pass no record that the program still works on, and `done` confirms none falsely.
 
 use super::*;
-use kafka_edge::{Follower, Next};
-
-/// Returns the offset of the next record.
-fn try_next(follower: &mut Follower<'_>) -> Option<i64> {
-    match follower.try_next(&mut [0; 100])? {
-        Next::Record(record) | Next::Long { begin: record, .. } => Some(record.offset),
-        other => panic!("{other:?}"),
-    }
-}
-
-fn done(site: &Site, follower: &mut Follower<'_>) -> bool {
-    site.within(20, || follower.try_done().then_some(())).is_some()
-}
+use crate::woken::Woken;
+use std::pin::pin;
+use std::sync::Arc;
+use std::task::{Context, Waker};
 
 #[test]
 fn a_long_job_runs_once_although_another_member_joins() {

@@ -1,4 +1,4 @@
-//! Followers against a simulated cluster.
+//! Consumers against a simulated cluster.
 
 mod group;
 #[cfg(feature = "std")]
@@ -8,14 +8,16 @@ mod scale;
 use crate::device;
 use crate::device::Device;
 use crate::disk::Disk;
+use crate::items::{Item, Items};
 use crate::seeds;
+use crate::status::newest_cause;
 use crate::woken::Woken;
 use embassy_futures::block_on;
 use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use kafka_codec::record::{BatchOptions, Compression, RecordBatch, encode_batch};
 use kafka_codec::session::Session;
 use kafka_codec::{ApiKey, Array, ErrorKind, Records};
-use kafka_edge::{Config, Follower, Memory, Next, Record, Start, Trouble};
+use kafka_edge::{Cause, Consumer, Memory, Options, Record, Start};
 use kafka_sim::{Cluster, Effect, Fault, Settings};
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
@@ -67,14 +69,14 @@ pub(crate) fn produce(
     assert_eq!(answer[22 + topic.len()..][..2], [0, 0], "{:?}", &answer[..len]);
 }
 
-fn device<const N: usize>(cluster: &Cluster, config: Config<'_>) -> Device<'static> {
+fn device<const N: usize>(cluster: &Cluster, options: Options<'_>) -> Device<'static> {
     // Tests are short.
-    Device::new(cluster, Box::leak(Box::new(Memory::<N>::new())), config)
+    Device::new(cluster, Box::leak(Box::new(Memory::<N>::new())), options)
 }
 
-/// A program that follows a topic, with a buffer of `size` bytes.
+/// A program that reads a topic, with a buffer of `size` bytes.
 struct Reader {
-    follower: Follower<'static>,
+    consumer: Consumer<'static>,
     buffer: Vec<u8>,
     /// The partition and the beginning of a long record.
     long: Option<(i32, Vec<u8>, usize)>,
@@ -85,21 +87,21 @@ struct Reader {
 
 impl Reader {
     fn new(device: &Device<'static>, size: usize, start: Start) -> Self {
-        let follower = device.kafka.follow("commands", start);
+        let consumer = device.kafka.subscribe("commands", start).unwrap();
         let (buffer, values) = (vec![0; size], Values::new());
-        Self { follower, buffer, long: None, values, missed: 0, cut: 0 }
+        Self { consumer, buffer, long: None, values, missed: 0, cut: 0 }
     }
 
     /// Continues with another device.
     fn restart(&mut self, device: &Device<'static>) {
-        self.follower = device.kafka.follow("commands", Start::Oldest);
+        self.consumer = device.kafka.subscribe("commands", Start::Oldest).unwrap();
         self.long = None;
     }
 
-    /// Reads a record or a piece of it. Returns `false` if nothing has arrived.
+    /// Reads a record or a chunk of it, and begins to commit the records before it. Returns `false` if nothing has arrived.
     fn read(&mut self) -> bool {
         if let Some((partition, mut value, length)) = self.long.take() {
-            let len = self.follower.try_rest(&mut self.buffer);
+            let len = self.consumer.try_rest(&mut self.buffer);
             value.extend_from_slice(&self.buffer[..len.unwrap_or(0)]);
             match len {
                 Some(0) if value.len() == length => {
@@ -111,14 +113,16 @@ impl Reader {
             }
             return len.is_some();
         }
-        match self.follower.try_next(&mut self.buffer) {
-            Some(Next::Record(record)) => {
-                self.values.entry(record.partition).or_default().push(record.value.to_vec());
+        self.consumer.try_commit();
+        match self.consumer.try_item_in(&mut self.buffer) {
+            Some(Item::Record(record)) => {
+                self.values.entry(record.partition).or_default().push(record.value);
             }
-            Some(Next::Long { begin, length }) => {
-                self.long = Some((begin.partition, begin.value.to_vec(), length));
+            Some(Item::Long { begin, length }) => {
+                self.long = Some((begin.partition, begin.value, length));
             }
-            Some(Next::Missed { records }) => self.missed += records,
+            Some(Item::Missed { records }) => self.missed += records,
+            Some(Item::Error(cause)) => panic!("{cause}"),
             None => return false,
         }
         true
@@ -133,7 +137,7 @@ impl Reader {
 fn records_are_read_in_order() {
     let cluster = Cluster::default();
     cluster.create_topic("commands", 1);
-    let mut device = device::<2048>(&cluster, Config::new("localhost:9092"));
+    let mut device = device::<2048>(&cluster, Options::new("localhost:9092"));
     let mut reader = Reader::new(&device, 100, Start::Oldest);
     for number in 0..100 {
         while device.kafka.try_send("commands", Record::new(&[number])).is_err() {
@@ -147,7 +151,7 @@ fn records_are_read_in_order() {
         if !reader.read() {
             device.step(Duration::from_millis(100));
         }
-        assert!(cluster.now() < Duration::from_secs(60), "{:?}", device.kafka.report());
+        assert!(cluster.now() < Duration::from_secs(60), "{:?}", device.kafka.status());
     }
     assert_eq!(reader.values[&0], (0..100).map(|number| vec![number]).collect::<Vec<_>>());
     assert_eq!(cluster.complaints(), []);
@@ -171,7 +175,7 @@ fn batches_of_all_sizes_are_read_with_all_buffers() {
             produce(&cluster, "commands", partition, &values, Compression::None);
             sent.entry(partition).or_default().extend(values);
         }
-        let mut device = device::<2048>(&cluster, Config::new("localhost:9092"));
+        let mut device = device::<2048>(&cluster, Options::new("localhost:9092"));
         let mut reader = Reader::new(&device, random.usize(20..1_000), Start::Oldest);
         while reader.values != sent {
             if !reader.read() {
@@ -181,7 +185,7 @@ fn batches_of_all_sizes_are_read_with_all_buffers() {
                 cluster.now() < Duration::from_secs(600),
                 "{seed}: {} of {sent:?}, {:?}",
                 reader.count(),
-                device.kafka.report()
+                device.kafka.status()
             );
         }
         assert_eq!(cluster.complaints(), []);
@@ -194,15 +198,15 @@ fn a_program_that_waits_is_woken_for_each_part_of_a_long_record() {
     let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
     cluster.create_topic("commands", 1);
     produce(&cluster, "commands", 0, &[4, 5_000, 5].map(|len| vec![b'x'; len]), Compression::None);
-    let mut device = device::<4096>(&cluster, Config::new("localhost:9092"));
-    let mut commands = device.kafka.follow("commands", Start::Oldest);
+    let mut device = device::<4096>(&cluster, Options::new("localhost:9092"));
+    let mut commands = device.kafka.subscribe("commands", Start::Oldest).unwrap();
     let mut program = pin!(async {
         let (mut lengths, mut buffer) = (Vec::new(), [0; 256]);
         while lengths.len() < 3 {
-            let mut len = match commands.next(&mut buffer).await {
-                Next::Record(command) => command.value.len(),
-                Next::Long { begin, .. } => begin.value.len(),
-                Next::Missed { records } => panic!("{records} are gone"),
+            let mut len = match commands.item_in(&mut buffer).await {
+                Item::Record(command) => command.value.len(),
+                Item::Long { begin, .. } => begin.value.len(),
+                other => panic!("{other:?}"),
             };
             while let piece @ 1.. = commands.rest(&mut buffer).await {
                 len += piece;
@@ -226,11 +230,11 @@ fn a_program_that_waits_is_woken_for_each_part_of_a_long_record() {
 }
 
 #[test]
-fn a_follower_of_new_records_gets_no_old_ones() {
+fn a_consumer_of_new_records_gets_no_old_ones() {
     let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
     cluster.create_topic("commands", 2);
     produce(&cluster, "commands", 0, &[b"old".to_vec()], Compression::None);
-    let mut device = device::<2048>(&cluster, Config::new("localhost:9092"));
+    let mut device = device::<2048>(&cluster, Options::new("localhost:9092"));
     let mut reader = Reader::new(&device, 100, Start::Newest);
     while cluster.now() < Duration::from_secs(3) {
         assert!(!reader.read());
@@ -244,7 +248,7 @@ fn a_follower_of_new_records_gets_no_old_ones() {
             device.step(Duration::from_millis(10));
         }
         // The broker answers as soon as it has records.
-        assert!(cluster.now() < end, "{:?}", device.kafka.report());
+        assert!(cluster.now() < end, "{:?}", device.kafka.status());
     }
     assert_eq!(reader.values[&0], [b"new"]);
     assert_eq!(reader.values[&1], [b"newer"]);
@@ -253,9 +257,9 @@ fn a_follower_of_new_records_gets_no_old_ones() {
 #[test]
 fn partitions_of_a_new_topic_are_read_without_delay() {
     let cluster = Cluster::new(Settings { partitions: 6, ..Settings::default() });
-    let config = Config::new("kafka.local:9092");
+    let options = Options::new("kafka.local:9092");
     let (mut device, mut sender) =
-        (device::<4096>(&cluster, config), device::<4096>(&cluster, config));
+        (device::<4096>(&cluster, options), device::<4096>(&cluster, options));
     // This creates the topic.
     let mut reader = Reader::new(&device, 100, Start::Newest);
     while cluster.now() < Duration::from_secs(4) {
@@ -278,7 +282,7 @@ fn partitions_of_a_new_topic_are_read_without_delay() {
 fn the_number_of_deleted_records_is_told() {
     let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
     cluster.create_topic("commands", 1);
-    let mut device = device::<2048>(&cluster, Config::new("localhost:9092"));
+    let mut device = device::<2048>(&cluster, Options::new("localhost:9092"));
     let mut reader = Reader::new(&device, 100, Start::Oldest);
     for number in 0..10 {
         produce(&cluster, "commands", 0, &[vec![number]], Compression::None);
@@ -296,7 +300,7 @@ fn the_number_of_deleted_records_is_told() {
     while reader.values[&0].last() != Some(&vec![11]) {
         device.step(Duration::from_secs(1));
         reader.read();
-        assert!(cluster.now() < Duration::from_secs(60), "{:?}", device.kafka.report());
+        assert!(cluster.now() < Duration::from_secs(60), "{:?}", device.kafka.status());
     }
     assert_eq!((reader.count() as i64, reader.missed as i64), (left + 1, 11 - left));
 }
@@ -313,33 +317,33 @@ fn compressed_batches_are_read_if_there_is_room() {
         for values in &batches {
             produce(&cluster, "commands", 0, values, compression);
         }
-        let mut device = device::<4096>(&cluster, Config::new("localhost:9092"));
+        let mut device = device::<4096>(&cluster, Options::new("localhost:9092"));
         let mut reader = Reader::new(&device, 300, Start::Oldest);
         while reader.count() < 20 {
             if !reader.read() {
                 device.step(Duration::from_secs(1));
             }
-            let report = device.kafka.report();
-            assert!(cluster.now() < Duration::from_secs(60), "{} {report:?}", reader.count());
+            let status = device.kafka.status();
+            assert!(cluster.now() < Duration::from_secs(60), "{} {status:?}", reader.count());
         }
         assert_eq!((reader.count(), reader.missed), (20, 5), "{compression}");
         let [a, b, c, _, e] = batches;
         assert_eq!(reader.values[&0], [a, b, c, e].concat(), "{compression}");
-        let trouble = device.kafka.report().trouble;
-        let Some(Trouble::Unreadable(ErrorKind::BufferTooSmall { need })) = trouble else {
-            panic!("{trouble:?}");
+        let cause = newest_cause(device.kafka);
+        let Some(Cause::Unreadable(ErrorKind::BufferTooSmall { need })) = cause else {
+            panic!("{cause:?}");
         };
-        // With the memory that the report asks for, all of them are read.
+        // With the memory that the problem asks for, all of them are read.
         assert!(need < 16_384, "{compression} {need}");
-        let config = Config { inbox: need, ..Config::new("localhost:9092") };
-        let mut device = self::device::<32_768>(&cluster, config);
+        let options = Options::new("localhost:9092").fetch_max_bytes(need);
+        let mut device = self::device::<32_768>(&cluster, options);
         let mut reader = Reader::new(&device, 3_000, Start::Oldest);
         while reader.count() < 25 {
             if !reader.read() {
                 device.step(Duration::from_secs(1));
             }
-            let report = device.kafka.report();
-            assert!(cluster.now() < Duration::from_secs(120), "{} {report:?}", reader.count());
+            let status = device.kafka.status();
+            assert!(cluster.now() < Duration::from_secs(120), "{} {status:?}", reader.count());
         }
     }
 }
@@ -352,14 +356,14 @@ fn a_batch_that_is_damaged_ten_times_is_left_out() {
         cluster.create_topic("commands", 1);
         produce(&cluster, "commands", 0, &[b"on".to_vec(), b"off".to_vec()], Compression::None);
         cluster.plan([Fault { count, ..Fault::at(ApiKey::FETCH, Effect::Corrupt) }]);
-        let mut device = device::<2048>(&cluster, Config::new("localhost:9092"));
+        let mut device = device::<2048>(&cluster, Options::new("localhost:9092"));
         let mut reader = Reader::new(&device, 100, Start::Oldest);
         while cluster.now() < Duration::from_secs(600) && reader.count() < 2 && reader.missed == 0 {
             if !reader.read() {
                 device.step(Duration::from_secs(1));
             }
         }
-        assert_eq!((reader.count(), reader.missed), expected, "{:?}", device.kafka.report());
+        assert_eq!((reader.count(), reader.missed), expected, "{:?}", device.kafka.status());
     }
 }
 
@@ -383,21 +387,20 @@ fn is_all(found: &Values, sent: &Values, may_repeat: bool) -> Result<bool, Strin
     Ok(is_all)
 }
 
-/// Sends records to several partitions and follows them, while things go wrong.
+/// Sends records to several partitions and reads them, while things go wrong.
 fn life(seed: u64, faults: Vec<Fault>) -> Result<(), String> {
     let mut random = fastrand::Rng::with_seed(seed);
     let cluster = Cluster::default();
     let partitions = random.i32(1..4);
     cluster.create_topic("commands", partitions);
     let address = *random.choice(&["localhost:9092", "kafka.local:9092"]).unwrap();
-    let config = Config { seed: seed as u32, ..Config::new(address) };
-    let sender = Config { client_id: "sender", ..config };
-    let mut sender = device::<4096>(&cluster, sender);
+    let options = Options::new(address).seed(seed as u32);
+    let mut sender = device::<4096>(&cluster, options.client_id("sender"));
     let size = random.u8(0..3);
     let start = || match size {
-        0 => device::<1024>(&cluster, config),
-        1 => device::<2048>(&cluster, config),
-        _ => device::<8192>(&cluster, config),
+        0 => device::<1024>(&cluster, options),
+        1 => device::<2048>(&cluster, options),
+        _ => device::<8192>(&cluster, options),
     };
     let (mut device, mut disk) = (start(), random.bool().then(Disk::default));
     let mut reader = Reader::new(&device, random.usize(20..600), Start::Oldest);
@@ -442,8 +445,8 @@ fn life(seed: u64, faults: Vec<Fault>) -> Result<(), String> {
             }
         }
         if cluster.now() > end {
-            let (found, report, cut) = (reader.count(), device.kafka.report(), reader.cut);
-            return Err(format!("{found} of {count}, {cut} cut, {report:?}"));
+            let (found, status, cut) = (reader.count(), device.kafka.status(), reader.cut);
+            return Err(format!("{found} of {count}, {cut} cut, {status:?}"));
         }
         if reader.missed > 0 {
             return Err(format!("{} missed", reader.missed));

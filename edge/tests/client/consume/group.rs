@@ -3,10 +3,11 @@
 use super::{Reader, Values, device, produce, seeds};
 use crate::device::Device;
 use crate::disk::Disk;
+use crate::items::Items;
 use embassy_futures::block_on;
 use kafka_codec::record::Compression;
 use kafka_codec::{ApiKey, ErrorCode};
-use kafka_edge::{Config, Group, Record, Start};
+use kafka_edge::{Options, Record, Start};
 use kafka_sim::{Cluster, Effect, Fault, Release, Settings};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -19,8 +20,8 @@ struct Member {
 
 impl Member {
     fn new(cluster: &Cluster) -> Self {
-        let config = Config { group: Group::new("heaters"), ..Config::new("localhost:9092") };
-        let device = device::<4096>(cluster, config);
+        let options = Options::new("localhost:9092").group_id("heaters");
+        let device = device::<4096>(cluster, options);
         let reader = Reader::new(&device, 100, Start::Oldest);
         Self { device, reader }
     }
@@ -35,12 +36,12 @@ impl Member {
         self.reader.values.keys().copied().collect()
     }
 
-    /// Leaves the group, and returns what the program has read.
+    /// Commits, leaves the group, and returns what the program has read.
     fn leave(mut self, cluster: &Cluster) -> Values {
         let end = cluster.now() + Duration::from_secs(10);
-        while !self.device.kafka.try_leave() {
+        while !(self.reader.consumer.poll_commit() && self.device.kafka.try_leave()) {
             self.device.step(Duration::from_millis(20));
-            assert!(cluster.now() < end, "{:?}", self.device.kafka.report());
+            assert!(cluster.now() < end, "{:?}", self.device.kafka.status());
         }
         self.reader.values
     }
@@ -67,8 +68,8 @@ fn work(cluster: &Cluster, members: &mut [&mut Member], count: usize) {
     let end = cluster.now() + Duration::from_secs(100);
     while members.iter().map(|member| member.reader.count()).sum::<usize>() < count {
         members.iter_mut().for_each(|member| member.step());
-        let reports: Vec<_> = members.iter().map(|member| member.device.kafka.report()).collect();
-        assert!(cluster.now() < end, "{reports:?}");
+        let statuses: Vec<_> = members.iter().map(|member| member.device.kafka.status()).collect();
+        assert!(cluster.now() < end, "{statuses:?}");
     }
 }
 
@@ -91,24 +92,24 @@ fn a_member_continues_where_another_has_stopped() {
 }
 
 #[test]
-fn a_member_can_save_each_record() {
+fn a_member_can_commit_each_record() {
     for release in [Release::V4_4, Release::V3_9] {
         // Two of the brokers lead partitions of which the program has read nothing yet.
         let cluster = Cluster::new(Settings { release, ..Settings::default() });
         cluster.create_topic("commands", 3);
-        let mut sender = device::<4096>(&cluster, Config::new("localhost:9092"));
+        let mut sender = device::<4096>(&cluster, Options::new("localhost:9092"));
         for number in 0..9 {
             let record = Record { partition: Some(number / 3), ..Record::new(b"on") };
             sender.kafka.try_send("commands", record).unwrap();
         }
-        while sender.kafka.report().waiting() > 0 {
+        while sender.kafka.status().waiting() > 0 {
             sender.step(Duration::from_millis(10));
         }
         let mut member = Member::new(&cluster);
         let end = cluster.now() + Duration::from_secs(20);
         while member.reader.count() < 9 {
             let is_read = member.reader.read();
-            while is_read && !member.reader.follower.try_done() {
+            while is_read && !member.reader.consumer.poll_commit() {
                 member.device.step(Duration::from_millis(10));
                 assert!(cluster.now() < end, "{:?}", member.reader.values);
             }
@@ -160,8 +161,8 @@ fn a_member_gets_its_partitions_back_after_a_loss_of_power() {
             while member.reader.count() < 4 || cluster.now() < begin + Duration::from_secs(10) {
                 block_on(member.device.steps.keep(&mut disk));
                 member.step();
-                let report = member.device.kafka.report();
-                assert!(cluster.now() < begin + Duration::from_secs(20), "{value}: {report:?}");
+                let status = member.device.kafka.status();
+                assert!(cluster.now() < begin + Duration::from_secs(20), "{value}: {status:?}");
             }
             assert!(member.reader.values.values().all(|values| *values == [[value]]));
             disk.restart(&mut random);
@@ -213,7 +214,7 @@ fn read_despite(cluster: &Cluster, fault: &Fault) {
         let end = cluster.now() + Duration::from_secs(100);
         while !is_read(&member) || value == 1 && cluster.now() < Duration::from_secs(15) {
             member.step();
-            assert!(cluster.now() < end, "{fault:?}: {:?}", member.device.kafka.report());
+            assert!(cluster.now() < end, "{fault:?}: {:?}", member.device.kafka.status());
         }
     }
 }
@@ -224,7 +225,7 @@ fn life(seed: u64) -> Result<(), String> {
     let release = *random.choice(&[Release::V4_4, Release::V3_9]).unwrap();
     let cluster = Cluster::new(Settings { release, ..Settings::default() });
     cluster.create_topic("commands", 4);
-    let mut sender = device::<4096>(&cluster, Config::new("localhost:9092"));
+    let mut sender = device::<4096>(&cluster, Options::new("localhost:9092"));
     cluster.plan(Fault::of_seed(seed));
     let (mut members, mut read) = (Vec::new(), BTreeSet::new());
     let (mut sent, count) = (0_u32, 200);
@@ -249,9 +250,9 @@ fn life(seed: u64) -> Result<(), String> {
             members.swap_remove(random.usize(..members.len()));
         }
         if cluster.now() > Duration::from_secs(1_000) {
-            let reports: Vec<_> =
-                members.iter().map(|member| member.device.kafka.report().trouble).collect();
-            return Err(format!("{} of {sent}, {reports:?}", read.len()));
+            let statuses: Vec<_> =
+                members.iter().map(|member| member.device.kafka.status().problem).collect();
+            return Err(format!("{} of {sent}, {statuses:?}", read.len()));
         }
     }
     Ok(())

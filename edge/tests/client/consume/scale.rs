@@ -1,11 +1,12 @@
-//! Followers of many partitions and topics, and with a fetch buffer of megabytes.
+//! Consumers of many partitions and topics, and with a fetch buffer of megabytes.
 
 #[cfg(feature = "std")]
 mod sessions;
 
 use crate::device::Device;
+use crate::items::{Item, Items};
 use kafka_codec::ApiKey;
-use kafka_edge::{Follower, Memory, Next, Options, Start, StartAt};
+use kafka_edge::{Consumer, Memory, Options, Start, StartAt};
 use kafka_sim::{Cluster, Effect, Fault, Release, Settings};
 use std::collections::BTreeMap;
 use std::thread;
@@ -62,10 +63,10 @@ fn work(cluster: &Cluster, device: &mut Device<'_>, time: Duration) {
 }
 
 /// Returns the partitions and offsets of up to `most` records that have arrived.
-fn take(follower: &mut Follower<'_>, most: usize) -> Vec<(i32, i64)> {
+fn take(consumer: &mut Consumer<'_>, most: usize) -> Vec<(i32, i64)> {
     let mut buffer = vec![0; RECORD + 100];
-    let next = || match follower.try_next(&mut buffer)? {
-        Next::Record(record) => Some((record.partition, record.offset)),
+    let next = || match consumer.try_item_in(&mut buffer)? {
+        Item::Record(record) => Some((record.partition, record.offset)),
         other => panic!("{other:?}"),
     };
     std::iter::from_fn(next).take(most).collect()
@@ -79,16 +80,20 @@ fn a_member_fetches_and_commits_the_offsets_of_all_topics_together() {
         let cluster = Cluster::new(Settings { brokers: 1, release, ..Settings::default() });
         fill(&cluster, &names, 15, 1, 10);
         let mut device = device::<100_000>(&cluster, OPTIONS.group_id("heaters"));
-        let mut followers: Vec<_> =
-            names.iter().map(|name| device.kafka.follow(name, Start::Oldest)).collect();
+        let mut consumers: Vec<_> =
+            names.iter().map(|name| device.kafka.subscribe(name, Start::Oldest).unwrap()).collect();
         let mut count = 0;
         while count < 300 {
             assert!(cluster.now() < 60 * SECOND, "{}", device.kafka.status());
             device.step(10 * MILLISECOND);
-            count += followers.iter_mut().map(|follower| take(follower, 15).len()).sum::<usize>();
+            count += consumers.iter_mut().map(|consumer| take(consumer, 15).len()).sum::<usize>();
         }
         assert_eq!(cluster.requests(ApiKey::OFFSET_FETCH), 1, "{release:?}");
         let commits = cluster.requests(ApiKey::OFFSET_COMMIT);
+        // Each call begins the commit of its topic, so none may be skipped.
+        while Vec::from_iter(consumers.iter_mut().map(Items::poll_commit)).contains(&false) {
+            device.step(10 * MILLISECOND);
+        }
         while !device.kafka.try_leave() {
             device.step(10 * MILLISECOND);
         }
@@ -102,14 +107,17 @@ fn a_member_with_small_requests_reads_and_commits_all_partitions_beside_a_busy_o
     let names = ["alarms", "commands", "updates"];
     let cluster = cluster(&names, 30, 1, 10);
     let mut device = device::<4_096>(&cluster, OPTIONS.group_id("heaters"));
-    let mut followers = names.map(|name| device.kafka.follow(name, Start::Oldest));
+    let mut consumers = names.map(|name| device.kafka.subscribe(name, Start::Oldest).unwrap());
     let is_committed =
         |name| (0..30).all(|index| cluster.committed_offset("heaters", name, index) > Some(0));
     while !names.into_iter().all(is_committed) {
         assert!(cluster.now() < 60 * SECOND, "{}", device.kafka.status());
         cluster.append("alarms", 0, None, &[7; 200]);
         work(&cluster, &mut device, 50 * MILLISECOND);
-        followers.iter_mut().for_each(|follower| drop(take(follower, usize::MAX)));
+        for consumer in &mut consumers {
+            take(consumer, usize::MAX);
+            consumer.poll_commit();
+        }
     }
     assert_eq!(cluster.complaints(), []);
 }
@@ -119,11 +127,11 @@ fn a_large_response_waits_for_a_quick_program_but_not_for_a_slow_one() {
     with_large_buffer(
         || cluster(&["readings"], 1, 55, RECORD),
         |cluster, mut device| {
-            let mut follower = device.kafka.follow("readings", Start::Oldest);
+            let mut consumer = device.kafka.subscribe("readings", Start::Oldest).unwrap();
             work(cluster, &mut device, SECOND / 2);
-            assert_eq!(take(&mut follower, usize::MAX).len(), (1 << 20) / RECORD + 1);
+            assert_eq!(take(&mut consumer, usize::MAX).len(), (1 << 20) / RECORD + 1);
             work(cluster, &mut device, 2 * SECOND);
-            assert_eq!(take(&mut follower, usize::MAX).len(), 34);
+            assert_eq!(take(&mut consumer, usize::MAX).len(), 34);
             assert_eq!((device.opened, cluster.requests(ApiKey::FETCH)), (1, 1));
         },
     );
@@ -134,11 +142,11 @@ fn a_record_to_send_does_not_wait_behind_a_paced_response() {
     with_large_buffer(
         || cluster(&["readings", "alarms"], 1, 55, RECORD),
         |cluster, mut device| {
-            let _follower = device.kafka.follow("readings", Start::Oldest);
+            let _consumer = device.kafka.subscribe("readings", Start::Oldest).unwrap();
             work(cluster, &mut device, SECOND / 4);
             device.kafka.try_send("alarms", kafka_edge::Record::new(b"hot")).unwrap();
             work(cluster, &mut device, SECOND / 2);
-            assert_eq!((device.kafka.report().delivered, device.opened), (1, 1));
+            assert_eq!((device.kafka.status().delivered, device.opened), (1, 1));
         },
     );
 }
@@ -148,9 +156,9 @@ fn the_next_request_leaves_before_the_program_has_read_the_last_records() {
     with_large_buffer(
         || cluster(&["readings"], 1, 80, RECORD),
         |cluster, mut device| {
-            let mut follower = device.kafka.follow("readings", Start::Oldest);
+            let mut consumer = device.kafka.subscribe("readings", Start::Oldest).unwrap();
             for (count, requests) in [(0, 1), (30, 1), (20, 2), (29, 2)] {
-                assert_eq!(take(&mut follower, count).len(), count);
+                assert_eq!(take(&mut consumer, count).len(), count);
                 work(cluster, &mut device, 2 * SECOND);
                 // At the end of the log, a request would wait, and hold up commits and records to send.
                 assert_eq!(cluster.requests(ApiKey::FETCH), requests, "after {count}");
@@ -165,11 +173,11 @@ fn only_a_quick_program_gets_larger_responses() {
         let cluster = cluster(&["readings"], 1, 340, RECORD);
         for (pause, expected) in [(MILLISECOND, 64 << 20), (50 * MILLISECOND, 16 << 20)] {
             let mut device = device::<50_000_000>(&cluster, OPTIONS);
-            let mut follower = device.kafka.follow("readings", Start::Oldest);
+            let mut consumer = device.kafka.subscribe("readings", Start::Oldest).unwrap();
             device.traffic.is_wanted = true;
-            while !follower.is_caught_up() {
+            while !consumer.is_caught_up() {
                 work(&cluster, &mut device, pause);
-                take(&mut follower, usize::MAX);
+                take(&mut consumer, usize::MAX);
             }
             let mut fetches = device.traffic.lines.iter().filter(|line| line.contains("ms Fetch"));
             let second = fetches.nth(1).unwrap();
@@ -202,7 +210,8 @@ fn no_record_is_lost_or_repeated_whatever_the_pace_of_each_topic() {
         };
         with_large_buffer(start, move |cluster, mut device| {
             let mut random = fastrand::Rng::with_seed(seed);
-            let mut followers = names.map(|name| device.kafka.follow(name, Start::Oldest));
+            let mut consumers =
+                names.map(|name| device.kafka.subscribe(name, Start::Oldest).unwrap());
             let mut next = BTreeMap::from([(0, 0), (0, 1), (1, 0), (1, 1)].map(|key| (key, 0)));
             let mut seeks = 2;
             while next.values().any(|offset| *offset < COUNT) {
@@ -212,13 +221,13 @@ fn no_record_is_lost_or_repeated_whatever_the_pace_of_each_topic() {
                     _ => (0..random.u8(..40)).for_each(|_| device.step(5 * MILLISECOND)),
                 }
                 let topic = random.usize(..2);
-                for (partition, offset) in take(&mut followers[topic], random.usize(..25)) {
+                for (partition, offset) in take(&mut consumers[topic], random.usize(..25)) {
                     assert_eq!(next.insert((topic, partition), offset + 1), Some(offset), "{seed}");
                 }
                 let offset = random.i64(0..COUNT);
                 if seeks > 0
                     && random.u8(..20) == 0
-                    && followers[topic].try_seek(0, StartAt::Offset(offset)).is_some()
+                    && consumers[topic].try_seek(0, StartAt::Offset(offset)).is_some()
                 {
                     next.insert((topic, 0), offset);
                     seeks -= 1;
@@ -242,13 +251,13 @@ fn a_broker_with_a_backlog_does_not_starve_the_others() {
         cluster
     };
     with_large_buffer(start, |cluster, mut device| {
-        let mut follower = device.kafka.follow("readings", Start::Oldest);
+        let mut consumer = device.kafka.subscribe("readings", Start::Oldest).unwrap();
         let mut records = Vec::new();
         while records.len() < 250 && !records.contains(&(1, 0)) {
             work(cluster, &mut device, 200 * MILLISECOND);
-            records.extend(take(&mut follower, 5));
+            records.extend(take(&mut consumer, 5));
             if records.len() >= 50 && cluster.end_offset("readings", 1) == 0 {
-                assert!(follower.lag().is_some());
+                assert!(consumer.lag().is_some());
                 cluster.append("readings", 1, None, b"hot");
             }
         }

@@ -22,13 +22,13 @@ fn refusal(node: i32, error: ErrorCode, count: u32) -> Fault {
 
 /// Appends a command to each partition, and asserts that the device gets these. Returns `true` if it has shown a problem.
 #[track_caller]
-fn command(rig: &mut Rig, commands: &mut Follower<'_>) -> bool {
+fn command(rig: &mut Rig, commands: &mut Consumer<'_>) -> bool {
     let (count, mut has_had_problem) = (rig.cluster.partitions("commands"), false);
     (0..count).for_each(|partition| rig.cluster.append("commands", partition, None, b"open"));
     let mut left = count;
     rig.within(20 * SECOND, |rig| {
         has_had_problem |= !rig.causes().is_empty();
-        while let Some(Next::Record(_)) = commands.try_next(&mut [0; 100]) {
+        while commands.try_record().is_some() {
             left -= 1;
         }
         left <= 0
@@ -43,7 +43,7 @@ fn leaders_serve_the_partitions_that_followers_refuse() {
         let cluster = cluster_with_commands(partitions);
         cluster.imitate(Service::Redpanda);
         let mut rig = Rig::new(&cluster, Options::new(address));
-        let mut commands = rig.device.kafka.follow("commands", Start::Oldest);
+        let mut commands = rig.device.kafka.subscribe("commands", Start::Oldest).unwrap();
         // This lasts long enough for the device to try followers again.
         for _ in 0..40 {
             assert!(!command(&mut rig, &mut commands), "{address}, {partitions} partitions");
@@ -68,7 +68,7 @@ fn any_error_of_a_follower_leads_to_the_leader() {
         let cluster = cluster_with_commands(1);
         cluster.plan([refusal(2, error, u32::MAX)]);
         let mut rig = Rig::new(&cluster, Options::new(ADDRESSES[1]));
-        let mut commands = rig.device.kafka.follow("commands", Start::Oldest);
+        let mut commands = rig.device.kafka.subscribe("commands", Start::Oldest).unwrap();
         // The producer keeps bringing the connection to the follower.
         cluster.create_topic("readings", 3);
         for _ in 0..5 {
@@ -94,10 +94,10 @@ fn followers_that_refuse_do_not_stop_a_device_after_a_restart() {
             let mut disk = Some(Disk::default());
             for run in 0..6 {
                 let mut rig = Rig::new(&cluster, options).with_store(disk);
-                let mut commands = rig.device.kafka.follow("commands", Start::Oldest);
+                let mut commands = rig.device.kafka.subscribe("commands", Start::Oldest).unwrap();
                 rig.send_to("readings", run % 3, "20.5");
                 command(&mut rig, &mut commands);
-                assert!(rig.within(MINUTE, |_| commands.try_done()));
+                assert!(rig.within(MINUTE, |_| commands.poll_commit()));
                 assert!(rig.within(MINUTE, |rig| rig.device.kafka.try_leave()));
                 rig.flush(MINUTE);
                 disk = rig.disk.take();
@@ -114,9 +114,9 @@ fn connections_in_a_minute(rig: &mut Rig) -> u32 {
 }
 
 /// Returns a device that reads partitions with three leaders from one broker.
-fn settled_device(cluster: &Cluster) -> (Rig, Follower<'static>) {
+fn settled_device(cluster: &Cluster) -> (Rig, Consumer<'static>) {
     let mut rig = Rig::new(cluster, OPTIONS);
-    let mut commands = rig.device.kafka.follow("commands", Start::Oldest);
+    let mut commands = rig.device.kafka.subscribe("commands", Start::Oldest).unwrap();
     command(&mut rig, &mut commands);
     assert_eq!(rig.read(&mut commands, 1, MINUTE), [""; 0]);
     assert_eq!(connections_in_a_minute(&mut rig), 0);

@@ -1,8 +1,9 @@
-//! Followers on a host.
+//! Consumers on a host.
 
+use crate::items::{HostItems, Item};
 use kafka_codec::ErrorKind;
-use kafka_edge::host::{Client, Follower};
-use kafka_edge::{Cause, Compression, Next, Options, Record, Start, StartAt};
+use kafka_edge::host::{Client, Consumer};
+use kafka_edge::{Cause, Compression, Options, Record, Start, StartAt};
 use kafka_sim::{Settings, serve};
 use std::net::{TcpListener, TcpStream};
 use std::thread;
@@ -36,11 +37,12 @@ fn send(options: Options<'_>, values: &[&[u8]]) {
 }
 
 /// Returns the next value, or the number of missed records.
-fn read(follower: &mut Follower<'_>) -> Result<Vec<u8>, u64> {
-    match follower.read_timeout(PATIENCE).unwrap() {
-        Next::Record(record) => Ok(record.value.to_vec()),
-        Next::Missed { records } => Err(records),
-        Next::Long { length, .. } => panic!("{length} bytes are long"),
+fn read(consumer: &mut Consumer<'_>) -> Result<Vec<u8>, u64> {
+    match consumer.item_within(PATIENCE).unwrap() {
+        Item::Record(record) => Ok(record.value),
+        Item::Missed { records } => Err(records),
+        Item::Long { length, .. } => panic!("{length} bytes are long"),
+        Item::Error(cause) => panic!("{cause}"),
     }
 }
 
@@ -58,7 +60,7 @@ fn a_batch_beyond_the_fetch_buffer_is_read_up_to_the_limit() {
             let options = options.fetch_max_bytes(buffer);
             let options = limit.map_or(options, |limit| options.max_decompressed_size(limit));
             let kafka = Client::builder(options).start();
-            let mut readings = kafka.follow("readings", Start::Oldest);
+            let mut readings = kafka.subscribe("readings", Start::Oldest).unwrap();
             let found: Vec<_> = values.iter().map(|_| read(&mut readings)).collect();
             let mut expected: Vec<_> = values.iter().cloned().map(Ok).collect();
             if limit.is_some() {
@@ -76,11 +78,11 @@ fn a_batch_beyond_the_fetch_buffer_is_read_up_to_the_limit() {
 }
 
 #[test]
-fn a_follower_seeks_and_tells_its_lag() {
+fn a_consumer_seeks_and_tells_its_lag() {
     let address = start_broker();
     send(Options::new(&address), &[b"a", b"b", b"c"]);
     let kafka = Client::new(&address);
-    let mut readings = kafka.follow("readings", Start::Newest);
+    let mut readings = kafka.subscribe("readings", Start::Newest).unwrap();
     readings.seek(0, StartAt::Offset(1)).unwrap();
     assert_eq!(read(&mut readings).unwrap(), b"b");
     assert_eq!(
@@ -89,7 +91,8 @@ fn a_follower_seeks_and_tells_its_lag() {
     );
     assert!(readings.seek_timeout(1, StartAt::Oldest, PATIENCE).unwrap().is_err());
     assert_eq!(read(&mut readings).unwrap(), b"c");
-    assert!(readings.try_read().is_none() && readings.done_timeout(PATIENCE));
+    assert!(readings.try_poll().is_none());
+    assert_eq!(readings.commit_timeout(PATIENCE), Err(Cause::NoOffsetStore));
     readings.assign(&[0, 1]).unwrap();
     assert!(readings.partitions().eq([0, 1]));
 }
@@ -99,9 +102,11 @@ fn the_rest_of_a_long_record_follows() {
     let (address, value) = (start_broker(), vec![7; 5_000]);
     send(Options::new(&address), &[&value]);
     let kafka = Client::builder(Options::new(&address).fetch_max_bytes(1_000)).start();
-    let mut readings = kafka.follow("readings", Start::Oldest);
-    let Next::Long { begin, length: 5_000 } = readings.read() else { panic!("it is not long") };
-    let (mut found, mut chunk) = (begin.value.to_vec(), [0; 500]);
+    let mut readings = kafka.subscribe("readings", Start::Oldest).unwrap();
+    let Some(Item::Long { begin, length: 5_000 }) = readings.item_within(PATIENCE) else {
+        panic!("it is not long")
+    };
+    let (mut found, mut chunk) = (begin.value, [0; 500]);
     while let len @ 1.. = readings.rest_timeout(&mut chunk, PATIENCE).unwrap() {
         found.extend(&chunk[..len]);
     }
