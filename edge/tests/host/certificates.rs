@@ -1,6 +1,7 @@
 //! Client certificates, and the files that they come in.
 
 use crate::broker::{Broker, PATIENCE};
+use crate::items::{HostItems, Item};
 use kafka_edge::host::rustls::crypto::aws_lc_rs::default_provider;
 use kafka_edge::host::rustls::pki_types::pem::PemObject;
 use kafka_edge::host::rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -10,7 +11,7 @@ use kafka_edge::host::rustls::{
     RootCertStore, ServerConfig, ServerConnection, StreamOwned, SupportedProtocolVersion,
 };
 use kafka_edge::host::{Client, Tls};
-use kafka_edge::{Next, Options, Record, Start};
+use kafka_edge::{Options, Record, Start};
 use kafka_sim::Settings;
 use std::collections::HashMap;
 use std::fs;
@@ -89,9 +90,9 @@ pub(crate) fn broker_with(config: ServerConfig) -> Broker {
 pub(crate) fn assert_delivers(broker: &Broker, tls: Tls, topic: &str) {
     let kafka = Client::builder(Options::new(&broker.address)).tls(tls).start();
     kafka.send(topic, Record::new(b"20.5")).unwrap();
-    let mut follower = kafka.follow(topic, Start::Oldest);
-    let next = follower.read_timeout(PATIENCE);
-    let is_read = matches!(next, Some(Next::Record(record)) if record.value == b"20.5");
+    let mut consumer = kafka.subscribe(topic, Start::Oldest).unwrap();
+    let next = consumer.item_within(PATIENCE);
+    let is_read = matches!(&next, Some(Item::Record(record)) if record.value == b"20.5");
     assert!(is_read, "{topic}: {:?}", kafka.status().problem);
 }
 

@@ -1,13 +1,15 @@
 //! Commits and groups on a host.
 
 use crate::broker::{Broker, PATIENCE, wait_until};
-use kafka_edge::host::{Client, Consumer, Follower};
-use kafka_edge::{Cause, Event, FileStore, Next, Options, Record, Start};
+use crate::items::HostItems;
+use kafka_edge::host::{Client, Consumer};
+use kafka_edge::{Cause, Event, FileStore, Options, Record, Start};
 use kafka_sim::{Release, Settings};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::time::Duration;
 
-fn broker(release: Release) -> Broker {
+/// Returns a broker with 300 records in the topic `jobs`.
+pub(crate) fn broker(release: Release) -> Broker {
     let broker = Broker::with(Settings { release, ..Settings::default() });
     broker.cluster(|cluster| {
         cluster.create_topic("jobs", 1);
@@ -16,74 +18,26 @@ fn broker(release: Release) -> Broker {
     broker
 }
 
-fn committed(broker: &Broker) -> Option<i64> {
+pub(crate) fn committed(broker: &Broker) -> Option<i64> {
     broker.cluster(|cluster| cluster.committed_offset("workers", "jobs", 0))
 }
 
 /// Returns the offset of the next record.
 fn poll(jobs: &mut Consumer<'_>) -> i64 {
-    loop {
-        if let Event::Record(record) = jobs.poll_timeout(PATIENCE).unwrap() {
-            return record.offset;
-        }
-    }
-}
-
-fn read(jobs: &mut Follower<'_>) -> i64 {
-    match jobs.read_timeout(PATIENCE) {
-        Some(Next::Record(record)) => record.offset,
-        other => panic!("{other:?}"),
-    }
+    jobs.item_within(PATIENCE).unwrap().record().offset
 }
 
 #[test]
-fn close_commits_the_records_that_a_follower_has_processed_to_the_store() {
-    let (broker, directory) = (broker(Release::V4_4), tempfile::tempdir().unwrap());
-    for offsets in [0..300, 299..300] {
-        let store = FileStore::open(directory.path().join("state")).unwrap();
-        let kafka = Client::builder(Options::new(&broker.address)).store(store).start();
-        let mut jobs = kafka.follow("jobs", Start::Oldest);
-        offsets.for_each(|offset| assert_eq!(read(&mut jobs), offset));
-        kafka.close(PATIENCE);
-    }
-}
-
-#[test]
-fn the_record_of_a_follower_that_panics_goes_to_the_next_one() {
-    let broker = broker(Release::V4_4);
-    let kafka = Client::new(&broker.address);
-    let failure = catch_unwind(AssertUnwindSafe(|| {
-        let mut worker = kafka.follow("jobs", Start::Oldest);
-        resume_unwind(Box::new(read(&mut worker)))
-    }));
-    assert_eq!(failure.unwrap_err().downcast_ref(), Some(&0_i64));
-    assert_eq!([0, 1].map(|_| read(&mut kafka.follow("jobs", Start::Oldest))), [0, 1]);
-}
-
-#[test]
-fn overlapping_threads_with_a_new_follower_for_each_record_get_each_once() {
-    let broker = broker(Release::V4_4);
-    let kafka = Client::new(&broker.address);
-    let mut threads = [None, None, None, None, None];
-    for offset in 0..30 {
-        let thread = &mut threads[offset as usize % 5];
-        *thread = None;
-        assert_eq!(read(thread.insert(kafka.follow("jobs", Start::Oldest))), offset);
-    }
-}
-
-#[test]
-fn the_record_of_a_dropped_follower_goes_to_another_one_or_stays_uncommitted() {
+fn the_uncommitted_records_of_a_consumer_that_panics_go_to_the_next_one() {
     let broker = broker(Release::V4_4);
     let kafka = Client::builder(Options::new(&broker.address).group_id("workers")).start();
-    let [mut first, mut second, mut third] = [0; 3].map(|_| kafka.follow("jobs", Start::Oldest));
-    assert_eq!([&mut first, &mut second].map(read), [0, 1]);
-    drop(second);
-    assert_eq!([&mut first, &mut third].map(read), [1, 2]);
-    first.done();
-    drop(third);
-    kafka.close(PATIENCE);
-    assert_eq!(committed(&broker), Some(2));
+    let failure = catch_unwind(AssertUnwindSafe(|| {
+        let mut worker = kafka.subscribe("jobs", Start::Oldest).unwrap();
+        assert_eq!((poll(&mut worker), worker.commit()), (0, Ok(())));
+        resume_unwind(Box::new(poll(&mut worker)))
+    }));
+    assert_eq!(failure.unwrap_err().downcast_ref(), Some(&1_i64));
+    assert_eq!(poll(&mut kafka.subscribe("jobs", Start::Oldest).unwrap()), 1);
 }
 
 #[test]
@@ -134,23 +88,6 @@ async fn a_task_polls_and_commits() {
         jobs.commit().await.map(|()| committed(&broker))
     });
     assert_eq!(task.await.unwrap(), Ok(Some(300)));
-}
-
-#[test]
-fn done_timeout_is_false_for_a_partition_that_was_lost() {
-    let broker = broker(Release::V3_9);
-    let options =
-        Options::new(&broker.address).group_id("workers").session_timeout(Duration::from_secs(6));
-    let kafka = Client::builder(options.max_poll_interval(Duration::from_millis(200))).start();
-    let mut jobs = kafka.follow("jobs", Start::Oldest);
-    assert_eq!(read(&mut jobs), 0);
-    let other = Client::builder(options).start();
-    let alarms = other.follow("alarms", Start::Oldest);
-    wait_until(|| alarms.partitions().count() == 1);
-    assert!(!jobs.done_timeout(PATIENCE) && !jobs.done_timeout(PATIENCE));
-    assert!(kafka.problems().any(|problem| problem.cause() == Cause::PartitionLost));
-    assert_eq!((committed(&broker), read(&mut jobs)), (Some(0), 0));
-    assert!(jobs.done_timeout(PATIENCE));
 }
 
 #[test]

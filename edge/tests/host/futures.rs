@@ -1,8 +1,9 @@
 //! The futures of the client, on an executor with several threads.
 
 use crate::broker::{Broker, PATIENCE, wait_until};
+use crate::items::Item;
 use kafka_edge::host::Client;
-use kafka_edge::{Fate, FileStore, Next, Options, Record, Selection, Start, StartAt, Ticket};
+use kafka_edge::{Event, FileStore, Options, Outcome, Record, Selection, Start, StartAt, Ticket};
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
@@ -16,17 +17,18 @@ use tokio::time::timeout;
 fn futures_are_send(kafka: &Client, record: Record<'_>, ticket: Ticket) {
     fn is_send(_: impl Send) {}
     is_send((kafka.send_async("", record), kafka.send_at_async("", record, 0)));
-    is_send((kafka.fate_async(ticket), kafka.outcome_async(ticket), kafka.stored_async(ticket)));
+    is_send((kafka.outcome_async(ticket), kafka.stored_async(ticket)));
     is_send((kafka.flush_async(), kafka.resumed_async(), kafka.leave_async()));
     is_send(kafka.discard_topic_async(""));
-    let mut follower = kafka.follow_with_async("", Selection::new());
-    is_send(follower.read());
-    is_send(follower.read_until_caught_up());
-    is_send(follower.done());
-    is_send(follower.rest(&mut []));
-    is_send(follower.seek(0, StartAt::Offset(0)));
-    is_send(follower.assign(&[]));
-    is_send(follower);
+    let mut consumer = kafka.subscribe_async("", Selection::new()).unwrap();
+    is_send(consumer.poll());
+    is_send(consumer.poll_until_caught_up());
+    is_send(consumer.commit());
+    is_send(consumer.commit_offsets(&[]));
+    is_send(consumer.rest(&mut []));
+    is_send(consumer.seek(0, StartAt::Offset(0)));
+    is_send(consumer.assign(&[]));
+    is_send(consumer);
 }
 
 /// More tasks wait than the wakers of the core hold, first for room and then for their acknowledgements.
@@ -42,17 +44,17 @@ async fn thousands_of_tasks_send_and_wait() {
         tasks.spawn(async move {
             started.fetch_add(1, SeqCst);
             let ticket = kafka.send_async("readings", Record::new(&[7; 20])).await.unwrap();
-            kafka.fate_async(ticket).await
+            kafka.outcome_async(ticket).await
         });
     }
     wait_until(|| started.load(SeqCst) == 2_500);
     broker.set_offline(false);
-    assert_eq!(timeout(PATIENCE, tasks.join_all()).await.unwrap(), [Fate::Delivered; 2_500]);
+    assert_eq!(timeout(PATIENCE, tasks.join_all()).await.unwrap(), [Outcome::Delivered; 2_500]);
     assert_eq!(broker.cluster(|it| it.end_offset("readings", 0)), 2_500);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_follower_whose_reads_are_cancelled_misses_nothing() {
+async fn a_consumer_whose_polls_are_cancelled_misses_nothing() {
     let (broker, directory) = (Broker::start(), tempfile::tempdir().unwrap());
     let options =
         Options::new(&broker.address).group_id("heaters").fetch_max_wait(Duration::from_millis(10));
@@ -61,15 +63,16 @@ async fn a_follower_whose_reads_are_cancelled_misses_nothing() {
     assert_eq!(kafka.resumed_async().await.taken, 0);
     let own = kafka.clone();
     let reader = tokio::spawn(async move {
-        let (mut commands, mut values) = (own.follow_async("commands", Start::Oldest), Vec::new());
+        let (mut commands, mut values) =
+            (own.subscribe_async("commands", Start::Oldest).unwrap(), Vec::new());
         while values.len() < 20 {
-            if let Ok(Next::Record(record)) =
-                timeout(Duration::from_millis(1), commands.read()).await
+            if let Ok(Event::Record(record)) =
+                timeout(Duration::from_millis(1), commands.poll()).await
             {
                 values.extend_from_slice(record.value);
             }
         }
-        commands.done().await;
+        commands.commit().await.unwrap();
         own.leave_async().await;
         values
     });
@@ -84,18 +87,22 @@ async fn a_follower_whose_reads_are_cancelled_misses_nothing() {
 }
 
 #[tokio::test]
-async fn a_follower_in_a_task_assigns_seeks_and_tells_its_lag() {
+async fn a_consumer_in_a_task_assigns_seeks_and_tells_its_lag() {
     let broker = Broker::start();
     broker.cluster(|it| {
         it.create_topic("commands", 2);
         (0..5).for_each(|number| it.append("commands", 1, None, &[number]));
     });
     let kafka = Client::new(&broker.address);
-    let mut commands = kafka.follow_async("commands", Start::Newest);
+    let mut commands = kafka.subscribe_async("commands", Start::Newest).unwrap();
     commands.assign(&[1]).await.unwrap();
     commands.seek(1, StartAt::Offset(2)).await.unwrap();
-    let next = timeout(PATIENCE, commands.read()).await.unwrap();
-    assert!(matches!(next, Next::Record(record) if record.value == [2]), "{next:?}");
+    let next = loop {
+        if let Some(item) = Item::of(timeout(PATIENCE, commands.poll()).await.unwrap()) {
+            break item;
+        }
+    };
+    assert!(matches!(&next, Item::Record(record) if record.value == [2]), "{next:?}");
     assert!(commands.partitions().eq([1]));
     assert_eq!(
         (commands.position(1), commands.partition_lag(1), commands.lag()),
@@ -116,7 +123,7 @@ fn a_cancelled_send_leaves_neither_its_record_nor_its_waker() {
     let builder = Client::builder(Options::new(&broker.address));
     let kafka = builder.max_request_size(8 << 10).memory_limit(0).start();
     while kafka.try_send("readings", record).is_ok() {}
-    let (task, taken) = (Arc::new(Task), kafka.report().taken);
+    let (task, taken) = (Arc::new(Task), kafka.status().taken);
     {
         let (mut send, waker) =
             (pin!(kafka.send_async("readings", record)), Waker::from(task.clone()));

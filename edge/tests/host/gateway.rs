@@ -1,11 +1,12 @@
 //! The codec's example `firmware_proxy` as a process, between clients and a simulated cluster.
 
 use crate::broker::PATIENCE;
+use crate::items::{HostItems, Item};
 use crate::start_cluster;
 use kafka_codec::api::metadata::MetadataRequest;
 use kafka_codec::{Connection, ErrorCode};
 use kafka_edge::host::Client;
-use kafka_edge::{Next, Record, Start};
+use kafka_edge::{Record, Start};
 use std::io::{BufRead, BufReader, ErrorKind, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::process::{Child, Command, Stdio};
@@ -78,14 +79,14 @@ fn a_client_reaches_all_brokers_and_only_allowed_topics() {
     );
 
     let kafka = Client::new(&gateway.address());
-    let mut readings = kafka.follow("plant.readings", Start::Oldest);
+    let mut readings = kafka.subscribe("plant.readings", Start::Oldest).unwrap();
     let value = |key: u8| vec![key; if key == 7 { 900_000 } else { 100 }];
     for key in 0..20 {
         kafka.send("plant.readings", Record::keyed(&[key], &value(key))).unwrap();
     }
-    let mut keys = Vec::from_iter((0..20).map(|_| match readings.read_timeout(PATIENCE) {
-        Some(Next::Record(record)) if record.value == value(record.key.unwrap()[0]) => {
-            record.key.unwrap()[0]
+    let mut keys = Vec::from_iter((0..20).map(|_| match readings.item_within(PATIENCE) {
+        Some(Item::Record(record)) if record.value == value(record.key.as_ref().unwrap()[0]) => {
+            record.key.as_ref().unwrap()[0]
         }
         _ => panic!("a record is missing or has changed"),
     }));

@@ -1,8 +1,9 @@
 //! The limits of the builder.
 
 use crate::broker::{Broker, PATIENCE};
+use crate::items::{HostItems, Item};
 use kafka_edge::host::Client;
-use kafka_edge::{Next, Options, Record, SendError, Start};
+use kafka_edge::{Options, Record, SendError, Start};
 use std::io::ErrorKind;
 
 #[test]
@@ -30,10 +31,8 @@ fn the_least_limits_work() {
     let builder = Client::builder(Options::new(&broker.address));
     let kafka = builder.memory_limit(0).max_request_size(0).max_topics(0).max_partitions(0).start();
     kafka.send("readings", Record::new(&[7; 3_000])).unwrap();
-    let mut readings = kafka.follow("readings", Start::Oldest);
-    assert!(
-        matches!(readings.read_timeout(PATIENCE), Some(Next::Record(record)) if record.value == [7; 3_000])
-    );
+    let mut readings = kafka.subscribe("readings", Start::Oldest).unwrap();
+    assert!(readings.item_within(PATIENCE).unwrap().record().value == [7; 3_000]);
     assert_eq!(kafka.send("alarms", Record::new(b"hot")), Err(SendError::Topics));
     assert!(matches!(
         kafka.send("readings", Record::new(&[7; 4_096])),
@@ -56,23 +55,21 @@ fn a_larger_request_carries_a_larger_record() {
 
     let kafka = Client::new(&broker.address);
     assert!(matches!(kafka.send("images", Record::new(&value)), Err(SendError::TooLarge { .. })));
-    let mut images = kafka.follow("images", Start::Oldest);
-    assert!(
-        matches!(images.read_timeout(PATIENCE), Some(Next::Record(record)) if record.value == value)
-    );
+    let mut images = kafka.subscribe("images", Start::Oldest).unwrap();
+    assert!(images.item_within(PATIENCE).unwrap().record().value == value);
 }
 
 #[test]
-fn a_follower_takes_its_memory_from_a_backlog_once_that_is_delivered() {
+fn a_consumer_takes_its_memory_from_a_backlog_once_that_is_delivered() {
     let (broker, record) = (Broker::start(), Record::new(&[7; 10_000]));
     broker.set_offline(true);
     let builder = Client::builder(Options::new(&broker.address));
     let kafka = builder.max_request_size(64 << 10).memory_limit(0).start();
     let taken = (0..1_000).map_while(|_| kafka.try_send("readings", record).ok()).count();
-    let mut readings = kafka.follow("readings", Start::Oldest);
+    let mut readings = kafka.subscribe("readings", Start::Oldest).unwrap();
     broker.set_offline(false);
     for _ in 0..taken {
-        assert!(matches!(readings.read_timeout(PATIENCE), Some(Next::Record(_))));
+        assert!(matches!(readings.item_within(PATIENCE), Some(Item::Record(_))));
     }
     broker.set_offline(true);
     assert!((0..1_000).map_while(|_| kafka.try_send("alarms", record).ok()).count() < taken);
@@ -87,7 +84,7 @@ fn a_record_of_32_mb_is_whole_by_default() {
         it.append("images", 0, None, &vec![7; 32_000_000]);
     });
     let kafka = Client::new(&broker.address);
-    let mut images = kafka.follow("images", Start::Oldest);
-    let next = images.read_timeout(PATIENCE);
-    assert!(matches!(next, Some(Next::Record(record)) if record.value.len() == 32_000_000));
+    let mut images = kafka.subscribe("images", Start::Oldest).unwrap();
+    let next = images.item_within(PATIENCE);
+    assert!(matches!(&next, Some(Item::Record(record)) if record.value.len() == 32_000_000));
 }

@@ -2,7 +2,7 @@
 
 use crate::broker::Broker;
 use kafka_edge::host::Client;
-use kafka_edge::{Cause, Fate, FileStore, Options, Record, Store, StoreError, StoreInfo};
+use kafka_edge::{Cause, FileStore, Options, Outcome, Record, Store, StoreError, StoreInfo};
 use std::io;
 use std::ops::ControlFlow;
 use std::sync::mpsc;
@@ -63,11 +63,11 @@ fn a_record_is_neither_stored_nor_delivered_before_the_store_has_loaded() {
         (
             kafka.is_stored(ticket),
             kafka.stored_timeout(ticket, Duration::ZERO),
-            kafka.fate_timeout(ticket, Duration::ZERO),
+            kafka.outcome_timeout(ticket, Duration::ZERO),
         )
     });
     drop(gate);
     assert_eq!(early, [(false, false, None); 2]);
-    assert_eq!(tickets.map(|ticket| kafka.fate(ticket)), [Fate::Delivered; 2]);
+    assert_eq!(tickets.map(|ticket| kafka.outcome(ticket)), [Outcome::Delivered; 2]);
     assert_eq!(kafka.status().delivered, 2);
 }

@@ -4,9 +4,13 @@
 #[allow(dead_code, unreachable_pub, reason = "the example is a program of its own")]
 mod proxy;
 
+#[path = "../client/items.rs"]
+mod items;
+
 mod broker;
 #[cfg(all(feature = "rustls", target_os = "linux"))]
 mod certificates;
+mod compat;
 mod consumers;
 mod examples;
 mod futures;
@@ -23,11 +27,12 @@ mod tls;
 #[cfg(all(feature = "rustls", target_os = "linux"))]
 mod tls_faults;
 
+use crate::items::{HostItems, Item};
 use kafka_codec::api::delete_topics::DeleteTopicsRequest;
 use kafka_codec::api::metadata::MetadataRequest;
 use kafka_codec::{ApiKey, Connection, ErrorCode};
 use kafka_edge::host::Client;
-use kafka_edge::{Config, FileStore, Next, Options, Promise, Record, Start};
+use kafka_edge::{FileStore, Options, Promise, Record, Start};
 use kafka_sim::{Settings, serve};
 use std::net::{TcpListener, TcpStream};
 use std::sync::Arc;
@@ -61,19 +66,19 @@ fn a_client_that_is_dropped_delivers_its_records() {
     Client::new(&address).send("readings", Record::new(b"20.5")).unwrap();
 
     let kafka = Client::new(&address);
-    let mut readings = kafka.follow("readings", Start::Oldest);
-    let next = readings.read_timeout(Duration::from_secs(5));
-    assert!(matches!(next, Some(Next::Record(record)) if record.value == b"20.5"), "{next:?}");
-    assert!(readings.read_timeout(Duration::from_millis(10)).is_none());
+    let mut readings = kafka.subscribe("readings", Start::Oldest).unwrap();
+    let next = readings.item_within(Duration::from_secs(5));
+    assert!(matches!(&next, Some(Item::Record(record)) if record.value == b"20.5"), "{next:?}");
+    assert!(readings.item_within(Duration::from_millis(10)).is_none());
 }
 
 #[test]
 fn a_record_has_the_timestamp_that_it_was_sent_with() {
     let kafka = Client::new(&start_cluster(1));
     kafka.send_at("readings", Record::new(b"20.5"), 1_000).unwrap();
-    let mut readings = kafka.follow("readings", Start::Oldest);
-    let next = readings.read();
-    assert!(matches!(next, Next::Record(record) if record.timestamp == 1_000), "{next:?}");
+    let mut readings = kafka.subscribe("readings", Start::Oldest).unwrap();
+    let next = readings.item_within(broker::PATIENCE);
+    assert!(matches!(&next, Some(Item::Record(record)) if record.timestamp == 1_000), "{next:?}");
 }
 
 #[test]
@@ -88,32 +93,32 @@ fn a_client_with_a_store_goes_on_where_it_has_stopped() {
                 Err(_) => thread::yield_now(),
             }
         };
-        let kafka = Client::with_store(Config::new(&address), store);
+        let kafka = Client::builder(Options::new(&address)).store(store).start();
         assert_eq!(kafka.resumed().taken, count - 1);
         let ticket = kafka.send("readings", Record::new(value)).unwrap();
         kafka.stored(ticket);
-        assert_eq!(kafka.report().stored, count);
-        let mut readings = kafka.follow("readings", Start::Oldest);
-        let next = readings.read_timeout(Duration::from_secs(10));
-        assert!(matches!(next, Some(Next::Record(record)) if record.value == value), "{next:?}");
-        readings.done();
+        assert_eq!(kafka.status().stored, count);
+        let mut readings = kafka.subscribe("readings", Start::Oldest).unwrap();
+        let next = readings.item_within(Duration::from_secs(10));
+        assert!(matches!(&next, Some(Item::Record(record)) if record.value == value), "{next:?}");
+        readings.commit().unwrap();
     }
 }
 
 #[test]
 fn small_batches_that_are_written_together_arrive_in_order() {
     let address = start_cluster(1);
-    let kafka = Client::with_config(Config { batch: 500, ..Config::new(&address) });
+    let kafka = Client::builder(Options::new(&address).batch_size(500)).start();
     let numbers = (0..5_000_u32).map(u32::to_be_bytes);
     for number in numbers.clone() {
         kafka.send("readings", Record::keyed(b"sensor", &number)).unwrap();
     }
     assert_eq!(kafka.flush().delivered, 5_000);
 
-    let mut readings = kafka.follow("readings", Start::Oldest);
+    let mut readings = kafka.subscribe("readings", Start::Oldest).unwrap();
     for number in numbers {
-        let next = readings.read_timeout(Duration::from_secs(10));
-        assert!(matches!(next, Some(Next::Record(record)) if record.value == number), "{next:?}");
+        let next = readings.item_within(Duration::from_secs(10));
+        assert!(matches!(&next, Some(Item::Record(record)) if record.value == number), "{next:?}");
     }
 }
 
@@ -132,11 +137,11 @@ fn clients_with_and_without_libzstd_read_each_other() {
     }
     for options in [options, options.decompress_with_libzstd()] {
         let kafka = Client::builder(options).start();
-        let mut readings = kafka.follow("readings", Start::Oldest);
+        let mut readings = kafka.subscribe("readings", Start::Oldest).unwrap();
         for _ in codecs {
-            let next = readings.read_timeout(Duration::from_secs(10));
+            let next = readings.item_within(Duration::from_secs(10));
             assert!(
-                matches!(next, Some(Next::Record(record)) if record.value == value),
+                matches!(&next, Some(Item::Record(record)) if record.value == value),
                 "{next:?}"
             );
         }
@@ -164,13 +169,13 @@ fn clients_reach_all_brokers_through_a_proxy() {
     assert_eq!(connection.call(&MetadataRequest::default()).unwrap().brokers.len(), 3);
 
     let kafka = Client::new(&address);
-    let mut readings = kafka.follow("readings", Start::Oldest);
+    let mut readings = kafka.subscribe("readings", Start::Oldest).unwrap();
     for key in 0..20_u8 {
         kafka.send("readings", Record::keyed(&[key], b"20.5")).unwrap();
     }
     for _ in 0..20 {
-        let next = readings.read_timeout(Duration::from_secs(10));
-        assert!(matches!(next, Some(Next::Record(_))), "{next:?}");
+        let next = readings.item_within(Duration::from_secs(10));
+        assert!(matches!(&next, Some(Item::Record(_))), "{next:?}");
     }
 }
 
@@ -185,33 +190,35 @@ fn a_builder_combines_options_and_a_store() {
             .start();
         kafka.send("commands", Record::keyed(b"valve", value.as_bytes())).unwrap();
         kafka.flush();
-        let mut commands = kafka.follow("commands", Start::Oldest);
-        let next = commands.read_timeout(Duration::from_secs(30));
+        let mut commands = kafka.subscribe("commands", Start::Oldest).unwrap();
+        let next = commands.item_within(Duration::from_secs(30));
         assert!(
-            matches!(next, Some(Next::Record(record)) if record.value == value.as_bytes()),
+            matches!(&next, Some(Item::Record(record)) if record.value == value.as_bytes()),
             "{next:?}"
         );
+        commands.commit().unwrap();
         kafka.leave();
         assert_eq!((kafka.status().promise, kafka.problems().next()), (Promise::Once, None));
     }
 }
 
 #[test]
-fn a_dropped_member_leaves_its_unprocessed_record_to_the_next() {
+fn a_dropped_member_leaves_its_uncommitted_record_to_the_next() {
     let address = start_cluster(1);
     let producer = Client::new(&address);
     for value in ["open", "close"] {
         producer.send("commands", Record::keyed(b"valve", value.as_bytes())).unwrap();
     }
     producer.flush();
-    // Each member ends as after an error: with its last record in hand. Polling again has finished the one before.
+    // Each member ends as after an error: with its last record in hand. It commits the one before.
     for values in [&["open"][..], &["open", "close"], &["close"]] {
         let kafka = Client::builder(Options::new(&address).group_id("heaters")).start();
-        let mut commands = kafka.follow("commands", Start::Oldest);
+        let mut commands = kafka.subscribe("commands", Start::Oldest).unwrap();
         for value in values {
-            let next = commands.read_timeout(Duration::from_secs(30));
+            commands.commit().unwrap();
+            let next = commands.item_within(Duration::from_secs(30));
             assert!(
-                matches!(next, Some(Next::Record(record)) if record.value == value.as_bytes()),
+                matches!(&next, Some(Item::Record(record)) if record.value == value.as_bytes()),
                 "{values:?}: {next:?}"
             );
         }
@@ -223,7 +230,7 @@ fn a_store_can_be_opened_again_right_after_its_client_was_dropped() {
     let (address, directory) = (start_cluster(1), tempfile::tempdir().unwrap());
     for _ in 0..20 {
         let store = FileStore::open(directory.path().join("store")).unwrap();
-        assert_eq!(Client::with_store(Config::new(&address), store).resumed().taken, 0);
+        assert_eq!(Client::builder(Options::new(&address)).store(store).start().resumed().taken, 0);
     }
 }
 
@@ -234,9 +241,9 @@ fn all_partitions_of_six_brokers_are_written_and_read() {
         let record = Record { partition: Some(partition), ..Record::new(b"20.5") };
         kafka.send("readings", record).unwrap();
     }
-    let mut readings = kafka.follow("readings", Start::Oldest);
-    let mut partitions = [0; 12].map(|_| match readings.read_timeout(Duration::from_secs(30)) {
-        Some(Next::Record(record)) => record.partition,
+    let mut readings = kafka.subscribe("readings", Start::Oldest).unwrap();
+    let mut partitions = [0; 12].map(|_| match readings.item_within(Duration::from_secs(30)) {
+        Some(Item::Record(record)) => record.partition,
         other => panic!("{other:?}"),
     });
     partitions.sort();
@@ -248,11 +255,11 @@ fn a_record_ends_a_long_poll() {
     let address = start_cluster(1);
     let kafka =
         Client::builder(Options::new(&address).fetch_max_wait(Duration::from_secs(500))).start();
-    let mut readings = kafka.follow("readings", Start::Oldest);
+    let mut readings = kafka.subscribe("readings", Start::Oldest).unwrap();
     kafka.send("alarms", Record::new(b"hot")).unwrap();
     kafka.flush();
-    assert!(readings.read_timeout(Duration::from_secs(1)).is_none());
+    assert!(readings.item_within(Duration::from_secs(1)).is_none());
     kafka.send("readings", Record::new(b"20.5")).unwrap();
-    let next = readings.read_timeout(Duration::from_secs(60));
-    assert!(matches!(next, Some(Next::Record(record)) if record.value == b"20.5"), "{next:?}");
+    let next = readings.item_within(Duration::from_secs(60));
+    assert!(matches!(&next, Some(Item::Record(record)) if record.value == b"20.5"), "{next:?}");
 }

@@ -3,7 +3,7 @@
 use crate::broker::{Broker, wait_until};
 use kafka_codec::ApiKey;
 use kafka_edge::host::Client;
-use kafka_edge::{Fate, FileStore, Options, Reason, Record, RefusalCause};
+use kafka_edge::{FileStore, Options, Outcome, Reason, Record, RefusalCause};
 use kafka_sim::{Cluster, Effect, Fault, Settings};
 
 fn logs(cluster: &Cluster) -> Vec<Vec<Vec<u8>>> {
@@ -26,7 +26,7 @@ fn each_receipt_names_the_place_of_its_record_also_after_a_lost_response() {
             false => builder.start(),
         };
         // With the metadata, the others get their partitions at once.
-        kafka.fate(kafka.send("readings", Record::keyed(b"first", b"0")).unwrap());
+        kafka.outcome(kafka.send("readings", Record::keyed(b"first", b"0")).unwrap());
         let values = Vec::from_iter((1..20_000).map(|number: u32| number.to_string().into_bytes()));
         let tickets = Vec::from_iter(
             values.iter().map(|value| kafka.send("readings", Record::keyed(value, value)).unwrap()),
@@ -79,8 +79,8 @@ fn a_record_that_waits_is_refused_or_is_too_old_has_no_receipt() {
     let send = |len| kafka.send("readings", Record::new(&vec![0; len])).unwrap();
     let [old, kept, refused, last] = [1, 1, 300, 1].map(send);
     assert_eq!(
-        (kafka.fate(refused), kafka.fate(last)),
-        (Fate::Refused(Reason::TooLarge), Fate::Delivered)
+        (kafka.outcome(refused), kafka.outcome(last)),
+        (Outcome::Refused(Reason::TooLarge), Outcome::Delivered)
     );
     let causes = [refused, last].map(|ticket| kafka.refusal_cause(ticket));
     assert_eq!(causes, [Some(RefusalCause::TooLarge), None]);
@@ -91,6 +91,6 @@ fn a_record_that_waits_is_refused_or_is_too_old_has_no_receipt() {
     let offsets =
         [old, kept, refused, last, waiting].map(|ticket| kafka.receipt(ticket).map(|it| it.offset));
     assert_eq!(offsets, [None, Some(Some(1)), None, Some(Some(2)), None]);
-    assert_eq!(kafka.fate(old), Fate::Delivered);
+    assert_eq!(kafka.outcome(old), Outcome::Delivered);
     broker.hold_responses(false);
 }

@@ -2,7 +2,7 @@
 
 use crate::broker::{Broker, wait_until};
 use kafka_edge::host::Client;
-use kafka_edge::{Fate, FileStore, Options, Record, Ticket};
+use kafka_edge::{FileStore, Options, Outcome, Record, Ticket};
 use std::path::Path;
 use std::time::Duration;
 
@@ -28,11 +28,11 @@ fn records_wait_for_the_interval_unless_the_program_waits_for_them() {
     // The store has several rounds until the first record is delivered.
     let second = send(&kafka, 4);
     broker.set_offline(false);
-    assert_eq!(kafka.fate(first), Fate::Delivered);
+    assert_eq!(kafka.outcome(first), Outcome::Delivered);
     assert!(!kafka.is_stored(second));
 
     kafka.stored(second);
-    assert_eq!(kafka.fate(send(&kafka, 4)), Fate::Delivered);
+    assert_eq!(kafka.outcome(send(&kafka, 4)), Outcome::Delivered);
     send(&kafka, 4);
     assert_eq!(kafka.flush().delivered, 4);
 }

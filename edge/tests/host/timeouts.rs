@@ -2,7 +2,7 @@
 
 use crate::broker::{Broker, PATIENCE};
 use kafka_edge::host::Client;
-use kafka_edge::{Fate, Options, Outcome, Record, SendError};
+use kafka_edge::{Options, Outcome, Record, SendError};
 use std::time::Duration;
 
 #[test]
@@ -20,7 +20,7 @@ fn calls_time_out_in_an_outage_and_succeed_after_it() {
     assert_eq!(kafka.send_timeout("readings", record, short), Err(SendError::Full));
     assert_eq!(kafka.send_at_timeout("readings", record, 1, Duration::ZERO), Err(SendError::Full));
     assert_eq!(kafka.send_timeout("no topic", record, Duration::MAX), Err(SendError::Topics));
-    assert_eq!((kafka.try_fate(first), kafka.fate_timeout(first, short)), (None, None));
+    assert_eq!((kafka.try_outcome(first), kafka.outcome_timeout(first, short)), (None, None));
     assert!(!kafka.is_stored(first) && !kafka.stored_timeout(first, short));
     assert_eq!(kafka.flush_timeout(short), None);
     assert_eq!(kafka.resumed_timeout(short).unwrap().taken, taken);
@@ -30,6 +30,6 @@ fn calls_time_out_in_an_outage_and_succeed_after_it() {
     broker.set_offline(false);
     let last = kafka.send_timeout("readings", record, PATIENCE).unwrap();
     assert_eq!(kafka.outcome_timeout(last, Duration::MAX), Some(Outcome::Delivered));
-    assert!(kafka.try_fate(first) == Some(Fate::Delivered) && kafka.is_stored(first));
+    assert!(kafka.try_outcome(first) == Some(Outcome::Delivered) && kafka.is_stored(first));
     assert_eq!(kafka.flush_timeout(PATIENCE).unwrap().delivered, taken + 1);
 }
