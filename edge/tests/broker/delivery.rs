@@ -8,6 +8,7 @@ pub(crate) mod flash;
 #[path = "../../examples/network/mod.rs"]
 mod network;
 
+use crate::items::{Item, Items};
 use embassy_futures::select::select;
 use embassy_time::with_timeout;
 use futures_lite::future::block_on;
@@ -22,7 +23,7 @@ use kafka_codec::session::io::StdStream;
 use kafka_codec::{Connection, ErrorCode, Records, Uuid};
 use kafka_edge::host::Client;
 use kafka_edge::{
-    Cause, FileStore, Kafka, Login, Memory, Next, Options, Promise, Record, Start, Status, Tcp,
+    Cause, FileStore, Kafka, Login, Memory, Options, Promise, Record, Start, Status, Tcp,
 };
 use network::Network;
 use std::net::TcpStream;
@@ -41,10 +42,11 @@ const PATIENCE: Duration = Duration::from_secs(60);
 fn a_backlog_reaches_a_rebuilt_cluster() {
     let (topic, flash, [address, _]) = (Topic::create("rebuilt", &[]), erased(), addresses());
     let read = async |kafka: Kafka<'_>, expected: &str| {
-        let (mut follower, mut buffer) = (kafka.follow("rebuilt", Start::Oldest), [0; 100]);
-        let next = follower.next(&mut buffer).await;
-        assert!(matches!(next, Next::Record(own) if own.value == expected.as_bytes()), "{next:?}");
-        follower.done().await;
+        let (mut consumer, mut buffer) =
+            (kafka.subscribe("rebuilt", Start::Oldest).unwrap(), [0; 100]);
+        let next = consumer.item_in(&mut buffer).await;
+        assert!(matches!(&next, Item::Record(own) if own.value == expected.as_bytes()), "{next:?}");
+        consumer.commit().await.unwrap();
     };
     boot(&flash, Options::new(&address), async |kafka| {
         deliver(kafka, topic.name, &numbered("first", 0..1)).await;
@@ -84,7 +86,7 @@ fn restarts_with_a_write_only_acl_duplicate_nothing() {
     let options = Options::new(&address).sasl(Login::plain("alice", "alice-secret"));
     // The ACL is in force once a consumer is refused.
     boot(&erased(), options, async |kafka| {
-        let _follower = kafka.follow(topic.name, Start::Oldest);
+        let _consumer = kafka.subscribe(topic.name, Start::Oldest).unwrap();
         let denied = Cause::Refused(ErrorCode::TopicAuthorizationFailed);
         while kafka.problems().all(|problem| problem.cause() != denied) {
             kafka.status_changed(&kafka.status()).await;

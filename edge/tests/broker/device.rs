@@ -1,11 +1,12 @@
-//! A device with one connection follows partitions that several brokers lead.
+//! A device with one connection reads partitions that several brokers lead.
 
+use crate::items::Items;
 use kafka_codec::Connection;
 use kafka_codec::api::create_topics::{
     CreatableReplicaAssignment, CreatableTopic, CreateTopicsRequest, CreateTopicsResponse,
 };
 use kafka_edge::host::Client;
-use kafka_edge::{Config, Line, Memory, Next, Record, Start};
+use kafka_edge::{Line, Memory, Options, Record, Start};
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -37,15 +38,15 @@ fn one_connection_is_enough_for_partitions_with_several_leaders() {
     create(brokers.split(',').next().unwrap(), &topic);
 
     let mut memory = Memory::<4096>::new();
-    let (kafka, runner) = kafka_edge::new(&mut memory, Config::new(&brokers));
-    let mut follower = kafka.follow(&topic, Start::Oldest);
+    let (kafka, runner) = kafka_edge::with_options(&mut memory, Options::new(&brokers));
+    let mut consumer = kafka.subscribe(&topic, Start::Oldest).unwrap();
     let (mut steps, begin) = (runner.into_steps(), Instant::now());
     let (mut stream, mut unread, mut out) = (None::<TcpStream>, vec![], [0; 500]);
     let (mut opened, mut read) = (0, [0; 2]);
     let sender = Client::new(&brokers);
     let mut next = Duration::from_secs(1);
     while read != [5, 5] {
-        assert!(begin.elapsed() < Duration::from_secs(60), "{read:?}, {}", kafka.report());
+        assert!(begin.elapsed() < Duration::from_secs(60), "{read:?}, {}", kafka.status());
         if begin.elapsed() > next {
             next += Duration::from_secs(1);
             for partition in [0, 1] {
@@ -53,7 +54,7 @@ fn one_connection_is_enough_for_partitions_with_several_leaders() {
                 sender.send(&topic, record).unwrap();
             }
         }
-        while let Some(Next::Record(record)) = follower.try_next(&mut [0; 100]) {
+        while let Some(record) = consumer.try_record() {
             read[record.partition as usize] += 1;
         }
         let step = steps.poll(begin.elapsed(), &unread, &mut out);

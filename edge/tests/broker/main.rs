@@ -1,6 +1,9 @@
 //! Tests against a real broker, which `tools/conformance/broker` starts. It sets `KAFKA_CODEC_SASL` to the address for clients that
 //! log in.
 
+#[path = "../client/items.rs"]
+mod items;
+
 mod delivery;
 mod device;
 mod others;
@@ -9,13 +12,13 @@ mod rebalances;
 use base64ct::{Base64UrlUnpadded, Encoding};
 use kafka_codec::ErrorCode;
 use kafka_edge::host::Client;
-use kafka_edge::{Compression, Config, Login, OauthBearer, Record, Trouble};
+use kafka_edge::{Cause, Compression, Login, OauthBearer, Options, Record};
 use std::thread::sleep;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 fn client(login: Login<'_>, compression: Compression) -> Client {
     let address = std::env::var("KAFKA_CODEC_SASL").expect("is set by tools/conformance/broker");
-    Client::with_config(Config { login, compression, ..Config::new(&address) })
+    Client::builder(Options::new(&address).sasl(login).compression(compression)).start()
 }
 
 /// Logs in with a token without a signature, which the brokers of these tests accept. It is valid for 4 seconds.
@@ -42,8 +45,9 @@ fn each_mechanism_and_codec_is_accepted() {
         for _ in 0..1_000 {
             kafka.send("edge-logins", Record::new(b"a reading like all others")).unwrap();
         }
-        let report = kafka.flush();
-        assert_eq!((report.delivered, report.trouble), (1_000, None), "{login:?}, {compression:?}");
+        kafka.flush();
+        let status = kafka.status();
+        assert_eq!((status.delivered, status.problem), (1_000, None), "{login:?}, {compression:?}");
     }
 }
 
@@ -61,11 +65,11 @@ fn wrong_passwords_are_reported() {
         let kafka = client(login, Compression::NONE);
         kafka.send("edge-logins", Record::new(b"1")).unwrap();
         let end = Instant::now() + Duration::from_secs(30);
-        while kafka.report().trouble.is_none() && Instant::now() < end {
+        while kafka.status().problem.is_none() && Instant::now() < end {
             sleep(Duration::from_millis(10));
         }
-        let refused = Some(Trouble::Login(ErrorCode::SaslAuthenticationFailed));
-        assert_eq!(kafka.report().trouble, refused, "{login:?}");
+        let refused = Some(Cause::Authentication(ErrorCode::SaslAuthenticationFailed));
+        assert_eq!(kafka.status().problem.map(|problem| problem.cause()), refused, "{login:?}");
     }
 }
 
@@ -79,9 +83,9 @@ fn logins_are_renewed_before_they_expire() {
     let end = Instant::now() + Duration::from_secs(10);
     while Instant::now() < end {
         kafka.send("edge-logins", Record::new(b"1")).unwrap();
-        // A broker that cuts the connection is a trouble until the record is sent again.
-        while kafka.report().waiting() > 0 {
-            assert_eq!(kafka.report().trouble, None);
+        // A broker that cuts the connection is a problem until the record is sent again.
+        while kafka.status().waiting() > 0 {
+            assert_eq!(kafka.status().problem, None);
         }
     }
 }

@@ -2,6 +2,7 @@
 //! sessions last 3 seconds.
 
 mod commits;
+mod compat;
 mod connections;
 mod kills;
 

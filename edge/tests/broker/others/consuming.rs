@@ -3,8 +3,9 @@
 use super::cluster::{CLUSTER, Topic};
 use super::device::{self, Device, Flash};
 use super::{PAUSE, Problems, retry};
+use crate::items::{HostItems, Item, Items};
 use kafka_edge::host::{self, Client};
-use kafka_edge::{FileStore, Follower, Next, Options, Start, Status};
+use kafka_edge::{Cause, Consumer, FileStore, Options, Start, Status};
 use std::ops::Range;
 use std::time::Duration;
 use tempfile::TempDir;
@@ -151,7 +152,7 @@ fn append(topic: &Topic, numbers: Range<u32>) {
 
 /// Asserts that the next records of both partitions are these numbers.
 #[track_caller]
-fn expect(consumer: &mut dyn Consumer, numbers: Range<u32>) {
+fn expect(consumer: &mut dyn Reader, numbers: Range<u32>) {
     let expected: Vec<_> = numbers.map(|number| number.to_string()).collect();
     let mut read = [Vec::new(), Vec::new()];
     retry(|| {
@@ -165,10 +166,8 @@ fn expect(consumer: &mut dyn Consumer, numbers: Range<u32>) {
 }
 
 #[track_caller]
-fn commit(consumer: &mut dyn Consumer) {
-    retry(|| {
-        consumer.try_done().then_some(()).ok_or_else(|| format!("done: {}", consumer.status()))
-    })
+fn commit(consumer: &mut dyn Reader) {
+    retry(|| consumer.commit().map_err(|cause| format!("commit: {cause}, {}", consumer.status())))
 }
 
 /// A device or a host, with what it keeps across a restart.
@@ -192,15 +191,15 @@ impl Machine {
         options: Options<'_>,
         topic: &str,
         problems: &mut Problems,
-        program: impl FnOnce(&mut dyn Consumer),
+        program: impl FnOnce(&mut dyn Reader),
     ) {
         match self {
             Self::Device(flash) => {
                 let device = Device::boot(flash, options);
-                let mut consumer = (device.kafka.follow(topic, Start::Oldest), device);
+                let mut consumer = (device.kafka.subscribe(topic, Start::Oldest).unwrap(), device);
                 program(&mut consumer);
                 commit(&mut consumer);
-                let (_, mut device) = consumer;
+                let (_consumer, mut device) = consumer;
                 device.run_until("leave", |device| device.kafka.try_leave());
                 // The store learns that the member has left.
                 device.step();
@@ -209,35 +208,35 @@ impl Machine {
             Self::Host(directory) => {
                 let store = FileStore::open(directory.path().join("store")).unwrap();
                 let client = Client::builder(options).store(store).start();
-                let follower = client.follow(topic, Start::Oldest);
-                let mut consumer = HostConsumer { client: &client, follower, problems };
-                program(&mut consumer);
-                commit(&mut consumer);
+                let consumer = client.subscribe(topic, Start::Oldest).unwrap();
+                let mut reader = HostReader { client: &client, consumer, problems };
+                program(&mut reader);
+                commit(&mut reader);
                 problems.note(client.close(super::PATIENCE).problem.into_iter());
             }
         }
     }
 }
 
-/// The consumer of a device or a host. `poll` and `try_done` wait for a moment at most.
-trait Consumer {
+/// The consumer of a device or a host. `poll` and `commit` wait for a moment at most.
+trait Reader {
     /// Returns the partition and the value of the next record.
     fn poll(&mut self) -> Option<(i32, String)>;
-    fn try_done(&mut self) -> bool;
+    fn commit(&mut self) -> Result<(), Cause>;
     /// Returns the number of assigned partitions.
     fn partitions(&self) -> usize;
     fn status(&self) -> Status;
 }
 
-impl Consumer for (Follower<'_>, Device<'_>) {
+impl Reader for (Consumer<'_>, Device<'_>) {
     fn poll(&mut self) -> Option<(i32, String)> {
         self.1.step();
-        self.0.try_next(&mut [0; 100]).map(record)
+        self.0.try_item().map(record)
     }
 
-    fn try_done(&mut self) -> bool {
+    fn commit(&mut self) -> Result<(), Cause> {
         self.1.step();
-        self.0.try_done()
+        self.0.try_commit().unwrap_or(Err(Cause::TimedOut))
     }
 
     fn partitions(&self) -> usize {
@@ -249,25 +248,25 @@ impl Consumer for (Follower<'_>, Device<'_>) {
     }
 }
 
-struct HostConsumer<'c> {
+struct HostReader<'c> {
     client: &'c Client,
-    follower: host::Follower<'c>,
+    consumer: host::Consumer<'c>,
     problems: &'c mut Problems,
 }
 
-impl Consumer for HostConsumer<'_> {
+impl Reader for HostReader<'_> {
     fn poll(&mut self) -> Option<(i32, String)> {
         self.problems.note(self.client.problems());
-        self.follower.read_timeout(PAUSE).map(record)
+        self.consumer.item_within(PAUSE).map(record)
     }
 
-    fn try_done(&mut self) -> bool {
+    fn commit(&mut self) -> Result<(), Cause> {
         self.problems.note(self.client.problems());
-        self.follower.done_timeout(PAUSE)
+        self.consumer.commit_timeout(PAUSE)
     }
 
     fn partitions(&self) -> usize {
-        self.follower.partitions().count()
+        self.consumer.partitions().count()
     }
 
     fn status(&self) -> Status {
@@ -275,7 +274,7 @@ impl Consumer for HostConsumer<'_> {
     }
 }
 
-fn record(next: Next<'_>) -> (i32, String) {
-    let Next::Record(record) = next else { panic!("{next:?}") };
-    (record.partition, String::from_utf8_lossy(record.value).into())
+fn record(item: Item) -> (i32, String) {
+    let record = item.record();
+    (record.partition, String::from_utf8_lossy(&record.value).into())
 }

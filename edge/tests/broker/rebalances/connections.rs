@@ -32,10 +32,10 @@ fn a_host_stays_in_its_group_while_a_quota_holds_its_records_back() {
         let mut jobs = kafka.subscribe(&group.name, Start::Oldest).unwrap();
         while !matches!(jobs.poll_timeout(PATIENCE).unwrap(), Event::Record(_)) {}
         // This pauses the connection for a minute.
-        kafka.fate(kafka.send("backlog", Record::new(&[0; 700_000])).unwrap());
+        kafka.outcome(kafka.send("backlog", Record::new(&[0; 700_000])).unwrap());
         let waiting = kafka.send("backlog", Record::new(b"next")).unwrap();
         assert!(jobs.poll_timeout(10 * SECOND).is_none());
-        assert_eq!((jobs.commit(), kafka.try_fate(waiting)), (Ok(()), None));
+        assert_eq!((jobs.commit(), kafka.try_outcome(waiting)), (Ok(()), None));
     });
 }
 
