@@ -161,7 +161,8 @@ fn describe(event: &Event<'_>) -> String {
         Event::Assigned { partition } => format!("- is assigned partition {partition}"),
         Event::Revoked { partition } => format!("- has to give up partition {partition}"),
         Event::Lost => "- has lost its partitions".into(),
-        other => format!("- polls {other:?}"),
+        Event::Problem(cause) => format!("- is told of a problem: {cause}"),
+        other => panic!("{other:?}"),
     }
 }
 
