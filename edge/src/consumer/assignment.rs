@@ -277,7 +277,7 @@ impl<'d> Assignment<'d> {
     /// Replaces the partitions of a subscribed topic with these, for which there must be slots.
     pub(super) fn assign_listed(&mut self, cx: &mut Context<'_>, topic: TopicId, indexes: &[i32]) {
         let Some(subscription) = self.subscriptions.get_mut(topic) else { return };
-        subscription.choice = Choice::Listed;
+        (subscription.choice, subscription.lacks_slots) = (Choice::Listed, false);
         let (position, commits) = (subscription.start.position(), subscription.commits);
         self.partitions.update(topic, |partition| partition.ownership = Ownership::Unconfirmed);
         for &index in indexes {

@@ -1,7 +1,7 @@
 //! Consumers that seek, change their partitions, and tell their lag.
 
 use super::*;
-use kafka_edge::{SelectionFault, StartAt};
+use kafka_edge::{Limit, SelectionFault, StartAt};
 
 impl<S: Store> Rig<'_, S> {
     #[track_caller]
@@ -141,6 +141,20 @@ fn an_assignment_keeps_adds_and_removes_partitions() {
     assert_eq!(rig.catch_up(&mut consumer), ["b", "x", "y"]);
     assert_eq!(stored_offsets(disk), 2);
     assert_eq!(wake::<3>(&cluster, disk, Selection::new()), ["m", "n"]);
+}
+
+#[test]
+fn a_topic_with_too_many_partitions_can_be_narrowed() {
+    let cluster = cluster(1, 5);
+    append(&cluster, 4, "a");
+    let mut rig = Rig::without_store::<2>(&cluster, OPTIONS);
+    let mut consumer = rig.subscribe(Selection::new());
+    let no_slot = Err(Cause::Limit(Limit::ConsumerPartitions));
+    assert_eq!(rig.settle(|| consumer.try_seek(4, StartAt::Oldest)), no_slot);
+    assert_eq!(consumer.try_assign(&[0, 1, 4]), Some(no_slot));
+    assert_eq!(consumer.try_assign(&[1, 4]), Some(Ok(())));
+    assert_eq!(rig.catch_up(&mut consumer), ["a"]);
+    assert_eq!(rig.causes(), []);
 }
 
 #[test]
