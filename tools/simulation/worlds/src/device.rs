@@ -9,6 +9,7 @@ use crate::clock::{self, HOUR, MINUTE};
 use crate::device::flash::Flash;
 use crate::feature::Feature;
 use crate::network::Network;
+use crate::old_api;
 use crate::task::Task;
 use crate::world::World;
 use crate::world::firmware::{GROUP, MEMORIES, USER};
@@ -64,7 +65,7 @@ pub fn boot<T>(
     life: impl FnOnce(Kafka<'_>, Device<'_>) -> T,
 ) -> T {
     clock::set_uptime(world.firmware.uptime);
-    with_client(world.firmware.memory, options(world).sasl(login), |kafka, runner| {
+    with_client(world.firmware.memory, options(world, login), |kafka, runner| {
         let has_news = Cell::new(false);
         let driver: Pin<Box<dyn Future<Output = ()>>> = match flash {
             _ if !world.has(Feature::Store) => {
@@ -121,12 +122,8 @@ async fn drive(
     }
 }
 
-fn options(world: &World) -> Options<'_> {
-    let options = Options::new(&world.firmware.bootstrap)
-        .seed(world.seed as u32)
-        .linger(world.firmware.linger)
-        .drop_oldest(world.has(Feature::DropOldest))
-        .compression(if world.has(Feature::Lz4) { Compression::LZ4 } else { Compression::NONE });
+fn options<'o>(world: &'o World, login: Login<'o>) -> Options<'o> {
+    let options = basic_options(world, login).drop_oldest(world.has(Feature::DropOldest));
     let options = match world.has(Feature::StatedExpiry) {
         true => options.producer_id_expiration(24 * HOUR, 7 * 24 * HOUR),
         false => options,
@@ -137,10 +134,19 @@ fn options(world: &World) -> Options<'_> {
         options
     };
     // As docs/connecting.md#managed-clusters prescribes for this service.
-    let options = match world.has(Feature::EventHubs) {
-        true => options.connections_max_idle(3 * MINUTE),
-        false => options,
-    };
+    if world.has(Feature::EventHubs) { options.connections_max_idle(3 * MINUTE) } else { options }
+}
+
+fn basic_options<'o>(world: &'o World, login: Login<'o>) -> Options<'o> {
+    let compression = if world.has(Feature::Lz4) { Compression::LZ4 } else { Compression::NONE };
+    if world.has(Feature::OldApi) {
+        return old_api::basic_options(world, login, compression);
+    }
+    let options = Options::new(&world.firmware.bootstrap)
+        .sasl(login)
+        .seed(world.seed as u32)
+        .linger(world.firmware.linger)
+        .compression(compression);
     if world.has(Feature::Group) { options.group_id(GROUP) } else { options }
 }
 

@@ -95,10 +95,10 @@ features! {
     StatedExpiry 50 needs Store,
     NoClock 15,
     LongPoll 15 needs Consumer excludes Nat | Outages | Faults,
-    // A program that uses `subscribe` instead of `follow`.
-    Subscribe 55 needs Consumer,
-    ManualCommits 50 needs Subscribe,
-    Selections 50 needs Subscribe excludes Group,
+    // The calls of a program that consumes.
+    OldApi 18 needs Consumer,
+    ManualCommits 50 needs Consumer excludes OldApi,
+    Selections 50 needs Consumer excludes OldApi | Group,
     // From here on, `kafka-edge` has only those that `Client::features` names. The program of `kafka-sensor`.
     Flush 50,
     ShortWakes 25,

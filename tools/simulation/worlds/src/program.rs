@@ -4,7 +4,7 @@
 
 mod reader;
 
-pub use reader::{Consumed, Reader};
+pub use reader::{Consumed, Polled, Reader};
 
 use crate::dice::Dice;
 use crate::failure::{Verdict, ensure, fail};

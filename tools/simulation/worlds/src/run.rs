@@ -12,6 +12,7 @@ use crate::dice::Dice;
 use crate::failure::{self, Verdict, ensure};
 use crate::feature::Feature;
 use crate::network::Network;
+use crate::old_api;
 use crate::oracle::cost::{self, Meter, Period};
 use crate::oracle::{Oracle, problems, progress};
 use crate::program::{self, Outbox, Reader};
@@ -21,7 +22,7 @@ use crate::task::Task;
 use crate::trace::{self, trace};
 use crate::world::World;
 use crate::world::firmware::USER;
-use kafka_edge::{Kafka, Login, Report, Trouble};
+use kafka_edge::{Cause, Kafka, Login, Problem, Status};
 use kafka_sim::{Effect, Fault};
 use std::time::Duration;
 
@@ -73,7 +74,7 @@ pub fn play(world: &World) -> Verdict {
                 device,
                 program: Task::new(),
                 readers: Reader::subscribe_all(world, kafka),
-                report: kafka.report(),
+                status: kafka.status(),
                 traced_status: String::new(),
                 polls: 0,
                 busy_polls: 0,
@@ -102,8 +103,8 @@ struct Life<'a, 'w, 'd, 't> {
     device: Device<'t>,
     program: Task,
     readers: Vec<Reader<'d>>,
-    /// The last report that was checked.
-    report: Report,
+    /// The last status that was checked.
+    status: Status,
     /// The planned faults after the last poll.
     faults: Vec<Fault>,
     /// The number of requests that a broker has left without a response.
@@ -230,10 +231,10 @@ impl Life<'_, '_, '_, '_> {
         if self.flash.is_torn() {
             return Ok(());
         }
-        let has_work = self.kafka.report().waiting() > 0 || !self.readers.is_empty();
+        let has_work = self.kafka.status().waiting() > 0 || !self.readers.is_empty();
         if !self.site.is_online() && has_work && time > progress::patience(self.world) {
             ensure!(
-                self.kafka.report().trouble.is_some(),
+                self.kafka.status().problem.is_some(),
                 "progress: the status does not name an outage",
                 "after {time:.0?}"
             );
@@ -327,17 +328,21 @@ impl Life<'_, '_, '_, '_> {
             self.traced_status = problems::describe(self.kafka);
             trace!("status", "{}", self.traced_status);
         }
-        let report = self.kafka.report();
-        let before = std::mem::replace(&mut self.report, report);
-        self.oracle.fates.note_promise(&mut self.oracle.ledger, report.promise);
-        let is_unreachable = matches!(report.trouble, Some(Trouble::Unreachable(_)));
+        let before = std::mem::replace(&mut self.status, self.kafka.status());
+        let status = &self.status;
+        if self.world.has(Feature::OldApi) {
+            old_api::check_report(self.kafka, status)?;
+        }
+        self.oracle.fates.note_promise(&mut self.oracle.ledger, status.promise);
+        let cause = status.problem.as_ref().map(Problem::cause);
+        let is_unreachable = matches!(cause, Some(Cause::Unreachable(_)));
         self.oracle
             .fates
-            .note_link(!self.site.is_online() && is_unreachable && report.in_flight == 0);
-        if (before.delivered, before.refused) != (report.delivered, report.refused) {
+            .note_link(!self.site.is_online() && is_unreachable && status.in_flight == 0);
+        if (before.delivered, before.refused) != (status.delivered, status.refused) {
             self.oracle.audit(self.site, self.kafka)?;
         }
-        if before.trouble != report.trouble || self.polls == 0 {
+        if before.problem.as_ref().map(Problem::cause) != cause || self.polls == 0 {
             problems::check_causes(self.world, self.kafka)?;
         }
         Ok(())

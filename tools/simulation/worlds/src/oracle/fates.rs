@@ -3,10 +3,11 @@
 use crate::clock;
 use crate::failure::{Verdict, ensure, fail};
 use crate::feature::Feature;
+use crate::old_api;
 use crate::oracle::ledger::{Draft, Entry, Ledger, METADATA_AGE};
 use crate::trace::trace;
 use crate::world::World;
-use kafka_edge::{Fate, Kafka, Outcome, Promise, Reason, RefusalCause, Status, Ticket};
+use kafka_edge::{Kafka, Outcome, Promise, Reason, RefusalCause, Status, Ticket};
 use std::time::Duration;
 
 /// The number of ranges of refused records that a device remembers.
@@ -201,7 +202,9 @@ impl<'w> Fates<'w> {
         may_be_unknown: bool,
     ) -> Verdict<Option<Outcome>> {
         let Some(outcome) = kafka.try_outcome(ticket) else { return Ok(None) };
-        let is_delivered = kafka.try_fate(ticket) == Some(Fate::Delivered);
+        if self.world.has(Feature::OldApi) {
+            old_api::check_fate(kafka, ticket, outcome)?;
+        }
         let cause = kafka.refusal_cause(ticket);
         let has_cause = |reason| match (reason, cause) {
             (Reason::TooLarge, Some(RefusalCause::TooLarge)) => entry.is_oversized,
@@ -219,10 +222,9 @@ impl<'w> Fates<'w> {
         let is_lost_in_doubt = cause == Some(RefusalCause::Lost)
             && !matches!(self.states[index], State::Ended(_, Outcome::Delivered));
         let kind = match outcome {
-            _ if is_delivered != (outcome == Outcome::Delivered) => {
-                "truth: fate and outcome differ"
+            _ if (outcome == Outcome::Delivered) != cause.is_none() => {
+                "truth: outcome and cause differ"
             }
-            _ if is_delivered != cause.is_none() => "truth: fate and cause differ",
             Outcome::Delivered if entry.was_written => return Ok(Some(outcome)),
             Outcome::Delivered if entry.is_oversized => {
                 "truth: an oversized record is called delivered"

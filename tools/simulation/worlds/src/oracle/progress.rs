@@ -138,7 +138,7 @@ pub fn unwritten(
     {
         Some(("send stays full".into(), name(topic)))
     } else {
-        let is_late = topics.all(|topic| site.can_write(topic)) && kafka.report().waiting() > 0;
+        let is_late = topics.all(|topic| site.can_write(topic)) && kafka.status().waiting() > 0;
         is_late.then(|| ("completed records count as waiting".into(), String::new()))
     }
 }

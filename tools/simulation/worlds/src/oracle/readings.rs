@@ -124,7 +124,7 @@ impl<'w> Readings<'w> {
             place()
         );
         ensure!(
-            cursor.notice == Notice::Assigned || !world.has(Feature::Subscribe),
+            cursor.notice == Notice::Assigned || world.has(Feature::OldApi),
             "truth: a record of a partition that is not assigned is consumed",
             "{}",
             place()
@@ -170,7 +170,7 @@ impl<'w> Readings<'w> {
         Ok(())
     }
 
-    /// Notes a `Next::Missed`.
+    /// Notes an `Event::Missed`.
     pub fn miss(&mut self, topic: usize, records: u64) -> Verdict {
         let name = short(&self.world.topics[topic].name);
         trace!("consume", "{name}: missed {records}");
@@ -182,7 +182,7 @@ impl<'w> Readings<'w> {
             "{records} of {name}"
         );
         // The consumer goes back after such a report, and never forward (docs/consuming.md#changes-to-the-log).
-        if !self.world.has(Feature::Subscribe) {
+        if self.world.has(Feature::OldApi) {
             doubts.into_iter().for_each(|doubt| doubt.is_excused = true);
         }
         Ok(())
@@ -199,7 +199,7 @@ impl<'w> Readings<'w> {
     ) {
         let old_end = offsets.end.max(self.stale_offset(topic, partition));
         let cursor = &mut self.cursors[topic][partition];
-        let is_subscribed = self.world.has(Feature::Subscribe);
+        let is_subscribed = !self.world.has(Feature::OldApi);
         // A restart can return to a committed offset of the earlier log.
         let oldest = if is_subscribed { cursor.commit.lowest } else { cursor.unread };
         let was_excused =
@@ -218,7 +218,7 @@ impl<'w> Readings<'w> {
 
     /// Notes that a follower may return to its committed offsets, or to its start. A `Consumer` has to announce that with events.
     pub fn allow_restart(&mut self) {
-        if self.world.has(Feature::Subscribe) {
+        if !self.world.has(Feature::OldApi) {
             return;
         }
         for cursor in self.cursors.iter_mut().flatten() {

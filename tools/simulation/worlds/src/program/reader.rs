@@ -4,14 +4,15 @@ mod subscriber;
 
 use crate::failure::Verdict;
 use crate::feature::Feature;
+use crate::old_api::Follower;
 use crate::oracle::Oracle;
-use crate::program::reader::subscriber::{Polled, Subscriber};
+use crate::program::reader::subscriber::Subscriber;
 use crate::site::Site;
 use crate::task::Task;
 use crate::trace::trace;
 use crate::world::World;
 use crate::world::topic::Obstacle;
-use kafka_edge::{Follower, Kafka, Next, Start};
+use kafka_edge::{Kafka, Received, Start};
 
 /// A subscription of the program.
 pub struct Reader<'d> {
@@ -27,6 +28,21 @@ pub struct Reader<'d> {
 enum Handle<'d> {
     Follower(Follower<'d>),
     Subscriber(Subscriber<'d>),
+}
+
+/// The result of a poll.
+pub enum Polled<'b> {
+    Nothing,
+    /// An event that the subscriber has handled.
+    Handled,
+    /// A record, or the beginning of one whose value has `len` bytes.
+    Record {
+        begin: Received<'b>,
+        len: usize,
+    },
+    Missed {
+        records: u64,
+    },
 }
 
 /// A record as the program has received it.
@@ -45,9 +61,9 @@ impl<'d> Reader<'d> {
         consumed
             .map(|(topic, spec)| Self {
                 topic,
-                handle: match world.has(Feature::Subscribe) {
-                    true => Handle::Subscriber(Subscriber::new(world, kafka, topic, start)),
-                    false => Handle::Follower(kafka.follow(&spec.name, start)),
+                handle: match world.has(Feature::OldApi) {
+                    true => Handle::Follower(Follower::new(kafka, &spec.name, start)),
+                    false => Handle::Subscriber(Subscriber::new(world, kafka, topic, start)),
                 },
                 is_new: true,
                 buffer: vec![0; 1_024],
@@ -86,12 +102,9 @@ impl<'d> Reader<'d> {
 
     fn read_chunk(&mut self, task: Option<&Task>, oracle: &mut Oracle<'_>) -> Verdict<bool> {
         if let Some((record, _)) = &mut self.partial {
-            let rest = match (&mut self.handle, task) {
-                (Handle::Follower(follower), Some(task)) => {
-                    task.poll(follower.rest(&mut self.buffer))
-                }
-                (Handle::Follower(follower), None) => follower.try_rest(&mut self.buffer),
-                (Handle::Subscriber(subscriber), _) => subscriber.rest(task, &mut self.buffer),
+            let rest = match &mut self.handle {
+                Handle::Follower(follower) => follower.rest(task, &mut self.buffer),
+                Handle::Subscriber(subscriber) => subscriber.rest(task, &mut self.buffer),
             };
             match rest {
                 None => return Ok(false),
@@ -107,24 +120,19 @@ impl<'d> Reader<'d> {
             }
             return Ok(true);
         }
-        let next = match (&mut self.handle, task) {
-            (Handle::Follower(follower), Some(task)) => task.poll(follower.next(&mut self.buffer)),
-            (Handle::Follower(follower), None) => follower.try_next(&mut self.buffer),
-            (Handle::Subscriber(subscriber), _) => {
-                match subscriber.poll(task, &mut self.buffer, &mut oracle.readings)? {
-                    Polled::Nothing => None,
-                    Polled::Handled => return Ok(true),
-                    Polled::Next(next) => Some(next),
-                }
+        let polled = match &mut self.handle {
+            Handle::Follower(follower) => follower.poll(task, &mut self.buffer),
+            Handle::Subscriber(subscriber) => {
+                subscriber.poll(task, &mut self.buffer, &mut oracle.readings)?
             }
         };
-        let (begin, len) = match next {
-            None => return Ok(false),
-            Some(Next::Missed { records }) => {
+        let (begin, len) = match polled {
+            Polled::Nothing => return Ok(false),
+            Polled::Handled => return Ok(true),
+            Polled::Missed { records } => {
                 return oracle.readings.miss(self.topic, records).map(|()| true);
             }
-            Some(Next::Record(record)) => (record, record.value.len()),
-            Some(Next::Long { begin, length }) => (begin, length),
+            Polled::Record { begin, len } => (begin, len),
         };
         let record = Consumed {
             partition: begin.partition as usize,

@@ -164,8 +164,8 @@ impl Life<'_, '_, '_, '_> {
         let awaits_fetch = self.world.has(Feature::LongPoll) && self.writable_topics().is_empty();
         let poll = if awaits_fetch { device::LONG_POLL } else { Duration::ZERO };
         let end = clock::now() + EVENT_LIFETIME + poll;
-        while self.report.trouble.is_some() && self.step(end)? {}
-        if self.report.trouble.is_some() {
+        while self.status.problem.is_some() && self.step(end)? {}
+        if self.status.problem.is_some() {
             // Only a response ends the problem of a single event.
             if let Some(topic) = self.writable_topics().first() {
                 self.outbox.add(*topic, Route::Any, PROBE_LEN);
@@ -174,8 +174,8 @@ impl Life<'_, '_, '_, '_> {
         }
         self.pursue(|life| {
             life.kafka
-                .report()
-                .trouble
+                .status()
+                .problem
                 .map(|_| ("a problem outlasts its cause".into(), String::new()))
         })
     }

@@ -20,13 +20,13 @@ impl Life<'_, '_, '_, '_> {
     fn wait_for_produce(&mut self) -> Verdict {
         let end = clock::now() + MINUTE + 10 * self.world.link.round_trip;
         self.network.take_has_produced();
-        while self.report.waiting() > 0 && !self.network.take_has_produced() && self.step(end)? {}
+        while self.status.waiting() > 0 && !self.network.take_has_produced() && self.step(end)? {}
         Ok(())
     }
 
     /// Flips a bit in one of the newest records, or anywhere in the store.
     fn damage(&mut self) {
-        let age = self.dice.size(1..=self.report.waiting() as usize + 2) - 1;
+        let age = self.dice.size(1..=self.status.waiting() as usize + 2) - 1;
         let entries = self.oracle.ledger.entries().iter().rev();
         let victim = entries.filter(|entry| !entry.is_forgotten).nth(age);
         let value =
@@ -40,7 +40,7 @@ impl Life<'_, '_, '_, '_> {
             // The value of a record that is being written may not be in the flash yet.
             let entries = self.oracle.ledger.entries().iter().filter(|entry| !entry.is_forgotten);
             let unstored: Vec<_> = entries
-                .skip(self.report.stored as usize)
+                .skip(self.status.stored as usize)
                 .filter(|_| value.is_none())
                 .map(|entry| entry.draft.id)
                 .collect();

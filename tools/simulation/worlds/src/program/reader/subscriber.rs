@@ -5,10 +5,11 @@ use crate::dice::Dice;
 use crate::failure::{Verdict, fail};
 use crate::feature::Feature;
 use crate::oracle::readings::{Choice, Readings};
+use crate::program::Polled;
 use crate::task::Task;
 use crate::trace::trace;
 use crate::world::World;
-use kafka_edge::{Cause, Consumer, Event, Kafka, Next, Selection, Start};
+use kafka_edge::{Cause, Consumer, Event, Kafka, Selection, Start};
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -38,14 +39,6 @@ struct Commit {
     /// `true` if the program does not poll until it has the result.
     is_awaited: bool,
     has_begun: bool,
-}
-
-/// The result of a poll.
-pub enum Polled<'b> {
-    Nothing,
-    /// An event that the subscriber has handled.
-    Handled,
-    Next(Next<'b>),
 }
 
 impl<'d> Subscriber<'d> {
@@ -97,13 +90,15 @@ impl<'d> Subscriber<'d> {
         };
         match event {
             None => return self.poll_commit(task, readings),
-            Some(Event::Record(record)) => return Ok(Polled::Next(Next::Record(record))),
+            Some(Event::Record(begin)) => {
+                return Ok(Polled::Record { begin, len: begin.value.len() });
+            }
             Some(Event::Long { begin, length }) => {
-                return Ok(Polled::Next(Next::Long { begin, length }));
+                return Ok(Polled::Record { begin, len: length });
             }
             Some(Event::Missed { records }) => {
                 self.forget_offsets();
-                return Ok(Polled::Next(Next::Missed { records }));
+                return Ok(Polled::Missed { records });
             }
             Some(Event::Assigned { partition }) => {
                 let position = consumer.position(partition).map(|offset| offset as usize);
