@@ -33,6 +33,11 @@ impl Client {
                     Retention,
                     FullStore,
                     MissingKeys,
+                    Seeks,
+                    Assigns,
+                    ChosenStarts,
+                    PollPauses,
+                    SecondMember,
                 ]))
             }
             // The features that need one of these are never drawn either.

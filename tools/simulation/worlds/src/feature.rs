@@ -161,6 +161,13 @@ features! {
     Misreads 12,
     FalseErrors 12,
     BusyChip 12,
+    // Only `kafka-edge`. The oracle finds the target of a seek or a start only in a log that is never destroyed.
+    Seeks 40 needs Consumer excludes OldApi | TopicRecreated | ClusterReplaced | UncleanElections,
+    Assigns 50 needs Selections excludes TopicRecreated | ClusterReplaced | UncleanElections,
+    ChosenStarts 70 needs Newest excludes OldApi | TopicRecreated | ClusterReplaced | UncleanElections,
+    PollPauses 30 needs Consumer excludes OldApi,
+    // That member does not authenticate.
+    SecondMember 70 needs Group excludes Plain | Token | Scram,
 }
 
 struct Rule {

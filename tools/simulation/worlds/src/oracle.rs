@@ -137,10 +137,46 @@ impl<'w> Oracle<'w> {
     }
 
     pub fn consume(&mut self, site: &Site<'_>, topic: usize, record: &Consumed) -> Verdict {
-        if record.partition < site.partitions(topic) {
-            self.sync_partition(site, topic, record.partition)?;
-        }
+        self.sync_if_present(site, topic, record.partition)?;
         self.readings.consume(topic, record, &self.logs[topic][record.partition])
+    }
+
+    /// Notes an `Event::Assigned`, and the position that the consumer reports with it.
+    pub fn assign(
+        &mut self,
+        site: &Site<'_>,
+        topic: usize,
+        partition: usize,
+        position: Option<usize>,
+    ) -> Verdict {
+        self.sync_if_present(site, topic, partition)?;
+        self.readings.assign(topic, partition, position, &self.logs[topic][partition])
+    }
+
+    /// Notes the position that the consumer reports after a seek.
+    pub fn end_seek(
+        &mut self,
+        site: &Site<'_>,
+        topic: usize,
+        partition: usize,
+        position: usize,
+    ) -> Verdict {
+        self.sync_if_present(site, topic, partition)?;
+        self.readings.end_seek(topic, partition, position, &self.logs[topic][partition]);
+        Ok(())
+    }
+
+    /// Returns the timestamp of a record that the oracle has seen.
+    pub fn timestamp(&self, topic: usize, partition: usize, offset: usize) -> Option<i64> {
+        Some(self.logs[topic].get(partition)?.live.get(offset)?.timestamp)
+    }
+
+    fn sync_if_present(&mut self, site: &Site<'_>, topic: usize, partition: usize) -> Verdict {
+        if partition < site.partitions(topic) {
+            self.sync_partition(site, topic, partition)
+        } else {
+            Ok(())
+        }
     }
 
     pub fn lose(&mut self, loss: &Loss) {

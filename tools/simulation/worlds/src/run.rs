@@ -17,6 +17,7 @@ use crate::oracle::cost::{self, Meter, Period};
 use crate::oracle::{Oracle, problems, progress};
 use crate::program::{self, Outbox, Reader};
 use crate::site::{Loss, Site};
+use crate::story::calls::Call;
 use crate::story::{self, Change, Event};
 use crate::task::Task;
 use crate::trace::{self, trace};
@@ -60,6 +61,7 @@ pub fn play(world: &World) -> Verdict {
             if !world.has(Feature::NoClock) {
                 kafka.set_time(site.cluster().timestamp());
             }
+            let readers = Reader::subscribe_all(world, kafka, &oracle);
             let mut life = Life {
                 world,
                 network: &network,
@@ -73,7 +75,7 @@ pub fn play(world: &World) -> Verdict {
                 kafka,
                 device,
                 program: Task::new(),
-                readers: Reader::subscribe_all(world, kafka),
+                readers,
                 status: kafka.status(),
                 traced_status: String::new(),
                 polls: 0,
@@ -102,7 +104,7 @@ struct Life<'a, 'w, 'd, 't> {
     kafka: Kafka<'d>,
     device: Device<'t>,
     program: Task,
-    readers: Vec<Reader<'d>>,
+    readers: Vec<Reader<'w, 'd>>,
     /// The last status that was checked.
     status: Status,
     /// The planned faults after the last poll.
@@ -169,6 +171,7 @@ impl Life<'_, '_, '_, '_> {
             Event::Change(change) => self.change(change),
             Event::PowerCut | Event::Off(_) => unreachable!("it ends a life"),
             Event::Incident(incident) => self.suffer(incident),
+            Event::Call(topic, call) => self.call(topic, call),
             Event::Calm => self.calm(),
             Event::Settle => self.settle(),
             Event::Sweep => self.sweep(),
@@ -188,6 +191,12 @@ impl Life<'_, '_, '_, '_> {
         if self.world.topics[topic].is_produced {
             self.outbox.add_random(topic, count, self.site.cluster().timestamp());
         }
+        self.run_program()
+    }
+
+    fn call(&mut self, topic: usize, call: Call) -> Verdict {
+        self.readers.iter_mut().for_each(|reader| reader.call(topic, call, self.oracle));
+        self.meter.disturb();
         self.run_program()
     }
 
@@ -316,6 +325,7 @@ impl Life<'_, '_, '_, '_> {
         for reader in &mut self.readers {
             has_news |= reader.read(task, self.site, self.oracle)?;
         }
+        (0..self.oracle.readings.take_moves()).for_each(|_| self.meter.disturb());
         if has_news {
             self.device.notify();
             self.watch_status()?;

@@ -144,6 +144,7 @@ impl<'w, const W: usize, const P: usize> Run<'w, W, P> {
             Event::Clear => self.wake_as_usual(),
             Event::Idle(time) => self.idle(time),
             Event::Keys | Event::InvalidName(_) => unreachable!("a sensor has one key and topic"),
+            Event::Call(..) => unreachable!("a sensor has no consumer"),
         }
     }
 

@@ -1,9 +1,11 @@
 //! The cluster of a world, and its changes.
 //!
 //! [`logs`] changes the partitions to which the device writes, and [`commands`] the one from which a sensor reads.
+//! [`member`] is a second member of the device's group.
 
 pub mod commands;
 mod logs;
+mod member;
 
 use crate::clock::{self, SECOND};
 use crate::dice::Dice;
@@ -68,6 +70,11 @@ impl<'w> Site<'w> {
             };
         site.build();
         site.open_mailbox();
+        for (topic, spec) in world.topics.iter().enumerate() {
+            for partition in 0..spec.partitions {
+                (0..spec.history).for_each(|_| site.append(topic, Some(partition)));
+            }
+        }
         site
     }
 
@@ -166,6 +173,7 @@ impl<'w> Site<'w> {
             Change::StrikeLeader(topic, effect) => self.strike_leader(topic, effect),
             Change::SpoilProduce => self.spoil_produce(),
             Change::InvalidateIds => self.cluster.invalidate_producer_ids(),
+            Change::AddMember => self.add_member(),
             Change::Compact(topic) => self.compact(topic),
             Change::DeleteRecords(topic) => self.delete_records(topic),
             Change::Commands(change) => self.change_commands(change),
@@ -377,6 +385,11 @@ impl<'w> Site<'w> {
             .chain(0..first)
             .find(|partition| self.end_offset(topic, *partition) > 0)
             .unwrap_or(first)
+    }
+
+    pub fn group_offset(&self, topic: usize, partition: usize) -> Option<usize> {
+        let name = &self.world.topics[topic].name;
+        self.cluster.committed_offset(GROUP, name, partition as i32).map(|offset| offset as usize)
     }
 
     pub fn end_offset(&self, topic: usize, partition: usize) -> usize {

@@ -1,13 +1,16 @@
 //! The events of a seed, in their order.
 //!
 //! [`incidents`] has the episodes that aim at the store and at batches in doubt, and [`commands`] those around a sensor's commands.
+//! [`calls`] has those in which a program moves its consumers, or stops polling them.
 
+pub mod calls;
 pub mod commands;
 pub mod incidents;
 
 use crate::clock::{HOUR, MINUTE, SECOND};
 use crate::dice::Dice;
 use crate::feature::Feature;
+use crate::story::calls::Call;
 use crate::story::commands::CommandChange;
 use crate::story::incidents::Incident;
 use crate::world::World;
@@ -35,6 +38,8 @@ pub enum Event {
     Off(Duration),
     Change(Change),
     Incident(Incident),
+    /// The program changes how it consumes a topic.
+    Call(usize, Call),
     /// The faults end.
     Calm,
     /// All work without an obstacle has to complete.
@@ -66,13 +71,15 @@ pub enum Change {
     SpoilProduce,
     /// The brokers refuse all producer ids that they have issued.
     InvalidateIds,
+    /// A second member joins the group for a while.
+    AddMember,
     Compact(usize),
     DeleteRecords(usize),
     Commands(CommandChange),
 }
 
 /// The features that are episodes of a story.
-const EPISODES: [Feature; 40] = {
+const EPISODES: [Feature; 44] = {
     use Feature::*;
     [
         InvalidNames,
@@ -115,6 +122,10 @@ const EPISODES: [Feature; 40] = {
         Misreads,
         FalseErrors,
         BusyChip,
+        Seeks,
+        Assigns,
+        PollPauses,
+        SecondMember,
     ]
 };
 
@@ -151,6 +162,9 @@ fn ending(world: &World) -> Vec<Event> {
     let is_resized = world.features.any(&[Feature::TopicGrows, Feature::TopicShrinks]);
     if is_resized && world.has(Feature::Keys) {
         events.splice(2..2, [Wait(6 * MINUTE + 20 * world.link.round_trip), Keys, Settle]);
+    }
+    if world.has(Feature::PollPauses) {
+        calls::add_last_pause(world, &mut events);
     }
     events.extend([Clear, Idle(if world.has(Feature::Consumer) { 20 * SECOND } else { HOUR })]);
     events
@@ -209,6 +223,10 @@ impl Episode<'_> {
             Feature::ClusterReplaced => Event::Change(Change::ReplaceCluster),
             Feature::TopicGrows => Event::Change(Change::GrowTopic(topic)),
             Feature::UncleanElections => Event::Change(Change::ElectUnclean(topic)),
+            Feature::SecondMember => Event::Change(Change::AddMember),
+            Feature::Seeks => return self.call(Call::Seek),
+            Feature::Assigns => return self.call(Call::Assign),
+            Feature::PollPauses => return self.pause_polls(),
             _ => return self.add_incident(feature, topic),
         };
         self.events.push(event);

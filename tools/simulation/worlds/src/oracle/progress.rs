@@ -76,7 +76,7 @@ pub fn visit(world: &World) -> Duration {
 pub fn patience(world: &World) -> Duration {
     use Feature::*;
     let brokers = world.max_brokers as u32;
-    let delays: [(&[Feature], Duration); 5] = [
+    let delays: [(&[Feature], Duration); 6] = [
         // A request times out, or a broker is still down.
         (
             &[Faults, Crashes, Doubts, Unreplicated, Outages, FullStore, Nat, SlowLink, Bandwidth],
@@ -92,6 +92,8 @@ pub fn patience(world: &World) -> Duration {
         (&[TopicGrows, TopicShrinks], 5 * MINUTE),
         // The session of an earlier member expires.
         (&[Group], 2 * MINUTE),
+        // The session of the second member expires, and the device joins again.
+        (&[SecondMember], MINUTE),
         (&[Linger], world.firmware.linger),
     ];
     let recovery: Duration = delays
@@ -185,6 +187,10 @@ pub fn readable<'a>(
 pub fn unread(world: &World, site: &Site<'_>, oracle: &Oracle<'_>) -> Remainder {
     let readings = &oracle.readings;
     readable(world, site).find_map(|(topic, partition)| {
+        if readings.awaits_seek(topic, partition) {
+            let place = format!("{}/{partition}", short(&world.topics[topic].name));
+            return Some(("a seek does not reach its target".into(), place));
+        }
         let (unread, end) = (readings.unread(topic, partition), site.end_offset(topic, partition));
         let is_due = unread.max(readings.stale_offset(topic, partition)) < end
             && !readings.is_floating(topic, partition);

@@ -1,18 +1,22 @@
 //! Truth about consumed records: contents, offsets, gaps and repetitions.
 //!
 //! [`choice`] has the partitions that the program selects. [`assignment`] checks which ones a `Consumer` reads, and [`commits`] what it
-//! commits.
+//! commits. [`moves`] checks its seeks and its changes of partitions, and [`pauses`] has the topics that it does not poll.
 
 mod assignment;
 mod choice;
 mod commits;
+mod moves;
+mod pauses;
 
-pub use choice::Choice;
+pub use choice::{Choice, draw_start};
 
 use crate::failure::{Verdict, ensure};
 use crate::feature::Feature;
 use crate::oracle::readings::assignment::{Notice, Role};
 use crate::oracle::readings::commits::Commit;
+use crate::oracle::readings::moves::Target;
+use crate::oracle::readings::pauses::Polling;
 use crate::oracle::{Log, Work};
 use crate::program::Consumed;
 use crate::trace::{short, trace};
@@ -26,7 +30,11 @@ pub struct Readings<'w> {
     choices: Vec<Choice>,
     /// By topic and partition.
     cursors: Vec<Vec<Cursor>>,
+    /// By topic.
+    pollings: Vec<Polling>,
     work: Work,
+    /// The number of seeks and changes of partitions that the cost has not been told of.
+    moves: usize,
 }
 
 #[derive(Clone, Default)]
@@ -45,10 +53,14 @@ struct Cursor {
     role: Role,
     notice: Notice,
     commit: Commit,
-    /// The lowest offset in a request that has timed out, and that the coordinator may have carried out after later ones.
-    late_commit: Option<usize>,
+    /// The offsets in requests that have timed out, and that the coordinator may have carried out after later ones.
+    late_commit: Option<Commit>,
     /// `true` if `position` follows a record of the current log, so that a commit without an error has to save it.
     has_polled: bool,
+    /// The target of a seek, until the consumer has told its new position.
+    seek: Option<Target>,
+    /// `true` once the program has sought in the partition or given it up, so that a commit can be ahead of `unread`.
+    has_moved: bool,
 }
 
 /// Records were destroyed, so the consumer's offset may be one of the old log.
@@ -74,22 +86,27 @@ impl<'w> Readings<'w> {
                 (0..topic.max_partitions).map(|index| cursor(choice.names(index))).collect()
             })
             .collect();
-        Self { world, choices, cursors, work: Work::default() }
+        let pollings = vec![Polling::default(); world.topics.len()];
+        Self { world, choices, cursors, pollings, work: Work::default(), moves: 0 }
     }
 
     pub fn work(&self) -> Work {
         self.work
     }
 
+    pub fn choice(&self, topic: usize) -> &Choice {
+        &self.choices[topic]
+    }
+
     /// Returns the next offset that the program has to get, or `usize::MAX` if it needs no more records of the partition.
     pub fn unread(&self, topic: usize, partition: usize) -> usize {
         let cursor = &self.cursors[topic][partition];
-        if cursor.is_due() { cursor.unread } else { usize::MAX }
+        if cursor.is_due() && !self.is_paused(topic) { cursor.unread } else { usize::MAX }
     }
 
     pub fn is_floating(&self, topic: usize, partition: usize) -> bool {
         let cursor = &self.cursors[topic][partition];
-        cursor.is_floating && cursor.is_due()
+        cursor.is_floating && cursor.is_due() && !self.is_paused(topic)
     }
 
     /// Returns the highest offset that the consumer may have from a destroyed log. Only a record there shows what it has skipped.
@@ -128,6 +145,13 @@ impl<'w> Readings<'w> {
             "truth: a record of a partition that is not assigned is consumed",
             "{}",
             place()
+        );
+        ensure!(
+            cursor.seek.is_none(),
+            "truth: a seek does not continue at its target",
+            "{} after {:?}",
+            place(),
+            cursor.seek
         );
         if is_destroyed && !(is_live && offset == cursor.unread) {
             // It was on its way.

@@ -8,6 +8,7 @@ use crate::old_api::Follower;
 use crate::oracle::Oracle;
 use crate::program::reader::subscriber::Subscriber;
 use crate::site::Site;
+use crate::story::calls::Call;
 use crate::task::Task;
 use crate::trace::trace;
 use crate::world::World;
@@ -15,19 +16,21 @@ use crate::world::topic::Obstacle;
 use kafka_edge::{Kafka, Received, Start};
 
 /// A subscription of the program.
-pub struct Reader<'d> {
+pub struct Reader<'w, 'd> {
     topic: usize,
-    handle: Handle<'d>,
+    handle: Handle<'w, 'd>,
     /// `true` until the first call of [`read`](Self::read).
     is_new: bool,
     buffer: Vec<u8>,
     /// A record of which chunks may be missing, and the size of its value.
     partial: Option<(Consumed, usize)>,
+    /// `true` if the last record has not come in one poll.
+    is_long: bool,
 }
 
-enum Handle<'d> {
+enum Handle<'w, 'd> {
     Follower(Follower<'d>),
-    Subscriber(Subscriber<'d>),
+    Subscriber(Box<Subscriber<'w, 'd>>),
 }
 
 /// The result of a poll.
@@ -54,8 +57,8 @@ pub struct Consumed {
     pub value: Vec<u8>,
 }
 
-impl<'d> Reader<'d> {
-    pub fn subscribe_all(world: &World, kafka: Kafka<'d>) -> Vec<Self> {
+impl<'w, 'd> Reader<'w, 'd> {
+    pub fn subscribe_all(world: &'w World, kafka: Kafka<'d>, oracle: &Oracle<'_>) -> Vec<Self> {
         let start = if world.has(Feature::Newest) { Start::Newest } else { Start::Oldest };
         let consumed = world.topics.iter().enumerate().filter(|(_, spec)| spec.is_consumed);
         consumed
@@ -63,13 +66,37 @@ impl<'d> Reader<'d> {
                 topic,
                 handle: match world.has(Feature::OldApi) {
                     true => Handle::Follower(Follower::new(kafka, &spec.name, start)),
-                    false => Handle::Subscriber(Subscriber::new(world, kafka, topic, start)),
+                    false => Handle::Subscriber(Box::new(Subscriber::new(
+                        world,
+                        kafka,
+                        topic,
+                        oracle.readings.choice(topic),
+                    ))),
                 },
                 is_new: true,
                 buffer: vec![0; 1_024],
                 partial: None,
+                is_long: false,
             })
             .collect()
+    }
+
+    /// Follows a decision of the program, if that is about this reader's topic.
+    pub fn call(&mut self, topic: usize, call: Call, oracle: &mut Oracle<'_>) {
+        let Handle::Subscriber(subscriber) = &mut self.handle else { return };
+        match call {
+            _ if topic != self.topic => {}
+            Call::Seek => subscriber.plan_seek(),
+            Call::Assign => subscriber.plan_assign(),
+            Call::Pause { commits } => {
+                // A commit would include the long record that the program is in the middle of.
+                if commits && self.partial.is_none() {
+                    subscriber.plan_last_commit();
+                }
+                oracle.readings.set_paused(topic, true);
+            }
+            Call::Resume => oracle.readings.set_paused(topic, false),
+        }
     }
 
     /// Reads all that has arrived. Returns `true` if there was anything, or if a commit has begun or ended.
@@ -83,9 +110,14 @@ impl<'d> Reader<'d> {
             oracle.readings.subscribe(self.topic);
         }
         oracle.readings.watch_size(site, self.topic);
+        if let Handle::Subscriber(subscriber) = &mut self.handle
+            && oracle.readings.is_paused(self.topic)
+        {
+            return subscriber.await_commit(task, site, oracle);
+        }
         let mut has_read = false;
         while site.obstacle(self.topic) != Some(Obstacle::Unpolled)
-            && self.read_chunk(task, oracle)?
+            && self.read_chunk(task, site, oracle)?
         {
             if let Some((record, _)) =
                 self.partial.take_if(|(record, len)| record.value.len() >= *len)
@@ -93,6 +125,10 @@ impl<'d> Reader<'d> {
                 oracle.consume(site, self.topic, &record)?;
                 if let Handle::Subscriber(subscriber) = &mut self.handle {
                     subscriber.finish(record.partition as i32, record.offset as i64);
+                    // During a long record, the program may have lost partitions without having been told.
+                    if !self.is_long {
+                        subscriber.make_move(task, site, oracle)?;
+                    }
                 }
             }
             has_read = true;
@@ -100,7 +136,12 @@ impl<'d> Reader<'d> {
         Ok(has_read)
     }
 
-    fn read_chunk(&mut self, task: Option<&Task>, oracle: &mut Oracle<'_>) -> Verdict<bool> {
+    fn read_chunk(
+        &mut self,
+        task: Option<&Task>,
+        site: &Site<'_>,
+        oracle: &mut Oracle<'_>,
+    ) -> Verdict<bool> {
         if let Some((record, _)) = &mut self.partial {
             let rest = match &mut self.handle {
                 Handle::Follower(follower) => follower.rest(task, &mut self.buffer),
@@ -123,7 +164,7 @@ impl<'d> Reader<'d> {
         let polled = match &mut self.handle {
             Handle::Follower(follower) => follower.poll(task, &mut self.buffer),
             Handle::Subscriber(subscriber) => {
-                subscriber.poll(task, &mut self.buffer, &mut oracle.readings)?
+                subscriber.poll(task, &mut self.buffer, site, oracle)?
             }
         };
         let (begin, len) = match polled {
@@ -134,6 +175,7 @@ impl<'d> Reader<'d> {
             }
             Polled::Record { begin, len } => (begin, len),
         };
+        oracle.readings.note_uncommitted(self.topic);
         let record = Consumed {
             partition: begin.partition as usize,
             offset: begin.offset as usize,
@@ -141,6 +183,7 @@ impl<'d> Reader<'d> {
             key: begin.key.map(Vec::from),
             value: begin.value.into(),
         };
+        self.is_long = record.value.len() < len;
         self.partial = Some((record, len));
         Ok(true)
     }

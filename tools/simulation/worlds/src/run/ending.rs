@@ -85,7 +85,13 @@ impl Life<'_, '_, '_, '_> {
         use Feature::*;
         // An idle client has not noticed these changes yet.
         if !self.world.features.any(&[BrokersRetire, BrokersMove, ClusterReplaced, DeadBootstrap]) {
-            self.begin(if self.has_obstacle() { Period::Obstacle } else { Period::Health })?;
+            let is_paused =
+                (0..self.world.topics.len()).any(|topic| self.oracle.readings.is_paused(topic));
+            self.begin(if self.has_obstacle() || is_paused {
+                Period::Obstacle
+            } else {
+                Period::Health
+            })?;
         }
         for topic in self.writable_topics() {
             for partition in 0..self.site.partitions(topic) {

@@ -1,5 +1,6 @@
 //! The settings and the memory of the device.
 
+use crate::clock::{HOUR, MINUTE};
 use crate::dice::Dice;
 use crate::feature::{Feature, Features};
 use crate::world::broker::{Broker, bootstrap_list};
@@ -37,6 +38,7 @@ pub struct Firmware {
     pub memory: usize,
     pub connections: usize,
     pub linger: Duration,
+    pub max_poll_interval: Duration,
     /// The reading of the device's counter when the client starts.
     pub uptime: Duration,
     /// The most bytes that the transport moves in one call.
@@ -102,6 +104,7 @@ impl Firmware {
             bootstrap,
             connections,
             linger,
+            max_poll_interval: max_poll_interval(features),
             uptime: Duration::from_millis(if features.has(Uptime) { overflow } else { 0 }),
             chunk,
             flash_size: (own + offsets).next_multiple_of(page_size),
@@ -111,6 +114,14 @@ impl Firmware {
             max_foreign_value,
         }
     }
+}
+
+/// Returns the default, or a time that exceeds the deadlines, so that a rebalance which waits for a poll fails the seed.
+fn max_poll_interval(features: Features) -> Duration {
+    use Feature::*;
+    // The client also waits that long for a JoinGroup response that is lost.
+    let loses_responses = features.any(&[Faults, Crashes, Outages, Nat, Doubts, FullStore]);
+    if features.has(PollPauses) && !loses_responses { HOUR / 2 } else { 5 * MINUTE }
 }
 
 impl fmt::Display for Firmware {

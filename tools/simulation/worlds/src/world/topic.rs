@@ -11,6 +11,8 @@ pub struct Topic {
     pub partitions: usize,
     pub min_partitions: usize,
     pub max_partitions: usize,
+    /// The number of records that each partition has before the device starts.
+    pub history: usize,
     pub is_produced: bool,
     pub is_consumed: bool,
     pub is_write_only: bool,
@@ -40,6 +42,8 @@ impl Topic {
         let count =
             if features.has(Feature::Topics) { Dice::new(seed, "topics").size(2..=4) } else { 1 };
         let count = count + usize::from(features.has(Feature::TopicUpdates));
+        // One topic is polled while another one is not.
+        let count = if features.has(Feature::PollPauses) { count.max(2) } else { count };
         let healthy = (0..count).map(|index| Self::draw(seed, features, format!("t{index}"), None));
         let obstacles = [
             (Feature::MissingTopic, Obstacle::Missing),
@@ -62,11 +66,15 @@ impl Topic {
         let partitions = if features.has(Feature::Partitions) { drawn } else { 1 };
         let (fewer, more) = (dice.size(1..=partitions), (partitions + dice.size(1..=8)).min(300));
         let (consumes, produces) = (dice.percent(50) || is_first, dice.percent(60));
+        let consumes = consumes || name == "t1" && features.has(Feature::PollPauses);
         let is_consumed = match obstacle {
             Some(Obstacle::Unreadable | Obstacle::Unpolled) => true,
             _ => consumes && features.has(Feature::Consumer),
         };
         let (limit, name_len) = (dice.size(200..=300), dice.size(30..=249));
+        let has_history = features.has(Feature::ChosenStarts)
+            && is_consumed
+            && obstacle != Some(Obstacle::Missing);
         Self {
             name: if features.has(Feature::LongTopicNames) {
                 dice.pad(name + "._-", name_len)
@@ -76,6 +84,7 @@ impl Topic {
             partitions,
             min_partitions: if features.has(Feature::TopicShrinks) { fewer } else { partitions },
             max_partitions: if features.has(Feature::TopicGrows) { more } else { partitions },
+            history: if has_history { (40 / partitions).clamp(1, 10) } else { 0 },
             is_produced: produces || !is_consumed || obstacle == Some(Obstacle::Unwritable),
             is_consumed,
             is_write_only: features.has(Feature::WriteOnly) && !is_consumed,

@@ -2,6 +2,7 @@
 
 use crate::failure::{Verdict, ensure};
 use crate::feature::Feature;
+use crate::oracle::Log;
 use crate::oracle::readings::commits::Commit;
 use crate::oracle::readings::{Choice, Cursor, Readings};
 use crate::site::Site;
@@ -40,6 +41,7 @@ impl Readings<'_> {
                 }
             }
         }
+        self.note_committed(topic);
         self.replace_consumer(topic);
     }
 
@@ -75,8 +77,14 @@ impl Readings<'_> {
         cursors[home].role = Role::Selected;
     }
 
-    /// Notes an `Event::Assigned`, and the position that the consumer reports with it.
-    pub fn assign(&mut self, topic: usize, partition: usize, position: Option<usize>) -> Verdict {
+    /// Checks an `Event::Assigned`, and continues at its `position`.
+    pub(in crate::oracle) fn assign(
+        &mut self,
+        topic: usize,
+        partition: usize,
+        position: Option<usize>,
+        log: &Log,
+    ) -> Verdict {
         let place = self.place(topic, partition);
         trace!("consume", "{place} is assigned at {position:?}");
         let (has_offsets, is_newest) = (self.has_offset_store(), self.world.has(Feature::Newest));
@@ -107,6 +115,10 @@ impl Readings<'_> {
             return Ok(());
         }
         ensure!(position.is_some(), "truth: an assigned partition has no position", "{place}");
+        if let Some(position) = position {
+            self.check_beginning(topic, partition, position, log)?;
+        }
+        let cursor = &mut self.cursors[topic][partition];
         if let Some(start) = position.filter(|_| cursor.is_floating) {
             (cursor.unread, cursor.position, cursor.is_floating) = (start, start, false);
             cursor.commit = Commit::at(start);
@@ -166,9 +178,12 @@ impl Cursor {
 
     /// Expects the uncommitted records again, and allows those whose commit has no result.
     fn return_to_commit(&mut self, is_newest: bool) {
-        self.unread = self.unread.min(self.commit.highest);
-        self.position =
-            self.position.min(self.commit.lowest).min(self.late_commit.unwrap_or(usize::MAX));
+        let saved = self.saved();
+        (self.unread, self.position) = match self.has_moved {
+            true => (saved.highest, saved.lowest),
+            false => (self.unread.min(self.commit.highest), self.position.min(saved.lowest)),
+        };
+        self.seek = None;
         (self.is_floating, self.has_polled) = (is_newest && !self.commit.has_start, false);
     }
 }

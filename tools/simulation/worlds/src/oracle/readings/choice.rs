@@ -4,8 +4,10 @@ use crate::dice::Dice;
 use crate::feature::Feature;
 use crate::oracle::ledger::Route;
 use crate::world::World;
+use kafka_edge::StartAt;
+use kafka_sim::Settings;
 
-/// The selection of a topic. It is the same after each restart.
+/// The selection of a topic. The program remembers it over a restart.
 #[derive(Clone, Debug)]
 pub enum Choice {
     All,
@@ -23,8 +25,18 @@ impl Choice {
         } else if dice.percent(60) {
             Self::Key(format!("k{}", dice.size(1..=50)))
         } else {
-            Self::Listed((0..dice.size(1..=count)).map(|_| dice.below(count) as i32).collect())
+            Self::Listed(Self::draw_list(&mut dice, count))
         }
+    }
+
+    /// Returns some of `count` partitions.
+    pub fn draw_list(dice: &mut Dice, count: usize) -> Vec<i32> {
+        (0..dice.size(1..=count)).map(|_| dice.below(count) as i32).collect()
+    }
+
+    /// Returns `true` if the client changes the partition by itself, when the topic grows.
+    pub fn may_move(&self, world: &World) -> bool {
+        matches!(self, Self::Key(_)) && world.has(Feature::TopicGrows)
     }
 
     /// Returns the partition of the key in a topic with `count` partitions.
@@ -42,5 +54,20 @@ impl Choice {
             Self::Listed(list) => list.contains(&(partition as i32)),
             Self::Key(_) => false,
         }
+    }
+}
+
+/// Returns the start of a topic's partitions that have no offset. An offset or a time can be beyond the end of the log.
+pub fn draw_start(world: &World, topic: usize) -> StartAt {
+    let mut dice = Dice::new(world.seed, &format!("start {topic}"));
+    if !world.has(Feature::Newest) {
+        StartAt::Oldest
+    } else if !world.has(Feature::ChosenStarts) || Choice::draw(world, topic).may_move(world) {
+        StartAt::Newest
+    } else if dice.percent(50) {
+        StartAt::Offset(dice.below(world.topics[topic].history + 3) as i64)
+    } else {
+        let delay = if dice.percent(30) { 0 } else { dice.size(1..=100_000) };
+        StartAt::Time(Settings::default().begins_at + delay as i64)
     }
 }

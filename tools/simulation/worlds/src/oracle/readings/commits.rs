@@ -2,7 +2,9 @@
 
 use crate::failure::{Verdict, ensure};
 use crate::feature::Feature;
+use crate::oracle::readings::assignment::Notice;
 use crate::oracle::readings::{Cursor, Readings};
+use crate::site::Site;
 use crate::trace::{short, trace};
 use kafka_edge::{Cause, StoreFault};
 
@@ -20,6 +22,14 @@ impl Commit {
         Self { lowest: offset, highest: offset, has_start: true }
     }
 
+    pub(super) fn union(self, other: Self) -> Self {
+        Self {
+            lowest: self.lowest.min(other.lowest),
+            highest: self.highest.max(other.highest),
+            ..self
+        }
+    }
+
     /// Notes that the log was destroyed from the offset `end` on.
     pub(super) fn truncate(&mut self, end: usize) {
         *self =
@@ -31,6 +41,7 @@ impl Readings<'_> {
     /// Notes a call that commits `offsets`, or else all polled records. Its `result` is `None` while the commit is under way.
     pub fn commit(
         &mut self,
+        site: &Site<'_>,
         topic: usize,
         offsets: Option<&[(i32, i64)]>,
         result: Option<Result<(), Cause>>,
@@ -55,14 +66,42 @@ impl Readings<'_> {
                 }
             }
         }
+        if is_saved && offsets.is_none() {
+            self.note_committed(topic);
+        }
+        if is_saved { self.check_saved(site, topic) } else { Ok(()) }
+    }
+
+    /// Checks that a commit has waited for each seek, and that the group has the offsets.
+    fn check_saved(&self, site: &Site<'_>, topic: usize) -> Verdict {
+        let cursors = self.cursors[topic].iter().enumerate();
+        for (partition, cursor) in cursors.filter(|(_, cursor)| cursor.notice == Notice::Assigned) {
+            let place = || self.place(topic, partition);
+            ensure!(
+                cursor.seek.is_none(),
+                "truth: a commit succeeds without the target of a seek",
+                "{} seeks {:?}",
+                place(),
+                cursor.seek
+            );
+            if self.world.has(Feature::Group) && cursor.doubt.is_none() {
+                let Commit { lowest, highest, .. } = cursor.saved();
+                let offset = site.group_offset(topic, partition);
+                ensure!(
+                    offset.is_some_and(|offset| (lowest..=highest).contains(&offset)),
+                    "truth: the group has another offset than the committed one",
+                    "{} has {offset:?} instead of {lowest}..={highest}",
+                    place()
+                );
+            }
+        }
         Ok(())
     }
 
     /// Notes that a broker delays a request beyond its timeout. That can be a commit (docs/consuming.md#limits).
     pub fn allow_late_commit(&mut self) {
         for cursor in self.cursors.iter_mut().flatten() {
-            let lowest = cursor.late_commit.unwrap_or(usize::MAX).min(cursor.commit.lowest);
-            cursor.late_commit = self.world.has(Feature::Group).then_some(lowest);
+            cursor.late_commit = self.world.has(Feature::Group).then_some(cursor.saved());
         }
     }
 
@@ -88,7 +127,16 @@ impl Readings<'_> {
 }
 
 impl Cursor {
+    /// Returns the bounds of the offset at which a new owner of the partition begins.
+    pub(super) fn saved(&self) -> Commit {
+        self.late_commit.map_or(self.commit, |late| self.commit.union(late))
+    }
+
     fn commit(&mut self, offset: usize, is_saved: bool) {
+        if self.seek.is_some() {
+            // The partition has no position to commit.
+            return;
+        }
         // Further offsets are those of destroyed records.
         let offset = offset.min(self.position);
         if is_saved && self.has_polled {

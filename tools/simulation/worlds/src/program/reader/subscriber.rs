@@ -1,23 +1,32 @@
 //! The calls of a program that uses `subscribe`: it handles events, and commits by itself.
+//!
+//! [`moves`] has its seeks and its changes of partitions.
+
+mod moves;
 
 use crate::clock;
 use crate::dice::Dice;
 use crate::failure::{Verdict, fail};
 use crate::feature::Feature;
-use crate::oracle::readings::{Choice, Readings};
+use crate::oracle::Oracle;
+use crate::oracle::readings::{Choice, draw_start};
 use crate::program::Polled;
+use crate::program::reader::subscriber::moves::Plans;
+use crate::site::Site;
 use crate::task::Task;
 use crate::trace::trace;
 use crate::world::World;
-use kafka_edge::{Cause, Consumer, Event, Kafka, Selection, Start};
+use kafka_edge::{Cause, Consumer, Event, Kafka, Selection, Start, StartAt};
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// A consumer, and the program's plans to commit its records. Without [`Feature::ManualCommits`], it commits only at `Revoked`.
-pub struct Subscriber<'d> {
+/// A consumer, and the program's plans to commit its records. Without [`Feature::ManualCommits`], it commits only at `Revoked`
+/// and before a pause.
+pub struct Subscriber<'w, 'd> {
+    world: &'w World,
+    kafka: Kafka<'d>,
     topic: usize,
-    subscribe: Box<dyn Fn() -> Consumer<'d> + 'd>,
     /// `None` from its drop until the next poll.
     consumer: Option<Consumer<'d>>,
     /// The number of records after which the program drops its consumer, once.
@@ -30,6 +39,7 @@ pub struct Subscriber<'d> {
     /// The time from which the next commit is due.
     commit_at: Option<Duration>,
     commit: Option<Commit>,
+    plans: Plans,
 }
 
 /// A commit that has no result yet.
@@ -41,28 +51,19 @@ struct Commit {
     has_begun: bool,
 }
 
-impl<'d> Subscriber<'d> {
-    pub fn new(world: &World, kafka: Kafka<'d>, topic: usize, start: Start) -> Self {
-        let (choice, name) = (Choice::draw(world, topic), world.topics[topic].name.clone());
+impl<'w, 'd> Subscriber<'w, 'd> {
+    pub fn new(world: &'w World, kafka: Kafka<'d>, topic: usize, choice: &Choice) -> Self {
         // Without commits, a key's former partition has no offset to return to.
         let may_drop = world.has(Feature::Store) || !matches!(choice, Choice::Key(_));
-        let subscribe = move || {
-            trace!("consume", "subscribe to topic {topic}: {choice:?}");
-            let all = Selection::new().start(start);
-            let selection = match &choice {
-                Choice::All => all,
-                Choice::Listed(list) => all.partitions(list),
-                Choice::Key(key) => all.key(key.as_bytes()),
-            };
-            kafka.subscribe(&name, selection).expect("the memory has room for the selection")
-        };
         let mut dice = Dice::new(world.seed, &format!("subscriber {topic} {:?}", clock::now()));
         let chance = dice.pick(&[100, 100, 30, 10]);
         Self {
+            world,
+            kafka,
             topic,
-            consumer: Some(subscribe()),
-            subscribe: Box::new(subscribe),
+            consumer: Some(subscribe(world, kafka, topic, choice)),
             drop_after: Some(dice.size(1..=100)).filter(|_| dice.percent(30) && may_drop),
+            plans: Plans::draw(world, choice, &mut dice),
             dice,
             commit_chance: if world.has(Feature::ManualCommits) { chance } else { 0 },
             polled: BTreeMap::new(),
@@ -75,21 +76,29 @@ impl<'d> Subscriber<'d> {
         &mut self,
         task: Option<&Task>,
         buffer: &'b mut [u8],
-        readings: &mut Readings<'_>,
+        site: &Site<'_>,
+        oracle: &mut Oracle<'_>,
     ) -> Verdict<Polled<'b>> {
-        let consumer = self.consumer.get_or_insert_with(|| {
-            readings.replace_consumer(self.topic);
-            (self.subscribe)()
-        });
-        if self.commit.as_ref().is_some_and(|commit| commit.is_awaited) {
-            return self.poll_commit(task, readings);
+        if self.consumer.is_none() {
+            oracle.readings.replace_consumer(self.topic);
+            let choice = oracle.readings.choice(self.topic);
+            self.consumer = Some(subscribe(self.world, self.kafka, self.topic, choice));
         }
+        self.watch_seeks(site, oracle)?;
+        if self.is_committing() {
+            return self.poll_commit(task, site, oracle);
+        }
+        let consumer = self.consumer.as_mut().expect("it was just replaced");
         let event = match task {
             Some(task) => task.poll(consumer.poll(buffer)),
             None => consumer.try_poll(buffer),
         };
         match event {
-            None => return self.poll_commit(task, readings),
+            None => {
+                if !self.make_move(task, site, oracle)? {
+                    return self.poll_commit(task, site, oracle);
+                }
+            }
             Some(Event::Record(begin)) => {
                 return Ok(Polled::Record { begin, len: begin.value.len() });
             }
@@ -102,17 +111,18 @@ impl<'d> Subscriber<'d> {
             }
             Some(Event::Assigned { partition }) => {
                 let position = consumer.position(partition).map(|offset| offset as usize);
-                readings.assign(self.topic, partition as usize, position)?;
+                oracle.assign(site, self.topic, partition as usize, position)?;
+                self.seek_at_start(task, partition as usize, site, oracle)?;
             }
             Some(Event::Revoked { partition }) => {
-                readings.revoke(self.topic, partition as usize)?;
+                oracle.readings.revoke(self.topic, partition as usize)?;
                 self.forget_offsets();
                 // A commit that is not awaited follows the poll that gives the partition up.
                 let is_awaited = self.commit_chance == 0 || self.dice.percent(70);
                 self.commit = Some(Commit { offsets: None, is_awaited, has_begun: false });
             }
             Some(Event::Lost) => {
-                readings.lose_partitions(self.topic)?;
+                oracle.readings.lose_partitions(self.topic)?;
                 self.forget_offsets();
             }
             Some(other) => fail!("truth: an event has no reason", "{other:?}"),
@@ -128,7 +138,7 @@ impl<'d> Subscriber<'d> {
         }
     }
 
-    /// Notes that the program has processed a record, and may plan a commit or drop the consumer.
+    /// Notes that the program has processed a record, and may plan a commit or a move, or drop the consumer.
     pub fn finish(&mut self, partition: i32, offset: i64) {
         let first = self.polled.get(&partition).map_or(offset, |range| *range.start());
         self.polled.insert(partition, first.min(offset)..=offset + 1);
@@ -137,11 +147,35 @@ impl<'d> Subscriber<'d> {
             self.commit_at = Some(clock::now() + delay);
         }
         self.plan_commit();
+        self.plans.note_record(&mut self.dice);
         self.drop_after = self.drop_after.and_then(|records| records.checked_sub(1));
         if self.drop_after == Some(0) {
             (self.consumer, self.commit) = (None, None);
             self.polled.clear();
         }
+    }
+
+    /// Plans a commit of all records, for which the program waits although it no longer polls.
+    pub fn plan_last_commit(&mut self) {
+        self.commit = Some(Commit { offsets: None, is_awaited: true, has_begun: false });
+    }
+
+    /// Continues a commit that the program waits for, without a poll. Returns `true` if it has begun or ended.
+    pub fn await_commit(
+        &mut self,
+        task: Option<&Task>,
+        site: &Site<'_>,
+        oracle: &mut Oracle<'_>,
+    ) -> Verdict<bool> {
+        if !self.is_committing() {
+            return Ok(false);
+        }
+        self.watch_seeks(site, oracle)?;
+        Ok(matches!(self.poll_commit(task, site, oracle)?, Polled::Handled))
+    }
+
+    fn is_committing(&self) -> bool {
+        self.commit.as_ref().is_some_and(|commit| commit.is_awaited)
     }
 
     /// Chooses the kind of the next commit, if one is due.
@@ -175,7 +209,8 @@ impl<'d> Subscriber<'d> {
     fn poll_commit<'b>(
         &mut self,
         task: Option<&Task>,
-        readings: &mut Readings<'_>,
+        site: &Site<'_>,
+        oracle: &mut Oracle<'_>,
     ) -> Verdict<Polled<'b>> {
         self.plan_commit();
         let (Some(commit), Some(consumer)) = (&mut self.commit, &mut self.consumer) else {
@@ -188,7 +223,7 @@ impl<'d> Subscriber<'d> {
             (None, Some(offsets)) => consumer.try_commit_offsets(offsets),
             (None, None) => consumer.try_commit(),
         };
-        readings.commit(self.topic, offsets, result)?;
+        oracle.readings.commit(site, self.topic, offsets, result)?;
         let has_begun = std::mem::replace(&mut commit.has_begun, true);
         if !has_begun && result.is_none() {
             trace!("consume", "topic {}: the commit of {offsets:?} begins", self.topic);
@@ -203,4 +238,22 @@ impl<'d> Subscriber<'d> {
         }
         Ok(if result.is_some() || !has_begun { Polled::Handled } else { Polled::Nothing })
     }
+}
+
+fn subscribe<'d>(world: &World, kafka: Kafka<'d>, topic: usize, choice: &Choice) -> Consumer<'d> {
+    let start = draw_start(world, topic);
+    trace!("consume", "subscribe to topic {topic}: {choice:?} from {start:?}");
+    let all = match start {
+        StartAt::Offset(offset) => Selection::new().start_offset(offset),
+        StartAt::Time(time) => Selection::new().start_time(time),
+        StartAt::Newest => Selection::new().start(Start::Newest),
+        _ => Selection::new(),
+    };
+    let selection = match choice {
+        Choice::All => all,
+        Choice::Listed(list) => all.partitions(list),
+        Choice::Key(key) => all.key(key.as_bytes()),
+    };
+    let name = &world.topics[topic].name;
+    kafka.subscribe(name, selection).expect("the memory has room for the selection")
 }
