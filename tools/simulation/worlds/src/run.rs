@@ -77,6 +77,7 @@ pub fn play(world: &World) -> Verdict {
                 program: Task::new(),
                 readers,
                 status: kafka.status(),
+                holdups: Vec::new(),
                 traced_status: String::new(),
                 polls: 0,
                 busy_polls: 0,
@@ -107,6 +108,8 @@ struct Life<'a, 'w, 'd, 't> {
     readers: Vec<Reader<'w, 'd>>,
     /// The last status that was checked.
     status: Status,
+    /// The topics for which a rebalance has waited when the newest problem last changed.
+    holdups: Vec<usize>,
     /// The planned faults after the last poll.
     faults: Vec<Fault>,
     /// The number of requests that a broker has left without a response.
@@ -333,6 +336,20 @@ impl Life<'_, '_, '_, '_> {
         Ok(())
     }
 
+    /// Checks that each topic which begins to hold a rebalance up has uncommitted records.
+    fn watch_holdups(&mut self) -> Verdict {
+        let known = std::mem::replace(&mut self.holdups, problems::holdups(self.world, self.kafka));
+        for topic in self.holdups.iter().filter(|topic| !known.contains(topic)) {
+            ensure!(
+                self.oracle.readings.has_uncommitted(*topic),
+                "truth: a topic without uncommitted records holds a rebalance up",
+                "{}",
+                problems::describe(self.kafka)
+            );
+        }
+        Ok(())
+    }
+
     fn watch_status(&mut self) -> Verdict {
         if trace::is_enabled() && self.traced_status != problems::describe(self.kafka) {
             self.traced_status = problems::describe(self.kafka);
@@ -351,6 +368,9 @@ impl Life<'_, '_, '_, '_> {
             .note_link(!self.site.is_online() && is_unreachable && status.in_flight == 0);
         if (before.delivered, before.refused) != (status.delivered, status.refused) {
             self.oracle.audit(self.site, self.kafka)?;
+        }
+        if before.problem != self.status.problem {
+            self.watch_holdups()?;
         }
         if before.problem.as_ref().map(Problem::cause) != cause || self.polls == 0 {
             problems::check_causes(self.world, self.kafka)?;

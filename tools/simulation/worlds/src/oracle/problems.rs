@@ -6,7 +6,7 @@ use crate::oracle::Oracle;
 use crate::site::Site;
 use crate::world::World;
 use crate::world::topic::Obstacle;
-use kafka_edge::{Cause, ErrorCode, Kafka, Limit, StoreFault};
+use kafka_edge::{Cause, ErrorCode, Kafka, Limit, Problem, StoreFault};
 
 /// Checks that the world can have the cause of each problem.
 pub fn check_causes(world: &World, kafka: Kafka<'_>) -> Verdict {
@@ -63,6 +63,16 @@ pub fn check_causes(world: &World, kafka: Kafka<'_>) -> Verdict {
         );
     }
     Ok(())
+}
+
+/// Returns the topics for which the status says that a rebalance waits.
+pub fn holdups(world: &World, kafka: Kafka<'_>) -> Vec<usize> {
+    let holdups = kafka.problems().filter(|problem| problem.cause() == Cause::RebalanceHeldUp);
+    let topic_of = |problem: Problem| {
+        let topic = world.topics.iter().position(|topic| problem.topic() == Some(&topic.name));
+        topic.expect("the problem names a topic of the program")
+    };
+    holdups.map(topic_of).collect()
 }
 
 /// Returns an obstacle that holds up work, and that no problem names.

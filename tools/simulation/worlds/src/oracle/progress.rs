@@ -29,13 +29,15 @@ pub struct Deadline<'w> {
     start: (Duration, Work),
     last_progress: (Duration, Work),
     patience: Duration,
+    /// The time for which a rebalance has waited for the program.
+    held_up: Duration,
 }
 
 impl<'w> Deadline<'w> {
     pub fn new(world: &'w World, work: Work) -> Self {
         let start = (clock::now(), work);
         let patience = patience(world) + THROTTLES * world.quotas.max_throttle();
-        Self { world, start, last_progress: start, patience }
+        Self { world, start, last_progress: start, patience, held_up: Duration::ZERO }
     }
 
     /// Adds the time by which `count` timeouts have lengthened the next one, beyond what [`patience`] has for it.
@@ -44,6 +46,13 @@ impl<'w> Deadline<'w> {
     pub fn after_timeouts(self, count: u32) -> Self {
         let timeout = (REQUEST_TIMEOUT * (1 << count.min(6))).min(10 * MINUTE);
         Self { patience: self.patience + timeout.saturating_sub(3 * MINUTE), ..self }
+    }
+
+    /// Adds `time` in which a rebalance has waited for uncommitted records.
+    ///
+    /// That lasts up to `max_poll_interval` (docs/consuming.md#limits).
+    pub fn hold_up(&mut self, time: Duration) {
+        self.held_up = (self.held_up + time).min(self.world.firmware.max_poll_interval);
     }
 
     /// Returns the deadline, given the work so far. Each completed record earns a visit to a broker.
@@ -57,7 +66,7 @@ impl<'w> Deadline<'w> {
             * attempts(self.world)
             + self.world.link.transfer_time(4 * done.bytes)
             + self.world.quotas.produce_time(done);
-        (self.start.0 + earned).min(self.last_progress.0) + self.patience
+        (self.start.0 + earned).min(self.last_progress.0) + self.patience + self.held_up
     }
 }
 

@@ -58,7 +58,16 @@ impl Life<'_, '_, '_, '_> {
                     problems::describe(self.kafka)
                 );
             }
-            self.wait(SECOND + self.world.link.round_trip)?;
+            let time = SECOND + self.world.link.round_trip;
+            self.wait(time)?;
+            let readings = &self.oracle.readings;
+            let holdups = problems::holdups(self.world, self.kafka);
+            if holdups
+                .iter()
+                .any(|topic| readings.is_paused(*topic) && readings.has_uncommitted(*topic))
+            {
+                deadline.hold_up(time);
+            }
         }
         Ok(())
     }

@@ -38,7 +38,7 @@ impl Site<'_> {
                 topic_partitions: Some(Array::default()),
                 ..Default::default()
             };
-            self.send_to_coordinator(&id, 1, &request);
+            self.send_to_coordinator(&id, 0, &request);
         }
     }
 
