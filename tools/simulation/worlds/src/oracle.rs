@@ -3,8 +3,9 @@
 //! For both clients, the [`ledger`] checks the records in the log, [`progress`] the deadlines, and [`cost`] the traffic. For
 //! `kafka-edge`, [`fates`] checks the reports about produced records, [`readings`] the consumed ones, and [`problems`] the status. For
 //! `kafka-sensor`, [`counts`], [`commands`] and [`causes`] check these three, and [`timestamps`] the times in the log. The
-//! [`witness`] tells them what the brokers have responded.
+//! [`witness`] tells them what the brokers have responded. [`alerts`] checks the problems that a poll of `kafka-edge` returns.
 
+pub mod alerts;
 pub mod causes;
 pub mod commands;
 pub mod cost;
@@ -19,6 +20,7 @@ pub mod witness;
 
 use crate::failure::Verdict;
 use crate::feature::Feature;
+use crate::oracle::alerts::Alerts;
 use crate::oracle::fates::Fates;
 use crate::oracle::ledger::{Draft, Ledger};
 use crate::oracle::readings::Readings;
@@ -36,6 +38,7 @@ pub struct Oracle<'w> {
     pub ledger: Ledger<'w>,
     pub fates: Fates<'w>,
     pub readings: Readings<'w>,
+    pub alerts: Alerts<'w>,
     /// `None` for `kafka-edge`, whose timestamps the ledger checks.
     pub timestamps: Option<Timestamps<'w>>,
 }
@@ -84,6 +87,7 @@ impl<'w> Oracle<'w> {
             ledger: Ledger::new(world),
             fates: Fates::new(world),
             readings: Readings::new(world),
+            alerts: Alerts::new(world),
             timestamps: world.sensor.as_ref().map(|setup| Timestamps::new(world, setup)),
         }
     }

@@ -212,6 +212,11 @@ impl Life<'_, '_, '_, '_> {
         if let Change::Allow(topic, false) | Change::DeleteTopic(topic) = change {
             self.oracle.ledger.note_unavailable(topic);
         }
+        match change {
+            Change::Allow(topic, false) => self.oracle.alerts.note_denial(topic),
+            Change::Online(false) => self.oracle.alerts.note_outage(),
+            _ => {}
+        }
         if let Some(loss) = self.site.apply(change) {
             self.oracle.lose(&loss);
             if let Loss::Cluster = loss {

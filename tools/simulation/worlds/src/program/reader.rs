@@ -108,6 +108,7 @@ impl<'w, 'd> Reader<'w, 'd> {
     ) -> Verdict<bool> {
         if std::mem::take(&mut self.is_new) && matches!(self.handle, Handle::Subscriber(_)) {
             oracle.readings.subscribe(self.topic);
+            oracle.alerts.replace_consumer(self.topic);
         }
         oracle.readings.watch_size(site, self.topic);
         if let Handle::Subscriber(subscriber) = &mut self.handle

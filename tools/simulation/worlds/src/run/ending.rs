@@ -147,6 +147,10 @@ impl Life<'_, '_, '_, '_> {
             unnamed(life)
                 .map(|obstacle| (format!("the status does not name {obstacle}"), String::new()))
         })?;
+        self.pursue(|life| {
+            let untold = life.oracle.alerts.untold(life.site);
+            untold.map(|cause| (format!("no poll returns {cause:?}"), String::new()))
+        })?;
         self.begin(Period::Obstacle)?;
         let longest = if self.readers.is_empty() { 2_000 } else { 400 };
         self.wait(Dice::new(self.world.seed, "obstacle").seconds(5..=longest))?;

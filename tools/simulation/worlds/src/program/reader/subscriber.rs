@@ -81,6 +81,7 @@ impl<'w, 'd> Subscriber<'w, 'd> {
     ) -> Verdict<Polled<'b>> {
         if self.consumer.is_none() {
             oracle.readings.replace_consumer(self.topic);
+            oracle.alerts.replace_consumer(self.topic);
             let choice = oracle.readings.choice(self.topic);
             self.consumer = Some(subscribe(self.world, self.kafka, self.topic, choice));
         }
@@ -125,6 +126,7 @@ impl<'w, 'd> Subscriber<'w, 'd> {
                 oracle.readings.lose_partitions(self.topic)?;
                 self.forget_offsets();
             }
+            Some(Event::Problem(cause)) => oracle.alerts.receive(self.kafka, self.topic, cause)?,
             Some(other) => fail!("truth: an event has no reason", "{other:?}"),
         }
         Ok(Polled::Handled)
