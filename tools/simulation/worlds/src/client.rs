@@ -33,6 +33,7 @@ impl Client {
                     Retention,
                     FullStore,
                     MissingKeys,
+                    InvalidIds,
                     Seeks,
                     Assigns,
                     ChosenStarts,

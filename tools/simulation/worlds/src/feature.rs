@@ -150,8 +150,10 @@ features! {
     // Only `kafka-sensor`. Its brokers.
     FetchQuota 15,
     ProduceQuota 8,
+    // Both clients.
     InvalidIds 10,
-    // Its clock. docs/delivery.md#what-can-go-undetected has a clock that is wrong by hours with a stated expiration.
+    // Only `kafka-sensor`. Its clock. docs/delivery.md#what-can-go-undetected has a clock that is wrong by hours with a stated
+    // expiration.
     ClockAhead 12 excludes NoClock | StatedExpiry,
     UnsetClock 7 excludes NoClock | ClockAhead,
     ClockStamps 70 needs ClockAhead | UnsetClock,

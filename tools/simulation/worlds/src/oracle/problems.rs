@@ -28,6 +28,7 @@ pub fn check_causes(world: &World, kafka: Kafka<'_>) -> Verdict {
             Cause::Refused(ErrorCode::MessageTooLarge) => &[Oversized],
             Cause::Refused(ErrorCode::InvalidTimestamp) => &[FutureTimestamps],
             Cause::Refused(ErrorCode::InvalidRecord) => &[MissingKeys],
+            Cause::Refused(ErrorCode::InvalidProducerIdMapping) => &[InvalidIds],
             Cause::RecordsLost => &[Damage],
             Cause::Unreachable(_) | Cause::Disconnected => &[
                 Doubts,
