@@ -28,7 +28,7 @@ use crate::oracle::timestamps::Timestamps;
 use crate::program::Consumed;
 use crate::site::{Loss, Site};
 use crate::world::World;
-use kafka_edge::Kafka;
+use kafka_edge::{Cause, Kafka};
 use kafka_sim::Record;
 
 pub struct Oracle<'w> {
@@ -168,6 +168,25 @@ impl<'w> Oracle<'w> {
         self.sync_if_present(site, topic, partition)?;
         self.readings.end_seek(topic, partition, position, &self.logs[topic][partition]);
         Ok(())
+    }
+
+    /// Notes a call that commits `offsets`, or else all polled records. Its `result` is `None` while the commit is under way.
+    pub fn commit(
+        &mut self,
+        site: &Site<'_>,
+        topic: usize,
+        offsets: Option<&[(i32, i64)]>,
+        result: Option<Result<(), Cause>>,
+    ) -> Verdict {
+        if result == Some(Ok(())) && offsets.is_none() {
+            // Only the group shows where a seek has ended in a partition that is revoked meanwhile.
+            for partition in self.readings.seeking(topic) {
+                if let Some(offset) = site.group_offset(topic, partition) {
+                    self.end_seek(site, topic, partition, offset)?;
+                }
+            }
+        }
+        self.readings.commit(site, topic, offsets, result)
     }
 
     /// Returns the timestamp of a record that the oracle has seen.

@@ -14,6 +14,7 @@ use crate::story::calls::Call;
 use crate::story::commands::CommandChange;
 use crate::story::incidents::Incident;
 use crate::world::World;
+use crate::world::firmware::OTHER_MEMBERS;
 use kafka_sim::Effect;
 use std::time::Duration;
 
@@ -152,7 +153,14 @@ pub fn draw(world: &World) -> Vec<Event> {
         episodes.push((position, update.into_iter().chain([records]).collect()));
     }
     episodes.sort_by_key(|(position, _)| *position);
-    episodes.into_iter().flat_map(|(_, events)| events).chain(ending(world)).collect()
+    let mut events: Vec<_> = episodes.into_iter().flat_map(|(_, events)| events).collect();
+    // The ending can add one more.
+    let mut members = 1..;
+    events.retain(|event| {
+        !matches!(event, Event::Change(Change::AddMember)) || members.next() < Some(OTHER_MEMBERS)
+    });
+    events.extend(ending(world));
+    events
 }
 
 fn ending(world: &World) -> Vec<Event> {

@@ -59,6 +59,8 @@ struct Cursor {
     has_polled: bool,
     /// The target of a seek, until the consumer has told its new position.
     seek: Option<Target>,
+    /// A seek that a commit may have included. The consumer does not tell the position of a revoked partition.
+    committed_seek: Option<Target>,
     /// `true` once the program has sought in the partition or given it up, so that a commit can be ahead of `unread`.
     has_moved: bool,
 }

@@ -11,6 +11,9 @@ use std::time::Duration;
 pub const USER: &str = "sensor";
 pub const GROUP: &str = "devices";
 
+/// The most members that join the device's group with [`Feature::SecondMember`]. A rebalance that waits can keep all of them.
+pub const OTHER_MEMBERS: usize = 3;
+
 /// The parameters of `Memory`: bytes, `PARTITIONS` and `FOLLOWED`.
 pub const MEMORIES: [(usize, usize, usize); 6] = [
     (4_096, 8, 8),
@@ -75,6 +78,9 @@ impl Firmware {
         let settings =
             SETTINGS_OVERHEAD + bootstrap.len() + if features.has(Token) { 0 } else { secret_len };
         let assignment = if features.has(Group) { 30 * topics.len() + 8 * consumed } else { 0 };
+        // The leader of a classic group sends the id and the topics of each member.
+        let members = if features.has(SecondMember) { OTHER_MEMBERS } else { 0 };
+        let assignment = assignment + members * (70 + 10 * topics.len() + names);
         let request = REQUEST_OVERHEAD + secret_len.max(names + max_value.max(assignment));
         let fits = |index: &usize| {
             let (bytes, _, followed) = MEMORIES[*index];

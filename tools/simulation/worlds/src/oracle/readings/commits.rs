@@ -38,8 +38,8 @@ impl Commit {
 }
 
 impl Readings<'_> {
-    /// Notes a call that commits `offsets`, or else all polled records. Its `result` is `None` while the commit is under way.
-    pub fn commit(
+    /// Checks the `result` of a commit, and moves the bounds of the saved offsets.
+    pub(in crate::oracle) fn commit(
         &mut self,
         site: &Site<'_>,
         topic: usize,
@@ -66,25 +66,31 @@ impl Readings<'_> {
                 }
             }
         }
-        if is_saved && offsets.is_none() {
-            self.note_committed(topic);
+        match offsets {
+            // These can be before an earlier commit.
+            Some(_) => self.note_uncommitted(topic),
+            None if is_saved => self.note_committed(topic),
+            None => {}
         }
-        if is_saved { self.check_saved(site, topic) } else { Ok(()) }
+        if is_saved { self.check_saved(site, topic, offsets.is_none()) } else { Ok(()) }
     }
 
-    /// Checks that a commit has waited for each seek, and that the group has the offsets.
-    fn check_saved(&self, site: &Site<'_>, topic: usize) -> Verdict {
+    /// Checks that a commit that `is_whole` has waited for each seek, and that the group has the offsets.
+    fn check_saved(&self, site: &Site<'_>, topic: usize, is_whole: bool) -> Verdict {
         let cursors = self.cursors[topic].iter().enumerate();
         for (partition, cursor) in cursors.filter(|(_, cursor)| cursor.notice == Notice::Assigned) {
             let place = || self.place(topic, partition);
             ensure!(
-                cursor.seek.is_none(),
+                cursor.seek.is_none() || !is_whole,
                 "truth: a commit succeeds without the target of a seek",
                 "{} seeks {:?}",
                 place(),
                 cursor.seek
             );
-            if self.world.has(Feature::Group) && cursor.doubt.is_none() {
+            if self.world.has(Feature::Group)
+                && cursor.doubt.is_none()
+                && cursor.committed_seek.is_none()
+            {
                 let Commit { lowest, highest, .. } = cursor.saved();
                 let offset = site.group_offset(topic, partition);
                 ensure!(
@@ -134,7 +140,7 @@ impl Cursor {
 
     fn commit(&mut self, offset: usize, is_saved: bool) {
         if self.seek.is_some() {
-            // The partition has no position to commit.
+            self.committed_seek = self.seek;
             return;
         }
         // Further offsets are those of destroyed records.

@@ -104,6 +104,7 @@ impl Readings<'_> {
         let cursor = &mut self.cursors[topic][partition];
         if cursor.seek.take_if(|target| target.is_at(position, log)).is_some() {
             (cursor.unread, cursor.position, cursor.has_polled) = (position, position, true);
+            cursor.committed_seek.take_if(|target| target.is_at(position, log));
             trace!("consume", "{}: the seek ends at {position}", self.place(topic, partition));
         }
     }
@@ -140,6 +141,10 @@ impl Readings<'_> {
     ) -> Verdict {
         let (place, spec) = (self.place(topic, partition), &self.world.topics[topic]);
         let cursor = &mut self.cursors[topic][partition];
+        if cursor.committed_seek.take().is_some_and(|target| target.is_at(position, log)) {
+            cursor.commit = cursor.commit.union(Commit::at(position));
+            (cursor.unread, cursor.position) = (position, position);
+        }
         let is_committed = (cursor.position..=cursor.unread).contains(&position);
         if cursor.is_floating {
             let end = if partition < spec.partitions { spec.history } else { 0 };

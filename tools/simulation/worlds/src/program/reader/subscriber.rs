@@ -225,7 +225,7 @@ impl<'w, 'd> Subscriber<'w, 'd> {
             (None, Some(offsets)) => consumer.try_commit_offsets(offsets),
             (None, None) => consumer.try_commit(),
         };
-        oracle.readings.commit(site, self.topic, offsets, result)?;
+        oracle.commit(site, self.topic, offsets, result)?;
         let has_begun = std::mem::replace(&mut commit.has_begun, true);
         if !has_begun && result.is_none() {
             trace!("consume", "topic {}: the commit of {offsets:?} begins", self.topic);
