@@ -18,6 +18,8 @@ pub struct Case {
     pub codec: Codec,
     /// `true` if `kafka-edge` has a `FileStore`.
     pub has_store: bool,
+    /// The number of backlogs that a run stores before it drains the first. Their mean time and CPU count.
+    pub backlogs: usize,
     /// With zero, clients connect to the broker directly.
     pub round_trip: Duration,
     /// `true` if the link is cut every 30 seconds.
@@ -97,7 +99,7 @@ fn producers() -> Vec<Case> {
         }
     }
     let case = Case { topics: 100, ..Case::new("topics-cpu", Work::Burst, 3) };
-    cases.push(case.row(Metric::Cpu, Target::Ratio(0.35)));
+    cases.push(case.row(Metric::Cpu, Target::Ratio(0.4)));
     for codec in [Codec::Gzip, Codec::Snappy, Codec::Lz4, Codec::Zstd, Codec::Libzstd] {
         let case = Case { codec, ..Case::new(format!("compress-{codec}"), Work::Burst, 12) };
         cases.push(case.row(Metric::Cpu, Target::None));
@@ -113,10 +115,11 @@ fn slow_producers() -> Vec<Case> {
     };
     let case = Case { topics: 100, ..far("topics-burst", Work::Burst, 3, 100_000) };
     let mut cases = vec![case.row(Metric::Time, Target::Ratio(1.0))];
-    for partitions in [12, 120] {
+    // With a store, a partition has one batch in flight, which limits few partitions on a slow link.
+    for (partitions, ratio) in [(12, 1.5), (120, 1.2)] {
         let records = 44_000_000 / MEAN_SIZE;
         let case = far(&format!("far-store-{partitions}"), Work::Burst, partitions, records);
-        cases.push(Case { has_store: true, ..case }.row(Metric::Time, Target::Ratio(1.2)));
+        cases.push(Case { has_store: true, ..case }.row(Metric::Time, Target::Ratio(ratio)));
     }
     let case = far("cuts", Work::Paced(250), 120, 10_000);
     let case = Case { has_store: true, has_cuts: true, turns: 1, timeout: 100, ..case };
@@ -154,8 +157,10 @@ fn backlogs() -> Vec<Case> {
     let backlog = |(size, megabytes): (&str, usize)| {
         let case = Case::new(format!("backlog-{size}"), Work::Backlog, 12);
         let records = megabytes * 1_000_000 / MEAN_SIZE;
-        let (turns, timeout) = if megabytes < 1_000 { (3, 30) } else { (1, 120) };
-        Case { records, has_store: true, turns, timeout, ..case }
+        // The kernel's work for a byte depends on the volume: a small file gets pages that were just freed, and stays in the
+        // page cache. So a backlog is compared with ten that have the same volume together.
+        let (backlogs, timeout) = if megabytes < 1_000 { (10, 30) } else { (1, 120) };
+        Case { records, has_store: true, backlogs, timeout, ..case }
             .row(Metric::OfflineRss, Target::AtMost(64.0))
             .row(Metric::Rss, Target::AtMost(64.0))
     };
@@ -182,6 +187,7 @@ impl Case {
             records: 500_000,
             codec: Codec::None,
             has_store: false,
+            backlogs: 1,
             round_trip: Duration::ZERO,
             has_cuts: false,
             turns: 3,

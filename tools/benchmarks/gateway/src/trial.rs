@@ -112,7 +112,7 @@ impl<'a> Trial<'a> {
             Work::Backlog => {
                 link.take_down();
                 let offline = Job { address: link.address().to_string(), ..job(Task::Store) };
-                self.store_and_drain(&offline, &job(Task::Drain))
+                self.store_and_drain(&offline, &job(Task::Drain), store.path())
             }
             Work::CatchUp => self.catch_up(&job(Task::Consume)),
             Work::Quiet => {
@@ -181,18 +181,36 @@ impl<'a> Trial<'a> {
         }))
     }
 
-    fn store_and_drain(&self, store: &Job, drain: &Job) -> Result<Run> {
-        let measured = self.spawn(store)?;
-        let offline = match self.verify(&measured, measured.records) {
-            Ok(figures) => figures,
-            Err(reason) => return Ok(Err(format!("offline: {reason}"))),
+    /// Stores all of the case's backlogs in `directory`, and then drains them.
+    fn store_and_drain(&self, store: &Job, drain: &Job, directory: &Path) -> Result<Run> {
+        let count = self.case.backlogs;
+        let for_each_backlog = |job: Job| {
+            let path = |number: usize| Some(directory.join(number.to_string()));
+            (0..count).map(move |number| Job { store: path(number), ..job.clone() })
         };
-        Ok(self.deliver(drain)?.map(|mut figures| {
-            figures.insert(Metric::OfflineTime, offline[&Metric::Time]);
-            figures.insert(Metric::OfflineCpu, offline[&Metric::Cpu]);
-            figures.insert(Metric::OfflineRss, offline[&Metric::Rss]);
-            figures
-        }))
+        let mut totals = BTreeMap::new();
+        let mut add = |figures: BTreeMap<Metric, f64>, [time, cpu, rss]: [Metric; 3]| {
+            *totals.entry(time).or_default() += figures[&Metric::Time] / count as f64;
+            *totals.entry(cpu).or_default() += figures[&Metric::Cpu] / count as f64;
+            let peak: &mut f64 = totals.entry(rss).or_default();
+            *peak = peak.max(figures[&Metric::Rss]);
+        };
+        for job in for_each_backlog(store.clone()) {
+            let measured = self.spawn(&job)?;
+            match self.verify(&measured, measured.records) {
+                Ok(figures) => {
+                    add(figures, [Metric::OfflineTime, Metric::OfflineCpu, Metric::OfflineRss])
+                }
+                Err(reason) => return Ok(Err(format!("offline: {reason}"))),
+            }
+        }
+        for job in for_each_backlog(drain.clone()) {
+            match self.deliver(&job)? {
+                Ok(figures) => add(figures, [Metric::Time, Metric::Cpu, Metric::Rss]),
+                Err(reason) => return Ok(Err(reason)),
+            }
+        }
+        Ok(Ok(totals))
     }
 
     fn catch_up(&self, job: &Job) -> Result<Run> {
