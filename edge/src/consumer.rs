@@ -7,9 +7,9 @@
 //! [`Consumer`] joins them. Toward the brokers, [`requests`] chooses what to ask for, and [`fetch`] writes Fetch requests and reads
 //! their responses. Toward the program, it has [`poll`], [`commit`] and [`seeking`].
 //!
-//! A [`subscription`] is a topic with the program's [`selection`], and each [`partition`] of it has a slot in the [`table`]. [`routes`]
-//! chooses the broker to read from, and `fetch_session` leaves quiet partitions out of requests. A [`reader`] is one of the program's
-//! handles, and its [`seat`] shows whether a follower still exists. [`usage`] lets the linker drop the code for stored offsets.
+//! A [`subscription`] is a topic with the program's [`selection`], and each [`partition`] of it has a slot in the [`table`].
+//! `fetch_session` leaves quiet partitions out of requests. A [`reader`] is one of the program's handles, and its [`seat`] shows whether
+//! a follower still exists. [`usage`] lets the linker drop the code for stored offsets.
 
 pub(crate) mod assignment;
 mod batch;
@@ -23,19 +23,19 @@ mod fetch_session;
 pub(crate) mod handover;
 mod holds;
 pub(crate) mod lineage;
+mod offset;
 pub(crate) mod partition;
 mod poll;
 pub(crate) mod reader;
 pub(crate) mod received;
 pub(crate) mod request;
 pub(crate) mod requests;
-mod routes;
 pub(crate) mod seat;
 mod seeking;
 pub(crate) mod selection;
 pub(crate) mod settings;
 pub(crate) mod subscription;
-mod table;
+pub(crate) mod table;
 #[cfg(test)]
 mod tests;
 pub(crate) mod usage;
@@ -50,10 +50,11 @@ use crate::consumer::collector::Collector;
 #[cfg(feature = "std")]
 use crate::consumer::fetch_session::FetchSessions;
 use crate::consumer::holds::Holds;
-use crate::consumer::lineage::Lineage;
-use crate::consumer::partition::{AssignedPartition, FetchState};
+use crate::consumer::offset::Bookmark;
+use crate::consumer::partition::AssignedPartition;
 use crate::consumer::settings::{ConsumerSettings, OffsetStore};
 use crate::consumer::subscription::Subscription;
+use crate::consumer::table::TableRow;
 use crate::consumer::usage::is_marked;
 use crate::context::Context;
 use crate::status::cause::Cause;
@@ -74,7 +75,7 @@ impl<'d> Consumer<'d> {
     pub(crate) fn new(
         settings: ConsumerSettings,
         subscriptions: SlotMemory<'d, Subscription>,
-        partitions: SlotMemory<'d, AssignedPartition>,
+        partitions: SlotMemory<'d, TableRow>,
     ) -> Self {
         Self {
             assignment: Assignment::new(&settings, subscriptions, partitions),
@@ -170,32 +171,24 @@ impl<'d> Consumer<'d> {
     /// Gives the positions in a topic its tag, and begins again where they had another one.
     fn retag(&mut self, cx: &mut Context<'_>, topic: TopicId, tag: TopicTag) {
         for rank in self.assignment.partitions.ranks_of(topic) {
-            let Some(partition) = self
-                .assignment
-                .partitions
-                .at_mut(rank)
-                .filter(|known| known.lineage.topic() != tag)
-            else {
-                continue;
-            };
-            let id = partition.id();
-            let is_recreated = partition.lineage.topic() != TopicTag::NONE
-                && partition.state != FetchState::AwaitingCommitted;
-            partition.lineage = Lineage::new(tag, partition.lineage.leader_epoch());
-            if is_recreated {
+            if let Some(partition) = self.assignment.partitions.at_mut(rank)
+                && partition.retag(tag)
+            {
+                let id = partition.id();
+                partition.handle_other_log(cx, Bookmark::Offset(0), Cause::TopicRecreated);
                 self.collector.drop_records(&mut self.assignment, cx, topic);
-                self.assignment.restart(cx, id, 0, Cause::TopicRecreated);
+                self.assignment.add_gap(cx, topic, id, 0);
             }
         }
     }
 
     /// Returns `true` if all subscriptions are caught up, and the program has processed their records.
     pub(crate) fn is_settled(&self, cx: &Context<'_>) -> bool {
-        let has_place = self.assignment.offset_store() != Some(OffsetStore::Nowhere);
+        let has_offset_store = self.assignment.offset_store() != Some(OffsetStore::Nowhere);
         self.assignment.topics().all(|topic| {
             self.assignment.is_caught_up(cx, topic)
                 && !self.holds.has_holds(&self.assignment, topic)
-        }) && !(has_place
+        }) && !(has_offset_store
             && self.assignment.partitions().any(AssignedPartition::has_uncommitted_records))
     }
 }

@@ -326,7 +326,7 @@ impl<'d> Member<'d> {
     fn handle_fenced(&mut self, cx: &mut Context<'_>, consumer: &mut Consumer<'_>) {
         self.stage = Stage::Unjoined;
         self.id.clear();
-        consumer.assignment_mut().release_all(cx);
+        consumer.assignment_mut().lose_all(cx);
     }
 
     /// Acts on the error code of a response from the coordinator, which can be [`ErrorCode::None`].
@@ -378,7 +378,7 @@ impl<'d> Member<'d> {
                     if self.protocol == Protocol::Consumer && self.stage != Stage::Leaving =>
                 {
                     self.stage = Stage::Unjoined;
-                    consumer.assignment_mut().release_all(cx);
+                    consumer.assignment_mut().lose_all(cx);
                 }
                 Remedy::Rejoin => self.handle_fenced(cx, consumer),
                 _ => {}

@@ -52,13 +52,11 @@ pub(super) static HOOKS: ConsumerHooks = ConsumerHooks {
     },
     lacks_leader: |client, topic, count| client.consumer.assignment().lacks_leader(topic, count),
     work_counter: |client| client.consumer.assignment().work_counter(),
-    needs_broker: |consumer, node| consumer.assignment().routes().needs_broker(node),
-    has_work_at: |client, node| client.consumer.assignment().routes().has_work_at(node),
-    prefer_replica: |client, node| {
-        client.consumer.assignment_mut().routes_mut().prefer_replica(node)
-    },
+    needs_broker: |consumer, node| consumer.assignment().needs_broker(node),
+    has_work_at: |client, node| client.consumer.assignment().has_work_at(node),
+    prefer_replica: |client, node| client.consumer.assignment_mut().prefer_replica(node),
     forget_broker: |client, node| {
-        client.consumer.assignment_mut().routes_mut().forget_broker(&mut client.cx, node)
+        client.consumer.assignment_mut().forget_broker(&mut client.cx, node)
     },
 };
 
@@ -69,17 +67,19 @@ fn handle_partition_field(
     index: i32,
     field: &EventKind<'_>,
 ) {
-    let routes = client.consumer.assignment_mut().routes_mut();
+    let Some(partition) = client.consumer.assignment_mut().partition_mut(topic, index) else {
+        return;
+    };
     match *field {
         EventKind::I32(MetadataResponsePartition::leader_id, id) => {
-            routes.set_leader(topic, index, NodeId::new(id))
+            partition.set_leader(NodeId::new(id))
         }
         EventKind::I32(MetadataResponsePartition::leader_epoch, epoch) => {
-            routes.set_leader_epoch(topic, index, epoch)
+            partition.set_leader_epoch(epoch)
         }
         EventKind::I32(MetadataResponsePartition::isr_nodes, id) => {
             if let Some(node) = NodeId::new(id) {
-                routes.add_replica(topic, index, node, route.node() == Some(node));
+                partition.add_replica(node, route.node() == Some(node));
             }
         }
         _ => {}

@@ -47,7 +47,7 @@ pub(super) fn next_request(
             .all(|known| known.leader() != Some(node) || cx.topics.has_uuid(known.topic()));
     let fetches_by_id = out.supports(ApiKey::FETCH, FETCH_WITH_IDS)
         && consumer.used_assignment().is_some_and(|assignment| {
-            assignment.routes().has_work_at(node)
+            assignment.has_work_at(node)
                 && assignment
                     .partitions()
                     .all(|known| cx.topics.has_uuid(known.topic()) && !known.needs_lookup_at(node))

@@ -15,7 +15,6 @@ use crate::consumer::subscription::{Start, StartAt};
 use crate::consumer::usage;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
-use kafka_codec::record::hash_key;
 use kafka_codec::session::is_valid_topic_name;
 
 impl Client<'_> {
@@ -90,14 +89,7 @@ impl Client<'_> {
         commits: Commits,
     ) -> Result<bool, Cause> {
         let is_member = self.has_group();
-        self.consumer.assignment_mut().select(
-            &mut self.cx,
-            topic,
-            selection,
-            commits,
-            is_member,
-            hash_key,
-        )
+        self.consumer.assignment_mut().select(&mut self.cx, topic, selection, commits, is_member)
     }
 
     /// Acts on the consumer's `result`, which is `true` if the subscription is new.

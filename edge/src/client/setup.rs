@@ -9,9 +9,9 @@ use crate::client::rhythm::Rhythm;
 use crate::client::{Client, OptionalParts};
 use crate::cluster::topics::TopicMemory;
 use crate::consumer::Consumer;
-use crate::consumer::partition::AssignedPartition;
 use crate::consumer::settings::ConsumerSettings;
 use crate::consumer::subscription::Subscription;
+use crate::consumer::table::TableRow;
 use crate::context::Context;
 use crate::group::Member;
 use crate::group::assignor::Subscribers;
@@ -25,7 +25,7 @@ pub(crate) struct Resources<'d> {
     pub(crate) topics: TopicMemory<'d>,
     pub(crate) subscriptions: SlotMemory<'d, Subscription>,
     pub(crate) subscribers: SlotMemory<'d, Subscribers>,
-    pub(crate) consumed: SlotMemory<'d, AssignedPartition>,
+    pub(crate) consumed: SlotMemory<'d, TableRow>,
     pub(crate) strings: ManagedSlice<'d, u8>,
     pub(crate) addresses: ManagedSlice<'d, u8>,
     pub(crate) producer: ProducerMemory<'d>,

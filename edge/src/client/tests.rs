@@ -157,9 +157,8 @@ fn a_single_connection_fetches_from_a_follower_that_supports_it() {
             topics: (&topics).into(),
             ..Default::default()
         });
-        let is_used = [1, 2, 3].map(|id| {
-            script.client.consumer.assignment().routes().needs_broker(NodeId::new(id).unwrap())
-        });
+        let is_used = [1, 2, 3]
+            .map(|id| script.client.consumer.assignment().needs_broker(NodeId::new(id).unwrap()));
         assert_eq!(is_used, [uses_follower, true, false]);
     }
 }

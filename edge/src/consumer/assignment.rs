@@ -1,29 +1,31 @@
 //! Decides which partitions the consumer reads.
 //!
-//! [`position`] finds where it continues in them, [`offsets`] tracks their commits, and [`ends`] tells how far they are read.
-//! [`key`] follows the partition of a key, [`events`] tells the program of changes, and [`obstacles`] of problems.
+//! [`rebalance`] takes them from a group, and [`key`] follows the partition of a key. [`lookups`] finds where the consumer continues in
+//! them, [`offsets`] has their commits, and [`ends`] tells how far they are read. [`events`] tells the program of changes, and
+//! [`obstacles`] of problems.
 
 mod ends;
 pub(crate) mod events;
-mod key;
+pub(super) mod key;
+mod lookups;
 mod obstacles;
 pub(crate) mod offsets;
-mod position;
+mod rebalance;
 
-use crate::base::ids::TopicId;
+use crate::base::ids::{NodeId, TopicId};
 use crate::base::slots::{SlotMemory, Slots};
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
-use crate::consumer::partition::{
-    AssignedPartition, Commits, EARLIEST, FetchState, Notice, Ownership, UNKNOWN_INDEX,
-};
+use crate::consumer::assignment::key::KeyReviewer;
+use crate::consumer::partition::{AssignedPartition, Commits, UNKNOWN_INDEX};
 use crate::consumer::selection::{Partitions, Selection};
 use crate::consumer::settings::{ConsumerSettings, OffsetStore};
-use crate::consumer::subscription::{Choice, Loss, Start, StartAt, Subscription};
-use crate::consumer::table::AssignedPartitions;
+use crate::consumer::subscription::{Choice, Start, StartAt, Subscription};
+use crate::consumer::table::{AssignedPartitions, TableRow};
 use crate::context::Context;
 use crate::status::cause::{Cause, Limit, SelectionFault};
 use crate::status::problems::Scope;
+use kafka_codec::record::hash_key;
 use kafka_codec::{ErrorCode, Uuid};
 
 /// The subscriptions, and the partitions that the consumer reads for them.
@@ -45,15 +47,14 @@ pub(crate) struct Assignment<'d> {
     has_unchosen_offsets: bool,
     /// Counts how often the program has moved a position or changed its partitions.
     changes: u8,
-    /// Follows the partition of a key. A pointer, so that it is linked only if the program selects partitions.
-    key_reviewer: Option<fn(&mut Assignment<'_>, &mut Context<'_>, TopicId, has_holds: bool)>,
+    key_reviewer: Option<KeyReviewer>,
 }
 
 impl<'d> Assignment<'d> {
     pub(super) fn new(
         settings: &ConsumerSettings,
         subscriptions: SlotMemory<'d, Subscription>,
-        partitions: SlotMemory<'d, AssignedPartition>,
+        partitions: SlotMemory<'d, TableRow>,
     ) -> Self {
         Self {
             subscriptions: Slots::new(subscriptions),
@@ -140,13 +141,39 @@ impl<'d> Assignment<'d> {
         self.topics().count() as u32 + u32::from(self.changes)
     }
 
-    /// Returns the partitions, for questions about their brokers.
-    pub(crate) fn routes(&self) -> &AssignedPartitions<'d> {
-        &self.partitions
+    /// Returns a partition, so that metadata can update its route.
+    pub(crate) fn partition_mut(
+        &mut self,
+        topic: TopicId,
+        index: i32,
+    ) -> Option<&mut AssignedPartition> {
+        self.partitions.find_mut(topic, index)
     }
 
-    pub(crate) fn routes_mut(&mut self) -> &mut AssignedPartitions<'d> {
-        &mut self.partitions
+    /// Reads from the broker that the only connection has reached, wherever that is known to be in sync.
+    // Inlining this takes more flash.
+    #[inline(never)]
+    pub(crate) fn prefer_replica(&mut self, node: NodeId) {
+        self.partitions.values_mut().for_each(|partition| partition.prefer_replica(node));
+    }
+
+    /// Stops using a broker, since it cannot be reached.
+    pub(crate) fn forget_broker(&mut self, cx: &mut Context<'_>, node: Option<NodeId>) {
+        for partition in self.partitions.values_mut() {
+            if node.is_some_and(|node| partition.uses(node)) {
+                partition.set_leader(None);
+                partition.back_off(cx);
+            }
+        }
+    }
+
+    /// Returns `true` if the next request of a partition goes to a broker.
+    pub(crate) fn has_work_at(&self, node: NodeId) -> bool {
+        self.partitions().any(|known| known.broker() == Some(node))
+    }
+
+    pub(crate) fn needs_broker(&self, node: NodeId) -> bool {
+        self.partitions().any(|known| known.uses(node))
     }
 
     /// Subscribes to all partitions of a topic, with automatic commits. Returns `false` if the consumer is subscribed to them already.
@@ -169,7 +196,7 @@ impl<'d> Assignment<'d> {
     }
 
     /// Subscribes to the chosen partitions of a topic, which take their slots at once. Returns `false` if the consumer is subscribed
-    /// to them already. `hash_of` is the producer's hash of keys.
+    /// to them already.
     pub(crate) fn select(
         &mut self,
         cx: &mut Context<'_>,
@@ -177,14 +204,14 @@ impl<'d> Assignment<'d> {
         selection: &Selection<'_>,
         commits: Commits,
         is_member: bool,
-        hash_of: fn(&[u8]) -> i32,
     ) -> Result<bool, Cause> {
         selection.check(is_member).map_err(Cause::Selection)?;
         let (choice, indexes) = match selection.partitions {
             Partitions::All => (Choice::All, [].as_slice()),
             Partitions::Listed(list) => (Choice::Listed, list),
-            Partitions::OfKey(key) => {
-                (Choice::Key { hash: hash_of(key), count: 0 }, [UNKNOWN_INDEX].as_slice())
+            Partitions::OfKey(key, reviewer) => {
+                self.key_reviewer = Some(reviewer);
+                (Choice::Key { hash: hash_key(key), count: 0 }, [UNKNOWN_INDEX].as_slice())
             }
         };
         if let Some(known) = self.subscriptions.get(topic) {
@@ -209,14 +236,12 @@ impl<'d> Assignment<'d> {
         }
         for &index in indexes {
             if self.partitions.find_mut(topic, index).is_none()
-                && self.partitions.add(topic, index, selection.start.position(), commits).is_none()
+                && self.partitions.add(topic, index, selection.start, commits).is_none()
             {
                 self.partitions.remove_if(cx, |known| known.topic() == topic);
                 return Err(Cause::Limit(Limit::ConsumerPartitions));
             }
         }
-        self.key_reviewer =
-            Some(|assignment, cx, topic, has_holds| assignment.review_key(cx, topic, has_holds));
         self.subscriptions.insert(topic, Subscription::new(choice, selection.start, commits));
         cx.topics.invalidate(topic);
         Ok(true)
@@ -264,10 +289,14 @@ impl<'d> Assignment<'d> {
                     continue;
                 }
                 let Some(partition) = self.add_partition(cx, topic, index) else { return };
-                partition.wants_commit = true;
+                partition.request_commit();
             }
         } else {
-            self.partitions.update(topic, |known| known.wants_commit |= known.key.is_none());
+            self.partitions.update(topic, |partition| {
+                if partition.key().is_none() {
+                    partition.request_commit();
+                }
+            });
         }
         if let Some(subscription) = self.subscriptions.get_mut(topic) {
             subscription.partition_count = Some(count);
@@ -278,22 +307,21 @@ impl<'d> Assignment<'d> {
     pub(super) fn assign_listed(&mut self, cx: &mut Context<'_>, topic: TopicId, indexes: &[i32]) {
         let Some(subscription) = self.subscriptions.get_mut(topic) else { return };
         (subscription.choice, subscription.lacks_slots) = (Choice::Listed, false);
-        let (position, commits) = (subscription.start.position(), subscription.commits);
-        self.partitions.update(topic, |partition| partition.ownership = Ownership::Unconfirmed);
+        let (start, commits) = (subscription.start, subscription.commits);
+        self.partitions.update(topic, |partition| partition.set_confirmed(false));
         for &index in indexes {
             if let Some(kept) = self.partitions.find_mut(topic, index) {
-                kept.ownership = Ownership::Owned;
+                kept.set_confirmed(true);
             }
         }
-        let is_left = |known: &AssignedPartition| known.ownership == Ownership::Unconfirmed;
         self.has_unchosen_offsets |=
-            self.partitions.of(topic).any(|known| is_left(known) && known.key.is_some());
-        self.partitions.remove_if(cx, is_left);
+            self.partitions.of(topic).any(|known| known.is_unconfirmed() && known.key().is_some());
+        self.partitions.remove_if(cx, AssignedPartition::is_unconfirmed);
         for &index in indexes {
             if self.partitions.find(topic, index).is_none()
-                && let Some(added) = self.partitions.add(topic, index, position, commits)
+                && let Some(added) = self.partitions.add(topic, index, start, commits)
             {
-                added.wants_commit = true;
+                added.request_commit();
                 cx.topics.invalidate(topic);
             }
         }
@@ -308,141 +336,14 @@ impl<'d> Assignment<'d> {
         index: i32,
     ) -> Option<&mut AssignedPartition> {
         let subscription = self.subscriptions.get_mut(topic)?;
-        let position = subscription.initial_position(index);
-        let Some(partition) = self.partitions.add(topic, index, position, subscription.commits)
-        else {
+        let start = subscription.start_of(index);
+        let Some(partition) = self.partitions.add(topic, index, start, subscription.commits) else {
             subscription.lacks_slots |= !cx.problems.contains(Scope::Assign(topic));
             cx.raise(Scope::Assign(topic), Cause::Limit(Limit::ConsumerPartitions));
             return None;
         };
         cx.topics.invalidate(topic);
         Some(partition)
-    }
-
-    /// Begins an assignment by the group. [`assign`](Self::assign) names its partitions.
-    pub(crate) fn begin_assignment(&mut self, cx: &mut Context<'_>) {
-        self.topics().for_each(|topic| cx.resolve(Scope::Assign(topic)));
-        for partition in self.partitions.values_mut().filter(|known| !known.is_revoked()) {
-            partition.ownership = Ownership::Unconfirmed;
-        }
-    }
-
-    /// Keeps or adds a partition of the group's assignment. Returns `true` if it was added.
-    pub(crate) fn assign(&mut self, cx: &mut Context<'_>, topic: TopicId, index: i32) -> bool {
-        if let Some(known) = self.partitions.find_mut(topic, index) {
-            if known.ownership == Ownership::Unconfirmed {
-                known.ownership = Ownership::Owned;
-            }
-            return false;
-        }
-        self.add_from_group(cx, topic, index).is_some()
-    }
-
-    /// Adds a partition, if need be in the slot of a released one.
-    fn add_from_group(&mut self, cx: &mut Context<'_>, topic: TopicId, index: i32) -> Option<()> {
-        let partition = if let Some(old) = self.partitions.find_entry(topic, index) {
-            let (id, is_untold) = (old.id(), old.notice == Some(Notice::Revoking));
-            let position = self.subscriptions.get(topic)?.initial_position(index);
-            let new = self.partitions.replace(cx, id, index, position)?;
-            new.notice = Some(if is_untold { Notice::Returned } else { Notice::Unannounced });
-            new
-        } else {
-            if self.partitions.vacancies() == 0 {
-                self.give_up(cx, &AssignedPartition::is_released);
-            }
-            self.add_partition(cx, topic, index)?
-        };
-        partition.state = FetchState::AwaitingCommitted;
-        Some(())
-    }
-
-    /// Revokes the partitions that the assignment has not named.
-    pub(crate) fn end_assignment(&mut self, cx: &mut Context<'_>) {
-        if !self.has_revoked() {
-            self.grace_ends_at = cx.now() + self.max_poll_interval();
-        }
-        for partition in self.partitions.values_mut() {
-            if partition.ownership == Ownership::Unconfirmed {
-                partition.ownership = Ownership::Revoked;
-                (partition.commit_failures, partition.next_commit_at) = (0, 0);
-                partition.announce_revocation(cx);
-            }
-        }
-        self.subscriptions.values_mut().for_each(|subscription| subscription.events_from = 0);
-    }
-
-    pub(crate) fn revoke_all(&mut self, cx: &mut Context<'_>) {
-        self.begin_assignment(cx);
-        self.end_assignment(cx);
-    }
-
-    /// Stops waiting for the program to finish its records of revoked partitions. Their next owners get these again.
-    pub(crate) fn end_grace(&mut self) {
-        self.grace_ends_at = 0;
-    }
-
-    pub(crate) fn has_revoked(&self) -> bool {
-        self.partitions().any(AssignedPartition::is_revoked)
-    }
-
-    /// Returns the time at which a partition needs the coordinator: for a commit, or to be given up after its last one.
-    pub(crate) fn coordinator_due_at(&self, partition: &AssignedPartition) -> Option<Time> {
-        partition.group_commit_at().or(release_at(partition, self.grace_ends_at))
-    }
-
-    /// Gives up the revoked partitions whose time has come.
-    pub(crate) fn release_revoked(&mut self, cx: &mut Context<'_>) {
-        let (now, grace_ends_at) = (cx.now(), self.grace_ends_at);
-        let is_due = |known: &AssignedPartition| {
-            release_at(known, grace_ends_at).is_some_and(|time| time <= now)
-        };
-        for partition in self.partitions.values_mut() {
-            if is_due(partition) && partition.is_in_use() && !partition.holds_rebalance_up() {
-                partition.ownership = Ownership::Released;
-                cx.resolve(partition.scope());
-                cx.resolve(Scope::Revoke(partition.topic()));
-            }
-        }
-        self.give_up(cx, &is_due);
-    }
-
-    /// Raises a problem for each topic whose revoked partitions wait for the program's commit.
-    pub(crate) fn report_holdups(&self, cx: &mut Context<'_>) {
-        let held = self.partitions().filter(|known| known.holds_rebalance_up());
-        for partition in held.filter(|known| known.commits() == Commits::Manual) {
-            cx.raise(Scope::Revoke(partition.topic()), Cause::RebalanceHeldUp);
-        }
-    }
-
-    /// Gives up all partitions without a commit, since other members have them already.
-    pub(crate) fn release_all(&mut self, cx: &mut Context<'_>) {
-        self.give_up(cx, &|_| true);
-    }
-
-    fn give_up(&mut self, cx: &mut Context<'_>, matches: &dyn Fn(&AssignedPartition) -> bool) {
-        self.note_losses(cx, matches);
-        self.partitions.remove_if(cx, matches);
-    }
-
-    /// Notes what the program loses with the partitions that match.
-    fn note_losses(&mut self, cx: &mut Context<'_>, matches: &dyn Fn(&AssignedPartition) -> bool) {
-        let has_place = self.offset_store != Some(OffsetStore::Nowhere);
-        let entries = self.partitions.ranks().filter_map(|rank| self.partitions.entry_at(rank));
-        for partition in entries.filter(|known| matches(known)) {
-            if partition.is_revoked() {
-                cx.resolve(Scope::Revoke(partition.topic()));
-            }
-            let Some(subscription) = self.subscriptions.get_mut(partition.topic()) else {
-                continue;
-            };
-            if has_place && (partition.has_moved() || partition.has_uncommitted_records()) {
-                subscription.loss = Loss::Unreported;
-            }
-            subscription.has_lost_partitions |= matches!(
-                partition.notice,
-                Some(Notice::Assigned | Notice::Revoking | Notice::Returned)
-            );
-        }
     }
 
     /// Gives up all positions, since the cluster was replaced.
@@ -459,7 +360,7 @@ impl<'d> Assignment<'d> {
                 && let Some((choice, start)) = choice_of(old.topic())
             {
                 let index = if choice == Choice::Listed { old.index() } else { UNKNOWN_INDEX };
-                self.partitions.replace(cx, old.id(), index, start.position());
+                self.partitions.replace(cx, old.id(), index, start);
             }
         }
         for topic in self.subscriptions.ids() {
@@ -483,16 +384,14 @@ impl<'d> Assignment<'d> {
         for rank in self.partitions.first_rank(topic, count)..self.partitions.ranks_of(topic).end {
             let Some(partition) = self.partitions.at_mut(rank) else { continue };
             // It keeps its slot and its position, in case that the metadata is stale.
-            (partition.leader, partition.read_replica, partition.end) = (None, None, None);
+            partition.set_leader(None);
+            partition.forget_end();
             if subscription.choice != Choice::Listed {
                 cx.resolve(partition.scope());
                 continue;
             }
             cx.raise(partition.scope(), Cause::Refused(ErrorCode::UnknownTopicOrPartition));
-            if partition.position < 0 && partition.position != EARLIEST {
-                // All records that it gets are new.
-                partition.restart(EARLIEST);
-            }
+            partition.handle_missing();
         }
         // The topic may be caught up now.
         cx.wake(Interest::Progress);
@@ -508,21 +407,6 @@ impl<'d> Assignment<'d> {
         let is_named = self.offset_store == Some(OffsetStore::Group)
             || self.subscriptions.get(topic).is_some_and(|known| known.choice == Choice::Listed);
         (self.partitions.of(topic))
-            .any(|known| known.leader.is_none() && (is_named || known.index() < count))
+            .any(|known| known.leader().is_none() && (is_named || known.index() < count))
     }
-}
-
-impl AssignedPartition {
-    /// Returns `true` if the partition is revoked, and the program has work in it that it may still commit.
-    fn holds_rebalance_up(&self) -> bool {
-        self.is_revoked()
-            && self.is_in_use()
-            && (self.commits() == Commits::Automatic || !self.is_committed())
-    }
-}
-
-/// Returns the time at which a revoked partition is given up, once there is nothing to commit.
-fn release_at(partition: &AssignedPartition, grace_ends_at: Time) -> Option<Time> {
-    let time = if partition.holds_rebalance_up() { grace_ends_at } else { 0 };
-    (partition.is_revoked() && partition.group_commit_at().is_none()).then_some(time)
 }

@@ -4,7 +4,7 @@ use crate::base::ids::{ConnectionId, TopicId};
 use crate::base::wakers::Interest;
 use crate::consumer::Consumer;
 use crate::consumer::buffer::Arrival;
-use crate::consumer::partition::{AssignedPartition, Commits, Offset};
+use crate::consumer::partition::{AssignedPartition, Commits};
 use crate::consumer::reader::Reader;
 use crate::consumer::request::ConsumerRequest;
 use crate::consumer::settings::OffsetStore;
@@ -29,9 +29,9 @@ impl Consumer<'_> {
     pub(crate) fn poll_done(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<Done> {
         let Some(topic) = reader.topic() else { return Some(Done::Committed) };
         self.mark_processed(cx, reader);
-        let has_place =
+        let has_offset_store =
             !matches!(self.assignment.offset_store(), None | Some(OffsetStore::Nowhere));
-        if has_place
+        if has_offset_store
             && (!self.poll_committed(cx, topic)
                 || self.holds.has_earlier_hold(&self.assignment, reader, topic))
         {
@@ -66,7 +66,7 @@ impl Consumer<'_> {
         match offsets {
             None => self.choose_positions(cx, reader, topic),
             // A partition that the consumer has given up and got again has no position yet.
-            Some(offsets) if self.awaits_committed(topic, offsets) => return None,
+            Some(offsets) if self.awaits_group_offset(topic, offsets) => return None,
             Some(offsets) => {
                 if let Err(fault) = self.choose_offsets(topic, offsets) {
                     return Some(Err(Cause::Selection(fault)));
@@ -85,7 +85,7 @@ impl Consumer<'_> {
             return failure.map(|(_, cause)| Err(cause));
         }
         let is_failing =
-            self.assignment.partitions.of(topic).any(|known| known.commit_failures > 0);
+            self.assignment.partitions.of(topic).any(|known| known.is_commit_refused());
         (is_failing && refusal != 0).then(|| Err(Cause::Refused(ErrorCode::from_code(refusal))))
     }
 
@@ -95,7 +95,9 @@ impl Consumer<'_> {
     pub(crate) fn give_way_to_commit(&mut self, request: &ConsumerRequest) -> bool {
         let gives_way = self.gives_way_to_commit();
         for partition in self.assignment.partitions.values_mut() {
-            partition.requested_by.take_if(|user| gives_way && *user == request.connection);
+            if gives_way && request.includes(partition) {
+                partition.leave_request();
+            }
         }
         gives_way
     }
@@ -116,18 +118,16 @@ impl Consumer<'_> {
 
     /// Makes the positions in a topic the offsets to commit.
     fn choose_positions(&mut self, cx: &mut Context<'_>, reader: &Reader, topic: TopicId) {
-        self.mark_processed(cx, reader);
+        self.end_record(cx, reader);
         self.assignment.partitions.update(topic, |partition| {
-            if partition.position >= 0 {
-                partition.commit_limit = Offset::new(partition.position);
-            }
+            partition.set_commit_limit(partition.position().or(partition.commit_limit()));
         });
     }
 
-    fn awaits_committed(&self, topic: TopicId, offsets: &[(i32, i64)]) -> bool {
+    fn awaits_group_offset(&self, topic: TopicId, offsets: &[(i32, i64)]) -> bool {
         let mut named =
             offsets.iter().filter_map(|(index, _)| self.assignment.partitions.find(topic, *index));
-        named.any(AssignedPartition::awaits_committed)
+        named.any(AssignedPartition::awaits_group_offset)
     }
 
     /// Makes these the offsets to commit, unless one of them is invalid.
@@ -142,24 +142,22 @@ impl Consumer<'_> {
             if index < 0 || offset < 0 {
                 return Err(SelectionFault::Negative);
             }
-            let entry = self.assignment.partitions.find_entry(topic, index);
+            let entry = self.assignment.partitions.find_any(topic, index);
             // The group has all polled records of a released partition, and takes no other offset.
             let is_valid = |known: &&AssignedPartition| {
-                !known.is_released()
-                    || offset <= known.committed
-                        && known.last_polled.is_none_or(|last| last.get() < offset)
+                !known.is_released() || known.is_redundant_commit(offset)
             };
             let partition = entry.filter(is_valid).ok_or(SelectionFault::NotAssigned)?;
             // The position passes a long record only at its end.
             let long_record = long_record.filter(|long| long.partition == partition.id());
-            if offset > long_record.map_or(partition.position, |long| long.offset.saturating_add(1))
-            {
+            let end = long_record.map(|long| long.offset.saturating_add(1));
+            if Some(offset) > end.or(partition.position()) {
                 return Err(SelectionFault::NotPolled);
             }
         }
         for &(index, offset) in offsets {
             if let Some(partition) = self.assignment.partitions.find_mut(topic, index) {
-                partition.commit_limit = Offset::new(offset);
+                partition.set_commit_limit(Some(offset));
             }
         }
         Ok(())
@@ -169,9 +167,10 @@ impl Consumer<'_> {
     fn poll_committed(&mut self, cx: &mut Context<'_>, topic: TopicId) -> bool {
         let (mut is_seeking, mut has_work) = (false, false);
         self.assignment.partitions.update(topic, |partition| {
-            is_seeking |= partition.sought.is_some();
+            is_seeking |= partition.is_seeking();
             if partition.needs_commit() {
-                (partition.wants_commit, has_work) = (true, true);
+                partition.request_commit();
+                has_work = true;
             }
         });
         if has_work {

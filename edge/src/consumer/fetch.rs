@@ -54,8 +54,8 @@ impl Consumer<'_> {
                 let partitions = pinned::from_iter(partitions.map(|partition| {
                     compose!(FetchPartition {
                         partition: partition.index(),
-                        current_leader_epoch: partition.leader_epoch,
-                        fetch_offset: partition.fetch_offset(),
+                        current_leader_epoch: partition.leader_epoch(),
+                        fetch_offset: partition.fetch_offset().unwrap_or_default(),
                         partition_max_bytes: max_bytes,
                     })
                 }));
@@ -95,7 +95,7 @@ impl Consumer<'_> {
         let left_out = self
             .assignment
             .partitions()
-            .filter(|known| known.uses(Some(node)) && !request.includes(known));
+            .filter(|known| known.uses(node) && !request.includes(known));
         // The longer the program has left a topic unread, the less it minds.
         let shortest = left_out
             .map(|known| self.collector.neglected_for(&self.assignment, cx, known.topic()))
@@ -159,7 +159,7 @@ impl Consumer<'_> {
                 let Some(partition) = request.current(&mut self.assignment.partitions) else {
                     return;
                 };
-                partition.has_had_turn |= !request.has_records;
+                partition.set_had_turn(partition.has_had_turn() || !request.has_records);
                 match ErrorCode::from_code(code) {
                     ErrorCode::None => partition.succeed(cx),
                     error => partition.fail(cx, error),
@@ -242,49 +242,5 @@ impl Consumer<'_> {
         error: ErrorCode,
     ) -> ErrorCode {
         error
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::base::ids::ConnectionId;
-    use crate::base::slots::Slot;
-    use crate::consumer::partition::Commits;
-    use crate::consumer::settings::ConsumerSettings;
-    use kafka_codec::record::{BatchBuilder, BatchHeader, BatchOptions};
-
-    #[test]
-    fn aborted_transactions_are_remembered_until_the_next_partition() {
-        let options = BatchOptions { producer_id: 7, transactional: true, ..Default::default() };
-        let mut bytes = [0; 100];
-        BatchBuilder::new(&mut bytes, options).unwrap().finish();
-        let batch = BatchHeader::read(bytes.first_chunk().unwrap());
-
-        let mut cx = Context::for_test();
-        let settings = ConsumerSettings {
-            buffer_size: 200,
-            max_wait: 0,
-            commit_interval: 0,
-            max_poll_interval: 0,
-            decompressor: Default::default(),
-            max_decompressed: 0,
-        };
-        let mut consumer = Consumer::new(settings, vec![].into(), vec![Slot::Free].into());
-        consumer.set_memory(vec![0; 200].into());
-        let first = consumer
-            .assignment
-            .partitions
-            .add(cx.intern_topic(b"readings").unwrap(), 0, 0, Commits::Automatic)
-            .unwrap();
-        let mut request = ConsumerRequest::new(ConnectionId::new(0), first, 0);
-        for (field, is_aborted) in [
-            (EventKind::I64(AbortedTransaction::producer_id, 7), false),
-            (EventKind::I64(AbortedTransaction::first_offset, -1), true),
-            (EventKind::I32(PartitionData::partition_index, 1), false),
-        ] {
-            consumer.handle_fetch_field(&mut cx, &mut request, &field);
-            assert_eq!(consumer.collector.buffer().is_aborted(&batch), Some(is_aborted));
-        }
     }
 }

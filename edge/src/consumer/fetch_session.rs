@@ -38,7 +38,7 @@ struct FetchSession {
 struct Entry {
     /// The partition, its topic id, its leader epoch and its `partition_max_bytes`.
     settings: (AssignmentId, TopicTag, i32, usize),
-    offset: i64,
+    offset: Option<i64>,
 }
 
 impl FetchSessions {
@@ -57,9 +57,9 @@ impl FetchSessions {
         let requested = || partitions.values().filter(|known| request.includes(known));
         let is_wanted = !request.seeks_end
             && requested().nth(MIN_PARTITIONS - 1).is_some()
-            && requested().all(|known| known.failures == 0);
+            && requested().all(|known| !known.is_failing());
         let entries = requested().take_while(|_| is_wanted).map(|known| Entry {
-            settings: (known.id(), known.lineage.topic(), known.leader_epoch, max_bytes),
+            settings: (known.id(), known.lineage().topic(), known.leader_epoch(), max_bytes),
             offset: known.fetch_offset(),
         });
         let old = core::mem::replace(&mut session.entries, entries.collect());
@@ -71,7 +71,9 @@ impl FetchSessions {
             return Some((session.id, session.epoch));
         }
         for (old, new) in old.iter().zip(&session.entries) {
-            partitions.get_mut(new.settings.0)?.is_listed = old.offset != new.offset;
+            if old.offset == new.offset {
+                partitions.get_mut(new.settings.0)?.unlist();
+            }
         }
         session.epoch = session.epoch.checked_add(1).unwrap_or(1);
         Some((session.id, session.epoch))

@@ -11,9 +11,11 @@ const RESTARTS: u8 = 8;
 
 /// The position in the partition that is not being read, while a key's old and new partitions take turns in one slot.
 #[derive(Clone, Copy)]
+#[repr(Rust, packed(4))]
 pub(crate) struct Handover {
     pub(super) index: i32,
-    pub(super) offset: i64,
+    /// The encoded [`Bookmark`](crate::consumer::offset::Bookmark).
+    pub(super) bookmark: i64,
     pub(super) lineage: Lineage,
     /// The number of restarts since the key has moved.
     pub(super) restarts: u8,
@@ -27,10 +29,10 @@ pub(crate) struct Handover {
 
 impl Handover {
     /// Returns a handover with the parts that a store keeps.
-    pub(crate) const fn new(index: i32, offset: i64, lineage: Lineage, restarts: u8) -> Self {
+    pub(crate) const fn new(index: i32, bookmark: i64, lineage: Lineage, restarts: u8) -> Self {
         Self {
             index,
-            offset,
+            bookmark,
             lineage,
             restarts,
             ends_at: 0,
@@ -41,12 +43,12 @@ impl Handover {
 
     /// Returns the arguments of [`new`](Self::new).
     pub(crate) fn parts(self) -> (i32, i64, Lineage, u8) {
-        (self.index, self.offset, self.lineage, self.restarts)
+        (self.index, self.bookmark, self.lineage, self.restarts)
     }
 
     /// Returns the handover for a key that moves `now`.
     pub(super) fn begin(self, now: Time) -> Self {
-        Self { ends_at: now + DURATION, ..Self::new(self.index, self.offset, self.lineage, 0) }
+        Self { ends_at: now + DURATION, ..Self::new(self.index, self.bookmark, self.lineage, 0) }
     }
 
     /// Returns a stored handover as it continues after a restart.

@@ -6,7 +6,8 @@
 use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
 use crate::consumer::assignment::Assignment;
-use crate::consumer::partition::{AssignmentId, Commits, Offset};
+use crate::consumer::offset::Offset;
+use crate::consumer::partition::{AssignmentId, Commits};
 use crate::consumer::reader::{
     ANY_HANDLE, EarlierHolds, Hold, Identity, MAX_EARLIER_HOLDS, Reader,
 };
@@ -52,7 +53,7 @@ impl Holds {
     ) -> Option<()> {
         let partition = assignment.partitions.get_mut(id)?;
         let subscription = assignment.subscriptions.get_mut(partition.topic())?;
-        partition.last_polled = Offset::new(offset);
+        partition.handle_polled(offset);
         if subscription.commits == Commits::Automatic {
             partition.lower_commit_limit(offset);
             reader.renew();
@@ -89,7 +90,7 @@ impl Holds {
         if subscription.commits == Commits::Automatic
             && let Some(partition) = assignment.partitions.get_mut(hold.partition)
         {
-            partition.commit_limit = None;
+            partition.set_commit_limit(None);
             for other in self.earlier.iter().chain(&subscription.hold) {
                 if other.partition == hold.partition {
                     partition.lower_commit_limit(other.offset.get());

@@ -20,12 +20,13 @@ impl Consumer<'_> {
         out: &mut [u8],
     ) -> Option<Polled> {
         let topic = reader.topic()?;
+        self.collect_dropped(cx, topic, !reader.has_polled);
         self.begin_poll(cx, reader);
         self.take_next(cx, reader, topic, out)
     }
 
     fn begin_poll(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
-        self.mark_processed(cx, reader);
+        self.end_record(cx, reader);
         let subscription = self.assignment.subscriptions.get_mut(reader.topic()?)?;
         (subscription.loss == Loss::Reported).then(|| subscription.loss = Loss::None)
     }
@@ -101,11 +102,11 @@ impl Consumer<'_> {
         matches: fn(&AssignedPartition) -> bool,
     ) -> bool {
         self.assignment.partitions.update(topic, |partition| {
-            if let Some(limit) =
-                partition.commit_limit.filter(|limit| limit.get() != partition.position)
+            if let Some(limit) = partition.commit_limit()
+                && partition.position() != Some(limit)
                 && matches(partition)
             {
-                partition.rewind(limit.get());
+                partition.rewind(limit);
                 has_moved = true;
             }
         });
@@ -143,10 +144,15 @@ impl Consumer<'_> {
         })
     }
 
-    /// Notes that the program has processed the last record of a handle.
+    /// Ends the last record of a handle that may be a follower, after those of the followers that are gone.
     pub(super) fn mark_processed(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
+        self.collect_dropped(cx, reader.topic()?, !reader.has_polled);
+        self.end_record(cx, reader)
+    }
+
+    /// Notes that the program has processed the last record of a handle.
+    pub(super) fn end_record(&mut self, cx: &mut Context<'_>, reader: &Reader) -> Option<()> {
         let topic = reader.topic()?;
-        self.collect_dropped(cx, topic, !reader.has_polled);
         if self.assignment.subscriptions.get(topic)?.hold.is_none_or(|newest| reader.owns(&newest))
         {
             self.collector.end_long_record(&mut self.assignment, cx, topic);
@@ -205,7 +211,7 @@ impl Consumer<'_> {
                 *newest = Some(Hold::new(offset, id, ANY_HANDLE));
                 partition.lower_commit_limit(offset.get());
             }
-        } else if offset.get() <= partition.position {
+        } else if Some(offset.get()) <= partition.position() {
             partition.rewind(offset.get());
             self.collector.drop_records(&mut self.assignment, cx, topic);
             cx.wake(Interest::Network);
@@ -227,7 +233,7 @@ impl Consumer<'_> {
         }
         for partition in self.assignment.partitions.values_mut() {
             if partition.commits() == Commits::Automatic {
-                partition.commit_limit = None;
+                partition.set_commit_limit(None);
             }
         }
     }

@@ -1,7 +1,8 @@
 //! One of the program's handles to a subscription, and the record that it has.
 
 use crate::base::ids::TopicId;
-use crate::consumer::partition::{AssignmentId, Offset};
+use crate::consumer::offset::Offset;
+use crate::consumer::partition::AssignmentId;
 use crate::consumer::seat::{self, SeatId};
 
 /// The number of a hold that the topic's next poll or commit ends, from any handle.

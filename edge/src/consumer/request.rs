@@ -74,7 +74,7 @@ impl ConsumerRequest {
             kind: first.next_request(),
             connection,
             first: first.id(),
-            is_retry: first.failures > 0,
+            is_retry: first.is_failing(),
             sent_at: now,
             seeks_end: false,
             is_small: false,
@@ -100,7 +100,7 @@ impl ConsumerRequest {
     }
 
     pub(super) fn includes(&self, partition: &AssignedPartition) -> bool {
-        partition.requested_by == Some(self.connection)
+        partition.requested_by() == Some(self.connection)
     }
 
     /// Takes a chunk of the name with which the response begins a topic.

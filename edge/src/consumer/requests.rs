@@ -8,7 +8,8 @@ use crate::base::wakers::Interest;
 use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
 use crate::consumer::Consumer;
-use crate::consumer::partition::{AssignedPartition, Commits, Kind, LATEST};
+use crate::consumer::offset::Bookmark;
+use crate::consumer::partition::{AssignedPartition, Commits, Kind};
 use crate::consumer::request::{ConsumerRequest, MaxWait};
 use crate::consumer::settings::OffsetStore;
 use crate::context::Context;
@@ -42,7 +43,7 @@ impl Consumer<'_> {
             if let Some(time) = self.request_at(cx, partition, gate) {
                 let broker = partition.broker();
                 let time = broker.map_or(NEVER, |_| time);
-                if partition.sought.is_some() && partition.failures == 0 {
+                if partition.is_seeking() && !partition.is_failing() {
                     // This ends a Fetch request that waits for records at the old position.
                     schedule.add_priority(cx, broker, time);
                 } else {
@@ -56,9 +57,9 @@ impl Consumer<'_> {
         // While the end of a partition has to be looked up, the records until then are skipped. After a seek, the records
         // of other partitions could hold the lookup up.
         let may_fetch = !self.assignment.partitions.idle().any(|known| {
-            (known.position == LATEST || known.sought.is_some())
-                && known.failures == 0
-                && known.leader.is_some()
+            (known.bookmark() == Bookmark::Newest || known.is_seeking())
+                && !known.is_failing()
+                && known.leader().is_some()
                 && self.wants_request(cx, known, false)
         });
         Gate {
@@ -77,11 +78,11 @@ impl Consumer<'_> {
     ) -> Option<Time> {
         let is_fetch = partition.next_request() == Kind::Fetch;
         // A lookup can move the position back, and buffered records would then move it on again.
-        let reads_ahead = is_fetch && partition.reads_ahead && gate.may_read_ahead;
+        let reads_ahead = is_fetch && partition.reads_ahead() && gate.may_read_ahead;
         let is_wanted =
             (gate.may_fetch || !is_fetch) && self.wants_request(cx, partition, reads_ahead);
-        let waits = !reads_ahead && partition.sought.is_none();
-        is_wanted.then_some(partition.retry_at.max(if waits { gate.busy_until } else { 0 }))
+        let waits = !reads_ahead && !partition.is_seeking();
+        is_wanted.then_some(partition.retry_at().max(if waits { gate.busy_until } else { 0 }))
     }
 
     /// Returns `true` if a partition is ready for a request. Its topic then has no unread records, unless it `reads_ahead` or seeks.
@@ -97,8 +98,8 @@ impl Consumer<'_> {
         let is_assigned = match self.assignment.offset_store() {
             // The last commit of a revoked partition waits for its seek.
             Some(OffsetStore::Group) => {
-                (!partition.is_revoked() || partition.sought.is_some())
-                    && !partition.awaits_committed()
+                (!partition.is_revoked() || partition.is_seeking())
+                    && !partition.awaits_group_offset()
             }
             // The offset of a key comes with a number of partitions, before the rest of the store is loaded.
             _ => {
@@ -108,8 +109,8 @@ impl Consumer<'_> {
         };
         // The initial position is committed before any record is read. Otherwise, a restart could choose a later one.
         // A group that refuses commits is reported, and does not stop a follower.
-        let is_anchored = partition.committed >= 0
-            || partition.commit_failures > 0 && partition.commits() == Commits::Automatic
+        let is_anchored = partition.committed().is_some()
+            || partition.is_commit_refused() && partition.commits() == Commits::Automatic
             || self.assignment.offset_store() == Some(OffsetStore::Nowhere);
         // A long poll would hold up the other partition of a key.
         let is_leaving = subscription.awaits_swap(partition, cx.now())
@@ -119,8 +120,8 @@ impl Consumer<'_> {
             (subscription.wants_records() || reads_ahead) && subscription.admits(partition.id());
         is_assigned
             && (is_anchored || partition.next_request() != Kind::Fetch)
-            && partition.requested_by.is_none()
-            && (has_room || partition.sought.is_some())
+            && partition.requested_by().is_none()
+            && (has_room || partition.is_seeking())
             && self.collector.buffer().capacity() > 0
             && !is_leaving
             && !self.assignment.awaits_topic_id(cx, partition.topic())
@@ -146,16 +147,19 @@ impl Consumer<'_> {
         max_wait: MaxWait,
         out: &mut RequestWriter<'_>,
     ) -> Option<ConsumerRequest> {
+        if cfg!(debug_assertions) {
+            self.assignment.partitions.all().for_each(AssignedPartition::assert_invariants);
+        }
         self.assignment.expire_ends(cx);
         self.assignment.skip_unsupported_validation(node, out);
         let gate = self.gate(cx);
         let due = self.assignment.partitions().filter(|known| self.is_due(cx, known, node, gate));
         let first =
-            *due.min_by_key(|known| (known.has_had_turn, known.next_request() == Kind::Fetch))?;
-        if first.has_had_turn {
+            *due.min_by_key(|known| (known.has_had_turn(), known.next_request() == Kind::Fetch))?;
+        if first.has_had_turn() {
             let at_broker =
-                self.assignment.partitions.values_mut().filter(|known| known.uses(Some(node)));
-            at_broker.for_each(|partition| partition.has_had_turn = false);
+                self.assignment.partitions.values_mut().filter(|known| known.uses(node));
+            at_broker.for_each(|partition| partition.set_had_turn(false));
         }
         let mut request = ConsumerRequest::new(connection, &first, cx.now());
         self.add_partitions(cx, &request, node, gate, out);
@@ -197,12 +201,7 @@ impl Consumer<'_> {
                 if len > out.capacity() && partition.id() != request.first {
                     return;
                 }
-                partition.requested_by = Some(request.connection);
-                partition.is_listed = true;
-                partition.leader_requests = partition.leader_requests.saturating_sub(1);
-                if request.kind != Kind::OffsetForLeaderEpoch {
-                    partition.confirm_epoch();
-                }
+                partition.join_request(request.connection, request.kind);
             }
         }
     }
@@ -230,14 +229,14 @@ impl Consumer<'_> {
         for partition in
             self.assignment.partitions.values_mut().filter(|known| request.includes(known))
         {
-            partition.requested_by = None;
-            partition.reads_ahead &= request.kind != Kind::Fetch;
-            partition.has_had_turn |= partition.id() == request.first;
+            partition.leave_request();
+            partition.set_reads_ahead(partition.reads_ahead() && request.kind != Kind::Fetch);
+            partition.set_had_turn(partition.has_had_turn() || partition.id() == request.first);
             if request.has_first_end
                 && partition.is_at_end()
                 && !(reads_ahead && self.collector.buffer().is_large())
             {
-                partition.retry_at = cx.now() + PAUSE_AT_END;
+                partition.pause_until(cx.now() + PAUSE_AT_END);
             }
             if error != ErrorCode::None {
                 partition.fail(cx, error);

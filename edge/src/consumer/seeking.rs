@@ -3,7 +3,7 @@
 use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
 use crate::consumer::Consumer;
-use crate::consumer::partition::{FetchState, Offset};
+use crate::consumer::partition::AssignedPartition;
 use crate::consumer::reader::Reader;
 use crate::consumer::subscription::{Choice, StartAt};
 use crate::context::Context;
@@ -35,7 +35,7 @@ impl Consumer<'_> {
                 is_known.then_some(Err(NOT_ASSIGNED))
             };
         };
-        if partition.awaits_committed()
+        if partition.awaits_group_offset()
             || !self.assignment.uses_group() && !self.assignment.may_assign(topic)
         {
             return None;
@@ -43,14 +43,8 @@ impl Consumer<'_> {
         self.interrupt(cx, reader, topic);
         self.collector.drop_records(&mut self.assignment, cx, topic);
         // Records that are on their way could fill the buffer, and hold up the lookup of the offset.
-        self.assignment.partitions.update(topic, |partition| partition.requested_by = None);
-        let partition = self.assignment.partitions.find_mut(topic, index)?;
-        partition.seek(target.position());
-        let value =
-            if let StartAt::Offset(value) | StartAt::Time(value) = target { value } else { 0 };
-        (partition.sought, partition.seeks_time) =
-            (Offset::new(value), matches!(target, StartAt::Time(_)));
-        (partition.state, partition.corruptions) = (FetchState::Ready, 0);
+        self.assignment.partitions.update(topic, AssignedPartition::leave_request);
+        self.assignment.partitions.find_mut(topic, index)?.seek(target);
         Some(Ok(()))
     }
 

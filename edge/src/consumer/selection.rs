@@ -1,5 +1,6 @@
 //! The partitions that a program chooses, and where it starts in them.
 
+use crate::consumer::assignment::key::KeyReviewer;
 use crate::consumer::subscription::{Start, StartAt};
 use crate::status::cause::SelectionFault;
 
@@ -26,7 +27,7 @@ pub struct Selection<'s> {
 pub(super) enum Partitions<'s> {
     All,
     Listed(&'s [i32]),
-    OfKey(&'s [u8]),
+    OfKey(&'s [u8], KeyReviewer),
 }
 
 impl<'s> Selection<'s> {
@@ -54,7 +55,7 @@ impl<'s> Selection<'s> {
     /// or restarted eight times. Such late records arrive out of order. If the key moves back to a partition that the client has given
     /// up, the consumer gets its records again.
     pub const fn key(self, key: &'s [u8]) -> Self {
-        Self { partitions: Partitions::OfKey(key), ..self }
+        Self { partitions: Partitions::OfKey(key, KeyReviewer::NEW), ..self }
     }
 
     /// Starts at the oldest record, or after the newest one.
@@ -87,7 +88,7 @@ impl<'s> Selection<'s> {
         }
         match self.partitions {
             Partitions::Listed([]) => Err(SelectionFault::Empty),
-            Partitions::Listed(_) | Partitions::OfKey(_) if is_member => {
+            Partitions::Listed(_) | Partitions::OfKey(..) if is_member => {
                 Err(SelectionFault::InGroup)
             }
             _ => Ok(()),

@@ -1,7 +1,7 @@
 //! A topic that the program subscribes to.
 
 use crate::base::time::Time;
-use crate::consumer::partition::{AssignmentId, Commits, EARLIEST, LATEST, REQUESTED};
+use crate::consumer::partition::{AssignmentId, Commits};
 use crate::consumer::reader::Hold;
 
 /// A topic that the program subscribes to.
@@ -101,18 +101,11 @@ impl StartAt {
     pub(super) fn is_negative(self) -> bool {
         matches!(self, Self::Offset(..0) | Self::Time(..0))
     }
-
-    pub(super) fn position(self) -> i64 {
-        match self {
-            Self::Oldest => EARLIEST,
-            Self::Newest => LATEST,
-            Self::Offset(_) | Self::Time(_) => REQUESTED,
-        }
-    }
 }
 
 /// A record that the program reads in chunks.
 #[derive(Clone, Copy)]
+#[repr(Rust, packed(4))]
 pub(super) struct LongRecord {
     pub(super) partition: AssignmentId,
     pub(super) offset: i64,
@@ -208,13 +201,13 @@ impl Subscription {
         self.choice == Choice::All && self.partition_count.is_some() && (1..=index).contains(&count)
     }
 
-    /// Returns the position of a partition without a committed offset.
-    pub(super) fn initial_position(&self, index: i32) -> i64 {
+    /// Returns the start of a partition without a committed offset.
+    pub(super) fn start_of(&self, index: i32) -> StartAt {
         // All records of a partition that was added later are new.
         if self.partition_count.is_some() || index >= self.fewest_partitions {
-            EARLIEST
+            StartAt::Oldest
         } else {
-            self.start.position()
+            self.start
         }
     }
 }

@@ -1,66 +1,72 @@
 //! The table of assigned partitions.
 //!
 //! A partition keeps its slot, so that its id leads to it at once. A sorted list of the slots finds it by its topic and index. A
-//! position in that list is a rank. Each slot holds one entry of the list, so that it needs no memory of its own, and the ranks
-//! after the last partition name the vacant slots.
+//! position in that list is a rank, and the ranks after the last partition name the vacant slots.
 //!
-//! A [released](AssignedPartition::is_released) partition keeps its rank, but only the functions for entries return it.
+//! A [released](AssignedPartition::is_released) partition keeps its rank, but only `all`, `find_any`, `any_at` and `remove_if` see it.
 
 use crate::base::ids::TopicId;
 use crate::base::slots::{SlotId, SlotMemory, Slots};
 use crate::base::wakers::Interest;
 use crate::consumer::partition::{AssignedPartition, AssignmentId, AssignmentSlot, Commits};
+use crate::consumer::subscription::StartAt;
 use crate::context::Context;
 use core::ops::Range;
 
 /// The partitions that the consumer reads.
 pub(crate) struct AssignedPartitions<'d> {
-    /// A slot that is vacant again has a partition of [`TopicId::NONE`].
-    slots: Slots<'d, AssignmentSlot, AssignedPartition>,
+    rows: Slots<'d, AssignmentSlot, TableRow>,
     len: u16,
     generation: u16,
 }
 
+/// A slot for a partition, and an entry of the sorted list. They share a row only so that the list needs no memory of its own.
+#[derive(Clone, Copy)]
+pub(crate) struct TableRow {
+    partition: Option<AssignedPartition>,
+    /// The slot whose rank is the number of this row.
+    slot_at_rank: AssignmentSlot,
+}
+
 impl<'d> AssignedPartitions<'d> {
-    pub(super) fn new(memory: SlotMemory<'d, AssignedPartition>) -> Self {
-        Self { slots: Slots::new(memory), len: 0, generation: 0 }
+    pub(super) fn new(memory: SlotMemory<'d, TableRow>) -> Self {
+        Self { rows: Slots::new(memory), len: 0, generation: 0 }
     }
 
-    /// Adds a partition that is read from `position` on. Returns `None` if there is no slot.
+    /// Adds a partition that is read from `start` on. Returns `None` if there is no slot.
     pub(super) fn add(
         &mut self,
         topic: TopicId,
         index: i32,
-        position: i64,
+        start: StartAt,
         commits: Commits,
     ) -> Option<&mut AssignedPartition> {
         if self.vacancies() == 0 {
             return None;
         }
         let (slot, rank) = (self.slot_at(self.len), self.first_rank(topic, index));
-        self.insert(slot, topic, index, position, commits);
+        self.clear(slot);
         for later in (rank..self.len).rev() {
             self.swap(later, later + 1);
         }
         self.len += 1;
-        self.slots.get_mut(slot)
+        self.insert(slot, topic, index, start, commits)
     }
 
-    /// Starts over in the slot of a partition, from `position` on. The index may differ only if the topic has no other slot.
+    /// Starts over in the slot of a partition. The index may differ only if the topic has no other slot.
     pub(super) fn replace(
         &mut self,
         cx: &mut Context<'_>,
         id: AssignmentId,
         index: i32,
-        position: i64,
+        start: StartAt,
     ) -> Option<&mut AssignedPartition> {
-        let old = self.slots.get(id.slot)?;
+        let old = self.occupant(id.slot)?;
         let (topic, commits) = (old.topic(), old.commits());
         cx.resolve(old.scope());
         cx.topics.invalidate(topic);
         cx.wake(Interest::Network);
-        self.insert(id.slot, topic, index, position, commits);
-        self.slots.get_mut(id.slot)
+        self.insert(id.slot, topic, index, start, commits)
     }
 
     fn insert(
@@ -68,14 +74,19 @@ impl<'d> AssignedPartitions<'d> {
         slot: AssignmentSlot,
         topic: TopicId,
         index: i32,
-        position: i64,
+        start: StartAt,
         commits: Commits,
-    ) {
+    ) -> Option<&mut AssignedPartition> {
         self.generation = self.generation.wrapping_add(1);
         let id = AssignmentId { slot, generation: self.generation };
-        let mut partition = AssignedPartition::new(id, topic, index, position, commits);
-        partition.list_entry = self.slot_at(slot.slot());
-        self.slots.insert(slot, partition);
+        let new = AssignedPartition::new(id, topic, index, start, commits);
+        Some(self.rows.get_mut(slot)?.partition.insert(new))
+    }
+
+    /// Empties a slot, which may never have been used.
+    fn clear(&mut self, slot: AssignmentSlot) {
+        self.rows
+            .insert(slot, TableRow { partition: None, slot_at_rank: self.slot_at(slot.slot()) });
     }
 
     pub(super) fn remove_if(
@@ -84,11 +95,11 @@ impl<'d> AssignedPartitions<'d> {
         matches: impl Fn(&AssignedPartition) -> bool,
     ) {
         for rank in 0..core::mem::take(&mut self.len) {
-            if let Some(partition) = self.entry_at(rank).filter(|known| matches(known)) {
+            if let Some(partition) = self.any_at(rank).filter(|known| matches(known)) {
                 cx.resolve(partition.scope());
                 // Tasks may wait for its commit, or behind its records.
                 cx.wake(Interest::Progress);
-                self.insert(partition.id().slot, TopicId::NONE, 0, 0, Commits::Automatic);
+                self.clear(partition.id().slot);
             } else {
                 self.swap(self.len, rank);
                 self.len += 1;
@@ -97,11 +108,11 @@ impl<'d> AssignedPartitions<'d> {
     }
 
     pub(super) fn limit(&mut self, capacity: u16) {
-        self.slots.limit(capacity);
+        self.rows.limit(capacity);
     }
 
     pub(super) fn capacity(&self) -> usize {
-        self.slots.capacity()
+        self.rows.capacity()
     }
 
     /// Returns the number of partitions that can be added.
@@ -110,19 +121,27 @@ impl<'d> AssignedPartitions<'d> {
     }
 
     pub(super) fn get(&self, id: AssignmentId) -> Option<&AssignedPartition> {
-        self.slots.get(id.slot).filter(|known| known.id() == id && is_live(known))
+        self.occupant(id.slot).filter(|known| known.id() == id && !known.is_released())
     }
 
     pub(super) fn get_mut(&mut self, id: AssignmentId) -> Option<&mut AssignedPartition> {
-        self.slots.get_mut(id.slot).filter(|known| known.id() == id && is_live(known))
+        self.occupant_mut(id.slot).filter(|known| known.id() == id && !known.is_released())
+    }
+
+    fn occupant(&self, slot: AssignmentSlot) -> Option<&AssignedPartition> {
+        self.rows.get(slot)?.partition.as_ref()
+    }
+
+    fn occupant_mut(&mut self, slot: AssignmentSlot) -> Option<&mut AssignedPartition> {
+        self.rows.get_mut(slot)?.partition.as_mut()
     }
 
     pub(super) fn find(&self, topic: TopicId, index: i32) -> Option<&AssignedPartition> {
-        self.find_entry(topic, index).filter(|known| is_live(known))
+        self.find_any(topic, index).filter(|known| !known.is_released())
     }
 
-    pub(super) fn find_entry(&self, topic: TopicId, index: i32) -> Option<&AssignedPartition> {
-        let next = self.entry_at(self.first_rank(topic, index));
+    pub(super) fn find_any(&self, topic: TopicId, index: i32) -> Option<&AssignedPartition> {
+        let next = self.any_at(self.first_rank(topic, index));
         next.filter(|known| known.topic() == topic && known.index() == index)
     }
 
@@ -131,7 +150,7 @@ impl<'d> AssignedPartitions<'d> {
         topic: TopicId,
         index: i32,
     ) -> Option<&mut AssignedPartition> {
-        self.slots.get_mut(self.find(topic, index)?.id().slot)
+        self.occupant_mut(self.find(topic, index)?.id().slot)
     }
 
     /// Returns the partitions of a topic, sorted by their indexes.
@@ -155,19 +174,20 @@ impl<'d> AssignedPartitions<'d> {
         self.ranks().filter_map(|rank| self.at(rank))
     }
 
+    pub(super) fn all(&self) -> impl Iterator<Item = &AssignedPartition> {
+        self.rows.values().filter_map(|row| row.partition.as_ref())
+    }
+
     /// Returns the partitions that no request in flight has, in any order.
     pub(super) fn idle(&self) -> impl Iterator<Item = &AssignedPartition> {
-        (self.slots.values()).filter(|known| known.requested_by.is_none() && is_live(known))
+        self.all().filter(|known| known.requested_by().is_none() && !known.is_released())
     }
 
     /// Returns all partitions, in any order.
     pub(super) fn values_mut(&mut self) -> impl Iterator<Item = &mut AssignedPartition> {
-        self.slots.values_mut().filter(|known| is_live(known))
+        (self.rows.values_mut())
+            .filter_map(|row| row.partition.as_mut().filter(|known| !known.is_released()))
     }
-}
-
-fn is_live(partition: &AssignedPartition) -> bool {
-    partition.topic() != TopicId::NONE && !partition.is_released()
 }
 
 /// The sorted list. Ranks do not borrow the table, and are valid until a partition is added or removed.
@@ -193,19 +213,19 @@ impl AssignedPartitions<'_> {
     }
 
     pub(super) fn at(&self, rank: u16) -> Option<&AssignedPartition> {
-        self.entry_at(rank).filter(|known| is_live(known))
+        self.any_at(rank).filter(|known| !known.is_released())
     }
 
     pub(super) fn at_mut(&mut self, rank: u16) -> Option<&mut AssignedPartition> {
-        self.entry_at_mut(rank).filter(|known| is_live(known))
+        self.any_at_mut(rank).filter(|known| !known.is_released())
     }
 
-    pub(super) fn entry_at(&self, rank: u16) -> Option<&AssignedPartition> {
-        self.slots.get(self.slot_at(rank)).filter(|known| known.topic() != TopicId::NONE)
+    pub(super) fn any_at(&self, rank: u16) -> Option<&AssignedPartition> {
+        self.occupant(self.slot_at(rank))
     }
 
-    pub(super) fn entry_at_mut(&mut self, rank: u16) -> Option<&mut AssignedPartition> {
-        self.slots.get_mut(self.slot_at(rank))
+    pub(super) fn any_at_mut(&mut self, rank: u16) -> Option<&mut AssignedPartition> {
+        self.occupant_mut(self.slot_at(rank))
     }
 
     /// Returns the rank that a partition has, or would get.
@@ -218,7 +238,7 @@ impl AssignedPartitions<'_> {
         let (mut low, mut high) = (0, self.len);
         while low < high {
             let middle = low + (high - low) / 2;
-            let is_before = self.entry_at(middle).is_some_and(|known| {
+            let is_before = self.any_at(middle).is_some_and(|known| {
                 (known.topic().slot(), known.index().into()) < (topic.slot(), index)
             });
             (low, high) = if is_before { (middle + 1, high) } else { (low, middle) };
@@ -229,13 +249,13 @@ impl AssignedPartitions<'_> {
     /// Returns an entry of the list. A slot that has never been used has its own rank.
     fn slot_at(&self, rank: u16) -> AssignmentSlot {
         let holder = AssignmentSlot::from_slot(rank);
-        self.slots.get(holder).map_or(holder, |known| known.list_entry)
+        self.rows.get(holder).map_or(holder, |row| row.slot_at_rank)
     }
 
     fn swap(&mut self, first: u16, second: u16) {
         for (rank, slot) in [(first, self.slot_at(second)), (second, self.slot_at(first))] {
-            if let Some(holder) = self.slots.get_mut(AssignmentSlot::from_slot(rank)) {
-                holder.list_entry = slot;
+            if let Some(holder) = self.rows.get_mut(AssignmentSlot::from_slot(rank)) {
+                holder.slot_at_rank = slot;
             }
         }
     }
@@ -267,7 +287,9 @@ mod tests {
                     known % 3 != index % 3
                 });
             } else if !model.contains_key(&(slot, index)) {
-                let id = table.add(topic, index, 0, Commits::Automatic).map(|known| known.id());
+                let id = table
+                    .add(topic, index, StartAt::Oldest, Commits::Automatic)
+                    .map(|known| known.id());
                 assert_eq!(id.is_some(), model.len() < CAPACITY);
                 model.extend(id.map(|id| ((slot, index), id)));
             }

@@ -1,13 +1,14 @@
-//! Tests of the ends of partitions with transactions.
+//! Tests of transactions, and of the ends of partitions that have some.
 
 use super::*;
 use crate::base::slots::Slot;
 use crate::connection::response::Response;
+use crate::consumer::partition::Kind;
 use crate::consumer::reader::Reader;
 use crate::consumer::request::ConsumerRequest;
 use crate::consumer::subscription::Start;
 use kafka_codec::api::fetch::{AbortedTransaction, PartitionData};
-use kafka_codec::record::{BatchBuilder, BatchOptions, ControlType, Record};
+use kafka_codec::record::{BatchBuilder, BatchHeader, BatchOptions, ControlType, Record};
 use kafka_codec::{Chunk, ErrorCode, EventKind};
 
 const ABORTED_PRODUCER: i64 = 7;
@@ -38,7 +39,7 @@ impl Rig {
         consumer.assignment.start(OffsetStore::Nowhere);
         consumer.assignment.follow(&mut cx, topic, Start::Oldest).unwrap();
         consumer.assign_topic(&mut cx, topic, 1);
-        consumer.assignment.partitions.find_mut(topic, 0).unwrap().seek(0);
+        consumer.assignment.partitions.find_mut(topic, 0).unwrap().rewind(0);
         cx.topics.end_refresh(topic, 0, None, 0);
         Self { cx, consumer, topic, reader: Reader::new(Some(topic)) }
     }
@@ -52,7 +53,7 @@ impl Rig {
     ) -> bool {
         let Self { cx, consumer, topic, .. } = self;
         let partition = consumer.assignment.partitions.find_mut(*topic, 0).unwrap();
-        partition.requested_by = Some(ConnectionId::new(0));
+        partition.join_request(ConnectionId::new(0), Kind::Fetch);
         let mut request = ConsumerRequest::new(ConnectionId::new(0), partition, 0);
         for field in [
             EventKind::I32(PartitionData::partition_index, 0),
@@ -121,6 +122,22 @@ fn an_aborted_transaction_is_caught_up_at_its_marker() {
     assert!(!rig.respond(2, 2, &batch(0, ABORTED_PRODUCER, None)));
     assert!(rig.respond(2, 2, &batch(1, ABORTED_PRODUCER, Some(ControlType::Abort))));
     assert!(!rig.take());
+}
+
+#[test]
+fn aborted_transactions_are_remembered_until_the_next_partition() {
+    let Rig { mut cx, mut consumer, topic, .. } = Rig::new();
+    let header = BatchHeader::read(batch(0, ABORTED_PRODUCER, None).first_chunk().unwrap());
+    let partition = consumer.assignment.partitions.find(topic, 0).unwrap();
+    let mut request = ConsumerRequest::new(ConnectionId::new(0), partition, 0);
+    for (field, is_aborted) in [
+        (EventKind::I64(AbortedTransaction::producer_id, ABORTED_PRODUCER), false),
+        (EventKind::I64(AbortedTransaction::first_offset, -1), true),
+        (EventKind::I32(PartitionData::partition_index, 1), false),
+    ] {
+        consumer.handle_fetch_field(&mut cx, &mut request, &field);
+        assert_eq!(consumer.collector.buffer().is_aborted(&header), Some(is_aborted));
+    }
 }
 
 #[test]

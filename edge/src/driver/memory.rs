@@ -8,8 +8,8 @@ use crate::client::options::Options;
 use crate::client::setup::{Platform, Resources};
 use crate::cluster::directory::MAX_ENTRY;
 use crate::cluster::topics::{LEADERS_PER_SLOT, Topic, TopicMemory};
-use crate::consumer::partition::AssignedPartition;
 use crate::consumer::subscription::Subscription;
+use crate::consumer::table::TableRow;
 use crate::driver::runner::Runner;
 use crate::group::assignor::Subscribers;
 use crate::handle::Kafka;
@@ -63,7 +63,7 @@ pub struct Memory<'d, const N: usize, const PARTITIONS: usize = 8, const FOLLOWE
     backlogs: [Slot<Backlog>; PARTITIONS],
     produced: [Slot<Partition>; PARTITIONS],
     checkpoints: [Slot<Checkpoint>; PARTITIONS],
-    consumed: [Slot<AssignedPartition>; FOLLOWED],
+    consumed: [Slot<TableRow>; FOLLOWED],
     topic_index: [Link; PARTITIONS],
     producer_indexes: [[Link; PARTITIONS]; 2],
     outbox_indexes: [[Link; PARTITIONS]; 2],

@@ -72,7 +72,7 @@ impl Member<'_> {
                 self.heartbeat_at + SKIPPED_HEARTBEATS * self.heartbeat_interval
             };
         for partition in consumer.assignment().partitions() {
-            if partition.awaits_committed() {
+            if partition.awaits_group_offset() {
                 time = 0;
             }
             time = time.min(consumer.assignment().coordinator_due_at(partition).unwrap_or(NEVER));
@@ -116,7 +116,7 @@ impl Member<'_> {
             if let Some(request) = self.poll_offset_commit(cx, consumer, out) {
                 return Some(GroupRequest::Offsets(request));
             }
-            consumer.assignment_mut().release_revoked(cx);
+            consumer.assignment_mut().give_up_revoked(cx);
             if let Some(request) = self.poll_offset_fetch(cx, consumer, out) {
                 return Some(GroupRequest::Offsets(request));
             }

@@ -33,7 +33,7 @@ impl Member<'_> {
             if consumer.assignment().partitions().next().is_some() {
                 // The next request shows whether the coordinator still knows the member.
                 self.is_reconciled = false;
-                consumer.assignment_mut().release_all(cx);
+                consumer.assignment_mut().lose_all(cx);
                 cx.raise(Scope::Group, Cause::SessionExpired);
                 cx.wake(Interest::Network);
             }

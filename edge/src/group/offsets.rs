@@ -119,7 +119,7 @@ impl Member<'_> {
         out: &mut RequestWriter<'_>,
     ) -> Option<OffsetsRequest> {
         let first =
-            consumer.assignment().partitions().find(|known| known.awaits_committed())?.topic();
+            consumer.assignment().partitions().find(|known| known.awaits_group_offset())?.topic();
         let mut room = self.room(cx, out);
         let topics = pinned::from_fn(|topics| {
             for topic in cx.topics.ids() {
@@ -127,7 +127,7 @@ impl Member<'_> {
                     consumer
                         .assignment()
                         .partitions_of(topic)
-                        .filter(|known| known.awaits_committed())
+                        .filter(|known| known.awaits_group_offset())
                 };
                 let count = waiting().take_while(|_| room.take(cx, topic)).count();
                 let indexes = waiting().take(count).map(|known| known.index());

@@ -43,7 +43,7 @@ impl Journal<'_, '_> {
         // Without a subscription, a constant 0 lets the optimizer remove the code for consumed partitions.
         let most = self.consumer.used_assignment().map_or(0, |_| MAX_HINTS);
         let consumed = self.consumer.assignment().partitions().filter_map(|partition| {
-            let (node, leader_epoch) = partition.source()?;
+            let (node, leader_epoch) = (partition.read_replica()?, partition.leader_epoch());
             Some(Whereabouts {
                 topic: partition.topic(),
                 index: partition.index(),

@@ -121,9 +121,11 @@ impl Journal<'_, '_> {
                 hint.index,
                 hint.node,
             );
-        } else if let Some(assignment) = self.consumer.used_assignment_mut() {
-            assignment.routes_mut().set_leader(topic, hint.index, Some(hint.node));
-            assignment.routes_mut().set_leader_epoch(topic, hint.index, hint.leader_epoch);
+        } else if let Some(assignment) = self.consumer.used_assignment_mut()
+            && let Some(partition) = assignment.partition_mut(topic, hint.index)
+        {
+            partition.set_leader(Some(hint.node));
+            partition.set_leader_epoch(hint.leader_epoch);
         }
         is_expired || !keeps_profile
     }

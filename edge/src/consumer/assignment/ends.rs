@@ -6,7 +6,7 @@ use crate::base::ids::TopicId;
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
 use crate::consumer::assignment::Assignment;
-use crate::consumer::partition::{AssignedPartition, Offset, Ownership};
+use crate::consumer::partition::AssignedPartition;
 use crate::consumer::request::ConsumerRequest;
 use crate::consumer::settings::OffsetStore;
 use crate::consumer::subscription::Choice;
@@ -21,7 +21,7 @@ impl Assignment<'_> {
         let is_read = |known: &AssignedPartition| {
             subscription.is_gone(known.index(), count)
                 || known.is_at_end()
-                    && known.ownership == Ownership::Owned
+                    && known.is_owned()
                     && !subscription.awaits_swap(known, cx.now())
         };
         self.is_assigned(cx, topic)
@@ -49,7 +49,7 @@ impl Assignment<'_> {
 
     /// Stops relying on the ends of the partitions, since the client has stopped fetching.
     pub(crate) fn forget_ends(&mut self) {
-        self.partitions.values_mut().for_each(|partition| partition.has_current_end = false);
+        self.partitions.values_mut().for_each(AssignedPartition::expire_end);
     }
 
     /// Stops relying on them if no Fetch request has had a response for long.
@@ -82,8 +82,8 @@ impl Assignment<'_> {
     ) {
         self.renew_ends(cx, request);
         if let Some(partition) = request.current(&mut self.partitions) {
-            request.has_first_end |= partition.end.is_none() || !partition.has_current_end;
-            (partition.end, partition.has_current_end) = (Offset::new(end), true);
+            request.has_first_end |= partition.current_end().is_none();
+            partition.set_end(end);
         }
     }
 
@@ -93,11 +93,10 @@ impl Assignment<'_> {
         cx: &mut Context<'_>,
         request: &ConsumerRequest,
     ) {
-        // Compaction can remove all batches before the end.
         if let Some(partition) =
             request.current(&mut self.partitions).filter(|known| !known.is_at_end())
         {
-            partition.end = partition.end.and(Offset::new(partition.fetch_offset()));
+            partition.lower_end();
             cx.wake(Interest::Progress);
         }
     }
@@ -110,10 +109,9 @@ impl Assignment<'_> {
     /// Returns `true` if a partition of a topic is about to get its first response, and records of others could come before that.
     pub(in crate::consumer) fn lacks_ends(&self, topic: TopicId) -> bool {
         self.partitions.ranks_of(topic).len() > 1
-            && self
-                .partitions
-                .of(topic)
-                .any(|known| known.end.is_none() && known.leader.is_some() && known.failures == 0)
+            && self.partitions.of(topic).any(|known| {
+                known.end().is_none() && known.leader().is_some() && !known.is_failing()
+            })
     }
 
     /// Returns the lowest partition of a topic that the consumer reads, from `index` on.
@@ -153,11 +151,10 @@ impl Assignment<'_> {
     fn position_in(&self, partition: &AssignedPartition) -> Option<i64> {
         // Batches without records for the program, such as transaction markers, are passed once it has read all before them.
         let is_drained = self.subscriptions.get(partition.topic())?.is_drained();
-        let position = if is_drained { partition.fetch_offset() } else { partition.position };
-        (position >= 0).then_some(position)
+        if is_drained { partition.fetch_offset() } else { partition.position() }
     }
 
     fn lag_in(&self, partition: &AssignedPartition) -> Option<u64> {
-        Some(partition.end?.get().saturating_sub(self.position_in(partition)?).max(0) as u64)
+        Some(partition.end()?.saturating_sub(self.position_in(partition)?).max(0) as u64)
     }
 }

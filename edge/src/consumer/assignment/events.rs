@@ -1,12 +1,9 @@
 //! Tells a program that commits by itself which partitions it has.
-//!
-//! It learns of a partition before the first record. It keeps a revoked one with uncommitted records until it commits them, or polls
-//! after that event.
 
 use crate::base::ids::TopicId;
 use crate::base::wakers::Interest;
 use crate::consumer::assignment::Assignment;
-use crate::consumer::partition::{AssignedPartition, Notice, UNKNOWN_INDEX};
+use crate::consumer::partition::{AssignedPartition, UNKNOWN_INDEX};
 use crate::consumer::received::{Event, Polled};
 use crate::consumer::settings::OffsetStore;
 use crate::context::Context;
@@ -31,16 +28,6 @@ impl PolledEvent {
     }
 }
 
-impl AssignedPartition {
-    /// Has the program told that it is about to lose the partition, if it knows of it.
-    pub(super) fn announce_revocation(&mut self, cx: &mut Context<'_>) {
-        if matches!(self.notice, Some(Notice::Assigned | Notice::Returned)) {
-            self.notice = Some(Notice::Revoking);
-            cx.wake(Interest::Progress);
-        }
-    }
-}
-
 impl Assignment<'_> {
     /// Notes that the handle of a subscription is gone, so that no rebalance waits for it.
     pub(crate) fn detach(&mut self, cx: &mut Context<'_>, topic: TopicId) {
@@ -54,18 +41,19 @@ impl Assignment<'_> {
     /// Returns `true` if a key has moved, and its next partition waits until the program commits the records of the last one.
     pub(crate) fn awaits_commit(&self, topic: TopicId) -> bool {
         let is_left = |known: &AssignedPartition| {
-            known.notice == Some(Notice::Done) && known.has_uncommitted_records()
+            known.has_polled_past_revoked() && known.has_uncommitted_records()
         };
         self.offset_store == Some(OffsetStore::Store) && self.partitions.of(topic).any(is_left)
     }
 
+    /// Returns the next event about the partitions of a topic. If there is none, gives up those whose revocation the program knows.
     pub(in crate::consumer) fn next_change(
         &mut self,
         cx: &mut Context<'_>,
         topic: TopicId,
     ) -> Option<Event<'static>> {
         let (uses_group, may_assign) = (self.uses_group(), self.may_assign(topic));
-        let has_place = self.offset_store != Some(OffsetStore::Nowhere);
+        let has_offset_store = self.offset_store != Some(OffsetStore::Nowhere);
         let subscription = self.subscriptions.get_mut(topic)?;
         // Without a group, partitions have slots before it is certain that they are read.
         let is_known = uses_group || may_assign && subscription.partition_count.is_some();
@@ -80,33 +68,23 @@ impl Assignment<'_> {
         let first = self.partitions.first_rank(topic, subscription.events_from);
         let mut first_waiting = NO_EVENTS;
         for rank in first..self.partitions.ranks_of(topic).end {
-            let partition = self.partitions.entry_at_mut(rank)?;
+            let partition = self.partitions.any_at_mut(rank)?;
             let index = partition.index();
-            let (notice, event) = match partition.notice? {
-                Notice::Unannounced if !partition.is_revoked() && index != UNKNOWN_INDEX => {
-                    // From this event on, a crash skips no new record, and a seek is not taken for the start.
-                    if (if has_place { partition.committed } else { partition.position }) < 0 {
-                        first_waiting = first_waiting.min(index);
-                        continue;
-                    }
-                    (Notice::Assigned, Event::Assigned { partition: index })
-                }
-                Notice::Revoking => (Notice::Revoked, Event::Revoked { partition: index }),
-                Notice::Returned => (Notice::Unannounced, Event::Revoked { partition: index }),
-                _ => continue,
-            };
-            (partition.notice, subscription.events_from) = (Some(notice), first_waiting.min(index));
-            return Some(event);
+            // From `Event::Assigned` on, a crash skips no new record, and a seek is not taken for the start.
+            let start = if has_offset_store { partition.committed() } else { partition.position() };
+            if let Some(event) = partition.take_event(start.is_some() && index != UNKNOWN_INDEX) {
+                subscription.events_from = first_waiting.min(index);
+                return Some(event);
+            } else if partition.awaits_assigned_event() {
+                first_waiting = first_waiting.min(index);
+            }
         }
         subscription.events_from = first_waiting;
         let mut has_released = false;
         for rank in self.partitions.ranks_of(topic) {
-            let partition = self.partitions.entry_at_mut(rank)?;
-            if partition.notice == Some(Notice::Revoked) {
-                partition.notice = Some(Notice::Done);
-                has_released |= partition.is_released();
-                cx.wake(Interest::Network);
-            }
+            let partition = self.partitions.any_at_mut(rank)?;
+            partition.end_events(cx);
+            has_released |= partition.is_released() && partition.has_polled_past_revoked();
         }
         if has_released {
             self.remove_released(cx, topic);
@@ -121,7 +99,7 @@ impl Assignment<'_> {
     /// Has the partitions of a topic announced anew.
     fn forget_notices(&mut self, cx: &mut Context<'_>, topic: TopicId) {
         self.remove_released(cx, topic);
-        self.partitions.update(topic, |partition| partition.notice = Some(Notice::Unannounced));
+        self.partitions.update(topic, AssignedPartition::reset_notice);
         if let Some(subscription) = self.subscriptions.get_mut(topic) {
             subscription.events_from = 0;
         }

@@ -10,10 +10,29 @@ use crate::base::wakers::Interest;
 use crate::consumer::assignment::Assignment;
 use crate::consumer::handover::Handover;
 use crate::consumer::lineage::Lineage;
-use crate::consumer::partition::{AssignedPartition, Commits, EARLIEST, Offset, UNKNOWN_INDEX};
+use crate::consumer::offset::Bookmark;
+use crate::consumer::partition::{AssignedPartition, Commits, UNKNOWN_INDEX};
 use crate::consumer::settings::OffsetStore;
 use crate::consumer::subscription::{Choice, Subscription};
 use crate::context::Context;
+
+/// The code that follows a key. Only a selection of a key points to it, so that other programs do not link it.
+#[derive(Clone, Copy, Debug, Eq)]
+pub(in crate::consumer) struct KeyReviewer(
+    fn(&mut Assignment<'_>, &mut Context<'_>, TopicId, bool),
+);
+
+impl KeyReviewer {
+    pub(in crate::consumer) const NEW: Self =
+        Self(|assignment, cx, topic, has_holds| assignment.review_key(cx, topic, has_holds));
+}
+
+/// There is only one, but its address can differ between crates.
+impl PartialEq for KeyReviewer {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
 
 /// Returns the partition of a key's hash, if the number of partitions is known.
 pub(super) fn partition_of(hash: i32, count: i32) -> Option<i32> {
@@ -38,7 +57,7 @@ impl Subscription {
         partition: &AssignedPartition,
         now: Time,
     ) -> bool {
-        partition.handover.is_some_and(|handover| {
+        partition.handover().is_some_and(|handover| {
             handover.owes_visit || now >= handover.ends_at || self.is_outgrown()
         })
     }
@@ -53,13 +72,13 @@ impl Assignment<'_> {
         topic: TopicId,
         has_holds: bool,
     ) {
-        if let Some(review) = self.key_reviewer {
+        if let Some(KeyReviewer(review)) = self.key_reviewer {
             review(self, cx, topic, has_holds);
         }
     }
 
     /// Chooses the partition of a topic's key, and moves on to its other one when that is due.
-    pub(super) fn review_key(&mut self, cx: &mut Context<'_>, topic: TopicId, has_holds: bool) {
+    fn review_key(&mut self, cx: &mut Context<'_>, topic: TopicId, has_holds: bool) {
         if self.may_assign(topic) {
             self.locate_key(cx, topic);
             if !has_holds && self.swap_partitions(cx, topic).is_some() {
@@ -75,17 +94,19 @@ impl Assignment<'_> {
         let (target, id) = (partition_of(hash, count)?, self.partitions.of(topic).next()?.id());
         let mut partition = self.partitions.get_mut(id)?;
         if partition.index() == UNKNOWN_INDEX {
-            partition = self.partitions.replace(cx, id, target, subscription.start.position())?;
+            partition = self.partitions.replace(cx, id, target, subscription.start)?;
         } else if subscription.home() != Some(target) {
             // Nothing tells at which offset the records of the key begin there.
-            let other =
-                partition.handover.unwrap_or(Handover::new(target, EARLIEST, Lineage::UNKNOWN, 0));
+            let new = Handover::new(target, Bookmark::Oldest.encode(), Lineage::UNKNOWN, 0);
+            let other = partition.handover().unwrap_or(new);
             if target != other.index && target != partition.index() {
                 return None;
             }
-            (partition.handover, partition.end) = (Some(other.begin(cx.now())), None);
+            partition.set_handover(Some(other.begin(cx.now())));
+            partition.forget_end();
         }
-        (subscription.partition_count, partition.wants_commit) = (Some(count), true);
+        subscription.partition_count = Some(count);
+        partition.request_commit();
         cx.wake(Interest::Store);
         Some(())
     }
@@ -95,27 +116,24 @@ impl Assignment<'_> {
         let (subscription, old) =
             (self.subscriptions.get(topic)?, *self.partitions.of(topic).next()?);
         let Choice::Key { count, .. } = subscription.choice else { return None };
-        let handover = old.handover.filter(|_| subscription.awaits_swap(&old, cx.now()))?;
+        let handover = old.handover().filter(|_| subscription.awaits_swap(&old, cx.now()))?;
         // A topic that was recreated can lack the partition.
         let is_read = old.is_at_end() || old.index() >= count;
         if !is_read || !subscription.is_drained() {
             return None;
         }
+        let partition = self.partitions.get_mut(old.id())?;
+        let has_store = self.offset_store == Some(OffsetStore::Store);
         if old.commits() == Commits::Manual {
-            let partition = self.partitions.get_mut(old.id())?;
             partition.announce_revocation(cx);
-            let has_store = self.offset_store == Some(OffsetStore::Store);
             if partition.is_in_use() || has_store && partition.has_uncommitted_records() {
                 return None;
             }
             // Only markers and missed records are between the last commit and the position.
-            partition.commit_limit = Offset::new(old.position).filter(|_| old.position >= 0);
+            partition.set_commit_limit(old.position());
         }
         // The store must not be saving the slot, and `done` can only wait for the partition that has it.
-        let is_saved =
-            old.committed == old.position && !old.wants_commit && old.committing.is_none();
-        if self.offset_store == Some(OffsetStore::Store) && !is_saved {
-            self.partitions.get_mut(old.id())?.wants_commit |= old.committed != old.position;
+        if has_store && !partition.poll_saved() {
             cx.wake(Interest::Store);
             return None;
         }
@@ -123,16 +141,17 @@ impl Assignment<'_> {
         let is_over = cx.now() >= handover.ends_at || subscription.is_outgrown();
         let parked = Handover {
             index: old.index(),
-            offset: old.position,
-            lineage: old.lineage,
+            bookmark: old.bookmark().encode(),
+            lineage: old.lineage(),
             owes_visit: begins_visit,
             is_last_visit: handover.is_last_visit || begins_visit && is_over,
             ..handover
         };
-        let new = self.partitions.replace(cx, old.id(), handover.index, handover.offset)?;
-        (new.lineage, new.key, new.wants_commit) = (handover.lineage, old.key, true);
-        new.committed = handover.offset;
-        new.handover = (begins_visit || !handover.is_last_visit).then_some(parked);
+        let new = self.partitions.replace(cx, old.id(), handover.index, subscription.start)?;
+        new.resume(handover.bookmark, handover.lineage, subscription.start);
+        new.set_key(old.key());
+        new.request_commit();
+        new.set_handover((begins_visit || !handover.is_last_visit).then_some(parked));
         cx.wake(Interest::Store);
         Some(())
     }

@@ -14,7 +14,7 @@ impl Assignment<'_> {
     /// Returns an obstacle to reading a topic, unless its consumer knows of one of that kind.
     ///
     /// One obstacle shows at each partition or broker, and at each retry, and other errors can come in between. So the consumer
-    /// forgets the kinds that it knows only when it has no problem at all.
+    /// forgets the kinds that it knows only when it has no problem at all, and a forbidden topic only when it has read that.
     pub(in crate::consumer) fn next_obstacle(
         &mut self,
         cx: &mut Context<'_>,
@@ -24,7 +24,7 @@ impl Assignment<'_> {
         let (mut is_healthy, mut found) = (true, None);
         let mut review = |scope, cause| {
             is_healthy = false;
-            if kind_of(cause) & !subscription.known_obstacles != 0 {
+            if obstacle_bit(cause) & !subscription.known_obstacles != 0 {
                 found = Some((scope, cause));
             }
         };
@@ -35,16 +35,18 @@ impl Assignment<'_> {
         if cx.topics.refusal(topic) == Some(Refusal::Forbidden) {
             review(Scope::Metadata(topic), FORBIDDEN);
         }
-        for partition in self.partitions.of(topic).filter(|known| known.refusal != 0) {
-            review(partition.scope(), Cause::Refused(ErrorCode::from_code(partition.refusal)));
+        for partition in self.partitions.of(topic) {
+            if let Some(error) = partition.refusal() {
+                review(partition.scope(), Cause::Refused(error));
+            }
         }
         if is_healthy {
             // A rebalance takes the refusals away with the partitions, so only a Fetch response shows that the topic is allowed.
-            let is_read = self.partitions.of(topic).any(|known| known.end.is_some());
-            subscription.known_obstacles &= if is_read { 0 } else { kind_of(FORBIDDEN) };
+            let is_read = self.partitions.of(topic).any(|known| known.end().is_some());
+            subscription.known_obstacles &= if is_read { 0 } else { obstacle_bit(FORBIDDEN) };
         }
         let (scope, cause) = found?;
-        subscription.known_obstacles |= kind_of(cause);
+        subscription.known_obstacles |= obstacle_bit(cause);
         // The newest problem is the one that the status shows.
         cx.problems.resolve(scope);
         cx.problems.raise(scope, cause, cx.now());
@@ -66,7 +68,7 @@ fn concerns_consumers(scope: Scope) -> bool {
 }
 
 /// Returns the bit for the kind of an obstacle, or 0 if the cause can pass by itself.
-fn kind_of(cause: Cause) -> u8 {
+fn obstacle_bit(cause: Cause) -> u8 {
     1 << match cause {
         Cause::Authentication(error) if error.remedy() == Remedy::GiveUp => 0,
         Cause::Tls(TlsFault::Other, _) => return 0,

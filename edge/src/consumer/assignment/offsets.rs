@@ -1,4 +1,4 @@
-//! Tracks which offsets have to be committed, and which ones the store or the group has.
+//! Chooses the partitions whose offsets go to the store or the group next, and restores those that these have.
 
 use crate::base::ids::{TopicId, ValueKey};
 use crate::base::time::Time;
@@ -7,19 +7,11 @@ use crate::consumer::assignment::Assignment;
 use crate::consumer::assignment::key::partition_of;
 use crate::consumer::handover::Handover;
 use crate::consumer::lineage::Lineage;
-use crate::consumer::partition::{
-    AssignedPartition, AssignmentId, Commits, EARLIEST, FetchState, Notice, Offset, REQUESTED,
-    UNKNOWN_INDEX,
-};
+use crate::consumer::partition::{AssignedPartition, AssignmentId, UNKNOWN_INDEX};
 use crate::consumer::settings::OffsetStore;
-use crate::consumer::subscription::Choice;
+use crate::consumer::subscription::{Choice, StartAt};
 use crate::context::Context;
-use crate::status::cause::Cause;
-use crate::status::problems::Scope;
 use kafka_codec::ErrorCode;
-
-/// The number of refused commits after which a revoked partition is given up, so that the rebalance can end.
-const FINAL_COMMIT_ATTEMPTS: u8 = 6;
 
 /// A position that a store has kept.
 pub(crate) struct StoredOffset {
@@ -34,12 +26,12 @@ impl Assignment<'_> {
     /// Has the offsets of all processed records committed. Returns `true` once they are.
     pub(crate) fn poll_processed(&mut self, cx: &mut Context<'_>) -> bool {
         self.subscriptions.ids().for_each(|topic| self.pass_skipped(topic));
-        let has_place = !matches!(self.offset_store, None | Some(OffsetStore::Nowhere));
+        let has_offset_store = !matches!(self.offset_store, None | Some(OffsetStore::Nowhere));
         let mut is_committed = true;
         for partition in self.partitions.values_mut() {
-            if has_place && partition.needs_commit() {
+            if has_offset_store && partition.needs_commit() {
                 is_committed = false;
-                if !core::mem::replace(&mut partition.wants_commit, true) {
+                if partition.request_commit() {
                     cx.wake(Interest::Store);
                     cx.wake(Interest::Network);
                 }
@@ -54,12 +46,7 @@ impl Assignment<'_> {
             return;
         }
         for partition in self.partitions.values_mut() {
-            if cx.now() >= partition.next_commit_at && partition.committed != partition.processed()
-            {
-                partition.wants_commit = true;
-                partition.next_commit_at = cx.now() + Time::from(self.commit_interval);
-                cx.wake(Interest::Store);
-            }
+            partition.auto_commit_to_store(cx, self.commit_interval.into());
         }
     }
 
@@ -69,8 +56,7 @@ impl Assignment<'_> {
         let len = if uses_store { self.partitions.ranks().end } else { 0 };
         let first = self.saved_rank.min(len);
         (first..len).chain(0..first).filter_map(|rank| self.partitions.at(rank)).filter(|known| {
-            known.wants_commit
-                && known.committing.is_none()
+            known.wants_store_commit()
                 // Chosen partitions have their slots before their offsets are restored.
                 && self.may_assign(known.topic())
                 && known.index() != UNKNOWN_INDEX
@@ -79,17 +65,17 @@ impl Assignment<'_> {
 
     /// Returns a partition whose stored offset has to be replaced, and its key.
     pub(crate) fn next_changed_offset(&self) -> Option<(AssignmentId, ValueKey)> {
-        self.store_commits().find_map(|known| Some((known.id(), known.key?)))
+        self.store_commits().find_map(|known| Some((known.id(), known.key()?)))
     }
 
     /// Returns a partition whose offset has to be saved for the first time.
     pub(crate) fn next_unstored_offset(&self) -> Option<AssignmentId> {
-        self.store_commits().find(|known| known.key.is_none()).map(AssignedPartition::id)
+        self.store_commits().find(|known| known.key().is_none()).map(AssignedPartition::id)
     }
 
     /// Returns the number of partitions that have a value in the store.
     pub(crate) fn stored_offsets(&self) -> usize {
-        self.partitions().filter(|known| known.key.is_some()).count()
+        self.partitions().filter(|known| known.key().is_some()).count()
     }
 
     pub(crate) fn topic_of(&self, id: AssignmentId) -> Option<TopicId> {
@@ -105,20 +91,14 @@ impl Assignment<'_> {
         let partition = self.partitions.get(id)?;
         self.saved_rank = self.partitions.first_rank(partition.topic(), partition.index());
         let partition = self.partitions.get_mut(id)?;
-        (partition.committing, partition.wants_commit, partition.key) =
-            (Offset::new(partition.processed()), false, Some(key));
+        partition.begin_store_commit(key);
         Some(partition)
     }
 
     /// Notes that the store has synced the offsets that it has saved.
     pub(crate) fn end_store_commits(&mut self) {
         self.saved_rank = 0;
-        for partition in self.partitions.values_mut().filter(|known| known.key.is_some()) {
-            if let Some(offset) = partition.committing.take().map(Offset::get) {
-                partition.committed = offset;
-                partition.wants_commit &= offset != partition.processed();
-            }
-        }
+        self.partitions.values_mut().for_each(AssignedPartition::end_store_commit);
     }
 
     /// Lowers the number of partitions that the consumer can read.
@@ -155,11 +135,12 @@ impl Assignment<'_> {
     ) -> bool {
         let StoredOffset { index, partition_count, offset, lineage, handover } = *stored;
         let Some(subscription) = self.subscriptions.get_mut(topic) else { return false };
+        let start = subscription.start;
         let partition = match &mut subscription.choice {
             Choice::All if self.partitions.find_mut(topic, index).is_some() => None,
-            Choice::All => self.partitions.add(topic, index, offset, subscription.commits),
+            Choice::All => self.partitions.add(topic, index, start, subscription.commits),
             Choice::Listed => {
-                self.partitions.find_mut(topic, index).filter(|known| known.key.is_none())
+                self.partitions.find_mut(topic, index).filter(|known| known.key().is_none())
             }
             Choice::Key { hash, count } => {
                 let is_of_key = partition_of(*hash, partition_count).is_some_and(|home| {
@@ -169,24 +150,19 @@ impl Assignment<'_> {
                 let is_first =
                     subscription.partition_count.is_none_or(|known| partition_count < known);
                 let old = self.partitions.of(topic).next().filter(|_| is_of_key && is_first);
-                self.has_unchosen_offsets |= old.is_some_and(|old| old.key.is_some());
+                self.has_unchosen_offsets |= old.is_some_and(|old| old.key().is_some());
                 old.map(AssignedPartition::id).and_then(|id| {
                     (subscription.partition_count, *count) =
                         (Some(partition_count), partition_count.max(*count));
-                    let partition = self.partitions.replace(cx, id, index, offset)?;
-                    partition.handover = handover.map(|handover| handover.resume(cx.now()));
+                    let partition = self.partitions.replace(cx, id, index, start)?;
+                    partition.set_handover(handover.map(|handover| handover.resume(cx.now())));
                     Some(partition)
                 })
             }
         };
         if let Some(partition) = partition {
-            // The offset or the time itself is not stored.
-            partition.seek(if offset == REQUESTED {
-                subscription.start.position()
-            } else {
-                offset
-            });
-            (partition.committed, partition.lineage, partition.key) = (offset, lineage, Some(key));
+            partition.resume(offset, lineage, start);
+            partition.set_key(Some(key));
             return true;
         }
         let is_chosen = !self.is_unchosen(topic, key);
@@ -197,7 +173,7 @@ impl Assignment<'_> {
     /// Returns `true` if the subscription to a topic has no use for the offset under `key`.
     fn is_unchosen(&self, topic: TopicId, key: ValueKey) -> bool {
         self.subscriptions.get(topic).is_some_and(|known| known.choice != Choice::All)
-            && self.partitions.of(topic).all(|known| known.key != Some(key))
+            && self.partitions.of(topic).all(|known| known.key() != Some(key))
     }
 
     /// Returns `true` if the store may have offsets of partitions that are no longer chosen.
@@ -227,8 +203,8 @@ impl Assignment<'_> {
 
     /// Has the group learn the offsets that have changed.
     pub(crate) fn auto_commit_to_group(&mut self) {
-        for partition in self.partitions.values_mut() {
-            partition.wants_commit |= partition.needs_commit();
+        for partition in self.partitions.values_mut().filter(|known| known.needs_commit()) {
+            partition.request_commit();
         }
     }
 
@@ -239,11 +215,11 @@ impl Assignment<'_> {
             let Some(partition) = self.partitions.at_mut(rank) else { continue };
             let is_chosen = partition.group_commit_at().is_some_and(|time| time <= now)
                 && fits(partition.topic());
-            partition.committing = Offset::new(partition.processed()).filter(|_| is_chosen);
+            partition.begin_group_commit(is_chosen);
         }
     }
 
-    /// Acts on the result of a commit. One that was refused is repeated after a backoff, which heartbeats do not wait for.
+    /// Acts on the result of a commit, and keeps a refusal for the program.
     pub(crate) fn end_group_commit(
         &mut self,
         cx: &mut Context<'_>,
@@ -252,28 +228,13 @@ impl Assignment<'_> {
         error: ErrorCode,
     ) {
         let Some(partition) = self.partitions.find_mut(topic, index) else { return };
-        let Some(offset) = partition.committing.take().map(Offset::get) else { return };
-        if partition.committed < 0 {
-            // No record is read before the start is committed.
-            partition.refusal = error.code();
+        // A rebalance ends with the commit, or with the loss of the partition.
+        if partition.end_group_commit(cx, error).is_some()
+            && !matches!(error, ErrorCode::None | ErrorCode::RebalanceInProgress)
+            && let Some(subscription) = self.subscriptions.get_mut(topic)
+        {
+            subscription.commit_error = error.code();
         }
-        if error != ErrorCode::None {
-            partition.commit_failures = partition.commit_failures.saturating_add(1);
-            // Without jitter, the partitions of a request stay together.
-            partition.next_commit_at =
-                cx.now() + Time::from(cx.timing.backoff(partition.commit_failures));
-            // A rebalance ends with the commit, or with the loss of the partition.
-            if error != ErrorCode::RebalanceInProgress
-                && let Some(subscription) = self.subscriptions.get_mut(topic)
-            {
-                subscription.commit_error = error.code();
-            }
-            return cx.raise(Scope::Commit(topic, index), Cause::Refused(error));
-        }
-        (partition.committed, partition.wants_commit) = (offset, false);
-        partition.commit_failures = 0;
-        cx.resolve(Scope::Commit(topic, index));
-        cx.wake(Interest::Progress);
     }
 
     /// Begins to read a partition at the group's committed offset. If that is negative, it begins at the subscription's start.
@@ -285,73 +246,10 @@ impl Assignment<'_> {
         lineage: Lineage,
     ) {
         let Some(partition) = self.partitions.find_mut(topic, index) else { return };
-        partition.state = FetchState::Ready;
         if offset >= 0 {
-            partition.seek(offset);
-            (partition.committed, partition.lineage) = (offset, lineage);
-        }
-    }
-}
-
-impl AssignedPartition {
-    /// Returns the offset to commit. After a restart, the program gets a record again that it has not processed.
-    fn processed(&self) -> i64 {
-        match self.commit_limit.map(Offset::get) {
-            Some(limit) if self.commits() == Commits::Manual => limit,
-            // The target is not stored. Until it is an offset, a restart goes back to the last commit, and skips nothing.
-            _ if self.sought.is_some() && self.committed >= 0 => self.committed,
-            _ if self.sought.is_some() => EARLIEST,
-            // After a corrupt batch, the position goes back.
-            limit => limit.map_or(self.position, |limit| limit.min(self.position)),
-        }
-    }
-
-    pub(in crate::consumer) fn lower_commit_limit(&mut self, offset: i64) {
-        self.commit_limit =
-            Offset::new(self.commit_limit.map_or(offset, |limit| limit.get().min(offset)));
-    }
-
-    /// Returns `true` if there is an offset to commit, and the store or the group may have another one.
-    pub(in crate::consumer) fn needs_commit(&self) -> bool {
-        let offset = self.processed();
-        offset >= 0
-            && (offset != self.committed || self.committing().is_some_and(|other| other != offset))
-    }
-
-    /// Returns `true` if the program has got a record that a restart would bring again.
-    pub(in crate::consumer) fn has_uncommitted_records(&self) -> bool {
-        self.last_polled.is_some_and(|last| last.get() >= self.committed)
-    }
-
-    /// Returns `true` if a seek or a commit has not taken effect in the store or the group yet.
-    pub(super) fn has_moved(&self) -> bool {
-        // The position stays at a long record until its end, and a commit can include that record.
-        let is_before_commit = (0..self.committed).contains(&self.position)
-            && self.last_polled.is_some_and(|last| last.get() < self.position);
-        self.sought.is_some() || is_before_commit || self.committed >= 0 && self.needs_commit()
-    }
-
-    /// Returns the time at which the offset is committed to the group, if it has to be.
-    pub(super) fn group_commit_at(&self) -> Option<Time> {
-        let is_wanted = if self.is_revoked() {
-            self.commit_failures < FINAL_COMMIT_ATTEMPTS
+            partition.resume(offset, lineage, StartAt::Oldest);
         } else {
-            self.wants_commit
-        };
-        (is_wanted && self.needs_commit()).then_some(self.next_commit_at)
-    }
-
-    /// Returns `true` if the program would lose nothing with the partition: no record, no seek, and no rest of a long record.
-    pub(super) fn is_committed(&self) -> bool {
-        !self.has_moved()
-            && self.last_polled.is_none_or(|last| last.get() < self.committed.min(self.position))
-    }
-
-    /// Returns `true` if the program has to finish its work before the partition is given up.
-    pub(super) fn is_in_use(&self) -> bool {
-        match self.notice {
-            None => self.processed() != self.position && self.sought.is_none(),
-            Some(notice) => !matches!(notice, Notice::Unannounced | Notice::Done),
+            partition.begin_without_commit();
         }
     }
 }

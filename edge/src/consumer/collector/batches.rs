@@ -13,9 +13,6 @@ use kafka_codec::record::{
 };
 use kafka_codec::{BatchFault, Chunk, ErrorKind, Result};
 
-/// The number of times that a corrupt batch is fetched before it is skipped.
-const MAX_CORRUPTIONS: u8 = 10;
-
 impl Collector<'_> {
     /// Takes a chunk of the batches of a partition.
     pub(in crate::consumer) fn handle_records(
@@ -74,7 +71,7 @@ impl Collector<'_> {
         header: &BatchHeader,
     ) -> Option<()> {
         let (origin, fetch_offset) =
-            (request.origin()?, receiver(assignment, request)?.fetch_offset());
+            (request.origin()?, receiver(assignment, request)?.fetch_offset()?);
         let Some(size) = size_of_batch(header) else {
             // A message from before Kafka 0.11. It is not known where it ends.
             let end = header.base_offset.saturating_add(1);
@@ -133,7 +130,7 @@ impl Collector<'_> {
         };
         let Err(error) = checked else {
             let partition = receiver(assignment, request)?;
-            partition.corruptions = 0;
+            partition.forget_corruptions();
             return match arrival {
                 Arrival::Kept => self.publish_batch(assignment, cx, request, header),
                 _ => {
@@ -144,16 +141,11 @@ impl Collector<'_> {
         };
         let origin = request.origin()?;
         if arrival == Arrival::Streaming {
-            // The program gets these records again, also if it restarts now.
-            let partition = assignment.partitions.get_mut(origin.partition)?;
-            (partition.position, partition.wants_commit) = (partition.fetched, true);
+            assignment.partitions.get_mut(origin.partition)?.repeat_batch();
             cx.wake(Interest::Store);
             self.drop_records(assignment, cx, origin.topic);
         }
-        let partition = assignment.partitions.get_mut(origin.partition)?;
-        partition.corruptions = partition.corruptions.saturating_add(1);
-        partition.back_off(cx);
-        if partition.corruptions >= MAX_CORRUPTIONS {
+        if assignment.partitions.get_mut(origin.partition)?.count_corruption(cx) {
             self.skip_arriving(assignment, cx, origin, end_offset(header), error.kind);
         }
         None
@@ -239,7 +231,7 @@ impl Collector<'_> {
         {
             return None;
         }
-        let start = assignment.partitions.get(origin.partition)?.fetch_offset();
+        let start = assignment.partitions.get(origin.partition)?.fetch_offset()?;
         assignment.skip_unreadable(cx, origin, start..end, reason)
     }
 }

@@ -62,12 +62,10 @@ impl Collector<'_> {
     /// Lets all partitions be fetched before the buffer is empty. While one broker is read ahead, it never is.
     pub(in crate::consumer) fn allow_read_ahead(&mut self, assignment: &mut Assignment<'_>) {
         for partition in
-            assignment.partitions.values_mut().filter(|known| known.requested_by.is_none())
+            assignment.partitions.values_mut().filter(|known| known.requested_by().is_none())
         {
-            partition.reads_ahead = assignment
-                .subscriptions
-                .get(partition.topic())
-                .is_some_and(|known| !known.is_paused);
+            let subscription = assignment.subscriptions.get(partition.topic());
+            partition.set_reads_ahead(subscription.is_some_and(|known| !known.is_paused));
         }
     }
 

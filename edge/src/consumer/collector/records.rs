@@ -36,8 +36,9 @@ impl Collector<'_> {
             let longest = if is_streaming { self.buffer.longest() } else { usize::MAX };
             let (batch, bytes) = self.buffer.batch_at(cursor(assignment, topic)?)?;
             let id = batch.origin.partition;
-            let Some(partition) =
-                assignment.partitions.get_mut(id).filter(|known| !known.is_revoked())
+            let partition = assignment.partitions.get(id).filter(|known| !known.is_revoked());
+            let Some((index, position)) =
+                partition.and_then(|known| Some((known.index(), known.position()?)))
             else {
                 self.skip_batch(assignment, cx, batch);
                 continue;
@@ -47,7 +48,7 @@ impl Collector<'_> {
                     Ok(start) => start,
                     Err(error) if is_streaming && needs_more(&error, longest) => return None,
                     Err(error) => {
-                        let start = partition.position.max(batch.header.base_offset);
+                        let start = position.max(batch.header.base_offset);
                         let offsets = start..end_offset(&batch.header);
                         let reason = match error.kind {
                             // The batch has these bytes, but the buffer cannot hold them at once.
@@ -65,7 +66,7 @@ impl Collector<'_> {
                     }
                 };
             let Record { offset, timestamp, .. } = record;
-            if offset < partition.position {
+            if offset < position {
                 self.pass(assignment, cx, batch, size, 1);
                 continue;
             }
@@ -76,7 +77,7 @@ impl Collector<'_> {
             let is_whole = most == size;
             let len = if is_whole { size } else { most.min(value_at + value_len) };
             copy(bytes.get(..len).unwrap_or_default(), out);
-            let copied = Copied { partition: partition.index(), offset, timestamp, len };
+            let copied = Copied { partition: index, offset, timestamp, len };
             hold(assignment, id, offset);
             let subscription = assignment.subscriptions.get_mut(topic)?;
             if !is_whole && let Some(given) = len.checked_sub(value_at) {
@@ -92,14 +93,14 @@ impl Collector<'_> {
                 return Some(Polled::Long(copied, value_len));
             }
             subscription.evictions = 0;
-            assignment.partitions.get_mut(id)?.position = offset.saturating_add(1);
+            assignment.partitions.get_mut(id)?.pass_record(offset);
             self.pass(assignment, cx, batch, size, 1);
             if is_whole {
                 return Some(Polled::Record(copied));
             }
             // There is no room for the key.
             let reason = ErrorKind::BufferTooSmall { need: value_at as u32 };
-            cx.raise(Scope::Decode(topic, copied.partition), Cause::Unreadable(reason));
+            cx.raise(Scope::Decode(topic, index), Cause::Unreadable(reason));
             return Some(Polled::Missed(1));
         }
     }
@@ -142,7 +143,7 @@ impl Collector<'_> {
     ) -> Option<bool> {
         let partition =
             assignment.partitions.get(long.partition).filter(|known| !known.is_revoked());
-        let has_passed = partition.is_none_or(|known| known.fetched > long.offset);
+        let has_passed = partition.is_none_or(|known| known.has_fetched(long.offset));
         loop {
             let Some((batch, bytes)) =
                 cursor(assignment, topic).and_then(|at| self.buffer.batch_at(at))
@@ -186,7 +187,7 @@ impl Collector<'_> {
             let (batch, _) = self.buffer.batch_at(cursor(assignment, topic)?)?;
             self.pass(assignment, cx, batch, (long.len - long.given + long.tail) as usize, 1);
         }
-        assignment.partitions.get_mut(long.partition)?.position = long.offset.saturating_add(1);
+        assignment.partitions.get_mut(long.partition)?.pass_record(long.offset);
         Some(())
     }
 
@@ -201,8 +202,7 @@ impl Collector<'_> {
             cursor(assignment, topic).and_then(|at| self.buffer.batch_at(at))
         {
             if let Some(partition) = assignment.partitions.get_mut(batch.origin.partition) {
-                partition.fetched = partition.fetched.min(batch.header.base_offset);
-                partition.requested_by = None;
+                partition.refetch(batch.header.base_offset);
             }
             self.skip_batch(assignment, cx, batch);
         }

@@ -102,9 +102,7 @@ impl Collector<'_> {
                 return true;
             }
             if let Some(partition) = assignment.partitions.get_mut(batch.origin.partition) {
-                partition.fetched = partition.fetched.min(batch.header.base_offset);
-                // A request in flight may have asked for the records after these.
-                partition.requested_by = None;
+                partition.refetch(batch.header.base_offset);
             }
             if subscription.wants_records() {
                 subscription.pause();

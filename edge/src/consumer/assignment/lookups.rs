@@ -1,7 +1,4 @@
-//! Finds the position of a partition, and checks that it is still one in the same log.
-//!
-//! A topic that was recreated has another id. A log can only be truncated by a new leader, which has another epoch, and tells
-//! where the earlier ones end (KIP-320).
+//! Asks leaders for the positions in their partitions, and keeps the gaps that they reveal for the program.
 
 use crate::base::ids::{NodeId, TopicId};
 use crate::base::wakers::Interest;
@@ -10,12 +7,10 @@ use crate::connection::request::{Api, RequestWriter};
 use crate::consumer::assignment::Assignment;
 use crate::consumer::batch::Origin;
 use crate::consumer::fetch::READ_COMMITTED;
-use crate::consumer::partition::{
-    AssignedPartition, AssignmentId, EARLIEST, FetchState, Kind, LATEST, Offset, REQUESTED,
-};
+use crate::consumer::partition::{AssignedPartition, AssignmentId, Kind};
 use crate::consumer::received::Polled;
 use crate::consumer::request::ConsumerRequest;
-use crate::consumer::subscription::{StartAt, Subscription};
+use crate::consumer::subscription::Subscription;
 use crate::context::Context;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
@@ -51,7 +46,7 @@ impl Assignment<'_> {
             let ranks = self.partitions.ranks_from(topic, request.first);
             ranks
                 .filter_map(|rank| self.partitions.at(rank))
-                .filter(|known| request.includes(known) && known.is_listed)
+                .filter(|known| request.includes(known) && known.is_listed())
         };
         (self.subscriptions.ids_from(request.topic))
             .filter(move |topic| partitions(*topic).next().is_some())
@@ -68,8 +63,8 @@ impl Assignment<'_> {
             let partitions = pinned::from_iter(partitions.map(|partition| {
                 compose!(ListOffsetsPartition {
                     partition_index: partition.index(),
-                    current_leader_epoch: partition.leader_epoch,
-                    timestamp: self.timestamp_to_list(partition),
+                    current_leader_epoch: partition.leader_epoch(),
+                    timestamp: partition.timestamp_to_list().unwrap_or_default(),
                 })
             }));
             compose!(ListOffsetsTopic { name: StrBytes(cx.topic_name(topic)), partitions })
@@ -80,22 +75,6 @@ impl Assignment<'_> {
             topics,
         });
         out.write(cx, &LIST_OFFSETS, body);
-    }
-
-    fn timestamp_to_list(&self, partition: &AssignedPartition) -> i64 {
-        match (partition.offset_query(), self.requested_start(partition)) {
-            (Some(REQUESTED), Some(StartAt::Time(time))) => time,
-            (query, _) => query.unwrap_or(LATEST),
-        }
-    }
-
-    /// Returns the offset or the time that [`REQUESTED`] stands for in a partition.
-    fn requested_start(&self, partition: &AssignedPartition) -> Option<StartAt> {
-        Some(match partition.sought {
-            Some(time) if partition.seeks_time => StartAt::Time(time.get()),
-            Some(offset) => StartAt::Offset(offset.get()),
-            None => self.subscriptions.get(partition.topic())?.start,
-        })
     }
 
     /// Asks where the epochs end in which the positions were valid.
@@ -109,8 +88,8 @@ impl Assignment<'_> {
             let partitions = pinned::from_iter(partitions.map(|partition| {
                 compose!(OffsetForLeaderPartition {
                     partition: partition.index(),
-                    current_leader_epoch: partition.leader_epoch,
-                    leader_epoch: partition.lineage.leader_epoch(),
+                    current_leader_epoch: partition.leader_epoch(),
+                    leader_epoch: partition.lineage().leader_epoch(),
                 })
             }));
             compose!(OffsetForLeaderTopic { topic: StrBytes(cx.topic_name(topic)), partitions })
@@ -126,7 +105,7 @@ impl Assignment<'_> {
         out: &RequestWriter<'_>,
     ) {
         if out.version(&OFFSET_FOR_LEADER_EPOCH).is_none() {
-            let led = self.partitions.values_mut().filter(|known| known.leader == Some(node));
+            let led = self.partitions.values_mut().filter(|known| known.leader() == Some(node));
             led.for_each(|partition| partition.confirm_epoch());
         }
     }
@@ -164,95 +143,32 @@ impl Assignment<'_> {
         offset: i64,
     ) -> Option<()> {
         let partition = request.current(&mut self.partitions)?;
-        let id = partition.id();
-        let handle = match (request.error(), request.kind) {
+        let (id, is_validation) = (partition.id(), request.kind == Kind::OffsetForLeaderEpoch);
+        match request.error() {
             // Before Kafka 2.3, only brokers may ask where an epoch ends.
-            (
-                ErrorCode::None | ErrorCode::ClusterAuthorizationFailed,
-                Kind::OffsetForLeaderEpoch,
-            ) => Self::handle_epoch_end,
-            (ErrorCode::None, _) if offset < 0 && partition.state != FetchState::SearchingTime => {
-                return None;
-            }
-            (ErrorCode::None, _) => Self::handle_listed_offset,
-            (error, _) => {
+            ErrorCode::None | ErrorCode::ClusterAuthorizationFailed if is_validation => {}
+            ErrorCode::None if offset >= 0 || partition.is_searching_time() => {}
+            ErrorCode::None => return None,
+            error => {
                 partition.fail(cx, error);
                 return None;
             }
-        };
-        partition.requested_by = None;
+        }
+        partition.leave_request();
         cx.resolve(partition.scope());
-        handle(self, cx, id, offset)
-    }
-
-    fn handle_listed_offset(
-        &mut self,
-        cx: &mut Context<'_>,
-        id: AssignmentId,
-        offset: i64,
-    ) -> Option<()> {
-        let start = self.requested_start(self.partitions.get(id)?)?;
-        let partition = self.partitions.get_mut(id)?;
-        let (topic, current) = (partition.topic(), partition.fetch_offset());
-        let (position, missed) = match partition.state {
-            // Neither a topic id nor an epoch has told where the logs part. The program gets all records that there are.
-            FetchState::CheckingLogEnd if offset < current => {
-                return self.restart(cx, id, EARLIEST, Cause::LogTruncated);
-            }
-            FetchState::CheckingLogEnd => {
-                partition.state = FetchState::CheckingLogStart;
-                return None;
-            }
-            FetchState::CheckingLogStart if offset > current => {
-                (offset, Some(offset.abs_diff(current)))
-            }
-            // The broker was mistaken.
-            FetchState::CheckingLogStart => (current, None),
-            FetchState::Ready if current == REQUESTED => match start {
-                StartAt::Offset(start) => {
-                    if start > offset {
-                        let cause = Cause::Refused(ErrorCode::OffsetOutOfRange);
-                        cx.raise(Scope::Decode(topic, partition.index()), cause);
-                    }
-                    (start.min(offset), None)
-                }
-                _ => {
-                    (partition.state, partition.end) =
-                        (FetchState::SearchingTime, Offset::new(offset));
-                    return None;
-                }
-            },
-            // No record is that late. If a failure has made the end unknown, the search begins again.
-            FetchState::SearchingTime if offset < 0 => {
-                (partition.end.map_or(REQUESTED, Offset::get), None)
-            }
-            FetchState::Ready | FetchState::AwaitingCommitted | FetchState::SearchingTime => {
-                (offset, None)
-            }
+        let gap = if is_validation {
+            partition.handle_epoch_end(cx, offset)
+        } else {
+            partition.handle_listed_offset(cx, offset)
         };
-        (partition.state, partition.wants_commit) = (FetchState::Ready, true);
-        partition.seek(position);
-        cx.wake(Interest::Progress);
-        cx.wake(Interest::Store);
-        self.add_missed(cx, topic, missed?);
-        self.forget_long_record(topic, id)
-    }
-
-    /// Takes the offset up to which the leader's log is the one that was read. It is negative if the leader does not know that.
-    fn handle_epoch_end(&mut self, cx: &mut Context<'_>, id: AssignmentId, end: i64) -> Option<()> {
-        let partition = self.partitions.get_mut(id)?;
-        if partition.leader_epoch < partition.lineage.leader_epoch() {
-            return self.restart(cx, id, 0, Cause::TopicRecreated);
-        } else if (0..partition.position).contains(&end) {
-            return self.restart(cx, id, end, Cause::LogTruncated);
+        match gap {
+            Some(missed) => self.add_gap(cx, request.topic, id, missed),
+            // The program may have the beginning of the first record that is gone.
+            None if is_validation && partition.position() == Some(offset) => {
+                self.forget_long_record(request.topic, id)
+            }
+            None => None,
         }
-        partition.confirm_epoch();
-        let topic = partition.topic();
-        if end >= 0 {
-            partition.fetched = partition.fetched.min(end);
-        }
-        // The program may have the beginning of the first record that is gone.
-        (end == partition.position).then(|| self.forget_long_record(topic, id))?
     }
 
     /// Returns `true` if the id of a topic is only a hint from the store, and a position has another one.
@@ -261,7 +177,7 @@ impl Assignment<'_> {
     pub(in crate::consumer) fn contradicts_hint(&self, cx: &Context<'_>, topic: TopicId) -> bool {
         let tag = cx.topics.tag(topic);
         let differs = |known: &AssignedPartition| {
-            known.lineage.topic() != TopicTag::NONE && known.lineage.topic() != tag
+            known.lineage().topic() != TopicTag::NONE && known.lineage().topic() != tag
         };
         cx.topics.is_recalled(topic)
             && tag != TopicTag::NONE
@@ -275,21 +191,15 @@ impl Assignment<'_> {
             && self.contradicts_hint(cx, topic)
     }
 
-    /// Goes back to an offset, since the records from there on were replaced, and tells the program.
-    pub(in crate::consumer) fn restart(
+    /// Has the program told that a partition has continued elsewhere, after `missed` records.
+    pub(in crate::consumer) fn add_gap(
         &mut self,
         cx: &mut Context<'_>,
+        topic: TopicId,
         id: AssignmentId,
-        offset: i64,
-        cause: Cause,
+        missed: u64,
     ) -> Option<()> {
-        let partition = self.partitions.get_mut(id)?;
-        let topic = partition.topic();
-        partition.restart(offset);
-        cx.raise(Scope::Decode(topic, partition.index()), cause);
-        cx.wake(Interest::Store);
-        cx.wake(Interest::Network);
-        self.add_missed(cx, topic, 0);
+        self.add_missed(cx, topic, missed);
         self.forget_long_record(topic, id)
     }
 
@@ -310,7 +220,7 @@ impl Assignment<'_> {
     ) -> Option<()> {
         let partition = self.partitions.get_mut(origin.partition)?;
         partition.handle_fetched(offsets.end);
-        partition.corruptions = 0;
+        partition.forget_corruptions();
         cx.raise(Scope::Decode(origin.topic, partition.index()), Cause::Unreadable(reason));
         let count = offsets.end.saturating_sub(offsets.start).max(0);
         self.add_missed(cx, origin.topic, count as u64);
@@ -345,7 +255,7 @@ impl Assignment<'_> {
         // The unread records of a revoked partition are dropped, and left to its next owner.
         self.partitions.update(topic, |partition| {
             if !partition.is_revoked() {
-                partition.position = partition.fetch_offset();
+                partition.pass_skipped();
             }
         });
     }
