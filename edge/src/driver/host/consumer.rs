@@ -83,37 +83,29 @@ impl Consumer<'_> {
     /// [memory limit](crate::host::Builder::memory_limit).
     #[doc(alias("consume", "recv"))]
     pub fn poll(&mut self) -> Event<'_> {
-        let Self { handle } = self;
-        handle.client.wait(Interest::Progress, handle.poller(Core::poll_event)).view(&handle.buffer)
+        let (client, poll) = (self.handle.client(), self.handle.poller(Core::poll_event));
+        client.wait(Interest::Progress, poll).view(self.handle.buffer())
     }
 
     /// Polls, but returns `None` if there is no event within `timeout`.
     pub fn poll_timeout(&mut self, timeout: Duration) -> Option<Event<'_>> {
-        let Self { handle } = self;
-        let polled = handle.client.wait_timeout(
-            Interest::Progress,
-            timeout,
-            handle.poller(Core::poll_event),
-        )?;
-        Some(polled.view(&handle.buffer))
+        let (client, poll) = (self.handle.client(), self.handle.poller(Core::poll_event));
+        Some(client.wait_timeout(Interest::Progress, timeout, poll)?.view(self.handle.buffer()))
     }
 
     /// Polls without waiting. Returns `None` if there is no event yet.
     pub fn try_poll(&mut self) -> Option<Event<'_>> {
-        let Self { handle } = self;
-        let polled = handle.client.call(handle.poller(Core::poll_event))?;
-        Some(polled.view(&handle.buffer))
+        let (client, poll) = (self.handle.client(), self.handle.poller(Core::poll_event));
+        Some(client.call(poll)?.view(self.handle.buffer()))
     }
 
     /// Polls, but returns `None` if the consumer [is caught up](Self::is_caught_up), like
     /// [`Consumer::poll_until_caught_up`](crate::Consumer::poll_until_caught_up) on a device. It waits for as long as a chosen partition
     /// cannot be read.
     pub fn poll_until_caught_up(&mut self) -> Option<Event<'_>> {
-        let Self { handle } = self;
-        let polled = handle
-            .client
-            .wait(Interest::Progress, handle.poller(Core::poll_event_until_caught_up))?;
-        Some(polled.view(&handle.buffer))
+        let (client, poll) =
+            (self.handle.client(), self.handle.poller(Core::poll_event_until_caught_up));
+        Some(client.wait(Interest::Progress, poll)?.view(self.handle.buffer()))
     }
 
     /// Commits all records that the consumer has polled. Returns `Ok` once the group or the store has the offsets.
@@ -132,13 +124,15 @@ impl Consumer<'_> {
     /// - [`Cause::TimedOut`] after the timeout. The commit goes on.
     /// - The errors of [`commit`](Self::commit).
     pub fn commit_timeout(&mut self, timeout: Duration) -> Result<(), Cause> {
-        self.commit_within(None, timeout)
+        self.handle
+            .wait_timeout(timeout, |core, reader| core.poll_commit(reader, None))
+            .unwrap_or(Err(Cause::TimedOut))
     }
 
     /// Commits without waiting. Returns `None` while the commit is under way. Each call covers all records that were polled before it.
     #[doc(alias = "commitAsync")]
     pub fn try_commit(&mut self) -> Option<Result<(), Cause>> {
-        self.handle.client.with(|client| client.poll_commit(&self.handle.reader(), None))
+        self.handle.with(|core, reader| core.poll_commit(reader, None))
     }
 
     /// Commits only some records, given pairs of a partition and an offset. As in Kafka, that is the offset of the next record to
@@ -160,43 +154,29 @@ impl Consumer<'_> {
         offsets: &[(i32, i64)],
         timeout: Duration,
     ) -> Result<(), Cause> {
-        self.commit_within(Some(offsets), timeout)
+        self.handle
+            .wait_timeout(timeout, |core, reader| core.poll_commit(reader, Some(offsets)))
+            .unwrap_or(Err(Cause::TimedOut))
     }
 
     /// Commits [these offsets](Self::commit_offsets) without waiting. Returns `None` while the commit is under way.
     pub fn try_commit_offsets(&mut self, offsets: &[(i32, i64)]) -> Option<Result<(), Cause>> {
-        self.handle.client.with(|client| client.poll_commit(&self.handle.reader(), Some(offsets)))
-    }
-
-    fn commit_within(
-        &self,
-        offsets: Option<&[(i32, i64)]>,
-        timeout: Duration,
-    ) -> Result<(), Cause> {
-        let ready = |client: &mut Core<'static>| client.poll_commit(&self.handle.reader(), offsets);
-        self.handle
-            .client
-            .wait_timeout(Interest::Progress, timeout, ready)
-            .unwrap_or(Err(Cause::TimedOut))
+        self.handle.with(|core, reader| core.poll_commit(reader, Some(offsets)))
     }
 }
 
 impl AsyncConsumer<'_> {
     /// Waits for the next record, change of the partitions or [problem](Event::Problem).
     pub async fn poll(&mut self) -> Event<'_> {
-        let Self { handle } = self;
-        let polled = handle.client.until(Interest::Progress, handle.poller(Core::poll_event)).await;
-        polled.view(&handle.buffer)
+        let (client, poll) = (self.handle.client(), self.handle.poller(Core::poll_event));
+        client.until(Interest::Progress, poll).await.view(self.handle.buffer())
     }
 
     /// Polls, but returns `None` if the consumer [is caught up](Self::is_caught_up), like [`Consumer::poll_until_caught_up`].
     pub async fn poll_until_caught_up(&mut self) -> Option<Event<'_>> {
-        let Self { handle } = self;
-        let polled = handle
-            .client
-            .until(Interest::Progress, handle.poller(Core::poll_event_until_caught_up))
-            .await?;
-        Some(polled.view(&handle.buffer))
+        let (client, poll) =
+            (self.handle.client(), self.handle.poller(Core::poll_event_until_caught_up));
+        Some(client.until(Interest::Progress, poll).await?.view(self.handle.buffer()))
     }
 
     /// Commits all records that the consumer has polled. Returns `Ok` once the group or the store has the offsets.
@@ -204,8 +184,7 @@ impl AsyncConsumer<'_> {
     /// # Errors
     /// The errors of [`Consumer::commit`].
     pub async fn commit(&mut self) -> Result<(), Cause> {
-        let ready = |client: &mut Core<'static>| client.poll_commit(&self.handle.reader(), None);
-        self.handle.client.until(Interest::Progress, ready).await
+        self.handle.until(|core, reader| core.poll_commit(reader, None)).await
     }
 
     /// Commits only some records, like [`Consumer::commit_offsets`].
@@ -213,9 +192,7 @@ impl AsyncConsumer<'_> {
     /// # Errors
     /// The errors of [`Consumer::commit_offsets`].
     pub async fn commit_offsets(&mut self, offsets: &[(i32, i64)]) -> Result<(), Cause> {
-        let ready =
-            |client: &mut Core<'static>| client.poll_commit(&self.handle.reader(), Some(offsets));
-        self.handle.client.until(Interest::Progress, ready).await
+        self.handle.until(|core, reader| core.poll_commit(reader, Some(offsets))).await
     }
 }
 

@@ -11,10 +11,10 @@ use std::time::Duration;
 
 /// The state of a consumer.
 pub(crate) struct Handle<'c> {
-    pub(super) client: &'c Shared,
+    client: &'c Shared,
     attachment: Attachment,
     /// The last record.
-    pub(super) buffer: Vec<u8>,
+    buffer: Vec<u8>,
 }
 
 /// Tells the client when a handle is dropped. It borrows nothing, so the client can be closed while the handle is in scope.
