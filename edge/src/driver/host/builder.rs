@@ -168,7 +168,7 @@ impl<'o, S: Store + Send + 'static> Builder<'o, S> {
                 spawned.and_then(|()| storing::spawn(&shared, self.store, self.sync_interval));
         }
         // After a failure, dropping the client ends the thread that has started.
-        let client = Client::from_shared(shared);
+        let client = Client(shared);
         spawned.map(|()| client)
     }
 }

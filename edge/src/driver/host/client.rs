@@ -40,13 +40,9 @@ const DROP_TIMEOUT: Duration = Duration::from_secs(1);
 /// the others are lost. It then waits up to another second for the store to be released. To choose the time, call
 /// [`close`](Self::close).
 #[doc(alias("Producer", "KafkaProducer"))]
-pub struct Client(Arc<Shared>);
+pub struct Client(pub(super) Arc<Shared>);
 
 impl Client {
-    pub(super) fn from_shared(shared: Arc<Shared>) -> Self {
-        Self(shared)
-    }
-
     pub(crate) fn shared(&self) -> &Arc<Shared> {
         &self.0
     }
@@ -220,11 +216,7 @@ impl Client {
     /// Discards the records that earlier runs have stored for a topic, and waits until they are gone, like
     /// [`Kafka::discard_topic`](crate::Kafka::discard_topic). Returns `false`, and discards nothing, if this run has used the topic.
     pub fn discard_topic(&self, topic: &str) -> bool {
-        let has_begun = self.0.wait(Interest::Progress, |client| client.begin_discard(topic));
-        if has_begun {
-            self.0.wait(Interest::Progress, |client| client.poll_discarded());
-        }
-        has_begun
+        self.discard_topic_timeout(topic, Duration::MAX) == Some(true)
     }
 
     /// Replaces the SASL mechanism and credentials, for example after a password was rotated. If authentication has failed before,
