@@ -37,6 +37,7 @@ const REQUEST_OVERHEAD: usize = 8;
 const TOPIC_OVERHEAD: usize = 19;
 
 /// A Metadata request in flight, and what its response has said so far.
+#[derive(Default)]
 pub(super) struct MetadataRequest {
     /// The topic that has waited longest, until the response has named any.
     unanswered: Option<TopicId>,
@@ -127,16 +128,10 @@ impl MetadataRequest {
         Some(Self {
             unanswered: first,
             wanted,
-            is_found: false,
             sent_at: now,
-            cluster: Fingerprint::default(),
             prefers_local_replica,
-            broker: None,
-            has_topics: false,
-            has_subscribed: false,
-            backoff: None,
-            current: ListedTopic::default(),
             version: cx.topics.version(),
+            ..Self::default()
         })
     }
 

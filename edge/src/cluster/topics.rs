@@ -43,7 +43,7 @@ pub(crate) struct TopicMemory<'d> {
 }
 
 /// The metadata of a topic.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 pub(crate) struct Topic {
     name: StringRef,
 
@@ -109,20 +109,7 @@ impl TopicMemory<'static> {
 
 impl Topic {
     fn new(name: StringRef, is_lent: bool) -> Self {
-        Self {
-            name,
-            is_lent,
-            uuid: Uuid::default(),
-            partition_count: 0,
-            leaders: Row::default(),
-            is_stale: true,
-            is_asked: false,
-            refresh_at: 0,
-            expires_at: 0,
-            failures: 0,
-            refusal: None,
-            is_recalled: false,
-        }
+        Self { name, is_lent, is_stale: true, ..Self::default() }
     }
 }
 
