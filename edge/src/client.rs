@@ -41,7 +41,6 @@ use crate::connection::login::Login;
 use crate::connection::request::RequestWriter;
 use crate::connection::response::Response;
 use crate::connection::sasl::Credentials;
-
 use crate::consumer::Consumer;
 use crate::consumer::request::ConsumerRequest;
 use crate::consumer::settings::OffsetStore;
@@ -52,7 +51,6 @@ use crate::outbox::recovery::RecoveryRequest;
 use crate::persist::journal::JournalState;
 use crate::producer::draft::Draft;
 use crate::producer::record::{Record, SendError, Ticket};
-
 use crate::schedule::Schedule;
 use crate::status::cause::{Cause, TlsFault};
 use crate::status::problems::Scope;
@@ -105,7 +103,6 @@ struct StoreHooks {
     recovery: Hooks<RecoveryRequest>,
     /// Takes a slot for a topic from those that the store has borrowed. Returns `true` if the topic has to wait for their names.
     reclaim_topic: fn(&mut Client<'_>, &str, can_wait: bool) -> bool,
-
     review_doubts: fn(&mut Client<'_>),
     /// Returns `true` once the hints in the store are read.
     poll_recalled: fn(&mut Client<'_>) -> bool,

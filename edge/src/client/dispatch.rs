@@ -1,7 +1,6 @@
 //! Asks the parts for the next request, and routes each response to the part that wrote the request.
 
 use crate::base::time::{NEVER, Time};
-
 use crate::client::Client;
 use crate::client::metadata::MetadataRequest;
 use crate::client::route::{FirstRequest, Opening, Route};
@@ -11,7 +10,6 @@ use crate::consumer::request::ConsumerRequest;
 use crate::group::coordinator::GroupRequest;
 use crate::outbox::recovery::RecoveryRequest;
 use crate::producer::identity::ProducerIdRequest;
-
 use crate::producer::sender::readiness::Batches;
 use crate::producer::sender::response::ProduceRequest;
 use crate::schedule::Schedule;

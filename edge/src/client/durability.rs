@@ -41,7 +41,6 @@ static HOOKS: StoreHooks = StoreHooks {
             result => return result == Err(Limit::TopicNames) && cx.topics.lent().next().is_some(),
         }
     },
-
     review_doubts: |client| {
         let (outbox, sender) = client.producer.outbox_mut();
         outbox.review_doubts(sender, &mut client.cx)

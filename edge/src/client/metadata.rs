@@ -66,7 +66,6 @@ pub(super) struct MetadataRequest {
 struct ListedTopic {
     name: Fingerprint,
     error: i16,
-
     /// `None` until its partitions begin, or if the client no longer has it.
     id: Option<TopicId>,
     partition_count: i32,

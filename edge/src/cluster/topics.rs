@@ -46,7 +46,6 @@ pub(crate) struct TopicMemory<'d> {
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Topic {
     name: StringRef,
-
     /// `true` if only the store has named it. No other topic is ever removed.
     is_lent: bool,
     /// The id, which differs from that of an earlier topic with this name.
@@ -57,7 +56,6 @@ pub(crate) struct Topic {
     is_stale: bool,
     /// `true` if the last Metadata request has named it.
     is_asked: bool,
-
     /// The earliest time for the next refresh.
     refresh_at: Time,
     /// The time at which the number of partitions may be out of date.

@@ -153,9 +153,7 @@ impl<'d> Steps<'d> {
                 self.line = State::Open;
                 self.kafka.with(|client| self.session.handle_open(client, now));
             }
-            State::Opening(_) if !is_connected => {
-                self.close(now, Some(Cause::Unreachable(ErrorKind::NotConnected)));
-            }
+            State::Opening(_) => self.close(now, Some(Cause::Unreachable(ErrorKind::NotConnected))),
             State::Open if !is_connected => self.close(now, Some(Cause::Disconnected)),
             _ => {}
         }

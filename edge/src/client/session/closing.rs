@@ -7,7 +7,6 @@ use crate::client::dispatch::Request;
 use crate::client::session::{Session, Socket, until};
 use crate::cluster::profile::Profile;
 use crate::connection::response::Response;
-
 use crate::producer::sender::readiness::Batches;
 use crate::schedule::Schedule;
 use crate::status::cause::{Cause, Limit};

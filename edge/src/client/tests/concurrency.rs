@@ -11,10 +11,7 @@ use embassy_futures::{block_on, poll_once, yield_now};
 use fastrand::Rng;
 use kafka_sim::{Cluster, Fault, Stream};
 use std::io::{ErrorKind, Read, Write};
-use std::string::ToString;
 use std::time::Duration;
-use std::vec::Vec;
-use std::{format, vec};
 
 #[path = "../../../tests/support/disk.rs"]
 mod disk;

@@ -34,7 +34,7 @@ impl fmt::Display for SettingsError {
             Self::InvalidCertificate => write!(f, "the client certificate {CONVERT}"),
             Self::UnsupportedCertificate => f.write_str("the key of the client certificate is not on P-256"),
             Self::KeyMismatch => f.write_str("the client certificate is for another key"),
- Self::InvalidKey => f.write_str(
+            Self::InvalidKey => f.write_str(
                 "the private key is not an unencrypted P-256 key in DER; `openssl pkey -outform der` converts PEM",
             ),
         }
