@@ -192,12 +192,6 @@ impl<'d> RecordBuffer<'d> {
         split_timestamp(bytes, entry.has_timestamp).0
     }
 
-    pub(super) fn record_mut(&mut self, position: Position) -> Option<&mut [u8]> {
-        let (start, len) =
-            (position.offset() as usize + Entry::SIZE, self.get(position)?.len as usize);
-        self.bytes.get_mut(start..start + len)
-    }
-
     /// Returns the number of a record, if it [has one](Entry::is_numbered).
     pub(super) fn number(&self, position: Position) -> Option<u64> {
         let end = position.offset() + self.get(position).filter(|entry| entry.is_numbered)?.size();

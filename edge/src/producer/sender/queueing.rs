@@ -188,7 +188,7 @@ impl Sender<'_> {
     }
 
     pub(crate) fn scratch(&mut self, partition: PartitionId) -> Option<&mut [u8]> {
-        self.buffer.record_mut(self.find_scratch(partition)?)
+        Some(self.buffer.room(self.find_scratch(partition)?))
     }
 
     pub(crate) fn return_scratch(&mut self, partition: PartitionId) {
