@@ -35,43 +35,38 @@ type Compress = fn(&[u8], &mut [u8]) -> Result<usize>;
 
 impl Compression {
     /// Does not compress.
-    pub const NONE: Self = Self {
-        name: "NONE",
-        compress: None,
-        #[cfg(feature = "std")]
-        has_heap: false,
-    };
+    pub const NONE: Self = Self::new("NONE", None);
 
     /// Compresses fast. The working memory of [`Lz4`](record::Lz4), which states its size, is on the stack.
     #[cfg(feature = "lz4")]
-    pub const LZ4: Self = Self::new("LZ4", |batch, out| copy(batch, record::Lz4::STANDARD, out));
+    pub const LZ4: Self =
+        Self::new("LZ4", Some(|batch, out| copy(batch, record::Lz4::STANDARD, out)));
 
     /// Compresses fast. The working memory of [`Snappy`](record::Snappy), which states its size, is on the stack.
     #[cfg(feature = "snappy")]
     pub const SNAPPY: Self =
-        Self::new("SNAPPY", |batch, out| copy(batch, record::Snappy::FRAMED, out));
+        Self::new("SNAPPY", Some(|batch, out| copy(batch, record::Snappy::FRAMED, out)));
 
     /// Compresses well. The working memory of [`GzipEncoder`](record::GzipEncoder), which states its size, is on the stack.
     #[cfg(feature = "gzip")]
     pub const GZIP: Self =
-        Self::new("GZIP", |batch, out| copy(batch, record::GzipEncoder::small(), out));
+        Self::new("GZIP", Some(|batch, out| copy(batch, record::GzipEncoder::small(), out)));
 
     /// Compresses well. The working memory of [`ZstdEncoder`](record::ZstdEncoder), which states its size, is on the stack.
     #[cfg(feature = "zstd")]
     pub const ZSTD: Self =
-        Self::new("ZSTD", |batch, out| copy(batch, record::ZstdEncoder::small(), out));
+        Self::new("ZSTD", Some(|batch, out| copy(batch, record::ZstdEncoder::small(), out)));
 
     /// Compresses to Zstandard with the C library at its default level. It is faster than [`ZSTD`](Self::ZSTD), and
     /// allocates its working memory once for each thread.
     #[cfg(feature = "libzstd")]
     pub const LIBZSTD: Self =
-        Self::new("LIBZSTD", |batch, out| copy(batch, crate::base::libzstd::Libzstd, out));
+        Self::new("LIBZSTD", Some(|batch, out| copy(batch, crate::base::libzstd::Libzstd, out)));
 
-    #[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
-    const fn new(name: &'static str, compress: Compress) -> Self {
+    const fn new(name: &'static str, compress: Option<Compress>) -> Self {
         Self {
             name,
-            compress: Some(compress),
+            compress,
             #[cfg(feature = "std")]
             has_heap: false,
         }
