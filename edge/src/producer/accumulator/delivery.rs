@@ -6,7 +6,6 @@
 use crate::context::Context;
 use crate::producer::accumulator::Accumulator;
 use crate::producer::keeper::{BatchResult, Keeper, Notice, is_about_sequence};
-use crate::producer::permit::Completed;
 use crate::producer::record::PartitionId;
 use crate::producer::sender::Sender;
 use crate::status::report::RefusalCause;
@@ -66,7 +65,7 @@ impl Accumulator {
                     self.risk_duplicates(sender, cx, tried);
                 }
                 let completed = sender.accept(cx, id, batch, base_offset);
-                count(sender, completed);
+                sender.outcomes_mut().count_completed(completed.delivered, completed.refused);
                 refuse_invalid(sender, cx, id);
             }
             // The batches after one that failed fail too.
@@ -123,9 +122,5 @@ fn refuse_first(
     cause: RefusalCause,
 ) {
     let completed = sender.complete(cx, id, 1, Err(cause));
-    count(sender, completed);
-}
-
-fn count(sender: &mut Sender<'_>, completed: Completed) {
     sender.outcomes_mut().count_completed(completed.delivered, completed.refused);
 }
