@@ -1,6 +1,5 @@
 //! The system calls, bytes and space that the client's usual calls take.
 
-use super::model::Disk;
 use super::*;
 
 #[test]
@@ -50,8 +49,8 @@ fn the_values_of_many_partitions_share_the_sync_of_a_batch() {
 
 #[test]
 fn a_long_backlog_that_moves_keeps_long_segments() {
-    let disk = Disk::new(0);
-    let (mut store, count) = (disk.open().unwrap(), 1000);
+    let (disk, mut store) = empty_store();
+    let count = 1000;
     for number in 0..2 * count {
         assert!(push(&mut store, number, 2500).unwrap());
         now(store.forget_before(number.saturating_sub(count), |_| true)).unwrap();
