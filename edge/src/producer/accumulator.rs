@@ -22,7 +22,6 @@ pub(crate) struct Accumulator {
     is_active: bool,
     /// The last slot that went to another partition.
     last_reclaimed: PartitionId,
-    /// The number of records that may be in the log twice.
     uncertain: u64,
 }
 

@@ -26,7 +26,6 @@ pub(crate) struct RecordBuffer<'d> {
     marked: u32,
     /// The indexes from the oldest entry up to the next one.
     indexes: Range<u64>,
-    /// `true` if the last numbered record has found no room, and no entry has been removed since.
     is_exhausted: bool,
 }
 

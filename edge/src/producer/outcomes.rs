@@ -42,7 +42,6 @@ impl<'d> Outcomes<'d> {
         self.accepted += count;
     }
 
-    /// Returns the number of the first record of this run.
     pub(crate) fn first(&self) -> u64 {
         self.first
     }

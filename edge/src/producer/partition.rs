@@ -40,7 +40,6 @@ pub(crate) struct Partition {
     leader_epoch: i32,
 
     producer: ProducerEpoch,
-    /// The sequence number of the oldest incomplete record.
     sequence: i32,
     /// The offset after the last acknowledged batch, or another one before all unacknowledged records that the leader has.
     log_offset: i64,
@@ -59,7 +58,6 @@ pub(crate) struct Partition {
     keyless_errors: KeylessErrors,
     /// The number of sent records and the size of the others, while a request with the next batch is being written.
     chosen_at: Option<(u32, NonZeroU32)>,
-    /// `true` if a batch was sent on the current connection to the leader.
     has_had_turn: bool,
     /// `true` if the unacknowledged records were counted as uncertain, under an unlimited permit.
     is_uncertain: bool,

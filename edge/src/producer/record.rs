@@ -42,7 +42,6 @@ impl<'a> Record<'a> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Ticket {
-    /// The number of records that this run has taken before.
     pub(super) index: u64,
     pub(super) topic: TopicId,
     pub(super) place: Place,

@@ -136,7 +136,6 @@ impl<'d> Sender<'d> {
         self.settings.linger
     }
 
-    /// Returns the size of the buffer for a request.
     pub(crate) fn request_size(&self) -> usize {
         self.settings.request_size
     }

@@ -48,7 +48,6 @@ impl ProducedTopic {
         *self = Self { unpartitioned, unpartitioned_size, ..Self::new(next_hash) };
     }
 
-    /// Returns the number of records in the buffer that have no partition.
     pub(crate) fn unpartitioned(&self) -> u32 {
         self.unpartitioned
     }
