@@ -30,8 +30,11 @@ impl Consumer<'_> {
             return if cx.problems.contains(Scope::Assign(topic)) {
                 Some(Err(Cause::Limit(Limit::ConsumerPartitions)))
             } else {
-                let is_known =
-                    self.assignment.is_assigned(cx, topic) && !cx.topics.expects_refresh(topic);
+                // The program has to poll for such news, which it cannot do while it waits here.
+                let is_gone = self.assignment.partitions.find_any(topic, index).is_some()
+                    || self.assignment.subscriptions.get(topic)?.has_lost_partitions;
+                let is_known = is_gone
+                    || self.assignment.is_assigned(cx, topic) && !cx.topics.expects_refresh(topic);
                 is_known.then_some(Err(NOT_ASSIGNED))
             };
         };

@@ -2,7 +2,7 @@
 
 use super::*;
 use kafka_codec::{ApiKey, ErrorCode};
-use kafka_edge::StartAt;
+use kafka_edge::{SelectionFault, StartAt};
 use kafka_sim::{Effect, Fault};
 
 /// A member that reads `jobs` and `reports`.
@@ -142,6 +142,29 @@ fn a_commit_includes_a_seek_that_a_revocation_has_overtaken() {
             [0, 1, 2, 3].map(|index| site.cluster.committed_offset("workers", "reports", index));
         assert_eq!(offsets, [Some(0); 4]);
     }
+}
+
+#[test]
+fn a_seek_fails_at_once_after_the_last_partition_is_released_or_lost() {
+    let not_assigned = Some(Err(Cause::Selection(SelectionFault::NotAssigned)));
+    let site = Site::new(Release::V3_9, 1);
+    site.cluster.create_topic("other", 1);
+    site.append(1);
+    let [mut idle, mut busy] = ["other", "jobs"].map(|topic| {
+        let consumer = site.start(MEMBER).subscribe(topic, Start::Oldest).unwrap();
+        site.wait(|| consumer.partitions().next());
+        site.work(10);
+        consumer
+    });
+    site.poll(&mut idle, 1);
+    site.poll(&mut busy, 2);
+    // The uncommitted record keeps the rebalance from returning the other partition.
+    let _third = site.join(MEMBER);
+    site.work(20);
+    assert_eq!(idle.try_seek(0, StartAt::Oldest), not_assigned);
+    // The members leave, since they do not poll.
+    site.work(400);
+    assert_eq!(busy.try_seek(0, StartAt::Oldest), not_assigned);
 }
 
 #[test]
