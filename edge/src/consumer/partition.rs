@@ -14,7 +14,7 @@
 //!    empty assignment, so there, no partition does.
 //! 2. Any other partition is *revoked*. Its records are no longer fetched, and the unread ones are dropped. So its position stays
 //!    where the program is. A rebalance never commits that position: only the program's commit does, or a follower's next poll.
-//! 3. A commit that is under way goes on, unless the group refuses it six times.
+//! 3. A commit that is under way goes on. If the group refuses it six times, the partition is given up.
 //! 4. While the program has uncommitted records or an uncommitted seek in it, the partition blocks the rebalance. That ends when a
 //!    commit has covered all of them, when a poll after `Event::Revoked` finds no further event, when the member leaves, or
 //!    `max.poll.interval.ms` after the rebalance has begun.

@@ -85,7 +85,9 @@ impl AssignedPartition {
     pub(crate) fn blocks_rebalance(&self) -> bool {
         let has_work = match self.commits() {
             Commits::Automatic => self.has_held_record(),
-            Commits::Manual => self.is_in_use() && !self.has_nothing_to_lose(),
+            Commits::Manual => {
+                self.is_in_use() && !self.has_nothing_to_lose() && self.has_final_attempts()
+            }
         };
         self.is_revoked() && has_work
     }

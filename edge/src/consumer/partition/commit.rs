@@ -211,10 +211,15 @@ impl AssignedPartition {
         (self.commit.failures, self.commit.next_at) = (0, 0);
     }
 
+    /// Returns `true` until the group has refused the commit of a revoked partition too often.
+    pub(super) fn has_final_attempts(&self) -> bool {
+        self.commit.failures < FINAL_COMMIT_ATTEMPTS
+    }
+
     /// Returns the time at which the offset is committed to the group, if it has to be.
     pub(crate) fn group_commit_at(&self) -> Option<Time> {
-        let Commit { is_wanted, failures, next_at, .. } = self.commit;
-        let is_due = if self.is_revoked() { failures < FINAL_COMMIT_ATTEMPTS } else { is_wanted };
+        let Commit { is_wanted, next_at, .. } = self.commit;
+        let is_due = if self.is_revoked() { self.has_final_attempts() } else { is_wanted };
         (is_due && self.needs_commit()).then_some(next_at)
     }
 

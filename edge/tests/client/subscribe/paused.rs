@@ -168,6 +168,18 @@ fn a_seek_fails_at_once_after_the_last_partition_is_released_or_lost() {
 }
 
 #[test]
+fn a_last_commit_that_the_group_keeps_refusing_fails_and_lets_the_rebalance_end() {
+    let site = Site::new(Release::V3_9, 4);
+    let mut first = Worker::with_reports(&site);
+    let mut second = Worker::join(&site);
+    assert!(site.poll(&mut first.reports, 1).starts_with("revoked"));
+    let refusal = Effect::Refuse(ErrorCode::RebalanceInProgress);
+    site.cluster.plan((0..6).map(|_| Fault::at(ApiKey::OFFSET_COMMIT, refusal)));
+    assert_eq!(site.commit(&mut first.reports), Err(Cause::PartitionLost));
+    assert!(share_within(&site, 30, [&mut first, &mut second]));
+}
+
+#[test]
 fn a_topic_that_is_not_polled_through_many_rebalances_loses_each_partition_once() {
     for site in sites(4) {
         let mut first = Worker::with_reports(&site);
