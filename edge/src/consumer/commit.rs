@@ -143,9 +143,9 @@ impl Consumer<'_> {
                 return Err(SelectionFault::Negative);
             }
             let entry = self.assignment.partitions.find_any(topic, index);
-            // The group has all polled records of a released partition, and takes no other offset.
+            // Those offsets were committed before the assignment ended, and must not move the group back.
             let is_valid = |known: &&AssignedPartition| {
-                !known.is_released() || known.is_redundant_commit(offset)
+                !known.has_outdated_offsets() || known.is_redundant_commit(offset)
             };
             let partition = entry.filter(is_valid).ok_or(SelectionFault::NotAssigned)?;
             // The position passes a long record only at its end.
@@ -156,7 +156,9 @@ impl Consumer<'_> {
             }
         }
         for &(index, offset) in offsets {
-            if let Some(partition) = self.assignment.partitions.find_mut(topic, index) {
+            if let Some(partition) = self.assignment.partitions.find_mut(topic, index)
+                && !partition.has_outdated_offsets()
+            {
                 partition.set_commit_limit(Some(offset));
             }
         }

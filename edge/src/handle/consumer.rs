@@ -134,7 +134,7 @@ impl Consumer<'_> {
     ///
     /// # Errors
     /// - [`Cause::PartitionLost`] if a partition with polled, uncommitted records was lost, even if it has come back. Those records
-    ///   come again, so the program can go on polling. Commits fail until it does.
+    ///   come again, unless they already have. Commits fail until the program polls, and the next one covers all other polled records.
     /// - [`Cause::NoOffsetStore`] if the client has neither a group nor a store.
     /// - [`Cause::Refused`] if the group refuses the offsets, or the cause of a store that fails. The client keeps trying.
     ///
@@ -152,7 +152,8 @@ impl Consumer<'_> {
     }
 
     /// Commits only some records, given pairs of a partition and an offset. As in Kafka, that is the offset of the next record to
-    /// read: the last processed one plus 1.
+    /// read: the last processed one plus 1. For a partition that was given up before its [`Event::Revoked`], this only checks that
+    /// those records are committed.
     ///
     /// # Errors
     /// - The errors of [`commit`](Self::commit).

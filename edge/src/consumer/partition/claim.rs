@@ -36,7 +36,9 @@ enum Notice {
     RevokedDue,
     /// That event is due for a partition that the consumer has given up and got again. `Event::Assigned` follows it.
     Returned,
-    /// The program has got that event, and may commit.
+    /// The program has got that event, and may still commit the offsets of the earlier assignment.
+    ReturnDelivered,
+    /// The program has got `Event::Revoked`, and may commit.
     RevokedDelivered,
     /// A later poll has found no further event, which gives the partition up.
     PolledPast,
@@ -115,7 +117,13 @@ impl AssignedPartition {
     }
 
     pub(crate) fn awaits_assigned_event(&self) -> bool {
-        self.claim.notice == Some(Notice::Unannounced)
+        matches!(self.claim.notice, Some(Notice::Unannounced | Notice::ReturnDelivered))
+    }
+
+    /// Returns `true` if the program's offsets are from an assignment that has ended. Another member may have read on since.
+    pub(crate) fn has_outdated_offsets(&self) -> bool {
+        self.is_released()
+            || matches!(self.claim.notice, Some(Notice::Returned | Notice::ReturnDelivered))
     }
 
     /// Returns `true` if the program takes the partition for its own, also after the events that are due.
@@ -154,11 +162,11 @@ impl AssignedPartition {
     pub(crate) fn take_event(&mut self, is_ready: bool) -> Option<Event<'static>> {
         let (partition, notice) = (self.index, self.claim.notice?);
         let (next, event) = match notice {
-            Notice::Unannounced if is_ready && !self.is_revoked() => {
+            Notice::Unannounced | Notice::ReturnDelivered if is_ready && !self.is_revoked() => {
                 (Notice::Assigned, Event::Assigned { partition })
             }
             Notice::RevokedDue => (Notice::RevokedDelivered, Event::Revoked { partition }),
-            Notice::Returned => (Notice::Unannounced, Event::Revoked { partition }),
+            Notice::Returned => (Notice::ReturnDelivered, Event::Revoked { partition }),
             _ => return None,
         };
         self.claim.notice = Some(next);

@@ -180,6 +180,34 @@ fn a_last_commit_that_the_group_keeps_refusing_fails_and_lets_the_rebalance_end(
 }
 
 #[test]
+fn a_late_commit_does_not_take_back_what_another_member_has_read() {
+    for site in sites(4) {
+        let mut first = Worker::with_reports(&site);
+        site.commit(&mut first.reports).unwrap();
+        let mut second = Worker::join(&site);
+        assert!(share_within(&site, 30, [&mut first, &mut second]));
+        (0..4).for_each(|partition| site.cluster.append("reports", partition, None, b"report"));
+        site.poll(&mut second.reports, 4);
+        site.commit(&mut second.reports).unwrap();
+        site.wait(|| second.kafka.try_leave().then_some(()));
+        site.wait(|| (first.reports.partitions().count() == 4).then_some(()));
+
+        let all = [0, 1, 2, 3].map(|partition| (partition, 1));
+        while let Some(event) = try_poll(&mut first.reports)
+            && event.starts_with("revoked")
+        {
+            let partition: usize = event["revoked ".len()..].parse().unwrap();
+            assert_eq!(
+                site.wait(|| first.reports.try_commit_offsets(&all[partition..=partition])),
+                Ok(())
+            );
+        }
+        let committed = |index| site.cluster.committed_offset("workers", "reports", index).unwrap();
+        assert_eq!((0..4).map(committed).sum::<i64>(), 6);
+    }
+}
+
+#[test]
 fn a_topic_that_is_not_polled_through_many_rebalances_loses_each_partition_once() {
     for site in sites(4) {
         let mut first = Worker::with_reports(&site);
