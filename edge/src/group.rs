@@ -209,9 +209,13 @@ impl<'d> Member<'d> {
     /// Stops using a broker, since it cannot be reached.
     pub(crate) fn forget_broker(&mut self, cx: &mut Context<'_>, node: Option<NodeId>) {
         if self.coordinator.take_if(|known| Some(*known) == node).is_some() {
-            self.failures = self.failures.saturating_add(1);
-            self.paused_until = cx.retry_at(self.failures);
+            self.back_off(cx);
         }
+    }
+
+    fn back_off(&mut self, cx: &mut Context<'_>) {
+        self.failures = self.failures.saturating_add(1);
+        self.paused_until = cx.retry_at(self.failures);
     }
 
     /// Returns `true` if the member assigns the partitions of a topic.
@@ -384,8 +388,7 @@ impl<'d> Member<'d> {
                 _ => {}
             },
         }
-        self.failures = self.failures.saturating_add(1);
-        self.paused_until = cx.retry_at(self.failures);
+        self.back_off(cx);
         cx.raise(Scope::Group, Cause::Refused(error));
     }
 }

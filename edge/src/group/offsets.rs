@@ -162,7 +162,11 @@ impl Member<'_> {
         match response {
             Response::Field(field) => request.handle_field(cx, consumer, field),
             Response::Complete(error) => {
-                self.handle_error_code(cx, consumer, request.error.unwrap_or(error));
+                match request.error.unwrap_or(error) {
+                    // The topic's partitions report this. As a problem of the group, it would concern all topics.
+                    ErrorCode::TopicAuthorizationFailed => self.back_off(cx),
+                    error => self.handle_error_code(cx, consumer, error),
+                }
                 cx.wake(Interest::Network);
                 // A task may wait to seek in a partition whose committed offset has arrived.
                 cx.wake(Interest::Progress);
@@ -238,7 +242,15 @@ impl OffsetsRequest {
                             Lineage::new(topic, self.leader_epoch),
                         )
                     }
-                    error => self.error = Some(error),
+                    error => {
+                        self.error = Some(error);
+                        if error == ErrorCode::TopicAuthorizationFailed
+                            && let Some(partition) =
+                                consumer.assignment_mut().partition_mut(self.topic, self.index)
+                        {
+                            partition.refuse(cx, error);
+                        }
+                    }
                 }
             }
             _ => {}

@@ -27,7 +27,7 @@ pub(super) struct Attempt {
     failures: u8,
     /// The number of times that the next batch has arrived corrupt.
     corruptions: u8,
-    /// The error code with which the leader refuses to serve the partition, or the group to commit its start.
+    /// The error code with which the leader refuses to serve the partition, or the group to tell or commit its start.
     refusal: i16,
 }
 
@@ -95,6 +95,12 @@ impl AssignedPartition {
         self.attempt.refusal = error.code();
     }
 
+    /// Reports that the partition cannot be read.
+    pub(crate) fn refuse(&mut self, cx: &mut Context<'_>, error: ErrorCode) {
+        self.set_refusal(error);
+        cx.raise(self.scope(), Cause::Refused(error));
+    }
+
     /// Notes that a Fetch response has no error for the partition.
     pub(crate) fn succeed(&mut self, cx: &mut Context<'_>) {
         cx.resolve(self.scope());
@@ -105,8 +111,7 @@ impl AssignedPartition {
     /// Ends the partition's part in a request with an error.
     pub(crate) fn fail(&mut self, cx: &mut Context<'_>, error: ErrorCode) {
         if self.broker() == self.leader() {
-            self.set_refusal(error);
-            cx.raise(self.scope(), Cause::Refused(error));
+            self.refuse(cx, error);
         } else {
             // The followers of some services serve no consumers. An error is a problem only if the leader has it too.
             self.route.return_to_leader();

@@ -124,6 +124,22 @@ fn a_rebalance_does_not_bring_a_problem_again() {
 }
 
 #[test]
+fn a_topic_whose_offsets_the_group_hides_is_no_problem_of_the_others() {
+    let site = Site::new(Release::V3_9, 1);
+    site.cluster.create_topic("reports", 1);
+    let kafka = site.start(MEMBER);
+    let [mut jobs, mut reports] =
+        ["jobs", "reports"].map(|topic| kafka.subscribe(topic, Start::Oldest).unwrap());
+    // The leader of the group has to know the topic.
+    site.wait(|| reports.partitions().next());
+    site.cluster.set_readable("reports", false);
+    site.cluster.set_writable("reports", false);
+    site.append(1);
+    assert_eq!(news(&site, &mut jobs), ["0:0"]);
+    assert_eq!(news(&site, &mut reports), [NO_READ]);
+}
+
+#[test]
 fn a_login_that_has_timed_out_is_not_reported() {
     let site = site_with_user();
     site.cluster
