@@ -198,7 +198,13 @@ impl MetadataRequest {
             // This follows the cluster id, even if that is null.
             EventKind::I32(MetadataResponse::controller_id, _) => {
                 client.cx.brokers.end_list();
-                client.learn_cluster(route, self.cluster)
+                let is_refused = self.broker.is_none() && self.cluster.is_empty();
+                if is_refused && route.cluster.is_none() && !client.cx.cluster.id().is_empty() {
+                    // This may be another cluster than the known one, so the connection closes.
+                    route.cluster = Some(self.cluster);
+                } else {
+                    client.learn_cluster(route, self.cluster)
+                }
             }
             EventKind::I16(MetadataResponseTopic::error_code, error) => {
                 self.current = ListedTopic { error, ..ListedTopic::default() }

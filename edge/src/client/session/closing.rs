@@ -11,6 +11,7 @@ use crate::producer::sender::readiness::Batches;
 use crate::schedule::Schedule;
 use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
+use kafka_codec::ErrorCode;
 
 /// The longest time for which a response waits at once for the program to read records.
 /// The connection then closes, and the rest is fetched again.
@@ -82,7 +83,9 @@ impl Session {
         client.cx.clock.advance(now);
         let failure = match self.route.cluster.filter(|_| self.route.is_obsolete(&client.cx)) {
             // Its broker has named no cluster id, as in a response with an error.
-            Some(id) if id.is_empty() => None,
+            Some(id) if id.is_empty() => {
+                failure.and(Some(Cause::Refused(ErrorCode::BrokerNotAvailable)))
+            }
             Some(_) => failure.and(Some(Cause::ClusterReplaced)),
             None => failure.map(|cause| self.connection.diagnose().unwrap_or(cause)),
         };

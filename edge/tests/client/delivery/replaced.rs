@@ -5,8 +5,8 @@ use super::site::Site;
 use super::stores::cut_at_every_call;
 use super::{OPTIONS, assert_values, java_partition, numbered, sorted};
 use crate::disk::Disk;
-use kafka_edge::{Cause, Promise, Ram, Record, Start, Store};
-use kafka_sim::{Release, Settings};
+use kafka_edge::{ApiKey, Cause, ErrorCode, Promise, Ram, Record, Start, Store};
+use kafka_sim::{Effect, Fault, Release, Settings};
 
 /// Returns a device that has delivered one record to a first cluster and has a backlog, with its producer id there.
 fn with_backlog<S: Store>(store: S, backlog: &[String]) -> (Rig<S>, i64) {
@@ -82,6 +82,18 @@ fn a_running_client_with_a_store_notices_the_new_cluster() {
 #[test]
 fn a_running_client_without_a_store_notices_the_new_cluster() {
     replace_while_running(|| Ram);
+}
+
+#[test]
+fn a_refused_metadata_request_does_not_confirm_the_cluster() {
+    let backlog = numbered("a", 0..30);
+    let (mut rig, id) = with_backlog(Ram, &backlog);
+    check_new_cluster(id, 50, &backlog, |new| {
+        new.cluster
+            .plan([Fault::at(ApiKey::METADATA, Effect::Refuse(ErrorCode::UnknownServerError))]);
+        rig.go_online(new);
+        rig.flush();
+    });
 }
 
 #[test]
