@@ -69,6 +69,11 @@
 #define KAFKA_EDGE_LOST 7
 
 /**
+ * The client cannot read until a setting or a permission changes, and keeps trying. See kafka_edge_consume().
+ */
+#define KAFKA_EDGE_PROBLEM 8
+
+/**
  * A required pointer or callback is NULL.
  */
 #define KAFKA_EDGE_ERROR_NULL -201
@@ -292,6 +297,11 @@
  * A broker has sent a response that cannot be decoded.
  */
 #define KAFKA_EDGE_ERROR_UNDECODABLE -270
+
+/**
+ * The group's rebalance waits for a commit of the consumed records. The status names the topic.
+ */
+#define KAFKA_EDGE_ERROR_REBALANCE_HELD_UP -279
 
 /**
  * Records were skipped: their batch needs more memory or a missing codec, or is damaged.
@@ -1244,8 +1254,10 @@ int kafka_edge_subscribe_partitions(struct kafka_edge *kafka,
  * KAFKA_EDGE_OPTION_ENABLE_AUTO_COMMIT at 0, only the program commits, and there are further results:
  *
  * - KAFKA_EDGE_ASSIGNED: The client reads `message->partition` from now on.
- * - KAFKA_EDGE_REVOKED: The client is about to lose `message->partition`. Commit before the next call, which can give it up.
+ * - KAFKA_EDGE_REVOKED: No more records of `message->partition` follow. Commit before the next call, which can give it up.
  * - KAFKA_EDGE_LOST: All partitions were lost without a chance to commit. KAFKA_EDGE_ASSIGNED follows for those that it has again.
+ * - KAFKA_EDGE_PROBLEM: The client cannot read, as with a wrong password or a forbidden group or topic, and keeps trying. This
+ *   comes once for each such problem. Call kafka_edge_get_problem() with index 0 next, to get its cause.
  * - KAFKA_EDGE_ERROR_CONSUMER_SLOTS: The topic has more partitions than there are slots.
  *
  * Ownership: All pointers are borrowed. `*message` is valid for as long as `buffer` is unchanged.
