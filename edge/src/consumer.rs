@@ -34,6 +34,7 @@ pub(crate) mod seat;
 mod seeking;
 pub(crate) mod selection;
 pub(crate) mod settings;
+pub(crate) mod start;
 pub(crate) mod subscription;
 pub(crate) mod table;
 #[cfg(test)]

@@ -128,7 +128,7 @@ pub use compat::{
 pub use connection::login::Login;
 pub use consumer::received::{Event, Received};
 pub use consumer::selection::Selection;
-pub use consumer::subscription::{Start, StartAt};
+pub use consumer::start::{Start, StartAt};
 pub use driver::memory::{Memory, with_options};
 pub use driver::runner::Runner;
 pub use driver::steps::{Line, Step, Steps};

@@ -11,7 +11,7 @@ use crate::consumer::partition::Commits;
 use crate::consumer::reader::Reader;
 use crate::consumer::received::Polled;
 use crate::consumer::selection::Selection;
-use crate::consumer::subscription::{Start, StartAt};
+use crate::consumer::start::{Start, StartAt};
 use crate::consumer::usage;
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;

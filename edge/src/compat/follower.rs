@@ -7,7 +7,7 @@ use crate::consumer::reader::{Identity, Reader};
 use crate::consumer::received::{Event, Polled, Received};
 use crate::consumer::seat::Seat;
 use crate::consumer::selection::Selection;
-use crate::consumer::subscription::{Start, StartAt};
+use crate::consumer::start::{Start, StartAt};
 use crate::handle::reading::reading_calls;
 use crate::handle::{Kafka, wake_after};
 use crate::status::cause::Cause;

@@ -1,8 +1,8 @@
 //! Decides which partitions the consumer reads.
 //!
-//! [`rebalance`] takes them from a group, and [`key`] follows the partition of a key. [`lookups`] finds where the consumer continues in
-//! them, [`offsets`] has their commits, and [`ends`] tells how far they are read. [`events`] tells the program of changes, and
-//! [`obstacles`] of problems.
+//! [`subscribing`] takes the program's choice, and [`rebalance`] that of a group. [`key`] follows the partition of a key. [`lookups`]
+//! finds where the consumer continues, [`offsets`] has the commits, and [`ends`] tells how far the partitions are read. [`events`]
+//! tells the program of changes, and [`obstacles`] of problems.
 
 mod ends;
 pub(crate) mod events;
@@ -11,22 +11,22 @@ mod lookups;
 mod obstacles;
 pub(crate) mod offsets;
 mod rebalance;
+mod subscribing;
 
 use crate::base::ids::{NodeId, TopicId};
 use crate::base::slots::{SlotMemory, Slots};
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
-use crate::consumer::assignment::key::KeyReviewer;
-use crate::consumer::partition::{AssignedPartition, Commits, UNKNOWN_INDEX};
-use crate::consumer::selection::{Partitions, Selection};
+use crate::consumer::partition::{AssignedPartition, UNKNOWN_INDEX};
 use crate::consumer::settings::{ConsumerSettings, OffsetStore};
-use crate::consumer::subscription::{Choice, Start, StartAt, Subscription};
+use crate::consumer::subscription::{Choice, Subscription};
 use crate::consumer::table::{AssignedPartitions, TableRow};
 use crate::context::Context;
-use crate::status::cause::{Cause, Limit, SelectionFault};
+use crate::status::cause::{Cause, Limit};
 use crate::status::problems::Scope;
-use kafka_codec::record::hash_key;
 use kafka_codec::{ErrorCode, Uuid};
+
+type ReviewKey = fn(&mut Assignment<'_>, &mut Context<'_>, TopicId, has_holds: bool);
 
 /// The subscriptions, and the partitions that the consumer reads for them.
 pub(crate) struct Assignment<'d> {
@@ -47,7 +47,8 @@ pub(crate) struct Assignment<'d> {
     has_unchosen_offsets: bool,
     /// Counts how often the program has moved a position or changed its partitions.
     changes: u8,
-    key_reviewer: Option<KeyReviewer>,
+    /// Follows the partition of a key, if the program has selected one.
+    key_reviewer: Option<ReviewKey>,
 }
 
 impl<'d> Assignment<'d> {
@@ -174,83 +175,6 @@ impl<'d> Assignment<'d> {
 
     pub(crate) fn needs_broker(&self, node: NodeId) -> bool {
         self.partitions().any(|known| known.uses(node))
-    }
-
-    /// Subscribes to all partitions of a topic, with automatic commits. Returns `false` if the consumer is subscribed to them already.
-    pub(crate) fn follow(
-        &mut self,
-        cx: &mut Context<'_>,
-        topic: TopicId,
-        start: Start,
-    ) -> Result<bool, Cause> {
-        match self.subscriptions.get(topic).map(|known| (known.choice, known.commits)) {
-            Some((_, Commits::Manual)) => return Err(Cause::Selection(SelectionFault::InUse)),
-            Some((Choice::All, _)) => return Ok(false),
-            Some(_) => return Err(Cause::Selection(SelectionFault::Conflict)),
-            None => {}
-        }
-        self.subscriptions
-            .insert(topic, Subscription::new(Choice::All, StartAt::of(start), Commits::Automatic));
-        cx.topics.invalidate(topic);
-        Ok(true)
-    }
-
-    /// Subscribes to the chosen partitions of a topic, which take their slots at once. Returns `false` if the consumer is subscribed
-    /// to them already.
-    pub(crate) fn select(
-        &mut self,
-        cx: &mut Context<'_>,
-        topic: TopicId,
-        selection: &Selection<'_>,
-        commits: Commits,
-        is_member: bool,
-    ) -> Result<bool, Cause> {
-        selection.check(is_member).map_err(Cause::Selection)?;
-        let (choice, indexes) = match selection.partitions {
-            Partitions::All => (Choice::All, [].as_slice()),
-            Partitions::Listed(list) => (Choice::Listed, list),
-            Partitions::OfKey(key, reviewer) => {
-                self.key_reviewer = Some(reviewer);
-                (Choice::Key { hash: hash_key(key), count: 0 }, [UNKNOWN_INDEX].as_slice())
-            }
-        };
-        if let Some(known) = self.subscriptions.get(topic) {
-            let is_same = match (known.choice, choice) {
-                (Choice::Key { hash: old, .. }, Choice::Key { hash: new, .. }) => old == new,
-                (Choice::Listed, Choice::Listed) => self.has_exactly(topic, indexes),
-                (old, new) => old == new,
-            };
-            return if known.commits != commits {
-                Err(Cause::Selection(SelectionFault::InUse))
-            } else if is_same {
-                Ok(false)
-            } else {
-                Err(Cause::Selection(SelectionFault::Conflict))
-            };
-        }
-        // The other subscriptions of a member may give their slots up.
-        let slots =
-            if is_member { self.partitions.capacity() } else { self.partitions.vacancies() };
-        if commits == Commits::Manual && slots == 0 {
-            return Err(Cause::Limit(Limit::ConsumerPartitions));
-        }
-        for &index in indexes {
-            if self.partitions.find_mut(topic, index).is_none()
-                && self.partitions.add(topic, index, selection.start, commits).is_none()
-            {
-                self.partitions.remove_if(cx, |known| known.topic() == topic);
-                return Err(Cause::Limit(Limit::ConsumerPartitions));
-            }
-        }
-        self.subscriptions.insert(topic, Subscription::new(choice, selection.start, commits));
-        cx.topics.invalidate(topic);
-        Ok(true)
-    }
-
-    /// Returns `true` if these partitions of a topic have slots, and no others.
-    fn has_exactly(&self, topic: TopicId, indexes: &[i32]) -> bool {
-        indexes.iter().all(|index| self.partitions.find(topic, *index).is_some())
-            && self.partitions.of(topic).all(|known| indexes.contains(&known.index()))
     }
 
     /// Assigns the chosen partitions of a subscribed topic, which has at least `count`, unless a group does that.

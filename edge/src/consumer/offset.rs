@@ -1,6 +1,6 @@
 //! Offsets in little memory. Their `Option`s take 8 bytes instead of 16, and they need no padding after a field of 4 bytes.
 
-use crate::consumer::subscription::StartAt;
+use crate::consumer::start::StartAt;
 use core::num::NonZeroI64;
 
 /// An offset in a partition, or an encoded [`Bookmark`].

@@ -1,6 +1,6 @@
 //! A partition that the consumer reads.
 //!
-//! Its state has five parts, and only the module of a part can touch its fields:
+//! Its state has five parts, and only the module of a part and its submodules can touch its fields:
 //!
 //! - the [`claim`] says whether the consumer owns the partition, and what the program knows of that;
 //! - the [`position`] is the next record for the program, or the step in finding it;
@@ -39,7 +39,7 @@ use crate::consumer::partition::claim::Claim;
 use crate::consumer::partition::commit::Commit;
 use crate::consumer::partition::position::Position;
 use crate::consumer::partition::route::Route;
-use crate::consumer::subscription::StartAt;
+use crate::consumer::start::StartAt;
 use crate::status::problems::Scope;
 
 /// The index of a key's partition, until the number of partitions is known.
@@ -89,7 +89,7 @@ impl AssignedPartition {
             id,
             topic,
             index,
-            claim: Claim::new(commits),
+            claim: Claim::new(commits == Commits::Manual),
             position: Position::new(start),
             commit: Commit::default(),
             route: Route::UNKNOWN,

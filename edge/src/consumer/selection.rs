@@ -1,7 +1,7 @@
 //! The partitions that a program chooses, and where it starts in them.
 
 use crate::consumer::assignment::key::KeyReviewer;
-use crate::consumer::subscription::{Start, StartAt};
+use crate::consumer::start::{Start, StartAt};
 use crate::status::cause::SelectionFault;
 
 /// The partitions of a topic to read, and the record to start at. [`Kafka::subscribe`](crate::Kafka::subscribe) takes it.

@@ -9,7 +9,7 @@ use crate::base::ids::TopicId;
 use crate::base::slots::{SlotId, SlotMemory, Slots};
 use crate::base::wakers::Interest;
 use crate::consumer::partition::{AssignedPartition, AssignmentId, AssignmentSlot, Commits};
-use crate::consumer::subscription::StartAt;
+use crate::consumer::start::StartAt;
 use crate::context::Context;
 use core::ops::Range;
 

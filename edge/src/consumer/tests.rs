@@ -6,7 +6,7 @@ use crate::connection::response::Response;
 use crate::consumer::partition::Kind;
 use crate::consumer::reader::Reader;
 use crate::consumer::request::ConsumerRequest;
-use crate::consumer::subscription::Start;
+use crate::consumer::start::Start;
 use kafka_codec::api::fetch::{AbortedTransaction, PartitionData};
 use kafka_codec::record::{BatchBuilder, BatchHeader, BatchOptions, ControlType, Record};
 use kafka_codec::{Chunk, ErrorCode, EventKind};

@@ -1,6 +1,6 @@
 //! The calls of a [`Consumer`] for long records, partitions and positions. The macro takes a type with the fields `kafka` and `reader`.
 
-use crate::consumer::subscription::StartAt;
+use crate::consumer::start::StartAt;
 use crate::handle::consumer::Consumer;
 use crate::status::cause::Cause;
 

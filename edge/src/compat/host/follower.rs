@@ -7,7 +7,7 @@ use crate::compat::follower::Next;
 use crate::consumer::commit::Done;
 use crate::consumer::reader::{Identity, Reader};
 use crate::consumer::selection::Selection;
-use crate::consumer::subscription::{Start, StartAt};
+use crate::consumer::start::{Start, StartAt};
 use crate::driver::host::Client;
 use crate::driver::host::handle::Handle;
 use crate::driver::host::reading::{async_calls, blocking_calls, position_calls};

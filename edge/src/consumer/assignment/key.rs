@@ -7,7 +7,7 @@
 use crate::base::ids::TopicId;
 use crate::base::time::Time;
 use crate::base::wakers::Interest;
-use crate::consumer::assignment::Assignment;
+use crate::consumer::assignment::{Assignment, ReviewKey};
 use crate::consumer::handover::Handover;
 use crate::consumer::lineage::Lineage;
 use crate::consumer::offset::Bookmark;
@@ -18,9 +18,7 @@ use crate::context::Context;
 
 /// The code that follows a key. Only a selection of a key points to it, so that other programs do not link it.
 #[derive(Clone, Copy, Debug, Eq)]
-pub(in crate::consumer) struct KeyReviewer(
-    fn(&mut Assignment<'_>, &mut Context<'_>, TopicId, bool),
-);
+pub(in crate::consumer) struct KeyReviewer(pub(super) ReviewKey);
 
 impl KeyReviewer {
     pub(in crate::consumer) const NEW: Self =
@@ -72,7 +70,7 @@ impl Assignment<'_> {
         topic: TopicId,
         has_holds: bool,
     ) {
-        if let Some(KeyReviewer(review)) = self.key_reviewer {
+        if let Some(review) = self.key_reviewer {
             review(self, cx, topic, has_holds);
         }
     }

@@ -9,7 +9,8 @@ use crate::consumer::handover::Handover;
 use crate::consumer::lineage::Lineage;
 use crate::consumer::partition::{AssignedPartition, AssignmentId, UNKNOWN_INDEX};
 use crate::consumer::settings::OffsetStore;
-use crate::consumer::subscription::{Choice, StartAt};
+use crate::consumer::start::StartAt;
+use crate::consumer::subscription::Choice;
 use crate::context::Context;
 use kafka_codec::ErrorCode;
 

@@ -1,11 +1,6 @@
 //! The consumer's claim to a partition, and the program's knowledge of it.
 
-use crate::base::time::Time;
-use crate::base::wakers::Interest;
-use crate::consumer::partition::{AssignedPartition, Commits};
-use crate::consumer::received::Event;
-use crate::context::Context;
-use crate::status::problems::Scope;
+mod changes;
 
 #[derive(Clone, Copy)]
 pub(super) struct Claim {
@@ -20,7 +15,7 @@ enum Ownership {
     Owned,
     /// An assignment is arriving, and has not named the partition yet.
     Unconfirmed,
-    /// The group wants the partition back, and waits for as long as it [blocks the rebalance](AssignedPartition::blocks_rebalance).
+    /// The group wants the partition back, and waits for as long as the program has work in it to commit.
     Revoked,
     /// The consumer has given the partition up, with all its records committed. It has a slot only until the program polls past
     /// `Event::Revoked`.
@@ -45,144 +40,8 @@ enum Notice {
 }
 
 impl Claim {
-    pub(super) fn new(commits: Commits) -> Self {
-        let notice = (commits == Commits::Manual).then_some(Notice::Unannounced);
+    pub(super) fn new(has_events: bool) -> Self {
+        let notice = has_events.then_some(Notice::Unannounced);
         Self { ownership: Ownership::Owned, notice }
-    }
-}
-
-/// The ownership.
-impl AssignedPartition {
-    pub(crate) fn is_owned(&self) -> bool {
-        self.claim.ownership == Ownership::Owned
-    }
-
-    pub(crate) fn is_unconfirmed(&self) -> bool {
-        self.claim.ownership == Ownership::Unconfirmed
-    }
-
-    pub(crate) fn is_revoked(&self) -> bool {
-        self.claim.ownership == Ownership::Revoked
-    }
-
-    pub(crate) fn is_released(&self) -> bool {
-        self.claim.ownership == Ownership::Released
-    }
-
-    /// Notes whether the assignment that is arriving has named the partition. That does not undo a revocation.
-    pub(crate) fn set_confirmed(&mut self, is_confirmed: bool) {
-        if !self.is_revoked() {
-            self.claim.ownership =
-                if is_confirmed { Ownership::Owned } else { Ownership::Unconfirmed };
-        }
-    }
-
-    pub(crate) fn revoke(&mut self, cx: &mut Context<'_>) {
-        self.claim.ownership = Ownership::Revoked;
-        self.begin_final_commit();
-        self.announce_revocation(cx);
-    }
-
-    /// Returns `true` if the partition is revoked, and the program has work in it that it may still commit.
-    pub(crate) fn blocks_rebalance(&self) -> bool {
-        let has_work = match self.commits() {
-            Commits::Automatic => self.has_held_record(),
-            Commits::Manual => {
-                self.is_in_use() && !self.has_nothing_to_lose() && self.has_final_attempts()
-            }
-        };
-        self.is_revoked() && has_work
-    }
-
-    /// Returns the time at which a revoked partition is given up, once there is nothing to commit.
-    pub(crate) fn give_up_at(&self, grace_ends_at: Time) -> Option<Time> {
-        let time = if self.blocks_rebalance() { grace_ends_at } else { 0 };
-        (self.is_revoked() && self.group_commit_at().is_none()).then_some(time)
-    }
-
-    /// Releases a partition that is being given up, if the program loses nothing with it, and has not polled past `Event::Revoked`.
-    pub(crate) fn try_release(&mut self, cx: &mut Context<'_>) {
-        if self.is_in_use() && self.has_nothing_to_lose() {
-            self.claim.ownership = Ownership::Released;
-            cx.resolve(self.scope());
-            cx.resolve(Scope::Revoke(self.topic));
-        }
-    }
-}
-
-/// The program's knowledge.
-impl AssignedPartition {
-    pub(crate) fn commits(&self) -> Commits {
-        if self.claim.notice.is_some() { Commits::Manual } else { Commits::Automatic }
-    }
-
-    pub(crate) fn awaits_assigned_event(&self) -> bool {
-        matches!(self.claim.notice, Some(Notice::Unannounced | Notice::ReturnDelivered))
-    }
-
-    /// Returns `true` if the program's offsets are from an assignment that has ended. Another member may have read on since.
-    pub(crate) fn has_outdated_offsets(&self) -> bool {
-        self.is_released()
-            || matches!(self.claim.notice, Some(Notice::Returned | Notice::ReturnDelivered))
-    }
-
-    /// Returns `true` if the program takes the partition for its own, also after the events that are due.
-    pub(super) fn will_stay_announced(&self) -> bool {
-        matches!(self.claim.notice, Some(Notice::Assigned | Notice::Returned))
-    }
-
-    /// Returns `true` if the program has had `Event::Assigned`, and no `Event::Revoked` since.
-    pub(crate) fn is_announced(&self) -> bool {
-        self.will_stay_announced() || self.claim.notice == Some(Notice::RevokedDue)
-    }
-
-    /// Returns `true` from `Event::Assigned` until the program polls past `Event::Revoked`.
-    pub(crate) fn is_in_use(&self) -> bool {
-        self.is_announced() || self.claim.notice == Some(Notice::RevokedDelivered)
-    }
-
-    pub(crate) fn has_polled_past_revoked(&self) -> bool {
-        self.claim.notice == Some(Notice::PolledPast)
-    }
-
-    /// Makes `Event::Revoked` due, if the program knows of the partition.
-    pub(crate) fn announce_revocation(&mut self, cx: &mut Context<'_>) {
-        if self.will_stay_announced() {
-            self.claim.notice = Some(Notice::RevokedDue);
-            cx.wake(Interest::Progress);
-        }
-    }
-
-    /// Makes `Event::Revoked` due for the earlier assignment of a partition that has come back.
-    pub(crate) fn announce_return(&mut self) {
-        self.claim.notice = Some(Notice::Returned);
-    }
-
-    /// Returns the event that is due. A new partition has none unless it `is_ready`.
-    pub(crate) fn take_event(&mut self, is_ready: bool) -> Option<Event<'static>> {
-        let (partition, notice) = (self.index, self.claim.notice?);
-        let (next, event) = match notice {
-            Notice::Unannounced | Notice::ReturnDelivered if is_ready && !self.is_revoked() => {
-                (Notice::Assigned, Event::Assigned { partition })
-            }
-            Notice::RevokedDue => (Notice::RevokedDelivered, Event::Revoked { partition }),
-            Notice::Returned => (Notice::ReturnDelivered, Event::Revoked { partition }),
-            _ => return None,
-        };
-        self.claim.notice = Some(next);
-        Some(event)
-    }
-
-    /// Notes that a poll has found no further event for the topic.
-    pub(crate) fn end_events(&mut self, cx: &mut Context<'_>) {
-        if self.claim.notice == Some(Notice::RevokedDelivered) {
-            self.claim.notice = Some(Notice::PolledPast);
-            cx.wake(Interest::Network);
-        }
-    }
-
-    /// Notes that the program has forgotten the partition.
-    pub(crate) fn reset_notice(&mut self) {
-        self.claim.notice = Some(Notice::Unannounced);
     }
 }

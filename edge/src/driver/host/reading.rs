@@ -1,6 +1,6 @@
 //! The calls of consumers on a host for long records, partitions and positions. The macros take a type with the field `handle`.
 
-use crate::consumer::subscription::StartAt;
+use crate::consumer::start::StartAt;
 use crate::driver::host::consumer::{AsyncConsumer, Consumer};
 use crate::status::cause::Cause;
 use crate::store::worker::SharedClient;
