@@ -78,11 +78,14 @@ impl Consumer<'_> {
         if self.poll_committed(cx, topic) {
             return Some(Ok(()));
         }
-        if !self.assignment.uses_group() {
-            let mut problems = cx.problems.iter();
-            let failure =
-                problems.find(|(scope, _)| matches!(scope, Scope::Store | Scope::StoredOffsets));
-            return failure.map(|(_, cause)| Err(cause));
+        let is_obstacle = |problem: &(Scope, Cause)| match problem {
+            (Scope::Store | Scope::StoredOffsets, _) => !self.assignment.uses_group(),
+            // The member repeats its refused heartbeat, and never gets to the commit.
+            (Scope::Group, Cause::Refused(ErrorCode::GroupAuthorizationFailed)) => true,
+            _ => false,
+        };
+        if let Some((_, cause)) = cx.problems.iter().find(is_obstacle) {
+            return Some(Err(cause));
         }
         let is_failing =
             self.assignment.partitions.of(topic).any(|known| known.is_commit_refused());

@@ -65,6 +65,20 @@ fn a_forbidden_group_is_reported_once_each_time() {
 }
 
 #[test]
+fn a_commit_to_a_group_that_has_become_forbidden_fails_before_the_session_ends() {
+    for site in sites(1) {
+        site.append(1);
+        let mut jobs = site.join(MEMBER);
+        site.poll(&mut jobs, 2);
+        site.cluster.set_group_allowed("workers", false);
+        site.work(10);
+        let refusal = Cause::Refused(ErrorCode::GroupAuthorizationFailed);
+        assert_eq!(site.within(5, || jobs.try_commit()), Some(Err(refusal)));
+        assert_eq!(site.poll(&mut jobs, 1), NO_GROUP);
+    }
+}
+
+#[test]
 fn a_topic_without_read_is_reported_once_each_time_for_all_its_partitions() {
     for (options, may_describe) in [(ALONE, true), (ALONE, false), (MEMBER, true), (MEMBER, false)]
     {
