@@ -43,7 +43,7 @@ pub enum Event<'b> {
     /// The consumer has lost its partitions without a chance to commit, as after its session has expired. All uncommitted records
     /// come again, to this consumer or another. [`Assigned`](Self::Assigned) follows for each partition that it keeps or gets.
     ///
-    /// This also replaces [`Revoked`](Self::Revoked) if new partitions need the slots of the revoked ones before the next poll.
+    /// This also replaces [`Revoked`](Self::Revoked) if, before the next poll, the membership ends or new partitions need the slots.
     #[doc(alias = "onPartitionsLost")]
     Lost,
     /// The consumer cannot read some or all of its partitions, and no retry changes that. The cause is

@@ -134,7 +134,7 @@ impl Consumer<'_> {
     ///
     /// # Errors
     /// - [`Cause::PartitionLost`] if a partition with polled, uncommitted records was lost, even if it has come back. Those records
-    ///   come again, unless they already have. Commits fail until the program polls, and the next one covers all other polled records.
+    ///   come again, unless they already have. After this error, commits fail until the next poll. Then one covers all other polled records.
     /// - [`Cause::NoOffsetStore`] if the client has neither a group nor a store.
     /// - [`Cause::Refused`] if the group refuses the offsets, or the cause of a store that fails. The client keeps trying.
     ///

@@ -108,7 +108,9 @@ impl Consumer<'_> {
         Some(client.wait(Interest::Progress, poll)?.view(self.handle.buffer()))
     }
 
-    /// Commits all records that the consumer has polled. Returns `Ok` once the group or the store has the offsets.
+    /// Commits all records that the consumer has polled. Returns `Ok` once the group or the store has the offsets. Without a
+    /// network, a commit to a group waits until the session expires, so a loop that reports problems needs
+    /// [`commit_timeout`](Self::commit_timeout).
     ///
     /// # Errors
     /// The errors of [`Consumer::commit`](crate::Consumer::commit) on a device. After [`Cause::PartitionLost`], the records come
