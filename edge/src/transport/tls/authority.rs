@@ -123,10 +123,11 @@ fn config<'a>(host: &'a str, incoming: &[u8], outgoing: &[u8]) -> Result<TlsConf
         return Err(TlsFault::BufferTooSmall);
     }
     let config = TlsConfig::new().with_server_name(host);
-    Ok(match incoming.len() {
-        MAX_RECORD_LEN.. => config,
-        4_352.. => config.with_max_fragment_length(MaxFragmentLength::Bits12),
-        2_304.. => config.with_max_fragment_length(MaxFragmentLength::Bits11),
-        _ => config.with_max_fragment_length(MaxFragmentLength::Bits10),
-    })
+    let fragment = match incoming.len() {
+        MAX_RECORD_LEN.. => return Ok(config),
+        4_352.. => MaxFragmentLength::Bits12,
+        2_304.. => MaxFragmentLength::Bits11,
+        _ => MaxFragmentLength::Bits10,
+    };
+    Ok(config.with_max_fragment_length(fragment))
 }
