@@ -77,8 +77,9 @@ impl Consumer<'_> {
         gate: Gate,
     ) -> Option<Time> {
         let is_fetch = partition.next_request() == Kind::Fetch;
-        // A lookup can move the position back, and buffered records would then move it on again.
-        let reads_ahead = is_fetch && partition.reads_ahead() && gate.may_read_ahead;
+        // A lookup can move the position, and buffered records of the partition would then move it again.
+        let may_overtake = is_fetch || partition.position() == partition.fetch_offset();
+        let reads_ahead = may_overtake && partition.reads_ahead() && gate.may_read_ahead;
         let is_wanted =
             (gate.may_fetch || !is_fetch) && self.wants_request(cx, partition, reads_ahead);
         let waits = !reads_ahead && !partition.is_seeking();
