@@ -42,7 +42,7 @@ impl Assignment<'_> {
         }
         if is_healthy {
             // A rebalance takes the refusals away with the partitions, so only a Fetch response shows that the topic is allowed.
-            let is_read = self.partitions.of(topic).any(|known| known.end().is_some());
+            let is_read = self.partitions.of(topic).any(|known| known.current_end().is_some());
             subscription.known_obstacles &= if is_read { 0 } else { obstacle_bit(FORBIDDEN) };
         }
         let (scope, cause) = found?;

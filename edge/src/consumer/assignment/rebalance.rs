@@ -81,7 +81,11 @@ impl Assignment<'_> {
     /// Raises a problem for each topic whose revoked partitions wait for the program's commit.
     pub(crate) fn report_holdups(&self, cx: &mut Context<'_>) {
         let held = self.partitions().filter(|known| known.blocks_rebalance());
-        for partition in held.filter(|known| known.commits() == Commits::Manual) {
+        // A commit that is under way has its own problem if it fails.
+        let is_up_to_program = |known: &&AssignedPartition| {
+            known.commits() == Commits::Manual && !known.needs_commit()
+        };
+        for partition in held.filter(is_up_to_program) {
             cx.raise(Scope::Revoke(partition.topic()), Cause::RebalanceHeldUp);
         }
     }
