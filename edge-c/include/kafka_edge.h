@@ -59,7 +59,7 @@
 #define KAFKA_EDGE_ASSIGNED 5
 
 /**
- * The client is about to lose a partition, so commit now. See kafka_edge_consume().
+ * No more records of a partition follow, so commit now. See kafka_edge_consume().
  */
 #define KAFKA_EDGE_REVOKED 6
 

@@ -29,7 +29,7 @@ pub const KAFKA_EDGE_PARTIAL: c_int = 3;
 pub const KAFKA_EDGE_MISSED: c_int = 4;
 /// The client reads a partition from now on. See kafka_edge_consume().
 pub const KAFKA_EDGE_ASSIGNED: c_int = 5;
-/// The client is about to lose a partition, so commit now. See kafka_edge_consume().
+/// No more records of a partition follow, so commit now. See kafka_edge_consume().
 pub const KAFKA_EDGE_REVOKED: c_int = 6;
 /// The client has lost its partitions without a chance to commit. See kafka_edge_consume().
 pub const KAFKA_EDGE_LOST: c_int = 7;

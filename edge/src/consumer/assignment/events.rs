@@ -55,7 +55,7 @@ impl Assignment<'_> {
         let (uses_group, may_assign) = (self.uses_group(), self.may_assign(topic));
         let has_offset_store = self.offset_store != Some(OffsetStore::Nowhere);
         let subscription = self.subscriptions.get_mut(topic)?;
-        // Without a group, partitions have slots before it is certain that they are read.
+        // Partitions that the program has chosen get their slots before the store and the metadata confirm them.
         let is_known = uses_group || may_assign && subscription.partition_count.is_some();
         if core::mem::take(&mut subscription.has_lost_partitions) {
             self.forget_notices(cx, topic);

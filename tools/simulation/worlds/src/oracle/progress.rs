@@ -50,7 +50,7 @@ impl<'w> Deadline<'w> {
 
     /// Adds `time` in which a rebalance has waited for uncommitted records.
     ///
-    /// That lasts up to `max_poll_interval` (docs/consuming.md#limits).
+    /// That lasts up to `max_poll_interval` (docs/consuming.md#consumer-groups).
     pub fn hold_up(&mut self, time: Duration) {
         self.held_up = (self.held_up + time).min(self.world.firmware.max_poll_interval);
     }
