@@ -158,10 +158,12 @@ impl<'d> RecordBuffer<'d> {
             .unwrap_or_default()
     }
 
+    #[cfg_attr(feature = "std", inline(always))]
     pub(super) fn get(&self, position: Position) -> Option<Entry> {
         self.bytes.get(position.offset() as usize..)?.first_chunk().map(Entry::unpack)
     }
 
+    #[cfg_attr(feature = "std", inline(always))]
     pub(super) fn set(&mut self, position: Position, entry: Entry) {
         let bytes = self.bytes.get_mut(position.offset() as usize..);
         if let Some(bytes) = bytes.and_then(<[u8]>::first_chunk_mut) {
@@ -179,6 +181,7 @@ impl<'d> RecordBuffer<'d> {
     }
 
     /// Returns an entry and its record, which begins with its timestamp if it has one.
+    #[cfg_attr(feature = "std", inline(always))]
     pub(super) fn record(&self, position: Position) -> Option<(Entry, &[u8])> {
         let entry = self.get(position)?;
         let start = position.offset() as usize + Entry::SIZE;

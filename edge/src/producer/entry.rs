@@ -102,6 +102,8 @@ impl Entry {
         }
     }
 
+    // Most callers use few of the fields. Inlining this, `unpack` and their callers in the buffer lets a host skip the others.
+    #[cfg_attr(feature = "std", inline(always))]
     pub(super) fn pack(self) -> [u8; Self::SIZE] {
         let (state, slot, value) = match self.state {
             State::Unpartitioned { topic, target } => {
@@ -126,6 +128,7 @@ impl Entry {
         [a, b, c, d, e, f, g, flags, h, i]
     }
 
+    #[cfg_attr(feature = "std", inline(always))]
     pub(super) fn unpack(bytes: &[u8; Self::SIZE]) -> Self {
         let [a, b, c, d, e, f, g, flags, h, i] = *bytes;
         let (value, slot) = (u32::from_le_bytes([a, b, c, d]), u16::from_le_bytes([h, i]));

@@ -7,8 +7,8 @@
 use crate::producer::buffer::RecordBuffer;
 use crate::producer::entry::{Entry, GAP, Position};
 
-/// The size of the largest gap. The gaps of all partitions should fit into a cache.
-const MAX_GAP: u32 = 4 << 10;
+/// The size of the largest gap. Each jump to another gap waits for memory, but a gap should stay in a cache while it fills.
+const MAX_GAP: u32 = 16 << 10;
 
 /// A gap has at most one of this number of parts of its queue's size, which bounds the memory that is left unused.
 const PARTS: u32 = 4;
