@@ -19,8 +19,11 @@ pub(crate) fn move_within(buffer: &mut [u8], from: Range<usize>, to: usize) {
 }
 
 /// Rotates `part` to the left by `by` bytes. Does nothing if `part` is shorter than that.
-// Three reversals take a tenth of the flash of `rotate_left`.
 fn turn_left(part: &mut [u8], by: usize) {
+    if let Some(by) = shortcut!((by <= part.len()).then_some(by)) {
+        return part.rotate_left(by);
+    }
+    // Three reversals take a tenth of the flash of `rotate_left`.
     if let Some((front, back)) = part.split_at_mut_checked(by) {
         reverse(front);
         reverse(back);
@@ -29,11 +32,8 @@ fn turn_left(part: &mut [u8], by: usize) {
 }
 
 tuned! {
-    /// Reverses `bytes`. Small code does not call `<[u8]>::reverse`, which links a panic at opt-level "z".
+    /// Reverses `bytes`. `<[u8]>::reverse` would link a panic at opt-level "z".
     fn reverse(mut bytes: &mut [u8]) {
-        if let Some(bytes) = shortcut!(Some(&mut *bytes)) {
-            return bytes.reverse();
-        }
         // With one pair in each round, this loop would be slower than `<[u8]>::reverse`.
         while let [first, second, middle @ .., second_last, last] = bytes {
             mem::swap(first, last);
