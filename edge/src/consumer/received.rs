@@ -32,9 +32,9 @@ pub enum Event<'b> {
     },
     /// The consumer gets no more records of this partition. Finish the polled ones, and commit them.
     ///
-    /// If some are uncommitted, the group waits for that commit, or for the first poll that finds no further change, but for no longer
-    /// than [`max_poll_interval`](crate::Options::max_poll_interval). Otherwise, another member may have the partition already, and
-    /// the commit succeeds all the same.
+    /// If some are uncommitted, the group waits for that commit, or for the first poll that finds no further change. It waits for at
+    /// most [`max_poll_interval`](crate::Options::max_poll_interval). If none are, another member may have the partition already,
+    /// and the commit still succeeds.
     #[doc(alias = "onPartitionsRevoked")]
     Revoked {
         /// The partition.
