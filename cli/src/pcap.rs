@@ -22,7 +22,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 /// topic `orders`, from offset 1700. At the end follow a summary of all APIs and clients, and the history of consumer
 /// groups. The summary names signs of trouble, such as records that are sent again, and requests that Kafka 4.4 does not
 /// accept. Whatever the filters are, it also counts the messages that could not be read, such as those of a newer Kafka.
-/// With `--as json`, that count goes to standard error.
+/// With `--as json`, that count goes to standard error, and each such message has a `fault`. Its `errors` are then
+/// incomplete.
 ///
 /// Reads VLANs and tunnels: VXLAN, Geneve, IP-in-IP, GRE, ERSPAN, MPLS, GTP-U, PPPoE and TZSP. If a tunnel exceeds the
 /// MTU, capture without a filter, since a filter by port keeps only the first fragment. A connection that is captured

@@ -237,8 +237,9 @@ impl<'d> Kafka<'d> {
     }
 
     /// Discards the records that earlier runs have stored for a topic, such as one with a mistyped name, and waits until they are
-    /// gone. They count as refused, and a batch in doubt also as [uncertain](Status::uncertain). If the topic takes records, those that
-    /// the client has already read back into memory may still be delivered, and then count as that.
+    /// gone. They count as refused, and a batch in doubt also as [uncertain](Status::uncertain), which lowers the
+    /// [promise](Status::promise) as a resent batch does. If the topic takes records, those that the client has already read back into
+    /// memory may still be delivered, and then count as that.
     ///
     /// Returns `false`, and discards nothing, if the program has sent or subscribed to the topic since it started. Otherwise
     /// returns `true`, also offline or without such records; [`Status::discarded`] counts them.

@@ -43,18 +43,19 @@ pub struct Status {
     pub in_flight: u64,
     /// The number of records that the cluster has stored. With a store, it counts those whose acknowledgement is saved.
     pub delivered: u64,
-    /// The number of records that the cluster will never store: it refuses them, the store has lost or dropped them, or
+    /// The number of records that the client has given up: the cluster refuses them, the store has lost or dropped them, or
     /// the program has discarded them.
     pub refused: u64,
     /// The number of refused records that the store has lost. If it has also lost a part of the client's state, this is an estimate.
     pub lost: u64,
     /// The number of refused records that the program has discarded, as [inherited](crate::Kafka::discard_inherited) or by
-    /// [topic](crate::Kafka::discard_topic).
+    /// [topic](crate::Kafka::discard_topic). The log may have a topic's batch in doubt, so `uncertain` counts that too.
     pub discarded: u64,
     /// The number of refused records that were [dropped](crate::Options::drop_oldest) from a full store. If a batch in doubt had to
     /// go, the log may have it, and `uncertain` counts it too.
     pub dropped: u64,
-    /// The number of records that may be in the log more than once, or a higher one. A store keeps this count.
+    /// An upper bound on the records that may be in the log more than once, or in spite of being dropped or discarded. A store
+    /// keeps this count.
     pub uncertain: u64,
     /// The number of waiting records that are [another device's](crate::Options::device_id), and need the program's decision.
     pub held: u64,
