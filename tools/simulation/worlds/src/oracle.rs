@@ -178,15 +178,18 @@ impl<'w> Oracle<'w> {
         offsets: Option<&[(i32, i64)]>,
         result: Option<Result<(), Cause>>,
     ) -> Verdict {
-        if result == Some(Ok(())) && offsets.is_none() {
+        if result == Some(Ok(())) {
             // Only the group shows where a seek has ended in a partition that is revoked meanwhile.
             for partition in self.readings.seeking(topic) {
-                if let Some(offset) = site.group_offset(topic, partition) {
+                self.sync_if_present(site, topic, partition)?;
+                if let Some(offset) =
+                    site.group_offset(topic, partition).filter(|_| offsets.is_none())
+                {
                     self.end_seek(site, topic, partition, offset)?;
                 }
             }
         }
-        self.readings.commit(site, topic, offsets, result)
+        self.readings.commit(site, topic, offsets, result, &self.logs[topic])
     }
 
     /// Returns the timestamp of a record that the oracle has seen.

@@ -2,6 +2,7 @@
 
 use crate::failure::{Verdict, ensure};
 use crate::feature::Feature;
+use crate::oracle::Log;
 use crate::oracle::readings::assignment::Notice;
 use crate::oracle::readings::{Cursor, Readings};
 use crate::site::Site;
@@ -45,6 +46,7 @@ impl Readings<'_> {
         topic: usize,
         offsets: Option<&[(i32, i64)]>,
         result: Option<Result<(), Cause>>,
+        logs: &[Log],
     ) -> Verdict {
         if let Some(result) = result {
             let name = short(&self.world.topics[topic].name);
@@ -72,11 +74,11 @@ impl Readings<'_> {
             None if is_saved => self.note_committed(topic),
             None => {}
         }
-        if is_saved { self.check_saved(site, topic, offsets.is_none()) } else { Ok(()) }
+        if is_saved { self.check_saved(site, topic, offsets.is_none(), logs) } else { Ok(()) }
     }
 
     /// Checks that a commit that `is_whole` has waited for each seek, and that the group has the offsets.
-    fn check_saved(&self, site: &Site<'_>, topic: usize, is_whole: bool) -> Verdict {
+    fn check_saved(&self, site: &Site<'_>, topic: usize, is_whole: bool, logs: &[Log]) -> Verdict {
         let cursors = self.cursors[topic].iter().enumerate();
         for (partition, cursor) in cursors.filter(|(_, cursor)| cursor.notice == Notice::Assigned) {
             let place = || self.place(topic, partition);
@@ -87,14 +89,14 @@ impl Readings<'_> {
                 place(),
                 cursor.seek
             );
-            if self.world.has(Feature::Group)
-                && cursor.doubt.is_none()
-                && cursor.committed_seek.is_none()
-            {
+            if self.world.has(Feature::Group) && cursor.doubt.is_none() {
                 let Commit { lowest, highest, .. } = cursor.saved();
                 let offset = site.group_offset(topic, partition);
+                let is_sought = |offset| {
+                    cursor.committed_seek.is_some_and(|seek| seek.is_at(offset, &logs[partition]))
+                };
                 ensure!(
-                    offset.is_some_and(|offset| (lowest..=highest).contains(&offset)),
+                    offset.is_some_and(|at| (lowest..=highest).contains(&at) || is_sought(at)),
                     "truth: the group has another offset than the committed one",
                     "{} has {offset:?} instead of {lowest}..={highest}",
                     place()

@@ -20,7 +20,7 @@ pub(super) struct Target {
 
 impl Target {
     /// Returns `true` if `position` has been the target at some time, given the `log` as it is now.
-    fn is_at(self, position: usize, log: &Log) -> bool {
+    pub(super) fn is_at(self, position: usize, log: &Log) -> bool {
         let Some(before) = log.live.get(..position) else { return false };
         let was_end = position >= self.end;
         match self.at {
@@ -86,7 +86,8 @@ impl Readings<'_> {
         };
         ensure!(result.is_ok(), "truth: a seek is refused", "{place}: {result:?}");
         cursor.seek = Some(Target { at, end: site.end_offset(topic, partition) });
-        cursor.has_moved = true;
+        // The consumer has the partition, so it would have told the end of an earlier seek before it committed that.
+        (cursor.committed_seek, cursor.has_moved) = (None, true);
         self.note_uncommitted(topic);
         self.moves += 1;
         Ok(())
