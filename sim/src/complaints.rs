@@ -39,7 +39,7 @@ pub enum Reason {
     /// `ApiKey::NONE` with `NetworkException` is about refused connections to the same address.
     NoBackoff(ApiKey, ErrorCode),
     /// The client left the connection open until the broker closed it. Connections that a NAT timeout or an outage of
-    /// the link has severed do not count.
+    /// the link has severed do not count, nor do those on which the client waits for a response.
     LeftOpen,
 }
 

@@ -109,6 +109,11 @@ impl Connection {
         (self.status != Status::Draining).then(|| self.last_active + max_idle)
     }
 
+    /// Returns `true` if the client waits for the broker, which ignores or delays a request.
+    pub(crate) fn owes_response(&self) -> bool {
+        self.status == Status::Silent || self.parked.is_some()
+    }
+
     /// Returns the time at which the wait of a request ends.
     pub(crate) fn deadline(&self) -> Option<Time> {
         self.parked.as_ref().map(Pending::deadline)

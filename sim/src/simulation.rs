@@ -206,7 +206,7 @@ impl Simulation {
             connection.keep_alive(now);
         }
         if connection.idle_at(self.state.apis.max_idle()).is_some_and(|time| time <= now) {
-            if !socket.is_abandoned() {
+            if !socket.is_abandoned() && !connection.owes_response() {
                 self.state.complaints.add(now, id, Reason::LeftOpen);
             }
             return self.cut(id);

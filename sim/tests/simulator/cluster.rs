@@ -129,6 +129,10 @@ fn complaints_name_what_a_broker_only_hints_at() {
     while cluster.connect("localhost:9093").is_err() {}
     let refused = Reason::NoBackoff(ApiKey::NONE, ErrorCode::NetworkException);
 
+    // This client waits for a response, so it has not left its connection open.
+    cluster.plan([Fault::at(ApiKey::HEARTBEAT, Effect::Silence)]);
+    let mut waiting = connect();
+    waiting.write_all(heartbeat).unwrap();
     let idle = connect();
     // Brokers look for idle connections once a second.
     cluster.advance(601 * SECOND);

@@ -232,14 +232,6 @@ pub fn check_complaints(world: &World, cluster: &Cluster) -> Verdict {
                 "Gap".into(),
                 world.features.any(&[Feature::TopicRecreated, Feature::UncleanElections]),
             ),
-            // docs/reference.md#slow-links: the request timeout can grow beyond the idle time of Event Hubs.
-            Reason::LeftOpen
-                if world.has(Feature::EventHubs)
-                    && world.has(Feature::SlowLink)
-                    && world.features.any(&[Feature::Faults, Feature::Doubts]) =>
-            {
-                continue;
-            }
             // Each of up to five batches in doubt asks whether the broker has it.
             Reason::NoBackoff(_, ErrorCode::OutOfOrderSequenceNumber)
                 if world.destroys_records() =>
