@@ -215,7 +215,9 @@ impl<'d> Steps<'d> {
         // An acknowledgement is reported only after the next call of `keep`.
         let pause =
             if self.kafka.with(|client| client.has_store_work()) { pause.min(1) } else { pause };
-        let pause = if self.unsent.is_empty() { pause } else { 0 };
+        // A call for records can make room for the other bytes although it returns nothing, if it skips what the program has had.
+        let is_interrupted = (1..received.len()).contains(&read);
+        let pause = if self.unsent.is_empty() && !is_interrupted { pause } else { 0 };
         let wake = now.saturating_add(Duration::from_millis(pause.into()));
         Step { read, write, line, wake }
     }

@@ -1,8 +1,11 @@
 //! The client in steps.
 
+use crate::device::Device;
 use crate::status::newest_cause;
+use crate::subscribe::{ALONE, SECOND};
 use embedded_io_async::ErrorKind;
-use kafka_edge::{Cause, Line, Memory, Options, Record};
+use kafka_edge::{Cause, Event, Line, Memory, Options, Record, Start};
+use kafka_sim::{Cluster, Settings};
 use std::time::Duration;
 
 #[test]
@@ -41,4 +44,34 @@ fn a_connection_can_fail_or_be_told_twice() {
     }
     let step = steps.poll(2 * second, &[], &mut send);
     assert!(step.line == Line::Keep && step.write > 0);
+}
+
+#[test]
+fn a_program_that_sleeps_between_steps_gets_the_rest_of_a_record_that_is_fetched_again() {
+    let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
+    ["long", "other"].into_iter().for_each(|topic| cluster.create_topic(topic, 1));
+    cluster.append("long", 0, None, &[7; 3_000]);
+    let mut memory: Memory<4096> = Memory::new();
+    let mut device = Device::new(&cluster, &mut memory, ALONE);
+    device.chunk = 4_096;
+    let [mut long, _other] =
+        ["long", "other"].map(|topic| device.kafka.subscribe(topic, Start::Oldest).unwrap());
+    let mut buffer = [0; 2_000];
+    let mut len = loop {
+        device.step(SECOND / 100);
+        if let Some(Event::Long { begin, .. }) = long.try_poll(&mut buffer) {
+            break begin.value.len();
+        }
+    };
+    // The response holds the other topic up, so the client drops it.
+    let opened = device.opened;
+    while device.opened == opened {
+        device.step(SECOND);
+    }
+    for _ in 0..100 {
+        len +=
+            std::iter::from_fn(|| long.try_rest(&mut buffer).filter(|len| *len > 0)).sum::<usize>();
+        device.step(100 * SECOND);
+    }
+    assert_eq!((len, device.opened), (3_000, opened + 1));
 }
