@@ -405,7 +405,7 @@ fn reports_stay_true_if_the_power_fails_at_any_write() {
 }
 
 #[test]
-fn a_waiting_send_is_woken_when_stalled_records_leave_memory() {
+fn new_records_reach_the_store_while_stalled_ones_fill_the_memory() {
     let (cluster, flash) = (cluster(1, 1), Flash::<4, 4_096>::blank(8));
     let store = FlashStore::<_, 1_024>::new(flash, 0..8 * 4_096);
     let mut rig = Rig::start(&cluster, store, OPTIONS).offline();
@@ -415,6 +415,7 @@ fn a_waiting_send_is_woken_when_stalled_records_leave_memory() {
     rig.interrupt_batch(Effect::CutRequest);
 
     let (kafka, waker) = (rig.kafka, Waker::from(woken.clone()));
+    kafka.try_send("readings", Record::new(value.as_bytes())).expect("one record always passes");
     let mut send = pin!(kafka.send("readings", Record::new(value.as_bytes())));
     let mut is_done = || send.as_mut().poll(&mut Context::from_waker(&waker)).is_ready();
     assert!(!is_done(), "the loaded records leave room");
