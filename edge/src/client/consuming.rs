@@ -157,8 +157,10 @@ fn poll_request(
 fn max_wait(client: &Client<'_>, route: &Route, needed_at: Time) -> MaxWait {
     let Client { cx, producer, consumer, .. } = client;
     let is_reloading = LoadPolicy::new(producer.outbox(), producer.sender()).is_reloading();
-    let produce_at = if client.has_store_work() && !producer.is_idle() || is_reloading {
+    let produce_at = if client.has_store_work() && !producer.is_idle() {
         cx.now() + RELOAD_WAIT
+    } else if is_reloading {
+        cx.now() + RELOAD_WAIT.max(client.rhythm.response_time(cx.now()))
     } else {
         producer
             .sender()

@@ -121,10 +121,10 @@ impl Request {
         out: &mut RequestWriter<'_>,
     ) -> Option<Self> {
         let node = route.node()?;
-        client
-            .producer
-            .poll_produce(&mut client.cx, node, batches, &mut route.lane, out)
-            .map(Self::Produce)
+        let request =
+            client.producer.poll_produce(&mut client.cx, node, batches, &mut route.lane, out)?;
+        client.rhythm.note_produce(client.cx.now());
+        Some(Self::Produce(request))
     }
 
     fn poll_consumer(

@@ -1,4 +1,4 @@
-//! Guesses when the program sends its next record.
+//! Guesses when the program sends its next record, or the store provides one.
 //!
 //! A Fetch request that waits blocks its connection, so a record then needs a new one. That costs less than short waits if records
 //! are rare. If they are frequent, the wait ends in time for the next one. With TLS, a new connection costs so much that a record
@@ -14,15 +14,17 @@ const FREQUENT: Time = 20_000;
 /// The times at which the consumer has last seen new records of the program.
 pub(super) struct Rhythm {
     /// The platform's default for the wait of a Fetch request.
-    default_wait: u32,
+    default_wait: u16,
+    /// The low bits of the time of the last Produce request.
+    produced_at: u16,
     accepted: u32,
     last_at: Option<Time>,
     expected_at: Option<Time>,
 }
 
 impl Rhythm {
-    pub(super) fn new(default_wait: u32) -> Self {
-        Self { default_wait, accepted: 0, last_at: None, expected_at: None }
+    pub(super) fn new(default_wait: u16) -> Self {
+        Self { default_wait, produced_at: 0, accepted: 0, last_at: None, expected_at: None }
     }
 
     /// Returns `true` if a Fetch request with this `wait` is too short to be worth a TLS handshake.
@@ -36,6 +38,15 @@ impl Rhythm {
             let pause = self.last_at.replace(now).map(|last| now - last);
             self.expected_at = pause.filter(|pause| *pause <= FREQUENT).map(|pause| now + pause);
         }
+    }
+
+    pub(super) fn note_produce(&mut self, now: Time) {
+        self.produced_at = now as u16;
+    }
+
+    /// Returns the time in which no response to a batch in flight is likely. It grows for a minute while none comes, and starts over.
+    pub(super) fn response_time(&self, now: Time) -> Time {
+        ((now as u16).wrapping_sub(self.produced_at) / 4).into()
     }
 
     /// Returns the time in which no record is likely.

@@ -36,7 +36,7 @@ pub(crate) struct Resources<'d> {
 
 /// The defaults that depend on the kind of machine.
 pub(crate) struct Platform {
-    fetch_max_wait: u32,
+    fetch_max_wait: u16,
     commit_interval: u16,
     has_heap: bool,
 }
@@ -148,7 +148,7 @@ impl<'d> Client<'d> {
             max_wait: if options.fetch_max_wait > 0 {
                 options.fetch_max_wait
             } else {
-                platform.fetch_max_wait
+                platform.fetch_max_wait.into()
             },
             commit_interval: platform.commit_interval,
             max_poll_interval: options.max_poll_interval,
