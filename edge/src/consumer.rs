@@ -87,6 +87,12 @@ impl<'d> Consumer<'d> {
         }
     }
 
+    /// Gives up all partitions, since the group's session has expired.
+    pub(crate) fn handle_session_expiry(&mut self, cx: &mut Context<'_>) {
+        self.assignment.lose_all(cx);
+        self.collector.handle_session_expiry();
+    }
+
     pub(crate) fn assignment(&self) -> &Assignment<'d> {
         &self.assignment
     }

@@ -40,6 +40,8 @@ pub(super) struct Collector<'d> {
     has_new_batches: bool,
     /// `true` if the program has read most of the last response while it arrived, and that was full.
     is_quick: bool,
+    /// The number of times that the size of a response is halved, since a slow one has outlasted the group's session.
+    halvings: u8,
 }
 
 impl<'d> Collector<'d> {
@@ -54,6 +56,7 @@ impl<'d> Collector<'d> {
             paced_until: 0,
             has_new_batches: false,
             is_quick: false,
+            halvings: 0,
         }
     }
 

@@ -33,7 +33,7 @@ impl Member<'_> {
             if consumer.assignment().partitions().next().is_some() {
                 // The next request shows whether the coordinator still knows the member.
                 self.is_reconciled = false;
-                consumer.assignment_mut().lose_all(cx);
+                consumer.handle_session_expiry(cx);
                 cx.raise(Scope::Group, Cause::SessionExpired);
                 cx.wake(Interest::Network);
             }

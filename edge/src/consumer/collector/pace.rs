@@ -79,6 +79,9 @@ impl Collector<'_> {
         let is_behind = self.buffer_user == Some(request.connection)
             && self.has_new_batches
             && assignment.seeks_end(request);
+        if is_behind && cx.now() < self.paced_until {
+            self.halvings = self.halvings.saturating_sub(1);
+        }
         // At this pace, the larger response has to end in time too.
         let reserve = if self.is_quick { 0 } else { HOLD - HOLD / SPEEDUP as Time };
         self.is_quick = is_behind

@@ -15,6 +15,9 @@ use crate::context::Context;
 /// The time in which the program is expected to read the records that have arrived.
 pub(in crate::consumer) const HOLD: Time = 1_000;
 
+/// The number of halvings after which even the smallest buffer asks for a byte.
+const MAX_HALVINGS: u8 = 6;
+
 impl Subscription {
     /// Returns the time for which unread records are safe. It doubles with each eviction, up to 64 s, so that a rare reader gets them too.
     fn patience(&self) -> Time {
@@ -44,7 +47,15 @@ impl Collector<'_> {
         if self.is_quick {
             return SPEEDUP * MAX_FETCH;
         }
-        MAX_FETCH.min(self.buffer.capacity() / if self.buffer.has_unread() { 2 } else { 1 })
+        let size = self.buffer.capacity() / if self.buffer.has_unread() { 2 } else { 1 };
+        MAX_FETCH.min(size) >> self.halvings
+    }
+
+    /// Notes that the group's session has expired. If a response was arriving, heartbeats may have waited for it on a slow link.
+    pub(in crate::consumer) fn handle_session_expiry(&mut self) {
+        if self.buffer_user.is_some() && self.halvings < MAX_HALVINGS {
+            self.halvings += 1;
+        }
     }
 
     /// Returns the time at which to abandon a response that holds up other topics. The program has not read it `since` then.

@@ -157,3 +157,21 @@ fn a_fenced_member_does_not_wait_for_the_session_of_its_former_self() {
     assert_eq!(site.within(10, || try_poll(&mut jobs)).as_deref(), Some("assigned 0"));
     assert_eq!(site.cluster.complaints(), []);
 }
+
+#[test]
+fn a_member_fetches_less_if_a_response_outlasts_its_session() {
+    for site in sites(1) {
+        let device =
+            Device::new(&site.cluster, Box::leak(Box::new(Memory::<65_536>::new())), MEMBER);
+        let mut jobs = device.kafka.subscribe("jobs", Start::Oldest).unwrap();
+        site.devices.borrow_mut().push((device, None));
+        assert_eq!(site.poll(&mut jobs, 1), "assigned 0");
+        site.cluster.set_link(kafka_sim::Link::default().bandwidth(300));
+        site.append(300);
+        let last = site.within(1_000, || {
+            std::iter::from_fn(|| try_poll(&mut jobs)).find(|event| event == "0:299")
+        });
+        assert!(last.is_some());
+        assert_eq!((site.commit(&mut jobs), site.committed()), (Ok(()), vec![300]));
+    }
+}

@@ -23,6 +23,9 @@ pub const MAX_CONNECT_TIMEOUT: Duration = Duration::from_secs(135);
 /// The number of throttle times that may pass without progress, as when a quota lets a search download nothing.
 const THROTTLES: u32 = 6;
 
+/// More records than any world has. Further ones are no progress, since the same must be coming again and again.
+const MAX_RECORDS: usize = 100_000;
+
 /// The time by which the client has to complete its work, or at least the next record.
 pub struct Deadline<'w> {
     world: &'w World,
@@ -57,10 +60,10 @@ impl<'w> Deadline<'w> {
 
     /// Returns the deadline, given the work so far. Each completed record earns a visit to a broker.
     pub fn update(&mut self, work: Work) -> Duration {
-        if work.records > self.last_progress.1.records {
+        let done = work.since(self.start.1);
+        if work.records > self.last_progress.1.records && done.records < MAX_RECORDS {
             self.last_progress = (clock::now(), work);
         }
-        let done = work.since(self.start.1);
         let earned = (visit(self.world) + self.world.firmware.linger)
             * done.records as u32
             * attempts(self.world)
