@@ -172,6 +172,11 @@ fn a_member_fetches_less_if_a_response_outlasts_its_session() {
             std::iter::from_fn(|| try_poll(&mut jobs)).find(|event| event == "0:299")
         });
         assert!(last.is_some());
+        // The first commit reports the partitions that were lost on the way.
+        assert_eq!(
+            (site.commit(&mut jobs), try_poll(&mut jobs)),
+            (Err(Cause::PartitionLost), None)
+        );
         assert_eq!((site.commit(&mut jobs), site.committed()), (Ok(()), vec![300]));
     }
 }
