@@ -95,7 +95,8 @@ fn producers() -> Vec<Case> {
     for (name, has_store, ratio) in [("producer", false, 0.35), ("store", true, 1.0)] {
         for partitions in [1, 12, 120, 1_200] {
             let case = Case::new(format!("{name}-{partitions}"), Work::Burst, partitions);
-            cases.push(Case { has_store, ..case }.row(Metric::Cpu, Target::Ratio(ratio)));
+            // These runs wait for memory, and differ by a quarter on a shared machine.
+            cases.push(Case { has_store, turns: 5, ..case }.row(Metric::Cpu, Target::Ratio(ratio)));
         }
     }
     let case = Case { topics: 100, ..Case::new("topics-cpu", Work::Burst, 3) };

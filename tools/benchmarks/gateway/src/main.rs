@@ -39,7 +39,7 @@ A CASE is a name, the first words of names (such as `store` or `catch-up`), or `
   --broker ADDRESS  a single broker on this machine, as it advertises itself
   --list            prints the names of the cases
   --only CLIENT     runs only kafka-edge or librdkafka
-  --turns N         the runs of each client, of which the median counts; defaults to 3, and to 1 for long cases
+  --turns N         the runs of each client, of which the median counts; defaults to 1, 3 or 5, by case
   --records N       replaces the number of records
   --timeout SECONDS replaces the time after which a run counts as not finished
   --wrap COMMAND    runs each client under this command, such as 'perf record -g'; it is split at spaces
