@@ -44,7 +44,9 @@ impl Rhythm {
         self.produced_at = now as u16;
     }
 
-    /// Returns the time in which no response to a batch in flight is likely. It grows for a minute while none comes, and starts over.
+    /// Returns a quarter of the time since the last Produce request, in which an overdue response is unlikely to come.
+    ///
+    /// That time wraps around after 65 s, which only makes a few Fetch requests wait less.
     pub(super) fn response_time(&self, now: Time) -> Time {
         ((now as u16).wrapping_sub(self.produced_at) / 4).into()
     }

@@ -215,7 +215,8 @@ impl<'d> Steps<'d> {
         // An acknowledgement is reported only after the next call of `keep`.
         let pause =
             if self.kafka.with(|client| client.has_store_work()) { pause.min(1) } else { pause };
-        // A call for records can make room for the other bytes although it returns nothing, if it skips what the program has had.
+        // `try_rest` can free the fetch buffer and still return nothing, when it skips bytes that the program already has. So a step
+        // that has read only a part of `received` asks for another at once.
         let is_interrupted = (1..received.len()).contains(&read);
         let pause = if self.unsent.is_empty() && !is_interrupted { pause } else { 0 };
         let wake = now.saturating_add(Duration::from_millis(pause.into()));

@@ -15,7 +15,7 @@ use crate::context::Context;
 /// The time in which the program is expected to read the records that have arrived.
 pub(in crate::consumer) const HOLD: Time = 1_000;
 
-/// The number of halvings after which even the smallest buffer asks for a byte.
+/// The most times that the size of a Fetch response is halved. Brokers send the first batch whole, however little is asked for.
 const MAX_HALVINGS: u8 = 6;
 
 impl Subscription {

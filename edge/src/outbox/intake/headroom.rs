@@ -76,7 +76,8 @@ impl Intake {
                 && (is_crowded || self.has_used_reserve(catalog, sender, cx, topic, target))
         })?;
         // New records take up to half of the buffer, whose last eighth is for topics with few records. Other topics also leave that
-        // half to loaded records, unless they must not wait for the cluster. One record can always pass, so that the store fills.
+        // half to loaded records, unless they must not wait for the cluster. An empty inbox always takes a record, or loaded
+        // records could keep new ones out of a store that has room.
         let half = sender.buffer().capacity() / 8 * 4;
         let (all, new) = (sender.buffer().used() + size, sender.inbox().size() + size);
         let has_room = all <= half && new <= half - half / 8
