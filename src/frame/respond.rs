@@ -193,13 +193,13 @@ pub(crate) fn acks(message: &MessageSchema, version: i16, body: &[u8]) -> Option
     let mut reader = Reader::new(body);
     let transactional_id = message.body.row(ProduceRequest::transactional_id.id().index())?;
     if transactional_id.in_line(cx.version()) {
-        // A null string has a length of -1 and takes as many bytes as an empty one.
+        // A null string has a negative length, and takes as many bytes as an empty one.
         let length = if cx.is_flexible() {
-            reader.uvarint(cx).ok()?.saturating_sub(1)
+            (reader.uvarint(cx).ok()? as i32).wrapping_sub(1)
         } else {
-            u32::try_from(i16::from_wire(reader.array().ok()?)).unwrap_or(0)
+            i16::from_wire(reader.array().ok()?).into()
         };
-        reader.take(length as usize).ok()?;
+        reader.take(length.max(0) as usize).ok()?;
     }
     reader.array().ok().map(i16::from_wire)
 }

@@ -185,6 +185,17 @@ fn acks_0_is_found_after_a_padded_length() {
     assert!(!request.is_answered());
 }
 
+/// For Java, a compact string is null if its length is negative as an `i32`.
+#[test]
+fn acks_0_is_found_after_a_negative_length() {
+    let frame = b"\0\0\0\x09\0\0\0\x01\xff\xff\0\xf0\xff\xff\xff\x0f\0\0\0\0\0\0\x01\0";
+    let request =
+        frame::decode_request_with(frame, |_| Some(ProduceRequest::API)).expect("decodes");
+    let body: ProduceRequest = request.decode().expect("decodes");
+    assert_eq!((body.transactional_id, body.acks), (None, 0));
+    assert!(!request.is_answered());
+}
+
 /// A broker would refuse these, or lose records that it has acknowledged.
 #[test]
 fn wrong_batches_are_not_stored() {
