@@ -180,3 +180,24 @@ fn a_member_fetches_less_if_a_response_outlasts_its_session() {
         assert_eq!((site.commit(&mut jobs), site.committed()), (Ok(()), vec![300]));
     }
 }
+
+#[test]
+fn a_batch_that_outlasts_the_session_is_reported_and_needs_a_longer_one() {
+    for (seconds, is_enough) in [(45, false), (150, true)] {
+        for site in sites(1) {
+            let kafka = site.start(MEMBER.session_timeout(Duration::from_secs(seconds)));
+            let mut jobs = kafka.subscribe("jobs", Start::Oldest).unwrap();
+            assert_eq!(site.poll(&mut jobs, 1), "assigned 0");
+            site.cluster.set_link(kafka_sim::Link::default().bandwidth(300));
+            site.cluster.append("jobs", 0, None, &[7; 20_000]);
+            let mut has_expired = false;
+            site.within(400, || {
+                has_expired |= causes(kafka).contains(&Cause::SessionExpired);
+                while try_poll(&mut jobs).is_some() {}
+                None::<()>
+            });
+            let _ = site.commit(&mut jobs);
+            assert_eq!((has_expired, site.committed()), (!is_enough, vec![is_enough.into()]));
+        }
+    }
+}
