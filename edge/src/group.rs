@@ -271,7 +271,7 @@ impl<'d> Member<'d> {
         self.stage = Stage::Stable;
         self.heartbeat_at = cx.now() + self.heartbeat_interval;
         self.session_ends_at = self.asked_at + self.session();
-        consumer.assignment_mut().auto_commit_to_group();
+        consumer.assignment_mut().request_commits();
         cx.wake(Interest::Network);
     }
 

@@ -37,7 +37,7 @@ pub(crate) struct Assignment<'d> {
     max_wait: u32,
     commit_interval: u16,
     max_poll_interval: u32,
-    /// The time at which revoked partitions are given up, even if the program has not finished their records.
+    /// The time at which a rebalance stops waiting for the program to finish its records. A commit that is due goes on.
     grace_ends_at: Time,
     /// The time at which the newest Fetch request was sent that has had a response.
     ends_asked_at: Time,

@@ -235,7 +235,7 @@ impl OffsetsRequest {
                     ErrorCode::None => {
                         let topic = self.stamp.topic(cx).unwrap_or(cx.topics.tag(self.topic));
                         cx.wake(Interest::Progress);
-                        consumer.assignment_mut().set_committed(
+                        consumer.assignment_mut().begin_at_group_offset(
                             self.topic,
                             self.index,
                             self.offset,

@@ -202,8 +202,8 @@ impl Assignment<'_> {
         }
     }
 
-    /// Has the group learn the offsets that have changed.
-    pub(crate) fn auto_commit_to_group(&mut self) {
+    /// Makes a commit due for each partition whose offset to commit has changed.
+    pub(crate) fn request_commits(&mut self) {
         for partition in self.partitions.values_mut().filter(|known| known.needs_commit()) {
             partition.request_commit();
         }
@@ -239,7 +239,7 @@ impl Assignment<'_> {
     }
 
     /// Begins to read a partition at the group's committed offset. If that is negative, it begins at the subscription's start.
-    pub(crate) fn set_committed(
+    pub(crate) fn begin_at_group_offset(
         &mut self,
         topic: TopicId,
         index: i32,
