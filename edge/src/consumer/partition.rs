@@ -10,18 +10,20 @@
 //! The program commits if it has called `subscribe`. A *follower* is a handle of the deprecated `follow`, for which the client commits.
 //!
 //! # A rebalance
-//! 1. A partition that the new assignment names again keeps its position and its commit. The classic protocol begins with an
-//!    empty assignment, so there, no partition does.
+//! 1. A partition that the new assignment names again keeps its position and its commit. A classic member revokes all its
+//!    partitions before it rejoins, so there, no partition does.
 //! 2. Any other partition is *revoked*. Its records are no longer fetched, and the unread ones are dropped. So its position stays
 //!    where the program is. A rebalance never commits that position: only the program's commit does, or a follower's next poll.
-//! 3. A commit that is under way goes on. If the group refuses it six times, the partition is given up.
+//! 3. A commit that is under way goes on. The partition is given up after six refusals of it. Errors about the coordinator or the
+//!    member's epoch do not count.
 //! 4. While the program has uncommitted records or an uncommitted seek in it, the partition blocks the rebalance. That ends when a
 //!    commit has covered all of them, when a poll after `Event::Revoked` finds no further event, when the member leaves, or
 //!    `max.poll.interval.ms` after the rebalance has begun.
 //! 5. The consumer gives the partition up, and forgets its position. If anything in it is uncommitted then, the program's next commit
-//!    fails, and `Event::Lost` takes the place of an `Event::Revoked` that is still due. Otherwise the partition is *released*: it
-//!    keeps its slot until the program has polled past `Event::Revoked`, unless a new partition needs that.
-//! 6. Its next owner begins at the group's offset, also if that is this consumer.
+//!    fails, and `Event::Lost` takes the place of an `Event::Revoked` that is still due. Otherwise a partition that the program still
+//!    uses is *released*: it keeps its slot until the program has polled past `Event::Revoked`, unless a new partition needs that.
+//! 6. Its next owner begins at the group's offset, also if that is this consumer. Until the program gets `Event::Assigned` again,
+//!    the offsets that it names are only checked, since another member may have committed later ones.
 //!
 //! A member that is fenced, or whose session has expired, gives all partitions up as in step 5, but at once and without releasing any.
 
@@ -143,7 +145,7 @@ impl AssignedPartition {
             "a partition was released with uncommitted records"
         );
         debug_assert!(
-            self.is_owned() || self.is_unconfirmed() || !self.will_stay_announced(),
+            !self.is_leaving() || !self.will_stay_announced(),
             "the program is not going to learn of a revocation"
         );
     }

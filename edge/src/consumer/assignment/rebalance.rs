@@ -32,10 +32,10 @@ impl Assignment<'_> {
     fn add_from_group(&mut self, cx: &mut Context<'_>, topic: TopicId, index: i32) -> Option<()> {
         let start = self.subscriptions.get(topic)?.start_of(index);
         let partition = if let Some(old) = self.partitions.find_any(topic, index) {
-            let (id, is_announced) = (old.id(), old.is_announced());
+            let (id, is_in_use, is_announced) = (old.id(), old.is_in_use(), old.is_announced());
             let new = self.partitions.replace(cx, id, index, start)?;
-            if is_announced {
-                new.announce_return();
+            if is_in_use {
+                new.note_return(is_announced);
             }
             new
         } else {

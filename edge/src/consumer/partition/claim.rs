@@ -29,7 +29,8 @@ enum Notice {
     Assigned,
     /// `Event::Revoked` is due.
     RevokedDue,
-    /// That event is due for a partition that the consumer has given up and got again. `Event::Assigned` follows it.
+    /// That event is due for a partition that the consumer has given up and got again. `Event::Assigned` follows it, unless the
+    /// partition is revoked once more.
     Returned,
     /// The program has got that event, and may still commit the offsets of the earlier assignment.
     ReturnDelivered,

@@ -208,6 +208,33 @@ fn a_late_commit_does_not_take_back_what_another_member_has_read() {
 }
 
 #[test]
+fn a_commit_stays_late_if_its_partition_returns_after_the_revoked_event() {
+    for (site, returns) in [1, 2].into_iter().flat_map(|n| sites(4).map(|site| (site, n))) {
+        let mut first = Worker::with_reports(&site);
+        site.commit(&mut first.reports).unwrap();
+        let mut gone = None;
+        for _ in 0..returns {
+            let mut other = Worker::join(&site);
+            assert!(share_within(&site, 30, [&mut first, &mut other]));
+            let partition = *gone.get_or_insert_with(|| {
+                let partition = other.reports.partitions().next().unwrap();
+                site.cluster.append("reports", partition, None, b"report");
+                site.poll(&mut other.reports, 3);
+                site.commit(&mut other.reports).unwrap();
+                let revoked = format!("revoked {partition}");
+                site.wait(|| try_poll(&mut first.reports).filter(|event| *event == revoked));
+                partition
+            });
+            site.wait(|| other.kafka.try_leave().then_some(()));
+            site.wait(|| first.reports.partitions().find(|index| *index == partition));
+        }
+        let partition = gone.unwrap();
+        assert_eq!(site.wait(|| first.reports.try_commit_offsets(&[(partition, 1)])), Ok(()));
+        assert_eq!(site.cluster.committed_offset("workers", "reports", partition), Some(2));
+    }
+}
+
+#[test]
 fn a_topic_that_is_not_polled_through_many_rebalances_loses_each_partition_once() {
     for site in sites(4) {
         let mut first = Worker::with_reports(&site);

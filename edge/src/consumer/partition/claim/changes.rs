@@ -26,6 +26,11 @@ impl AssignedPartition {
         self.claim.ownership == Ownership::Released
     }
 
+    /// Returns `true` if the group has taken the partition out of the assignment.
+    pub(in crate::consumer::partition) fn is_leaving(&self) -> bool {
+        self.is_revoked() || self.is_released()
+    }
+
     /// Notes whether the assignment that is arriving has named the partition. That does not undo a revocation.
     pub(crate) fn set_confirmed(&mut self, is_confirmed: bool) {
         if !self.is_revoked() {
@@ -83,19 +88,19 @@ impl AssignedPartition {
             || matches!(self.claim.notice, Some(Notice::Returned | Notice::ReturnDelivered))
     }
 
-    /// Returns `true` if the program takes the partition for its own, also after the events that are due.
+    /// Returns `true` if the program has had `Event::Assigned`, and no `Event::Revoked` is due.
     pub(in crate::consumer::partition) fn will_stay_announced(&self) -> bool {
-        matches!(self.claim.notice, Some(Notice::Assigned | Notice::Returned))
+        self.claim.notice == Some(Notice::Assigned)
     }
 
     /// Returns `true` if the program has had `Event::Assigned`, and no `Event::Revoked` since.
     pub(crate) fn is_announced(&self) -> bool {
-        self.will_stay_announced() || self.claim.notice == Some(Notice::RevokedDue)
+        matches!(self.claim.notice, Some(Notice::Assigned | Notice::RevokedDue | Notice::Returned))
     }
 
-    /// Returns `true` from `Event::Assigned` until the program polls past `Event::Revoked`.
+    /// Returns `true` while the program may commit: from `Event::Assigned` until it polls past `Event::Revoked`.
     pub(crate) fn is_in_use(&self) -> bool {
-        self.is_announced() || self.claim.notice == Some(Notice::RevokedDelivered)
+        !matches!(self.claim.notice, None | Some(Notice::Unannounced | Notice::PolledPast))
     }
 
     pub(crate) fn has_polled_past_revoked(&self) -> bool {
@@ -110,16 +115,18 @@ impl AssignedPartition {
         }
     }
 
-    /// Makes `Event::Revoked` due for the earlier assignment of a partition that has come back.
-    pub(crate) fn announce_return(&mut self) {
-        self.claim.notice = Some(Notice::Returned);
+    /// Notes that the partition has come back while the program still uses its earlier assignment. If that `is_announced`,
+    /// `Event::Revoked` stays due.
+    pub(crate) fn note_return(&mut self, is_announced: bool) {
+        self.claim.notice =
+            Some(if is_announced { Notice::Returned } else { Notice::ReturnDelivered });
     }
 
     /// Returns the event that is due. A new partition has none unless it `is_ready`.
     pub(crate) fn take_event(&mut self, is_ready: bool) -> Option<Event<'static>> {
         let (partition, notice) = (self.index, self.claim.notice?);
         let (next, event) = match notice {
-            Notice::Unannounced | Notice::ReturnDelivered if is_ready && !self.is_revoked() => {
+            Notice::Unannounced | Notice::ReturnDelivered if is_ready && !self.is_leaving() => {
                 (Notice::Assigned, Event::Assigned { partition })
             }
             Notice::RevokedDue => (Notice::RevokedDelivered, Event::Revoked { partition }),
@@ -132,7 +139,11 @@ impl AssignedPartition {
 
     /// Notes that a poll has found no further event for the topic.
     pub(crate) fn end_events(&mut self, cx: &mut Context<'_>) {
-        if self.claim.notice == Some(Notice::RevokedDelivered) {
+        let has_ended = match self.claim.notice {
+            Some(Notice::ReturnDelivered) => self.is_leaving(),
+            notice => notice == Some(Notice::RevokedDelivered),
+        };
+        if has_ended {
             self.claim.notice = Some(Notice::PolledPast);
             cx.wake(Interest::Network);
         }
