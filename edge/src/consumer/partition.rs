@@ -22,8 +22,8 @@
 //! 5. The consumer gives the partition up, and forgets its position. If anything in it is uncommitted then, the program's next commit
 //!    fails, and `Event::Lost` takes the place of an `Event::Revoked` that is still due. Otherwise a partition that the program still
 //!    uses is *released*: it keeps its slot until the program has polled past `Event::Revoked`, unless a new partition needs that.
-//! 6. Its next owner begins at the group's offset, also if that is this consumer. Until the program gets `Event::Assigned` again,
-//!    the offsets that it names are only checked, since another member may have committed later ones.
+//! 6. Its next owner begins at the group's offset, also if that is this consumer. If it returns while it is released, the
+//!    offsets that the program names at `Event::Revoked` are only checked, since another member may have committed later ones.
 //!
 //! A member that is fenced, or whose session has expired, gives all partitions up as in step 5, but at once and without releasing any.
 

@@ -153,7 +153,7 @@ impl Consumer<'_> {
 
     /// Commits only some records, given pairs of a partition and an offset. As in Kafka, that is the offset of the next record to
     /// read: the last processed one plus 1. For a partition that was given up before its [`Event::Revoked`], this only checks that
-    /// those records are committed. It fails if new partitions have needed the slot of that one.
+    /// those records are committed. The consumer forgets such a partition if the membership ends or a new one needs its slot.
     ///
     /// # Errors
     /// - The errors of [`commit`](Self::commit).
