@@ -13,8 +13,9 @@ use embedded_io_async::ErrorKind;
 
 /// Does the work of a client in steps, for programs without an executor.
 ///
-/// Call [`poll`](Self::poll) in a loop, and do what it says. Send and read records with the methods of [`Kafka`] that begin
-/// with `try_`:
+/// Call [`poll`](Self::poll) in a loop, and do what it says. Use the client through the methods that begin with `try_`, such as
+/// [`Kafka::try_send`] and [`Consumer::try_poll`](crate::Consumer::try_poll). Any such call can create work, even if it returns
+/// nothing, so make them before `poll`, and sleep after it:
 ///
 /// ```
 /// use kafka_edge::{Line, Memory, Options, Record};
@@ -65,6 +66,8 @@ pub struct Steps<'d> {
     unsent: Range<usize>,
     /// `true` if there is a store. The client does not start before it has read that.
     has_store: bool,
+    /// `true` if the connection has ended since the last step began.
+    has_closed: bool,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -85,7 +88,8 @@ pub struct Step<'s> {
     pub write: usize,
     /// The change of the connection.
     pub line: Line<'s>,
-    /// The time of the next call, if nothing arrives and nobody sends a record before.
+    /// The time of the next call, unless bytes arrive, the connection changes, or the program uses the client before. It is `now` if
+    /// the program may find something new, such as a record or room for one, except while a connection is being opened.
     pub wake: Duration,
 }
 
@@ -115,10 +119,11 @@ impl<'d> Steps<'d> {
             line: State::Closed,
             unsent: 0..0,
             has_store: false,
+            has_closed: false,
         }
     }
 
-    /// Does all that there is to do with the store now. Call this before the first [`poll`](Self::poll), and then after each
+    /// Does all that there is to do with the store now. Call this before the first [`poll`](Self::poll), and then right after each
     /// step. Without a store, you do not need it.
     ///
     /// # Cancellation
@@ -168,7 +173,7 @@ impl<'d> Steps<'d> {
     }
 
     fn close(&mut self, now: u64, failure: Option<Cause>) {
-        (self.line, self.unsent) = (State::Closed, 0..0);
+        (self.line, self.unsent, self.has_closed) = (State::Closed, 0..0, true);
         self.kafka.with(|client| self.session.handle_close(client, now, failure));
     }
 
@@ -178,6 +183,11 @@ impl<'d> Steps<'d> {
         self.kafka.with(|client| {
             if !client.is_started() && !self.has_store {
                 client.start();
+            }
+            // The program has had its turn since the earlier events, except perhaps those of a lost connection. A store that
+            // fails has an event in each round, which must not keep the device awake.
+            if !core::mem::take(&mut self.has_closed) {
+                client.take_news();
             }
         });
         let (time, mut read) = (now.as_millis() as u64, 0);
@@ -215,10 +225,10 @@ impl<'d> Steps<'d> {
         // An acknowledgement is reported only after the next call of `keep`.
         let pause =
             if self.kafka.with(|client| client.has_store_work()) { pause.min(1) } else { pause };
-        // `try_rest` can free the fetch buffer and still return nothing, when it skips bytes that the program already has. So a step
-        // that has read only a part of `received` asks for another at once.
-        let is_interrupted = (1..received.len()).contains(&read);
-        let pause = if self.unsent.is_empty() && !is_interrupted { pause } else { 0 };
+        // A program may take `wake` as the limit for connecting, and has its turn when the attempt ends.
+        let is_opening = matches!(self.line, State::Opening(_));
+        let has_news = !is_opening && self.kafka.with(|client| client.take_news());
+        let pause = if self.unsent.is_empty() && !has_news { pause } else { 0 };
         let wake = now.saturating_add(Duration::from_millis(pause.into()));
         Step { read, write, line, wake }
     }

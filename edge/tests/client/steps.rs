@@ -75,3 +75,53 @@ fn a_program_that_sleeps_between_steps_gets_the_rest_of_a_record_that_is_fetched
     }
     assert_eq!((len, device.opened), (3_000, opened + 1));
 }
+
+#[test]
+fn a_program_that_reads_before_its_step_does_not_sleep_on_new_records() {
+    let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
+    cluster.create_topic("jobs", 1);
+    (0..500).for_each(|_| cluster.append("jobs", 0, None, b"job"));
+    let mut memory: Memory<4096> = Memory::new();
+    let mut device = Device::new(&cluster, &mut memory, ALONE);
+    let mut jobs = device.kafka.subscribe("jobs", Start::Oldest).unwrap();
+    let (start, mut count) = (cluster.now(), 0);
+    loop {
+        while let Some(event) = jobs.try_poll(&mut [0; 100]) {
+            count += usize::from(matches!(event, Event::Record(_)));
+        }
+        if count == 500 {
+            break;
+        }
+        device.step(1_000 * SECOND);
+        assert!(cluster.now() - start < 5 * SECOND, "asleep after {count} records");
+    }
+}
+
+#[test]
+fn a_program_does_not_sleep_on_a_long_record_whose_connection_is_lost() {
+    let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
+    cluster.create_topic("long", 1);
+    cluster.append("long", 0, None, &[7; 20_000]);
+    let mut memory: Memory<4096> = Memory::new();
+    let mut device = Device::new(&cluster, &mut memory, ALONE);
+    let mut long = device.kafka.subscribe("long", Start::Oldest).unwrap();
+    let mut buffer = [0; 256];
+    let mut len = loop {
+        device.step(SECOND / 100);
+        if let Some(Event::Long { begin, .. }) = long.try_poll(&mut buffer) {
+            break begin.value.len();
+        }
+    };
+    let (start, mut is_cut) = (cluster.now(), false);
+    loop {
+        len +=
+            std::iter::from_fn(|| long.try_rest(&mut buffer).filter(|len| *len > 0)).sum::<usize>();
+        if len == 20_000 {
+            break;
+        } else if !std::mem::replace(&mut is_cut, true) {
+            device.reroute(Some(&cluster));
+        }
+        device.step(1_000 * SECOND);
+        assert!(cluster.now() - start < 5 * SECOND, "asleep after {len} bytes");
+    }
+}
