@@ -20,7 +20,7 @@ pub struct Case {
     pub has_store: bool,
     /// The number of backlogs that a run stores before it drains the first. Their mean time and CPU count.
     pub backlogs: usize,
-    /// With zero, clients connect to the broker directly.
+    /// The round trip that a proxy adds. With zero, clients connect to the broker directly.
     pub round_trip: Duration,
     /// `true` if the link is cut every 30 seconds.
     pub has_cuts: bool,
