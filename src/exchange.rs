@@ -4,8 +4,8 @@
 //! A [`Gateway`] is a whole proxy for one connection, in a few KB of RAM. It passes frames of any size, replaces the addresses
 //! of brokers, and can filter topics.
 //!
-//! An [`Exchange`] only finds the messages in the bytes of both sides, and the request of each response. It
-//! takes a fixed amount of memory, does no I/O, and also lets messages pass that are newer than this crate.
+//! An [`Exchange`] does less: it splits the bytes of both directions into messages, and matches each response to its
+//! request. It takes a fixed amount of memory, does no I/O, and also accepts messages that are newer than this crate.
 
 // `addresses` finds the addresses of brokers in responses, and `gateway` replaces them in frames of any size.
 

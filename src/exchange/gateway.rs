@@ -30,9 +30,10 @@ use transit::Transit;
 /// Passes both directions of one connection between a client and a broker, and replaces the addresses of brokers with its
 /// own. Frames can have any size. The gateway does no I/O, and works in one buffer, for which 4,096 bytes are enough.
 ///
-/// The program copies bytes between its sockets and the two [`Pipe`]s, and calls [`advance`](Self::advance) between any two
-/// reads or writes. It must never wait for one socket only, since either peer may have to write before it reads again.
-/// In the repository, `examples/firmware_proxy` has that loop without an executor, and `docs/proxies.md` the async one.
+/// The program copies bytes between its sockets and the two [`Pipe`]s, and calls [`advance`](Self::advance) after each
+/// read or write. It must never wait for one socket only, since either peer may have to write before it reads again. In
+/// the repository, `examples/firmware_proxy` shows this loop without an executor, and `docs/proxies.md` shows it as
+/// async code.
 ///
 /// ```
 /// use kafka_codec::api::find_coordinator::{FindCoordinatorRequest, FindCoordinatorResponse};
@@ -68,10 +69,12 @@ use transit::Transit;
 /// - Each address that [`Addresses`](super::Addresses) finds is replaced or removed. Those in Metadata, FindCoordinator and
 ///   DescribeCluster are replaced. Those of new leaders (KIP-951) are removed, so clients look them up in the metadata.
 ///   Configs, DescribeQuorum and the texts of errors can still reveal addresses.
-/// - ApiVersions responses are lowered to the versions that pass. An API that does not pass gets the maximum version -1.
-/// - If a response is too large to wait in the buffer, its size leaves before all changes are known. It is then padded with
-///   an unknown tagged field or, in versions without tagged fields, with zeros after its end. Sarama rejects these zeros,
-///   which it gets if it is set to a Kafka version before 2.4.
+/// - In ApiVersions responses, the maximum version of each API is lowered to the newest one that the gateway lets
+///   through. An API that the gateway does not let through gets the maximum version -1.
+/// - If a response is too large for the buffer, the gateway has to send the size of the frame before it knows all
+///   changes. It then sends an upper bound, and pads the response to that size. The padding is an unknown tagged field
+///   or, in versions without tagged fields, zeros after the end of the message. Sarama rejects these zeros. It uses the
+///   affected versions if it is configured for a Kafka version before 2.4.
 ///
 /// # What stops it
 /// The gateway writes no responses of its own. If a frame cannot pass, `advance` returns a [`Stop`], and the program closes
@@ -107,11 +110,14 @@ const RESPONSE_START: usize = size_of::<i32>() + size_of::<i16>();
 impl<'b, const N: usize> Gateway<'b, N> {
     /// Returns the gateway for a new connection. Clients find all brokers at `host`, each on its own port.
     ///
-    /// Only the APIs that `find` returns can pass, and only their schemas are linked. `api::find_api`, with the feature
-    /// `registry`, returns all. Addresses are found only in this crate's definitions, and not in a program's own.
+    /// `find` returns the schemas for an API key. Only the APIs for which it returns `Some` can pass, and only their
+    /// schemas are linked. To allow every API, pass `api::find_api`, which needs the feature `registry`. The gateway
+    /// finds broker addresses only in the messages that this crate defines, and not in messages that the program
+    /// defines itself.
     ///
-    /// A quarter of `buffer` is for requests, and the rest for responses. With 1,024 bytes, any valid host or name of a topic
-    /// fits. A larger buffer takes fewer reads and writes, and passes more brokers without padding.
+    /// A quarter of `buffer` is for requests, and the rest for responses. A buffer of 1,024 bytes is enough for any
+    /// valid host name or topic name. A larger buffer needs fewer reads and writes, and responses can list more brokers
+    /// before they need padding.
     pub fn new(find: fn(ApiKey) -> Option<ApiSchema>, host: &'b str, buffer: &'b mut [u8]) -> Self {
         const { assert!(N > 0, "a gateway needs room for one request in flight") };
         let quarter = buffer.len() / 4;
@@ -133,14 +139,15 @@ impl<'b, const N: usize> Gateway<'b, N> {
     /// **It protects the records of other topics.** Clients cannot write or read them, list the offsets in their logs, commit
     /// offsets for them, or create or delete those topics.
     ///
-    /// - A request that names a forbidden topic stops the gateway, even if it also names allowed ones. So does a Fetch response
-    ///   with one, since a fetch session can contain topics that the request does not name.
-    /// - Metadata requests are the exception, from version 4 on. They pass with automatic creation turned off for all their
-    ///   topics. In the response, a forbidden topic has the error `TopicAuthorizationFailed`, which clients report. Its
-    ///   partitions are removed, unless that would add zeros after the end of the message.
-    /// - What the filter cannot check does not pass: other APIs and versions than those below, unknown tagged fields in
-    ///   requests, and names that are not UTF-8. So it hides the APIs of configs, ACLs and share groups for all topics, and
-    ///   all that Kafka adds later.
+    /// - A request that names a forbidden topic stops the gateway, even if it also names allowed ones. A Fetch response
+    ///   with a forbidden topic stops it too, since a fetch session can contain topics that the request does not name.
+    /// - Metadata requests of version 4 or later are the exception. They pass, but the gateway turns off
+    ///   `allow_auto_topic_creation`, which affects all topics of the request. In the response, a forbidden topic has
+    ///   the error `TopicAuthorizationFailed`, which clients report. The partitions of that topic are removed, unless
+    ///   the gateway would have to pad the shortened response with zeros, which some clients reject.
+    /// - The gateway refuses everything that the filter cannot check: APIs and versions that are not in the table
+    ///   below, unknown tagged fields in requests, and names that are not UTF-8. The APIs for configs, ACLs and share
+    ///   groups are therefore unavailable even for allowed topics, as is any API or version that Kafka adds later.
     ///
     /// | Passes | APIs, with their newest version |
     /// |---|---|
@@ -161,9 +168,10 @@ impl<'b, const N: usize> Gateway<'b, N> {
     /// Turns the input of both pipes into output, and frees the space of output that has been sent. Call this before
     /// each wait for the sockets, so at the start and after each [`received`](Pipe::received) and [`sent`](Pipe::sent).
     ///
-    /// `route` gets the id, host and port of each broker whose address is replaced. It returns the port on which the program
-    /// accepts clients for that broker. A broker's address can change, so keep the latest. Do not keep an empty host,
-    /// which a broker may send beside an error: return any port for it.
+    /// `route` gets the id, host and port of each broker whose address is replaced. It returns the port on which the
+    /// program accepts clients for that broker, or `None` to stop the gateway. The address of a broker can change, so
+    /// the program should store the latest one. A broker may send an empty host together with an error code. Do not
+    /// store such an address, and return any port for it.
     ///
     /// `inspect` gets each event of the body of each request and response, as the peer has sent it. It returns `Ok(None)` to
     /// keep the value, `Ok(Some(..))` to overwrite a number, `bool` or UUID, or an error to refuse the frame. Strings, bytes

@@ -47,8 +47,8 @@ macro_rules! connection {
                 Self { io, session, has_pinned: false, is_dirty: false }
             }
 
-            /// Goes on with another transport that has just been opened, and returns the last one. Drops all
-            /// requests in flight.
+            /// Replaces the transport with `io`, which has just been opened, and returns the previous transport. Drops
+            /// all requests in flight.
             pub fn restart(&mut self, io: T) -> T {
                 self.session.restart();
                 self.is_dirty = false;
@@ -127,8 +127,11 @@ macro_rules! connection {
                 }
             }
 
-            /// Writes all requests that have been submitted. While the broker owes a response, writes no more
-            /// than 64 KiB of later requests. The next calls after the response write the rest.
+            /// Writes the requests that have been submitted.
+            ///
+            /// While a request other than Produce awaits its response, this method writes at most 64 KiB of later
+            /// requests. That response may be large, and a broker does not read while it writes a response, so writing
+            /// more could deadlock. Later calls write the rest once the response has been read.
             ///
             /// # Errors
             /// The errors of the transport. After a timeout, call it again to continue.
@@ -229,15 +232,16 @@ connection! {
 connection! {
     /// A connection over an asynchronous transport, with at most `N` requests in flight.
     ///
-    /// Any call can be cancelled by dropping its future, provided that the transport's own `read` and `write` lose
-    /// no bytes when they are dropped. Otherwise, or if the call was [`login`](Self::login) or part of an
-    /// [`upload`](Self::upload), [`restart`](Self::restart) the connection.
+    /// A call can be cancelled by dropping its future. After that, you have to [`restart`](Self::restart) the
+    /// connection in two cases: if the transport's own `read` or `write` can lose bytes when it is cancelled, or if the
+    /// call was [`login`](Self::login) or part of an [`upload`](Self::upload).
     ///
-    /// The futures are `Send` if the transport and the arguments are, so `tokio::spawn` accepts them. Neither has to be.
+    /// The futures are `Send` if the transport and the arguments are, so `tokio::spawn` accepts them. Transports and
+    /// arguments that are not `Send` work too.
     ///
-    /// A request that was submitted before its future was dropped will still be sent, once. To know which ones
-    /// these are, submit them with [`BufferedSession::submit`], which does not wait. Then call
-    /// [`receive`](Self::receive) as often as you like.
+    /// If a cancelled call has already submitted its request, the request is still sent, exactly once. To know for
+    /// certain whether a request was submitted, use [`BufferedSession::submit`], which does not wait. Then wait for the
+    /// response with [`receive`](Self::receive), which you can cancel and call again as often as you like.
     ///
     /// ```
     /// # async fn ports<T>(mut kafka: kafka_codec::AsyncConnection<'_, T>) -> Result<(), Box<dyn std::error::Error>>

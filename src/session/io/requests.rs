@@ -42,8 +42,8 @@ macro_rules! requests {
 
             /// Authenticates with SASL. Call it first on each connection if the broker requires SASL.
             ///
-            /// If the broker limits the [lifetime](Accepted::session_lifetime_ms) of SASL sessions, call it again before
-            /// that time is over. Receive all responses first, since this skips them.
+            /// If the broker limits the [lifetime](Accepted::session_lifetime_ms) of SASL sessions, call `login` again
+            /// before the session expires. Receive all outstanding responses first, since `login` discards them.
             ///
             /// # Errors
             /// - [`SessionFault::Refused`] if the broker refuses the authentication, for
@@ -103,16 +103,18 @@ macro_rules! requests {
             /// [`compose!`](crate::compose!). Several requests can be sent before their responses are received. Read the
             /// responses in the order of the requests.
             ///
-            /// The version is the newest stable one that both sides support, and that can
-            /// [carry](crate::session::Session::version_for) the request. So a topic needs only its name, or only its id.
+            /// The request is sent in the newest stable version that both sides support and that can [represent its
+            /// values](crate::session::Session::version_for). For example, if you give only the names of topics,
+            /// versions that need their ids are not used, and the reverse.
             ///
             /// After a timeout, it is not known if the request will be sent. To be sure, use
             /// [`BufferedSession::submit`], which does not wait, and then [`flush`](Self::flush).
             ///
             /// # Errors
             /// - The errors of [`BufferedSession::submit`] and of the transport.
-            /// - [`SessionFault::NotNegotiated`] if the broker has to be asked for its versions, which would skip the
-            ///   response to an earlier request. Receive that response first.
+            /// - [`SessionFault::NotNegotiated`] if the connection first has to ask the broker for its versions while
+            ///   an earlier request is in flight. Asking would discard the response to that request, so receive it
+            ///   first.
             pub fn send<'a, Q: AsMessage<'a, Message: Request<'a>>>(
                 &mut self,
                 request: &Q,
@@ -121,14 +123,15 @@ macro_rules! requests {
                 $typed(sent, |sent| sent.map(Sent::typed))
             }
 
-            /// Sends a request in a [`Pinned`] version, without asking the broker for its versions. A program that sends
-            /// all requests so links no code for negotiation or for other versions.
+            /// Sends a request in a [`Pinned`] version, without asking the broker for its versions. If a program sends
+            /// all of its requests with this method, it links no code for negotiation or for other versions.
             ///
-            /// `request` is the result of [`compose!`](crate::compose!), or a reference to the struct of the message or to
-            /// one of [`capture!`](crate::capture!). The last takes more flash, since it links the [`Encoder`].
+            /// `request` is the result of [`compose!`](crate::compose!), a reference to the struct of the message, or a
+            /// reference to a struct declared with [`capture!`](crate::capture!). A `capture!` struct takes more flash,
+            /// since it links the [`Encoder`].
             ///
-            /// The request is sent even if the version cannot identify its topics. A broker that lacks the version closes
-            /// the connection.
+            /// Unlike [`send`](Self::send), this method does not check that each topic has the name or id that the
+            /// version needs. If the broker does not support the version, it closes the connection.
             ///
             /// # Errors
             /// The errors of [`BufferedSession::submit_pinned`] and of the transport.
@@ -194,8 +197,9 @@ macro_rules! requests {
                 $typed(received, |received| Ok(received?.decode()?))
             }
 
-            /// Waits for the response to this request, and copies it into a vector. So it does not borrow the connection,
-            /// and may be larger than the buffer. The session [limits](crate::session::Session::new) its size.
+            /// Waits for the response to this request, and copies it into a vector. The result does not borrow the
+            /// connection, and may be larger than the incoming buffer. The session still
+            /// [limits](crate::session::Session::new) the size of responses.
             ///
             /// # Errors
             /// The errors of [`receive`](Self::receive). After a timeout within a response that is larger than the buffer,
@@ -211,8 +215,8 @@ macro_rules! requests {
             /// Waits for the response to this request, and calls `on_event` with each of its events. The
             /// response may be larger than any buffer.
             ///
-            /// If this fails after some of the response has been read, the rest is skipped. Send the request
-            /// again then. To go on after a timeout, [`run`](Self::run) the task [`Walk`] instead.
+            /// If this method fails after it has read a part of the response, the rest is skipped and you have to send
+            /// the request again. To be able to resume after a timeout, [`run`](Self::run) the task [`Walk`] instead.
             ///
             /// # Errors
             /// - The errors of [`receive`](Self::receive) and of `on_event`.
@@ -229,8 +233,9 @@ macro_rules! requests {
             /// Waits for the response to this request, and keeps the fields that `C` declares. See
             /// [`capture!`](crate::capture!). The response may be larger than any buffer.
             ///
-            /// If this fails after some of the response has been read, the rest is skipped. Send the request
-            /// again then. To go on after a timeout, [`run`](Self::run) the task [`Captured`] instead.
+            /// If this method fails after it has read a part of the response, the rest is skipped and you have to send
+            /// the request again. To be able to resume after a timeout, [`run`](Self::run) the task [`Captured`]
+            /// instead.
             ///
             /// # Errors
             /// - The errors of [`receive`](Self::receive).

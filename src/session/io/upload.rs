@@ -25,9 +25,11 @@ macro_rules! upload {
         }
 
         impl<T: $io::Read + $io::Write, const N: usize> crate::$name<'_, T, N> {
-            /// Begins to send a request that is larger than the outgoing buffer. One of its values is a
-            /// [`gap`](crate::pinned::gap()) or a [`large_batch`](crate::record::large_batch), which has an example. This
-            /// sends the bytes before that gap, and returns an upload that takes the content in chunks.
+            /// Begins to send a request that is larger than the outgoing buffer.
+            ///
+            /// In `request`, the large value is a placeholder: a [`gap`](crate::pinned::gap()) or a
+            /// [`large_batch`](crate::record::large_batch). This method sends the bytes before the gap, and returns an
+            /// upload to which you write the content of the gap in chunks. See `large_batch` for an example.
             ///
             /// The rest of the request has to fit in the outgoing buffer. The version is pinned, as for
             /// [`send_pinned`](Self::send_pinned).
@@ -36,9 +38,10 @@ macro_rules! upload {
             /// The connection stays open after these errors, and nothing has been sent:
             /// - The errors of [`BufferedSession::submit_pinned`].
             /// - [`ErrorKind::TooManyGaps`] if the request has more than one gap.
-            /// - [`SessionFault::Full`] if the broker owes the response to a request other than Produce. It would read
-            ///   nothing while it writes a large response. Receive that response first, or
-            ///   [give up](BufferedSession::give_up) on it, as you have to after a call that has failed.
+            /// - [`SessionFault::Full`] if a request other than Produce is in flight. Its response may be large, and a
+            ///   broker does not read while it writes a response, so the upload could deadlock. Receive that response
+            ///   first, or [give up](BufferedSession::give_up) on it. If the call for that request has failed, you have
+            ///   to give up on it.
             ///
             /// Once the request has begun, any error of the transport closes the connection, even a timeout.
             #[doc(alias("stream", "large"))]
