@@ -21,9 +21,10 @@ pub type Result<T> = core::result::Result<T, Error>;
 
 /// An error with its location in the message.
 ///
-/// The text names the field if the features `names` and `std` are on and the field belongs to [`api`](crate::api):
-/// `byte 0x0004, field MetadataRequestTopic.name: string is not UTF-8`. Without these features, it has neither the name
-/// nor the id, and so links no schema. `defmt` logs the id, which `api::field_name` looks up on a computer.
+/// The printed error names the field if the features `names` and `std` are both on and the field belongs to
+/// [`api`](crate::api): `byte 0x0004, field MetadataRequestTopic.name: string is not UTF-8`. Without these features,
+/// the text contains neither the name nor the id of the field, so printing links no schema. `defmt` logs the id of the
+/// field. To turn that id into a name, call `api::field_name` in a program on the host.
 ///
 /// `{:?}` prints the same sentence as `{}`, since a `main` function that returns an error shows it with
 /// `{:?}`. `{:#?}` prints the fields of this struct.
@@ -171,8 +172,8 @@ pub enum ErrorKind {
     CaptureOverflow {
         /// The bound: bytes or elements.
         bound: u32,
-        /// The number of bytes or elements that the field has. For unknown tagged fields, the number that
-        /// this field and those before it have together.
+        /// The number of bytes or elements that the field has. For unknown tagged fields, this is the total of the
+        /// field that did not fit and the fields before it.
         need: u32,
     },
     /// A field that does not exist in this version has a value other than its default.
@@ -189,14 +190,14 @@ pub enum ErrorKind {
     /// The calls that write a message do not match its structure. For example, an array is ended that has not
     /// begun, or the message is ended although a value is incomplete.
     Structure,
-    /// The records of a batch are compressed, and the function reads a response in chunks. Receive the response
-    /// as a whole, and read it with [`PartitionReader::read`](crate::record::PartitionReader::read). Batches that are
-    /// compressed with gzip or LZ4 can also be read in chunks, see
+    /// A batch is compressed, but the function that was called reads the response in chunks and does not decompress it.
+    /// Receive the whole response, and read it with [`PartitionReader::read`](crate::record::PartitionReader::read).
+    /// Batches that are compressed with gzip or LZ4 can also be read in chunks, see
     /// [`PartitionReader::stream`](crate::record::PartitionReader::stream).
     ///
-    /// The error does not tell how much memory the decompressed records take, since batches of Java's producer begin
-    /// without this size. If it is too much for the buffer, `PartitionReader::read` returns it in
-    /// [`BufferTooSmall`](Self::BufferTooSmall).
+    /// The error does not contain the size of the decompressed records, since Java's producer does not write that size
+    /// at the start of a batch. If the decompressed records do not fit into their buffer, `PartitionReader::read`
+    /// returns [`BufferTooSmall`](Self::BufferTooSmall) with the size that they need.
     CompressedBatch {
         /// The size of the compressed batch in bytes. The buffer for the response must be larger.
         size: u32,
@@ -258,7 +259,8 @@ pub enum BatchFault {
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
 pub enum SessionFault {
-    /// The maximum number of requests is in flight, or an upload would follow a request other than Produce. Receive a response first.
+    /// The request cannot be sent until a response has been received. Either the maximum number of requests is in
+    /// flight, or the request is an upload and a request other than Produce is still in flight.
     Full,
     /// A response does not belong to a request that the session has sent.
     Unexpected,
@@ -284,8 +286,9 @@ pub enum SessionFault {
     Refused(ErrorCode),
     /// The connection is closed.
     Closed,
-    /// No version that the broker supports can identify all topics of the request. Newer versions need the id of each
-    /// topic, and older ones its name. The error contains the field that is empty.
+    /// The request lacks the name or the id of a topic, and each version that the broker supports needs one of the
+    /// missing values. Newer versions need the id of each topic, and older ones its name. The error contains the field
+    /// that is empty.
     UnidentifiedTopic,
     /// The request is defined without an API key, and the program has
     /// [assigned](crate::session::BufferedSession::assign_key) none to it.

@@ -388,9 +388,9 @@ impl<'b> Encoder<'b> {
     /// - [`ErrorKind::Structure`] if a structure, an array or a value is not complete.
     /// - [`ErrorKind::BufferTooSmall`] if the buffer is too small. The error contains a sufficient size.
     ///
-    /// The sufficient size can be larger than the message, since the message can become shorter while it is
-    /// written. This happens if a tagged field is written twice or with its default, or if an array that is
-    /// copied loses elements.
+    /// The size in `BufferTooSmall` can be larger than the finished message, since the encoder writes some bytes that
+    /// it removes later. This happens if a tagged field is written twice or with its default, or if elements are
+    /// dropped from an array that is being copied.
     pub fn finish(mut self) -> Result<usize> {
         let done = self.message_end();
         self.outcome(done).map(|()| self.position)

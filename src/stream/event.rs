@@ -48,8 +48,9 @@ impl<'i> Event<'_, 'i> {
     ///
     /// Produce and Fetch requests contain only ids from version 13 on. Metadata responses have both.
     ///
-    /// This is `false` for a topic in the name of a config or ACL resource, whose type is in another field, and for patterns,
-    /// such as the regular expression of a subscription. So a filter built on it lets clients change the configs of any topic.
+    /// Do not use this method for access control. It returns `false` for the name of a config or ACL resource, even if
+    /// another field says that the resource is a topic. It also returns `false` for patterns, such as the regular
+    /// expression of a subscription. A filter built on it would therefore let clients change the configs of any topic.
     /// To restrict clients to some topics, use [`Gateway::only_topics`](crate::exchange::Gateway::only_topics).
     #[cfg(feature = "names")]
     pub fn is_topic(&self) -> bool {
@@ -57,7 +58,7 @@ impl<'i> Event<'_, 'i> {
         is_value && self.decoder.structure().has_topics(self.name())
     }
 
-    /// Returns the error code that the event contains, if it is one, and not 0.
+    /// Returns the error if the event is the value of an error code field, and that value is not 0.
     #[cfg(feature = "names")]
     pub fn error(&self) -> Option<ErrorCode> {
         error_in(self.name(), &self.kind)
@@ -92,8 +93,8 @@ impl<'i> Event<'_, 'i> {
     /// Returns the range of the event's bytes in the message.
     ///
     /// The ranges of all events cover the message without gaps. The range of a string includes the length
-    /// before it. The range of a tagged field includes its tag and size. If a structure has no tagged fields,
-    /// the range of its end includes their number, 0.
+    /// before it. The range of a tagged field includes its tag and size. If a structure in a flexible version has no
+    /// tagged fields, the byte that counts them (0) belongs to the event for the end of the structure.
     pub fn span(&self) -> Range<usize> {
         let Range { start, end } = self.decoder.span();
         start as usize..end as usize

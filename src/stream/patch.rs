@@ -40,8 +40,8 @@ use core::ops::Range;
 ///
 /// After an error, the values before it are already replaced.
 ///
-/// There is no error if all fields of a structure in a tagged field get their defaults, although a decoder in
-/// [`Mode::Strict`](crate::Mode::Strict) then refuses the message.
+/// The check for defaults does not cover a tagged field that is a structure. If you set all fields of such a structure
+/// to their defaults, `patch` succeeds, but a decoder in [`Mode::Strict`](crate::Mode::Strict) refuses the result.
 pub fn patch<'v>(
     schema: &MessageSchema,
     version: i16,

@@ -12,9 +12,9 @@ use core::mem;
 
 /// A change to a message, chosen for an event.
 ///
-/// An edit of the beginning of a structure or array applies to all of it. At the end of an array, only
-/// [`Keep`](Self::Keep) is possible. At the end of a structure, [`DropElement`](Self::DropElement) is
-/// possible too, if the structure is an array element. Trailing bytes can only be kept or dropped.
+/// An edit for the event that begins a structure or array applies to the whole structure or array. For the event that
+/// ends one, only [`Keep`](Self::Keep) is allowed, or [`DropElement`](Self::DropElement) if it ends a structure that is
+/// an array element. Trailing bytes can only be kept or dropped.
 ///
 /// To add elements or fields, use [`Transcoder::push_with`].
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -28,8 +28,8 @@ pub enum Edit<'e> {
     /// Omits the structure that contains the event, or that the event ends. This structure must be an array
     /// element.
     ///
-    /// At the end of an element, its fields have already been copied. So fields that cannot be encoded, such
-    /// as unknown tagged fields out of order, cause an error although the element is dropped.
+    /// If you return this edit for the end of an element, the fields of the element have already been copied. A field
+    /// that cannot be encoded, such as an unknown tagged field that is out of order, has then already caused an error.
     DropElement,
     /// Writes another value of the same type. It replaces all chunks of a string, bytes or records.
     Replace(Value<'e>),
@@ -173,8 +173,9 @@ impl<'b> Transcoder<'b> {
 
     /// Copies the next chunk as [`push`](Self::push) does, and lets `edit` add to the copy.
     ///
-    /// `edit` also gets the encoder of the copy, at the place before the event. So at the end of an array, it can append
-    /// elements. This is slower than `push`, which copies unchanged events in bulk.
+    /// `edit` also gets the encoder that writes the copy, and is called before the event is written. For example, on
+    /// the event that ends an array, `edit` can append elements. This method is slower than `push`, which copies
+    /// unchanged events in bulk.
     ///
     /// ```
     /// use kafka_codec::api::metadata::{MetadataResponse, MetadataResponseBroker};

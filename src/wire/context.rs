@@ -11,16 +11,17 @@ use crate::schema::{FieldSchema, MessageSchema};
 /// fields in a structure. Like Java, both refuse a tagged field that exists only in other versions of the message. To
 /// read a broker that sends one, use [`Decoder::next_tolerant`](crate::Decoder::next_tolerant).
 ///
-/// The mode does not affect records. Their varints may be longer than needed, but a length below -1, a varint with too
-/// many bits, and bytes left over are errors.
+/// The mode does not affect records. In both modes, their varints may be longer than needed. A length below -1, a
+/// varint with too many bits, and unused bytes at the end of a record or batch are always errors.
 ///
 /// # Differences from Java
 /// - Java replaces bytes that are not UTF-8 with U+FFFD. Typed decoding refuses such a string, since a borrowed `&str`
 ///   cannot be changed. Lenient events have the original bytes, and copies keep them.
 /// - Java reads unknown tagged fields with numbers of 2^31 - 1 and above, but fails to write them. This crate writes
 ///   them unchanged.
-/// - If a known tagged field occurs twice, typed decoding drops the first value, as Java does. Copying events fails if
-///   that value has unknown tagged fields out of order, since it is written before the second one arrives.
+/// - If a known tagged field occurs twice, typed decoding drops the first value, as Java does. Copying the message as
+///   events still writes the first value, since the second one has not arrived yet. The copy therefore fails if the
+///   first value is a structure whose unknown tagged fields are out of order.
 /// - The limits also apply to versions that exist only in Kafka 3.9. Its classes have no such limits, and read a
 ///   negative number of tagged fields as 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -137,7 +137,7 @@ impl Encoder<'_> {
     /// writes the value there, and returns its size. If there is too little space, `fill` returns the size
     /// that it needs.
     ///
-    /// The slice that `fill` gets leaves enough bytes of the buffer to end the message. So `fill` can use the
+    /// The slice that `fill` gets excludes the bytes that the encoder needs to end the message. So `fill` can use the
     /// whole slice, unless the caller writes more fields or elements afterwards. To write a given number of
     /// records, use [`encode_batch`](crate::record::encode_batch). To write as many as fit, use a
     /// [`BatchBuilder`](crate::record::BatchBuilder).
@@ -149,9 +149,9 @@ impl Encoder<'_> {
     /// - The other errors of [`put`](Encoder::put), and the errors of `fill`.
     ///
     /// If `fill` needs more bytes than the slice has, this call succeeds, and [`finish`](Encoder::finish)
-    /// returns [`ErrorKind::BufferTooSmall`] with a size that is sufficient for `fill`. If `fill` fails
-    /// because another buffer is too small, the error is [`ErrorKind::TooLong`] with the size that the other
-    /// buffer should have.
+    /// returns [`ErrorKind::BufferTooSmall`] with a size that is sufficient for `fill`. If `fill` fails for lack of
+    /// space but asks for no more bytes than the slice has, some other buffer that `fill` uses must be too small. This
+    /// call then returns [`ErrorKind::TooLong`] with the size that `fill` asked for.
     pub fn fill_payload(
         &mut self,
         field: impl Into<FieldId>,

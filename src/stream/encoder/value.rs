@@ -6,7 +6,7 @@ use crate::schema::{Field, FieldSchema, Kind};
 use crate::stream::{Chunk, EventKind};
 use crate::wire::is_default_number;
 
-/// A value that is not null, a structure or an array.
+/// A single value: a number, `bool`, UUID, string, bytes or records. It cannot be null, a structure or an array.
 #[derive(Clone, Copy, Debug, PartialEq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Value<'v> {
