@@ -1,6 +1,7 @@
 //! Valid messages with any content, for property tests and fuzzing.
 //!
-//! With the feature `proptest`, [`bodies`] is a strategy. This test holds for each version of both messages:
+//! With the feature `proptest`, [`bodies`] returns a strategy that generates encoded messages. The following test draws
+//! Metadata requests and responses from all of their versions:
 //!
 #![cfg_attr(feature = "proptest", doc = "```")]
 #![cfg_attr(not(feature = "proptest"), doc = "```ignore")]

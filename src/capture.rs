@@ -1,9 +1,9 @@
 //! Keeps chosen fields of a message in containers of fixed capacity.
 //!
-//! [`capture!`](crate::capture!) declares which fields to keep, in containers of `heapless`. The message may
-//! be larger than memory and come in chunks of any size. Other fields are skipped, but still checked. A
-//! capture takes no memory besides the captured value and the [`Decoder`], and never panics. The recursion is as deep
-//! as the declared structures are nested.
+//! [`capture!`](crate::capture!) declares a struct with the fields to keep, which it stores in containers of the crate
+//! `heapless`. The message may be larger than memory and come in chunks of any size. Its other fields are skipped, but
+//! still checked. Decoding takes no memory besides that struct and the [`Decoder`], and never panics. It recurses only
+//! as deep as the declared structs are nested.
 //!
 //! | Field | Is kept in |
 //! |---|---|
@@ -22,8 +22,9 @@
 //! With the feature `std`, the standard library's `String` and `Vec` work too. They have no bound, and grow with the
 //! bytes that arrive.
 //!
-//! A struct for a request can also be [sent](crate::AsMessage), so a program can keep its settings in one.
-//! [`MaxLen`] gives the size of the buffer for that at compile time.
+//! A struct that is declared for a request can also be [sent](crate::AsMessage) as that request. A program can
+//! therefore store its settings in such a struct and send them from there. [`MaxLen`] gives the buffer size that the
+//! request needs, at compile time.
 
 // `declare` has the macro, whose code calls `keep` and reads events through `cursor`. `values`, `text`, `array` and
 // `tags` each keep one kind of field, and `growing` adds the containers of the standard library. `bound` describes the

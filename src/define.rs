@@ -1,8 +1,8 @@
 //! The macros that define messages. From one definition they generate the Rust type, its codec, its
 //! schema, the ids of its fields, and its documentation.
 //!
-//! The right-hand side of a field is an ordinary `const` expression of type [`Spec`], so the
-//! compiler reports a mistake as a type error at the right place.
+//! A definition declares each field as `pub name: Type = since(0)`. The part after the `=` is an ordinary `const`
+//! expression of type [`Spec`], so the compiler reports a mistake in it as a type error at that field.
 
 // `spec` has the properties that a field can have, and `support` the functions that the generated code calls.
 
@@ -210,9 +210,11 @@ macro_rules! structure {
 /// Defines a message: the body of a request or response, a header, or data in records or inside
 /// other messages.
 ///
-/// Messages of an API have the attribute `#[api(KEY, ROLE, versions = LO..=HI)]`, others
-/// `#[message(ROLE, versions = LO..=HI)]`. [`Role`](crate::schema::Role) lists the roles. The following parts
-/// are optional. Write `response` before `versions`, and the others after it in this order:
+/// A request or response has the attribute `#[api(KEY, ROLE, versions = LO..=HI)]`. A message that belongs to no API
+/// has `#[message(ROLE, versions = LO..=HI)]`. [`Role`](crate::schema::Role) lists the roles.
+///
+/// The attribute can also have the following optional arguments. Write `response` before `versions`, and the other
+/// arguments after `versions`, in the order of this list:
 ///
 /// - `response = TYPE`: the response to a request. Implements [`Request`](crate::Request).
 /// - `flexible = LO..`: the versions with compact lengths and tagged fields (KIP-482).

@@ -1,10 +1,11 @@
 //! Encodes and decodes frames. A frame is a header and a message. On the wire, its size in four bytes
 //! precedes it.
 //!
-//! [`next`] removes frames from the start of a buffer. [`decode_request`](decode_request_with) and
-//! [`decode_response`] split them into header and body. [`encode_request`] and [`encode_response`] write
-//! them. [`FrameDecoder`] reads responses that are larger than any buffer, and [`RequestDecoder`] such requests.
-//! [`Parts`] writes frames that are larger than their buffer.
+//! [`next`] removes a frame from the start of a buffer. [`decode_request`](decode_request_with) and [`decode_response`]
+//! split a frame into header and body. [`encode_request`] and [`encode_response`] write a frame.
+//!
+//! For frames that are larger than any buffer, [`FrameDecoder`] reads responses, [`RequestDecoder`] reads requests, and
+//! [`Parts`] writes both.
 //!
 //! Servers respond to a request with methods of its [`Frame`], such as [`respond`](Frame::respond).
 //!

@@ -1,19 +1,23 @@
 //! Encodes and decodes the messages of the Apache Kafka protocol, without `std`, an allocator or `unsafe`.
 //!
-//! Every request and response of Kafka 3.9 and 4.4 is a struct in [`api`]. Three rules choose how to read one:
+//! Every request and response of Kafka 3.9 and 4.4 is a struct in [`api`]. There are three ways to read a message:
 //!
-//! 1. A message that fits in your buffer is a [`Message`], which borrows the buffer.
-//! 2. A few fields of a large one are a [`capture!`], which keeps them in bounded containers.
-//! 3. All of a large one is a [`Decoder`], which takes chunks of any size and returns an [`Event`] for each field.
+//! 1. If the message fits in your buffer, decode it with [`Message::decode`]. The struct borrows the buffer.
+//! 2. If you need a few fields of a larger message, declare them with [`capture!`], which keeps them in containers of
+//!    fixed capacity.
+//! 3. If you need all of a larger message, use a [`Decoder`]. It takes the input in chunks of any size and returns an
+//!    [`Event`] for each field.
 //!
-//! Three more choose how to write one:
+//! There are also three ways to write a message:
 //!
-//! 1. A message that you hold is a struct: [`encode`](Message::encode) it, or pass it to `send` or `call` of a
-//!    connection. For the struct of a [`capture!`], [`MaxLen`](capture::MaxLen) has the size of the buffer.
-//! 2. A few fields, or values from iterators, are a [`compose!`]. Firmware sends it with `send_pinned`.
-//! 3. A value larger than the buffer is a [`gap`](pinned::gap()), or for a record a
-//!    [`large_batch`](record::large_batch). A connection sends it with `upload`, and other programs as
-//!    [`Parts`](frame::Parts).
+//! 1. If you have all of its values, fill in the struct. Then [`encode`](Message::encode) it, or pass it to the method
+//!    `send` or `call` of a connection. A struct declared with [`capture!`] can be written too, and
+//!    [`MaxLen`](capture::MaxLen) gives the buffer size that it needs.
+//! 2. If you set only a few fields, or take values from iterators, use [`compose!`]. In firmware, send the result with
+//!    the method `send_pinned` of a connection, which links only the versions that you name.
+//! 3. If a value is larger than your buffer, put a [`gap`](pinned::gap()) in its place and supply its bytes while you
+//!    send. For the value of a record, use [`large_batch`](record::large_batch). Send such a message with the method
+//!    `upload` of a connection or, if you do your own I/O, encode it as [`Parts`](frame::Parts).
 //!
 //! ```
 //! use kafka_codec::api::find_coordinator::FindCoordinatorResponse;
@@ -50,21 +54,22 @@
 //! unless Kafka's schema marks the field as ignorable.
 //!
 //! # Other jobs
-//! `docs/performance.md` in the repository has the speed of these, and their flash on a microcontroller.
+//! For the speed of the APIs below and their code size on a microcontroller, see `docs/performance.md` in the
+//! repository.
 //!
 //! | Job | Use |
 //! |---|---|
 //! | Talk to a broker | `Connection`, with the feature `std` or `embedded-io`; [`session`] does the same without I/O |
 //! | Read and write without choosing a buffer | `call_owned`, `OwnedMessage` and `encode_to_vec`, with the feature `std` |
 //! | Link only the versions that are known at compile time | [`Pinned`]; `Connection::send_pinned` |
-//! | Name the numbers of Kafka's enumerations | [`api::constants`] |
+//! | Use named constants for the values of Kafka's enumerations | [`api::constants`] |
 //! | Pass frames of any size between clients and brokers, in 6 KB of RAM | [`exchange::Gateway`] |
-//! | Change messages on their way, as proxies do | [`transcode`], [`Transcoder`]; [`patch`] to replace only numbers |
+//! | Change messages on their way, as proxies do | [`transcode`], [`Transcoder`]; [`patch`] to overwrite values of fixed size in place |
 //! | Read and write records, compressed or not | [`record`] |
 //! | Read the records of a topic with 1 KB of buffers | [`PartitionReader::stream`](record::PartitionReader::stream) |
 //! | Watch or change the traffic of other programs | [`exchange`] |
 //! | Respond to requests, as brokers do | [`frame::decode_request_with`], then [`respond`](frame::Frame::respond) |
-//! | Read and write headers and sizes | [`frame`] |
+//! | Read and write frames: the size, the header and the message | [`frame`] |
 //! | Define messages that Kafka does not have | [`message!`] |
 //! | Find the message of an API key | `api::find`, with the feature `registry` |
 //! | Test a program with valid messages or captures of any content | [`arbitrary`]; not for microcontrollers |
@@ -75,8 +80,8 @@
 //!
 //! | To write | Use |
 //! |---|---|
-//! | A body in a pinned version | [`Pinned::encode`] |
-//! | A frame, with a correlation id of your own | [`frame::encode_request`], [`Pinned::encode_request`]; with gaps [`Pinned::request_parts`] |
+//! | A body, in a version that is chosen at compile time | [`Pinned::encode`] |
+//! | A frame, with a correlation id of your own | [`frame::encode_request`], [`Pinned::encode_request`]; [`Pinned::request_parts`] if the request has gaps |
 //! | A frame that a session counts as in flight | [`Session::encode`](session::Session::encode) |
 //! | A request into the buffer of a session, without waiting | [`BufferedSession::submit`](session::BufferedSession::submit), [`submit_pinned`](session::BufferedSession::submit_pinned) |
 //! | Field by field, from a schema or from the events of a [`Decoder`] | [`Encoder`], [`Session::fill`](session::Session::fill), [`Frame::respond_with`](frame::Frame::respond_with) |
@@ -108,7 +113,7 @@
 //! | `gzip`, `snappy`, `lz4`, `zstd` | compressed records | |
 //! | `crc-table-small`, `crc-table-large` | faster checksums of records | 1 or 16 KB of flash |
 //! | `crc-hardware` | checksums by instructions of x86_64 and aarch64 | `std` |
-//! | `names` | names of messages and fields, with `std` also in printed errors; `refuse` for requests | flash for the names of the messages that are used |
+//! | `names` | names of messages and fields, which printed errors include if `std` is on too; `Frame::refuse`, which writes an error response to any request | flash for the names of the messages that are used |
 //! | `registry` | the table of all messages, and [`frame`]'s `decode_request` | flash for all schemas |
 //! | `inspect` | messages as trees, byte layouts, JSON and grammars | |
 //! | `descriptions` | the meaning of messages, fields and error codes as text, also in what `inspect` prints | |

@@ -1,8 +1,8 @@
 //! Typed messages: `Copy` structs that borrow the bytes they were decoded from, or the caller's values to
 //! encode.
 //!
-//! [`Message::decode`] checks the whole message once. Arrays are decoded again while the caller iterates
-//! over them, which cannot fail. Only the module `owned` allocates.
+//! [`Message::decode`] checks the whole message once. The elements of an array are decoded again while the caller
+//! iterates over them. Iterating cannot fail, since the bytes have been checked. Only the module `owned` allocates.
 
 // The generated code calls `reading` and `writing` for each field, and these look it up with `fields`. `values`,
 // `array`, `option` and `tags` each read and write one kind of field. `uuid` parses ids from text, and `owned` keeps a
@@ -287,8 +287,8 @@ pub trait Request<'a>: Message<'a> {
 /// Connections, sessions and the functions in [`frame`](crate::frame) take a reference to any of these:
 /// - the struct of a message
 /// - a struct that [`capture!`](crate::capture!) has declared for a message
-/// - the result of [`compose!`](crate::compose!), if its iterators and closures are `Clone`. A connection may encode it
-///   more than once to choose the version, and each time runs a clone.
+/// - the result of [`compose!`](crate::compose!), if its iterators and closures are `Clone`. They are cloned for each
+///   encoding, since a connection may encode the message more than once to choose the version.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be encoded as a message",
     note = "pass a reference to the struct of a message, to a `capture!` struct for it, or to a `compose!` value",

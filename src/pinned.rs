@@ -33,8 +33,10 @@
 //! fields can also be iterators or records that are built in place. [`Source`] lists the possibilities.
 //! [`Pinned::encode_request`] writes a whole frame.
 //!
-//! Prefer `compose!` in firmware. The checks of a struct's other fields disappear only if the compiler sees that they
-//! have their defaults, which takes a struct that is built in the function that encodes it.
+//! Prefer `compose!` in firmware, since it generates no checks for the fields that you leave out. With an ordinary
+//! struct, encoding checks every field, for example that a field which the version lacks has its default. The compiler
+//! removes these checks only if it can see that the fields have their defaults, and for that the struct has to be built
+//! in the function that encodes it.
 
 // `compose` has the macro. `source` and `gap` have the values that its fields can have.
 
@@ -63,8 +65,8 @@ use core::marker::PhantomData;
 
 /// A version of the message `M` that is known at compile time to be in `FIRST..=LAST`.
 ///
-/// The [module](self) has an example with one version. With a range, the program chooses at run time, and only
-/// the fields that differ within the range depend on its choice:
+/// The [module](self) has an example with one version. With a range, the program selects one of its versions at run
+/// time. The code then tests the version only for the fields that differ within the range:
 ///
 /// ```
 /// use kafka_codec::Pinned;
@@ -160,8 +162,8 @@ impl<M: Message<'static>, const FIRST: u8, const LAST: u8> Pinned<M, FIRST, LAST
 
     /// Decodes a message, as [`Message::decode`] does. Read its arrays with [`iter`](Self::iter).
     ///
-    /// The result's arrays of structures can be encoded again only in the versions from `FIRST` to `LAST`. In
-    /// others, encoding fails with [`ErrorKind::UnsupportedVersion`].
+    /// An array of structures in the decoded message can be encoded again only in the versions from `FIRST` to `LAST`.
+    /// In any other version, encoding fails with [`ErrorKind::UnsupportedVersion`].
     ///
     /// # Errors
     /// The errors of [`Message::decode`].

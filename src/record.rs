@@ -28,8 +28,8 @@
 //! | To read | use |
 //! |---|---|
 //! | a partition, from one Fetch response after another | [`PartitionReader`] |
-//! | the same from responses that are larger than memory | [`PartitionReader::stream`], and an `Unpacker` if batches may be compressed |
-//! | all that a `records` field contains | [`Batches`], which returns [`RecordBatch`], [`LegacyMessage`] and, if the last batch is truncated, [`Incomplete`] |
+//! | a partition, from Fetch responses that are larger than memory | [`PartitionReader::stream`], and an `Unpacker` if batches may be compressed |
+//! | every batch or older message in a `records` field | [`Batches`], which returns [`RecordBatch`], [`LegacyMessage`] and, if the last batch is truncated, [`Incomplete`] |
 //! | the records of a batch | [`RecordBatch::records`], or [`RecordBatch::records_with`] if it may be compressed |
 //! | compressed records, with a codec of another library or with working memory of your own | [`RecordBatch::records_using`], [`Decompress`] |
 //! | batches that arrive in chunks, or records that are larger than memory | [`RecordDecoder`] |

@@ -1,7 +1,8 @@
 //! The choice between speed and code size.
 //!
-//! On bare-metal targets of 32 bits, flash is scarcer than time, so the code is small. On all other targets,
-//! it is fast. The results are the same, and the rest of the crate does not depend on the choice.
+//! On 32-bit bare-metal targets, where flash is scarcer than time, the crate uses the variant with small code. On all
+//! other targets, it uses the fast variant. Both give the same results, and the rest of the crate does not depend on
+//! the choice.
 //!
 //! To choose the other variant, build with `RUSTFLAGS="--cfg kafka_codec_small"` or `RUSTFLAGS="--cfg
 //! kafka_codec_fast"`. This is not a cargo feature, since any dependency could then turn it on for the

@@ -2,10 +2,12 @@
 
 /// Declares structures that keep chosen fields of a message and of the structures in it.
 ///
-/// Each declared structure names the original structure after the colon. Its fields have the names of the
-/// original fields, and types that [can keep](mod@crate::capture) them. The trait
-/// [`Capture`](crate::capture::Capture) captures and encodes messages, and connections [send](crate::AsMessage) them.
-/// A field that does not exist or has another type does not compile.
+/// In each declaration, the name after the colon is the message or structure to read from. Each declared field has the
+/// name of a field in that message or structure, and a type that [can hold its value](mod@crate::capture). A field with
+/// an unknown name or an unsuitable type does not compile.
+///
+/// Each declared struct implements [`Capture`](crate::capture::Capture), whose methods decode and encode messages.
+/// Connections can also [send](crate::AsMessage) a struct that is declared for a request.
 ///
 /// ```
 /// use kafka_codec::api::metadata::*;
@@ -78,7 +80,8 @@
 /// # fn main() {}
 /// ```
 ///
-/// A structure can only be kept in a structure that is declared for it:
+/// A nested struct must be declared for the structure that the field contains. Here, `brokers` contains brokers, but
+/// `Topic` is declared for topics, which is an error:
 ///
 /// ```compile_fail,E0277
 /// # use kafka_codec::api::metadata::*;

@@ -42,9 +42,10 @@ use heapless::LenType;
 /// # }
 /// ```
 ///
-/// `Array::Items(&[..])` can be nested in a `let`, as above. If you pass the elements to a function instead, such
-/// as `into` or [`ProduceRequest::new`](crate::api::produce::ProduceRequest::new), they live only until the end
-/// of the statement. The compiler then asks for a `let` for the elements (E0716).
+/// In the example, the temporary slice in `Array::Items(&[..])` lives as long as `request`, because it is written
+/// directly in the `let` statement. A temporary slice that you pass to a function, such as `into` or
+/// [`ProduceRequest::new`](crate::api::produce::ProduceRequest::new), is dropped at the end of the statement. If the
+/// compiler reports this (E0716), store the elements in a variable first.
 #[derive(Clone, Copy)]
 pub enum Array<'a, T> {
     /// Elements to encode.

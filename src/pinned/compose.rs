@@ -6,12 +6,12 @@ use crate::schema::FieldId;
 use crate::wire::{AnyVersion, Context, VersionSet, Writer};
 use core::marker::PhantomData;
 
-/// Composes a message or structure from the fields that a program names, for [`Pinned`](crate::Pinned) or for a
-/// [connection](crate::AsMessage).
+/// Builds a message or structure from only the fields that you name. Encode the result with [`Pinned`](crate::Pinned),
+/// or send it over a [connection](crate::AsMessage).
 ///
-/// The syntax is that of a struct expression, with the fields in any order. Each takes a
-/// [`Source`](crate::pinned::Source) of its type. The fields that are not named have their defaults, and take
-/// neither memory nor checks, so there is no `..Default::default()`.
+/// The syntax is that of a struct expression, with the fields in any order. The value of a field can be any
+/// [`Source`](crate::pinned::Source) of the field's type. Do not write `..Default::default()`: the fields that you
+/// leave out are encoded with their defaults. They take no memory, and need no checks during encoding.
 ///
 /// Unlike a struct expression, the macro does not coerce references. Write `name.as_str()` instead of `&name`,
 /// `b"abc".as_slice()` instead of `b"abc"`, and `Array::Items(&items)` for a slice or vector.
@@ -48,7 +48,7 @@ use core::marker::PhantomData;
 /// compose!(FetchRequest { min_bytes: 1, min_bytes: 2 });
 /// ```
 ///
-/// Nor a tagged field. To set one, use the ordinary struct for the structure that has it.
+/// A tagged field does not compile either. To set one, write the structure that contains it as an ordinary struct.
 ///
 /// ```compile_fail,E0080
 /// # use kafka_codec::{compose, api::fetch::*};
