@@ -15,26 +15,35 @@ pub struct Command<'c> {
     pub value: Result<&'c [u8], Skip>,
 }
 
-/// The reason why a [`Command`] has no value. Reading goes on after each of these.
+/// The reason why a [`Command`] has no value.
+///
+/// Reading continues after each of these. Confirm a skip like any other command, or it is reported again. Once it is
+/// confirmed, the skipped commands do not come back, so their sender has to send them again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
 pub enum Skip {
     /// The command does not fit the buffer, or its whole batch is above
-    /// [the limit](crate::Commands::set_max_batch_bytes).
+    /// [the limit](crate::Commands::set_max_batch_bytes). Send smaller commands or batches, or increase the buffer or
+    /// the limit.
     TooLarge = 1,
-    /// The whole batch is compressed.
+    /// The whole batch is compressed, and the sensor has no decompressor. Turn off compression in the sender, and do
+    /// not name a codec in the topic's `compression.type`.
     Compressed,
-    /// The batch has arrived twice with the same damage, or has a format before Kafka 0.11. Each of its offsets is reported.
+    /// The batch is damaged in the same way in two downloads, or has a message format from before Kafka 0.11. Each
+    /// offset of the batch is reported as a skip of its own. Check the broker's log and the topic's message format.
     Corrupt,
-    /// The record's value is null.
+    /// The record's value is null. Ignore the record, unless the program gives tombstones a meaning.
     Tombstone,
-    /// The commands up to this offset were deleted before the device confirmed them. Gaps from compaction are not reported.
+    /// The broker deleted the commands up to this offset before the device confirmed them. Keep the topic's retention
+    /// above the longest time that a device is offline. Gaps from compaction are not reported.
     Deleted,
-    /// The topic or the cluster was replaced. Reading starts again at the oldest command.
+    /// The topic or the cluster was replaced. Reading starts again at the oldest command, so expect commands that the
+    /// device may have obeyed before.
     Recreated,
-    /// The log ends before the device's offset, as after an unclean election, or if a topic without an id was recreated.
-    /// Reading starts again at the oldest command.
+    /// The log ends before the device's offset, as after an unclean leader election, or if a topic without an id was
+    /// recreated. Reading starts again at the oldest command, so expect commands that the device may have obeyed
+    /// before.
     Truncated,
 }
 

@@ -3,7 +3,9 @@
 use core::fmt;
 use kafka_codec::{ApiKey, ErrorCode};
 
-/// The fate of all records that the store has ever taken. The counts survive restarts, as they were when a flush ended.
+/// The counts of what has happened to all records that were ever stored.
+///
+/// The counts are saved at the end of each flush, so they survive restarts.
 ///
 /// Each record counts in exactly one of `waiting`, `delivered`, `refused`, `dropped` and `lost`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,15 +18,18 @@ pub struct Status {
     pub delivered: u32,
     /// The number of records that will never be accepted. `refusal` has the cause.
     pub refused: u32,
-    /// The number of records that had to make room in a full store, by [`Config::drop_oldest`](crate::Config::drop_oldest),
-    /// or that [`Sensor::reset`](crate::Sensor::reset) has dropped.
+    /// The number of records that were dropped to free space in a full store (see
+    /// [`Config::drop_oldest`](crate::Config::drop_oldest)), or by [`Sensor::reset`](crate::Sensor::reset).
     pub dropped: u32,
     /// The number of records that were damaged in flash.
     pub lost: u32,
-    /// The number of records that may be in the log more often than the other counts say. `doubt` has the cause.
+    /// The number of records for which exactly-once delivery is not guaranteed. Such a record may be in the log twice,
+    /// or may be in the log although it counts as refused, dropped or lost. `doubt` has the cause.
     pub uncertain: u32,
-    /// The reason why records wait. It is never `None` while they do. It is also [`Cause::Flash`] once the sensor has
-    /// found a page that can no longer be erased. After a restart, that can take another `send`.
+    /// The reason why records wait. It is never `None` while they do.
+    ///
+    /// Even if no record waits, it is [`Cause::Flash`] once the sensor has found a page that can no longer be erased.
+    /// After a restart, the sensor may not notice such a page until the next `send`.
     pub cause: Option<Cause>,
     /// The reason for the newest refused record. It is `MessageTooLarge` also if the record no longer fits the buffer.
     pub refusal: Option<ErrorCode>,
@@ -33,53 +38,121 @@ pub struct Status {
 }
 
 /// The reason why a call has failed, or why records wait.
+///
+/// A failed `flush` or `receive` leaves the waiting records in flash for the next call. Where a variant says that the
+/// sensor *retries*, those calls try again with a backoff, and return the cause only when their timeout ends. Where it
+/// says that the call *returns early*, a retry cannot help until an operator has fixed the cause.
+/// [`Sensor::poll`](crate::Sensor::poll) retries in both cases.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
 pub enum Cause {
-    /// The bootstrap list is empty or malformed, or has a scheme that asks for TLS, such as `SSL://`. TLS is the modem's job.
+    /// The bootstrap list is empty or malformed, or has a scheme that asks for TLS, such as `SSL://`.
+    ///
+    /// `open` fails. Write the list as `host:port,host:port`, and set up any TLS in the modem.
     InvalidBootstrap,
     /// The topic's name is not 1 to 249 ASCII letters, digits, dots, underscores and hyphens.
-    InvalidTopic,
-    /// The region is not whole pages of the flash, or has too few. Or the flash has words above 32 bytes or pages below 128.
-    InvalidRegion,
-    /// The region holds other data, or a store whose range or page size was different. It is left untouched.
     ///
-    /// The data may be the firmware. Check that the region is reserved for the store before you [`erase`](crate::erase) it.
+    /// `open` or `Commands::new` fails. Correct the name.
+    InvalidTopic,
+    /// The region is not aligned to pages, has too few pages, or extends past the end of the flash. This is also the
+    /// cause if the flash is unsupported, because its words are above 32 bytes or its pages below 128 bytes.
+    ///
+    /// `open` or `erase` fails, and changes nothing. Choose a region that meets the requirements of
+    /// [`Sensor::open`](crate::Sensor::open).
+    InvalidRegion,
+    /// The region holds other data, or a store that was created with another range or page size.
+    ///
+    /// The data is left untouched, and no record is stored. The data may be the firmware, so check that the region is
+    /// reserved for the store before you [`erase`](crate::erase) it.
     ForeignData,
-    /// A later release has written the store. It is left untouched.
+    /// A later release of this crate has written the store, in a format that this release cannot read.
+    ///
+    /// The store is left untouched, and no record is stored. Run the later release again, or [`erase`](crate::erase)
+    /// the region, which loses its records.
     NewerFormat,
     /// The flash reports errors, does not keep what is written to it, or has a page that can no longer be erased.
-    Flash,
-    /// The store has no room for the record.
-    Full,
-    /// The record is too large for the buffer, or for the whole store.
-    TooLarge,
-    /// The buffer is too small for the topic and the key, a SASL message or a host name.
     ///
-    /// SCRAM with Redpanda needs more than the default of 512 bytes. Pass 640 to [`Sensor::open_with`](crate::Sensor::open_with).
+    /// If `send` returns this, the record may or may not have been stored, so sending it again can duplicate it.
+    /// `flush` retries. If the error persists, flush the stored records, and then `erase` and `open` another region.
+    Flash,
+    /// The store has no space for the record, which was not stored.
+    ///
+    /// Flush, and then send the record again. To drop the oldest records instead, set
+    /// [`Config::drop_oldest`](crate::Config::drop_oldest).
+    Full,
+    /// The record is too large for the buffer, or for the whole store, and was not stored.
+    ///
+    /// Send a smaller value, or use a larger buffer or region. [`Sensor::open_with`](crate::Sensor::open_with) has the
+    /// formula for the buffer.
+    TooLarge,
+    /// The buffer is too small for the topic and the key, for a SASL message or for a broker's host name.
+    ///
+    /// `open` fails, or `flush` or `receive` returns early. Pass a larger buffer to
+    /// [`Sensor::open_with`](crate::Sensor::open_with). SCRAM with Redpanda needs 640 bytes, which is more than the
+    /// default of 512. If `Commands::new` returns this, the buffer for commands is the one that is too small.
     BufferTooSmall,
-    /// Nothing has failed. The records wait for a flush, or for its end.
+    /// Nothing has failed. The records have not been flushed yet, or the flush is still in progress.
+    ///
+    /// Call `flush`. If `flush` itself returns this, give it a longer timeout.
     Pending,
-    /// The modem could not connect: the link is down, the name is unknown, or the address is silent or refuses.
+    /// The modem could not connect: the link is down, the host name is unknown, or the address does not respond or
+    /// refuses the connection.
+    ///
+    /// The sensor retries with the next address. Flush again later. If the error persists, check the link, the
+    /// bootstrap list and the brokers' `advertised.listeners`.
     Unreachable,
-    /// The connection has ended. Brokers also close it if they expect TLS or SASL.
+    /// The connection was closed or has failed.
+    ///
+    /// The sensor retries on a new connection. If the error persists, check whether the listener expects TLS or SASL,
+    /// since brokers close a connection that lacks them.
     Disconnected,
-    /// The broker did not respond in time, or the time of the wake has run out.
+    /// The broker did not respond within [`Config::request_timeout`](crate::Config::request_timeout), or the timeout of
+    /// the call ran out before the work was done.
+    ///
+    /// The sensor retries while the call has time left. Flush again later, with longer timeouts if the link is slow.
     TimedOut,
-    /// The broker has asked for a pause, because of a quota.
+    /// The broker has asked for a pause, because the client has exceeded a quota.
+    ///
+    /// The sensor waits as asked, for at most 10 minutes, and then continues. The pause can extend into the next call.
+    /// Flush again later. If the error persists, raise the quota or send less.
     Throttled,
-    /// The broker has responded with this error.
+    /// The broker has responded with this error code.
+    ///
+    /// The sensor retries after most codes, such as `NotLeaderOrFollower`, so flush again later. After the following
+    /// codes, the call returns early:
+    ///
+    /// - `SaslAuthenticationFailed`, `UnsupportedSaslMechanism` or `IllegalSaslState`: check the credentials, the
+    ///   mechanism, and whether the listener expects SASL.
+    /// - `TopicAuthorizationFailed` or `ClusterAuthorizationFailed`: grant the missing permission.
+    /// - `UnknownTopicOrPartition`, if the topic or the partition is still missing after 6 seconds: create it, or
+    ///   correct the settings.
+    /// - `InvalidTopicException`, `InvalidRequiredAcks`, `UnsupportedForMessageFormat` or `PolicyViolation`: check the
+    ///   configuration of the topic and the broker.
     Broker(ErrorCode),
-    /// The broker has no version of this API that the sensor can use.
+    /// The broker supports no version of this API that the sensor can use.
+    ///
+    /// The call returns early. Use a broker that is compatible with Kafka 2.1 or later.
     Unsupported(ApiKey),
-    /// The peer has sent bytes that are no valid response.
+    /// The peer has sent bytes that are not a valid Kafka response.
+    ///
+    /// The sensor retries on a new connection. If the error persists, check that the port belongs to a Kafka listener,
+    /// whether that listener expects TLS, and that the modem's driver loses or changes no bytes.
     Malformed,
-    /// The SASL mechanism has rejected the broker's challenge.
+    /// The SASL mechanism on the device has failed, for example because it has rejected the broker's challenge. A
+    /// password that the broker rejects is reported as [`Broker`](Self::Broker) instead.
+    ///
+    /// The call returns early. Check the settings of the mechanism, and that the peer is the intended broker.
     Sasl,
 }
 
 /// The reason why records are [uncertain](Status::uncertain).
+///
+/// A batch is *in doubt* if it was sent but not acknowledged, so that the log may or may not have it. The sensor
+/// normally searches the log for such a batch, and resends it only if it is absent.
+///
+/// Uncertain records that are still in the store are delivered as usual, so the program does not have to send them
+/// again. Consumers may see them twice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
@@ -87,24 +160,47 @@ pub enum Doubt {
     // The store saves these numbers.
     /// The search for a batch in doubt has reached [`Config::max_search_bytes`](crate::Config::max_search_bytes), or a
     /// quota has let it download nothing four times in a row.
+    ///
+    /// Raise the limit or the quota, or avoid most searches with
+    /// [`Config::producer_id_expiration`](crate::Config::producer_id_expiration).
     SearchLimit = 1,
-    /// The sensor may not read the topic, so it could not search for a batch in doubt.
+    /// The sensor is not authorized to read the topic, so it could not search for a batch in doubt.
+    ///
+    /// Grant the device the READ permission on the topic.
     Unreadable = 2,
-    /// Retention or compaction has removed a part of the log in which a batch in doubt may have been.
+    /// Retention or compaction has removed a part of the log that may have held a batch in doubt.
+    ///
+    /// Keep the topic's retention, and any `min.compaction.lag.ms`, above the longest time that a device is offline.
     LogGap = 3,
     /// The cluster, the topic, the partition or the key has changed while a batch was in doubt.
+    ///
+    /// To avoid this, let a flush succeed before you change any of them.
     TargetChanged = 4,
-    /// A batch in doubt could not be built again, after a drop, damage or a change of the buffer.
+    /// A batch in doubt could not be built again with the same records, because some were dropped or damaged in flash,
+    /// or because the buffer has become smaller.
+    ///
+    /// To avoid this, flush before the store fills up, and before a `reset` or an update that shrinks the buffer.
     BatchBroken = 5,
-    /// The broker has rejected the sequence numbers, as it does after a restored backup or an unclean election.
+    /// The broker has rejected the batch's sequence numbers, as it does after a restored backup or an unclean leader
+    /// election. The sensor gets a new producer id and resends the records.
     OutOfSequence = 6,
-    /// The records were stored with another [device id](crate::Config::device_id).
+    /// The records were stored with another [device id](crate::Config::device_id), so the store may be a copy from a
+    /// device that delivers them too.
+    ///
+    /// Do not copy a used store to other devices. If the key can change, set a device id that does not.
     Inherited = 7,
-    /// Both copies of the state in flash were damaged, and the counts have started again. Or a page of one can no longer be
-    /// erased, and the counts may have gone back.
+    /// The sensor's saved progress, of which the flash has two copies, is lost or may be outdated. Either both copies
+    /// were damaged, and the counts have restarted at zero. Or a page that holds one copy can no longer be erased, and
+    /// the counts may have returned to earlier values.
+    ///
+    /// If `send` also fails with [`Cause::Flash`], flush and then move the store to another region.
     StateLost = 8,
-    /// The search has not found a batch in doubt, but the broker has the APIs of a Kafka before 2.8. Some of those, such as
-    /// Redpanda, hide the records that are not replicated yet.
+    /// The search has not found a batch in doubt, but the broker's API versions are those of Kafka before 2.8. Some
+    /// brokers with these versions, such as Redpanda, hide records that are not replicated yet, so the log may have the
+    /// batch after all.
+    ///
+    /// Use Kafka 2.8 or later, or avoid most searches with
+    /// [`Config::producer_id_expiration`](crate::Config::producer_id_expiration).
     OldBroker = 9,
 }
 
