@@ -20,13 +20,15 @@ use kafka_codec::session::sasl::Mechanism;
 ///
 /// The feature `embassy-net` implements it as `EmbassyTcp`, and `examples/support/async_socket.rs` does so for a computer.
 ///
-/// `read` returns 0 once the peer has closed the connection. If no bytes arrive, it fails with the kind
-/// [`TimedOut`](ErrorKind::TimedOut), at the timeout or earlier, and is then called again. So are `read` and `write` after
-/// [`Interrupted`](ErrorKind::Interrupted). Any other error ends the connection.
+/// `read` has to return 0 once the peer has closed the connection. If no bytes arrive, it has to fail with
+/// [`TimedOut`](ErrorKind::TimedOut), at the timeout or earlier, and the sensor then calls it again. The sensor also
+/// repeats a `read` or `write` that fails with [`Interrupted`](ErrorKind::Interrupted). Any other error ends the
+/// connection.
 ///
 /// # Cancellation
-/// The sensor awaits each call to its end, unless the program drops the sensor's future. A call that is dropped may lose
-/// bytes, since the sensor does not use that connection again.
+/// The modem's methods do not have to be cancel-safe. The sensor awaits each of them to its end, unless the program
+/// drops the sensor's future. The interrupted method may then lose bytes, since the sensor does not use that connection
+/// again.
 #[expect(async_fn_in_trait, reason = "the futures are `Send` if those of the modem are")]
 pub trait AsyncModem: Read + Write {
     /// Returns the current time.
@@ -46,8 +48,8 @@ pub trait AsyncModem: Read + Write {
 
     /// Closes the connection, if there is one. It needs a time limit of its own.
     ///
-    /// It is called after each `connect`, also if that has failed. It is also called before the first `connect` of a wake,
-    /// since a dropped future may have left a connection open.
+    /// The sensor calls this after each `connect`, even one that has failed. It also calls this before the first
+    /// `connect` of a flush or of a `receive_async` loop, since a dropped future may have left a connection open.
     async fn close(&mut self);
 }
 
@@ -59,9 +61,10 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
     /// Those of [`flush`](Self::flush).
     ///
     /// # Cancellation
-    /// Dropping the future ends the wake as its timeout would. No record is lost or written twice, and the power may go
-    /// afterwards. The drop saves the progress, so it can block for a write to flash. It cannot wait for the connection to
-    /// close, so that stays open until the next call, or until the program calls [`AsyncModem::close`].
+    /// Dropping the future ends the flush as its timeout would. No record is lost or written twice, and the power may
+    /// be cut afterwards. The drop saves the sensor's progress, so it can block for a write to flash. A drop cannot
+    /// await the modem, so the connection stays open until the next call, or until the program calls
+    /// [`AsyncModem::close`].
     pub async fn flush_async(
         &mut self,
         modem: &mut impl AsyncModem,
@@ -95,7 +98,8 @@ impl Commands<'_> {
     /// Delivers the waiting records and returns the next command as [`receive`](Self::receive) does, but lets other tasks run
     /// while it waits for the network.
     ///
-    /// The connection stays open while the program handles a command, so pass the same modem to all calls of a wake.
+    /// The connection stays open while the program handles a command, so pass the same modem to all calls of a wake
+    /// (one loop of calls, until one returns `None` or fails).
     ///
     /// # Errors
     /// Those of [`receive`](Self::receive).

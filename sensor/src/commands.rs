@@ -15,8 +15,9 @@ use kafka_codec::session::sasl::Mechanism;
 
 /// A consumer of one partition, which shares the store and the connections of a [`Sensor`].
 ///
-/// A wake reads from the confirmed offset to the end that the log has at that time. So each command comes at least once, in
-/// order. Transactions come only once they are committed.
+/// A *wake* is one loop of [`receive`](Self::receive), from the first call until a call returns `None` or fails. Each
+/// wake reads from the confirmed offset to the end that the log has at the wake's first fetch. So each command is
+/// received at least once, and in order. Commands in a transaction are received only after it is committed.
 pub struct Commands<'a> {
     pub(crate) inbox: Inbox<'a>,
 }
@@ -32,12 +33,15 @@ pub enum Event<'s, 'c> {
 }
 
 impl<'a> Commands<'a> {
-    /// Returns a consumer that continues at the offset in the sensor's store. A store has one offset: with a new store, or
-    /// another topic or partition, reading starts at the oldest command, or [after the newest](Self::start_at_newest). The former offset is gone once the device has reached
-    /// the new partition.
+    /// Returns a consumer that continues at the offset that is saved in the sensor's store.
     ///
-    /// A command takes 13 bytes of `buffer` besides its key and its value, and at most 65,535 bytes are used. A batch is
-    /// downloaded again each time that its commands fill the buffer, so leave room for those that are sent together.
+    /// A store saves only one offset. If the store is new, or its offset belongs to another topic or partition, reading
+    /// starts at the oldest command, or [after the newest](Self::start_at_newest). The offset of the previous partition
+    /// is overwritten once the device has reached the new partition.
+    ///
+    /// Each command takes `13 + key_len + value_len` bytes of `buffer`. For example, 256 bytes hold seven commands with
+    /// a value of 20 bytes and no key. At most 65,535 bytes of `buffer` are used. A batch is downloaded again each time
+    /// that its commands fill the buffer, so make the buffer large enough for all commands that are sent together.
     ///
     /// # Errors
     /// [`Cause::InvalidTopic`], or [`Cause::BufferTooSmall`] if `buffer` has less than 14 bytes.
@@ -51,36 +55,41 @@ impl<'a> Commands<'a> {
         Ok(Self { inbox: Inbox::new(topic, partition, buffer) })
     }
 
-    /// Lets a store without an offset for this partition start after the newest command, and not at the oldest. Call it before
-    /// the first wake.
+    /// Starts reading after the newest command instead of at the oldest, if the store has no offset for this partition.
+    /// Call it before the first `receive` or `poll`.
     ///
-    /// A new or erased device then gets only the commands that are sent after its first wake has saved the end of the partition.
-    /// A saved offset still counts, and a recreated topic or a truncated log is still read from its start.
+    /// A new or erased device then saves the partition's end offset when it first reaches the broker, and receives only
+    /// the commands that are sent later. If the store has an offset, reading continues there. A recreated topic or a
+    /// truncated log is still read from its start.
     #[doc(alias("auto.offset.reset", "latest"))]
     pub const fn start_at_newest(&mut self) {
         self.inbox.starts_at_end = true;
     }
 
-    /// Sets the size above which a batch is skipped without its download. It defaults to 64 KiB.
+    /// Sets the size above which a batch is skipped without being downloaded. It defaults to 64 KiB.
     ///
-    /// The commands of a batch come only once all of it has arrived, so it has to cross the link within one timeout.
+    /// No command of a batch is returned until the whole batch has arrived. So choose a size that the link can download
+    /// within the `timeout` of one call of [`receive`](Self::receive).
     pub const fn set_max_batch_bytes(&mut self, bytes: u32) {
         self.inbox.max_batch_bytes = bytes;
     }
 
     /// Delivers the waiting records like [`Sensor::flush`], and returns the next command.
     ///
-    /// Call it until it returns `None` or fails. That ends the wake: the connection is closed, and the power may go. The next
-    /// call begins a new wake, in which the commands that were not confirmed come again.
+    /// Call it in a loop until it returns `None` or fails. That ends the wake (one such loop): the connection is
+    /// closed, and the power may be cut. The next call begins a new wake, which returns the unconfirmed commands again.
     ///
-    /// The connection stays open while the program handles a command, so a reply by [`Sensor::send`] needs no new one.
-    /// To close it before the end of the commands, call `flush`. That does not end the wake: the next call goes on with the
-    /// next command. To get the unconfirmed ones again, create new `Commands`.
+    /// The connection stays open while the program handles a command, so a reply with [`Sensor::send`] can use the same
+    /// connection. To close the connection before all commands are read, call `flush`. That does not end the wake, so
+    /// the next `receive` returns the next command. To receive the unconfirmed commands again, create a new `Commands`.
     ///
     /// # Errors
-    /// The reason why records still wait after `timeout`, or else why the commands are not read to their end. Readings
-    /// and commands each have their own backoff, so a fault of one does not stop the other. After a refusal that needs a person,
-    /// the call ends as `flush` does, once the other has finished.
+    /// If records still wait after `timeout`, the error is the reason why they wait. Otherwise, it is the reason why
+    /// the commands were not read to the end of the partition.
+    ///
+    /// Delivering records and reading commands are retried independently, so a failure of one does not stop the other.
+    /// An error that only an operator can fix, such as a missing permission, ends the call before `timeout`, but not
+    /// until the work that it does not affect is finished.
     pub fn receive<F: NorFlash, B: AsMut<[u8]>>(
         &mut self,
         sensor: &mut Sensor<'_, F, B>,
@@ -173,7 +182,8 @@ impl<'a> Commands<'a> {
     /// Confirm a command that restarts the device before obeying it.
     ///
     /// # Errors
-    /// [`Cause::Flash`] if the commands may come again after a restart. The wake goes on, so keep calling `receive`.
+    /// [`Cause::Flash`] if the offset could not be saved reliably, so the commands may be received again after a
+    /// restart. The error does not end the `receive` loop, so keep calling `receive`.
     pub fn confirm<F: NorFlash, B: AsMut<[u8]>>(
         &mut self,
         sensor: &mut Sensor<'_, F, B>,

@@ -15,9 +15,10 @@ pub(crate) const NO_SASL: Option<fn() -> Plain<'static>> = None;
 
 /// A link that has one connection at a time, and tells the time. TLS is its job too.
 ///
-/// `read` returns 0 once the peer has closed the connection. If no bytes arrive, it fails with the kind
-/// [`TimedOut`](ErrorKind::TimedOut), at the timeout or earlier, and is then called again. So are `read` and `write` after
-/// [`Interrupted`](ErrorKind::Interrupted). Any other error ends the connection.
+/// `read` has to return 0 once the peer has closed the connection. If no bytes arrive, it has to fail with
+/// [`TimedOut`](ErrorKind::TimedOut), at the timeout or earlier, and the sensor then calls it again. The sensor also
+/// repeats a `read` or `write` that fails with [`Interrupted`](ErrorKind::Interrupted). Any other error ends the
+/// connection.
 pub trait Modem: Read + Write {
     /// Returns the current time.
     fn now(&mut self) -> Time;
@@ -41,19 +42,22 @@ pub trait Modem: Read + Write {
 impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
     /// Connects, delivers the waiting records, and closes the connection. The power may go afterwards, also after an error.
     ///
-    /// Choose a timeout of ten round trips or more. A usual wake needs two, with connecting. After a fault, a wake of less than
-    /// six, besides those of TLS and SASL, may make no progress.
+    /// Choose a timeout of at least ten round trips. A flush usually needs two, including the one to connect. Recovery
+    /// from a failure needs more: a flush with time for fewer than six, plus those of TLS and SASL, may make no
+    /// progress.
     ///
-    /// Retries back off within a call, from 128 ms to at most 41 s, but each call tries at once, unless a broker has
-    /// asked for a pause. So pause between calls that fail.
+    /// Within a call, the sensor retries with a backoff that grows from 128 ms to at most 41 s. The backoff does not
+    /// carry over to the next call, which connects immediately unless a broker is throttling the sensor. So wait before
+    /// you call this again after an error.
     ///
     /// `Ok` means that no record waits. The [`status`](Self::status) shows whether some were refused or lost.
     ///
     /// # Errors
     /// The reason why records still wait after `timeout`. They stay in flash for the next call.
     ///
-    /// A refusal that needs a person, such as a wrong password or a missing permission, ends the call at once. A missing topic
-    /// is asked for again for 6 seconds first, since the broker may be creating it.
+    /// An error that only an operator can fix, such as a wrong password or a missing permission, ends the call at once.
+    /// [`Cause`] lists these errors. A missing topic ends the call after 6 seconds of retries, since the broker may be
+    /// creating it.
     pub fn flush(&mut self, modem: &mut impl Modem, timeout: Duration) -> Result<(), Cause> {
         self.readings.end_backoff();
         self.run(modem, timeout, NO_SASL, None)

@@ -1,6 +1,6 @@
-//! The public type, without I/O.
+//! The [`Sensor`] type, which does no network I/O itself.
 //!
-//! [`wake`] opens and closes the connections, and waits between them.
+//! [`wake`] decides when to open a connection, when to close it, and how long to wait before the next one.
 
 mod wake;
 
@@ -16,8 +16,12 @@ use wake::Wake;
 
 /// A producer for one partition, whose queue is in flash.
 ///
-/// [`send`](Self::send) stores records. [`flush`](Self::flush) delivers them through a blocking modem, `flush_async`
-/// through an asynchronous one, and [`poll`](Self::poll) through any other. `B` is the buffer in which requests are built.
+/// [`send`](Self::send) stores a record in flash. [`flush`](Self::flush) delivers the stored records through a blocking
+/// modem, and `flush_async` through an asynchronous one. A program with its own event loop calls [`poll`](Self::poll)
+/// instead. `B` is the buffer in which requests are built.
+///
+/// A *wake* is one period of network activity of a device that otherwise sleeps: one call of `flush`, or one loop of
+/// [`Commands::receive`](crate::Commands::receive).
 // With a small field between any two large ones, the compiler builds the result of `open` in place. Otherwise, it needs
 // a second and a third copy on the stack. It also does so if the tag of that result lies inside a large field, and not in `silence`.
 #[repr(C)]
@@ -52,7 +56,8 @@ pub enum Action<'s> {
         /// The time without progress after which writing has failed.
         timeout_ms: u32,
     },
-    /// Wait for bytes, and pass those that have arrived to the next `poll`. To pass none is no failure.
+    /// Wait for bytes, and pass those that have arrived to the next `poll`. If none arrive, pass an empty slice, and do
+    /// not treat that as a failure.
     Read {
         /// The time after which to poll in any case.
         timeout_ms: u32,
@@ -64,28 +69,36 @@ pub enum Action<'s> {
         /// The time after which to poll again. It is 0 between the parts of a long computation, such as SCRAM's.
         millis: u32,
     },
-    /// No record waits, commands are read to their end, and no connection is open. The power may go.
+    /// All work is done: no record waits, any commands have been read, and no connection is open. The power may be cut.
     Done,
 }
 
 impl<'a, F: NorFlash> Sensor<'a, F> {
     /// Opens the store in `region` of `flash`, or starts one if the region is blank. The buffer has 512 bytes.
     ///
-    /// `region` counts in the offsets of the driver. Reserve it in the linker script or the partition table, so that the
-    /// firmware can never grow into it.
+    /// `region` is a range of the flash driver's offsets. Reserve it in the linker script or the partition table, so
+    /// that the firmware can never grow into it.
     ///
     /// The region needs four pages, or up to 20 if they are as small as 128 bytes. Pass `&mut flash` to keep the driver, for
     /// example to call [`erase`](crate::erase) after an error.
     ///
-    /// The flash may have words of 1 to 32 bytes, and may erase to `0xff` or to zero. Pages below 1 KiB waste room and wear out sooner.
+    /// The flash may have words of 1 to 32 bytes, and may erase to `0xff` or to zero. Pages below 1 KiB waste space and
+    /// wear out sooner.
     ///
-    /// It writes nothing. It reads a blank region once, and the first `send` or wake does so once more. Of a store, it reads
-    /// the start of every page and the headers in the newest ones, which is hundreds of KB with thousands of pages, and 94 KB
-    /// with nearly full pages of 128 KiB (docs/spec/sensor-format.md#cost-of-open).
+    /// # Cost
+    /// This function only reads the flash. If the region is blank, it reads all of it, and the first `send`, `flush` or
+    /// `receive` reads all of it again. If the region holds a store, it reads the start of every page, and the headers
+    /// in the newest pages. That is hundreds of KB with thousands of pages, and 94 KB with four nearly full pages of
+    /// 128 KiB (docs/spec/sensor-format.md#cost-of-open).
     ///
-    /// A chip that is still busy after a reset reads as blank. The status then shows an empty store until the first `send`,
-    /// `reset` or wake, which finds the old one. That erases a page, which the chip may ignore. So turn off a check by which
-    /// the driver would panic, such as the feature `readback-check` of `w25q32jv`. The store verifies its changes itself.
+    /// # Busy flash chips
+    /// If the microcontroller restarts during an erase, the flash chip can still be busy, and then reads as blank. In
+    /// that case, the status shows an empty store until the first `send`, `reset`, `flush` or `receive` finds the
+    /// existing one.
+    ///
+    /// That call first erases a blank page, because only a write or an erase makes a driver wait for the chip. A busy
+    /// chip may ignore the erase, so turn off any check that would then make the driver panic, such as the feature
+    /// `readback-check` of `w25q32jv`. The store verifies its own writes and erases.
     ///
     /// # Errors
     /// - [`Cause::InvalidBootstrap`], [`Cause::InvalidTopic`] or [`Cause::BufferTooSmall`] if the settings cannot work.
@@ -98,11 +111,20 @@ impl<'a, F: NorFlash> Sensor<'a, F> {
 }
 
 impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
-    /// Opens the store with a buffer of any size, such as `&mut [0; 2048]`. It has to hold a batch, or a SASL token.
-    /// SCRAM with Redpanda needs 640 bytes.
+    /// Opens the store like [`open`](Sensor::open), but with a buffer of any size, such as `&mut [0; 2048]`.
     ///
-    /// A value can have the size of the buffer, less the key, less 144 bytes, less the longer of the topic's name and 64 bytes.
-    /// It has to cross the link within one flush, and within [`Config::request_timeout`] once the modem has taken it.
+    /// The buffer has to hold a request with a batch of records, or with a SASL token. SCRAM with Redpanda needs 640
+    /// bytes. The buffer also limits the size of a record's value, in bytes:
+    ///
+    /// ```text
+    /// max_value_len = buffer_len - 144 - key_len - max(topic_name_len, 64)
+    /// ```
+    ///
+    /// For example, a buffer of 512 bytes, the key `boiler-7` and the topic `readings` allow values of up to
+    /// `512 - 144 - 8 - 64 = 296` bytes.
+    ///
+    /// A slow link limits the size too. The request with the record has to reach the broker within one flush, and
+    /// within [`Config::request_timeout`] after the modem has accepted its bytes.
     ///
     /// # Errors
     /// Those of [`open`](Sensor::open).
@@ -124,22 +146,27 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
         })
     }
 
-    /// Stores a record, which gets the time of sending as its timestamp. It is in flash when this returns `Ok`.
+    /// Stores a record for later delivery. The record is in flash when this returns `Ok`.
     ///
-    /// If the broker rejects the time of sending, records go without a timestamp until none waits.
+    /// The record's timestamp is the time at which the sensor sends it to the broker, not the time of this call. If the
+    /// broker rejects that time, the sensor omits it from all records until the queue is empty.
     ///
     /// # Errors
-    /// - [`Cause::Full`] or [`Cause::TooLarge`] if the record was not stored.
-    /// - [`Cause::Flash`] if it may or may not have been stored, as after a power cut during this call.
-    /// - [`Cause::ForeignData`] or [`Cause::NewerFormat`] if a busy chip has hidden them from `open`. The record was not stored.
+    /// - [`Cause::Full`] or [`Cause::TooLarge`] if the record does not fit. It was not stored.
+    /// - [`Cause::Flash`] if the flash has failed. The record may or may not have been stored, as after a power cut
+    ///   during this call.
+    /// - [`Cause::ForeignData`] or [`Cause::NewerFormat`] if `open` took the region for blank because the flash chip
+    ///   was busy, and the region turns out to hold such data. The record was not stored.
     pub fn send(&mut self, value: &[u8]) -> Result<(), Cause> {
         self.send_at(value, NO_TIMESTAMP)
     }
 
     /// Stores a record with the time of its measurement, in milliseconds since 1970.
     ///
-    /// A time before 2020, or one that the broker refuses, becomes the time of sending, or failing that none. A broker that
-    /// does not name the records at fault, such as Kafka before 2.4, costs the whole batch its times.
+    /// If `unix_millis` is before 2020, or the broker rejects it, the record gets the time at which it is sent to the
+    /// broker instead. If that time is unknown or rejected too, the record has no timestamp. Some brokers, such as
+    /// Kafka before 2.4, do not say which records they reject, so the sensor then replaces the timestamps of the whole
+    /// batch.
     ///
     /// Brokers delete a record once its timestamp is older than the topic's retention, even if it has just arrived. The
     /// sensor cannot detect a clock that is behind by that much.
@@ -156,16 +183,19 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
 
     /// Drops the waiting records and erases all records from flash, as for a factory reset.
     ///
-    /// Unlike [`erase`](crate::erase), it keeps the offset of the commands, so the old ones do not come again. It also keeps
-    /// the counts, in which the records are [`dropped`](Status::dropped). Those that were sent without an acknowledgement are
-    /// uncertain too.
+    /// Unlike [`erase`](crate::erase), this keeps the confirmed offset of the commands, so old commands are not
+    /// received again. It also keeps the counts of the [`Status`], and adds the waiting records to
+    /// [`dropped`](Status::dropped). Records that were sent but not acknowledged also count as
+    /// [`uncertain`](Status::uncertain).
     ///
-    /// If the power fails meanwhile, either all records still wait or none does. Call it again to finish erasing.
+    /// If the power fails during the call, either all records still wait or none does. Call it again to finish erasing.
     ///
     /// # Errors
-    /// [`Cause::Flash`], which leaves the store as a power cut would. If a page can no longer be erased, the records are
-    /// dropped, but not all are erased, and a later power cut can bring them back. Confirm the command anyway, or it holds back
-    /// all later ones.
+    /// [`Cause::Flash`] if the flash has failed, which leaves the store as a power cut would. If a page can no longer
+    /// be erased, the records are dropped, but not all are erased, and a later power cut can bring them back.
+    ///
+    /// If a command asked for the reset, confirm that command even after an error. Otherwise, it is received again and
+    /// again, and holds back all later commands.
     pub fn reset(&mut self) -> Result<(), Cause> {
         self.outbox.reset()
     }
@@ -182,8 +212,9 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
     /// If the brokers expect SASL, pass a mechanism in each call, and create a new one at each [`Action::Connect`].
     /// [`send`](Self::send) may be called between any two calls.
     ///
-    /// It retries after any failure, so read the [`status`](Self::status) to decide when to [`stop`](Self::stop). After a
-    /// refusal that needs a person, such as a wrong password, it sleeps for 33 to 41 seconds.
+    /// The sensor retries after every failure and never gives up, so read the [`status`](Self::status) to decide when
+    /// to [`stop`](Self::stop). After an error that only an operator can fix, such as a wrong password, this method
+    /// returns an [`Action::Sleep`] of 33 to 41 seconds before the next attempt.
     pub fn poll(
         &mut self,
         now: Time,
@@ -198,10 +229,12 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
         self.disconnected_with(now, None);
     }
 
-    /// Tells the sensor that the program gives up before [`Action::Done`], and closes any connection.
+    /// Tells the sensor that the program gives up before [`Action::Done`]. The program has to close any open
+    /// connection.
     ///
-    /// Call it instead of [`disconnected`](Self::disconnected) if the program's own deadline has cut an action short.
-    /// The sensor saves the leader's address and the progress of a search. The power may go afterwards.
+    /// Call this instead of [`disconnected`](Self::disconnected) if the program's own deadline has cut an action short.
+    /// The sensor saves the leader's address, and how far it has searched the log for an unacknowledged batch. The
+    /// power may be cut afterwards.
     pub fn stop(&mut self, now: Time) {
         self.stop_with(now, None);
     }
