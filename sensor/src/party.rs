@@ -1,4 +1,5 @@
-//! The two parties that use connections, and the backoff that each has for itself.
+//! The two kinds of work that need a connection, called parties: delivering readings and fetching commands. Each party
+//! has its own backoff, so that a failure of one does not delay the other.
 
 use crate::status::Cause;
 use crate::time::{Time, Timer};
