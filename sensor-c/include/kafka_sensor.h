@@ -258,8 +258,9 @@
 #define KAFKA_SENSOR_DOUBT_INHERITED 7
 
 /**
- * Both copies of the state in flash were damaged, and the counts have started again. Or a page of one can no longer be erased, and
- * the counts may have gone back.
+ * The sensor's saved progress, of which the flash has two copies, is lost or may be outdated. Either both copies were
+ * damaged, and the counts have restarted at zero. Or a page that holds one copy can no longer be erased, and the
+ * counts may have returned to earlier values.
  */
 #define KAFKA_SENSOR_DOUBT_STATE_LOST 8
 
@@ -350,7 +351,8 @@ typedef struct kafka_sensor_flash {
      */
     void *context;
     /**
-     * The size of the region: at least four times KAFKA_SENSOR_FLASH_PAGE_SIZE. Pages below 1,024 need more, such as 20 of 128.
+     * The size of the region in bytes, at least `4 * KAFKA_SENSOR_FLASH_PAGE_SIZE`. If pages are below 1,024 bytes,
+     * the region needs more of them, for example 20 pages of 128 bytes.
      */
     uint32_t size;
     /**
@@ -516,9 +518,11 @@ const char *kafka_sensor_code_text(int code);
  * network. There is nothing to close: between any two calls, the program may reuse the memory, or cut the power. After a command,
  * the modem's connection may still be open, so call kafka_sensor_flush() before you reuse the memory.
  *
- * `memory` is aligned to 8 bytes, as an array of `uint64_t` is. The first KAFKA_SENSOR_STATE_SIZE bytes hold the state, and the rest
- * is the buffer for requests. A buffer of 512 bytes takes values of up to 304 bytes, less the key, and less the part of the topic's
- * name after its 64th byte. SCRAM with Redpanda needs a buffer of 640 bytes.
+ * `memory` is aligned to 8 bytes, as an array of `uint64_t` is. The first KAFKA_SENSOR_STATE_SIZE bytes hold the
+ * state, and the rest is the buffer for requests. SCRAM with Redpanda needs a buffer of 640 bytes.
+ *
+ * The largest value has `buffer_size - 144 - key_size - max(strlen(topic), 64)` bytes. For example, a buffer of 512
+ * bytes, the key "boiler-7" and the topic "readings" allow `512 - 144 - 8 - 64 = 296` bytes.
  *
  * Returns KAFKA_SENSOR_ERROR_MEMORY, _BOOTSTRAP, _TOPIC_NAME or _FLASH_GEOMETRY if the settings cannot work, and _FOREIGN_DATA,
  * _NEWER_FORMAT or _FLASH if the store cannot be opened. After _FOREIGN_DATA, check that the region is reserved for the store before
@@ -641,10 +645,13 @@ int kafka_sensor_flush(struct kafka_sensor *sensor,
  *
  * A second call ends the first subscription, also if it fails. The commands that were not confirmed then come again.
  *
- * `memory` is aligned to 8 bytes. The first KAFKA_SENSOR_SUBSCRIPTION_SIZE bytes hold the state, and the rest is a buffer, of which a
- * command takes 13 bytes besides its key and its value. A batch is downloaded again each time that its commands fill the buffer, so
- * send few commands together. A batch above `max_batch_bytes` is skipped without its download, and 0 means 64 KiB. Any other has to
- * cross the link within the timeout of one call.
+ * `memory` is aligned to 8 bytes. The first KAFKA_SENSOR_SUBSCRIPTION_SIZE bytes hold the state, and the rest is a
+ * buffer. Each command takes `13 + key_size + value_size` bytes of it, so 256 bytes hold seven commands with a value
+ * of 20 bytes and no key. A batch is downloaded again each time that its commands fill the buffer, so send few
+ * commands together.
+ *
+ * A batch above `max_batch_bytes` is skipped without being downloaded. Pass 0 for the default of 64 KiB. A batch
+ * within the limit has to arrive within the timeout of one kafka_sensor_receive().
  *
  * Returns KAFKA_SENSOR_ERROR_MEMORY or _TOPIC_NAME if the settings cannot work.
  *
@@ -675,8 +682,9 @@ int kafka_sensor_start_at_newest(struct kafka_sensor *sensor);
  * - KAFKA_SENSOR_COMMAND: `*command` is a command.
  * - KAFKA_SENSOR_SKIPPED: Commands cannot be read, and `command->skip` has the reason. Confirm this like a command.
  * - KAFKA_SENSOR_OK: No record waits, and the partition is read to its end.
- * - An error: the reason why records still wait after `timeout_ms`, or else why the commands are not read to their end. A
- *   refusal that needs a person ends the call early, once the records or commands that it does not affect are through.
+ * - An error: the reason why records still wait after `timeout_ms`, or else why the commands are not read to their
+ *   end. An error that only an operator can fix, such as a missing permission, ends the call before the timeout, but
+ *   not until the work that it does not affect is finished.
  *
  * Call it until the result is not positive. That ends the wake: the connection is closed, and the power may go. In the next wake,
  * the commands that were not confirmed come again. An error about the arguments, or _NOT_SUBSCRIBED, ends nothing.

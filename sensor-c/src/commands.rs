@@ -53,10 +53,13 @@ pub struct Command {
 ///
 /// A second call ends the first subscription, also if it fails. The commands that were not confirmed then come again.
 ///
-/// `memory` is aligned to 8 bytes. The first KAFKA_SENSOR_SUBSCRIPTION_SIZE bytes hold the state, and the rest is a buffer, of which a
-/// command takes 13 bytes besides its key and its value. A batch is downloaded again each time that its commands fill the buffer, so
-/// send few commands together. A batch above `max_batch_bytes` is skipped without its download, and 0 means 64 KiB. Any other has to
-/// cross the link within the timeout of one call.
+/// `memory` is aligned to 8 bytes. The first KAFKA_SENSOR_SUBSCRIPTION_SIZE bytes hold the state, and the rest is a
+/// buffer. Each command takes `13 + key_size + value_size` bytes of it, so 256 bytes hold seven commands with a value
+/// of 20 bytes and no key. A batch is downloaded again each time that its commands fill the buffer, so send few
+/// commands together.
+///
+/// A batch above `max_batch_bytes` is skipped without being downloaded. Pass 0 for the default of 64 KiB. A batch
+/// within the limit has to arrive within the timeout of one kafka_sensor_receive().
 ///
 /// Returns KAFKA_SENSOR_ERROR_MEMORY or _TOPIC_NAME if the settings cannot work.
 ///
@@ -113,8 +116,9 @@ pub unsafe extern "C" fn kafka_sensor_start_at_newest(sensor: *mut Handle) -> c_
 /// - KAFKA_SENSOR_COMMAND: `*command` is a command.
 /// - KAFKA_SENSOR_SKIPPED: Commands cannot be read, and `command->skip` has the reason. Confirm this like a command.
 /// - KAFKA_SENSOR_OK: No record waits, and the partition is read to its end.
-/// - An error: the reason why records still wait after `timeout_ms`, or else why the commands are not read to their end. A
-///   refusal that needs a person ends the call early, once the records or commands that it does not affect are through.
+/// - An error: the reason why records still wait after `timeout_ms`, or else why the commands are not read to their
+///   end. An error that only an operator can fix, such as a missing permission, ends the call before the timeout, but
+///   not until the work that it does not affect is finished.
 ///
 /// Call it until the result is not positive. That ends the wake: the connection is closed, and the power may go. In the next wake,
 /// the commands that were not confirmed come again. An error about the arguments, or _NOT_SUBSCRIBED, ends nothing.

@@ -25,7 +25,8 @@ const WORD_SIZE: usize = setting(option_env!("KAFKA_SENSOR_FLASH_WORD_SIZE"), 8)
 pub struct Flash {
     /// Passed to each callback. It may be NULL.
     pub context: *mut c_void,
-    /// The size of the region: at least four times KAFKA_SENSOR_FLASH_PAGE_SIZE. Pages below 1,024 need more, such as 20 of 128.
+    /// The size of the region in bytes, at least `4 * KAFKA_SENSOR_FLASH_PAGE_SIZE`. If pages are below 1,024 bytes,
+    /// the region needs more of them, for example 20 pages of 128 bytes.
     pub size: u32,
     /// The smallest size that the chip can erase.
     pub page_size: u32,

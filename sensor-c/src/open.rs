@@ -48,9 +48,11 @@ pub struct Config {
 /// network. There is nothing to close: between any two calls, the program may reuse the memory, or cut the power. After a command,
 /// the modem's connection may still be open, so call kafka_sensor_flush() before you reuse the memory.
 ///
-/// `memory` is aligned to 8 bytes, as an array of `uint64_t` is. The first KAFKA_SENSOR_STATE_SIZE bytes hold the state, and the rest
-/// is the buffer for requests. A buffer of 512 bytes takes values of up to 304 bytes, less the key, and less the part of the topic's
-/// name after its 64th byte. SCRAM with Redpanda needs a buffer of 640 bytes.
+/// `memory` is aligned to 8 bytes, as an array of `uint64_t` is. The first KAFKA_SENSOR_STATE_SIZE bytes hold the
+/// state, and the rest is the buffer for requests. SCRAM with Redpanda needs a buffer of 640 bytes.
+///
+/// The largest value has `buffer_size - 144 - key_size - max(strlen(topic), 64)` bytes. For example, a buffer of 512
+/// bytes, the key "boiler-7" and the topic "readings" allow `512 - 144 - 8 - 64 = 296` bytes.
 ///
 /// Returns KAFKA_SENSOR_ERROR_MEMORY, _BOOTSTRAP, _TOPIC_NAME or _FLASH_GEOMETRY if the settings cannot work, and _FOREIGN_DATA,
 /// _NEWER_FORMAT or _FLASH if the store cannot be opened. After _FOREIGN_DATA, check that the region is reserved for the store before

@@ -20,8 +20,9 @@ pub const KAFKA_SENSOR_DOUBT_BATCH_BROKEN: c_int = 5;
 pub const KAFKA_SENSOR_DOUBT_OUT_OF_SEQUENCE: c_int = 6;
 /// The records were stored with another device id.
 pub const KAFKA_SENSOR_DOUBT_INHERITED: c_int = 7;
-/// Both copies of the state in flash were damaged, and the counts have started again. Or a page of one can no longer be erased, and
-/// the counts may have gone back.
+/// The sensor's saved progress, of which the flash has two copies, is lost or may be outdated. Either both copies were
+/// damaged, and the counts have restarted at zero. Or a page that holds one copy can no longer be erased, and the
+/// counts may have returned to earlier values.
 pub const KAFKA_SENSOR_DOUBT_STATE_LOST: c_int = 8;
 /// The search has not found an unacknowledged batch, but the broker has the APIs of a Kafka before 2.8, and may hide it.
 pub const KAFKA_SENSOR_DOUBT_OLD_BROKER: c_int = 9;
