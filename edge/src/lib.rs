@@ -16,20 +16,22 @@
 //! }
 //! ```
 //!
-//! The client is an idempotent producer with `acks=all`, and with a [`Store`] it stays one through losses of power.
-//! [`Status::promise`] is its delivery guarantee. It is also a consumer, alone or in a consumer group.
+//! The client is an idempotent producer with `acks=all`. With a [`Store`], which keeps records in flash or in a file, the
+//! producer stays idempotent across a loss of power. [`Status::promise`] tells which delivery guarantee currently applies.
+//! The client is also a consumer, on its own or in a consumer group.
 //!
 //! - [`Kafka`] is the handle that tasks use to [produce](Kafka::send) records and to [subscribe](Kafka::subscribe) to topics.
 //! - [`Consumer`] [polls](Consumer::poll) a topic for records, and [commits](Consumer::commit) their offsets.
 //! - [`Runner`] does the work, on any executor and any network stack. [`Steps`] is for programs without an executor.
-//! - [`Memory`] is all the memory that the client uses, besides its future.
-//! - [`Options`] are its settings, such as [SASL](Login) and the [backoff](Options::retry_backoff), and [`Status`] says
-//!   what it has done and what fails.
+//! - [`Memory`] is all the memory that the client uses, apart from the future that [`Runner::run`] returns.
+//! - [`Options`] holds the client's settings, such as [SASL](Login) and the [backoff](Options::retry_backoff).
+//! - [`Status`] reports what the client has done and what is failing.
 //!
 //! On Linux, macOS and Windows, programs can also use `host::Client`, which does without async code.
 //!
-//! The search box knows Kafka's names, such as `linger.ms` and `commit`. The manual is in the repository: `docs/reference.md` has
-//! the settings and limits, and `docs/delivery.md` has the guarantee for each fault.
+//! You can search this documentation for Kafka's own names, such as `linger.ms` and `commit`. The manual is in the
+//! repository: `docs/reference.md` lists the settings and limits, and `docs/delivery.md` states the guarantee for each
+//! fault.
 //!
 //! # Features
 //! No feature is enabled by default.
@@ -49,9 +51,11 @@
 //! | `libzstd` | `Compression::LIBZSTD` and `Options::decompress_with_libzstd`, for hosts with a C compiler |
 //!
 //! # Time
-//! [`Runner::run`] needs a time driver for `embassy-time`, which your board support has. On a host, enable the features `std`
-//! and `generic-queue-64` of `embassy-time`, and `std` of `critical-section`. Under tokio, use tokio's timers in your own
-//! code: directly in `block_on`, those of `embassy-time` can fill their queue, and then the task spins.
+//! [`Runner::run`] needs a time driver for `embassy-time`. On a device, the crate that supports your board provides one. On
+//! a host, enable the features `std` and `generic-queue-64` of `embassy-time`, and the feature `std` of `critical-section`.
+//!
+//! Under tokio, use tokio's timers in your own code. If a future that runs directly in `block_on` uses the timers of
+//! `embassy-time`, they can fill that crate's timer queue, and the task then spins.
 //!
 //! # Logging
 //! With `std`, the client logs through `log`, under targets that begin with `kafka_edge`. Otherwise it logs through `defmt`, if

@@ -29,19 +29,47 @@ pub(super) const ADDRESSES: usize = 2 * MAX_ENTRY;
 /// The number of ranges of refused records that a device tells apart.
 pub(super) const REFUSALS: usize = 8;
 
-/// The memory of a client: `N` bytes for records and messages, slots for the partitions to which it sends records, and
-/// slots for those that it consumes.
+/// The memory of a client: `N` bytes of buffers, and tables of a fixed size for topics and partitions.
 ///
-/// A quarter of the bytes is for the messages on their way to and from brokers, which limits the size of a batch. The
-/// rest is for records that wait, each with 10 to 20 bytes besides its value, and for names. Until a [`Store`](crate::Store) has
-/// taken them, records can use half of that.
+/// # Buffers
+/// The `N` bytes are divided as follows. `settings` is the total length of the bootstrap list, the client id and the
+/// credentials. In a consumer group, it also includes the group id and the member id. The last column assumes that
+/// `settings` is at most 128.
 ///
-/// There are as many slots for topics as `PARTITIONS`: for those that get records, and for those that the program consumes. A store
-/// has records of that many topics, so a new topic may have to wait until those of an earlier firmware are delivered.
+/// | Buffer | Holds | Size in bytes | `N` = 4096 |
+/// |---|---|---|---|
+/// | `request` | The requests that are being sent, so it limits the size of a batch | `N / 4` | 1,024 |
+/// | `strings` | The settings, and topic names in the rest | `max(min(settings, N / 8 * 3) + N / 32, N / 16)` | 256 |
+/// | `records` | Records that wait to be sent or acknowledged | `N - request - strings` | 2,816 |
 ///
-/// Only partitions that have records to send at the same time need a slot each. If the program consumes no topic, `FOLLOWED` can be 0.
-/// `docs/device.md` in the repository has the sizes of the slots.
+/// The first subscription takes the fetch buffer out of `records`: half of it, or [`Options::fetch_max_bytes`] if that is
+/// less. With `N` = 4096, that leaves 1,408 bytes each for fetched records and for records to send.
 ///
+/// A waiting record takes 10 to 20 bytes more than its key, value and headers. With a [`Store`](crate::Store), the records
+/// that are not yet stored can fill half of `records`. The other half is for records that are read back to be sent.
+///
+/// # The largest record
+/// The encoded key, value and headers of a record have to fit within each of these limits. `names` is the length of the
+/// client id plus that of the topic's name. [`SendError::TooLarge`](crate::SendError::TooLarge) reports the limit that
+/// applies. With [`Runner::run_on`], each connection has only its share of `request`.
+///
+/// | Applies | Limit in bytes | `N` = 4096 |
+/// |---|---|---|
+/// | Always | `request - 121 - names` | `903 - names` |
+/// | Without a store | `records - 10` | 2,806, or 1,398 after a subscription |
+/// | With a store | `records / 4 - 10`, and the store's own limit | 694, or 342 after a subscription |
+///
+/// # Topics and partitions
+/// Each row of the tables is called a *slot*. `docs/device.md` in the repository has the sizes of the slots.
+///
+/// - `PARTITIONS` is the number of partitions that can have records to send at the same time. Further partitions wait for a
+///   slot.
+/// - `PARTITIONS` is also the number of topics, counting both those that the program sends to and those that it consumes. A
+///   store holds the records of at most that many topics, so a new topic may have to wait until the records that an earlier
+///   firmware stored for other topics are delivered.
+/// - `FOLLOWED` is the number of partitions that the program can consume. It can be 0 if the program consumes no topic.
+///
+/// # Example
 /// An empty memory is all zeros. So in a `static`, it takes no flash:
 ///
 /// ```

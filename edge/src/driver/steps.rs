@@ -13,9 +13,18 @@ use embedded_io_async::ErrorKind;
 
 /// Does the work of a client in steps, for programs without an executor.
 ///
-/// Call [`poll`](Self::poll) in a loop, and do what it says. Use the client through the methods that begin with `try_`, such as
-/// [`Kafka::try_send`] and [`Consumer::try_poll`](crate::Consumer::try_poll). Any such call can create work, even if it returns
-/// nothing, so make them before `poll`, and sleep after it:
+/// The program owns the connection and the clock, and uses the client through the methods that begin with `try_`. In each
+/// round of its main loop, it makes these calls in this order:
+///
+/// 1. Use the client, for example with [`Kafka::try_send`] and [`Consumer::try_poll`](crate::Consumer::try_poll). Such a
+///    call can create work even if it returns nothing, so it has to come before `poll`.
+/// 2. If the connection has opened, failed or been lost, call [`connected`](Self::connected) or [`failed`](Self::failed).
+/// 3. Call [`poll`](Self::poll), and carry out the [`Step`] that it returns: remove the bytes that were read, send the bytes
+///    that were written, and open or close the connection.
+/// 4. If the client has a store, call [`keep`](Self::keep). Also call `keep` once before the loop.
+/// 5. Sleep until [`Step::wake`], or until bytes arrive, the connection changes, or the program has something to do.
+///
+/// This example has no store:
 ///
 /// ```
 /// use kafka_edge::{Line, Memory, Options, Record};
@@ -81,15 +90,20 @@ enum State {
 /// The next things for a program to do, from [`Steps::poll`].
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Step<'s> {
-    /// The number of bytes of `received` that were read. Pass the others again. There are some if records have arrived,
-    /// and the program does not read them.
+    /// The number of bytes that the client has read from the start of `received`. Pass the remaining bytes to the next
+    /// `poll` again, unless the connection has closed. Bytes remain when fetched records are waiting for the program to read
+    /// them.
     pub read: usize,
-    /// The number of bytes to send.
+    /// The number of bytes that the client has written to the start of `send`. Send all of them.
     pub write: usize,
     /// The change of the connection.
     pub line: Line<'s>,
-    /// The time of the next call, unless bytes arrive, the connection changes, or the program uses the client before. It is `now` if
-    /// the program may find something new, such as a record or room for one, except while a connection is being opened.
+    /// The latest time at which to call `poll` again, on the same clock as `now`. Call it earlier if bytes arrive, the
+    /// connection changes, or the program uses the client.
+    ///
+    /// If the client has something new for the program, such as a fetched record or space for a record to send, `wake`
+    /// equals `now`, so that the program does not sleep. While a connection is being opened, such news does not shorten
+    /// `wake`.
     pub wake: Duration,
 }
 
@@ -123,8 +137,12 @@ impl<'d> Steps<'d> {
         }
     }
 
-    /// Does all that there is to do with the store now. Call this before the first [`poll`](Self::poll), and then right after each
-    /// step. Without a store, you do not need it.
+    /// Does all pending reads and writes of the store. A client without a store does not need this call.
+    ///
+    /// Call this once before the first [`poll`](Self::poll), so that the client starts from the contents of the store. After
+    /// that, call it as soon as you have carried out each [`Step`], before you sleep or use the client.
+    ///
+    /// The method is `async` because the methods of [`Store`] are. Without an executor, poll the future until it is ready.
     ///
     /// # Cancellation
     /// If the future is dropped, the next call continues.
@@ -135,8 +153,8 @@ impl<'d> Steps<'d> {
         }
     }
 
-    /// Tells the client the time, in milliseconds since 1970. `now` is the time since any start, as for
-    /// [`poll`](Self::poll).
+    /// Sets the time of day to `unix_ms`, in milliseconds since 1970. `now` is the current reading of the clock that you
+    /// pass to [`poll`](Self::poll).
     ///
     /// [`Kafka::set_time`] is for programs that use [`Runner::run`](crate::Runner::run), since its time is that of
     /// embassy's driver.
@@ -144,8 +162,9 @@ impl<'d> Steps<'d> {
         self.kafka.with(|client| client.set_unix_time(now.as_millis() as u64, unix_ms));
     }
 
-    /// Tells that the program's connections use TLS, for example that of a modem. Otherwise, the client refuses a bootstrap list
-    /// with `SSL://`, and [reconnects more readily](crate::Options::fetch_max_wait).
+    /// Tells the client whether the program's connections use TLS, for example through a modem. Unless this is set to
+    /// `true`, the client refuses a bootstrap list with `SSL://`, and assumes that connections are cheap, so it [reconnects
+    /// more readily](crate::Options::fetch_max_wait).
     pub fn set_encrypted(&mut self, is_encrypted: bool) {
         self.session.set_encrypted(is_encrypted);
     }
@@ -177,8 +196,11 @@ impl<'d> Steps<'d> {
         self.kafka.with(|client| self.session.handle_close(client, now, failure));
     }
 
-    /// Does one step. `now` is the time since any start. `received` contains the bytes that have arrived and were not read
-    /// yet. The client writes bytes to send to the start of `send`, which can have any size that is not 0.
+    /// Advances the client, and returns what the program has to do next.
+    ///
+    /// `now` is the reading of a monotonic clock, such as the time since boot. `received` contains the bytes that have
+    /// arrived and that the client has not read yet. The client writes outgoing bytes to the start of `send`, which can have
+    /// any size except 0.
     pub fn poll(&mut self, now: Duration, received: &[u8], send: &mut [u8]) -> Step<'_> {
         self.kafka.with(|client| {
             if !client.is_started() && !self.has_store {

@@ -23,7 +23,10 @@ use std::net::TcpStream;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// TLS for the connections of a [`Client`](crate::host::Client), by `rustls`.
+/// TLS for hosts: encrypts the connections of a [`host::Client`](crate::host::Client) with `rustls`.
+///
+/// This type, `kafka_edge::host::Tls`, is unrelated to `kafka_edge::Tls`, the connector for devices. Only that connector's
+/// `new` is deprecated. [`host::Tls::new`](Self::new) is safe to use.
 ///
 /// Brokers have to prove their names with certificates from a CA that the program trusts. If one does not,
 /// or TLS fails in another way, the status has a [`TlsFault`]. The crate `log` gets the details.
@@ -39,10 +42,13 @@ use std::time::Duration;
 pub struct Tls(Arc<ClientConfig>);
 
 impl Tls {
-    /// Trusts the CAs that the operating system trusts.
+    /// Returns TLS settings that trust the CAs that the operating system trusts.
+    ///
+    /// This is the usual constructor on a host. The deprecated `Tls::new` belongs to another type, `kafka_edge::Tls` for
+    /// devices.
     ///
     /// # Errors
-    /// If there are none.
+    /// If the operating system has no trusted CAs.
     pub fn new() -> io::Result<Self> {
         let found = rustls_native_certs::load_native_certs();
         match found.errors.into_iter().next() {

@@ -19,7 +19,12 @@ pub const MAX_RECORD_LEN: usize = 16_640;
 /// The length of `outgoing` below which `embedded-tls` can panic. No handshake fits into it.
 pub(super) const MIN_OUTGOING_LEN: usize = embedded_tls::TLS_RECORD_OVERHEAD + 1;
 
-/// Connects over TLS 1.3.
+/// TLS 1.3 for devices: a connector that encrypts the connections of another connector.
+///
+/// Create it with [`with_settings`](Self::with_settings) or [`with_authority`](Self::with_authority). **Do not use this
+/// type's deprecated `new`**: anyone on the network path can make that connector panic.
+///
+/// `host::Client` uses another type, `kafka_edge::host::Tls`, whose `new` is safe and not deprecated.
 ///
 /// ```
 /// use kafka_edge::tls::{self, CryptoRngCore, PrivateKey, Settings, SettingsError};
@@ -76,9 +81,10 @@ impl<'b, 's, C: Connect, R: CryptoRngCore> Tls<'b, C, R, Settings<'s>> {
     ///
     /// `random` is the random number generator of the device: if others can predict its numbers, they can read everything.
     ///
-    /// The buffers serve each connection in turn. `incoming` holds one record of the broker, so give it [`MAX_RECORD_LEN`] bytes.
-    /// With fewer, a longer record fails with [`TlsFault::BufferTooSmall`]. `outgoing` needs 512 bytes, and 128 more than the
-    /// client certificate.
+    /// The two buffers are reused for each connection. `incoming` holds one TLS record from the broker, so give it
+    /// [`MAX_RECORD_LEN`] bytes. If it is smaller, a record that does not fit fails with [`TlsFault::BufferTooSmall`].
+    /// `outgoing` needs `max(512, certificate.len() + 128)` bytes, where `certificate` is the client certificate, if there
+    /// is one.
     pub const fn with_settings(
         network: C,
         settings: Settings<'s>,

@@ -12,7 +12,10 @@ use embedded_io_async::Error as _;
 use embedded_tls::{Aes128GcmSha256, CryptoRngCore, TlsConnection, TlsContext, TlsError};
 
 impl<'b, C: Connect, R: CryptoRngCore> Tls<'b, C, R> {
-    /// Returns a connector like that of [`with_authority`](Tls::with_authority), which does not check the broker's records.
+    /// Returns a connector like that of [`with_authority`](Tls::with_authority), except that it does not check the TLS
+    /// records that it receives. **Do not use it**; call `with_authority` instead.
+    ///
+    /// This deprecation concerns only the `Tls` for devices. `kafka_edge::host::Tls::new` is safe to use.
     ///
     /// # Panics
     /// The connector and its connections panic at certain records, which anyone on the network path can forge.
