@@ -1,22 +1,39 @@
-//! The keeper of records in a store. Despite power cuts, it writes each record once, or counts it as uncertain before it resends it.
+//! The *outbox* owns the records in a store, from the program's `send` until they are *complete*: delivered, refused,
+//! dropped or lost.
 //!
-//! A store holds a queue of *entries*, one for each record, and a few keyed *values*: one for the producer id, one for each topic (its
-//! [`backlog`]), and one for each partition (its [`checkpoint`]). What is pushed or saved survives a power cut after the next *sync*.
-//! The *store's task* does all that, as `persist::journal` tells it.
+//! Even across power cuts, the outbox writes each record to Kafka only once. If it cannot find out whether Kafka already has
+//! a record, it counts the record as *uncertain* before it sends it again, so that the program learns of the possible
+//! duplicate.
 //!
-//! A record goes to the store as it is ([`intake`]), and leaves memory. Once its topic's metadata is known, it is read back and gets
-//! its partition ([`load`]), which needs one of the sender's few *slots* ([`routing`]). It gets its sequence number ([`sequencing`]),
-//! the sender sends it, and its result is saved ([`delivery`], [`snapshot`]). If there is no result, the leader is asked ([`recovery`]).
-//! After a restart or damage, a [`census`] counts the entries.
+//! **Begin with [`checkpoint`]**, which describes the states of a batch and what is saved before each step.
 //!
-//! The [`catalog`] knows the owner of each record, and the [`inventory`] has the counts. [`load_policy`] lets a short backlog pass
-//! a long one. [`eviction`] drops records from a full store, [`disposal`] handles discarded and inherited ones, and [`format1`]
-//! drains those of release 0.1.0.
+//! # What the store holds
+//! A store holds a queue of *entries*, one for each record, and a few *values* under keys: one for the producer id, one for
+//! each topic (its [`backlog`]), and one for each partition that is sending (its [`checkpoint`]). An entry or a value is
+//! certain to survive a power cut only after the next *sync* of the store. The *store's task* makes all calls to the store,
+//! in the order that `persist::journal` chooses.
 //!
-//! **Begin with [`checkpoint`]**, which has the states of a batch, and says what is saved before each step.
+//! # The path of a record
+//! 1. The record is written to the store before it has a partition, and leaves memory ([`intake`]).
+//! 2. Once the metadata of its topic is known, the record is read back and assigned to a partition ([`load`]). That
+//!    partition needs a *slot*, which is a place in the sender's limited table of partitions ([`routing`]).
+//! 3. The record is *reserved*: it gets its sequence number, and the checkpoint saves that fact ([`sequencing`]).
+//! 4. The sender sends the record, and the result is saved ([`delivery`], [`snapshot`]).
+//! 5. If no result arrives, the client asks the partition's leader whether its log has the record ([`recovery`]).
 //!
-//! Only the store's task assigns records, reserves them and frees slots, and only while all values are synced. So the values
-//! that survive a power cut always agree.
+//! Only the store's task assigns records to partitions, reserves them and frees slots, and it does so only while all values
+//! are synced. A change therefore never builds on one that a power cut could undo, and the surviving values are consistent
+//! with each other.
+//!
+//! # Other modules
+//! - The [`catalog`] knows whether a record still belongs to its topic's backlog, or already to a partition.
+//! - The [`inventory`] counts records over the whole life of the store. After a restart or damage, a [`census`] counts the
+//!   entries that are really there, to find out how many are lost.
+//! - [`load_policy`] lets the records of a short backlog overtake those of a long one.
+//! - [`eviction`] drops the oldest records from a full store.
+//! - [`disposal`] handles records that the program discards, and those that a cloned store has inherited from another
+//!   device.
+//! - [`format1`] sends the records that release 0.1.0 has left in the store.
 
 pub(crate) mod backlog;
 pub(crate) mod catalog;

@@ -1,42 +1,85 @@
-//! The states that a stored batch passes on its way to the log, and what is saved before each step.
+//! The states of a stored batch on its way to the partition's log, and what is saved before each step.
 //!
-//! Each partition has one value in the store, a [`PartitionSnapshot`]. It has the producer id and epoch, the oldest incomplete record
-//! and its sequence number, the [`Reservation`] of the records that have the next ones, and a log offset before those records. The
-//! records themselves, and the producer id, are synced before a reservation is made.
+//! A partition's *checkpoint* is its [`State`] together with its value in the store, a [`PartitionSnapshot`]. The value
+//! holds:
 //!
-//! A broker recognizes a repeated batch by its producer id, epoch and sequence numbers, but only while it remembers the producer.
-//! Three rules therefore keep a power cut from doubling a record unnoticed:
+//! - the producer id and epoch;
+//! - the position and the sequence number of the oldest record that is not *complete* (delivered or refused);
+//! - the [`Reservation`], which says how many records, from that one on, have been given sequence numbers;
+//! - a log offset before the reserved records, at which a search of the log for them can begin.
 //!
-//! 1. **Reserve, sync, send.** A batch leaves only after the store has synced its reservation. [`Checkpoint::permit`] enforces this:
-//!    the sender may send nothing while the value is unsaved.
-//! 2. **After a restart, a reservation counts as sent.** Sending saves nothing, so [`Checkpoint::restore`] has to assume that the log
-//!    has the batch. Its records are sent again if the leader surely still recognizes them, or surely lacks them. If that cannot be
-//!    found out, they are counted as uncertain first, and the promise becomes "at least once".
-//! 3. **Complete, sync, report.** The program learns of an acknowledgement only after the store has synced it. The same save takes
-//!    the records out of the reservation, so a power cut before that leaves the batch in doubt, as under rule 2.
+//! A change survives a power cut once the store has *synced* it. The records themselves and the producer id are synced
+//! before a reservation is made.
 //!
-//! The rules rely on a log that keeps its offsets, and on a request arriving soon or never. `docs/delivery.md` lists the exceptions.
+//! # Rules
+//! A batch is *in doubt* if it may be in the log, but is not acknowledged. A broker recognizes a repeated batch by its
+//! producer id, epoch and sequence numbers, but only while it remembers the producer. Three rules therefore keep a power cut
+//! from duplicating a record unnoticed:
 //!
+//! 1. **Reserve, sync, send.** A batch is sent only after the store has synced its reservation. [`Checkpoint::permit`],
+//!    which tells the sender what it may send, allows nothing while the value has a change that is not synced.
+//! 2. **After a restart, a reservation counts as sent.** Nothing is saved when a batch is sent, so [`Checkpoint::restore`]
+//!    has to assume that the log may have the batch. Its records are sent again if the leader is certain to recognize them,
+//!    or certain not to have them. If the client cannot find that out, it first counts them as uncertain, and the delivery
+//!    guarantee in its status becomes "at least once".
+//! 3. **Complete, sync, report.** The program learns of an acknowledgement only after the store has synced it. The same save
+//!    takes the records out of the reservation, so a power cut before the sync leaves the batch in doubt, as under rule 2.
+//!
+//! The rules assume that records in the log keep their offsets, and that a request reaches the broker either soon or never.
+//! `docs/delivery.md` lists the cases in which that is not so.
+//!
+//! # States
+//! At each `*`, the store syncs before the partition sends again.
+//!
+//! ```text
+//!                      reserve *               send            acknowledged *
+//!  Locating ···► Idle ───────────► Reserved ──────────► Sent ────────────────► Idle
+//!                 ▲                                     ▲ │
+//!                 │ the log had all records *           │ │ no acknowledgement, or a restart with a reservation
+//!                 └──────────── Skipping ───────────────┘ ▼
+//!                                  ▲     send the rest  Querying ◄────► Resendable ── acknowledged * ──► Idle
+//!                                  └───── Decided ◄───────┘
+//! ```
+//!
+//! - `Locating`: a new partition, or one whose log was replaced, asks the leader where the log ends. It reaches `Idle`
+//!   through `Decided` and `Skipping`, with nothing to skip.
+//! - `Idle`: no record has a sequence number.
+//! - `Reserved`: the oldest records have sequence numbers, and are certainly not in the log.
+//! - `Sent`: the batch is in flight, or a recovery has cleared it for another attempt.
+//! - `Querying`: the batch is in doubt, and a *recovery* asks the leader about it, or searches the log for it.
+//! - `Resendable`: the batch is in doubt, but so recent that the leader still recognizes it, so it is sent again without a
+//!   query. This state needs the time of day and `Options::producer_id_expiration`. With that option's arguments, a batch is
+//!   recent while its age is below `min(expiration, retention) / 2`.
+//! - `Decided`: the recovery has found out how many of the reserved records the log has, or that this cannot be known.
+//! - `Skipping`: the records that the log has are completed without being sent. The rest are then sent under the same
+//!   reservation. After a search that has read other producers' batches, they get a new reservation instead, so that a power
+//!   cut does not cause a second search.
+//!
+//! # Transitions
 //! | From | [`Event`] | To | Synced before the partition sends again |
 //! |---|---|---|---|
 //! | **A usual batch** | | | |
 //! | `Idle` | `Reserve` | `Reserved` | The reservation |
 //! | `Reserved` | `Launched` | `Sent` | |
-//! | `Sent` or `Resendable` | `Acknowledged`, then `Completed` | `Idle`, or `Reserved` if the batch had no room for all reserved records | The completion |
+//! | `Sent` or `Resendable` | `Acknowledged`, then `Completed` | `Idle`, or `Reserved` if not all reserved records fit into the batch | The completion |
 //! | **A batch in doubt** | | | |
-//! | `Sent`, or a restart with a reservation | `Interrupted`, `OutOfSequence` | `Querying` | |
-//! | `Querying` | `AgeChecked`, if the batch is young | `Resendable`, and back once it is old | |
+//! | `Sent` | `Interrupted` or `OutOfSequence` | `Querying` | |
+//! | A restart with a reservation | | `Querying` | |
+//! | `Querying` | `AgeChecked`, if the leader still recognizes the batch | `Resendable` | |
+//! | `Resendable` | `AgeChecked`, if the leader may have forgotten the batch | `Querying` | |
 //! | `Querying` | `Concluded` | `Decided` | |
 //! | `Decided` | `Skip` | `Skipping` | The completion of the records that the log has |
-//! | `Skipping` | `Cleared` | `Idle`, or `Sent` if reserved records are left | The end of a search of the log |
-//! | `Sent`, after a search has read batches of others, or for a new epoch | `Cancel` | `Idle` | The end of the reservation |
+//! | `Skipping` | `Cleared` | `Idle`, or `Sent` if reserved records are left | The end of the search, if the log was searched |
+//! | `Sent` | `Cancel`, after a search that has read other producers' batches, or for a new epoch | `Idle` | The end of the reservation |
 //! | **A new partition, or a new log** | | | |
-//! | `Locating` | `Concluded`, `Skip`, `Cleared` | `Idle` | |
+//! | `Locating` | `Concluded`, then `Skip`, then `Cleared` | `Idle` | |
 //!
-//! [`Checkpoint::apply`] has all transitions, including the rare ones, and is the only function that marks the value as unsaved.
+//! [`Checkpoint::apply`] has all transitions, including the rare ones. No other function changes the state, or marks the
+//! value as unsaved.
 //!
-//! The parts of a checkpoint are its [`progress`] in the stored records, its [`reservation`], and the [`findings`] of a recovery.
-//! [`snapshot`] is its value in the store, and [`access`] has the methods that are no transitions.
+//! # Modules
+//! A checkpoint consists of its [`progress`] through the stored records, its [`reservation`], and the [`findings`] of a
+//! recovery. [`snapshot`] defines its value in the store, and [`access`] has the methods that make no transition.
 
 mod access;
 pub(crate) mod findings;

@@ -1,4 +1,25 @@
-//! The invariants of the outbox, which hold between any two calls of the client. ARCHITECTURE.md lists them with their purpose.
+//! The invariants of the outbox, which owns the records in a store.
+//!
+//! They hold between any two calls of the client. Debug builds assert them after each poll of a connection, and after each
+//! round of calls to the store. A *checkpoint* is the state that a partition saves in the store, and a change is *synced*
+//! once it survives a power cut. A record is *reserved* once it has a sequence number, and *complete* once its outcome is
+//! final.
+//!
+//! 1. **The sender has the current permit of each partition's checkpoint.** The *permit* says what the sender may send, and
+//!    allows nothing while the checkpoint has a change that is not synced. So no batch is sent before its sequence numbers
+//!    are synced. The checkpoint also asserts this at the event `Launched`.
+//! 2. **Reserved records have a valid producer id, and are in doubt while they are in flight.** *In doubt* means that the
+//!    log may have them. A partition has at most one such batch, so the leader's last sequence number for the producer tells
+//!    what became of it.
+//! 3. **A synced checkpoint has no completed record that is not yet reported to the program.** The sync itself reports
+//!    completions, and nothing reports them earlier. So a record that was reported is never sent again.
+//! 4. **The waiting records and the complete records add up to all records ever written to the store.** This is not checked
+//!    while a *census* is due, which recounts the store's entries after a restart or damage. The census counts the
+//!    difference as lost.
+//! 5. **`synced <= written <= accepted`**, for the numbers of records that the store has synced, that were written to the
+//!    store, and that the client has accepted from the program.
+//! 6. **A dropped record is never assigned to a partition.** When a full store drops a topic's oldest records, the topic's
+//!    `floor` marks where they end. Its `cursor`, from which records are assigned to partitions, is never before that floor.
 
 use crate::outbox::Outbox;
 use crate::outbox::census::Census;

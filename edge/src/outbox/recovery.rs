@@ -1,15 +1,17 @@
 //! Finds out which of the producer's records a leader has.
 //!
-//! A broker forgets producers, and then stores a batch twice, without an error. So unless a batch in doubt is young enough to be
-//! recognized, it is sent again only after an [`Inquiry`], which covers all partitions of the broker at once. The few that it leaves
-//! open get a [`LogSearch`] each.
+//! A batch is *in doubt* if it may be in the log, but is not acknowledged. Sending it again is not always safe: a broker
+//! forgets a producer after some time, and then appends a repeated batch a second time, without an error. So unless the
+//! batch is so recent that the broker is certain to recognize it, the client first asks the leader. One [`Inquiry`] covers
+//! all of the broker's partitions that need recovery. If the answers do not settle a partition, a [`LogSearch`] reads its
+//! log.
 //!
 //! A request of an earlier connection can still arrive after the inquiry. The retry has the same sequence numbers, so the broker
 //! drops whichever comes second, as long as it remembers the producer.
 //!
-//! Both the [`inquiry`] and the [`search`] see the partitions as [`subjects`], and write their ListOffsets requests with [`offsets`].
-//! The [`scanner`] finds the producer's batches in a log, and [`format1`] hashes them for a comparison with the records of release
-//! 0.1.0.
+//! The [`inquiry`] and the [`search`] read and change the partitions through [`subjects`], and write their ListOffsets
+//! requests with [`offsets`]. The [`scanner`] finds the producer's batches in a log. [`format1`] hashes the records of those
+//! batches, so that they can be compared with records that release 0.1.0 has left in the store.
 
 mod format1;
 mod inquiry;
