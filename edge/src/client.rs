@@ -1,13 +1,16 @@
-//! The parts of a client, put together. It does no I/O, and has no clock of its own.
+//! Combines the *parts* of a client, such as the producer, the consumer and the group member, into one state machine.
 //!
-//! The files of this folder pass facts from one part to another. [`session`] is what a driver runs for each connection.
+//! The client does no I/O and has no clock. A *driver* owns the sockets and the clock, and runs a [`session`] for each
+//! connection. The other modules in this folder pass information from one part to another:
 //!
 //! - Start: `setup` builds the client from its `options`.
-//! - Requests: `route` is the broker of a connection, and `opening` its first requests. `dispatch` asks the parts for the others,
-//!   and `metadata` refreshes topics.
-//! - Parts: `producer`, and the optional `durability` (store), `consuming` and `membership` (group). `rhythm` shortens Fetch waits
-//!   when a record is likely.
-//! - Calls: `reading` serves consumers, `health` the status, and `hosted` the driver on a host.
+//! - Requests: `route` tracks which broker a connection serves. `opening` writes the first requests on a connection to a
+//!   known broker, and `dispatch` asks the parts for all other requests. `metadata` refreshes the metadata of topics.
+//! - Parts: `producer` connects the producer to the other parts. `durability` connects the store, `consuming` the consumer,
+//!   and `membership` the group member; these three are linked only into programs that use them. `rhythm` shortens the wait
+//!   of a Fetch request when the program is likely to send a record soon, because a waiting request blocks its connection.
+//! - Calls into the client: `reading` has the calls of the program's consumers, `health` reports the status, and `hosted`
+//!   has the calls that only the driver on a host makes.
 
 mod consuming;
 mod dispatch;

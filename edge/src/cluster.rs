@@ -1,7 +1,10 @@
 //! The client's view of the cluster. Producer and consumer cache the leaders of their own partitions.
 //!
-//! - `brokers` chooses the next `address` to try. `directory` caches the addresses, and `profile` the API versions.
-//! - `topics` has names, ids, partition counts and the age of the metadata, and `leaders` the leaders of whole topics.
+//! - `brokers` chooses the next `address` to connect to. `directory` caches the brokers' addresses, and `profile` caches
+//!   their API versions.
+//! - `topics` has the name, id and partition count of each topic, and the age of its metadata.
+//! - `leaders` also caches, for some topics, the leaders of all partitions, so that the first record for a partition needs
+//!   no Metadata request.
 //! - `identity` has the cluster id.
 
 pub(crate) mod address;

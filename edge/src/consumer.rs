@@ -7,9 +7,13 @@
 //! [`Consumer`] joins them. Toward the brokers, [`requests`] chooses what to ask for, and [`fetch`] writes Fetch requests and reads
 //! their responses. Toward the program, it has [`poll`], [`commit`] and [`seeking`].
 //!
-//! A [`subscription`] is a topic with the program's [`selection`], and each [`partition`] of it has a slot in the [`table`].
-//! `fetch_session` leaves quiet partitions out of requests. A [`reader`] is one of the program's handles, and its [`seat`] shows whether
-//! a follower still exists. [`usage`] lets the linker drop the code for stored offsets.
+//! - A [`subscription`] is a topic, with the program's [`selection`] of partitions and of where to start in them.
+//! - Each [`partition`] that the consumer reads takes one *slot*, a row of the [`table`].
+//! - `fetch_session` implements fetch sessions (KIP-227), which leave partitions without changes out of Fetch requests.
+//! - A [`reader`] is the state of one of the program's handles to a subscription.
+//! - A *follower* is a handle from the deprecated `follow`. On a device, its [`seat`] tells the client whether the program
+//!   has dropped it.
+//! - [`usage`] lets the optimizer remove the code for stored offsets from a program that never subscribes.
 
 pub(crate) mod assignment;
 mod batch;

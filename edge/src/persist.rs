@@ -1,8 +1,13 @@
 //! Keeps the client's state in a store, and continues after a loss of power.
 //!
-//! The [`journal`] chooses the store's next [`operation`]. [`intake`] turns records into entries, and [`overflow`] decides what
-//! happens in a full store. [`state`] carries the state of the parts to values and back, within the [`budget`]. [`caching`] saves
-//! metadata as [`hints`], and [`recall`] uses them at the next start.
+//! A store holds a queue of *entries*, one for each record, and a few small *values* under keys.
+//!
+//! - The [`journal`] chooses the next [`operation`] that the store performs.
+//! - [`intake`] turns new records into entries, and [`overflow`] decides what happens when the store is full.
+//! - [`state`] saves the state of the producer and the consumer as values, and restores it from them. [`budget`] divides the
+//!   space that the store has for values.
+//! - [`caching`] saves the metadata of partitions as [`hints`]. [`recall`] reads them at the next start, which saves a
+//!   Metadata request.
 //!
 //! The stored bytes are defined in [`entry`], [`value`], [`hint`] and [`varint`], and those of release 0.1.0 in [`format1`].
 

@@ -1,14 +1,21 @@
 //! The idempotent producer.
 //!
-//! The [`sender`] turns the queued records of each partition into Produce requests. A [`keeper`] above it accepts records, gives them
-//! their partitions, and decides what the result of a batch means. The keeper of records in memory is the [`accumulator`].
+//! The producer has two layers. The [`sender`] turns the queued records of each partition into Produce requests. A
+//! [`keeper`] owns the records: it accepts them from the program, assigns them to partitions, and decides what to do with
+//! the result of each batch. The keeper is the [`accumulator`] if records are kept only in memory, and the outbox
+//! (`crate::outbox`) if the client has a store.
 //!
 //! A [`record`] waits as an [`entry`] in the [`buffer`], and joins the [`queue`] of its [`partition`]. [`outcomes`] and [`refusals`]
 //! remember what became of it.
 //!
-//! Some rules have a file of their own. [`admission`] limits the room of missing and forbidden topics, and [`pace`] the size of a
-//! request. [`timestamp`] handles records with their own time, and [`exposure`] estimates for how long a broker recognizes a retry.
-//! [`record_errors`], [`isolation`] and [`keyless`] find the invalid records of a rejected batch. `host` has what only a host needs.
+//! Some rules have a module of their own:
+//!
+//! - [`admission`] limits the buffer space for records whose topic does not exist or is not authorized.
+//! - [`pace`] limits the size of a request to suit the speed of the link.
+//! - [`timestamp`] handles records to which the program has given a timestamp.
+//! - [`exposure`] estimates for how long a broker still recognizes a retry as a duplicate.
+//! - [`record_errors`], [`isolation`] and [`keyless`] find the invalid records of a rejected batch.
+//! - `host` has the code that is needed only on a host.
 
 pub(crate) mod accumulator;
 pub(crate) mod admission;

@@ -1,9 +1,12 @@
-//! The time and the broker of a connection's next work.
+//! Decides when a connection next has work, and at which broker.
 //!
-//! If more brokers have work than there are connections, they take turns in the order of their node ids. A turn begins once the
-//! connection is set up, and ends early if the broker has no more work. It is extended until each partition with a batch due has
-//! sent one and the consumer has had a response, so that every turn makes progress on any link. Requests for the group's
-//! coordinator do not wait for its turn.
+//! If more brokers have work than there are connections, a connection serves them one after another, in the order of their
+//! node ids. The time that it stays with one broker is a *turn*. A turn begins once the connection is set up. It normally
+//! lasts one second, or as long as the setup took if that is longer, and it ends early if the broker has no more work.
+//!
+//! A turn is extended until each partition that has a batch due has sent one, and the consumer has received a response. This
+//! ensures that every turn makes progress, however slow the link is. Requests for the group's coordinator do not wait for
+//! that broker's turn.
 
 use crate::base::ids::NodeId;
 use crate::base::time::{NEVER, Time};

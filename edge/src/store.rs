@@ -1,8 +1,10 @@
 //! The contract of a store.
 //!
-//! The stores are in `flash` and `file`, and [`ram`] stands for none. [`restore`] starts a client from its store, after [`format1`] has
-//! migrated the values of release 0.1.0, and the [`worker`] makes the calls that the journal asks for. [`pairs`] doubles the keys of a
-//! store that has only the required methods.
+//! `flash` and `file` implement [`Store`], and [`ram`] is the placeholder for a client without a store.
+//!
+//! [`restore`] starts a client from the contents of its store, after [`format1`] has migrated any values of release 0.1.0.
+//! From then on, the [`worker`] calls the store as `persist::journal` tells it to. If a store implements only the required
+//! methods, [`pairs`] keeps two values under each of its keys, so that it holds twice as many.
 
 #[cfg(feature = "std")]
 pub(crate) mod file;
@@ -27,9 +29,11 @@ use core::ops::ControlFlow;
 
 /// Keeps records and a few small values over a loss of power.
 ///
-/// The client calls a store one method at a time. If the power fails during a call, or the future is dropped, the
-/// entry or value may be stored or not, but never in part. The client then makes the same call again, so an entry
-/// can be there twice.
+/// A store holds a queue of *entries*, one for each record, and *values* under keys. The client calls one method at a time.
+///
+/// If the power fails during a call, or the call's future is dropped, the store may keep the entry or value or lose it, but
+/// must never keep a part of it. The client repeats a call whose future was dropped, so the same entry can be in the store
+/// twice.
 ///
 /// The required methods are enough. A store that overrides the others reads less, syncs less often, holds more values, and
 /// does not fill up while one record cannot be delivered. A wrapper around another store should forward all of them.

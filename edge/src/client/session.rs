@@ -1,7 +1,8 @@
 //! Tells a driver what to do with one socket: when to open it and where, what to write, and when to close it.
 //!
-//! `flight` writes the requests that share a round trip, `backpressure` measures how long a response waits for the program, and
-//! `closing` ends a connection. `threaded` has the calls that only hosts need.
+//! `flight` writes several requests at once, so that they need only one round trip. `backpressure` measures how long a
+//! response has waited for the program to read its records. `closing` ends a connection, and `threaded` has the calls that
+//! only the driver on a host makes.
 
 mod backpressure;
 mod closing;

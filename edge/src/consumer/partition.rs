@@ -2,28 +2,33 @@
 //!
 //! Its state has five parts, and only the module of a part and its submodules can touch its fields:
 //!
-//! - the [`claim`] says whether the consumer owns the partition, and what the program knows of that;
-//! - the [`position`] is the next record for the program, or the step in finding it;
-//! - the [`commit`] is the offset that the store or the group has, and the one that it should get;
-//! - the [`route`] is the broker to ask, and the [`attempt`] is the request in flight and the failures before it.
+//! - the [`claim`] says whether the consumer owns the partition, and which events about it the program has received;
+//! - the [`position`] is the offset of the next record for the program or, while that is unknown, the state of its lookup;
+//! - the [`commit`] is the offset that the store or the group has, and the offset that is to be committed next;
+//! - the [`route`] is the broker to fetch from;
+//! - the [`attempt`] is the request in flight, and the failures before it.
 //!
-//! The program commits if it has called `subscribe`. A *follower* is a handle of the deprecated `follow`, for which the client commits.
+//! A program that has called `subscribe` commits its offsets itself. For a *follower*, which is a handle from the deprecated
+//! `follow`, the client commits automatically.
 //!
 //! # A rebalance
-//! 1. A partition that the new assignment names again keeps its position and its commit. A classic member revokes all its
-//!    partitions before it rejoins, so there, no partition does.
-//! 2. Any other partition is *revoked*. Its records are no longer fetched, and the unread ones are dropped. So its position stays
-//!    where the program is. A rebalance never commits that position: only the program's commit does, or a follower's next poll.
-//! 3. A commit that is under way goes on. The partition is given up after six refusals of it. Errors about the coordinator or the
-//!    member's epoch do not count.
-//! 4. While the program has uncommitted records or an uncommitted seek in it, the partition blocks the rebalance. That ends when a
-//!    commit has covered all of them, when a poll after `Event::Revoked` finds no further event, when the member leaves, or
-//!    `max.poll.interval.ms` after the rebalance has begun.
-//! 5. The consumer gives the partition up, and forgets its position. If anything in it is uncommitted then, the program's next commit
-//!    fails, and `Event::Lost` takes the place of an `Event::Revoked` that is still due. Otherwise a partition that the program still
-//!    uses is *released*: it keeps its slot until the program has polled past `Event::Revoked`, unless a new partition needs that.
-//! 6. Its next owner begins at the group's offset, also if that is this consumer. If it returns while it is released, the
-//!    offsets that the program names at `Event::Revoked` are only checked, since another member may have committed later ones.
+//! 1. A partition that is also in the new assignment keeps its position and its commit. This never happens under the classic
+//!    protocol, in which a member revokes all its partitions before it rejoins.
+//! 2. Any other partition is *revoked*. The consumer stops fetching it and drops its unread records, so its position stays
+//!    at the next record that the program would have read. The rebalance itself never commits that position. Only the
+//!    program's commit does, or a follower's next poll.
+//! 3. A commit that is in progress continues. If it is refused six times, the consumer gives the partition up. Errors about
+//!    the coordinator or the member's epoch do not count as refusals.
+//! 4. The partition blocks the rebalance while the program has uncommitted records or an uncommitted seek in it. It stops
+//!    blocking when a commit covers all of them, when a poll after `Event::Revoked` finds no further event, when the member
+//!    leaves the group, or `max.poll.interval.ms` after the rebalance began.
+//! 5. The consumer gives the partition up, and forgets its position. If anything is still uncommitted, the program's next
+//!    commit fails, and a program that has not yet received `Event::Revoked` receives `Event::Lost` instead. If everything
+//!    is committed, but the program has not yet polled past `Event::Revoked`, the partition is *released*: it keeps its slot
+//!    in the consumer's table until that poll, or until a new partition needs the slot.
+//! 6. The next owner begins at the group's committed offset, even if that owner is this consumer. If a released partition is
+//!    assigned to this consumer again, the offsets that the program commits in response to `Event::Revoked` are checked but
+//!    not sent, because another member may have committed later ones in the meantime.
 //!
 //! A member that is fenced, or whose session has expired, gives all partitions up as in step 5, but at once and without releasing any.
 

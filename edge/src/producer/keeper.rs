@@ -1,4 +1,8 @@
-//! The part above the sender, which has the records until they are complete.
+//! The interface between the sender, which writes Produce requests, and the *keeper*, which owns the records.
+//!
+//! The sender reports what happens to each batch as a [`Notice`]. The keeper holds each record until it is *complete*, which
+//! means that its outcome is final: for example, it was delivered, or refused for good. The accumulator is the keeper of
+//! records that are only in memory, and the outbox is the keeper of records in a store.
 
 use crate::context::Context;
 use crate::producer::record::PartitionId;
