@@ -1,13 +1,10 @@
 //! The client's log messages.
 
-#[path = "support/device.rs"]
-mod device;
-
-use device::Device;
 use kafka_edge::{Login, Memory, Options, Record};
 use kafka_sim::{Cluster, Settings};
 use std::sync::Mutex;
 use std::time::Duration;
+use test_support::device::Device;
 
 struct Recorder(Mutex<String>);
 

@@ -1,19 +1,14 @@
 //! Tasks sleep while they wait for the client, also if their waker differs from its clones.
 
-#[path = "support/disk.rs"]
-#[allow(dead_code, reason = "no power fails here")]
-mod disk;
-#[path = "../examples/network/mod.rs"]
-mod network;
-
-use disk::Disk;
-use kafka_edge::{Memory, Options, Record, Store, StoreError, Tcp};
-use network::Network;
+use kafka_edge::{Memory, Options, Record, Tcp};
 use std::cell::Cell;
 use std::future::pending;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::task::{Poll, Wake};
+use test_support::disk::Disk;
+use test_support::lent_waker;
+use test_support::network::Network;
 
 thread_local! {
     /// The wakes that the test's own thread has caused. Timers expire on another one, so they do not count.

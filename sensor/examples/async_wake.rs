@@ -4,7 +4,6 @@
 //! cargo run -p kafka-sensor --example async_wake -- localhost:9092 sensor.flash 20.5
 //! ```
 
-#[path = "support/async_socket.rs"]
 mod async_socket;
 mod support;
 

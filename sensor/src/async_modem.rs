@@ -18,7 +18,7 @@ use kafka_codec::session::sasl::Mechanism;
 
 /// The asynchronous counterpart of [`Modem`](crate::Modem), with `Read` and `Write` of `embedded-io-async` 0.7.
 ///
-/// The feature `embassy-net` implements it as `EmbassyTcp`, and `examples/support/async_socket.rs` does so for a computer.
+/// The feature `embassy-net` implements it as `EmbassyTcp`, and `examples/async_socket/mod.rs` does so for a computer.
 ///
 /// `read` has to return 0 once the peer has closed the connection. If no bytes arrive, it has to fail with
 /// [`TimedOut`](ErrorKind::TimedOut), at the timeout or earlier, and the sensor then calls it again. The sensor also

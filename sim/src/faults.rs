@@ -72,7 +72,7 @@ impl Fault {
     /// The same seed always has the same faults in this version of the crate.
     ///
     /// ```
-    /// # mod client { include!(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/client/mod.rs")); }
+    /// # mod client { include!(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/simulator/client.rs")); }
     /// # use {client::MyClient, kafka_sim::{Cluster, Fault}, std::time::Duration};
     /// for seed in 0..100 {
     ///     let cluster = Cluster::default();

@@ -6,7 +6,7 @@
 //! ```
 //! use kafka_codec::ApiKey;
 //! use kafka_sim::{Cluster, Effect, Fault};
-//! # mod client { include!(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/client/mod.rs")); }
+//! # mod client { include!(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/simulator/client.rs")); }
 //! # use client::MyClient;
 //!
 //! // Keep the name of your test, and replace `MyClient` by your client.

@@ -1,5 +1,7 @@
 //! The network of a host. On a device, `embassy-net` takes its place.
 
+#![allow(unreachable_pub, reason = "the tests use this module from a library")]
+
 use async_net::TcpStream;
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
 use embedded_nal_async::{AddrType, Dns, TcpConnect};
@@ -7,9 +9,9 @@ use futures_lite::{AsyncReadExt, AsyncWriteExt};
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 
-pub(crate) struct Network;
+pub struct Network;
 
-pub(crate) struct Socket(TcpStream);
+pub struct Socket(TcpStream);
 
 impl TcpConnect for Network {
     type Error = io::Error;

@@ -1,6 +1,7 @@
 //! Sessions of a client against scripted responses.
 
 mod concurrency;
+mod disk;
 #[cfg(feature = "scram")]
 mod sasl;
 

@@ -13,9 +13,7 @@ use crate::base::slots::{Slot, SlotId};
 use crate::base::wakers::Interest;
 use crate::context::Context;
 use std::sync::Arc;
-
-#[path = "../../tests/support/woken.rs"]
-mod woken;
+use test_support::woken::Woken;
 
 /// A producer with two partition slots, and the topic `readings`.
 struct Rig {
@@ -78,7 +76,7 @@ impl Rig {
 #[test]
 fn connections_are_woken_for_the_first_record_of_a_batch_and_for_the_last() {
     let mut rig = Rig::new();
-    let woken = Arc::new(woken::Woken::default());
+    let woken = Arc::new(Woken::default());
     for _ in 0..2 {
         let wakes = [(); 6].map(|()| {
             assert!(rig.cx.wakers.register(Interest::Network, &woken.clone().into()));

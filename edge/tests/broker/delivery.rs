@@ -3,12 +3,6 @@
 //! These tests have a broker of their own, which enforces ACLs and forgets producers after 2 seconds. `KAFKA_CODEC_STRICT`
 //! has its addresses without and with SASL, and `KAFKA_CODEC_STRICT_DIR` its directory.
 
-#[path = "../released/flash.rs"]
-pub(crate) mod flash;
-#[path = "../../examples/network/mod.rs"]
-mod network;
-
-use crate::items::{Item, Items};
 use embassy_futures::select::select;
 use embassy_time::with_timeout;
 use futures_lite::future::block_on;
@@ -25,12 +19,13 @@ use kafka_edge::host::Client;
 use kafka_edge::{
     Cause, FileStore, Kafka, Login, Memory, Options, Promise, Record, Start, Status, Tcp,
 };
-use network::Network;
 use std::net::TcpStream;
 use std::ops::Range;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use test_support::items::{Item, Items};
+use test_support::network::Network;
 
-type Flash = flash::Flash<4, 4_096>;
+type Flash = test_support::chip::Flash<4, 4_096>;
 
 const KEY: &[u8] = b"valve";
 
@@ -148,7 +143,7 @@ fn a_compacted_topic_refuses_only_the_record_without_a_key() {
 }
 
 fn erased() -> Flash {
-    Flash::new(vec![0xff; 8 * 4_096])
+    Flash::blank(8)
 }
 
 fn numbered(prefix: &str, numbers: Range<usize>) -> Vec<String> {
@@ -164,7 +159,7 @@ fn boot(flash: &Flash, options: Options<'_>, program: impl AsyncFnOnce(Kafka<'_>
     let mut memory: Memory<8_192> = Memory::new();
     let (kafka, mut runner) = kafka_edge::with_options(&mut memory, options);
     kafka.set_time(unix_ms());
-    let work = select(program(kafka), runner.run(Tcp::new(Network, Network), flash.open()));
+    let work = select(program(kafka), runner.run(Tcp::new(Network, Network), flash.boot()));
     let result =
         block_on(with_timeout(embassy_time::Duration::from_secs(PATIENCE.as_secs()), work));
     assert!(result.is_ok(), "stuck: {}", kafka.status());

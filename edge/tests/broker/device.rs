@@ -1,6 +1,5 @@
 //! A device with one connection reads partitions that several brokers lead.
 
-use crate::items::Items;
 use kafka_codec::Connection;
 use kafka_codec::api::create_topics::{
     CreatableReplicaAssignment, CreatableTopic, CreateTopicsRequest, CreateTopicsResponse,
@@ -10,6 +9,7 @@ use kafka_edge::{Line, Memory, Options, Record, Start};
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use test_support::items::Items;
 
 /// Creates a topic with two partitions, which both brokers have, and each leads one of.
 fn create(broker: &str, name: &str) {

@@ -1,9 +1,6 @@
 //! Tests against a real broker, which `tools/conformance/broker` starts. It sets `KAFKA_CODEC_SASL` to the address for clients that
 //! log in.
 
-#[path = "../client/items.rs"]
-mod items;
-
 mod delivery;
 mod device;
 mod others;

@@ -5,12 +5,12 @@ mod damage;
 mod full;
 mod timestamps;
 
-use crate::chip::Flash;
-use crate::device::Device;
 use embassy_futures::block_on;
 use kafka_edge::{ApiKey, Kafka, Memory, Options, Record, SendError, Store, Ticket};
 use kafka_sim::{Cluster, Effect, Fault, Settings};
 use std::time::Duration;
+use test_support::chip::Flash;
+use test_support::device::Device;
 
 const SECOND: Duration = Duration::from_secs(1);
 const OPTIONS: Options<'_> = Options::new("localhost:9092");

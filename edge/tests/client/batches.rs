@@ -1,9 +1,9 @@
 //! The time at which batches are sent.
 
-use crate::device::Device;
 use kafka_edge::{Memory, Options, Record};
 use kafka_sim::{Cluster, Settings};
 use std::time::Duration;
+use test_support::device::Device;
 
 #[test]
 fn batches_wait_for_more_records_unless_the_memory_is_full() {

@@ -2,12 +2,7 @@
 
 mod life;
 
-use crate::device::{Device, UPTIME};
-use crate::disk::Disk;
-use crate::items::{Item, Items};
-use crate::seeds;
 use crate::status::newest_cause;
-use crate::woken::Woken;
 use embassy_futures::block_on;
 use kafka_codec::{ApiKey, ErrorCode};
 use kafka_edge::{
@@ -20,6 +15,11 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
+use test_support::device::{Device, UPTIME};
+use test_support::disk::Disk;
+use test_support::items::{Item, Items};
+use test_support::seeds;
+use test_support::woken::Woken;
 
 /// Returns the faults that each life has met.
 fn live(faults: impl Fn(u64) -> Vec<Fault>) -> Vec<BTreeSet<String>> {

@@ -8,11 +8,11 @@ mod reports;
 mod subscriptions;
 mod traffic;
 
-use crate::device::Device;
-use crate::disk::Disk;
 use crate::subscribe::{ALONE, MEMBER, SECOND, Site, causes, sites};
 use kafka_edge::{Cause, Follower, Memory, Next, Start};
 use kafka_sim::Release;
+use test_support::device::Device;
+use test_support::disk::Disk;
 
 /// Returns the offset of the next record.
 fn try_next(follower: &mut Follower<'_>) -> Option<i64> {

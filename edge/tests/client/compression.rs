@@ -3,11 +3,11 @@
 #[cfg(feature = "std")]
 mod host;
 
-use crate::device::Device;
 use kafka_codec::{ApiKey, ErrorCode};
 use kafka_edge::{Compression, Memory, Options, Record};
 use kafka_sim::{Cluster, Effect, Fault};
 use std::time::Duration;
+use test_support::device::Device;
 
 /// Sends these values. Returns the number of bytes that this took.
 fn send(cluster: &Cluster, compression: Compression, values: &[Vec<u8>]) -> usize {

@@ -1,8 +1,5 @@
 //! The opening and closing of connections.
 
-use crate::device::{Device, UPTIME};
-use crate::disk::Disk;
-use crate::items::Items;
 use crate::status::newest_cause;
 use embassy_futures::{block_on, poll_once};
 use kafka_codec::api::api_versions::ApiVersionsResponse;
@@ -11,6 +8,9 @@ use kafka_codec::frame::{self, ResponseHeader};
 use kafka_edge::{Cause, Line, Memory, Options, Ram, Record, Start, Store};
 use kafka_sim::{Cluster, Release, Settings};
 use std::time::Duration;
+use test_support::device::{Device, UPTIME};
+use test_support::disk::Disk;
+use test_support::items::Items;
 
 const SECOND: Duration = Duration::from_secs(1);
 const OPTIONS: Options<'_> = Options::new("localhost:9092");

@@ -5,13 +5,7 @@ mod group;
 mod host;
 mod scale;
 
-use crate::device;
-use crate::device::Device;
-use crate::disk::Disk;
-use crate::items::{Item, Items};
-use crate::seeds;
 use crate::status::newest_cause;
-use crate::woken::Woken;
 use embassy_futures::block_on;
 use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use kafka_codec::record::{BatchOptions, Compression, RecordBatch, encode_batch};
@@ -25,6 +19,12 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Wake};
 use std::time::Duration;
+use test_support::device;
+use test_support::device::Device;
+use test_support::disk::Disk;
+use test_support::items::{Item, Items};
+use test_support::seeds;
+use test_support::woken::Woken;
 
 /// The values of each partition.
 type Values = BTreeMap<i32, Vec<Vec<u8>>>;

@@ -1,8 +1,5 @@
 //! The delivery guarantee when the cluster, the permissions, the firmware or the contents of the store change.
 
-#[path = "../released/flash.rs"]
-mod flash;
-
 mod rig;
 mod site;
 mod stores;

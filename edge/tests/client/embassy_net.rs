@@ -1,7 +1,5 @@
 //! The connectors over embassy-net. No packet leaves the process.
 
-mod link;
-
 use embassy_futures::join::join;
 use embassy_futures::select::{Either, select};
 use embassy_net::Stack;
@@ -13,9 +11,9 @@ use kafka_edge::{
     Cause, Connect, EmbassyTcp, Memory, Options, Ram, Record, Runner, Tcp, Tls, TlsFault,
 };
 use kafka_sim::{Cluster, Settings};
-use link::{FIN, RST, SYN, Wire};
 use rand_core::OsRng;
 use std::io::{Read as _, Write as _};
+use test_support::embassy_link::{self, FIN, RST, SYN, Wire};
 
 const PORT: u16 = 9092;
 
@@ -77,7 +75,7 @@ async fn dial(network: &mut impl Connect, host: &str, server: Stack<'_>, wire: &
 
 #[test]
 fn each_upload_ends_with_fin() {
-    link::run(async |device, server, wire| {
+    embassy_link::run(async |device, server, wire| {
         let cluster =
             Cluster::new(Settings { brokers: 1, host: "v4.test".into(), ..Settings::default() });
         cluster.create_topic("readings", 1);
@@ -109,7 +107,7 @@ fn each_upload_ends_with_fin() {
 
 #[test]
 fn a_stop_closes_the_connection() {
-    link::run(async |device, server, _| {
+    embassy_link::run(async |device, server, _| {
         closed(runner().run_until(embassy(device), Ram, accept_request(server)).await).await;
         closed(runner().run_until(tls(device), Ram, accept_request(server)).await).await;
         let networks = [embassy(device), embassy(device)];
@@ -119,7 +117,7 @@ fn a_stop_closes_the_connection() {
 
 #[test]
 fn a_failure_closes_the_connection() {
-    link::run(async |device, server, _| {
+    embassy_link::run(async |device, server, _| {
         let broker = async || {
             let mut socket = accept_request(server).await;
             socket.write_all(&[0xff; 20]).await.unwrap();
@@ -132,7 +130,7 @@ fn a_failure_closes_the_connection() {
 
 #[test]
 fn a_broker_that_keeps_its_side_open_is_reset() {
-    link::run(async |device, server, wire| {
+    embassy_link::run(async |device, server, wire| {
         let mut network = embassy(device);
         let (_socket, connection) = join(accept(server), network.connect("192.0.2.2", PORT)).await;
         drop(connection);
@@ -143,7 +141,7 @@ fn a_broker_that_keeps_its_side_open_is_reset() {
 
 #[test]
 fn a_stop_returns_while_the_link_is_down() {
-    link::run(async |device, server, wire| {
+    embassy_link::run(async |device, server, wire| {
         let stop = async { (accept_request(server).await, wire.is_down.set(true)) };
         runner().run_until(embassy(device), Ram, stop).await;
         assert_eq!(wire.flags.take(), [(4, SYN)]);
@@ -152,7 +150,7 @@ fn a_stop_returns_while_the_link_is_down() {
 
 #[test]
 fn hosts_of_either_family_are_reached_on_a_dual_stack() {
-    link::run(async |device, server, wire| {
+    embassy_link::run(async |device, server, wire| {
         let longest = format!("{}v4.test", "label.".repeat(41));
         let (mut generic, mut embassy) = (generic(device), embassy(device));
         for (host, version) in
@@ -200,14 +198,14 @@ async fn assert_follows_route(
 
 #[test]
 fn tcp_finds_the_routed_family() {
-    link::run(async |device, server, wire| {
+    embassy_link::run(async |device, server, wire| {
         assert_follows_route(generic(device), [6, 4], server, wire).await
     });
 }
 
 #[test]
 fn embassy_tcp_finds_the_routed_family() {
-    link::run(async |device, server, wire| {
+    embassy_link::run(async |device, server, wire| {
         assert_follows_route(embassy(device), [4, 6], server, wire).await
     });
 }
@@ -231,7 +229,7 @@ async fn attempts_after_closes(network: impl Connect, server: Stack<'_>, wire: &
 
 #[test]
 fn an_address_that_accepts_and_closes_gives_way_to_the_other() {
-    link::run(async |device, server, wire| {
+    embassy_link::run(async |device, server, wire| {
         assert_eq!(attempts_after_closes(generic(device), server, wire).await, [6, 4, 6]);
         assert_eq!(attempts_after_closes(&mut embassy(device), server, wire).await, [4, 6, 4]);
         assert_eq!(attempts_after_closes(tls(device), server, wire).await, [4, 6, 4]);
@@ -240,7 +238,7 @@ fn an_address_that_accepts_and_closes_gives_way_to_the_other() {
 
 #[test]
 fn tls_reports_a_name_that_is_too_long() {
-    link::run(async |device, _, _| {
+    embassy_link::run(async |device, _, _| {
         let mut network = tls(device);
         for (len, cause) in [
             (65, Cause::Tls(TlsFault::NameTooLong, ErrorKind::InvalidInput)),
@@ -255,7 +253,7 @@ fn tls_reports_a_name_that_is_too_long() {
 
 #[test]
 fn only_tls_is_encrypted() {
-    link::run(async |device, _, _| {
+    embassy_link::run(async |device, _, _| {
         assert!(Connect::is_encrypted(&&mut tls(device)));
         assert!(!embassy(device).is_encrypted() && !generic(device).is_encrypted());
     });

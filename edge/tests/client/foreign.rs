@@ -1,6 +1,5 @@
 //! Brokers whose responses differ from Kafka's. The tests rewrite those of `kafka-sim`.
 
-use crate::items::Items;
 use kafka_codec::{ApiKey, FieldId};
 use kafka_edge::{
     Cause, Consumer, Kafka, Line, Login, Memory, Options, Problem, Record, Start, Steps,
@@ -9,6 +8,7 @@ use kafka_sim::{Cluster, Settings, Stream};
 use std::collections::VecDeque;
 use std::io::{Read, Write};
 use std::time::Duration;
+use test_support::items::Items;
 
 const OPTIONS: Options<'_> = Options::new("localhost:9092");
 

@@ -1,12 +1,12 @@
 //! Logins to a simulated cluster.
 
-use crate::device::Device;
 use crate::status::newest_cause;
 use kafka_codec::ErrorCode;
 use kafka_edge::{Cause, Limit, Login, Memory, OauthBearer, Options, Record};
 use kafka_sim::{Cluster, Fault, Mechanism, Settings};
 use std::cell::Cell;
 use std::time::Duration;
+use test_support::device::Device;
 
 fn cluster() -> Cluster {
     let cluster = Cluster::new(Settings {

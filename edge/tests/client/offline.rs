@@ -2,9 +2,6 @@
 
 mod changes;
 
-use crate::device::Device;
-use crate::disk::Disk;
-use crate::items::Items;
 use crate::status::newest_cause;
 use embassy_futures::block_on;
 use kafka_edge::{
@@ -13,6 +10,9 @@ use kafka_edge::{
 };
 use kafka_sim::Cluster;
 use std::time::Duration;
+use test_support::device::Device;
+use test_support::disk::Disk;
+use test_support::items::Items;
 
 /// An address at which there is no broker.
 const NOWHERE: &str = "nowhere:9092";

@@ -9,14 +9,14 @@ mod requests;
 mod settings;
 mod tls;
 
-use crate::chip::Flash;
-use crate::device::Device;
-use crate::disk::Disk;
-use crate::items::Items;
 use embassy_futures::block_on;
 use kafka_edge::{Cause, Consumer, FlashStore, Memory, Options, Record, Ticket};
 use kafka_sim::{Cluster, Settings};
 use std::time::Duration;
+use test_support::chip::Flash;
+use test_support::device::Device;
+use test_support::disk::Disk;
+use test_support::items::Items;
 
 const SECOND: Duration = Duration::from_secs(1);
 const MINUTE: Duration = Duration::from_secs(60);

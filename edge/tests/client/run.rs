@@ -1,7 +1,5 @@
 //! The asynchronous client.
 
-use crate::disk::Disk;
-use crate::items::{Item, Items};
 use crate::status::newest_cause;
 use embassy_futures::select::{Either, select};
 use embassy_futures::{block_on, poll_once, yield_now};
@@ -15,6 +13,8 @@ use std::future::pending;
 use std::io;
 use std::pin::pin;
 use std::time::Duration;
+use test_support::disk::Disk;
+use test_support::items::{Item, Items};
 
 /// Counts attempts to connect, which never end.
 struct Network<'c>(&'c Cell<u32>);

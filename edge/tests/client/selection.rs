@@ -7,14 +7,14 @@ mod recreated;
 mod seeking;
 mod skipped;
 
-use crate::device::Device;
-use crate::disk::Disk;
-use crate::items::Items;
 use embassy_futures::block_on;
 use kafka_codec::{ApiKey, ErrorCode};
 use kafka_edge::{Cause, Consumer, Memory, Options, Selection, Start, Store};
 use kafka_sim::{Cluster, Settings};
 use std::time::Duration;
+use test_support::device::Device;
+use test_support::disk::Disk;
+use test_support::items::Items;
 
 const SECOND: Duration = Duration::from_secs(1);
 const MINUTE: Duration = Duration::from_secs(60);

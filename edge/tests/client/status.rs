@@ -1,12 +1,12 @@
 //! Problems are reported for as long as they last, and no longer.
 
-use crate::device::Device;
-use crate::disk::Disk;
 use embassy_futures::{block_on, poll_once};
 use kafka_codec::{ApiKey, ErrorCode};
 use kafka_edge::{Activity, Cause, Kafka, Limit, Memory, Options, Record, Start};
 use kafka_sim::{Cluster, Effect, Fault, Release, Settings};
 use std::time::Duration;
+use test_support::device::Device;
+use test_support::disk::Disk;
 
 const SECOND: Duration = Duration::from_secs(1);
 const OPTIONS: Options<'_> = Options::new("localhost:9092");

@@ -1,12 +1,12 @@
 //! The client in steps.
 
-use crate::device::Device;
 use crate::status::newest_cause;
 use crate::subscribe::{ALONE, SECOND};
 use embedded_io_async::ErrorKind;
 use kafka_edge::{Cause, Event, Line, Memory, Options, Record, Start};
 use kafka_sim::{Cluster, Settings};
 use std::time::Duration;
+use test_support::device::Device;
 
 #[test]
 fn a_modem_has_half_a_minute_to_connect() {

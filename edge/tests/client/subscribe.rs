@@ -8,9 +8,6 @@ mod problems;
 mod read_ahead;
 mod rebalances;
 
-use crate::device::Device;
-use crate::disk::Disk;
-use crate::woken::Woken;
 use embassy_futures::block_on;
 use kafka_edge::{Cause, Consumer, Event, Kafka, Memory, Options, Start};
 use kafka_sim::{Cluster, Release, Settings};
@@ -19,6 +16,9 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
+use test_support::device::Device;
+use test_support::disk::Disk;
+use test_support::woken::Woken;
 
 pub(crate) const SECOND: Duration = Duration::from_secs(1);
 pub(crate) const ALONE: Options<'_> = Options::new("localhost:9092");

@@ -1,10 +1,6 @@
 //! What each subscription has read, and what is committed for it.
 
-use crate::device::Device;
-use crate::disk::Disk;
-use crate::items::{Item, Items};
 use crate::status::newest_cause;
-use crate::woken::Woken;
 use embassy_futures::block_on;
 use kafka_codec::{ApiKey, ErrorCode};
 use kafka_edge::{Cause, Consumer, Memory, Options, Record, Start};
@@ -13,6 +9,10 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::task::Context;
 use std::time::Duration;
+use test_support::device::Device;
+use test_support::disk::Disk;
+use test_support::items::{Item, Items};
+use test_support::woken::Woken;
 
 const SECOND: Duration = Duration::from_secs(1);
 const OPTIONS: Options<'_> = Options::new("localhost:9092");

@@ -4,14 +4,14 @@ mod groups;
 mod reading;
 mod sending;
 
-use crate::device::Device;
-use crate::disk::Disk;
 use embassy_futures::block_on;
 use kafka_codec::{ApiKey, ErrorCode};
 use kafka_edge::{Cause, Consumer, Event, Memory, Options, Problem, Record, Start};
 use kafka_sim::{Cluster, Effect, Fault, Release, Settings};
 use std::fs;
 use std::time::Duration;
+use test_support::device::Device;
+use test_support::disk::Disk;
 
 const SECOND: Duration = Duration::from_secs(1);
 const OPTIONS: Options<'_> = Options::new("localhost:9092");

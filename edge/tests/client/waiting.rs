@@ -1,9 +1,5 @@
 //! Tasks that wait for the client.
 
-use crate::device::Device;
-use crate::disk::Disk;
-use crate::items::{Item, Items};
-use crate::woken::Woken;
 use embassy_futures::{block_on, poll_once};
 use kafka_edge::{Kafka, Memory, Options, Outcome, Record, SendError, Start};
 use kafka_sim::{Cluster, Settings};
@@ -11,6 +7,10 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Wake};
 use std::time::Duration;
+use test_support::device::Device;
+use test_support::disk::Disk;
+use test_support::items::{Item, Items};
+use test_support::woken::Woken;
 
 /// Lets the device work until a task is done, which runs only when it is woken.
 fn finish<T>(device: &mut Device<'_>, task: impl Future<Output = T>) -> T {

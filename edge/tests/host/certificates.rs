@@ -1,7 +1,6 @@
 //! Client certificates, and the files that they come in.
 
 use crate::broker::{Broker, PATIENCE};
-use crate::items::{HostItems, Item};
 use kafka_edge::host::rustls::crypto::aws_lc_rs::default_provider;
 use kafka_edge::host::rustls::pki_types::pem::PemObject;
 use kafka_edge::host::rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -17,6 +16,7 @@ use std::collections::HashMap;
 use std::fs;
 use std::process::Command;
 use std::sync::{Arc, LazyLock};
+use test_support::items::{HostItems, Item};
 
 const FILES: &str = r#"
     issue root P-256

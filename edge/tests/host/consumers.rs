@@ -1,12 +1,12 @@
 //! Commits and groups on a host.
 
 use crate::broker::{Broker, PATIENCE, wait_until};
-use crate::items::HostItems;
 use kafka_edge::host::{Client, Consumer};
 use kafka_edge::{Cause, Event, FileStore, Options, Record, Start};
 use kafka_sim::{Release, Settings};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::time::Duration;
+use test_support::items::HostItems;
 
 /// Returns a broker with 300 records in the topic `jobs`.
 pub(crate) fn broker(release: Release) -> Broker {

@@ -1,7 +1,6 @@
 //! The futures of the client, on an executor with several threads.
 
 use crate::broker::{Broker, PATIENCE, wait_until};
-use crate::items::Item;
 use kafka_edge::host::Client;
 use kafka_edge::{Event, FileStore, Options, Outcome, Record, Selection, Start, StartAt, Ticket};
 use std::pin::pin;
@@ -10,6 +9,7 @@ use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::SeqCst;
 use std::task::{Context, Wake, Waker};
 use std::time::Duration;
+use test_support::items::Item;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 

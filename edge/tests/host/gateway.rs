@@ -1,7 +1,6 @@
 //! The codec's example `firmware_proxy` as a process, between clients and a simulated cluster.
 
 use crate::broker::PATIENCE;
-use crate::items::{HostItems, Item};
 use crate::start_cluster;
 use kafka_codec::api::metadata::MetadataRequest;
 use kafka_codec::{Connection, ErrorCode};
@@ -11,6 +10,7 @@ use std::io::{BufRead, BufReader, ErrorKind, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
+use test_support::items::{HostItems, Item};
 
 struct Gateway {
     process: Child,

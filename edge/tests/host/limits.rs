@@ -1,10 +1,10 @@
 //! The limits of the builder.
 
 use crate::broker::{Broker, PATIENCE};
-use crate::items::{HostItems, Item};
 use kafka_edge::host::Client;
 use kafka_edge::{Options, Record, SendError, Start};
 use std::io::ErrorKind;
+use test_support::items::{HostItems, Item};
 
 #[test]
 fn an_invalid_limit_is_named() {

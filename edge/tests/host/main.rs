@@ -4,9 +4,6 @@
 #[allow(dead_code, unreachable_pub, reason = "the example is a program of its own")]
 mod proxy;
 
-#[path = "../client/items.rs"]
-mod items;
-
 mod broker;
 #[cfg(all(feature = "rustls", target_os = "linux"))]
 mod certificates;
@@ -27,7 +24,6 @@ mod tls;
 #[cfg(all(feature = "rustls", target_os = "linux"))]
 mod tls_faults;
 
-use crate::items::{HostItems, Item};
 use kafka_codec::api::delete_topics::DeleteTopicsRequest;
 use kafka_codec::api::metadata::MetadataRequest;
 use kafka_codec::{ApiKey, Connection, ErrorCode};
@@ -38,6 +34,7 @@ use std::net::{TcpListener, TcpStream};
 use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
+use test_support::items::{HostItems, Item};
 
 /// Starts a cluster, and returns the address of its first broker.
 fn start_cluster(brokers: u16) -> String {

@@ -1,7 +1,6 @@
 //! TLS on sockets that do not block.
 
 use crate::broker::{Broker, PATIENCE, wait_until};
-use crate::items::HostItems;
 use kafka_edge::host::{Client, Tls};
 use kafka_edge::{Cause, Options, Record, Start, TlsFault};
 use kafka_sim::Settings;
@@ -11,6 +10,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
 use std::process::Command;
 use std::sync::Arc;
+use test_support::items::HostItems;
 
 /// Returns a new key and its self-signed certificate, in PEM.
 pub(crate) fn identity(name: &str) -> Vec<u8> {

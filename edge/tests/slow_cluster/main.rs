@@ -1,7 +1,5 @@
 //! A device with one connection and SCRAM, on a slow link to five real brokers. `tools/simulation/slow-cluster` starts them.
 
-#[path = "../../examples/network/mod.rs"]
-mod network;
 mod proxy;
 
 use embassy_futures::select::{Either3, select3};
@@ -11,9 +9,9 @@ use kafka_codec::api::create_topics::{
     CreatableReplicaAssignment, CreatableTopic, CreateTopicsRequest,
 };
 use kafka_edge::{Event, Kafka, Login, Memory, Options, Ram, Record, Start, Tcp};
-use network::Network;
 use proxy::Proxy;
 use std::collections::BTreeMap;
+use test_support::network::Network;
 
 const TOPIC: &str = "readings";
 const BROKERS: usize = 5;

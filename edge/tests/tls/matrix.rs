@@ -1,9 +1,6 @@
 //! Which brokers a client accepts, and why it refuses the others. `tools/conformance/tls/test` starts the broker, with a listener for each
 //! kind of certificate, and sets `KAFKA_CODEC_TLS` to the directory of their files.
 
-#[path = "../../examples/network/mod.rs"]
-mod network;
-
 use crate::unix_ms;
 
 use embassy_futures::select::{Either3, select3};
@@ -16,6 +13,7 @@ use kafka_edge::{
 };
 use rand_core::OsRng;
 use std::time::{Duration, Instant};
+use test_support::network;
 
 /// A record that takes several TLS records.
 const LARGE: &[u8] = &[7; 40_000];

@@ -1,7 +1,5 @@
 //! The processor restarts while an SPI chip still erases. The driver `w25q32jv` does not wait for that.
 
-use crate::chip::{Context, Flash};
-use crate::flash::Blocking;
 use crate::rig::*;
 use embedded_hal::digital::{self, OutputPin};
 use embedded_hal::spi::{self, Operation, SpiDevice};
@@ -9,6 +7,8 @@ use kafka_sensor::{Cause, Doubt, Sensor, Status, erase};
 use std::cell::RefCell;
 use std::convert::Infallible;
 use std::ops::Range;
+use test_support::blocking::Blocking;
+use test_support::chip::{Context, Flash};
 use w25q32jv::W25q32jv;
 
 const SECTOR: usize = 4096;

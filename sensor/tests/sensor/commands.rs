@@ -1,12 +1,12 @@
 //! Commands from a simulated cluster: their order, their cost, and faults around them.
 
-use crate::chip::{Fault as FlashFault, Tear};
 use crate::rig::*;
 use kafka_codec::{ApiKey, ErrorCode};
 use kafka_sensor::sasl::Plain;
 use kafka_sensor::{Cause, Commands, Config};
 use kafka_sim::{Cluster, Effect, Fault, Release, Service, Settings};
 use std::time::Duration;
+use test_support::chip::{Fault as FlashFault, Tear};
 
 /// Boots, stores a reading, and confirms each command.
 fn obey(flash: &Chip, cluster: &Cluster, partition: u32) -> Vec<String> {

@@ -68,7 +68,8 @@ fn reads_grow_no_faster_than_the_pages() {
 #[test]
 fn a_backlog_is_read_a_few_times_however_long_it_is() {
     let read_per_record = |pages: usize| {
-        let (cluster, flash) = (cluster(), crate::flash::Blocking::<4, 256>::blank(pages, 0xff));
+        let (cluster, flash) =
+            (cluster(), test_support::blocking::Blocking::<4, 256>::blank(pages, 0xff));
         let mut sensor = boot(&CONFIG, &flash);
         while sensor.send(&[b'x'; 20]).is_ok() {}
         flash.model.chip().bytes_read = 0;
@@ -126,7 +127,7 @@ fn a_blank_region_is_read_once_by_open_and_once_by_the_first_send() {
 #[test]
 fn open_reads_little_of_large_pages() {
     const PAGE: usize = 128 * 1024;
-    let (cluster, flash) = (cluster(), crate::flash::Blocking::<8, PAGE>::blank(4, 0xff));
+    let (cluster, flash) = (cluster(), test_support::blocking::Blocking::<8, PAGE>::blank(4, 0xff));
     let mut sensor = boot(&CONFIG, &flash);
     // This nearly fills the first page of each ring.
     for _ in 0..440 {

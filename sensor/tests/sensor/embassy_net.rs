@@ -1,8 +1,5 @@
 //! `EmbassyTcp` between two stacks of embassy-net. No packet leaves the process.
 
-#[path = "../../../edge/tests/client/embassy_net/link.rs"]
-mod link;
-
 use crate::rig::*;
 use embassy_futures::join::join;
 use embassy_futures::select::{Either, select};
@@ -13,10 +10,10 @@ use embedded_io_async::{ErrorKind, Read as _, Write as _};
 use futures_lite::future::poll_once;
 use kafka_sensor::{AsyncModem, Cause, Commands, Config, EmbassyTcp};
 use kafka_sim::{Cluster, Settings};
-use link::{FIN, RST, SYN, Wire};
 use std::cell::Cell;
 use std::io::{Read as _, Write as _};
 use std::time::Duration;
+use test_support::embassy_link::{self, FIN, RST, SYN, Wire};
 
 const PORT: u16 = 9092;
 const CONFIG: Config<'_> = Config::new("v4.test:9092", TOPIC, b"boiler-7");
@@ -78,7 +75,7 @@ async fn dial(tcp: &mut EmbassyTcp<'_>, host: &str, server: Stack<'_>, wire: &Wi
 
 #[test]
 fn each_wake_ends_with_fin_before_the_modem_is_dropped() {
-    link::run(async |device, server, wire| {
+    embassy_link::run(async |device, server, wire| {
         let (cluster, flash) = (one_broker(), chip());
         for (value, len) in [("1", 1_024), ("2", 1_024), ("3", 16)] {
             let mut sensor = boot(&CONFIG, &flash);
@@ -96,7 +93,7 @@ fn each_wake_ends_with_fin_before_the_modem_is_dropped() {
 
 #[test]
 fn commands_and_replies_share_one_connection_and_get_the_time() {
-    link::run(async |device, server, wire| {
+    embassy_link::run(async |device, server, wire| {
         let (cluster, flash, mut tcp) = (one_broker(), chip(), tcp(device));
         cluster.create_topic(COMMANDS, 1);
         post(&cluster, 0, &["on", "off"]);
@@ -124,7 +121,7 @@ fn commands_and_replies_share_one_connection_and_get_the_time() {
 
 #[test]
 fn the_next_call_closes_the_connection_of_a_dropped_future() {
-    link::run(async |device, server, _| {
+    embassy_link::run(async |device, server, _| {
         let mut tcp = tcp(device);
         for requests in 1.. {
             let (cluster, flash, reads) = (one_broker(), chip(), Cell::new(0));
@@ -158,7 +155,7 @@ fn the_next_call_closes_the_connection_of_a_dropped_future() {
 
 #[test]
 fn each_call_ends_at_its_timeout() {
-    link::run(async |device, server, wire| {
+    embassy_link::run(async |device, server, wire| {
         let mut tcp = tcp(device);
         let (_socket, result) = join(accept(server), tcp.connect("192.0.2.2", PORT)).await;
         result.unwrap();
@@ -179,7 +176,7 @@ fn each_call_ends_at_its_timeout() {
 
 #[test]
 fn a_broker_that_keeps_its_side_open_is_reset() {
-    link::run(async |device, server, wire| {
+    embassy_link::run(async |device, server, wire| {
         let mut tcp = tcp(device);
         let (_socket, result) = join(accept(server), tcp.connect("192.0.2.2", PORT)).await;
         result.unwrap();
@@ -190,7 +187,7 @@ fn a_broker_that_keeps_its_side_open_is_reset() {
 
 #[test]
 fn closing_a_dead_connection_ends_although_each_call_is_dropped() {
-    link::run(async |device, server, wire| {
+    embassy_link::run(async |device, server, wire| {
         let mut tcp = tcp(device);
         let (_socket, result) = join(accept(server), tcp.connect("192.0.2.2", PORT)).await;
         result.unwrap();
@@ -206,7 +203,7 @@ fn closing_a_dead_connection_ends_although_each_call_is_dropped() {
 
 #[test]
 fn hosts_of_either_family_are_reached() {
-    link::run(async |device, server, wire| {
+    embassy_link::run(async |device, server, wire| {
         let (mut tcp, longest) = (tcp(device), format!("{}v4.test", "label.".repeat(41)));
         for (host, version) in
             [("v4.v6.test", 4), ("v6.test", 6), (&longest, 4), ("192.0.2.2", 4), ("2001:db8::2", 6)]
@@ -222,7 +219,7 @@ fn hosts_of_either_family_are_reached() {
 
 #[test]
 fn a_silent_address_gives_way_only_if_there_is_another() {
-    link::run(async |device, server, wire| {
+    embassy_link::run(async |device, server, wire| {
         let mut tcp = tcp(device);
         tcp.set_timeout(4_000);
         wire.unrouted.set(Some(4));
@@ -240,7 +237,7 @@ fn a_silent_address_gives_way_only_if_there_is_another() {
 
 #[test]
 fn connecting_waits_until_the_stack_has_an_address() {
-    link::run(async |device, server, wire| {
+    embassy_link::run(async |device, server, wire| {
         let config = device.config_v4().unwrap();
         device.set_config_v4(ConfigV4::None);
         device.set_config_v6(ConfigV6::None);

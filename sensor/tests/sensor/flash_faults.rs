@@ -1,12 +1,12 @@
 //! Power cuts at every operation, read errors and damage.
 
-use crate::chip::{Context, Fault, Tear};
-use crate::flash::Blocking;
 use crate::rig::*;
 use embedded_storage::nor_flash::ReadNorFlash;
 use kafka_codec::ApiKey;
 use kafka_sensor::{Cause, Config, Doubt, Sensor, Status};
 use kafka_sim::{Cluster, Effect};
+use test_support::blocking::Blocking;
+use test_support::chip::{Context, Fault, Tear};
 
 const CUTS: [Fault; 3] =
     [Fault::Cut(Tear::Partial), Fault::Cut(Tear::Undefined), Fault::Cut(Tear::Unreadable)];
@@ -149,7 +149,8 @@ fn a_torn_record_that_becomes_readable_does_not_replace_the_next() {
         let mut bytes = flash.model.chip().bytes.clone();
         bytes[at + 8..][..16].fill(0xff);
         bytes[at] ^= 1;
-        let flash = Blocking::<4, 512> { model: crate::chip::Flash::with(bytes), erased: 0xff };
+        let flash =
+            Blocking::<4, 512> { model: test_support::chip::Flash::with(bytes), erased: 0xff };
         boot(&CONFIG, &flash).send(b"2").unwrap();
         if flash.model.chip().bytes[at + 1] == b'w' {
             flash.model.chip().bytes[at] ^= 1;

@@ -1,11 +1,11 @@
 //! The bytes of `docs/spec/sensor-format.md`, and data that is not the sensor's.
 
-use crate::chip::{Fault, Flash, Tear};
-use crate::flash::Blocking;
 use crate::rig::*;
 use kafka_edge::Store;
 use kafka_sensor::{Cause, Sensor, erase};
 use std::ops::Range;
+use test_support::blocking::Blocking;
+use test_support::chip::{Fault, Flash, Tear};
 
 fn crc(bytes: &[u8]) -> [u8; 4] {
     crc::Crc::<u32>::new(&crc::CRC_32_ISCSI).checksum(bytes).to_le_bytes()
@@ -69,7 +69,7 @@ fn the_fields_of_the_state_are_where_the_specification_says() {
     let leader = i64::from(cluster.leader(TOPIC, 0).unwrap());
     assert_eq!(
         [field(8, 4), field(98, 4)],
-        [crc(b"west"), crc(b"localhost:9092")].map(|crc| u32::from_le_bytes(crc).into())
+        [crc(b"west"), crc(b"localhost:9092")].map(|crc| u64::from(u32::from_le_bytes(crc)))
     );
     assert!(state[12..28] != [0; 16] && field(32, 8) > 0);
     for (at, len, value) in [

@@ -1,6 +1,5 @@
 //! The asynchronous loop: it does what the blocking one does, and its future may be dropped anywhere.
 
-use crate::chip::Context as Case;
 use crate::rig::*;
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
 use fastrand::Rng;
@@ -12,6 +11,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
+use test_support::chip::Context as Case;
 
 /// A modem whose calls wait both before and after their effect. So a dropped read loses its bytes.
 pub(crate) struct AsyncLink<'c> {

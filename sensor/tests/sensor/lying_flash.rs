@@ -1,9 +1,9 @@
 //! Reads that return wrong bytes without an error, and writes that land in spite of one.
 
-use crate::chip::{Context, Fault, Misread, Tear};
-use crate::flash::Blocking;
 use crate::rig::*;
 use kafka_sensor::Cause;
+use test_support::blocking::Blocking;
+use test_support::chip::{Context, Fault, Misread, Tear};
 
 const MISREADS: [Misread; 4] =
     [Misread::FlippedBit, Misread::Random, Misread::Blank, Misread::Inverse];

@@ -1,10 +1,5 @@
 //! Tests of the public API, on `kafka-sim` and on the model of flash that tests `kafka-edge`.
 
-#[allow(dead_code)] // Some faults need an asynchronous driver.
-#[path = "../../../edge/tests/support/chip.rs"]
-mod chip;
-#[path = "../support/flash.rs"]
-mod flash;
 mod rig;
 
 mod batches;

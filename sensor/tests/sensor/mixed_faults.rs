@@ -1,10 +1,10 @@
 //! Random mixtures of all faults of the flash.
 
-use crate::chip::{Context, Fault, Misread, Tear, Unerasable};
-use crate::flash::Blocking;
 use crate::rig::*;
 use fastrand::Rng;
 use kafka_sensor::Cause;
+use test_support::blocking::Blocking;
+use test_support::chip::{Context, Fault, Misread, Tear, Unerasable};
 
 /// Plans the faults of one wake.
 fn plan<const W: usize, const P: usize>(flash: &Blocking<W, P>, random: &mut Rng) {

@@ -1,8 +1,8 @@
 //! Sizes, refusals and a full store.
 
-use crate::flash::Blocking;
 use crate::rig::*;
 use kafka_sensor::{Cause, Config, ErrorCode, Sensor};
+use test_support::blocking::Blocking;
 
 #[test]
 fn the_buffer_limits_a_record_and_a_page_does_not() {

@@ -1,10 +1,10 @@
 //! A factory reset, and a new device that must not obey old commands.
 
-use crate::chip::{Fault as FlashFault, Tear};
-use crate::flash::Blocking;
 use crate::rig::*;
 use kafka_sensor::{Commands, Sensor};
 use kafka_sim::{Cluster, Effect, Release, Settings};
+use test_support::blocking::Blocking;
+use test_support::chip::{Fault as FlashFault, Tear};
 
 /// Returns `true` if the flash has these bytes anywhere.
 fn has<const W: usize, const P: usize>(flash: &Blocking<W, P>, text: &[u8]) -> bool {
@@ -117,7 +117,7 @@ fn a_new_store_starts_after_the_newest_command_and_misses_no_later_one() {
         let (cluster, partition) = cluster_for(Settings { release, ..Settings::default() }, false);
         let flash = chip();
         post(&cluster, partition, &["open valve", "factory reset"]);
-        assert_eq!(offsets(&flash, &cluster, partition, true), []);
+        assert_eq!(offsets(&flash, &cluster, partition, true), [0; 0]);
         post(&cluster, partition, &["a", "b"]);
         assert_eq!(offsets(&flash, &cluster, partition, true), [2, 3]);
 

@@ -1,6 +1,5 @@
 //! A device on a simulated cluster.
 
-use crate::flash::Blocking;
 use embedded_io::{ErrorType, Read, Write};
 use embedded_storage::nor_flash::{NorFlash, ReadNorFlash};
 use kafka_codec::ApiKey;
@@ -8,6 +7,7 @@ use kafka_sensor::{Cause, Commands, Config, Modem, Sensor, Status, Time};
 use kafka_sim::{Cluster, Effect, Fault, Settings, Stream};
 use std::io;
 use std::time::Duration;
+use test_support::blocking::Blocking;
 
 pub(crate) const TOPIC: &str = "readings";
 pub(crate) const COMMANDS: &str = "commands";

@@ -1,10 +1,10 @@
 //! A page that cannot be erased.
 
-use crate::chip::{Context, Fault, Tear, Unerasable};
-use crate::flash::Blocking;
 use crate::rig::*;
 use kafka_sensor::{Cause, Status, erase};
 use kafka_sim::Cluster;
+use test_support::blocking::Blocking;
+use test_support::chip::{Context, Fault, Tear, Unerasable};
 
 const WAYS: [Unerasable; 2] = [Unerasable::WithError, Unerasable::Silently];
 

@@ -1,6 +1,5 @@
 //! The tests of the simulated cluster.
 
-#[path = "../client/mod.rs"]
 mod client;
 
 mod admin;

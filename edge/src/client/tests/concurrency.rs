@@ -2,21 +2,16 @@
 
 use super::*;
 use crate::store::worker::{SharedClient, catch_up};
-use crate::store::{Store, StoreError};
 use core::cell::RefCell;
 use core::future::pending;
 use core::pin::pin;
-use disk::Disk;
 use embassy_futures::{block_on, poll_once, yield_now};
 use fastrand::Rng;
 use kafka_sim::{Cluster, Fault, Stream};
 use std::io::{ErrorKind, Read, Write};
 use std::time::Duration;
-
-#[path = "../../../tests/support/disk.rs"]
-mod disk;
-#[path = "../../../tests/support/seeds.rs"]
-mod seeds;
+use test_support::disk::Disk;
+use test_support::seeds;
 
 const TOPICS: [&str; 2] = ["readings", "alarms"];
 

@@ -257,7 +257,7 @@ impl Values {
         let (mut from, mut head, mut is_last) = (0, Cursor::new::<F>(&page), false);
         while !is_last {
             let (key, value) = match self.next(pool, &mut from, buffer).await? {
-                Some(slot) if slot.key == key.into() => continue,
+                Some(slot) if slot.key == u16::from(key) => continue,
                 Some(slot) => {
                     (slot.key as u8, read_value(&mut pool.chip, &old, slot, buffer).await?)
                 }

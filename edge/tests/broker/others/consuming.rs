@@ -3,12 +3,12 @@
 use super::cluster::{CLUSTER, Topic};
 use super::device::{self, Device, Flash};
 use super::{PAUSE, Problems, retry};
-use crate::items::{HostItems, Item, Items};
 use kafka_edge::host::{self, Client};
 use kafka_edge::{Cause, Consumer, FileStore, Options, Start, Status};
 use std::ops::Range;
 use std::time::Duration;
 use tempfile::TempDir;
+use test_support::items::{HostItems, Item, Items};
 
 /// With a session timeout of its own, a client uses the classic protocol for groups.
 const CLASSIC_SESSION: Duration = Duration::from_secs(15);
@@ -228,7 +228,7 @@ trait Reader {
     fn status(&self) -> Status;
 }
 
-impl Reader for (Consumer<'_>, Device<'_>) {
+impl Reader for (Consumer<'_>, Device) {
     fn poll(&mut self) -> Option<(i32, String)> {
         self.1.step();
         self.0.try_item().map(record)

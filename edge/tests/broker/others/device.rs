@@ -8,18 +8,18 @@ use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
 use std::time::Instant;
 
-pub(crate) type Flash = crate::delivery::flash::Flash<4, 4_096>;
+pub(crate) type Flash = test_support::chip::Flash<4, 4_096>;
 
 pub(crate) fn erased() -> Flash {
-    Flash::new(vec![0xff; 8 * 4_096])
+    Flash::blank(8)
 }
 
 /// A running device. Dropping it cuts its power.
-pub(crate) struct Device<'f> {
+pub(crate) struct Device {
     pub(crate) kafka: Kafka<'static>,
     pub(super) problems: Problems,
     steps: Steps<'static>,
-    store: FlashStore<&'f Flash, 256>,
+    store: FlashStore<Flash, 256>,
     start: Instant,
     stream: Option<TcpStream>,
     /// The bytes that the client has written, and that the next step sends.
@@ -27,14 +27,14 @@ pub(crate) struct Device<'f> {
     unread: Vec<u8>,
 }
 
-impl<'f> Device<'f> {
-    pub(crate) fn boot(flash: &'f Flash, options: Options<'_>) -> Self {
+impl Device {
+    pub(crate) fn boot(flash: &Flash, options: Options<'_>) -> Self {
         let memory = Box::leak(Box::new(Memory::<8_192>::new()));
         let (kafka, runner) = kafka_edge::with_options(memory, options);
         let (mut steps, start) = (runner.into_steps(), Instant::now());
         steps.set_time(start.elapsed(), unix_ms());
         let (problems, unsent, unread) = Default::default();
-        Self { kafka, problems, steps, store: flash.open(), start, stream: None, unsent, unread }
+        Self { kafka, problems, steps, store: flash.boot(), start, stream: None, unsent, unread }
     }
 
     #[track_caller]

@@ -137,7 +137,7 @@ fn numbered(number: u64, value: &str) -> Record<'_> {
     Record { partition: Some((number % 2) as i32), ..Record::new(value.as_bytes()) }
 }
 
-fn send(device: &Device<'_>, topic: &Topic, number: u64) {
+fn send(device: &Device, topic: &Topic, number: u64) {
     device.kafka.try_send(&topic.name, numbered(number, &number.to_string())).unwrap();
 }
 

@@ -3,13 +3,12 @@
 use super::cluster::{CLUSTER, Topic, unix_ms};
 use super::device::{self, Flash};
 use super::{PATIENCE, retry};
-use embassy_futures::block_on;
-use embedded_storage::nor_flash::{ErrorType, NorFlash, NorFlashErrorKind, ReadNorFlash};
-use embedded_storage_async::nor_flash as asynchronous;
+use embedded_storage::nor_flash::ReadNorFlash;
 use kafka_sensor::{Action, ApiKey, Cause, Config, Sensor, Status, Time};
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
+use test_support::blocking::Blocking;
 
 #[test]
 #[ignore = "needs a broker: tools/conformance/other-brokers/test"]
@@ -67,8 +66,9 @@ fn wake(
     value: Option<&str>,
     cut: Option<Cut>,
 ) -> (Status, Vec<ApiKey>) {
-    let region = 0..Blocking(flash).capacity() as u32;
-    let mut sensor = Sensor::open(config, Blocking(flash), region).unwrap();
+    let flash = Blocking { model: flash.clone(), erased: 0xff };
+    let region = 0..flash.capacity() as u32;
+    let mut sensor = Sensor::open(config, flash, region).unwrap();
     if let Some(value) = value {
         sensor.send(value.as_bytes()).unwrap();
     }
@@ -110,36 +110,4 @@ fn wake(
         Err(format!("{status:?}"))
     });
     (sensor.status(), requests)
-}
-
-/// The flash of the other tests, with the blocking traits.
-struct Blocking<'f>(&'f Flash);
-
-impl ErrorType for Blocking<'_> {
-    type Error = NorFlashErrorKind;
-}
-
-impl ReadNorFlash for Blocking<'_> {
-    const READ_SIZE: usize = <&Flash as asynchronous::ReadNorFlash>::READ_SIZE;
-
-    fn read(&mut self, at: u32, bytes: &mut [u8]) -> Result<(), Self::Error> {
-        block_on(asynchronous::ReadNorFlash::read(&mut self.0, at, bytes))
-    }
-
-    fn capacity(&self) -> usize {
-        asynchronous::ReadNorFlash::capacity(&self.0)
-    }
-}
-
-impl NorFlash for Blocking<'_> {
-    const WRITE_SIZE: usize = <&Flash as asynchronous::NorFlash>::WRITE_SIZE;
-    const ERASE_SIZE: usize = <&Flash as asynchronous::NorFlash>::ERASE_SIZE;
-
-    fn erase(&mut self, from: u32, to: u32) -> Result<(), Self::Error> {
-        block_on(asynchronous::NorFlash::erase(&mut self.0, from, to))
-    }
-
-    fn write(&mut self, at: u32, bytes: &[u8]) -> Result<(), Self::Error> {
-        block_on(asynchronous::NorFlash::write(&mut self.0, at, bytes))
-    }
 }

@@ -2,9 +2,9 @@
 
 use super::full::{DROPPING, with_full_store};
 use super::{Flash, OPTIONS, Rig, cluster, log, reading};
-use crate::chip::{Fault, Tear};
 use kafka_edge::{Outcome, Status};
 use kafka_sim::Effect;
+use test_support::chip::{Fault, Tear};
 
 fn damage(flash: &Flash<4, 512>, number: usize) {
     let at = flash.find(reading(number).as_bytes());

@@ -1,11 +1,6 @@
 //! A full store: its status, and dropping its oldest records.
 
 use super::{Flash, OPTIONS, Rig, SECOND, cluster, log, reading};
-use crate::chip::{self, Tear};
-use crate::device::Device;
-use crate::disk::Disk;
-use crate::seeds;
-use crate::woken::Woken;
 use embassy_futures::poll_once;
 use fastrand::Rng;
 use kafka_edge::{
@@ -18,6 +13,11 @@ use std::ops::Range;
 use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Waker};
+use test_support::chip::{self, Tear};
+use test_support::device::Device;
+use test_support::disk::Disk;
+use test_support::seeds;
+use test_support::woken::Woken;
 
 pub(super) const DROPPING: Options<'_> = OPTIONS.drop_oldest(true);
 const DROPPED: Outcome = Outcome::Refused(Reason::Invalid);

@@ -1,8 +1,5 @@
 //! The life of a device that sends records, and may read a topic, while things go wrong. All of it follows from a seed.
 
-use crate::device::{Device, UPTIME};
-use crate::disk::Disk;
-use crate::items::{Item, Items};
 use embassy_futures::block_on;
 use fastrand::Rng;
 use kafka_edge::{
@@ -13,6 +10,9 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
+use test_support::device::{Device, UPTIME};
+use test_support::disk::Disk;
+use test_support::items::{Item, Items};
 use unsigned_varint::{decode, encode};
 
 /// The number of records.

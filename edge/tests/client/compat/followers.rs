@@ -1,10 +1,10 @@
 //! Automatic commits pass no record that the program still works on, and `done` confirms none falsely.
 
 use super::*;
-use crate::woken::Woken;
 use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Waker};
+use test_support::woken::Woken;
 
 #[test]
 fn a_long_job_runs_once_although_another_member_joins() {

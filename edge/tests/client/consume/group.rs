@@ -1,9 +1,6 @@
 //! Members of a group, which share the partitions of a topic.
 
 use super::{Reader, Values, device, produce, seeds};
-use crate::device::Device;
-use crate::disk::Disk;
-use crate::items::Items;
 use embassy_futures::block_on;
 use kafka_codec::record::Compression;
 use kafka_codec::{ApiKey, ErrorCode};
@@ -11,6 +8,9 @@ use kafka_edge::{Options, Record, Start};
 use kafka_sim::{Cluster, Effect, Fault, Release, Settings};
 use std::collections::BTreeSet;
 use std::time::Duration;
+use test_support::device::Device;
+use test_support::disk::Disk;
+use test_support::items::Items;
 
 /// A device in the group, and its program.
 struct Member {

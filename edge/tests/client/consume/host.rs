@@ -1,6 +1,5 @@
 //! Consumers on a host.
 
-use crate::items::{HostItems, Item};
 use kafka_codec::ErrorKind;
 use kafka_edge::host::{Client, Consumer};
 use kafka_edge::{Cause, Compression, Options, Record, Start, StartAt};
@@ -8,6 +7,7 @@ use kafka_sim::{Settings, serve};
 use std::net::{TcpListener, TcpStream};
 use std::thread;
 use std::time::Duration;
+use test_support::items::{HostItems, Item};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 

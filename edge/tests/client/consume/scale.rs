@@ -3,14 +3,14 @@
 #[cfg(feature = "std")]
 mod sessions;
 
-use crate::device::Device;
-use crate::items::{Item, Items};
 use kafka_codec::ApiKey;
 use kafka_edge::{Consumer, Memory, Options, Start, StartAt};
 use kafka_sim::{Cluster, Effect, Fault, Release, Settings};
 use std::collections::BTreeMap;
 use std::thread;
 use std::time::Duration;
+use test_support::device::Device;
+use test_support::items::{Item, Items};
 
 const OPTIONS: Options<'_> = Options::new("localhost:9092");
 const MILLISECOND: Duration = Duration::from_millis(1);

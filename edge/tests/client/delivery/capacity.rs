@@ -5,11 +5,11 @@ mod host;
 
 use super::rig::Rig;
 use super::site::Site;
-use super::stores::erased_flash;
 use super::{OPTIONS, assert_values, numbered, sorted};
-use crate::items::Items;
 use kafka_edge::{Record, Start};
 use std::time::Duration;
+use test_support::chip::Flash;
+use test_support::items::Items;
 
 fn record_for(partition: i32, value: &str) -> Record<'_> {
     Record { partition: Some(partition), ..Record::new(value.as_bytes()) }
@@ -17,8 +17,8 @@ fn record_for(partition: i32, value: &str) -> Record<'_> {
 
 #[test]
 fn flash_keeps_the_state_of_as_many_partitions_as_the_memory_has_slots() {
-    let (site, flash) = (Site::new("a", &[("t", 48)]), erased_flash::<4_096>(16));
-    let start = || Rig::unloaded::<16_384, 48, 48>(&site, flash.open(), OPTIONS);
+    let (site, flash) = (Site::new("a", &[("t", 48)]), Flash::<4, 4_096>::blank(16));
+    let start = || Rig::unloaded::<16_384, 48, 48>(&site, flash.boot(), OPTIONS);
     for values in numbered("a", 0..3 * 48).chunks(48) {
         let mut rig = start();
         rig.go_offline();
@@ -37,8 +37,8 @@ fn flash_keeps_the_state_of_as_many_partitions_as_the_memory_has_slots() {
 
 #[test]
 fn a_record_does_not_wait_behind_quiet_partitions() {
-    let (site, flash) = (Site::new("a", &[("t", 128)]), erased_flash::<4_096>(16));
-    let mut rig = Rig::unloaded::<65_536, 1, 128>(&site, flash.open(), OPTIONS);
+    let (site, flash) = (Site::new("a", &[("t", 128)]), Flash::<4, 4_096>::blank(16));
+    let mut rig = Rig::unloaded::<65_536, 1, 128>(&site, flash.boot(), OPTIONS);
     let mut consumer = rig.kafka.subscribe("t", Start::Oldest).unwrap();
     rig.consume(&mut consumer, 0);
     for partition in (0..128).step_by(13) {
@@ -52,14 +52,14 @@ fn a_record_does_not_wait_behind_quiet_partitions() {
 
 /// Sends one record that cannot be delivered until `repair`, and then several times what the flash holds.
 fn overtake(topic: &str, record: Record<'_>, repair: impl Fn(&Site)) {
-    let (site, flash) = (Site::new("a", &[("t", 1)]), erased_flash::<1_024>(6));
+    let (site, flash) = (Site::new("a", &[("t", 1)]), Flash::<4, 1_024>::blank(6));
     let values = numbered("a", 0..600);
-    let mut rig = Rig::start(&site, flash.open());
+    let mut rig = Rig::start(&site, flash.boot());
     rig.send_record(topic, record);
     for values in values.chunks(200) {
         rig.send("t", values);
         rig.until(|rig| rig.status().waiting() == 1);
-        rig = Rig::start(&site, flash.open());
+        rig = Rig::start(&site, flash.boot());
     }
     repair(&site);
     let status = rig.flush();
@@ -83,9 +83,9 @@ fn a_record_for_a_missing_partition_does_not_pin_the_flash() {
 
 #[test]
 fn a_full_store_is_reported_until_it_drains() {
-    let (site, flash) = (Site::new("a", &[("t", 1)]), erased_flash::<1_024>(4));
+    let (site, flash) = (Site::new("a", &[("t", 1)]), Flash::<4, 1_024>::blank(4));
     let values = numbered("a", 0..1_000);
-    let mut rig = Rig::start(&site, flash.open());
+    let mut rig = Rig::start(&site, flash.boot());
     rig.go_offline();
     let is_taken = |value: &&String| {
         rig.keep();

@@ -2,10 +2,11 @@
 
 use super::rig::Rig;
 use super::site::Site;
-use super::stores::{Tracked, erased_flash};
+use super::stores::Tracked;
 use super::{OPTIONS, numbered};
-use crate::disk::Disk;
 use kafka_edge::{Kafka, Outcome, Reason, Record, RefusalCause, Ticket};
+use test_support::chip::Flash;
+use test_support::disk::Disk;
 
 /// Checks that some of the `tickets` are refused, each with `Reason::Invalid` and for `cause`, and that the others have no cause.
 #[track_caller]
@@ -77,8 +78,8 @@ fn a_record_for_a_forbidden_topic_makes_room_in_memory() {
 #[test]
 fn a_record_for_a_missing_topic_gives_way_at_a_full_store() {
     let site = Site::new("a", &[("t", 1)]);
-    let flash = erased_flash::<512>(8);
-    let mut rig = Rig::start(&site, flash.open());
+    let flash = Flash::<4, 512>::blank(8);
+    let mut rig = Rig::start(&site, flash.boot());
     rig.deliver("t", &numbered("a", 0..1));
     rig.go_offline();
     let mut tickets = Vec::new();

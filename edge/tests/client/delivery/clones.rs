@@ -4,10 +4,10 @@ use super::rig::Rig;
 use super::site::Site;
 use super::stores::cut_at_every_call;
 use super::{OPTIONS, assert_values, numbered, sorted, text};
-use crate::disk::Disk;
-use crate::items::{Item, Items};
 use kafka_edge::{Cause, Promise, Start};
 use kafka_sim::{Release, Settings};
+use test_support::disk::Disk;
+use test_support::items::{Item, Items};
 
 fn start(site: &Site, disk: Disk, id: &str) -> Rig<Disk> {
     Rig::with_options(site, disk, OPTIONS.device_id(id.as_bytes()))

@@ -3,11 +3,12 @@
 use super::migration::{entry, value};
 use super::rig::{RESPONSE_LOST, Rig};
 use super::site::Site;
-use super::stores::{Tracked, erased_flash};
+use super::stores::Tracked;
 use super::{OPTIONS, assert_values, numbered, sorted};
-use crate::disk::Disk;
 use kafka_edge::{Cause, Promise, Record, Start, StoreFault};
 use kafka_sim::{Release, Settings};
+use test_support::chip::Flash;
+use test_support::disk::Disk;
 
 /// Returns a site with `topics`, which have `partitions` each, and the topic `c` with `consumed` partitions.
 fn site_with(topics: &[String], partitions: i32, consumed: i32) -> Site {
@@ -65,8 +66,8 @@ fn a_backlog_is_not_read_once_for_each_topic() {
 
 /// Fills flash offline with records for all partitions of `topics`, and delivers them after a restart. Does so twice.
 fn fill_and_drain<const PAGE: usize>(pages: usize, topics: &[String], partitions: i32) {
-    let (site, flash) = (site_with(topics, partitions, 1), erased_flash::<PAGE>(pages));
-    let start = || Rig::unloaded::<65_536, 64, 0>(&site, flash.open(), OPTIONS);
+    let (site, flash) = (site_with(topics, partitions, 1), Flash::<4, PAGE>::blank(pages));
+    let start = || Rig::unloaded::<65_536, 64, 0>(&site, flash.boot(), OPTIONS);
     let (values, mut stored) = (numbered("a", 0..10_000), 0);
     for _ in 0..2 {
         let (mut rig, before) = (start(), stored);
@@ -107,8 +108,8 @@ fn new_topics_leave_room_for_the_delivery_of_stored_records() {
 
 #[test]
 fn offsets_without_room_are_reported_and_do_not_stop_the_producer() {
-    let (site, flash) = (site_with(&["t".into()], 1, 64), erased_flash::<512>(4));
-    let mut rig = Rig::unloaded::<16_384, 8, 64>(&site, flash.open(), OPTIONS);
+    let (site, flash) = (site_with(&["t".into()], 1, 64), Flash::<4, 512>::blank(4));
+    let mut rig = Rig::unloaded::<16_384, 8, 64>(&site, flash.boot(), OPTIONS);
     let _consumer = rig.kafka.subscribe("c", Start::Oldest).unwrap();
     rig.idle();
     let status = rig.deliver("t", &numbered("a", 0..100));
@@ -118,8 +119,8 @@ fn offsets_without_room_are_reported_and_do_not_stop_the_producer() {
 
 #[test]
 fn idle_partitions_make_room_for_offsets() {
-    let (site, flash) = (site_with(&["t".into()], 30, 32), erased_flash::<1_024>(4));
-    let mut rig = Rig::unloaded::<16_384, 32, 32>(&site, flash.open(), OPTIONS);
+    let (site, flash) = (site_with(&["t".into()], 30, 32), Flash::<4, 1_024>::blank(4));
+    let mut rig = Rig::unloaded::<16_384, 32, 32>(&site, flash.boot(), OPTIONS);
     for partition in (0..30).map(Some) {
         rig.send_record("t", Record { partition, ..Record::new(b"a") });
     }
@@ -133,10 +134,10 @@ fn idle_partitions_make_room_for_offsets() {
 #[test]
 fn offsets_of_an_earlier_firmware_make_room() {
     let topics = [1, 2, 30, 3].map(|len| "f".repeat(len));
-    let (site, flash) = (site_with(&topics, 8, 1), erased_flash::<512>(4));
+    let (site, flash) = (site_with(&topics, 8, 1), Flash::<4, 512>::blank(4));
     for topic in topics.chunks(1) {
         site.produce(&topic[0], 7, topic);
-        let mut rig = Rig::unloaded::<16_384, 8, 64>(&site, flash.open(), OPTIONS);
+        let mut rig = Rig::unloaded::<16_384, 8, 64>(&site, flash.boot(), OPTIONS);
         assert_values(
             &rig.consume(&mut rig.kafka.subscribe(&topic[0], Start::Oldest).unwrap(), 1),
             topic,
@@ -148,11 +149,11 @@ fn offsets_of_an_earlier_firmware_make_room() {
 /// Before Kafka 4.1, a recreated topic takes the next batch, at an offset before the one that the store has saved.
 #[test]
 fn flash_with_little_room_reports_a_batch_in_doubt_in_a_recreated_topic() {
-    let flash = erased_flash::<128>(4);
+    let flash = Flash::<4, 128>::blank(4);
     let settings = Settings { release: Release::V3_9, ..Settings::default() };
     let site = Site::with_settings("a", &[("t", 1)], settings);
     site.produce("t", 0, &numbered("old", 0..10));
-    let mut rig = Rig::start(&site, flash.open());
+    let mut rig = Rig::start(&site, flash.boot());
     rig.deliver("t", &numbered("a", 0..1));
     site.cluster.delete_topic("t");
     site.cluster.create_topic("t", 1);
@@ -162,7 +163,7 @@ fn flash_with_little_room_reports_a_batch_in_doubt_in_a_recreated_topic() {
 
     site.produce("t", 0, &numbered("new", 0..20));
     site.expire_producers();
-    let status = Rig::start(&site, flash.open()).flush();
+    let status = Rig::start(&site, flash.boot()).flush();
     assert_eq!(site.values("t", "b").len(), 2);
     assert_eq!((status.promise, status.uncertain), (Promise::AtLeastOnce, 1));
 }

@@ -4,10 +4,10 @@ use super::numbered;
 use super::rig::{REQUEST_LOST, RESPONSE_LOST, Rig};
 use super::site::Site;
 use super::stores::cut_at_every_call;
-use crate::disk::Disk;
 use embassy_futures::poll_once;
 use kafka_edge::{ApiKey, Outcome, Ram, Status, Store};
 use kafka_sim::{Effect, Fault};
+use test_support::disk::Disk;
 
 /// Delivers a record, and puts three in doubt. Four more are stored after those.
 fn put_in_doubt<S: Store>(site: &Site, store: S, fault: Effect) -> Rig<S> {

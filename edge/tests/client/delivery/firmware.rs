@@ -4,10 +4,10 @@ use super::rig::{RESPONSE_LOST, Rig};
 use super::site::Site;
 use super::stores::cut_at_every_call;
 use super::{OPTIONS, assert_values, numbered};
-use crate::disk::Disk;
 use embassy_futures::poll_once;
 use kafka_edge::{Record, Start};
 use std::task::Poll;
+use test_support::disk::Disk;
 
 /// The use that a version of the firmware makes of its topics.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -4,10 +4,10 @@ use super::rig::{REQUEST_LOST, RESPONSE_LOST, Rig};
 use super::site::Site;
 use super::stores::cut_at_every_call;
 use super::{OPTIONS, assert_values, numbered};
-use crate::disk::Disk;
 use kafka_edge::{ApiKey, Cause, ErrorCode, Options, Outcome, Promise, Ram, Status, Store};
 use kafka_sim::{Effect, Fault};
 use std::time::Duration;
+use test_support::disk::Disk;
 
 /// The errors after which only a new producer id helps.
 const ABOUT_ID: [ErrorCode; 6] = [

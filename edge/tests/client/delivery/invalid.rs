@@ -4,13 +4,13 @@ use super::rig::{REQUEST_LOST, RESPONSE_LOST, Rig};
 use super::site::Site;
 use super::stores::cut_at_every_call;
 use super::{OPTIONS, assert_values, numbered};
-use crate::disk::Disk;
 use kafka_edge::{
     ApiKey, Compression, Line, Memory, Options, Outcome, Promise, Reason, Record, Ticket,
 };
 use kafka_sim::{Effect, Fault};
 use std::io::{Read, Write};
 use std::time::Duration;
+use test_support::disk::Disk;
 
 const COUNT: usize = 1_000;
 const DAY_MS: i64 = 86_400_000;

@@ -2,11 +2,11 @@
 
 use super::rig::{REQUEST_LOST, RESPONSE_LOST, Rig};
 use super::site::Site;
-use super::stores::erased_flash;
 use super::{OPTIONS, assert_values, java_partition, numbered, sorted};
-use crate::disk::Disk;
 use kafka_edge::{Promise, Record, Store};
 use std::collections::BTreeMap;
+use test_support::chip::Flash;
+use test_support::disk::Disk;
 
 /// Returns the key of a value: its last `digits` digits.
 fn key(value: &str, digits: usize) -> &str {
@@ -38,15 +38,15 @@ fn check(site: &Site, partitions: i32, values: &[String], digits: usize) {
 
 #[test]
 fn ten_thousand_keys_are_stored_before_the_first_connection() {
-    let (site, flash) = (Site::new("a", &[("t", 6)]), erased_flash::<4_096>(160));
+    let (site, flash) = (Site::new("a", &[("t", 6)]), Flash::<4, 4_096>::blank(160));
     let values = numbered("a", 0..10_200);
-    let mut rig = Rig::start(&site, flash.open());
+    let mut rig = Rig::start(&site, flash.boot());
     rig.go_offline();
     store(&mut rig, &values[..10_000], 4);
     assert_eq!((rig.status().stored, rig.status().promise), (10_000, Promise::Once));
 
     // Newer values of the same keys arrive while the backlog drains.
-    let mut rig = Rig::unloaded::<16_384, 8, 0>(&site, flash.open(), OPTIONS);
+    let mut rig = Rig::unloaded::<16_384, 8, 0>(&site, flash.boot(), OPTIONS);
     rig.until(|rig| rig.status().delivered > 0);
     store(&mut rig, &values[10_000..], 4);
     assert_eq!(rig.flush().delivered, 10_200);

@@ -4,9 +4,9 @@ use super::rig::Rig;
 use super::site::{KEY, Producer, Site};
 use super::stores::cut_at_every_call;
 use super::{OPTIONS, assert_values, java_partition, numbered};
-use crate::disk::Disk;
 use kafka_codec::record::Compression as Codec;
 use kafka_edge::{Compression, Promise, Start, Status};
+use test_support::disk::Disk;
 
 const PRODUCER_ID: i64 = 12;
 

@@ -4,13 +4,13 @@ use super::OPTIONS;
 use super::rig::{REQUEST_LOST, RESPONSE_LOST, Rig};
 use super::site::Site;
 use super::stores::Tracked;
-use crate::seeds;
 use fastrand::Rng;
 use kafka_edge::{ApiKey, Cause, Promise, Record, SendError, Status, Ticket};
 use kafka_sim::{Effect, Fault};
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::catch_unwind;
 use std::time::Duration;
+use test_support::seeds;
 
 /// The topics. The first one is compacted.
 const TOPICS: [&str; 3] = ["state", "readings", "alarms"];

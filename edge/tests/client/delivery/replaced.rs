@@ -4,9 +4,9 @@ use super::rig::{RESPONSE_LOST, Rig};
 use super::site::Site;
 use super::stores::cut_at_every_call;
 use super::{OPTIONS, assert_values, java_partition, numbered, sorted};
-use crate::disk::Disk;
 use kafka_edge::{ApiKey, Cause, ErrorCode, Promise, Ram, Record, Start, Store};
 use kafka_sim::{Effect, Fault, Release, Settings};
+use test_support::disk::Disk;
 
 /// Returns a device that has delivered one record to a first cluster and has a backlog, with its producer id there.
 fn with_backlog<S: Store>(store: S, backlog: &[String]) -> (Rig<S>, i64) {

@@ -2,14 +2,14 @@
 
 use super::site::{KEY, Site};
 use super::{OPTIONS, text};
-use crate::device::Device;
-use crate::items::{Item, Items};
 use embassy_futures::block_on;
 use kafka_edge::{
     ApiKey, Cause, Consumer, Kafka, Memory, Options, Record, SendError, Status, Store, Ticket,
 };
 use kafka_sim::{Effect, Fault};
 use std::time::Duration;
+use test_support::device::Device;
+use test_support::items::{Item, Items};
 
 /// The simulated time after which a device counts as stuck.
 const PATIENCE: Duration = Duration::from_secs(300);

@@ -3,11 +3,11 @@
 use super::rig::{REQUEST_LOST, RESPONSE_LOST, Rig};
 use super::site::Site;
 use super::{assert_values, numbered, sorted};
-use crate::disk::Disk;
 use kafka_edge::Promise::{self, AtLeastOnce, Once};
 use kafka_edge::{ApiKey, Cause, ErrorCode, Login, Options, Start};
 use kafka_sim::{Effect, Mechanism, Release, Service, Settings};
 use std::time::Duration;
+use test_support::disk::Disk;
 
 const MINUTE: Duration = Duration::from_secs(60);
 

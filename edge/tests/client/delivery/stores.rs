@@ -1,43 +1,10 @@
 //! The stores of these tests.
 
-use super::flash::Flash;
-use crate::disk::{Disk, PowerLost};
 use kafka_edge::{Cause, Store, StoreError, StoreInfo};
 use std::cell::Cell;
 use std::ops::ControlFlow;
 use std::rc::Rc;
-
-/// Returns erased flash with pages of `PAGE` bytes.
-pub(crate) fn erased_flash<const PAGE: usize>(pages: usize) -> Flash<4, PAGE> {
-    Flash::new(vec![0xff; pages * PAGE])
-}
-
-impl Disk {
-    pub(crate) fn with_room(room: usize) -> Self {
-        let mut disk = Self::default();
-        disk.room = room;
-        disk
-    }
-
-    /// Returns what a device finds after a power cut: the values, and the synced entries.
-    pub(crate) fn image(&self) -> Self {
-        let mut image = Self::with_room(self.room);
-        (image.entries, image.values) = (self.entries[..self.synced].to_vec(), self.values.clone());
-        image.synced = self.synced;
-        image
-    }
-
-    /// Removes the entries of the record with this value. Returns `true` if there was one.
-    pub(crate) fn lose(&mut self, value: &str) -> bool {
-        let has_value =
-            |entry: &Vec<u8>| entry.windows(value.len()).any(|own| own == value.as_bytes());
-        let count = self.entries.len();
-        while let Some(index) = self.entries.iter().position(has_value) {
-            self.remove(index);
-        }
-        self.entries.len() < count
-    }
-}
+use test_support::disk::{Disk, PowerLost};
 
 /// A [`Disk`] that counts its calls, and can report [`StoreInfo::synced_end`].
 #[derive(Default)]

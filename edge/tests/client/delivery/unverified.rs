@@ -2,10 +2,10 @@
 
 use super::rig::{REQUEST_LOST, RESPONSE_LOST, Rig};
 use super::site::Site;
-use super::stores::erased_flash;
 use super::{assert_values, numbered, sorted};
-use crate::disk::Disk;
 use kafka_edge::{ApiKey, Kafka, Outcome, Promise, Ticket};
+use test_support::chip::Flash;
+use test_support::disk::Disk;
 
 fn write_only() -> Site {
     let site = Site::new("a", &[("t", 1)]);
@@ -20,9 +20,9 @@ fn compacted() -> Site {
 }
 
 fn restart_ten_times(site: &Site) {
-    let (flash, values) = (erased_flash::<4_096>(8), numbered("a", 0..200));
+    let (flash, values) = (Flash::<4, 4_096>::blank(8), numbered("a", 0..200));
     for (run, values) in values.chunks(20).enumerate() {
-        let mut rig = Rig::start(site, flash.open());
+        let mut rig = Rig::start(site, flash.boot());
         for value in values.chunks(1) {
             assert_eq!(rig.deliver("t", value).uncertain, 0, "run {run}");
         }

@@ -3,9 +3,9 @@
 use super::calls::{
     fill, filler, forget_before, load, now, number_of, numbers, push, read_from, save,
 };
-use crate::chip::Flash;
 use kafka_edge::{Cause, FlashError, FlashStore, Store, StoreFault};
 use std::ops::ControlFlow;
+use test_support::chip::Flash;
 
 #[test]
 fn the_required_methods_take_all_sizes() {

@@ -1,10 +1,10 @@
 //! Reads and wear. `--nocapture` prints the figures.
 
 use super::calls::{fill, forget_before, load, now, numbers, push, read_from, save};
-use crate::chip::Flash;
 use kafka_edge::Store;
 use std::mem::take;
 use std::ops::ControlFlow;
+use test_support::chip::Flash;
 
 /// Makes the calls with which the client stores and delivers a reading.
 fn deliver(store: &mut impl Store, number: u64) {

@@ -3,8 +3,8 @@
 use super::calls::{entry, load, now, number_of, numbers, push_all, read_from, save};
 use super::oracle::Oracle;
 use super::seeds;
-use crate::chip::{Chip, Context, Flash, INTERRUPTIONS};
 use kafka_edge::{Cause, Store, StoreFault};
+use test_support::chip::{Chip, Context, Flash, INTERRUPTIONS};
 
 const ENTRIES: u64 = 12;
 const KEYS: u16 = 6;

@@ -3,12 +3,12 @@
 use super::calls::{attempt, now};
 use super::migration::write_page;
 use super::seeds;
-use crate::chip::{Context, Fault, Flash, Tear};
-use crate::device::Device;
 use kafka_edge::{FlashStore, Memory, Options, Promise, Record, Store};
 use kafka_sim::{Cluster, Settings};
 use std::collections::BTreeSet;
 use std::time::Duration;
+use test_support::chip::{Context, Fault, Flash, Tear};
+use test_support::device::Device;
 
 /// A device over several starts, and what it has reported.
 struct Sensor<const W: usize, const P: usize> {

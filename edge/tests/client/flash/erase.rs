@@ -4,8 +4,8 @@ use super::calls::{attempt, load, now, numbers, push_all};
 use super::migration::legacy;
 use super::region::{relabelled, sample};
 use super::seeds;
-use crate::chip::INTERRUPTIONS;
 use kafka_edge::{Cause, Store};
+use test_support::chip::INTERRUPTIONS;
 
 fn contents(store: &mut impl Store) -> Result<(Vec<u64>, Vec<u8>), Cause> {
     assert!(!now(store.open_store())?.has_lost_values);

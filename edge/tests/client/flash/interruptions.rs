@@ -3,8 +3,8 @@
 use super::calls::{attempt, filler, load, now, numbers, push_all, read_from, save};
 use super::oracle::Oracle;
 use super::seeds;
-use crate::chip::{Context, Fault, Flash, INTERRUPTIONS, Tear};
 use kafka_edge::{Cause, Store};
+use test_support::chip::{Context, Fault, Flash, INTERRUPTIONS, Tear};
 
 fn sweep<const W: usize, const P: usize>(faults: &[Fault], pages: usize, keys: u16, steps: usize) {
     for seed in seeds() {

@@ -2,9 +2,9 @@
 
 use super::calls::{attempt, now};
 use super::seeds;
-use crate::chip::{Flash, INTERRUPTIONS};
 use kafka_edge::{FlashStore, Store, StoreError};
 use std::ops::ControlFlow;
+use test_support::chip::{Flash, INTERRUPTIONS};
 
 /// Returns an entry that begins with its number. Most have nearly the `longest` size.
 fn entry(number: u8, longest: usize) -> Vec<u8> {

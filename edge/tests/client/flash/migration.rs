@@ -3,10 +3,10 @@
 use super::calls::{attempt, entry, fill, load, now, numbers, push, save};
 use super::oracle::Oracle;
 use super::seeds;
-use crate::chip::{Flash, INTERRUPTIONS};
 use crc::{CRC_32_ISCSI, Crc};
 use kafka_edge::{FlashError, Store};
 use std::ops::{ControlFlow, Range};
+use test_support::chip::{Flash, INTERRUPTIONS};
 
 /// Writes a page as docs/spec/flash-format.md specifies it.
 pub(crate) fn write_page<const W: usize>(

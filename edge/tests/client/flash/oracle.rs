@@ -1,10 +1,10 @@
 //! A caller that makes random calls, and knows what its store must contain.
 
 use super::calls::{attempt, entry, filler, number_of, read_from};
-use crate::chip::Flash;
 use kafka_edge::{FlashStore, Store, StoreError};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
+use test_support::chip::Flash;
 
 type Subject<const W: usize, const P: usize> = FlashStore<Flash<W, P>, 256>;
 

@@ -2,9 +2,9 @@
 
 use super::calls::{fill, filler, load, now, numbers, push_all, read_from, save};
 use super::migration::legacy;
-use crate::chip::{Context, Flash};
 use kafka_edge::{Cause, Store, StoreFault};
 use std::ops::Range;
+use test_support::chip::{Context, Flash};
 
 /// Returns a store of 8 pages with the entries up to 20.
 pub(crate) fn sample() -> Flash<4, 256> {

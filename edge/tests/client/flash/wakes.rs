@@ -1,11 +1,11 @@
 //! The flash traffic of a sensor that boots for each reading. `--nocapture` prints the figures.
 
 use super::calls::now;
-use crate::chip::Flash;
-use crate::device::Device;
 use kafka_edge::{Memory, Options, Record};
 use kafka_sim::{Cluster, Settings};
 use std::time::Duration;
+use test_support::chip::Flash;
+use test_support::device::Device;
 
 /// Boots, delivers a reading of 20 bytes, and sleeps for ten minutes. Returns the number of bytes read.
 fn wake<const W: usize, const P: usize>(cluster: &Cluster, flash: &Flash<W, P>) -> usize {

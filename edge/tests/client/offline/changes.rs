@@ -1,9 +1,6 @@
 //! Devices that find something changed: a topic, their permissions or their own firmware.
 
 use super::{NOWHERE, fail, work};
-use crate::device::{Device, UPTIME};
-use crate::disk::Disk;
-use crate::items::{Item, Items};
 use crate::status::newest_cause;
 use embassy_futures::block_on;
 use kafka_codec::ApiKey;
@@ -12,6 +9,9 @@ use kafka_edge::{
 };
 use kafka_sim::{Cluster, Effect, Fault, Settings};
 use std::time::Duration;
+use test_support::device::{Device, UPTIME};
+use test_support::disk::Disk;
+use test_support::items::{Item, Items};
 
 const OPTIONS: Options<'_> = Options::new("localhost:9092");
 

@@ -1,12 +1,12 @@
 //! When a consumer is caught up, and when it no longer is.
 
 use super::*;
-use crate::items::Item;
 use embassy_time::with_timeout;
 use embedded_io_async::{ErrorKind, ErrorType};
 use kafka_edge::{Connect, Ram};
 use kafka_sim::{Effect, Fault, Stream};
 use std::io::{Read, Write};
+use test_support::items::Item;
 
 #[test]
 fn a_consumer_is_caught_up_only_after_the_last_record_of_all_partitions() {

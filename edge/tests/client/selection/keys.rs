@@ -1,10 +1,10 @@
 //! A sensor that reads the partition of its key with one slot, while the topic grows.
 
 use super::*;
-use crate::chip::Flash;
-use crate::seeds;
 use kafka_edge::Record;
 use kafka_sim::Fault;
+use test_support::chip::Flash;
+use test_support::seeds;
 
 pub(crate) const KEY: &[u8] = b"sensor-7";
 const OWN: Selection<'_> = Selection::new().key(KEY).start(Start::Newest);

@@ -2,8 +2,8 @@
 
 use super::keys::{KEY, command};
 use super::*;
-use crate::chip::Flash;
 use kafka_edge::{PowerOff, Record};
+use test_support::chip::Flash;
 
 /// Returns a cluster with both topics.
 fn cluster(brokers: u16, partitions: i32) -> Cluster {

@@ -1,7 +1,6 @@
 //! `host::Client` with a `FileStore`, through a full disk, damage and a large backlog.
 
 use super::file::{place, size};
-use crate::items::{HostItems, Item};
 use kafka_edge::host::Client;
 use kafka_edge::{FileStore, Options, Promise, Record, Start, Status};
 use kafka_sim::{Settings, serve};
@@ -12,6 +11,7 @@ use std::path::Path;
 use std::sync::mpsc;
 use std::time::Duration;
 use std::{env, fs, thread};
+use test_support::items::{HostItems, Item};
 
 const TOPIC: &str = "readings";
 /// Turns a hang into a failure.

@@ -1,11 +1,11 @@
 //! Partitions that move between members.
 
 use super::*;
-use crate::items::Items;
-use crate::seeds;
 use kafka_edge::{Limit, Record};
 use kafka_sim::Fault;
 use std::collections::BTreeSet;
+use test_support::items::Items;
+use test_support::seeds;
 
 #[test]
 fn a_rebalance_waits_for_the_commit_of_a_revoked_partition() {

@@ -1,7 +1,7 @@
 //! Members of groups.
 
 use super::*;
-use crate::items::Items;
+use test_support::items::Items;
 
 const MEMBER: Options<'_> = OPTIONS.group_id("heaters");
 

@@ -1,7 +1,7 @@
 //! Devices that read topics.
 
 use super::*;
-use crate::items::Items;
+use test_support::items::Items;
 
 /// Returns a cluster with one broker, and a device that sends records to a topic.
 fn start(partitions: i32) -> (Cluster, Run) {

@@ -2,10 +2,10 @@
 
 use super::sensor::{Awake, Sensor};
 use super::{DAY, MINUTE, OPTIONS, SECOND, one_broker};
-use crate::items::Items;
 use kafka_edge::{Consumer, Options, Start};
 use kafka_sim::{Cluster, Link};
 use std::time::Duration;
+use test_support::items::Items;
 
 fn listen(options: Options<'_>, program: impl Fn(&Cluster, &mut Awake<'_>, &mut Consumer<'_>)) {
     for has_store in [false, true] {

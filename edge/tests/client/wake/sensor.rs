@@ -1,8 +1,6 @@
 //! A device that boots from its flash at each wake.
 
 use super::{MINUTE, TOPIC};
-use crate::chip::Flash;
-use crate::items::Items;
 use embassy_futures::block_on;
 use kafka_edge::{
     ApiKey, Consumer, FlashStore, Kafka, Line, Memory, Options, PowerOff, Record, Status, Steps,
@@ -11,6 +9,8 @@ use kafka_sim::{Cluster, Stream};
 use std::io::{ErrorKind, Read, Write};
 use std::ops::Range;
 use std::time::Duration;
+use test_support::chip::Flash;
+use test_support::items::Items;
 
 pub(crate) struct Sensor<'o> {
     pub(crate) cluster: Cluster,

@@ -2,9 +2,9 @@
 
 use super::sensor::Sensor;
 use super::{MINUTE, OPTIONS, SECOND, TOPIC, cluster, log, one_broker};
-use crate::items::Items;
 use kafka_edge::{ApiKey, Cause, ErrorCode, Limit, Login, Options, Promise, Start};
 use kafka_sim::{Cluster, Effect, Fault, Release, Settings};
+use test_support::items::Items;
 
 /// Checks that a sensor with only WRITE is in no doubt after a change, and is quick again at the next wake.
 #[track_caller]

@@ -39,7 +39,7 @@ fn flash(table: &mut Table, cluster: &Cluster) {
     let sensor = Sensor::new(cluster.address(), &topic.name);
     let reads = Vec::from_iter((0..WAKES).map(|number| {
         sensor.deliver(&reading(0, number), Duration::ZERO);
-        sensor.flash.bytes_read.take()
+        std::mem::take(&mut sensor.flash.chip().bytes_read)
     }));
     let limit = Target::AtMost(16_000);
     table.figure("flash: bytes read at wake 2,500", reads[WAKES - 1], limit);
@@ -48,8 +48,9 @@ fn flash(table: &mut Table, cluster: &Cluster) {
     table.figure("flash: most bytes read by a wake after the first", most, limit);
     table.figure(
         "flash: bytes written by a wake",
-        sensor.flash.bytes_written.get() / WAKES,
+        sensor.flash.chip().bytes_written / WAKES,
         Target::None,
     );
-    table.figure("flash: wakes for each erase", WAKES / sensor.flash.erases.get(), Target::None);
+    let erases: usize = sensor.flash.chip().wear.iter().sum();
+    table.figure("flash: wakes for each erase", WAKES / erases, Target::None);
 }

@@ -13,7 +13,6 @@ use crate::cuts::edge::EdgeDevice;
 use crate::cuts::ledger::{Ledger, Totals};
 use crate::cuts::sensor::SensorDevice;
 use crate::device::link::Cut;
-use std::sync::Mutex;
 use std::thread;
 use std::time::Duration;
 
@@ -31,7 +30,7 @@ pub(crate) enum Client {
 }
 
 /// A device with random settings and power cuts.
-trait Device<'a>: Send {
+trait Device<'a> {
     /// Returns a device that writes to one of `topics`. It may not read the last of them.
     fn new(
         id: usize,
@@ -96,24 +95,29 @@ fn run_devices<'a, D: Device<'a>>(
     seed: u64,
 ) -> Vec<Ledger> {
     let mut random = fastrand::Rng::with_seed(seed);
-    let mut devices =
-        Vec::from_iter((0..count).map(|id| D::new(id, topics, expiration, random.fork())));
-    let (can_move, mut moves) = (topics[0].cluster.brokers.len() > 1, 0);
-    for round in 0..=WAKES {
-        let queue = Mutex::new(devices.iter_mut());
-        let next = || queue.lock().expect("no thread panics with it").next();
-        let work = || std::iter::from_fn(next).for_each(|device| device.wake(round < WAKES));
-        thread::scope(|scope| {
-            let threads = [(); THREADS].map(|()| scope.spawn(work));
-            while can_move && !threads.iter().all(|thread| thread.is_finished()) {
-                topics[random.usize(..topics.len())].move_leader(random.i32(0..PARTITIONS));
-                moves += 1;
-                thread::sleep(Duration::from_millis(500));
-            }
-        });
-    }
-    println!("{moves} leader changes");
-    devices.into_iter().map(D::into_ledger).collect()
+    let seeds = Vec::from_iter((0..count).map(|id| (id, random.fork())));
+    // The model of flash cannot move between threads, so each thread has its own devices.
+    let work = |seeds: &[(usize, fastrand::Rng)]| {
+        let devices =
+            seeds.iter().map(|(id, random)| D::new(*id, topics, expiration, random.clone()));
+        let mut devices = Vec::from_iter(devices);
+        for round in 0..=WAKES {
+            devices.iter_mut().for_each(|device| device.wake(round < WAKES));
+        }
+        Vec::from_iter(devices.into_iter().map(D::into_ledger))
+    };
+    thread::scope(|scope| {
+        let shares = seeds.chunks(count.div_ceil(THREADS).max(1));
+        let threads = Vec::from_iter(shares.map(|seeds| scope.spawn(|| work(seeds))));
+        let (can_move, mut moves) = (topics[0].cluster.brokers.len() > 1, 0);
+        while can_move && !threads.iter().all(|thread| thread.is_finished()) {
+            topics[random.usize(..topics.len())].move_leader(random.i32(0..PARTITIONS));
+            moves += 1;
+            thread::sleep(Duration::from_millis(500));
+        }
+        println!("{moves} leader changes");
+        threads.into_iter().flat_map(|thread| thread.join().expect("no device panics")).collect()
+    })
 }
 
 /// Returns the cut of a wake, if it has one. A cut in flash tears one of the first `operations` writes and erases.

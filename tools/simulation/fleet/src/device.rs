@@ -65,7 +65,7 @@ pub(crate) fn plain() -> Login<'static> {
 impl<'a> Sensor<'a> {
     /// Returns a new device with a clock and default settings.
     pub(crate) fn new(brokers: &'a str, topic: &'a str) -> Self {
-        let (options, flash) = (Options::new(brokers), Flash::default());
+        let (options, flash) = (Options::new(brokers), Flash::blank(flash::PAGES));
         Self {
             options,
             security: None,
@@ -99,10 +99,8 @@ impl<'a> Sensor<'a> {
         if self.has_clock {
             link.steps.set_time(link.now, unix_ms() - plan.ago.as_millis() as i64);
         }
-        let store = &mut self.flash.boot(match plan.cut {
-            Some(Cut::Flash { after, seed }) => Some((after, seed)),
-            _ => None,
-        });
+        flash::power_on(&self.flash, plan.cut);
+        let store = &mut self.flash.boot();
         block_on(link.steps.keep(store));
         let resumed = (!self.flash.is_off()).then(|| kafka.status());
         let ticket = value.filter(|_| resumed.is_some()).map(|value| {

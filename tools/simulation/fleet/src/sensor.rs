@@ -5,6 +5,7 @@ pub(crate) mod faults;
 mod modem;
 
 use crate::cluster::unix_ms;
+use crate::device::flash;
 use crate::device::link::{Cut, PATIENCE};
 use crate::device::modem::Cost;
 use crate::device::radio::Radio;
@@ -12,9 +13,11 @@ use crate::sensor::modem::Modem;
 use kafka_codec::session::sasl::{Mechanism, Plain, Scram, Sha256};
 use kafka_sensor::{Cause, Commands, Config, Sensor, Status};
 use std::time::Duration;
+use test_support::blocking::Blocking;
 
 /// The pages are small, so that a few wakes fill them and power cuts also tear erases.
-pub(crate) type Flash = crate::device::flash::Flash<256>;
+pub(crate) type Flash = flash::Flash<PAGE>;
+const PAGE: usize = 256;
 
 pub(crate) const USER: &str = "alice";
 pub(crate) const PASSWORD: &str = "alice-secret";
@@ -77,7 +80,7 @@ impl<'a> Program<'a> {
             age: None,
             commands: None,
             timeout: PATIENCE,
-            flash: Flash::default(),
+            flash: Flash::blank(flash::PAGES),
         }
     }
 
@@ -95,9 +98,9 @@ impl<'a> Program<'a> {
 
     /// Boots, stores each value with its time in milliseconds since 1970, and powers off without connecting.
     pub(crate) fn store_at(&self, readings: &[(String, i64)]) {
-        self.flash.power_on(None);
+        flash::power_on(&self.flash, None);
         let config = self.config();
-        let opened = Sensor::open(&config, &self.flash, 0..Flash::SIZE);
+        let opened = self.open(&config);
         let mut sensor = opened.expect("the sensor opens its own flash");
         for (value, time) in readings {
             sensor.send_at(value.as_bytes(), *time).expect("the sensor takes a reading");
@@ -110,15 +113,17 @@ impl<'a> Program<'a> {
     }
 
     fn boot(&self, value: Option<&str>, cut: Option<Cut>, radio: Option<Radio>) -> Wake {
-        self.flash.power_on(match cut {
-            Some(Cut::Flash { after, seed }) => Some((after, seed)),
-            _ => None,
-        });
+        flash::power_on(&self.flash, cut);
         let clock_error_ms = self.has_clock.then_some(self.clock_error_ms);
         let (mut wake, mut modem) =
             (Wake::default(), Modem::new(&self.flash, clock_error_ms, cut, radio));
         self.run(value, &mut modem, &mut wake);
         Wake { cost: modem.cost(), sleeps: modem.sleeps, ..wake }
+    }
+
+    fn open<'c>(&self, config: &'c Config<'c>) -> Result<Sensor<'c, Blocking<4, PAGE>>, Cause> {
+        let driver = Blocking { model: self.flash.clone(), erased: 0xff };
+        Sensor::open(config, driver, 0..(flash::PAGES * PAGE) as u32)
     }
 
     fn config(&self) -> Config<'_> {
@@ -129,7 +134,7 @@ impl<'a> Program<'a> {
     /// Notes the reports in `wake`. Returns `None` if the power fails.
     fn run(&self, value: Option<&str>, modem: &mut Modem<'_>, wake: &mut Wake) -> Option<()> {
         let config = self.config();
-        let opened = self.if_powered(Sensor::open(&config, &self.flash, 0..Flash::SIZE))?;
+        let opened = self.if_powered(self.open(&config))?;
         let mut sensor = opened.expect("the sensor opens its own flash");
         (wake.resumed, wake.status) = (Some(sensor.status()), Some(sensor.status()));
 
@@ -160,7 +165,7 @@ impl<'a> Program<'a> {
     /// Delivers the readings. If the program has commands, it also notes each in `wake`, and confirms it.
     fn exchange<M: Mechanism>(
         &self,
-        sensor: &mut Sensor<'_, &Flash>,
+        sensor: &mut Sensor<'_, Blocking<4, PAGE>>,
         modem: &mut Modem<'_>,
         login: Option<impl Fn() -> M>,
         wake: &mut Wake,

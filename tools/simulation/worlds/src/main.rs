@@ -7,9 +7,6 @@
 //!
 //! An *obstacle* is a lasting cause that holds up work, such as a missing topic or a wrong password.
 
-#[allow(dead_code, reason = "the tests of `kafka-edge` use the rest")]
-#[path = "../../../../edge/tests/support/chip.rs"]
-mod chip;
 mod client;
 mod clock;
 mod device;
@@ -17,8 +14,6 @@ mod dice;
 mod digest;
 mod failure;
 mod feature;
-#[path = "../../../../sensor/tests/support/flash.rs"]
-mod flash;
 mod network;
 mod old_api;
 mod oracle;

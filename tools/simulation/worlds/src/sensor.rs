@@ -19,7 +19,7 @@ use crate::clock::{self, HOUR};
 use crate::dice::Dice;
 use crate::failure::{Verdict, ensure, fail};
 use crate::feature::Feature;
-use crate::flash::Blocking;
+use test_support::blocking::Blocking;
 use crate::network::Network;
 use crate::oracle::commands::Inbox;
 use crate::oracle::cost::{self, Meter, Period};

@@ -2,7 +2,6 @@
 
 use super::record_for;
 use crate::delivery::{assert_values, numbered, text};
-use crate::items::{HostItems, Item};
 use kafka_edge::host::Client;
 use kafka_edge::{FileStore, Options, Start};
 use kafka_sim::{Settings, serve};
@@ -10,6 +9,7 @@ use std::net::{TcpListener, TcpStream};
 use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
+use test_support::items::{HostItems, Item};
 
 /// Writes and consumes 200 partitions in each of two runs. Only one of the two clients has a store.
 fn use_200_partitions(producer_has_store: bool) {

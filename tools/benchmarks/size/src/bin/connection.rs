@@ -4,7 +4,6 @@
 #![no_std]
 #![no_main]
 
-#[path = "../wire.rs"]
 mod wire;
 
 use core::convert::Infallible;

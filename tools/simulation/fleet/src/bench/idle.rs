@@ -1,7 +1,7 @@
 //! A day of a device that stays up, consumes an idle partition and also produces. It runs on `kafka-sim`, in virtual time.
 
 use crate::bench::table::{Table, Target};
-use crate::device::flash::Flash;
+use crate::device::flash::{Flash, PAGES};
 use crate::device::{DAY, MINUTE, reading};
 use embassy_futures::block_on;
 use kafka_edge::{Event, Line, Memory, Options, Record, Start};
@@ -33,9 +33,9 @@ fn day(options: Options<'_>, readings: u32) -> usize {
     let cluster = Cluster::new(Settings { brokers: 1, ..Settings::default() });
     cluster.create_topic("readings", 1);
     cluster.create_topic("commands", 1);
-    let (mut memory, flash) = (Memory::<4096>::new(), <Flash>::default());
+    let (mut memory, flash) = (Memory::<4096>::new(), <Flash>::blank(PAGES));
     let (kafka, runner) = kafka_edge::with_options(&mut memory, options);
-    let (mut steps, store) = (runner.into_steps(), &mut flash.boot(None));
+    let (mut steps, store) = (runner.into_steps(), &mut flash.boot());
     steps.set_time(cluster.now(), cluster.timestamp());
     let mut commands = kafka.subscribe("commands", Start::Oldest).expect("has a slot");
     let (mut stream, mut unread, mut bytes, mut sent) = (None, Vec::new(), 0, 0);

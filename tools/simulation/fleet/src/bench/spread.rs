@@ -42,7 +42,7 @@ pub(super) fn measure(table: &mut Table, cluster: &Cluster) {
 fn tenth_attempt(sensor: &Sensor<'_>) -> Duration {
     let mut memory = Memory::<4096>::new();
     let (kafka, runner) = kafka_edge::with_options(&mut memory, sensor.options);
-    let (mut steps, store) = (runner.into_steps(), &mut sensor.flash.boot(None));
+    let (mut steps, store) = (runner.into_steps(), &mut sensor.flash.boot());
     kafka.try_send(sensor.topic, Record::new(b"never sent")).expect("has room");
     let (mut now, mut attempts) = (Duration::ZERO, 0);
     while attempts < 10 {

@@ -1,6 +1,6 @@
 //! NOR flash in memory, and its faults. The power can fail between its operations, and within them.
 
-use crate::chip::{self, Chip, Fault, Tear};
+use test_support::chip::{self, Chip, Fault, Tear};
 use crate::clock;
 use crate::dice::Dice;
 use crate::digest;

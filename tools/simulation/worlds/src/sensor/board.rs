@@ -1,9 +1,9 @@
 //! The flash of a sensor, and its faults.
 
-use crate::chip::{Chip, Fault, Misread, Tear};
+use test_support::chip::{Chip, Fault, Misread, Tear};
 use crate::dice::Dice;
 use crate::feature::Feature;
-use crate::flash::Blocking;
+use test_support::blocking::Blocking;
 use crate::trace::trace;
 use crate::world::World;
 use crate::world::sensor::Setup;

@@ -2,7 +2,6 @@
 #![no_std]
 #![no_main]
 
-#[path = "../driver.rs"]
 mod driver;
 
 use core::future::poll_fn;

@@ -4,7 +4,7 @@
 ///
 /// # Panics
 /// If a life returns an error. The message contains some of them with their seeds.
-pub(crate) fn live<T>(life: impl Fn(u64) -> Result<T, String>) -> Vec<T> {
+pub fn live<T>(life: impl Fn(u64) -> Result<T, String>) -> Vec<T> {
     let seeds = std::env::var("SEEDS").unwrap_or("0..100".into());
     let (first, end) = seeds.split_once("..").expect("two numbers with two dots between them");
     let (mut results, mut errors) = (Vec::new(), Vec::new());

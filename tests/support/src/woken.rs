@@ -5,11 +5,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::Wake;
 
 #[derive(Default)]
-pub(crate) struct Woken(AtomicBool);
+pub struct Woken(AtomicBool);
 
 impl Woken {
     /// Returns `true` if the task was woken since the last call.
-    pub(crate) fn take(&self) -> bool {
+    pub fn take(&self) -> bool {
         self.0.swap(false, Ordering::Relaxed)
     }
 }

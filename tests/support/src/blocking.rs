@@ -1,4 +1,4 @@
-//! The blocking traits of flash for the model that tests `kafka-edge`. The crate needs that model as `crate::chip`.
+//! The blocking traits of flash for the model in [`crate::chip`].
 
 use crate::chip::Flash;
 use embedded_storage::nor_flash::{ErrorType, NorFlash, NorFlashErrorKind, ReadNorFlash};
@@ -8,14 +8,14 @@ use std::task::{Context, Poll, Waker};
 
 /// A handle to a chip with words of `W` bytes and pages of `P` bytes.
 #[derive(Clone)]
-pub(crate) struct Blocking<const W: usize, const P: usize> {
-    pub(crate) model: Flash<W, P>,
+pub struct Blocking<const W: usize, const P: usize> {
+    pub model: Flash<W, P>,
     /// The value of erased bytes. For 0, the model holds the complement of each byte.
-    pub(crate) erased: u8,
+    pub erased: u8,
 }
 
 impl<const W: usize, const P: usize> Blocking<W, P> {
-    pub(crate) fn blank(pages: usize, erased: u8) -> Self {
+    pub fn blank(pages: usize, erased: u8) -> Self {
         Self { model: Flash::blank(pages), erased }
     }
 }

@@ -12,27 +12,27 @@ use std::collections::VecDeque;
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::task::{Context, Waker};
 
-pub(crate) const SYN: u8 = 2;
-pub(crate) const FIN: u8 = 1;
-pub(crate) const RST: u8 = 4;
+pub const SYN: u8 = 2;
+pub const FIN: u8 = 1;
+pub const RST: u8 = 4;
 const DEVICE: u8 = 1;
 const SERVER: u8 = 2;
 
 /// One direction of the link.
 #[derive(Default)]
-pub(crate) struct Wire {
+pub struct Wire {
     packets: RefCell<VecDeque<Vec<u8>>>,
     receiver: Cell<Option<Waker>>,
     /// The IP version whose TCP segments are lost.
-    pub(crate) unrouted: Cell<Option<u8>>,
+    pub unrouted: Cell<Option<u8>>,
     /// `true` if the sender cannot transmit.
-    pub(crate) is_down: Cell<bool>,
+    pub is_down: Cell<bool>,
     /// The IP version and the flag of each SYN, FIN and RST, without retransmissions.
-    pub(crate) flags: RefCell<Vec<(u8, u8)>>,
+    pub flags: RefCell<Vec<(u8, u8)>>,
 }
 
 /// Runs a test with the device's stack, the server's stack, and the wire from the device to the server.
-pub(crate) fn run(test: impl AsyncFnOnce(Stack<'_>, Stack<'_>, &Wire)) {
+pub fn run(test: impl AsyncFnOnce(Stack<'_>, Stack<'_>, &Wire)) {
     let (up, down) = (Wire::default(), Wire::default());
     let [one, two] = &mut [(); 2].map(|()| StackResources::<8>::new());
     let (device, mut one) = embassy_net::new(Port { rx: &down, tx: &up }, config(DEVICE), one, 1);

@@ -10,21 +10,21 @@ use std::io::{ErrorKind, Read, Write};
 use std::time::Duration;
 
 /// The time for which a device has run when its client starts. 5 seconds later, the client counts its time anew.
-pub(crate) const UPTIME: Duration = Duration::from_millis((1 << 31) - 5_000);
+pub const UPTIME: Duration = Duration::from_millis((1 << 31) - 5_000);
 
 /// A device: a client, its connection, and the time since its start.
-pub(crate) struct Device<'d> {
-    pub(crate) kafka: Kafka<'d>,
-    pub(crate) steps: Steps<'d>,
+pub struct Device<'d> {
+    pub kafka: Kafka<'d>,
+    pub steps: Steps<'d>,
     /// The number of bytes that it has sent.
-    pub(crate) sent: usize,
+    pub sent: usize,
     /// The number of connections that it has opened.
-    pub(crate) opened: u32,
-    pub(crate) traffic: Traffic,
+    pub opened: u32,
+    pub traffic: Traffic,
     /// The time for which it had run when its client started.
-    pub(crate) uptime: Duration,
+    pub uptime: Duration,
     /// The most bytes that a step reads or writes.
-    pub(crate) chunk: usize,
+    pub chunk: usize,
     cluster: Cluster,
     /// `false` if attempts to connect fail.
     is_online: bool,
@@ -36,17 +36,17 @@ pub(crate) struct Device<'d> {
 
 /// The traffic of a device, for tests that ask for it.
 #[derive(Default)]
-pub(crate) struct Traffic {
-    pub(crate) is_wanted: bool,
-    pub(crate) lines: Vec<String>,
+pub struct Traffic {
+    pub is_wanted: bool,
+    pub lines: Vec<String>,
     /// The requests without their sizes, unless this is `None`.
-    pub(crate) frames: Option<Vec<Vec<u8>>>,
+    pub frames: Option<Vec<Vec<u8>>>,
     /// The beginning of a request that has not been sent to its end.
     request: Vec<u8>,
 }
 
 impl<'d> Device<'d> {
-    pub(crate) fn new<'o, const N: usize, const PARTITIONS: usize, const FOLLOWED: usize>(
+    pub fn new<'o, const N: usize, const PARTITIONS: usize, const FOLLOWED: usize>(
         cluster: &Cluster,
         memory: &'d mut Memory<'d, N, PARTITIONS, FOLLOWED>,
         options: impl Into<Options<'o>>,
@@ -71,8 +71,7 @@ impl<'d> Device<'d> {
     }
 
     /// Cuts the connection. Later ones go to `cluster`, or fail if there is none.
-    #[allow(dead_code, reason = "most tests have one network")]
-    pub(crate) fn reroute(&mut self, cluster: Option<&Cluster>) {
+    pub fn reroute(&mut self, cluster: Option<&Cluster>) {
         if self.stream.take().is_some() {
             self.unread.clear();
             self.steps.connected(self.now(), false);
@@ -88,7 +87,7 @@ impl<'d> Device<'d> {
     }
 
     /// Does one step, and lets time pass until the next one, but not more than `pause`.
-    pub(crate) fn step(&mut self, pause: Duration) {
+    pub fn step(&mut self, pause: Duration) {
         let mut buffer = vec![0; self.chunk];
         let now = self.now();
         let step = self.steps.poll(now, &self.unread, &mut buffer);
@@ -133,7 +132,7 @@ impl<'d> Device<'d> {
 
 impl Traffic {
     /// Adds a line about what happens `time` after the start.
-    pub(crate) fn note(&mut self, time: Duration, text: &str) {
+    pub fn note(&mut self, time: Duration, text: &str) {
         if self.is_wanted {
             self.lines.push(format!("{:7} ms {text}", time.as_millis()));
         }

@@ -1,35 +1,33 @@
 //! A store in memory that outlives its device.
 
-use super::{Store, StoreError};
 use embassy_futures::yield_now;
+use kafka_edge::{Store, StoreError};
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::rc::Rc;
-use std::vec;
-use std::vec::Vec;
 
 /// A store that survives losses of power, except for entries that were not synchronized.
-pub(crate) struct Disk {
+pub struct Disk {
     /// The number of calls until the power fails.
-    pub(crate) power: Rc<Cell<u32>>,
-    pub(crate) entries: Vec<Vec<u8>>,
+    pub power: Rc<Cell<u32>>,
+    pub entries: Vec<Vec<u8>>,
     /// The number of entries that survive a loss of power.
-    pub(crate) synced: usize,
+    pub synced: usize,
     /// The number of syncs so far.
-    pub(crate) syncs: usize,
+    pub syncs: usize,
     /// The number of entries that are removed when there is no room. After a loss of power, they are back.
     forgotten: usize,
     /// The number of entries for which there is room.
-    pub(crate) room: usize,
+    pub room: usize,
     /// The size of the longest entry that it admits.
-    pub(crate) longest: usize,
+    pub longest: usize,
 
-    pub(crate) values: BTreeMap<u8, Vec<u8>>,
+    pub values: BTreeMap<u8, Vec<u8>>,
 }
 
 #[derive(Debug)]
-pub(crate) struct PowerLost;
+pub struct PowerLost;
 
 /// The size of the longest entry and value.
 const LONGEST: usize = 700;
@@ -50,19 +48,42 @@ impl Default for Disk {
 }
 
 impl Disk {
+    /// Returns a store with room for `room` entries.
+    pub fn with_room(room: usize) -> Self {
+        Self { room, ..Self::default() }
+    }
+
     /// Loses what a loss of power takes away.
-    pub(crate) fn restart(&mut self, random: &mut fastrand::Rng) {
+    pub fn restart(&mut self, random: &mut fastrand::Rng) {
         let synced = self.synced.min(self.entries.len());
         self.entries.truncate(random.usize(synced..=self.entries.len()));
         (self.synced, self.forgotten) = (self.entries.len(), 0);
     }
 
     /// Removes an entry, as damage does.
-    #[allow(dead_code, reason = "most tests damage nothing")]
-    pub(crate) fn remove(&mut self, index: usize) {
+    pub fn remove(&mut self, index: usize) {
         self.entries.remove(index);
         self.synced -= usize::from(index < self.synced);
         self.forgotten -= usize::from(index < self.forgotten);
+    }
+
+    /// Returns what a device finds after a power cut: the values, and the synced entries.
+    pub fn image(&self) -> Self {
+        let mut image = Self::with_room(self.room);
+        (image.entries, image.values) = (self.entries[..self.synced].to_vec(), self.values.clone());
+        image.synced = self.synced;
+        image
+    }
+
+    /// Removes the entries of the record with this value. Returns `true` if there was one.
+    pub fn lose(&mut self, value: &str) -> bool {
+        let has_value =
+            |entry: &Vec<u8>| entry.windows(value.len()).any(|own| own == value.as_bytes());
+        let count = self.entries.len();
+        while let Some(index) = self.entries.iter().position(has_value) {
+            self.remove(index);
+        }
+        self.entries.len() < count
     }
 
     /// Begins a call. The client does other things before the call has an effect.

@@ -1,14 +1,10 @@
 //! Polls for tests that are about records, and not about the other events of a consumer.
-//!
-//! The tests for hosts and for real brokers include this file too.
-
-#![allow(dead_code, reason = "each test program uses a part")]
 
 use kafka_edge::{Cause, Consumer, Event, Received};
 
 /// An event that changes what the program reads. It owns its bytes, so that a loop can return it.
 #[derive(Debug, PartialEq)]
-pub(crate) enum Item {
+pub enum Item {
     Record(Owned),
     Long { begin: Owned, length: usize },
     Missed { records: u64 },
@@ -17,17 +13,17 @@ pub(crate) enum Item {
 
 /// A copy of a record.
 #[derive(Debug, PartialEq)]
-pub(crate) struct Owned {
-    pub(crate) partition: i32,
-    pub(crate) offset: i64,
-    pub(crate) timestamp: i64,
-    pub(crate) key: Option<Vec<u8>>,
-    pub(crate) value: Vec<u8>,
+pub struct Owned {
+    pub partition: i32,
+    pub offset: i64,
+    pub timestamp: i64,
+    pub key: Option<Vec<u8>>,
+    pub value: Vec<u8>,
 }
 
 impl Item {
     /// Returns `None` for a change of the partitions and for a problem. The tests in `subscribe` assert on those.
-    pub(crate) fn of(event: Event<'_>) -> Option<Self> {
+    pub fn of(event: Event<'_>) -> Option<Self> {
         match event {
             Event::Record(record) => Some(Self::Record(record.into())),
             Event::Long { begin, length } => Some(Self::Long { begin: begin.into(), length }),
@@ -39,13 +35,13 @@ impl Item {
 
     /// Returns the record, and panics at any other item.
     #[track_caller]
-    pub(crate) fn record(self) -> Owned {
+    pub fn record(self) -> Owned {
         let Self::Record(record) = self else { panic!("{self:?} is not a whole record") };
         record
     }
 
     /// Returns the value of a record, or a description of any other item.
-    pub(crate) fn text(&self) -> String {
+    pub fn text(&self) -> String {
         match self {
             Self::Record(record) => record.value.escape_ascii().to_string(),
             other => format!("{other:?}"),
@@ -61,7 +57,7 @@ impl From<Received<'_>> for Owned {
 }
 
 /// The polls of a device's consumer.
-pub(crate) trait Items {
+pub trait Items {
     /// Waits for the next item.
     async fn item_in(&mut self, buffer: &mut [u8]) -> Item;
 
@@ -118,7 +114,7 @@ impl Items for Consumer<'_> {
 
 /// The polls of a host's consumer.
 #[cfg(feature = "std")]
-pub(crate) trait HostItems {
+pub trait HostItems {
     /// Returns the next item, or `None` if none arrives within `timeout`.
     fn item_within(&mut self, timeout: std::time::Duration) -> Option<Item>;
 }

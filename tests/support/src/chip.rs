@@ -13,52 +13,52 @@ const FAILURE: Outcome = Err(NorFlashErrorKind::Other);
 
 /// A handle to a chip with words of `W` bytes and pages of `P` bytes.
 #[derive(Clone)]
-pub(crate) struct Flash<const W: usize, const P: usize>(Rc<RefCell<Chip>>);
+pub struct Flash<const W: usize, const P: usize>(Rc<RefCell<Chip>>);
 
 #[derive(Clone, Default)]
-pub(crate) struct Chip {
-    pub(crate) bytes: Vec<u8>,
+pub struct Chip {
+    pub bytes: Vec<u8>,
     /// The addresses of the words that cannot be read.
-    pub(crate) unreadable: BTreeSet<usize>,
+    pub unreadable: BTreeSet<usize>,
     /// The address, mask and value of the bits that never change.
-    pub(crate) stuck: Vec<(usize, u8, u8)>,
+    pub stuck: Vec<(usize, u8, u8)>,
     /// `true` if the driver reports an error when a stuck bit spoils a write or an erase.
-    pub(crate) verifies: bool,
+    pub verifies: bool,
     /// The next fault, and the number of opportunities that it lets pass.
-    pub(crate) fault: Option<(Fault, usize)>,
+    pub fault: Option<(Fault, usize)>,
     /// The number of operations that are yet to fail.
-    pub(crate) failing: usize,
+    pub failing: usize,
     /// The number of reads for which the chip stays busy, and the byte that they return.
-    pub(crate) busy: (usize, u8),
+    pub busy: (usize, u8),
     /// The number of operations for which the chip stays busy after a reset, and the byte that reads return meanwhile.
     /// It ignores a write or an erase without an error, and the driver then waits until the chip is ready.
-    pub(crate) busy_after_reset: (usize, u8),
+    pub busy_after_reset: (usize, u8),
     /// The next read that returns wrong bytes without an error, and the number of reads before it.
-    pub(crate) misread: Option<(Misread, usize)>,
+    pub misread: Option<(Misread, usize)>,
     /// The number of writes before one that lands, but reports an error.
-    pub(crate) false_error: Option<usize>,
+    pub false_error: Option<usize>,
     /// The number of operations that fail after that write.
-    pub(crate) failing_after_false_error: usize,
+    pub failing_after_false_error: usize,
     /// The number of next writes that all land, but report an error.
-    pub(crate) false_errors: usize,
+    pub false_errors: usize,
     /// The indices of the pages that keep their contents when they are erased.
-    pub(crate) unerasable: BTreeMap<usize, Unerasable>,
+    pub unerasable: BTreeMap<usize, Unerasable>,
     /// The number of reads, and the size of the longest.
-    pub(crate) reads: usize,
-    pub(crate) longest_read: usize,
-    pub(crate) bytes_read: usize,
-    pub(crate) bytes_written: usize,
+    pub reads: usize,
+    pub longest_read: usize,
+    pub bytes_read: usize,
+    pub bytes_written: usize,
     /// The number of writes and erases.
-    pub(crate) changes: usize,
+    pub changes: usize,
     /// The number of erases of each page.
-    pub(crate) wear: Vec<usize>,
-    pub(crate) random: fastrand::Rng,
+    pub wear: Vec<usize>,
+    pub random: fastrand::Rng,
     /// The words that need an erase before they are written.
     used: Vec<bool>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Fault {
+pub enum Fault {
     /// The power fails during a write or an erase.
     Cut(Tear),
     /// A write or an erase never returns. The chip completes it, and meanwhile answers reads with this byte.
@@ -71,7 +71,7 @@ pub(crate) enum Fault {
 
 /// The state in which a power cut leaves a word.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Tear {
+pub enum Tear {
     /// Each bit has its old or its new value.
     Partial,
     Undefined,
@@ -80,9 +80,8 @@ pub(crate) enum Tear {
 }
 
 /// The bytes that a silent misread returns.
-#[allow(dead_code, reason = "only the tests of `kafka-sensor` plan it")]
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Misread {
+pub enum Misread {
     FlippedBit,
     Random,
     /// All bytes look erased.
@@ -92,15 +91,14 @@ pub(crate) enum Misread {
 }
 
 /// The way in which the erase of a worn page fails.
-#[allow(dead_code, reason = "only the tests of `kafka-sensor` plan it")]
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Unerasable {
+pub enum Unerasable {
     WithError,
     Silently,
 }
 
 /// The faults of writes and erases.
-pub(crate) const INTERRUPTIONS: [Fault; 5] = [
+pub const INTERRUPTIONS: [Fault; 5] = [
     Fault::Cut(Tear::Partial),
     Fault::Cut(Tear::Undefined),
     Fault::Cut(Tear::Unreadable),
@@ -109,49 +107,63 @@ pub(crate) const INTERRUPTIONS: [Fault; 5] = [
 ];
 
 impl<const W: usize, const P: usize> Flash<W, P> {
-    pub(crate) fn blank(pages: usize) -> Self {
+    pub fn blank(pages: usize) -> Self {
         Self::with(vec![0xff; pages * P])
     }
 
     /// Returns a chip that holds random bytes.
-    pub(crate) fn foreign(pages: usize) -> Self {
+    pub fn foreign(pages: usize) -> Self {
         let mut bytes = vec![0; pages * P];
         fastrand::Rng::with_seed(1).fill(&mut bytes);
         Self::with(bytes)
     }
 
-    pub(crate) fn with(bytes: Vec<u8>) -> Self {
+    pub fn with(bytes: Vec<u8>) -> Self {
         let used = bytes.chunks(W).map(|word| word != [0xff; W]).collect();
         let (wear, random) = (vec![0; bytes.len() / P], fastrand::Rng::with_seed(0));
         Self(Rc::new(RefCell::new(Chip { bytes, used, wear, random, ..Chip::default() })))
     }
 
-    pub(crate) fn chip(&self) -> RefMut<'_, Chip> {
+    pub fn chip(&self) -> RefMut<'_, Chip> {
         self.0.borrow_mut()
     }
 
     /// Returns an independent copy.
-    pub(crate) fn fork(&self) -> Self {
+    pub fn fork(&self) -> Self {
         Self(Rc::new(RefCell::new(self.chip().clone())))
     }
 
     /// Restores the power, and returns a new store for the whole chip.
-    pub(crate) fn boot(&self) -> FlashStore<Self, 256> {
+    pub fn boot(&self) -> FlashStore<Self, 256> {
         self.boot_in(0..self.capacity() / P)
     }
 
-    pub(crate) fn boot_in(&self, pages: Range<usize>) -> FlashStore<Self, 256> {
-        self.chip().failing = 0;
+    pub fn boot_in(&self, pages: Range<usize>) -> FlashStore<Self, 256> {
+        self.power_on();
         FlashStore::new(self.clone(), (pages.start * P) as u32..(pages.end * P) as u32)
     }
 
+    pub fn power_on(&self) {
+        self.chip().failing = 0;
+    }
+
+    /// Cuts the power between two operations.
+    pub fn power_off(&self) {
+        self.chip().failing = usize::MAX;
+    }
+
+    /// Returns `true` while operations fail, as they do after a power cut.
+    pub fn is_off(&self) -> bool {
+        self.chip().failing > 0
+    }
+
     /// Returns the address of the last occurrence of `bytes`.
-    pub(crate) fn find(&self, bytes: &[u8]) -> usize {
+    pub fn find(&self, bytes: &[u8]) -> usize {
         self.chip().bytes.windows(bytes.len()).rposition(|window| window == bytes).unwrap()
     }
 
     /// Calls `run` with a copy of the chip for each operation at which `fault` can strike.
-    pub(crate) fn at_every_operation(&self, fault: Fault, seed: u64, run: impl Fn(&Self)) {
+    pub fn at_every_operation(&self, fault: Fault, seed: u64, run: impl Fn(&Self)) {
         for operation in 0.. {
             let _context = Context(format!("{W}/{P}, seed {seed}: {fault:?} at {operation}"));
             let flash = self.fork();
@@ -378,7 +390,7 @@ fn assert_aligned(at: u32, bytes: &[u8], word: usize) {
 }
 
 /// Prints the circumstances if a test fails.
-pub(crate) struct Context(pub(crate) String);
+pub struct Context(pub String);
 
 impl Drop for Context {
     fn drop(&mut self) {
