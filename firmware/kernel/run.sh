@@ -9,7 +9,7 @@
 set -euo pipefail
 cd "$(dirname "$0")"
 cluster=$PWD/../../tools/scripts/cluster
-image=${CARGO_TARGET_DIR:-target}/x86_64-unknown-none/release/kernel
+image=${CARGO_TARGET_DIR:-../target}/x86_64-unknown-none/release/kernel
 
 fail() { echo "run.sh: $*" >&2; exit 1; }
 

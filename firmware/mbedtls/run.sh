@@ -12,7 +12,7 @@ if [ "${1-}" = cortex-m ]; then
     exec cargo +nightly build --locked --lib -Zbuild-std=core,alloc --target thumbv7em-none-eabihf
 fi
 cluster=$PWD/../../tools/scripts/cluster issue=$PWD/../../tools/scripts/issue-certificate
-examples=$(realpath -m "${CARGO_TARGET_DIR:-target}")/debug/examples
+examples=$(realpath -m "${CARGO_TARGET_DIR:-../target}")/debug/examples
 
 cargo test -q --locked --no-run
 dir=$(mktemp -d)

@@ -9,7 +9,7 @@ here=$PWD
 cluster=$here/../../tools/scripts/cluster
 issue=$here/../../tools/scripts/issue-certificate
 target=${1:-thumbv7em-none-eabihf}
-image=$(realpath -m "${CARGO_TARGET_DIR:-target}")/$target/release/examples/handshake
+image=$(realpath -m "${CARGO_TARGET_DIR:-../target}")/$target/release/examples/handshake
 
 dir=$(mktemp -d)
 trap '"$cluster" stop "$dir/cluster"; rm -rf "$dir"' EXIT

@@ -20,10 +20,11 @@ build_programs() {
 
 # The formatters and linters. Clippy runs here only on the workspace: other parts lint the crates outside it.
 part_style() {
-    local lock name
+    local manifest name
     cargo fmt --all -- --check
-    for lock in $(git ls-files '*/Cargo.lock'); do
-        cargo fmt --manifest-path "${lock%.lock}.toml" -- --check
+    # The packages outside the main workspace do not inherit its version.
+    for manifest in $(git grep -l '^version = "' -- '*/Cargo.toml'); do
+        cargo fmt --manifest-path "$manifest" -- --check
     done
     rustfmt --check --edition 2024 edge-c/tests/size/baseline.rs
     git grep -lE --untracked '^#!.*[ /](ba)?sh$' -- ':!*.md' | xargs shellcheck -x
@@ -340,7 +341,7 @@ part_tls() {
 
 # The verifiers of devices give the right verdict on Wycheproof's signatures.
 part_wycheproof() {
-    local options=(-q --locked --manifest-path tools/conformance/tls/wycheproof/Cargo.toml)
+    local options=(-q --locked --release --manifest-path tools/conformance/tls/wycheproof/Cargo.toml)
     cargo clippy "${options[@]}" -- -D warnings
     cargo run "${options[@]}"
 }

@@ -12,7 +12,7 @@ cd "$(dirname "$0")"
 connections=${1:-10}
 root=$PWD/../../..
 cluster=$root/tools/scripts/cluster issue=$root/tools/scripts/issue-certificate
-image=$(realpath -m "${CARGO_TARGET_DIR:-target}")/thumbv7em-none-eabihf/release/mbedtls-qemu
+image=$(realpath -m "${CARGO_TARGET_DIR:-../../target}")/thumbv7em-none-eabihf/release/mbedtls-qemu
 
 fail() { echo "run.sh: $*" >&2; exit 1; }
 

@@ -1,6 +1,6 @@
 //! Measures kafka-codec and its peers on the same bytes in one process:
 //!
-//!     cargo run --release --manifest-path tools/benchmarks/peers/Cargo.toml --ignore-rust-version
+//!     cargo peers
 //!
 //! Each peer is used in the fastest way that its documentation shows. It decodes from `Bytes` if
 //! that avoids copies, and from a slice otherwise. It encodes the values that it has decoded from
