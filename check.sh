@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # Runs the checks of the project, and prints the result and the time of each part.
 #
-#   ./check.sh            the parts `tests` and `verify`. Needs Rust, a C compiler, bash and openssl, and installs nothing
-#   ./check.sh PART...    these parts. tools/scripts/parts.sh defines them, and CONTRIBUTING.md says which to run when
-#   ./check.sh all        all parts but those that run only on request, such as the benchmarks
+#   ./check.sh             runs the tests. Needs Rust, a C compiler, bash and openssl, and installs nothing
+#   ./check.sh GROUP...    runs the parts that a change in one folder can break
+#   ./check.sh PART...     runs single parts
 #
-# With other parts than those two, tools/scripts/install first installs their tools, which may need root.
+# Groups and parts first install the tools that they need, which may need root.
 
 # shellcheck disable=SC2317 # The parts are called by name.
 set -euo pipefail
@@ -31,12 +31,19 @@ part_verify() {
     local verify=$CARGO_TARGET_DIR/debug/kafka-codec-verify
     "$verify" tests/data/vectors.jsonl tests/data/captures.jsonl
     "$verify" --verdicts tests/data/verdicts.jsonl
-    [ -d ../shared/vectors ] || { echo "skipped: the full vectors, which are not in the repository"; return; }
-    "$verify" ../shared/vectors/{smallest,default,random}.jsonl ../shared/captures/*.jsonl
-    "$verify" --verdicts ../shared/vectors/verdicts.jsonl
+    [ -n "${FULL_TEST_DATA-}" ] || { echo "skipped: the full vectors, since FULL_TEST_DATA is not set"; return; }
+    "$verify" "$FULL_TEST_DATA"/vectors/{smallest,default,random}.jsonl "$FULL_TEST_DATA"/captures/*.jsonl
+    "$verify" --verdicts "$FULL_TEST_DATA/vectors/verdicts.jsonl"
 }
 
 source tools/scripts/parts.sh
+
+declare -A groups=()
+group() { # NAME DESCRIPTION PART...
+    groups[$1]=${*:3}
+    group_lines+=("$(printf '  %-18s %s' "$1" "$2")")
+}
+source tools/scripts/groups.sh
 
 # Runs parts one after another, and writes their results to the folder $results.
 run_row() { # BUILD_DIRECTORY PART...
@@ -56,23 +63,33 @@ run_row() { # BUILD_DIRECTORY PART...
 
 usage() { # STATUS
     sed -n '2,/^$/s/^# \{0,1\}//p' check.sh
-    echo "The parts are: $(compgen -A function part_ | cut -c6- | xargs)"
+    printf "\nGroups, whose parts tools/scripts/groups.sh lists:\n"
+    printf '%s\n' "${group_lines[@]}" ""
+    echo "Parts, which tools/scripts/parts.sh describes:"
+    compgen -A function part_ | cut -c6- | xargs | fold -s -w 100 | sed 's/^/  /; s/ $//'
+    cat <<END
+
+Variables:
+  FULL_TEST_DATA     a folder with vectors/ and captures/, the full sets from which tests/data was chosen
+  INSTALL_RUST_SRC   a program that gives a toolchain the standard library's source, if rustup cannot
+  FUZZ_SECONDS       the time for each fuzz target, by default 5
+  TORTURE_SECONDS    the time for the part torture, by default 60
+END
     exit "$1"
 }
 
 [ $# -gt 0 ] || set -- tests verify
 parts=() here=() beside=()
 for argument in "$@"; do
-    case $argument in
-    -h | --help) usage 0 ;;
-    all) parts+=("${first[@]}" "${second[@]}") ;;
-    *) parts+=("$argument") ;;
-    esac
-done
-for part in "${parts[@]}"; do
-    declare -F "part_$part" >/dev/null || { echo "There is no part '$part'."; usage 2; } >&2
-    [[ " ${here[*]} ${beside[*]} " != *" $part "* ]] || { echo "The part '$part' is named twice." >&2; exit 2; }
-    if [[ " ${second[*]} " == *" $part "* ]]; then beside+=("$part"); else here+=("$part"); fi
+    case $argument in -h | --help) usage 0 ;; '') usage 2 >&2 ;; esac
+    read -ra named <<<"${groups[$argument]-$argument}"
+    for part in "${named[@]}"; do
+        declare -F "part_$part" >/dev/null || { echo "There is no group or part '$part'."; usage 2; } >&2
+        # Groups overlap.
+        [[ " ${parts[*]} " != *" $part "* ]] || continue
+        parts+=("$part")
+        if [[ " ${second[*]} " == *" $part "* ]]; then beside+=("$part"); else here+=("$part"); fi
+    done
 done
 
 export PATH=$target/tools/bin:$PATH

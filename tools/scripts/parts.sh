@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The parts of check.sh besides `tests` and `verify`. It sources this file, and runs each part in a subshell at the root
-# of the repository. A new part also needs its tools in `install`, a row in check.sh, and a job in .github/workflows.
+# of the repository. A new part also needs its tools in `install`, a row in check.sh, its groups in groups.sh, and a job
+# in .github/workflows.
 
 # The crates that are published, as options for cargo.
 packages=(-p kafka-codec -p kafka-codec-cli -p kafka-edge -p kafka-sensor -p kafka-sim)

@@ -1,0 +1,40 @@
+#!/usr/bin/env bash
+# The groups of check.sh, which sources this file. A group has the parts that a change in one place can break.
+
+group codec-changes 'after a change in src/, tests/ or examples/' \
+    tests verify style docs api broker drift oracle sim fuzz \
+    bare-metal size sensor opt-levels defmt features small tests-32 big-endian budgets kernel
+
+group edge-changes 'after a change in edge/' \
+    tests style docs api broker wide other-brokers rebalances tls torture fuzz \
+    size device no-std hosts wycheproof mbedtls c boards
+
+group sensor-changes 'after a change in sensor/' \
+    tests style docs api sensor other-brokers fuzz sensor-all \
+    opt-levels c sensor-firmware
+
+group c-changes 'after a change in edge-c/ or sensor-c/' \
+    tests style api \
+    c sensor-firmware
+
+group sim-changes 'after a change in sim/' \
+    tests style docs api broker wide sensor sim fuzz
+
+group cli-changes 'after a change in cli/' \
+    tests style docs site \
+    hosts
+
+group firmware-changes 'after a change in firmware/' \
+    style \
+    device kernel mbedtls sensor-firmware boards
+
+group docs-changes 'after a change in docs/ or another page of the manual' \
+    tests docs links
+
+group api-changes 'after a change of a public type or of a dependency' \
+    tests style docs api package semver oldest \
+    boards
+
+# shellcheck disable=SC2154 # check.sh defines the rows.
+group all 'all parts but the long trials, the benchmarks, and the checks for a release' \
+    "${first[@]}" "${second[@]}"
