@@ -286,9 +286,8 @@ pub enum SessionFault {
     Refused(ErrorCode),
     /// The connection is closed.
     Closed,
-    /// The request lacks the name or the id of a topic, and each version that the broker supports needs one of the
-    /// missing values. Newer versions need the id of each topic, and older ones its name. The error contains the field
-    /// that is empty.
+    /// The request lacks the name or the id of a topic, so it cannot be sent in any version that the broker supports.
+    /// Newer versions need the id of each topic, and older ones its name. The error contains the field that is empty.
     UnidentifiedTopic,
     /// The request is defined without an API key, and the program has
     /// [assigned](crate::session::BufferedSession::assign_key) none to it.

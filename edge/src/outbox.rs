@@ -1,9 +1,9 @@
 //! The *outbox* owns the records in a store, from the program's `send` until they are *complete*: delivered, refused,
 //! dropped or lost.
 //!
-//! Even across power cuts, the outbox writes each record to Kafka only once. If it cannot find out whether Kafka already has
-//! a record, it counts the record as *uncertain* before it sends it again, so that the program learns of the possible
-//! duplicate.
+//! Even across power cuts, the outbox writes each record to Kafka only once, unless it cannot find out whether Kafka already
+//! has the record. It then counts the record as *uncertain* before it sends it again, so that the program learns of the
+//! possible duplicate.
 //!
 //! **Begin with [`checkpoint`]**, which describes the states of a batch and what is saved before each step.
 //!

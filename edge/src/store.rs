@@ -32,8 +32,8 @@ use core::ops::ControlFlow;
 /// A store holds a queue of *entries*, one for each record, and *values* under keys. The client calls one method at a time.
 ///
 /// If the power fails during a call, or the call's future is dropped, the store may keep the entry or value or lose it, but
-/// must never keep a part of it. The client repeats a call whose future was dropped, so the same entry can be in the store
-/// twice.
+/// must never keep a part of it. The client repeats a call that has failed or whose future was dropped, so the same entry
+/// can be in the store twice.
 ///
 /// The required methods are enough. A store that overrides the others reads less, syncs less often, holds more values, and
 /// does not fill up while one record cannot be delivered. A wrapper around another store should forward all of them.

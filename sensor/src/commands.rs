@@ -37,7 +37,7 @@ impl<'a> Commands<'a> {
     ///
     /// A store saves only one offset. If the store is new, or its offset belongs to another topic or partition, reading
     /// starts at the oldest command, or [after the newest](Self::start_at_newest). The offset of the previous partition
-    /// is overwritten once the device has reached the new partition.
+    /// is kept until a broker has shown that the new partition exists.
     ///
     /// Each command takes `13 + key_len + value_len` bytes of `buffer`. For example, 256 bytes hold seven commands with
     /// a value of 20 bytes and no key. At most 65,535 bytes of `buffer` are used. A batch is downloaded again each time

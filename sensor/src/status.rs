@@ -189,9 +189,9 @@ pub enum Doubt {
     ///
     /// Do not copy a used store to other devices. If the key can change, set a device id that does not.
     Inherited = 7,
-    /// The sensor's saved progress, of which the flash has two copies, is lost or may be outdated. Either both copies
-    /// were damaged, and the counts have restarted at zero. Or a page that holds one copy can no longer be erased, and
-    /// the counts may have returned to earlier values.
+    /// The sensor's saved progress, of which the flash has two copies, is lost or may be outdated. If both copies were
+    /// damaged, the counts have restarted at zero. If a page that holds one copy can no longer be erased, the counts
+    /// may have returned to earlier values.
     ///
     /// If `send` also fails with [`Cause::Flash`], flush and then move the store to another region.
     StateLost = 8,

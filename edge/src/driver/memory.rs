@@ -50,8 +50,9 @@ pub(super) const REFUSALS: usize = 8;
 ///
 /// # The largest record
 /// The encoded key, value and headers of a record have to fit within each of these limits. `names` is the length of the
-/// client id plus that of the topic's name. [`SendError::TooLarge`](crate::SendError::TooLarge) reports the limit that
-/// applies. With [`Runner::run_on`], each connection has only its share of `request`.
+/// client id plus that of the topic's name. Each limit is 8 bytes lower if the program gives the record a timestamp.
+/// [`SendError::TooLarge`](crate::SendError::TooLarge) reports the limit that applies. With [`Runner::run_on`], each
+/// connection has only its share of `request`.
 ///
 /// | Applies | Limit in bytes | `N` = 4096 |
 /// |---|---|---|

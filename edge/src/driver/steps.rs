@@ -102,8 +102,7 @@ pub struct Step<'s> {
     /// connection changes, or the program uses the client.
     ///
     /// If the client has something new for the program, such as a fetched record or space for a record to send, `wake`
-    /// equals `now`, so that the program does not sleep. While a connection is being opened, such news does not shorten
-    /// `wake`.
+    /// equals `now`, so that the program does not sleep. This does not apply while a connection is being opened.
     pub wake: Duration,
 }
 

@@ -41,14 +41,14 @@
 //!                                  └───── Decided ◄───────┘
 //! ```
 //!
-//! - `Locating`: a new partition, or one whose log was replaced, asks the leader where the log ends. It reaches `Idle`
-//!   through `Decided` and `Skipping`, with nothing to skip.
+//! - `Locating`: no batch is in doubt, but the partition has to ask the leader where the log ends, for example because it is
+//!   new or its log was replaced. It continues through `Decided` and `Skipping`, with nothing to skip.
 //! - `Idle`: no record has a sequence number.
 //! - `Reserved`: the oldest records have sequence numbers, and are certainly not in the log.
 //! - `Sent`: the batch is in flight, or a recovery has cleared it for another attempt.
 //! - `Querying`: the batch is in doubt, and a *recovery* asks the leader about it, or searches the log for it.
 //! - `Resendable`: the batch is in doubt, but so recent that the leader still recognizes it, so it is sent again without a
-//!   query. This state needs the time of day and `Options::producer_id_expiration`. With that option's arguments, a batch is
+//!   query. This state needs the time of day and `Options::producer_id_expiration(expiration, retention)`. A batch is
 //!   recent while its age is below `min(expiration, retention) / 2`.
 //! - `Decided`: the recovery has found out how many of the reserved records the log has, or that this cannot be known.
 //! - `Skipping`: the records that the log has are completed without being sent. The rest are then sent under the same

@@ -236,12 +236,13 @@ connection! {
     /// connection in two cases: if the transport's own `read` or `write` can lose bytes when it is cancelled, or if the
     /// call was [`login`](Self::login) or part of an [`upload`](Self::upload).
     ///
+    /// If a cancelled call has already submitted its request, later calls send that request once, unless you restart
+    /// the connection. To know for certain whether a request was submitted, use [`BufferedSession::submit`], which does
+    /// not wait. Then wait for the response with [`receive`](Self::receive), which you can cancel and call again as
+    /// often as you like.
+    ///
     /// The futures are `Send` if the transport and the arguments are, so `tokio::spawn` accepts them. Transports and
     /// arguments that are not `Send` work too.
-    ///
-    /// If a cancelled call has already submitted its request, the request is still sent, exactly once. To know for
-    /// certain whether a request was submitted, use [`BufferedSession::submit`], which does not wait. Then wait for the
-    /// response with [`receive`](Self::receive), which you can cancel and call again as often as you like.
     ///
     /// ```
     /// # async fn ports<T>(mut kafka: kafka_codec::AsyncConnection<'_, T>) -> Result<(), Box<dyn std::error::Error>>
