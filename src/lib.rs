@@ -128,8 +128,10 @@
 extern crate std;
 
 /// Runs the examples of the guides as tests.
-#[cfg(all(doctest, feature = "std", feature = "names", feature = "registry"))]
+#[cfg(all(doctest, feature = "std", feature = "names", feature = "registry", feature = "defmt"))]
 mod guides {
+    #[doc = include_str!("../README.md")]
+    mod readme {}
     #[doc = include_str!("../docs/codec.md")]
     mod codec {}
     #[doc = include_str!("../docs/proxies.md")]

@@ -64,11 +64,6 @@
 #![cfg_attr(not(feature = "std"), no_std)]
 #![allow(async_fn_in_trait, reason = "drivers of devices run on one thread")]
 
-/// Compiles the examples of the project's README.
-#[cfg(all(doctest, feature = "std", feature = "defmt"))]
-#[doc = include_str!("../../README.md")]
-mod readme {}
-
 /// Compiles the examples of the guide.
 #[cfg(all(doctest, feature = "rustls"))]
 #[doc = include_str!("../../docs/gateway.md")]

@@ -19,7 +19,7 @@ enum {
 };
 
 static const kafka_sensor_config config = {.bootstrap = BROKERS,
-                                           .topic = "readings-" DEVICE,
+                                           .topic = TOPIC,
                                            .key = DEVICE,
                                            .key_size = sizeof DEVICE - 1,
                                            .request_timeout_ms = REQUEST_MS};

@@ -1,4 +1,19 @@
 //! Writes store images, each with a snapshot of its cluster. Run it with `tools/released/stores`.
+//!
+//! Each scenario leaves the store in another state. Those after `half-delivered` continue from it.
+//!
+//! - `never-connected`: the store has no producer id, and its records, with and without a key, have no partition yet.
+//! - `half-delivered`: some records are acknowledged, some are in the log without an acknowledgement, and some are unsent.
+//! - `reused-slot`: a partition has taken over the slot of another one, with a new epoch and new sequence numbers.
+//! - `wrapped` (flash): the entries have reached the end of the region, and continue at its start.
+//! - `trimmed` (file): acknowledged entries are marked as removed, but are still in the file.
+//! - `compacted` (file): the file has then been rewritten without them. In format 2, only its journal is rewritten.
+//! - `cut-header`, `cut-entry`: the last write ends within the header of an entry, or within its contents. In files, the
+//!   generator removes the rest of the write.
+//! - `cut-erase` (flash): the oldest page is half erased.
+//! - `migrated`: the release has opened the first release's `half-delivered` image, and has not connected yet.
+//! - `offsets`: a consumer without a group has saved its offsets.
+//! - `member`, `classic-member`: the device is in a group, by the protocol of KIP-848 or the classic one.
 #![expect(deprecated, reason = "this is also built against the first release")]
 
 mod device;
@@ -19,7 +34,7 @@ use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The scenarios for both kinds of store. README.md describes them.
+/// The scenarios for both kinds of store.
 const COMMON: [&str; 8] = [
     "never-connected",
     "half-delivered",
