@@ -1,7 +1,52 @@
-#![doc = include_str!("../README.md")]
+//! Writes each reading to Kafka exactly once, through power cuts and dead links, from a small microcontroller with a modem.
+//!
+//! The flash is the only queue. The crate needs no operating system and no allocator, and has no `unsafe`.
+//!
+//! ```
+//! use core::{ops::Range, time::Duration};
+//! use embedded_storage::nor_flash::NorFlash;
+//! use kafka_sensor::{Cause, Config, Modem, Sensor};
+//!
+//! // The key chooses the partition and identifies the device, so each device needs its own.
+//! static CONFIG: Config = Config::new("kafka-1:9092,kafka-2:9092", "readings", b"boiler-7");
+//! // Pages of the flash that nothing else uses.
+//! const STORE: Range<u32> = 0x7_c000..0x8_0000;
+//!
+//! fn wake(flash: impl NorFlash, modem: &mut impl Modem) -> Result<(), Cause> {
+//!     let mut sensor = Sensor::open(&CONFIG, flash, STORE)?;
+//!     sensor.send(b"20.5")?; // The reading is in flash when this returns.
+//!     sensor.flush(modem, Duration::from_secs(60))
+//! }
+//! ```
+//!
+//! Your program supplies a driver for the flash, and implements [`Modem`], which also does any TLS.
+//!
+//! | To | See |
+//! |---|---|
+//! | Reserve the flash, and store and deliver readings | [`Sensor`], [`Config`] |
+//! | Log in with SASL | [`Sensor::flush_with_sasl`], [`sasl`] |
+//! | Read commands from a topic | [`Commands`] |
+//! | Find out what became of the readings | [`Status`] |
+//! | React to a failure | [`Cause`] |
+//! | Use your own event loop | [`Sensor::poll`] |
+//!
+//! In the repository, `sensor/README.md` is the guide, with the sizes, flash drivers and watchdogs. `docs/delivery.md` has the exact
+//! guarantee and its exceptions.
+//!
+//! # Features
+//! | Feature | Adds |
+//! |---|---|
+//! | `embedded-io-async` | `AsyncModem`, and the calls that end in `_async` |
+//! | `embassy-net` | Those, and `EmbassyTcp`, a modem for embassy-net 0.9 |
+//! | `defmt` | `defmt::Format` for the status and the causes |
 #![no_std]
 #![cfg_attr(docsrs, feature(doc_cfg))]
 #![deny(clippy::indexing_slicing, clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+
+/// Compiles the examples of the guide.
+#[cfg(all(doctest, feature = "embassy-net"))]
+#[doc = include_str!("../README.md")]
+struct Guide;
 
 // The modules from the top down. Each uses only those after it, which `tests/sensor/layers.rs` checks.
 //
