@@ -11,7 +11,7 @@ jobs:
       matrix:
         # Together, these are `./check.sh all`, `kfake` and `oldest`.
         parts:
-          - tests verify
+          - tests verify thorough
           - style docs links package
           - api semver
           - drift oracle broker

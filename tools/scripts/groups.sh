@@ -2,15 +2,15 @@
 # The groups of check.sh, which sources this file. A group has the parts that a change in one place can break.
 
 group codec-changes 'after a change in src/, tests/ or examples/' \
-    tests verify style docs api broker drift oracle sim fuzz \
+    tests verify thorough style docs api broker drift oracle sim fuzz \
     bare-metal size sensor opt-levels defmt features small tests-32 big-endian budgets kernel
 
 group edge-changes 'after a change in edge/' \
-    tests style docs api broker wide other-brokers rebalances tls torture fuzz \
+    tests thorough style docs api broker wide other-brokers rebalances tls torture fuzz \
     size device no-std hosts wycheproof mbedtls c boards
 
 group sensor-changes 'after a change in sensor/' \
-    tests style docs api sensor other-brokers fuzz sensor-all \
+    tests thorough style docs api sensor other-brokers fuzz sensor-all \
     opt-levels c sensor-firmware
 
 group c-changes 'after a change in edge-c/ or sensor-c/' \
@@ -18,7 +18,7 @@ group c-changes 'after a change in edge-c/ or sensor-c/' \
     c sensor-firmware
 
 group sim-changes 'after a change in sim/' \
-    tests style docs api broker wide sensor sim fuzz
+    tests thorough style docs api broker wide sensor sim fuzz
 
 group cli-changes 'after a change in cli/' \
     tests style docs site \

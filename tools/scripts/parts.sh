@@ -19,6 +19,11 @@ build_programs() {
     cargo build -q --workspace --all-features --bins --examples
 }
 
+# The slowest of the tests at their full size: with more seeds, more kinds of power cut, and a million responses.
+part_thorough() {
+    THOROUGH=1 cargo test --locked --workspace --all-features --no-fail-fast --lib --test codec --test client --test sensor
+}
+
 # The formatters and linters. Clippy runs here only on the workspace: other parts lint the crates outside it.
 part_style() {
     local manifest name
@@ -162,6 +167,9 @@ part_docs() {
     grep -qF 'Exists in all versions. Defaults to <code>false</code>.' "$api/alter_configs/struct.AlterConfigsRequest.html"
     grep -qF 'Exists in versions 0 to 14. Defaults to <code>-1</code>.' "$api/fetch/struct.FetchRequest.html"
     RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --all-features
+    # A relative link to a page of the manual works only in the repository.
+    ! grep -rlE 'href="[^":]*\.md[#"]' --include='*.html' --exclude-dir=src "$CARGO_TARGET_DIR/doc" ||
+        { echo "These pages have links to Markdown files, which rustdoc does not have."; return 1; }
     # As on docs.rs, where each item names the feature that it needs.
     RUSTDOCFLAGS="--cfg docsrs -D warnings" cargo +nightly doc --all-features --no-deps --target-dir "$CARGO_TARGET_DIR/reference"
     grep -q 'crate feature <code>std</code>' "$CARGO_TARGET_DIR/reference/doc/kafka_codec/struct.OwnedMessage.html"

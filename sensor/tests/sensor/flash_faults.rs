@@ -7,6 +7,7 @@ use kafka_sensor::{Cause, Config, Doubt, Sensor, Status};
 use kafka_sim::{Cluster, Effect};
 use test_support::blocking::Blocking;
 use test_support::chip::{Context, Fault, Tear};
+use test_support::seeds::is_thorough;
 
 const CUTS: [Fault; 3] =
     [Fault::Cut(Tear::Partial), Fault::Cut(Tear::Undefined), Fault::Cut(Tear::Unreadable)];
@@ -60,8 +61,12 @@ fn check_run<const W: usize, const P: usize>(flash: &Blocking<W, P>) {
     assert_eq!((status.delivered as usize, status.uncertain, status.lost), (numbers.len(), 0, 0));
 }
 
-fn cut_everywhere<const W: usize, const P: usize>(pages: usize, erased: u8) {
+/// Cuts the power at each write and erase. Only a thorough run also tries the other kinds of `tear`.
+fn cut_everywhere<const W: usize, const P: usize>(pages: usize, erased: u8, tear: Tear) {
     for (seed, cut) in CUTS.into_iter().enumerate() {
+        if cut != Fault::Cut(tear) && !is_thorough() {
+            continue;
+        }
         let blank = Blocking::<W, P>::blank(pages, erased).model;
         blank.at_every_operation(cut, seed as u64, |model| {
             check_run(&Blocking { model: model.clone(), erased })
@@ -71,18 +76,18 @@ fn cut_everywhere<const W: usize, const P: usize>(pages: usize, erased: u8) {
 
 #[test]
 fn power_cuts_with_words_of_1_byte() {
-    cut_everywhere::<1, 512>(6, 0xff);
+    cut_everywhere::<1, 512>(6, 0xff, Tear::Partial);
 }
 
 #[test]
 fn power_cuts_with_small_pages_that_erase_to_zero() {
-    cut_everywhere::<4, 128>(20, 0);
+    cut_everywhere::<4, 128>(20, 0, Tear::Undefined);
 }
 
 #[test]
 fn power_cuts_with_words_of_32_bytes() {
-    cut_everywhere::<32, 128>(26, 0xff);
-    cut_everywhere::<32, 1024>(4, 0);
+    cut_everywhere::<32, 128>(26, 0xff, Tear::Unreadable);
+    cut_everywhere::<32, 1024>(4, 0, Tear::Partial);
 }
 
 #[test]
@@ -101,7 +106,7 @@ fn passing_errors_are_not_taken_for_damage() {
 
 #[test]
 fn power_cuts_again_and_again_lose_nothing() {
-    for seed in 0..40 {
+    for seed in 0..if is_thorough() { 40 } else { 12 } {
         let _context = Context(format!("seed {seed}"));
         let (cluster, flash) = (cluster(), Blocking::<8, 128>::blank(28, [0, 0xff][seed % 2]));
         let (mut random, mut stored) = (fastrand::Rng::with_seed(seed as u64), Vec::new());

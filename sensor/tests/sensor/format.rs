@@ -69,7 +69,7 @@ fn the_fields_of_the_state_are_where_the_specification_says() {
     let leader = i64::from(cluster.leader(TOPIC, 0).unwrap());
     assert_eq!(
         [field(8, 4), field(98, 4)],
-        [crc(b"west"), crc(b"localhost:9092")].map(|crc| u64::from(u32::from_le_bytes(crc)))
+        [crc(b"west"), crc(b"localhost:9092")].map(|crc| i64::from(u32::from_le_bytes(crc)))
     );
     assert!(state[12..28] != [0; 16] && field(32, 8) > 0);
     for (at, len, value) in [

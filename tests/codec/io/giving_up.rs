@@ -226,8 +226,9 @@ fn a_call_waits_for_room_in_the_buffer() {
 /// Callers that give up at random, over a transport that is slow at random, never get the response to another
 /// request.
 #[test]
-fn no_response_of_a_million_reaches_the_wrong_caller() {
-    const TOTAL: usize = 1_000_000;
+fn no_response_reaches_the_wrong_caller() {
+    // `./check.sh thorough` sets the variable.
+    let total = if std::env::var_os("THOROUGH").is_some() { 1_000_000 } else { 50_000 };
     let mut answers = 0;
     for seed in 0.. {
         let delays = Delays::Random { state: seed, share: [5, 40, 120][seed as usize % 3] };
@@ -256,7 +257,7 @@ fn no_response_of_a_million_reaches_the_wrong_caller() {
                 }
             }
         });
-        if answers >= TOTAL {
+        if answers >= total {
             return;
         }
     }

@@ -20,6 +20,10 @@ impl<const W: usize, const P: usize> Blocking<W, P> {
     }
 }
 
+fn invert(bytes: &mut [u8]) {
+    bytes.iter_mut().for_each(|byte| *byte = !*byte);
+}
+
 fn finish<T>(future: impl Future<Output = T>) -> T {
     match pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(outcome) => outcome,
@@ -36,7 +40,9 @@ impl<const W: usize, const P: usize> ReadNorFlash for Blocking<W, P> {
 
     fn read(&mut self, at: u32, bytes: &mut [u8]) -> Result<(), Self::Error> {
         finish(model::ReadNorFlash::read(&mut self.model, at, bytes))?;
-        bytes.iter_mut().for_each(|byte| *byte ^= !self.erased);
+        if self.erased != 0xff {
+            invert(bytes);
+        }
         Ok(())
     }
 
@@ -57,7 +63,8 @@ impl<const W: usize, const P: usize> NorFlash for Blocking<W, P> {
         if self.erased == 0xff {
             return finish(model::NorFlash::write(&mut self.model, at, bytes));
         }
-        let inverted: Vec<_> = bytes.iter().map(|byte| !byte).collect();
+        let mut inverted = bytes.to_vec();
+        invert(&mut inverted);
         finish(model::NorFlash::write(&mut self.model, at, &inverted))
     }
 }

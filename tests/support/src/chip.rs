@@ -189,7 +189,7 @@ impl<const W: usize, const P: usize> Flash<W, P> {
             let outcome = if way == Unerasable::Silently { Ok(()) } else { FAILURE };
             return self.chip().ignore(fault, outcome);
         }
-        let outcome = self.chip().change::<W, P>(at, data, fault);
+        let outcome = self.chip().change((W, P), at, data, fault);
         if let Some(Fault::Busy(byte)) = fault {
             let reads = self.chip().random.usize(1..if data.is_some() { 20 } else { 2250 });
             self.chip().busy = (reads, byte);
@@ -199,6 +199,7 @@ impl<const W: usize, const P: usize> Flash<W, P> {
     }
 }
 
+// These methods are not generic, so that they are compiled once, with optimization, and not in each test program.
 impl Chip {
     /// Returns the fault that strikes this operation.
     fn begin(&mut self, is_change: bool) -> Result<Option<Fault>, NorFlashErrorKind> {
@@ -227,6 +228,26 @@ impl Chip {
             return FAILURE;
         }
         outcome
+    }
+
+    fn read(&mut self, at: usize, bytes: &mut [u8]) -> Outcome {
+        let range = at..at + bytes.len();
+        self.bytes_read += bytes.len();
+        self.reads += 1;
+        self.longest_read = self.longest_read.max(bytes.len());
+        if self.busy_after_reset.0 > 0 {
+            self.busy_after_reset.0 -= 1;
+            bytes.fill(self.busy_after_reset.1);
+        } else if self.busy.0 > 0 {
+            self.busy.0 -= 1;
+            bytes.fill(self.busy.1);
+        } else if !self.unreadable.is_empty() && self.unreadable.range(range.clone()).count() > 0 {
+            return FAILURE;
+        } else {
+            bytes.copy_from_slice(&self.bytes[range]);
+            self.misread(bytes);
+        }
+        Ok(())
     }
 
     /// Spoils the bytes of a read, if its turn has come.
@@ -261,25 +282,27 @@ impl Chip {
     }
 
     /// Writes `data`, or erases a page.
-    fn change<const W: usize, const P: usize>(
+    fn change(
         &mut self,
+        (word_len, page_len): (usize, usize),
         at: usize,
         data: Option<&[u8]>,
         fault: Option<Fault>,
     ) -> Outcome {
         assert_eq!(self.busy.0, 0, "a command at {at:#x} while the chip is busy");
-        let new = data.unwrap_or(&[0xff; P]);
-        let (range, words) = (at..at + new.len(), at / W..(at + new.len()) / W);
+        let blank = vec![0xff; if data.is_some() { word_len } else { page_len }];
+        let new = data.unwrap_or(&blank);
+        let (range, words) = (at..at + new.len(), at / word_len..(at + new.len()) / word_len);
         assert!(
             data.is_none() || !self.used[words.clone()].contains(&true),
             "{at:#x} is written twice"
         );
         self.changes += 1;
         self.bytes_written += data.map_or(0, <[u8]>::len);
-        self.wear[at / P] += usize::from(data.is_none());
+        self.wear[at / page_len] += usize::from(data.is_none());
         let mut outcome = Ok(());
         if let Some(Fault::Cut(tear)) = fault {
-            self.tear::<W>(at, new, tear);
+            self.tear(word_len, at, new, tear);
             (self.failing, outcome) = (usize::MAX, FAILURE);
         } else {
             self.bytes[range.clone()].copy_from_slice(new);
@@ -292,19 +315,19 @@ impl Chip {
         if outcome.is_err() {
             // No reader can tell a word that a cut has left blank from an erased one.
             for word in words {
-                self.used[word] = self.bytes[word * W..][..W] != [0xff; W]
-                    || self.unreadable.contains(&(word * W));
+                self.used[word] = self.bytes[word * word_len..][..word_len] != blank[..word_len]
+                    || self.unreadable.contains(&(word * word_len));
             }
         }
         if self.verifies && self.bytes[range] != *new { FAILURE } else { outcome }
     }
 
     /// Leaves each word old, torn or new: in ascending, descending or no order, or all alike.
-    fn tear<const W: usize>(&mut self, start: usize, new: &[u8], tear: Tear) {
-        let (order, edge) = (self.random.u8(..6), self.random.usize(..new.len() / W));
+    fn tear(&mut self, word_len: usize, start: usize, new: &[u8], tear: Tear) {
+        let (order, edge) = (self.random.u8(..6), self.random.usize(..new.len() / word_len));
         let share = [8, 128, 248][self.random.usize(..3)];
-        for (index, new) in new.chunks(W).enumerate() {
-            let at = start + index * W;
+        for (index, new) in new.chunks(word_len).enumerate() {
+            let at = start + index * word_len;
             let progress = match order {
                 0 | 1 => edge.cmp(&index) as i8,
                 2 => index.cmp(&edge) as i8,
@@ -312,13 +335,13 @@ impl Chip {
                 4 => 0,
                 _ => 1,
             };
-            let word = &mut self.bytes[at..at + W];
+            let word = &mut self.bytes[at..at + word_len];
             match (progress, tear) {
                 (-1, _) => {}
                 (0, Tear::Unreadable) => _ = self.unreadable.insert(at),
                 (0, Tear::Undefined) => self.random.fill(word),
                 (0, Tear::Partial) => {
-                    for bit in (0..8 * W).filter(|_| self.random.u8(..) < share) {
+                    for bit in (0..8 * word_len).filter(|_| self.random.u8(..) < share) {
                         word[bit / 8] ^= (word[bit / 8] ^ new[bit / 8]) & 1 << (bit % 8);
                     }
                 }
@@ -344,23 +367,7 @@ impl<const W: usize, const P: usize> ReadNorFlash for Flash<W, P> {
         if fault.is_some() {
             pending::<()>().await;
         }
-        let (chip, range) = (&mut *self.chip(), at as usize..at as usize + bytes.len());
-        chip.bytes_read += bytes.len();
-        chip.reads += 1;
-        chip.longest_read = chip.longest_read.max(bytes.len());
-        if chip.busy_after_reset.0 > 0 {
-            chip.busy_after_reset.0 -= 1;
-            bytes.fill(chip.busy_after_reset.1);
-        } else if chip.busy.0 > 0 {
-            chip.busy.0 -= 1;
-            bytes.fill(chip.busy.1);
-        } else if !chip.unreadable.is_empty() && chip.unreadable.range(range.clone()).count() > 0 {
-            return FAILURE;
-        } else {
-            bytes.copy_from_slice(&chip.bytes[range]);
-            chip.misread(bytes);
-        }
-        Ok(())
+        self.chip().read(at as usize, bytes)
     }
 
     fn capacity(&self) -> usize {

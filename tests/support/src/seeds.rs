@@ -1,11 +1,18 @@
-//! Tests that live through many seeds.
+//! Tests that run with many seeds.
 
-/// Lives through the seeds that the variable `SEEDS` names, such as `5000..9000`, or through 100. Returns the results.
+/// Returns `true` if the slowest trials run at their full size, as they do in `./check.sh thorough`.
+pub fn is_thorough() -> bool {
+    std::env::var_os("THOROUGH").is_some()
+}
+
+/// Calls `life` with each seed that the variable `SEEDS` names, such as `5000..9000`, and returns the results. By default, there are
+/// 30 seeds, or 100 in a thorough run.
 ///
 /// # Panics
 /// If a life returns an error. The message contains some of them with their seeds.
 pub fn live<T>(life: impl Fn(u64) -> Result<T, String>) -> Vec<T> {
-    let seeds = std::env::var("SEEDS").unwrap_or("0..100".into());
+    let seeds =
+        std::env::var("SEEDS").unwrap_or(if is_thorough() { "0..100" } else { "0..30" }.into());
     let (first, end) = seeds.split_once("..").expect("two numbers with two dots between them");
     let (mut results, mut errors) = (Vec::new(), Vec::new());
     for seed in first.parse().unwrap()..end.parse().unwrap() {
