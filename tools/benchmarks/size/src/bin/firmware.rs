@@ -2,8 +2,14 @@
 #![no_std]
 #![no_main]
 
+#[cfg(not(feature = "negotiated"))]
 #[path = "../../../../../examples/firmware/gateway.rs"]
 mod gateway;
+#[cfg(feature = "negotiated")]
+#[expect(dead_code, reason = "the pinned versions are left over")]
+mod gateway {
+    include!(concat!(env!("OUT_DIR"), "/negotiated.rs"));
+}
 
 use core::convert::Infallible;
 use core::hint::black_box;
