@@ -24,6 +24,17 @@ fn main() -> host::Result<()> {
 
     let mut link: Option<Link<'_>> = None;
     loop {
+        while let Some(event) = readings.try_poll(&mut [0; 64]) {
+            if matches!(event, Event::Record(record) if record.value == value.as_bytes()) {
+                println!("{}, and read back", kafka.status());
+                return Ok(());
+            }
+        }
+        // A device would log the problem, and let the client try again.
+        if let Some(problem) = kafka.problems().find(|it| matches!(it.cause(), Cause::Tls(..))) {
+            return Err(problem.to_string().into());
+        }
+
         let now = start.elapsed();
         match link.as_mut().map(Link::poll) {
             Some(Ok(true)) => steps.connected(now, true),
@@ -48,17 +59,6 @@ fn main() -> host::Result<()> {
                 Ok(opened) => link = Some(opened),
                 Err(cause) => steps.failed(now, cause),
             },
-        }
-
-        while let Some(event) = readings.try_poll(&mut [0; 64]) {
-            if matches!(event, Event::Record(record) if record.value == value.as_bytes()) {
-                println!("{}, and read back", kafka.status());
-                return Ok(());
-            }
-        }
-        // A device would log the problem, and let the client try again.
-        if let Some(problem) = kafka.problems().find(|it| matches!(it.cause(), Cause::Tls(..))) {
-            return Err(problem.to_string().into());
         }
         if is_idle {
             // A device sleeps until its socket is ready, or until `step.wake`.
