@@ -19,7 +19,6 @@ use crate::clock::{self, HOUR};
 use crate::dice::Dice;
 use crate::failure::{Verdict, ensure, fail};
 use crate::feature::Feature;
-use test_support::blocking::Blocking;
 use crate::network::Network;
 use crate::oracle::commands::Inbox;
 use crate::oracle::cost::{self, Meter, Period};
@@ -40,6 +39,7 @@ use crate::world::World;
 use crate::world::sensor::{GEOMETRIES, Setup};
 use kafka_sensor::{Cause, Config, Modem as _, Sensor, Status};
 use std::time::Duration;
+use test_support::blocking::Blocking;
 
 /// The number of starts for which the buffers of the commands are freed with their world. Further ones leak.
 const STARTS: usize = 100;

@@ -1,6 +1,5 @@
 //! NOR flash in memory, and its faults. The power can fail between its operations, and within them.
 
-use test_support::chip::{self, Chip, Fault, Tear};
 use crate::clock;
 use crate::dice::Dice;
 use crate::digest;
@@ -14,6 +13,7 @@ use kafka_edge::{FlashStore, Store};
 use std::cell::{Cell, RefMut};
 use std::future::pending;
 use std::time::Duration;
+use test_support::chip::{self, Chip, Fault, Tear};
 
 /// An upper bound for the bytes of a record's frame before its value, and for those after it.
 const FRAME_REACH: (usize, usize) = (36, 1);

@@ -1,12 +1,12 @@
 //! The flash of a sensor, and its faults.
 
-use test_support::chip::{Chip, Fault, Misread, Tear};
 use crate::dice::Dice;
 use crate::feature::Feature;
-use test_support::blocking::Blocking;
 use crate::trace::trace;
 use crate::world::World;
 use crate::world::sensor::Setup;
+use test_support::blocking::Blocking;
+use test_support::chip::{Chip, Fault, Misread, Tear};
 
 /// The most operations that a glitch spoils. After a power cut, the model lets nearly `usize::MAX` fail.
 const MAX_GLITCH: usize = 300;
