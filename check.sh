@@ -65,8 +65,11 @@ usage() { # STATUS
     sed -n '2,/^$/s/^# \{0,1\}//p' check.sh
     printf "\nGroups, whose parts tools/scripts/groups.sh lists:\n"
     printf '%s\n' "${group_lines[@]}" ""
-    echo "Parts, which tools/scripts/parts.sh describes:"
-    compgen -A function part_ | cut -c6- | xargs | fold -s -w 100 | sed 's/^/  /; s/ $//'
+    echo "Parts:"
+    # Each part is described by the first sentence of its comment.
+    awk '/^# / { text = text substr($0, 2); next }
+        /^part_/ { sub(/\. .*|\.$/, "", text); printf "  %-17s %s\n", substr($1, 6, length($1) - 7), text }
+        { text = "" }' check.sh tools/scripts/parts.sh
     cat <<END
 
 Variables:

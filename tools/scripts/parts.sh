@@ -133,7 +133,7 @@ part_hosts() {
         "${packages[@]}" --all-features --lib --bins --examples -- -D warnings
 }
 
-# Small targets have code paths of their own. This tests them on the host.
+# The codec's tests on this machine, with the code paths of small targets.
 part_small() {
     RUSTFLAGS="--cfg kafka_codec_small -D warnings" cargo test -p kafka-codec --all-features --lib -- --skip linear::
     RUSTFLAGS="--cfg kafka_codec_small -D warnings" cargo test -p kafka-codec --all-features --test codec -- \
@@ -390,8 +390,8 @@ part_torture() {
     tools/simulation/torture --seconds "${TORTURE_SECONDS:-60}"
 }
 
-# The simulated cluster is like a real one: part_broker checks the answers with which it is compared. Other people's
-# clients work on it, and through the codec's gateway on real brokers.
+# Other people's clients work on the simulated cluster, and through the codec's gateway on real brokers. The simulator also
+# responds like a real broker, whose recorded responses the part `broker` checks.
 part_sim() {
     cargo test --workspace --all-features --test simulator probes::
     tools/conformance/clients/test
