@@ -94,7 +94,7 @@ pub(super) enum Place {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum SendError {
-    /// The record does not fit into the client's memory.
+    /// The record does not fit into the client's memory, or on a host into a request of `Builder::max_request_size`.
     TooLarge {
         /// The size that a record can have, with its key and headers.
         limit: usize,
@@ -115,7 +115,7 @@ impl fmt::Display for SendError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::TooLarge { limit } => {
-                write!(f, "the record is larger than {limit} bytes: give the client more memory")
+                write!(f, "the record is larger than {limit} bytes: raise max_request_size on a host, or give a device more memory")
             }
             Self::Full => f.write_str("no room until the cluster has stored other records"),
             Self::Topics => f.write_str("the topic is invalid, missing or forbidden, or there is no place for it: see the status"),

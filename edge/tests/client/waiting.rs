@@ -61,7 +61,7 @@ fn errors_say_what_to_do() {
     let texts = [SendError::TooLarge { limit: 700 }, SendError::Full, SendError::Topics]
         .map(|error| error.to_string());
     let expected = [
-        "the record is larger than 700 bytes: give the client more memory",
+        "the record is larger than 700 bytes: raise max_request_size on a host, or give a device more memory",
         "no room until the cluster has stored other records",
         "the topic is invalid, missing or forbidden, or there is no place for it: see the status",
     ];
