@@ -35,7 +35,8 @@ fn main() -> Result<(), Box<dyn Error>> {
 
     // Both buffers hold the longest name of a topic, and the incoming one also the broker's reason for a refusal.
     let (mut incoming, mut outgoing) = ([0; 1_024], [0; 512]);
-    for _ in 0..leader::TRIES {
+    let mut tries = 1..leader::TRIES;
+    loop {
         let (leader, _) = leader::find(broker, topic)?;
         let mut kafka = Connection::connect(leader, "upload", &mut incoming, &mut outgoing)?;
         let mut upload = kafka.upload(PRODUCE, request.clone())?;
@@ -50,11 +51,12 @@ fn main() -> Result<(), Box<dyn Error>> {
                 return Ok(());
             }
             // A retry can store the record twice. The example `write_records` shows how to prevent that.
-            Err(ErrorCode::NotLeaderOrFollower | ErrorCode::UnknownTopicOrPartition) => {
+            Err(ErrorCode::NotLeaderOrFollower | ErrorCode::UnknownTopicOrPartition)
+                if tries.next().is_some() =>
+            {
                 std::thread::sleep(leader::PAUSE);
             }
             Err(error) => return Err(error.into()),
         }
     }
-    Err("the partition has no leader".into())
 }

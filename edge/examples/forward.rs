@@ -13,6 +13,8 @@
 //! - A line ends with LF or CRLF, or with the input. It is sent as it is, also if it is empty or no UTF-8. With a key, lines stay in
 //!   order. A line that is too long for a record is left out.
 //! - Problems go to the standard error as they come and go. It fails at the end if lines were left out, refused or not stored.
+//!
+//! A copy needs `pico-args` 0.5, and `ctrlc` 3 with its feature `termination`.
 
 use kafka_edge::host::Client;
 use kafka_edge::{FileStore, Options, Problem, Record};

@@ -4,13 +4,19 @@
 //! once. It fails if the cluster has refused lines.
 //!
 //! `produce --bootstrap HOST:PORT[,..] --topic T [--partition N] --input FILE [--state FILE]`
+//!
+//! A copy needs `pico-args` 0.5 for these arguments.
 
 use kafka_edge::host::Client;
-use kafka_edge::{FileStore, Options, Record};
+use kafka_edge::{FileStore, Options, Record, SendError};
 use std::error::Error;
 use std::fs::File;
 use std::io::{BufRead, BufReader};
 use std::process::ExitCode;
+use std::time::Duration;
+
+/// The time after which the program prints why it waits. It then waits on, since records never expire.
+const PATIENCE: Duration = Duration::from_secs(5);
 
 fn main() -> Result<ExitCode, Box<dyn Error>> {
     let mut arguments = pico_args::Arguments::from_env();
@@ -27,8 +33,13 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
     };
     let taken = kafka.resumed().taken as usize;
     for (number, line) in (1..).zip(BufReader::new(File::open(input)?).split(b'\n')).skip(taken) {
-        let sent = kafka.send(&topic, Record { partition, ..Record::new(&line?) });
-        if let Err(error) = sent {
+        let line = line?;
+        let record = Record { partition, ..Record::new(&line) };
+        while let Err(error) = kafka.send_timeout(&topic, record, PATIENCE) {
+            if error == SendError::Full {
+                eprintln!("waiting: {}", kafka.status());
+                continue;
+            }
             eprintln!("line {number}: {error}");
             return Ok(finish(&kafka, ExitCode::FAILURE));
         }
@@ -38,7 +49,9 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
 
 /// Waits for the lines that were taken. Returns `code`, unless some were refused.
 fn finish(kafka: &Client, mut code: ExitCode) -> ExitCode {
-    kafka.flush();
+    while kafka.flush_timeout(PATIENCE).is_none() {
+        eprintln!("waiting: {}", kafka.status());
+    }
     let status = kafka.status();
     println!("{} acknowledged", status.delivered);
     if status.refused > 0 {

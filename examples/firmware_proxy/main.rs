@@ -5,7 +5,8 @@
 //!
 //! Then connect clients to `127.0.0.1:19000`. They can use only the topics whose names begin with `plant.`.
 //!
-//! Copy `proxy.rs` to your firmware, and implement its trait `Network` for your TCP stack, as `computer.rs` does.
+//! Copy `proxy.rs` to your firmware, and implement its trait `Network` for your TCP stack, as `computer.rs` does. It needs
+//! `embedded-io` 0.7 and `heapless` 0.9. `computer.rs` also needs the feature `std` of `embedded-io`, and `rustix` 1 with `event`.
 
 mod computer;
 pub mod proxy;

@@ -3,6 +3,8 @@
 //! ```sh
 //! cargo run -p kafka-sensor --example wake -- localhost:9092 sensor.flash 20.5
 //! ```
+//!
+//! Copy the folder `support` with this file. It has the flash's driver and the clock.
 
 mod support;
 

@@ -5,22 +5,26 @@ use crate::broker::{Broker, wait_until};
 use kafka_edge::{FileStore, Options, host::Client};
 use std::fs::{self, File};
 use std::io::Write;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use tempfile::TempDir;
 
-/// Returns the command of an example. `cargo test` without names of tests also builds the examples.
-fn example(name: &str, broker: &Broker) -> Command {
+/// Returns the path of an example. `cargo test` without names of tests also builds the examples.
+pub(crate) fn path_of(name: &str) -> PathBuf {
     let tests = std::env::current_exe().unwrap();
     let path = tests.ancestors().nth(2).unwrap().join("examples").join(name);
     let path = path.with_extension(std::env::consts::EXE_EXTENSION);
-    assert!(path.exists(), "run `cargo build -p kafka-edge --examples`");
-    let mut command = Command::new(path);
+    assert!(path.exists(), "run `cargo build --workspace --all-features --examples`");
+    path
+}
+
+fn example(name: &str, broker: &Broker) -> Command {
+    let mut command = Command::new(path_of(name));
     command.args(["--bootstrap", &broker.address, "--topic", "lines"]);
     command
 }
 
-/// A run of `forward`.
+/// A run of an example, usually of `forward`.
 struct Forward<'d> {
     process: Child,
     directory: &'d Path,
@@ -151,4 +155,32 @@ fn programs_fail_if_lines_are_refused() {
 
     let mut run = Forward::start(&broker, &directory, b"no key\n");
     assert!(!run.finish() && run.errors().contains("INVALID_RECORD"), "{}", run.errors());
+}
+
+#[test]
+fn produce_says_why_it_waits() {
+    let (broker, directory) = (without_topics(), tempfile::tempdir().unwrap());
+    let [input, errors] = ["input", "errors"].map(|name| directory.path().join(name));
+    fs::write(&input, "line\n").unwrap();
+    let mut command = example("produce", &broker);
+    command.arg("--input").arg(input).stdout(Stdio::null()).stderr(File::create(errors).unwrap());
+    let mut run = Forward { process: command.spawn().unwrap(), directory: directory.path() };
+    wait_until(|| run.errors().contains("UNKNOWN_TOPIC_OR_PARTITION"));
+    broker.cluster(|it| it.create_topic("lines", 1));
+    assert!(run.finish());
+}
+
+#[test]
+fn the_codecs_example_names_a_missing_topic() {
+    let broker = without_topics();
+    let mut command = Command::new(path_of("read_records"));
+    let errors = command.args([&broker.address, "lines"]).output().unwrap().stderr;
+    let errors = String::from_utf8(errors).unwrap();
+    assert!(errors.contains("UNKNOWN_TOPIC_OR_PARTITION"), "{errors}");
+}
+
+fn without_topics() -> Broker {
+    let mut settings = kafka_sim::Settings::default();
+    settings.creates_topics = false;
+    Broker::with(settings)
 }

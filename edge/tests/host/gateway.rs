@@ -19,10 +19,7 @@ struct Gateway {
 
 impl Gateway {
     fn start(broker: &str, options: &[&str]) -> Self {
-        let tests = std::env::current_exe().unwrap();
-        let path = tests.ancestors().nth(2).unwrap().join("examples/firmware_proxy");
-        let path = path.with_extension(std::env::consts::EXE_EXTENSION);
-        assert!(path.exists(), "run `cargo build --workspace --all-features --examples`");
+        let path = crate::examples::path_of("firmware_proxy");
         loop {
             // The gateway opens the ports of the brokers later, so they are below those that the system hands out.
             let port = fastrand::u16(15_000..30_000);
