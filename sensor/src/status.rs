@@ -7,7 +7,8 @@ use kafka_codec::{ApiKey, ErrorCode};
 ///
 /// The counts are saved at the end of each flush, so they survive restarts.
 ///
-/// Each record counts in exactly one of `waiting`, `delivered`, `refused`, `dropped` and `lost`.
+/// Each record counts in exactly one of `waiting`, `delivered`, `refused`, `dropped` and `lost`. So their sum is the number of
+/// records that were ever stored, which tells a program with numbered records where to continue after a restart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
