@@ -200,15 +200,15 @@ fn check(what: &dyn core::fmt::Debug, version: i16, make: impl Fn(usize) -> Vec<
 }
 
 fn makes() -> impl Iterator<Item = Make> {
-    [Shape::Wide, Shape::Deep, Shape::Even].into_iter().flat_map(|shape| {
-        [(0, 0, 0), (1, 0, 0), (1, 3, 1), (1, 0, 1), (1, 2, 3)].map(|(version, tags, known)| Make {
-            shape,
-            version,
-            tags,
-            known,
-            is_flexible: false,
-        })
-    })
+    // Only `./check.sh thorough` tries all kinds of body.
+    let stride = if std::env::var_os("THOROUGH").is_some() { 1 } else { 4 };
+    let all =
+        [Shape::Wide, Shape::Deep, Shape::Even].into_iter().flat_map(|shape| {
+            [(0, 0, 0), (1, 0, 0), (1, 3, 1), (1, 0, 1), (1, 2, 3)].map(|(version, tags, known)| {
+                Make { shape, version, tags, known, is_flexible: false }
+            })
+        });
+    all.step_by(stride)
 }
 
 /// Checks the generated messages, so that the tests below are meaningful.

@@ -3,6 +3,7 @@
 #![cfg(all(feature = "gzip", feature = "snappy", feature = "lz4", feature = "zstd"))]
 #![allow(clippy::unwrap_used, clippy::panic, clippy::indexing_slicing)]
 
+use crate::stride;
 use kafka_codec::record::*;
 use kafka_codec::{Error, ErrorKind};
 
@@ -104,7 +105,8 @@ fn what_is_compressed_does_not_depend_on_the_room() {
             let mut out = vec![0xa5; 2 * data.len() + KB];
             let size = codec.compress(&data, &mut out).unwrap();
             let expected = &out[..size];
-            for room in rooms(&[0, size, data.len(), data.len() + data.len() / 10]) {
+            let rooms = rooms(&[0, size, data.len(), data.len() + data.len() / 10]);
+            for room in rooms.into_iter().step_by(stride(3)) {
                 let mut out = vec![0xa5; room];
                 match codec.compress(&data, &mut out) {
                     Ok(size) => assert!(out[..size] == *expected, "{name}, {input}, room {room}"),

@@ -1,6 +1,7 @@
 //! Tries every possible start of a length or a count, followed by few bytes and by many. Typed
 //! decoding, events and skipping must agree.
 
+use crate::stride;
 use kafka_codec::define::since;
 use kafka_codec::{Array, Decoder, Error, ErrorKind, EventKind, Message, Mode, Records};
 
@@ -87,19 +88,14 @@ fn same(mode: Mode, typed: &Result<usize, Error>, events: &Result<usize, Error>)
 fn beginnings_of_lengths() {
     const FEW: [u8; 9] = [0, 1, 2, 3, 0x7e, 0x7f, 0x80, 0x81, 0xff];
     let tails = [vec![], vec![0; 3], vec![1; 150], vec![1; 33_000]];
-    for a in 0..=0xff {
-        for b in FEW {
-            for c in FEW {
-                let is_long = matches!((a, c), (0 | 0x80 | 0x81, 0..=2));
-                let tails = if is_long { &tails[..] } else { &tails[..3] };
-                for tail in tails {
-                    let body = [&[a, b, c], &tail[..]].concat();
-                    for (mode, version) in
-                        [(Mode::Strict, 1), (Mode::Lenient, 1), (Mode::Strict, 0)]
-                    {
-                        verdicts(mode, version, &body);
-                    }
-                }
+    let beginnings = (0..=0xff).flat_map(|a| FEW.map(|b| FEW.map(|c| [a, b, c]))).flatten();
+    for beginning in beginnings.step_by(stride(5)) {
+        let is_long = matches!(beginning, [0 | 0x80 | 0x81, _, 0..=2]);
+        let tails = if is_long { &tails[..] } else { &tails[..3] };
+        for tail in tails {
+            let body = [&beginning, &tail[..]].concat();
+            for (mode, version) in [(Mode::Strict, 1), (Mode::Lenient, 1), (Mode::Strict, 0)] {
+                verdicts(mode, version, &body);
             }
         }
     }

@@ -49,3 +49,8 @@ mod transcode_append;
 mod typed;
 mod window;
 mod zstd;
+
+/// Returns the step of a slow sweep: 1 in `./check.sh thorough`, or else `quick`.
+fn stride(quick: usize) -> usize {
+    if std::env::var_os("THOROUGH").is_some() { 1 } else { quick }
+}

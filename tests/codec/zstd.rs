@@ -3,6 +3,7 @@
 #![cfg(feature = "zstd")]
 #![allow(clippy::unwrap_used, clippy::indexing_slicing)]
 
+use crate::stride;
 use kafka_codec::record::{Compress, Decompress, ZstdDecoder, ZstdEncoder};
 use kafka_codec::{BatchFault, ErrorKind};
 use proptest::prelude::*;
@@ -65,7 +66,7 @@ fn frames_of_all_levels_are_read() {
     for len in [0, 1, 5, 100, 1_000, 20_000, 128 * KB, 300_000] {
         let levels = if len > 20_000 { &[-1, 3][..] } else { &[-50, -1, 1, 3, 6, 9, 13, 19] };
         for (kind, data) in inputs(len) {
-            for &level in levels {
+            for &level in levels.iter().rev().step_by(stride(3)) {
                 let name = format!("{len} bytes of {kind}, level {level}");
                 let stream = compress(&data, level, level % 2 == 0);
                 let bulk = zstd::bulk::compress(&data, level).unwrap();

@@ -21,7 +21,7 @@ group sim-changes 'after a change in sim/' \
     tests thorough style docs api broker wide sensor sim fuzz
 
 group cli-changes 'after a change in cli/' \
-    tests style docs site \
+    tests thorough style docs site \
     hosts
 
 group firmware-changes 'after a change in firmware/' \

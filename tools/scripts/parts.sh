@@ -19,9 +19,9 @@ build_programs() {
     cargo build -q --workspace --all-features --bins --examples
 }
 
-# The slowest of the tests at their full size: with more seeds, more kinds of power cut, and a million responses.
+# The slowest of the tests at their full size, with all their seeds, cases and kinds of power cut.
 part_thorough() {
-    THOROUGH=1 cargo test --locked --workspace --all-features --no-fail-fast --lib --test codec --test client --test sensor
+    THOROUGH=1 cargo test --locked --workspace --all-features --no-fail-fast --lib --test={codec,client,tls,sensor,commands,traffic}
 }
 
 # The formatters and linters. Clippy runs here only on the workspace: other parts lint the crates outside it.
@@ -143,7 +143,7 @@ part_small() {
 # Lengths and counts that overflow a `usize` of 32 bits. Checksums by the small table are tested here too.
 part_tests-32() {
     [ "$(uname -m)" = x86_64 ] || { echo "needs x86_64"; return 1; }
-    cargo +nightly test -Zbuild-std=std,panic_abort,panic_unwind,test \
+    THOROUGH=1 cargo +nightly test -Zbuild-std=std,panic_abort,panic_unwind,test \
         --target i686-unknown-linux-gnu -p kafka-codec \
         --features "$(features crc-hardware crc-table-large | xargs)" \
         --test codec -- {bad_input,capture,gateway,lengths,pinned::parts,record_hostile,record_captures}::

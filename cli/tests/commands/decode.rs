@@ -1,5 +1,6 @@
 use super::{data, frame, lines, run, sized, text, unhex};
 use serde_json::Value as Json;
+use test_support::seeds::stride;
 
 const FORMS: [&str; 4] = ["tree", "json", "layout", "events"];
 
@@ -144,7 +145,7 @@ fn what_is_cut_off_shows_what_was_understood() {
     let (hex, version) = frame(3, "response");
     let len = hex.len() / 2;
     let whole = run(&response("events", "3", &version), hex.as_bytes()).out;
-    for cut in 1..len {
+    for cut in (1..len).step_by(stride(5)) {
         // Truncates the frame without a size, and the frame after its original size.
         for (input, base) in
             [(hex[..cut * 2].to_string(), 0), (sized(&hex)[..8 + cut * 2].into(), 4)]

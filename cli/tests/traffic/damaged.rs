@@ -5,6 +5,7 @@ use super::wire::{self, BROKER, CLIENT, Connection, Format, Segment};
 use super::{Found, Read, expected, produce, read, request, response, session, talk};
 use kafka_codec::api::heartbeat::{HeartbeatRequest, HeartbeatResponse};
 use kafka_codec_cli::traffic::Direction;
+use test_support::seeds::stride;
 
 fn connection(size: usize) -> (Vec<Segment>, Vec<Found>) {
     let session = session();
@@ -174,7 +175,7 @@ impl Random {
 #[test]
 fn no_damage_gives_other_messages() {
     let (mut found, mut sent) = (0, 0);
-    for seed in 1..1_500 {
+    for seed in (1..1_500).step_by(stride(5)) {
         let mut random = Random(seed << 32 | seed);
         let (mut segments, expected) = connection(40 + random.below(1_400));
         let start = if random.below(2) == 0 { 0 } else { random.below(segments.len()) };

@@ -3,6 +3,7 @@
 use super::wire::{self, Connection, Format, Link, Segment};
 use super::{Read, read, session, talk};
 use std::net::SocketAddr;
+use test_support::seeds::stride;
 
 /// The addresses of the client and the broker on one interface.
 type Leg = [&'static str; 2];
@@ -78,7 +79,7 @@ fn a_capture_can_begin_between_the_copies() {
     let whole = segments(INSIDE, [1_000, 2_000]);
     for path in PATHS {
         let copies = through(path, &whole);
-        for start in 0..copies.len() {
+        for start in (0..copies.len()).step_by(stride(5)) {
             let (read, plain) =
                 (read_all(&copies[start..]), read_all(&whole[start / path.len()..]));
             assert_eq!((read.messages, read.totals), (plain.messages, plain.totals), "{start}");

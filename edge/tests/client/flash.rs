@@ -1,4 +1,4 @@
-//! `FlashStore` on a model of real flash. `FLASH_SEEDS=0..100` runs the seeded tests with more seeds than the first.
+//! `FlashStore` on a model of real flash. `THOROUGH=1 FLASH_SEEDS=0..100` runs the seeded tests in full, with more seeds.
 
 mod calls;
 mod capacity;

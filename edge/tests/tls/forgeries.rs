@@ -5,6 +5,7 @@ use crate::server::{Pki, Server};
 use embedded_io_async::ErrorKind;
 use kafka_edge::Cause;
 use kafka_edge::TlsFault::*;
+use test_support::seeds::stride;
 
 type Echo = fn(&Pki, &mut Server) -> Result<(), Cause>;
 
@@ -92,7 +93,7 @@ fn no_damaged_byte_of_the_server_hello_panics_or_passes_or_blames_settings() {
     let pki = Pki::new(BROKER);
     let (mut server, mut random) = (pki.server("broker"), fastrand::Rng::with_seed(1));
     // The minor version in the header of a record, at offset 2, is ignored.
-    for offset in (0..128).filter(|offset| *offset != 2) {
+    for offset in (0..128).filter(|offset| *offset != 2).step_by(stride(3)) {
         let flip = random.u8(1..);
         server.tamper(move |index, bytes| {
             if index == 0 {

@@ -7,6 +7,7 @@ use kafka_edge::TlsFault::*;
 use kafka_edge::tls::{P256, P384, PrivateKey, RSA, Settings, SettingsError, Signer};
 use kafka_edge::{Cause, Tls};
 use rand_core::OsRng;
+use test_support::seeds::stride;
 
 const DAY: i64 = 86_400_000;
 
@@ -176,7 +177,7 @@ fn the_alert_of_a_broker_counts_even_if_a_write_fails_before() {
 fn a_handshake_message_that_is_split_anywhere_is_named() {
     let pki = Pki::new(BROKER);
     let mut server = pki.server_with("broker", "broker", true);
-    let faults = Vec::from_iter((130..800).step_by(3).map(|len| {
+    let faults = Vec::from_iter((130..800).step_by(3 * stride(5)).map(|len| {
         server.limit_records(len);
         fault(echo_at(&pki, &mut server, HOST, None)).unwrap()
     }));

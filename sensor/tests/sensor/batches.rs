@@ -9,6 +9,7 @@ use kafka_codec::{ApiKey, Records, Request, frame};
 use kafka_sensor::{Cause, Modem, Time};
 use std::collections::VecDeque;
 use std::io;
+use test_support::seeds::stride;
 
 #[derive(Default)]
 struct Log {
@@ -174,7 +175,7 @@ impl Modem for Forger<'_> {
 
 #[test]
 fn only_committed_transactions_come() {
-    for seed in 0..300 {
+    for seed in (0..300).step_by(stride(5)) {
         let (mut random, mut log, flash) = (fastrand::Rng::with_seed(seed), Log::default(), chip());
         // The offsets of each producer's open transaction, and of all commands that are committed.
         let (mut open, mut committed, mut received) =
@@ -297,7 +298,7 @@ fn a_flipped_bit_in_the_records_changes_no_command() {
     let first = log.post(&["a", "b"]).len();
     let len = first + log.post(&["c"]).len();
     // No checksum covers the base offset, so a change that stays within the log cannot be noticed.
-    for bit in (0..8 * len).filter(|bit| ![7, first + 7].contains(&(bit / 8))) {
+    for bit in (0..8 * len).filter(|bit| ![7, first + 7].contains(&(bit / 8))).step_by(stride(5)) {
         let mut is_first = true;
         // Three empty lists of tags follow the records.
         let noise = |response: &mut [u8]| {

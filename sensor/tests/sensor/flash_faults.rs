@@ -7,7 +7,7 @@ use kafka_sensor::{Cause, Config, Doubt, Sensor, Status};
 use kafka_sim::{Cluster, Effect};
 use test_support::blocking::Blocking;
 use test_support::chip::{Context, Fault, Tear};
-use test_support::seeds::is_thorough;
+use test_support::seeds::{is_thorough, stride};
 
 const CUTS: [Fault; 3] =
     [Fault::Cut(Tear::Partial), Fault::Cut(Tear::Undefined), Fault::Cut(Tear::Unreadable)];
@@ -188,7 +188,7 @@ fn busy_device() -> (Cluster, Blocking<4, 512>) {
 #[test]
 fn any_damaged_word_costs_at_most_one_record_and_is_counted() {
     let mut losses = 0;
-    for at in (0..6 * 512).step_by(4) {
+    for at in (0..6 * 512).step_by(4 * stride(5)) {
         for is_unreadable in [false, true] {
             let _context = Context(format!("at {at}"));
             let (cluster, flash) = busy_device();

@@ -12,6 +12,7 @@ use std::pin::pin;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 use test_support::chip::Context as Case;
+use test_support::seeds::stride;
 
 /// A modem whose calls wait both before and after their effect. So a dropped read loses its bytes.
 pub(crate) struct AsyncLink<'c> {
@@ -158,7 +159,7 @@ fn history(seed: u64, is_async: bool) -> Vec<String> {
 
 #[test]
 fn both_loops_take_the_same_steps() {
-    for seed in 0..20 {
+    for seed in (0..20).step_by(stride(3)) {
         assert_eq!(history(seed, true), history(seed, false), "seed {seed}");
     }
 }
@@ -181,8 +182,9 @@ enum Next {
 
 /// Calls `run` with each number of awaits, until it returns `true` since its future has finished.
 fn at_each_await(least: usize, run: impl Fn(usize, Next) -> bool) {
-    for next in [Next::CallsAgain, Next::TakesNewModem, Next::LosesPower] {
-        let finished = (1..1_000).find(|awaits| {
+    for (first, next) in (1..).zip([Next::CallsAgain, Next::TakesNewModem, Next::LosesPower]) {
+        // Even a quick run drops the future at each await, with one of the three continuations.
+        let finished = (first.min(stride(3))..1_000).step_by(stride(3)).find(|awaits| {
             let _case = Case(format!("{next:?} after {awaits} awaits"));
             run(*awaits, next)
         });

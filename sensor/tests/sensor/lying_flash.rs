@@ -4,6 +4,7 @@ use crate::rig::*;
 use kafka_sensor::Cause;
 use test_support::blocking::Blocking;
 use test_support::chip::{Context, Fault, Misread, Tear};
+use test_support::seeds::stride;
 
 const MISREADS: [Misread; 4] =
     [Misread::FlippedBit, Misread::Random, Misread::Blank, Misread::Inverse];
@@ -16,7 +17,7 @@ fn misread_everywhere<const W: usize, const P: usize>(
 ) {
     stored.iter().for_each(|value| boot(&CONFIG, &start).send(value.as_bytes()).unwrap());
     let expected = [stored, &["new"]].concat();
-    for read in 0.. {
+    for read in (0..).step_by(stride(3)) {
         for kind in kinds(read) {
             let _context = Context(format!("{kind:?} at read {read}"));
             let (cluster, flash) = (cluster(), Blocking { model: start.model.fork(), ..start });

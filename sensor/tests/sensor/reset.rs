@@ -5,6 +5,7 @@ use kafka_sensor::{Commands, Sensor};
 use kafka_sim::{Cluster, Effect, Release, Settings};
 use test_support::blocking::Blocking;
 use test_support::chip::{Fault as FlashFault, Tear};
+use test_support::seeds::stride;
 
 /// Returns `true` if the flash has these bytes anywhere.
 fn has<const W: usize, const P: usize>(flash: &Blocking<W, P>, text: &[u8]) -> bool {
@@ -51,7 +52,7 @@ fn a_reset_counts_a_batch_in_doubt_and_does_not_reuse_its_numbers() {
 
 #[test]
 fn a_power_cut_during_a_reset_keeps_the_offset_and_all_readings_or_none() {
-    for tear in [Tear::Partial, Tear::Undefined, Tear::Unreadable] {
+    for tear in [Tear::Partial, Tear::Undefined, Tear::Unreadable].into_iter().step_by(stride(3)) {
         for cut in 0.. {
             let (cluster, partition) = cluster_for(Settings::default(), true);
             let flash = Blocking::<8, 256>::blank(12, 0xff);

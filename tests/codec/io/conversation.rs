@@ -3,6 +3,7 @@
 use super::client::{again, negotiated};
 use super::peer::Delays;
 use super::{Client, Error, Fault, Outcome, Peer, SessionFault, fault, with_clients};
+use crate::stride;
 
 const BUFFERS: [usize; 2] = [200, 400];
 
@@ -69,7 +70,7 @@ fn old_brokers_are_talked_to_in_their_versions() {
 #[test]
 fn an_early_end_closes_the_connection_at_every_byte() {
     let length = length();
-    for end in 0..length {
+    for end in (0..length).step_by(stride(3)) {
         for chunk in [1, usize::MAX] {
             with_clients(&Peer { end, chunk, ..Peer::new() }, BUFFERS, |kafka| {
                 let mut out = vec![];
@@ -95,7 +96,7 @@ fn an_early_end_closes_the_connection_at_every_byte() {
 #[test]
 fn garbage_ends_in_an_error_a_wait_or_other_values() {
     let mut ended = [0; 3];
-    for at in 0..length() {
+    for at in (0..length()).step_by(stride(3)) {
         for byte in [0, 1, 0x7f, 0x80, 0xff] {
             let peer = Peer { garbage: Some((at, byte)), ..Peer::new() };
             with_clients(&peer, BUFFERS, |kafka| match talk(kafka, &mut vec![]) {

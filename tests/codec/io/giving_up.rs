@@ -4,6 +4,7 @@
 use super::client::{again, negotiated, session};
 use super::peer::Delays;
 use super::{Client, Error, Outcome, Peer, SessionFault, fault, with_clients};
+use crate::stride;
 use kafka_codec::api::heartbeat::HeartbeatRequest;
 use kafka_codec::session::io::Connection;
 
@@ -52,7 +53,7 @@ fn a_call_after_a_timeout_gets_its_own_response() {
     });
     let delays = (0..written).map(Delays::AtWritten).chain((0..read).map(Delays::AtRead));
     let mut given_up = 0;
-    for delays in delays {
+    for delays in delays.step_by(stride(3)) {
         with_clients(&Peer { delays: delays.clone(), ..Peer::new() }, BUFFERS, |kafka| {
             let count = call_all(kafka);
             assert!(count <= 1, "{delays:?}");
@@ -62,7 +63,7 @@ fn a_call_after_a_timeout_gets_its_own_response() {
             assert!(kafka.peer().is_done());
         });
     }
-    assert!(given_up > written, "only {given_up} calls gave up");
+    assert!(given_up > written / stride(3), "only {given_up} calls gave up");
 }
 
 #[test]
@@ -227,8 +228,7 @@ fn a_call_waits_for_room_in_the_buffer() {
 /// request.
 #[test]
 fn no_response_reaches_the_wrong_caller() {
-    // `./check.sh thorough` sets the variable.
-    let total = if std::env::var_os("THOROUGH").is_some() { 1_000_000 } else { 50_000 };
+    let total = 1_000_000 / stride(20);
     let mut answers = 0;
     for seed in 0.. {
         let delays = Delays::Random { state: seed, share: [5, 40, 120][seed as usize % 3] };

@@ -1,5 +1,6 @@
 //! A model of NOR flash with the faults of real parts. It panics if the store breaks the rules of a driver.
 
+use crate::seeds::stride;
 use embedded_storage_async::nor_flash::{ErrorType, NorFlash, NorFlashErrorKind, ReadNorFlash};
 use kafka_edge::FlashStore;
 use std::cell::{RefCell, RefMut};
@@ -162,9 +163,10 @@ impl<const W: usize, const P: usize> Flash<W, P> {
         self.chip().bytes.windows(bytes.len()).rposition(|window| window == bytes).unwrap()
     }
 
-    /// Calls `run` with a copy of the chip for each operation at which `fault` can strike.
+    /// Calls `run` with a copy of the chip for each operation at which `fault` can strike. After the first 50, only a
+    /// thorough run tries them all.
     pub fn at_every_operation(&self, fault: Fault, seed: u64, run: impl Fn(&Self)) {
-        for operation in 0.. {
+        for operation in (0..50).chain((50..).step_by(stride(3))) {
             let _context = Context(format!("{W}/{P}, seed {seed}: {fault:?} at {operation}"));
             let flash = self.fork();
             flash.chip().fault = Some((fault, operation));

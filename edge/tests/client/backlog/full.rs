@@ -444,7 +444,8 @@ fn a_dropped_record_has_an_unknown_outcome_only_if_it_counts_as_uncertain() {
 #[test]
 fn outcomes_stay_reported_while_an_older_batch_in_doubt_is_dropped() {
     let value = "x".repeat(220);
-    for (in_doubt, writes) in (18..26).flat_map(|count| (0..40).map(move |at| (count, 2 * at))) {
+    let cases = (18..26).flat_map(|count| (0..40).map(move |at| (count, 2 * at)));
+    for (in_doubt, writes) in cases.step_by(seeds::stride(7)) {
         let (cluster, flash) = (cluster(1, 1), Flash::<4, 512>::blank(4));
         let mut rig = Rig::start(&cluster, flash.boot(), DROPPING);
         rig.store_readings(0..in_doubt);

@@ -11,6 +11,7 @@ use kafka_sim::{Effect, Fault};
 use std::io::{Read, Write};
 use std::time::Duration;
 use test_support::disk::Disk;
+use test_support::seeds::stride;
 
 const COUNT: usize = 1_000;
 const DAY_MS: i64 = 86_400_000;
@@ -171,7 +172,7 @@ fn an_old_broker_that_calls_a_missing_key_corrupt_stalls_no_partition() {
             assert!(Case { is_keyless, ..case }.run().1 <= 14 * COUNT);
         }
         for effect in [Effect::Corrupt, REQUEST_LOST, RESPONSE_LOST] {
-            for skip in 0..20 {
+            for skip in (0..20).step_by(stride(3)) {
                 Case { fault: Some((effect, skip)), is_keyless: RARE[1], ..case }.run();
             }
         }

@@ -5,6 +5,7 @@ use super::seeds;
 use kafka_edge::{FlashStore, Store, StoreError};
 use std::ops::ControlFlow;
 use test_support::chip::{Flash, INTERRUPTIONS};
+use test_support::seeds::stride;
 
 /// Returns an entry that begins with its number. Most have nearly the `longest` size.
 fn entry(number: u8, longest: usize) -> Vec<u8> {
@@ -82,7 +83,7 @@ fn the_longest_entry_is_that_of_format_1() {
 #[test]
 fn long_entries_are_whole_after_a_fault_at_any_operation() {
     for seed in seeds() {
-        for fault in INTERRUPTIONS {
+        for fault in INTERRUPTIONS.into_iter().step_by(stride(3)) {
             Flash::<1, 128>::foreign(4).at_every_operation(fault, seed, run);
             Flash::<4, 128>::foreign(7).at_every_operation(fault, seed, run);
         }

@@ -4,6 +4,7 @@ use super::keys::{KEY, command};
 use super::*;
 use kafka_edge::{PowerOff, Record};
 use test_support::chip::Flash;
+use test_support::seeds::stride;
 
 /// Returns a cluster with both topics.
 fn cluster(brokers: u16, partitions: i32) -> Cluster {
@@ -60,10 +61,10 @@ fn check(counts: &[i32], selection: Selection<'_>, send: impl Fn(&Cluster, &str)
 
 #[test]
 fn a_key_gets_each_command_of_a_recreated_topic_once() {
-    for from in [1, 4, 6, 7, 10, 100] {
-        for to in [1, 4, 6, 7, 10, 100] {
-            check(&[from, to, from], Selection::new().key(KEY).start(Start::Newest), command);
-        }
+    let counts = [1, 4, 6, 7, 10, 100];
+    for (from, to) in counts.iter().flat_map(|from| counts.map(|to| (*from, to))).step_by(stride(5))
+    {
+        check(&[from, to, from], Selection::new().key(KEY).start(Start::Newest), command);
     }
 }
 

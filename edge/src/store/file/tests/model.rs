@@ -5,6 +5,7 @@ use crate::store::file::disk::{Directory, DiskFile};
 use std::io::{self, ErrorKind};
 use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use test_support::seeds::stride;
 
 const SECTOR: usize = 512;
 const PAGE: usize = 4096;
@@ -21,13 +22,16 @@ pub(super) enum Fault {
 
 pub(super) const FAULTS: [Fault; 3] = [Fault::PowerLoss, Fault::Kill, Fault::Error];
 
-/// Calls `run` without a fault, and then with each of `faults` at each operation of that run.
+/// Calls `run` without a fault, and then with each of `faults` at each operation of that run. Unless the run is
+/// thorough, the faults take turns.
 pub(super) fn at_every_operation(seed: u64, faults: &[Fault], run: impl Fn(&Disk)) {
     let disk = Disk::new(seed);
     run(&disk);
     let operations = disk.state().operations;
     for at in 0..operations {
-        for fault in faults {
+        for fault in
+            faults.iter().skip(at as usize % stride(faults.len())).step_by(stride(faults.len()))
+        {
             println!("seed {seed}: {fault:?} at {at} of {operations}");
             let disk = Disk::new(seed << 32 | at as u64);
             disk.plan(*fault, at);
