@@ -50,7 +50,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: cargo install -q --locked cargo-mutants
-      - run: cargo mutants --shard ${{ matrix.shard }}/20
+      - run: THOROUGH=1 cargo mutants --shard ${{ matrix.shard }}/20
 
   coverage:
     runs-on: ubuntu-latest

@@ -85,7 +85,7 @@ part_coverage() {
     cargo llvm-cov clean --workspace
     # Some tests run examples.
     cargo build -q -p kafka-codec --all-features --examples
-    cargo test -p kafka-codec --all-features --tests
+    THOROUGH=1 cargo test -p kafka-codec --all-features --tests
     cargo llvm-cov report --fail-under-lines 97
 }
 
