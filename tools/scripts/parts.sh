@@ -49,6 +49,8 @@ part_style() {
             { echo "No workflow in .github runs the part ${name#part_}."; return 1; }
     done
     cargo clippy --locked --workspace --all-targets --all-features -- -D warnings
+    # These have `test = false`, so --all-targets leaves them out.
+    cargo clippy --locked --workspace --all-features --test={broker,slow_cluster} -- -D warnings
 }
 
 # The licences of the dependencies, and the manifests and files of the packages.
