@@ -21,7 +21,7 @@ build_programs() {
 
 # The slowest of the tests at their full size, with all their seeds, cases and kinds of power cut.
 part_thorough() {
-    THOROUGH=1 cargo test --locked --workspace --all-features --no-fail-fast --lib --test={codec,client,tls,sensor,commands,traffic}
+    THOROUGH=1 cargo test --locked --workspace --all-features --no-fail-fast --lib --test={codec,client,released,tls,sensor,commands,traffic}
 }
 
 # The formatters and linters. Clippy runs here only on the workspace: other parts lint the crates outside it.

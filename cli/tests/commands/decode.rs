@@ -33,7 +33,9 @@ fn captured_frames_decode_in_each_form() {
 
 #[test]
 fn bodies_give_the_json_of_javas_classes() {
-    for line in lines("vectors.jsonl").iter().filter(|line| line["kafka"] == "4.4.0") {
+    for line in
+        lines("vectors.jsonl").iter().filter(|line| line["kafka"] == "4.4.0").step_by(stride(3))
+    {
         let Some(expected) = line.get("json") else { continue };
         let (name, version) = (text(line, "message"), line["version"].to_string());
         let form = ["decode", "--as", "kafka-json", "--show-secrets"];

@@ -180,7 +180,5 @@ fn the_codecs_example_names_a_missing_topic() {
 }
 
 fn without_topics() -> Broker {
-    let mut settings = kafka_sim::Settings::default();
-    settings.creates_topics = false;
-    Broker::with(settings)
+    Broker::with(kafka_sim::Settings { creates_topics: false, ..Default::default() })
 }

@@ -18,6 +18,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use test_support::seeds::is_thorough;
 
 /// The partition of the key `garden`, by murmur2.
 const KEYED_PARTITION: i32 = 1;
@@ -105,14 +106,16 @@ fn check_both(name: &str) {
 }
 
 fn check_flash(name: &str) {
-    check_geometry::<1, 512>(name);
-    check_geometry::<4, 1024>(name);
-    check_geometry::<32, 1024>(name);
+    check_geometry::<1, 512>(name, 0);
+    check_geometry::<4, 1024>(name, 1);
+    check_geometry::<32, 1024>(name, 2);
 }
 
-fn check_geometry<const WORD: usize, const PAGE: usize>(name: &str) {
+/// Checks the images with the upgrade at `index`, or in a thorough run with all upgrades.
+fn check_geometry<const WORD: usize, const PAGE: usize>(name: &str, index: usize) {
+    let upgrades = if is_thorough() { &UPGRADES } else { &UPGRADES[index..=index] };
     for (image, snapshot) in images(&format!("flash-{WORD}-{PAGE}"), name) {
-        for upgrade in UPGRADES {
+        for &upgrade in upgrades {
             let flash = Flash::<WORD, PAGE>::new(image.clone());
             check(&snapshot, upgrade, || flash.open());
         }

@@ -114,7 +114,9 @@ fn no_damaged_byte_of_the_server_hello_panics_or_passes_or_blames_settings() {
 fn no_damaged_byte_of_the_encrypted_handshake_panics_or_passes() {
     let pki = Pki::new(BROKER);
     let mut server = pki.server("broker");
-    for seed in 0..std::env::var("FORGERIES").map_or(50, |count| count.parse().unwrap()) {
+    for seed in
+        0..std::env::var("FORGERIES").map_or(50 / stride(3) as u64, |count| count.parse().unwrap())
+    {
         rewrite(&mut server, move |plaintext| {
             let mut random = fastrand::Rng::with_seed(seed);
             let offset = random.usize(..plaintext.len() - 1);

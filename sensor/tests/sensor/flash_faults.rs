@@ -106,7 +106,7 @@ fn passing_errors_are_not_taken_for_damage() {
 
 #[test]
 fn power_cuts_again_and_again_lose_nothing() {
-    for seed in 0..if is_thorough() { 40 } else { 12 } {
+    for seed in 0..if is_thorough() { 40 } else { 4 } {
         let _context = Context(format!("seed {seed}"));
         let (cluster, flash) = (cluster(), Blocking::<8, 128>::blank(28, [0, 0xff][seed % 2]));
         let (mut random, mut stored) = (fastrand::Rng::with_seed(seed as u64), Vec::new());

@@ -126,7 +126,7 @@ fn a_large_response_that_does_not_fit_does_not_stall() {
     let peer = Peer { is_stubborn: true, brokers: 20_000, ..Peer::new() };
     with_clients(&peer, [1_000, 1_000_000], |kafka| {
         assert_eq!(negotiated(kafka), Ok(()));
-        for _ in 0..5 {
+        for _ in (0..5).step_by(stride(3)) {
             let metadata = kafka.submit_metadata().expect("fits");
             let result = again(|| kafka.receive_metadata(metadata));
             assert!(matches!(result, Err(Error::Kafka(error)) if error.needed().is_some()));

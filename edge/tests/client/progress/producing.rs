@@ -4,6 +4,7 @@ use super::*;
 use kafka_codec::{ApiKey, ErrorCode};
 use kafka_edge::{Outcome, Promise, Reason, SendError};
 use kafka_sim::{Effect, Fault, Link};
+use test_support::seeds::stride;
 
 /// Sends `count` records, waiting for room, of which every `period`th is too large for the topic. Returns their outcomes.
 fn send_oversized(count: usize, period: usize, disk: Option<Disk>) -> Vec<Outcome> {
@@ -193,7 +194,7 @@ fn missing_partitions_stop_no_other() {
 
 #[test]
 fn a_store_that_a_missing_topic_has_filled_in_an_outage_has_room_for_others() {
-    for alarms in [1, 2, 50] {
+    for alarms in [1, 2, 50].into_iter().step_by(stride(2)) {
         let (cluster, chip) = (cluster(1), Flash::blank(16));
         cluster.create_topic("readings", 1);
         let mut stored = 0;
