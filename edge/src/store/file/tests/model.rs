@@ -29,9 +29,7 @@ pub(super) fn at_every_operation(seed: u64, faults: &[Fault], run: impl Fn(&Disk
     run(&disk);
     let operations = disk.state().operations;
     for at in 0..operations {
-        for fault in
-            faults.iter().skip(at as usize % stride(faults.len())).step_by(stride(faults.len()))
-        {
+        for fault in faults.iter().skip(at % stride(faults.len())).step_by(stride(faults.len())) {
             println!("seed {seed}: {fault:?} at {at} of {operations}");
             let disk = Disk::new(seed << 32 | at as u64);
             disk.plan(*fault, at);
