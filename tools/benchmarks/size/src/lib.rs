@@ -4,6 +4,8 @@
 
 #[cfg(feature = "edge")]
 pub mod executor;
+#[cfg(feature = "edge")]
+pub mod flash;
 #[cfg(feature = "firmware")]
 pub mod network;
 #[cfg(feature = "firmware")]
