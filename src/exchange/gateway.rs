@@ -285,23 +285,25 @@ impl<'b, const N: usize> Gateway<'b, N> {
     }
 }
 
-/// Returns the size of the next frame if its first `len` bytes have arrived, or all of a shorter one.
-fn next_frame(pipe: &mut Pipe<'_>, len: usize) -> Result<Option<usize>, StopReason> {
-    if let Some((size, start)) = pipe.input().split_first_chunk() {
-        // As a size, the start of a TLS alert or handshake would be about 360 MB, for which both peers would wait.
-        if let [0x15 | 0x16, 3, 0..=4, _] = size {
-            return Err(StopReason::Tls);
+foldable! {
+    /// Returns the size of the next frame if its first `len` bytes have arrived, or all of a shorter one.
+    fn next_frame(pipe: &mut Pipe<'_>, len: usize) -> Result<Option<usize>, StopReason> {
+        if let Some((size, start)) = pipe.input().split_first_chunk() {
+            // As a size, the start of a TLS alert or handshake would be about 360 MB, for which both peers would wait.
+            if let [0x15 | 0x16, 3, 0..=4, _] = size {
+                return Err(StopReason::Tls);
+            }
+            let size = check_size(*size, i32::MAX as u32).map_err(StopReason::Malformed)? as usize;
+            if start.len() >= len.min(size) {
+                return Ok(Some(size));
+            }
         }
-        let size = check_size(*size, i32::MAX as u32).map_err(StopReason::Malformed)? as usize;
-        if start.len() >= len.min(size) {
-            return Ok(Some(size));
-        }
-    }
-    loop {
-        match pipe.make_room() {
-            Room::Made => {}
-            Room::Wait => return Ok(None),
-            Room::Full => return Err(StopReason::BufferTooSmall),
+        loop {
+            match pipe.make_room() {
+                Room::Made => {}
+                Room::Wait => return Ok(None),
+                Room::Full => return Err(StopReason::BufferTooSmall),
+            }
         }
     }
 }
