@@ -140,8 +140,10 @@ impl Transit {
                 }
                 continue;
             }
+            // Before the call of the program, the compiler still knows the kind of the event, and need not test it again.
+            let is_ignored = self.editor.ignores(&event);
             let answer = (program.inspect)(&event);
-            if matches!(answer, Ok(None)) && self.editor.ignores(&event) {
+            if is_ignored && matches!(answer, Ok(None)) {
                 debug_assert_eq!(
                     self.editor.decide(&event, None, &[], policy, program.route),
                     Ok(Change::None)
