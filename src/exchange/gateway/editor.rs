@@ -83,9 +83,12 @@ impl Editor {
     // Most events take this shortcut, and save the calls of `decide` and `apply`.
     pub(super) fn ignores(&self, event: &Event<'_, '_>) -> bool {
         use EventKind::{Array, Bool, I16, Str, UnknownTaggedField};
-        !matches!(event.kind, Array(..) | Bool(..) | I16(..) | Str(..) | UnknownTaggedField(..))
+        self.removing == FieldId::NONE
             && !self.can_grow()
-            && self.removing == FieldId::NONE
+            && !matches!(
+                event.kind,
+                Array(..) | Bool(..) | I16(..) | Str(..) | UnknownTaggedField(..)
+            )
     }
 
     /// Checks the program's `value` for an event, and returns the gateway's own change. `open` ends with the bytes of the
