@@ -20,7 +20,7 @@ type Result<T> = std::result::Result<T, Box<dyn Error>>;
 /// The name by which clients find the proxy.
 pub const HOST: &str = "localhost";
 /// The port that leads to the given broker. The next ones lead to the brokers with the ids 0, 1, and so on.
-pub const FIRST_PORT: i32 = 19_000;
+const FIRST_PORT: i32 = 19_000;
 /// The requests that the proxy refuses.
 const REFUSED: &[ApiKey] = &[ApiKey::DELETE_TOPICS];
 /// The size of the largest message in bytes.
@@ -28,9 +28,12 @@ const LONGEST: u32 = 100 << 20;
 /// The number of requests that a client can have in flight. It waits before it can send more.
 const IN_FLIGHT: usize = 1_000;
 
-/// The address of the broker behind each port of the proxy.
-#[derive(Default)]
-pub struct Proxy(Mutex<HashMap<i32, String>>);
+/// The ports of the proxy.
+pub struct Proxy {
+    first_port: i32,
+    /// The address of the broker behind each port.
+    brokers: Mutex<HashMap<i32, String>>,
+}
 
 /// A connection between a client and a broker.
 struct Link {
@@ -42,7 +45,7 @@ struct Link {
 
 fn main() -> Result<()> {
     let broker = std::env::args().nth(1).ok_or("usage: proxy HOST:PORT")?;
-    Arc::new(Proxy::default()).open(FIRST_PORT, broker)?;
+    Proxy::start(FIRST_PORT, broker)?;
     println!("clients can connect to {HOST}:{FIRST_PORT}");
     loop {
         thread::park();
@@ -50,9 +53,14 @@ fn main() -> Result<()> {
 }
 
 impl Proxy {
+    /// Starts a proxy whose first port leads to `broker`.
+    pub fn start(first_port: i32, broker: String) -> io::Result<()> {
+        Arc::new(Self { first_port, brokers: Mutex::default() }).open(first_port, broker)
+    }
+
     /// Lets a port lead to a broker. After the second call for a port, new clients get to the new broker.
-    pub fn open(self: &Arc<Self>, port: i32, broker: String) -> io::Result<()> {
-        let is_open = self.0.lock().unwrap().insert(port, broker).is_some();
+    fn open(self: &Arc<Self>, port: i32, broker: String) -> io::Result<()> {
+        let is_open = self.brokers.lock().unwrap().insert(port, broker).is_some();
         if is_open {
             return Ok(());
         }
@@ -60,7 +68,7 @@ impl Proxy {
         let (proxy, listener) = (self.clone(), TcpListener::bind((HOST, own))?);
         thread::spawn(move || {
             for client in listener.incoming().flatten() {
-                let (proxy, broker) = (proxy.clone(), proxy.0.lock().unwrap()[&port].clone());
+                let (proxy, broker) = (proxy.clone(), proxy.brokers.lock().unwrap()[&port].clone());
                 thread::spawn(move || {
                     proxy.serve(&client, &broker).unwrap_or_else(|e| eprintln!("{broker}: {e}"));
                 });
@@ -142,7 +150,7 @@ impl Proxy {
                     Edit::Replace(HOST.into())
                 }
                 (Some((id, AddressPart::Port)), EventKind::I32(_, port)) => {
-                    let own = (FIRST_PORT + 1).saturating_add(id);
+                    let own = (self.first_port + 1).saturating_add(id);
                     if let Err(error) = self.open(own, format!("{name}:{port}")) {
                         eprintln!("port {own}: {error}");
                     }

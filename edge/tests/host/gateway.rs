@@ -20,20 +20,14 @@ struct Gateway {
 impl Gateway {
     fn start(broker: &str, options: &[&str]) -> Self {
         let path = crate::examples::path_of("firmware_proxy");
-        loop {
-            // The gateway opens the ports of the brokers later, so they are below those that the system hands out.
-            let port = fastrand::u16(15_000..30_000);
-            if !(port..port + 4).all(|port| TcpListener::bind(("127.0.0.1", port)).is_ok()) {
-                continue;
-            }
-            let mut command = Command::new(&path);
-            command.args([broker, "--port", &port.to_string()]).args(options);
-            let process = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-            let (mut gateway, mut line) = (Self { process, port }, String::new());
-            BufReader::new(gateway.process.stdout.as_mut().unwrap()).read_line(&mut line).unwrap();
-            assert_eq!(line.trim(), format!("clients can connect to {}", gateway.address()));
-            return gateway;
-        }
+        let port = crate::free_ports(4);
+        let mut command = Command::new(&path);
+        command.args([broker, "--port", &port.to_string()]).args(options);
+        let process = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+        let (mut gateway, mut line) = (Self { process, port }, String::new());
+        BufReader::new(gateway.process.stdout.as_mut().unwrap()).read_line(&mut line).unwrap();
+        assert_eq!(line.trim(), format!("clients can connect to {}", gateway.address()));
+        gateway
     }
 
     fn address(&self) -> String {

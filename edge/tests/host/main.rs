@@ -31,7 +31,6 @@ use kafka_edge::host::Client;
 use kafka_edge::{FileStore, Options, Promise, Record, Start};
 use kafka_sim::{Settings, serve};
 use std::net::{TcpListener, TcpStream};
-use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 use test_support::items::{HostItems, Item};
@@ -145,17 +144,27 @@ fn clients_with_and_without_libzstd_read_each_other() {
     }
 }
 
+/// Returns the first of `count` free ports in a row.
+///
+/// A proxy opens the ports of the brokers later, so they are below those that the system hands out.
+fn free_ports(count: u16) -> u16 {
+    let is_free = |port| TcpListener::bind(("127.0.0.1", port)).is_ok();
+    let mut candidates = std::iter::repeat_with(|| fastrand::u16(15_000..30_000));
+    candidates.find(|first| (*first..first + count).all(is_free)).unwrap()
+}
+
 #[test]
 fn clients_reach_all_brokers_through_a_proxy() {
-    let address = format!("{}:{}", proxy::HOST, proxy::FIRST_PORT);
-    Arc::new(proxy::Proxy::default()).open(proxy::FIRST_PORT, start_cluster(3)).unwrap();
+    let first = i32::from(free_ports(5));
+    let address = format!("{}:{first}", proxy::HOST);
+    proxy::Proxy::start(first, start_cluster(3)).unwrap();
 
     let (mut incoming, mut outgoing) = ([0; 2_000], [0; 200]);
     let mut connection = Connection::connect(&address, "me", &mut incoming, &mut outgoing).unwrap();
     let metadata = connection.call(&MetadataRequest::default()).unwrap();
     let mut ports: Vec<_> = metadata.brokers.iter().map(|broker| broker.port).collect();
     ports.sort_unstable();
-    assert_eq!(ports, [19_002, 19_003, 19_004]);
+    assert_eq!(ports, [first + 2, first + 3, first + 4]);
 
     // The proxy refuses this, and the next response still belongs to the next request.
     connection.versions_mut().set(ApiKey::DELETE_TOPICS, 1, 1);
