@@ -146,7 +146,7 @@ fn clients_with_and_without_libzstd_read_each_other() {
 
 /// Returns the first of `count` free ports in a row.
 ///
-/// A proxy opens the ports of the brokers later, so they are below those that the system hands out.
+/// They are below the ephemeral range, so that no connection takes one before a proxy listens on it.
 fn free_ports(count: u16) -> u16 {
     let is_free = |port| TcpListener::bind(("127.0.0.1", port)).is_ok();
     let mut candidates = std::iter::repeat_with(|| fastrand::u16(15_000..30_000));

@@ -140,7 +140,7 @@ impl Transit {
                 }
                 continue;
             }
-            // Before the call of the program, the compiler still knows the kind of the event, and need not test it again.
+            // This comes first for speed: after `inspect`, the kind of the event would have to be read from memory again.
             let is_ignored = self.editor.ignores(&event);
             let answer = (program.inspect)(&event);
             if is_ignored && matches!(answer, Ok(None)) {
