@@ -1,6 +1,6 @@
 //! A gateway gets any bytes from a client and from a broker. It must not stall, the broker must never get a whole request in
-//! which Java would read a forbidden topic, and the client must get no address and no records that the gateway should replace
-//! or refuse.
+//! which Java would read a forbidden topic, and the client must get no address, no records and no listed topic that the gateway
+//! should replace, refuse or leave out.
 //!
 //! The input is: the size of the chunks, the settings, the number of bytes from the client, and the bytes of both sides.
 #![no_main]
@@ -11,6 +11,7 @@ mod java;
 mod link;
 
 use kafka_codec::api::fetch::FetchableTopicResponse;
+use kafka_codec::api::metadata::MetadataResponseTopic;
 use kafka_codec::exchange::{AddressPart, Addresses, Gateway};
 use kafka_codec::frame::{RequestIds, ResponseHeader, answered_version};
 use kafka_codec::{Decoder, EventKind, Message, api};
@@ -31,7 +32,7 @@ fuzz_target!(|input: &[u8]| {
     let mut buffer = vec![0; 48 + usize::from(settings >> 1) * 8];
     let mut gateway = Gateway::<2>::new(api::find_api, HOST, &mut buffer);
     if is_filtered {
-        gateway = gateway.only_topics(&record);
+        gateway = gateway.only_topics(&record).allow_topic_maintenance();
     }
     let chunk = || usize::from(*chunk).max(1);
     let outcome = link::run(&mut gateway, requests, &[responses.to_vec()], chunk, |_| Ok(None));
@@ -46,13 +47,15 @@ fuzz_target!(|input: &[u8]| {
                 || topics.names.iter().all(|name| seen.contains(name))
         );
         if topics.is_answered {
-            answered.push(RequestIds::of(request).unwrap());
+            answered.push((RequestIds::of(request).unwrap(), topics.names.is_empty()));
         }
     }
     let responses = frames(&outcome.client);
     assert!(responses.len() <= answered.len());
-    for (request, response) in answered.into_iter().zip(responses) {
-        check_response(request, response, is_filtered);
+    for ((request, names_no_topic), response) in answered.into_iter().zip(responses) {
+        // From version 10 on, a request can have ids in place of names.
+        let lists_all = names_no_topic && request.api_version < 10;
+        check_response(request, response, is_filtered, lists_all);
     }
 });
 
@@ -61,7 +64,7 @@ fn allows(topic: &str) -> bool {
 }
 
 /// Reads a response as the client does.
-fn check_response(request: RequestIds, mut response: &[u8], is_filtered: bool) {
+fn check_response(request: RequestIds, mut response: &[u8], is_filtered: bool, lists_all: bool) {
     assert_eq!(response[..4], request.correlation_id.to_be_bytes());
     let schema = api::find_api(request.api_key).unwrap().response;
     let version = answered_version(request.api_key, request.api_version, &response[4..]);
@@ -84,6 +87,9 @@ fn check_response(request: RequestIds, mut response: &[u8], is_filtered: bool) {
                 assert_eq!(port, PORT.into())
             }
             (_, EventKind::Str(FetchableTopicResponse::topic, name)) if is_filtered => {
+                assert!(name.as_str().is_some_and(allows))
+            }
+            (_, EventKind::Str(MetadataResponseTopic::name, name)) if is_filtered && lists_all => {
                 assert!(name.as_str().is_some_and(allows))
             }
             _ => {}

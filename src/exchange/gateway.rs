@@ -70,7 +70,8 @@ use transit::Transit;
 ///   DescribeCluster are replaced. Those of new leaders (KIP-951) are removed, so clients look them up in the metadata.
 ///   Configs, DescribeQuorum and the texts of errors can still reveal addresses.
 /// - In ApiVersions responses, the maximum version of each API is lowered to the newest one that the gateway lets
-///   through. An API that the gateway does not let through gets the maximum version -1.
+///   through. An API that it does not let through is left out, or gets the versions -1 to -1 once the response has filled
+///   the buffer. Produce and Fetch always stay, since clients need to see both, and are refused when they are used.
 /// - If a response is too large for the buffer, the gateway has to send the size of the frame before it knows all
 ///   changes. It then sends an upper bound, and pads the response to that size. The padding is an unknown tagged field
 ///   or, in versions without tagged fields, zeros after the end of the message. Sarama rejects these zeros. It uses the
@@ -92,9 +93,17 @@ pub struct Gateway<'b, const N: usize = 8> {
     request: Option<Transit>,
     response: Option<Transit>,
     // Not an `Exchange`, which needs a whole header in the buffer, and overlooks a response that is missing.
-    in_flight: Deque<RequestIds, N>,
+    in_flight: Deque<InFlight, N>,
     policy: Policy<'b>,
     stop: Option<Stop>,
+}
+
+/// A request that waits for its response.
+#[derive(Clone, Copy)]
+struct InFlight {
+    ids: RequestIds,
+    /// `true` for a Metadata request that names topics.
+    is_selective: bool,
 }
 
 /// The ids in a [`Stop`] that belongs to no request.
@@ -129,7 +138,7 @@ impl<'b, const N: usize> Gateway<'b, N> {
             request: None,
             response: None,
             in_flight: Deque::new(),
-            policy: Policy { find, host, allows: None },
+            policy: Policy { find, host, allows: None, allows_maintenance: false },
             stop: None,
         }
     }
@@ -145,23 +154,37 @@ impl<'b, const N: usize> Gateway<'b, N> {
     ///   `allow_auto_topic_creation`, which affects all topics of the request. In the response, a forbidden topic has
     ///   the error `TopicAuthorizationFailed`, which clients report. The partitions of that topic are removed, unless
     ///   the gateway would have to pad the shortened response with zeros, which some clients reject.
+    /// - A list of all topics leaves the forbidden ones out. Once the allowed ones have filled the buffer, the number of
+    ///   topics has been sent, so each further forbidden one becomes a placeholder: an internal topic whose name consists
+    ///   of `-`. Such names are forbidden whatever `allows` says, but Metadata reports no error for them.
     /// - The gateway refuses everything that the filter cannot check: APIs and versions that are not in the table
-    ///   below, unknown tagged fields in requests, and names that are not UTF-8. The APIs for configs, ACLs and share
-    ///   groups are therefore unavailable even for allowed topics, as is any API or version that Kafka adds later.
+    ///   below, unknown tagged fields in requests, and names that are not UTF-8. The APIs for ACLs, share groups and
+    ///   changes of configs are therefore unavailable even for allowed topics, as is any API or version that Kafka adds
+    ///   later. Only an empty tag 0 at the top level of Metadata 9 passes, which librdkafka 2.2 sends.
     ///
     /// | Passes | APIs, with their newest version |
     /// |---|---|
     /// | With allowed topics | Produce 12, Fetch 12, ListOffsets 11, Metadata 13, OffsetCommit 9, OffsetFetch 9, OffsetForLeaderEpoch 4, AddPartitionsToTxn 3, TxnOffsetCommit 5, CreateTopics 7, DeleteTopics 5 |
     /// | With any subscription or assignment | JoinGroup 9, SyncGroup 5, ConsumerGroupHeartbeat 1 |
     /// | Always | ApiVersions 5, SaslHandshake 1, SaslAuthenticate 2, FindCoordinator 6, Heartbeat 4, LeaveGroup 5, InitProducerId 5, AddOffsetsToTxn 4, EndTxn 5, DescribeCluster 2 |
+    /// | With allowed topics, after [`allow_topic_maintenance`](Self::allow_topic_maintenance) | DeleteRecords 2, DescribeConfigs 4 |
     ///
-    /// **It does not protect the rest.** Clients can list the names and ids of all topics, and ask for all offsets that a
+    /// **It does not protect the rest.** Clients can learn the names and ids of other topics, and ask for all offsets that a
     /// group has committed. They can join any group, and use any transactional id, so they can disturb the consumers of a forbidden
     /// topic, and end the transactions of its producers. They can create allowed topics with any settings, and delete them,
     /// unless `find` leaves those APIs out. Use the broker's ACLs against these.
     #[must_use]
     pub fn only_topics(mut self, allows: &'b (dyn Fn(&str) -> bool + Sync)) -> Self {
         self.policy.allows = Some(allows);
+        self
+    }
+
+    /// Lets the filter of [`only_topics`](Self::only_topics) also pass DeleteRecords and DescribeConfigs for allowed topics.
+    /// Kafka Streams purges its repartition topics with the first, and `kafka-topics --describe` needs the second. The
+    /// configs of brokers and other resources stay forbidden. Without a filter, this changes nothing.
+    #[must_use]
+    pub fn allow_topic_maintenance(mut self) -> Self {
+        self.policy.allows_maintenance = true;
         self
     }
 
@@ -214,7 +237,8 @@ impl<'b, const N: usize> Gateway<'b, N> {
                 }
                 if transit.is_answered() {
                     // The request has begun only because there was room.
-                    _ = self.in_flight.push_back(transit.ids);
+                    let (ids, is_selective) = (transit.ids, transit.is_selective());
+                    _ = self.in_flight.push_back(InFlight { ids, is_selective });
                 }
                 self.request = None;
             }
@@ -241,7 +265,8 @@ impl<'b, const N: usize> Gateway<'b, N> {
                 }
                 self.response = None;
             }
-            let stop = stop(self.in_flight.front().copied().unwrap_or(NO_REQUEST), Role::Response);
+            let oldest = self.in_flight.front().map_or(NO_REQUEST, |request| request.ids);
+            let stop = stop(oldest, Role::Response);
             match next_frame(&mut self.responses, RESPONSE_START).map_err(stop)? {
                 Some(size) => self.begin_response(size).map_err(stop)?,
                 None => return Ok(()),
@@ -270,18 +295,20 @@ impl<'b, const N: usize> Gateway<'b, N> {
         } else if version > newest || (ids.api_key, version) == (ApiKey::SASL_HANDSHAKE, 0) {
             return Err(stop(StopReason::UnsupportedVersion));
         }
-        Transit::begin(&mut self.request, pipe, size, ids, (api.request, version)).map_err(stop)
+        Transit::begin(&mut self.request, pipe, size, ids, (api.request, version), false)
+            .map_err(stop)
     }
 
     /// Begins the frame of `size` bytes at the start of the input, which has to be the response to the oldest request.
     fn begin_response(&mut self, size: usize) -> Result<(), StopReason> {
         let pipe = &mut self.responses;
-        let ids = self.in_flight.pop_front().ok_or(StopReason::UnexpectedResponse)?;
+        let InFlight { ids, is_selective } =
+            self.in_flight.pop_front().ok_or(StopReason::UnexpectedResponse)?;
         let body = frame_start(pipe, size).strip_prefix(&ids.correlation_id.to_be_bytes());
         let body = body.ok_or(StopReason::UnexpectedResponse)?;
         let version = answered_version(ids.api_key, ids.api_version, body);
         let api = (self.policy.find)(ids.api_key).ok_or(StopReason::UnsupportedApi)?;
-        Transit::begin(&mut self.response, pipe, size, ids, (api.response, version))
+        Transit::begin(&mut self.response, pipe, size, ids, (api.response, version), is_selective)
     }
 }
 

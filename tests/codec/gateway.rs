@@ -6,12 +6,13 @@ mod filter;
 mod flow;
 mod java;
 mod link;
+mod lists;
 mod properties;
 mod stops;
 
 use kafka_codec::api::metadata::{
-    MetadataRequest, MetadataResponse, MetadataResponseBroker, MetadataResponsePartition,
-    MetadataResponseTopic,
+    MetadataRequest, MetadataRequestTopic, MetadataResponse, MetadataResponseBroker,
+    MetadataResponsePartition, MetadataResponseTopic,
 };
 use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use kafka_codec::exchange::{Gateway, StopReason};
@@ -83,6 +84,12 @@ fn produce(version: i16, id: i32, acks: i16, topics: &[&str], len: usize) -> Vec
 
 fn metadata_request(version: i16) -> Vec<u8> {
     encode(version, 0, &MetadataRequest::default())
+}
+
+fn metadata_request_for(version: i16, names: &[&str]) -> Vec<u8> {
+    let topic = |name| MetadataRequestTopic { name: Some(name), ..Default::default() };
+    let topics: Vec<_> = names.iter().copied().map(topic).collect();
+    encode(version, 0, &MetadataRequest { topics: Some(topics[..].into()), ..Default::default() })
 }
 
 /// Returns a Metadata response with `brokers` brokers at `host`, and topics with their numbers of partitions.

@@ -9,12 +9,20 @@ pub(super) enum Change {
     None,
     /// The bytes stay open, since a later event decides on them.
     Undecided,
-    /// A `bool` becomes `false`.
-    False,
+    /// A `bool` or an `i8` becomes this byte.
+    Byte(u8),
     /// An `i16` is lowered to this value.
     AtMost(i16),
     /// The error code before the name of a topic becomes `TopicAuthorizationFailed`.
     Forbid,
+    /// The error code before a name of this length becomes 0, and the name becomes that of a placeholder.
+    Disguise(usize),
+    /// The array that begins has this number of elements, of which some may be left out.
+    Count(u32),
+    /// The current entry of an ApiVersions response is left out. If it has to stay, its minimum version becomes -1.
+    LeaveOutApi,
+    /// The current topic of a Metadata response is left out. If it has to stay, it gets a [`Disguise`](Self::Disguise).
+    LeaveOutTopic(usize),
     /// A host and a port become the gateway's host and this port.
     Address(u16),
     /// The array that begins loses its elements.
@@ -23,7 +31,7 @@ pub(super) enum Change {
     EmptyIfHarmless(FieldId),
     /// The tagged array that begins is removed, and padding takes its place among the tagged fields.
     RemoveTagged(FieldId),
-    /// The array that is being removed ends, and the open bytes are its last elements.
+    /// The array or element that is being removed ends with the open bytes.
     Remove,
     /// The message has this number of tagged fields, to which the padding adds one.
     CountPadding(u32),

@@ -1,13 +1,14 @@
 //! Asks the parts of the gateway what happens to each event of a message, and changes its bytes.
 
 use super::change::Change;
-use super::filter::Filter;
-use super::outgoing::{MAX_PADDING_HEAD, Outgoing};
+use super::filter::{Filter, PLACEHOLDER};
+use super::outgoing::{Count, MAX_PADDING_HEAD, Outgoing};
 use super::pipe::Pipe;
 use super::policy::{Policy, Route};
 use super::redirect::Redirect;
 use super::stop::StopReason;
-use crate::api::api_versions::ApiVersion;
+use crate::api::api_versions::{ApiVersion, ApiVersionsResponse};
+use crate::api::metadata::MetadataResponse;
 use crate::api::produce::ProduceRequest;
 use crate::error::{Error, ErrorCode, ErrorKind};
 use crate::schema::{ApiKey, FieldId, MessageSchema, Role};
@@ -20,13 +21,22 @@ pub(super) struct Editor {
     pub(super) version: i16,
     pub(super) outgoing: Outgoing,
     redirect: Redirect,
-    filter: Filter,
-    /// The array whose elements are being removed, or [`FieldId::NONE`].
-    removing: FieldId,
-    /// In an ApiVersions response, the newest version of the current API that passes.
+    pub(super) filter: Filter,
+    removing: Removing,
+    /// The number of elements of the array that can lose some.
+    count: Count,
+    /// In an ApiVersions response, the newest version of the current API that clients are told.
     newest: i16,
     /// `false` for a Produce request with acks 0.
     pub(super) is_answered: bool,
+}
+
+/// The part of an array whose bytes are being removed.
+#[derive(Clone, Copy, PartialEq)]
+enum Removing {
+    Nothing,
+    Element(FieldId),
+    AllElements(FieldId),
 }
 
 /// Returns the most bytes that the change for one event adds, if clients find the gateway at `host`.
@@ -44,7 +54,8 @@ impl Editor {
             outgoing: Outgoing::Held { size },
             redirect: Redirect::new(schema, size),
             filter: Filter::default(),
-            removing: FieldId::NONE,
+            removing: Removing::Nothing,
+            count: Count::default(),
             newest: -1,
             is_answered: true,
         }
@@ -79,15 +90,23 @@ impl Editor {
         }
     }
 
+    /// Returns `true` for the empty tag 0 with which librdkafka 2.2 lists topics. It writes too many bytes for the null
+    /// array, so brokers read its flag for creating topics as the number of tagged fields. Metadata 9 has no such tag, and
+    /// no field follows it.
+    fn is_misread_flag(&self, event: &Event<'_, '_>) -> bool {
+        matches!(event.kind, EventKind::UnknownTaggedField(0, data) if data.total() == 0)
+            && (self.schema.api_key, self.version, event.level()) == (ApiKey::METADATA, 9, 0)
+    }
+
     /// Returns `true` if [`decide`](Self::decide) would let the event pass, and learn nothing from it.
     // Most events take this shortcut, and save the calls of `decide` and `apply`.
     pub(super) fn ignores(&self, event: &Event<'_, '_>) -> bool {
-        use EventKind::{Array, Bool, I16, Str, UnknownTaggedField};
-        self.removing == FieldId::NONE
+        use EventKind::{Array, Bool, I8, I16, Str, UnknownTaggedField};
+        self.removing == Removing::Nothing
             && !self.can_grow()
             && !matches!(
                 event.kind,
-                Array(..) | Bool(..) | I16(..) | Str(..) | UnknownTaggedField(..)
+                Array(..) | Bool(..) | I8(..) | I16(..) | Str(..) | UnknownTaggedField(..)
             )
     }
 
@@ -101,16 +120,23 @@ impl Editor {
         policy: &Policy<'_>,
         route: &mut Route<'_>,
     ) -> Result<Change, StopReason> {
-        self.check_tag(event, policy)?;
+        if !self.is_misread_flag(event) {
+            self.check_tag(event, policy)?;
+        }
         if let Some(value) = &value {
             place_for(value, event).map_err(StopReason::InvalidValue)?;
         }
-        if self.removing != FieldId::NONE {
-            // The elements go all at once, since each removal moves the input after it.
-            if !matches!(event.kind, EventKind::ArrayEnd(field) if field == self.removing) {
+        if self.removing != Removing::Nothing {
+            let ended = match event.kind {
+                EventKind::StructEnd(field) => Removing::Element(field.id()),
+                EventKind::ArrayEnd(field) => Removing::AllElements(field),
+                _ => Removing::Nothing,
+            };
+            // The bytes go all at once, since each removal moves the input after it.
+            if ended != self.removing {
                 return Ok(Change::Undecided);
             }
-            self.removing = FieldId::NONE;
+            self.removing = Removing::Nothing;
             return Ok(Change::Remove);
         }
         match event.kind {
@@ -120,7 +146,18 @@ impl Editor {
                     return Err(StopReason::ChangedAcks);
                 }
             }
-            EventKind::I16(ApiVersion::api_key, key) => self.newest = policy.newest(ApiKey(key)),
+            EventKind::Array(field, count) if field == ApiVersionsResponse::api_keys.id() => {
+                return Ok(Change::Count(count));
+            }
+            EventKind::I16(ApiVersion::api_key, key) => {
+                self.newest = policy.announced(ApiKey(key));
+                return Ok(Change::Undecided);
+            }
+            // aiokafka refuses a whole response in which one range of versions is empty.
+            EventKind::I16(ApiVersion::min_version, oldest) if self.newest < oldest.max(0) => {
+                self.newest = -1;
+                return Ok(Change::LeaveOutApi);
+            }
             EventKind::I16(ApiVersion::max_version, _) => return Ok(Change::AtMost(self.newest)),
             EventKind::TaggedFields(count) if self.outgoing.slack() > 0 && event.level() == 0 => {
                 return Ok(Change::CountPadding(count));
@@ -157,28 +194,39 @@ impl Editor {
         match change {
             Change::None => {}
             Change::Undecided => return Ok(()),
-            Change::False => overwrite_end(pipe.open_mut(), &[0]),
+            Change::Byte(byte) => overwrite_end(pipe.open_mut(), &[byte]),
+            Change::Count(count) => self.count = Count::new(pipe, count),
+            Change::LeaveOutApi | Change::LeaveOutTopic(_) if self.stays_held(pipe) => {
+                self.removing = Removing::Element(match change {
+                    Change::LeaveOutApi => ApiVersionsResponse::api_keys.id(),
+                    _ => MetadataResponse::topics.id(),
+                });
+                let is_flexible = self.is_flexible();
+                self.outgoing.decrement(pipe, &mut self.count, is_flexible);
+                return Ok(());
+            }
+            Change::LeaveOutApi => overwrite_end(pipe.open_mut(), &(-1_i16).to_be_bytes()),
+            Change::LeaveOutTopic(len) | Change::Disguise(len) => {
+                pipe.open_mut().iter_mut().rev().take(len).for_each(|byte| *byte = PLACEHOLDER);
+                overwrite_error(pipe, ErrorCode::None);
+            }
             Change::AtMost(most) => {
                 if let Some(old) = pipe.open_mut().last_chunk_mut() {
                     *old = i16::from_wire(*old).min(most).to_be_bytes();
                 }
             }
-            Change::Forbid => {
-                if let Some(old) = pipe.open_mut().first_chunk_mut() {
-                    *old = ErrorCode::TopicAuthorizationFailed.code().to_be_bytes();
-                }
-            }
+            Change::Forbid => overwrite_error(pipe, ErrorCode::TopicAuthorizationFailed),
             Change::Address(port) => self.write_address(pipe, host, port)?,
             Change::EmptyIfHarmless(_) if !self.can_shrink_without_zeros(pipe) => {}
             Change::Empty(field) | Change::EmptyIfHarmless(field) => {
-                self.removing = field;
+                self.removing = Removing::AllElements(field);
                 let empty: &[u8] = if self.is_flexible() { &[1] } else { &[0; 4] };
                 self.outgoing.replace(pipe, &[empty])?;
             }
             Change::RemoveTagged(field) => {
                 // The number of tagged fields has passed, so even a frame that is held cannot just shrink.
                 self.outgoing.announce(pipe, 0)?;
-                self.removing = field;
+                self.removing = Removing::AllElements(field);
                 self.outgoing.replace(pipe, &[])?;
             }
             Change::Remove => self.outgoing.replace(pipe, &[])?,
@@ -189,9 +237,9 @@ impl Editor {
         Ok(())
     }
 
-    /// Frees the open bytes of the pipe for more input, if they belong to an array that is being removed.
+    /// Frees the open bytes of the pipe for more input, if they are being removed.
     pub(super) fn discard_removed(&mut self, pipe: &mut Pipe<'_>) -> Result<(), StopReason> {
-        if self.removing == FieldId::NONE { Ok(()) } else { self.outgoing.replace(pipe, &[]) }
+        if self.removing == Removing::Nothing { Ok(()) } else { self.outgoing.replace(pipe, &[]) }
     }
 
     fn is_flexible(&self) -> bool {
@@ -200,9 +248,13 @@ impl Editor {
 
     /// Returns `true` if the partitions of a Metadata response can be removed without being the cause of trailing zeros.
     fn can_shrink_without_zeros(&self, pipe: &Pipe<'_>) -> bool {
-        // Removed bytes free their space, so the frame stays held if the buffer has any.
-        let stays_held = self.outgoing.is_held() && pipe.can_hold_more();
-        stays_held || self.is_flexible() || self.outgoing.slack() > 0
+        self.stays_held(pipe) || self.is_flexible() || self.outgoing.slack() > 0
+    }
+
+    /// Returns `true` if no byte of the frame leaves before the end of a removal that begins now.
+    fn stays_held(&self, pipe: &Pipe<'_>) -> bool {
+        // Removed bytes free their space, so it is enough that the buffer has any.
+        self.outgoing.is_held() && pipe.can_hold_more()
     }
 
     fn write_address(
@@ -229,6 +281,13 @@ impl Editor {
             self.outgoing.write_varint(pipe, 1)?;
         }
         self.outgoing.begin_tagged_padding(pipe, trailing)
+    }
+}
+
+/// Overwrites the error code with which the open bytes begin.
+fn overwrite_error(pipe: &mut Pipe<'_>, error: ErrorCode) {
+    if let Some(old) = pipe.open_mut().first_chunk_mut() {
+        *old = error.code().to_be_bytes();
     }
 }
 

@@ -3,7 +3,11 @@
 use super::change::{Change, text_before};
 use super::policy::Allows;
 use super::stop::StopReason;
-use crate::api::metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponseTopic};
+use crate::api::constants::ConfigResource;
+use crate::api::describe_configs::DescribeConfigsResource;
+use crate::api::metadata::{
+    MetadataRequest, MetadataRequestTopic, MetadataResponse, MetadataResponseTopic,
+};
 use crate::api::*;
 use crate::message::Message;
 use crate::schema::{FieldId, MessageSchema, StructId};
@@ -14,9 +18,24 @@ use crate::stream::{Event, EventKind};
 pub(super) struct Filter {
     /// The length of the current name in bytes.
     name_len: usize,
-    /// `true` if a Metadata request has named a forbidden topic, or if the current topic of a Metadata response is one.
-    is_forbidden: bool,
+    /// The kind of the last forbidden topic of a Metadata request, or of the current topic of a Metadata response.
+    topic: Topic,
+    /// `true` if the Metadata request names topics, and does not ask for all.
+    pub(super) is_selective: bool,
 }
+
+#[derive(Clone, Copy, Default, PartialEq)]
+enum Topic {
+    #[default]
+    Allowed,
+    Forbidden,
+    /// It has the name of a placeholder, and is forbidden too.
+    Placeholder,
+}
+
+/// The byte of which the name of a placeholder consists. A placeholder stands for a forbidden topic in a list whose
+/// number of topics has left the gateway.
+pub(super) const PLACEHOLDER: u8 = b'-';
 
 /// The first version of Metadata requests that can tell the broker not to create topics.
 const METADATA_WITHOUT_CREATION: i16 = 4;
@@ -39,41 +58,80 @@ impl Filter {
                     return Ok(Change::Undecided);
                 }
                 // Java replaces bytes that are not UTF-8, so it would read another name.
-                if allows(text_before(open, self.name_len, 0).ok_or(StopReason::ForbiddenTopic)?) {
-                    return Ok(Change::None);
-                }
-                self.is_forbidden = true;
-                // Clients learn from the Metadata response that a topic is forbidden, so its request has to pass.
+                let name = text_before(open, self.name_len, 0).ok_or(StopReason::ForbiddenTopic)?;
+                self.topic = match name {
+                    _ if is_placeholder(name) => Topic::Placeholder,
+                    _ if allows(name) => return Ok(Change::None),
+                    _ => Topic::Forbidden,
+                };
                 match field {
+                    MetadataResponseTopic::name if !self.is_selective => {
+                        self.topic = Topic::Placeholder;
+                        Change::LeaveOutTopic(self.name_len)
+                    }
+                    // A pattern of kafkajs matches placeholders, and an error for one would stop its consumer.
+                    MetadataResponseTopic::name if self.topic == Topic::Placeholder => {
+                        Change::Disguise(self.name_len)
+                    }
                     MetadataResponseTopic::name => Change::Forbid,
+                    // Clients learn from the Metadata response that a topic is forbidden, so its request has to pass.
                     MetadataRequestTopic::name if version >= METADATA_WITHOUT_CREATION => {
                         Change::None
                     }
                     _ => return Err(StopReason::ForbiddenTopic),
                 }
             }
-            EventKind::Bool(MetadataRequest::allow_auto_topic_creation, _) if self.is_forbidden => {
-                Change::False
+            EventKind::Array(field, 1..) if field == MetadataRequest::topics.id() => {
+                self.is_selective = true;
+                Change::None
+            }
+            EventKind::Bool(MetadataRequest::allow_auto_topic_creation, _)
+                if self.topic != Topic::Allowed =>
+            {
+                Change::Byte(false.into())
+            }
+            EventKind::Array(field, count) if field == MetadataResponse::topics.id() => {
+                Change::Count(count)
             }
             // The error code of a topic comes before its name.
             EventKind::I16(MetadataResponseTopic::error_code, _) => {
-                self.is_forbidden = false;
+                self.topic = Topic::Allowed;
                 Change::Undecided
             }
-            // librdkafka 2.0 ignores the error of a topic that has partitions, and its producer waits for a leader.
+            // Most clients leave internal topics out of their lists and patterns.
+            EventKind::Bool(MetadataResponseTopic::is_internal, _)
+                if self.topic == Topic::Placeholder =>
+            {
+                Change::Byte(true.into())
+            }
+            // librdkafka 2.0 ignores the error of a topic that has partitions, and its producer waits for a leader. A
+            // placeholder in a list keeps them, since kafka-go panics at a topic without an error and without partitions.
             EventKind::Array(field, 1..)
-                if self.is_forbidden && field == MetadataResponseTopic::partitions.id() =>
+                if self.is_selective
+                    && self.topic != Topic::Allowed
+                    && field == MetadataResponseTopic::partitions.id() =>
             {
                 Change::EmptyIfHarmless(field)
             }
+            // The change keeps the program from overwriting the type that has been checked.
+            EventKind::I8(DescribeConfigsResource::resource_type, kind) => match kind {
+                ConfigResource::TOPIC => Change::Byte(kind as u8),
+                _ => return Err(StopReason::ForbiddenResource(kind)),
+            },
             _ => Change::None,
         })
     }
 }
 
 /// Returns the newest version of a request that the filter can check, or -1 if there is none.
-pub(super) fn newest(request: &MessageSchema) -> i16 {
-    REQUESTS.iter().find(|(id, _)| *id == request.body.id()).map_or(-1, |(_, newest)| *newest)
+pub(super) fn newest(request: &MessageSchema, allows_maintenance: bool) -> i16 {
+    let maintenance = if allows_maintenance { &MAINTENANCE[..] } else { &[] };
+    let mut requests = REQUESTS.iter().chain(maintenance);
+    requests.find(|(id, _)| *id == request.body.id()).map_or(-1, |(_, newest)| *newest)
+}
+
+fn is_placeholder(name: &str) -> bool {
+    !name.is_empty() && name.bytes().all(|byte| byte == PLACEHOLDER)
 }
 
 const fn up_to<M: Message<'static>>(newest: i16) -> (StructId, i16) {
@@ -113,8 +171,14 @@ const REQUESTS: [(StructId, i16); 24] = [
     up_to::<describe_cluster::DescribeClusterRequest<'_>>(2),
 ];
 
+/// The requests that pass only if the program has allowed the maintenance of topics.
+const MAINTENANCE: [(StructId, i16); 2] = [
+    up_to::<delete_records::DeleteRecordsRequest<'_>>(2),
+    up_to::<describe_configs::DescribeConfigsRequest<'_>>(4),
+];
+
 /// The fields with names of topics that the filter checks.
-const TOPICS: [FieldId; 15] = [
+const TOPICS: [FieldId; 17] = [
     produce::TopicProduceData::name.id(),
     fetch::FetchTopic::topic.id(),
     fetch::ForgottenTopic::topic.id(),
@@ -131,4 +195,6 @@ const TOPICS: [FieldId; 15] = [
     txn_offset_commit::TxnOffsetCommitRequestTopic::name.id(),
     create_topics::CreatableTopic::name.id(),
     delete_topics::DeleteTopicsRequest::topic_names.id(),
+    delete_records::DeleteRecordsTopic::name.id(),
+    DescribeConfigsResource::resource_name.id(),
 ];

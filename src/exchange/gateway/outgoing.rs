@@ -14,6 +14,23 @@ pub(super) enum Outgoing {
     Streaming { slack: usize },
 }
 
+/// The number of elements of an array in a held frame.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Count {
+    value: u32,
+    /// The offset of its bytes in the frame.
+    start: usize,
+    /// The number of its bytes.
+    len: usize,
+}
+
+impl Count {
+    /// Returns the number that the open bytes of the pipe contain.
+    pub(super) fn new(pipe: &mut Pipe<'_>, value: u32) -> Self {
+        Self { value, start: pipe.held_mut().len(), len: pipe.open_mut().len() }
+    }
+}
+
 /// The tags of padding, in three and in four bytes. Some clients demand ascending tags, so they are far above those of
 /// Kafka, which count from 0, and of vendors, which count from 10,000.
 const PADDING_TAGS: [u32; 2] = [(1 << 21) - 1, (1 << 28) - 1];
@@ -61,6 +78,22 @@ impl Outgoing {
             part.iter().zip(&mut open).for_each(|(new, old)| *old = *new);
         }
         Ok(())
+    }
+
+    /// Subtracts one from a number of elements. The frame has to be held.
+    pub(super) fn decrement(&mut self, pipe: &mut Pipe<'_>, count: &mut Count, is_flexible: bool) {
+        debug_assert!(self.is_held() && count.value > 0);
+        let Self::Held { size } = self else { return };
+        count.value -= 1;
+        varint::with_bytes(count.value + 1, |compact| {
+            let new = if is_flexible { compact } else { &count.value.to_be_bytes() };
+            // Strict decoders refuse a varint that is longer than necessary.
+            let spare = count.len - new.len();
+            pipe.remove_held(count.start, spare);
+            (*size, count.len) = (*size - spare, new.len());
+            let old = pipe.held_mut().iter_mut().skip(count.start);
+            old.zip(new).for_each(|(old, new)| *old = *new);
+        });
     }
 
     /// Writes the tag and the size of an unknown tagged field that takes up the `trailing` bytes after the message, and all

@@ -53,6 +53,7 @@ impl<'b> Pipe<'b> {
         } else {
             self.is_overrun = true;
         }
+        self.check();
     }
 
     /// Returns the bytes to write. They can end anywhere in a frame.
@@ -69,6 +70,7 @@ impl<'b> Pipe<'b> {
         } else {
             self.is_overrun = true;
         }
+        self.check();
     }
 
     /// Returns an empty pipe that keeps the last `spare` bytes free of input.
@@ -116,6 +118,7 @@ impl<'b> Pipe<'b> {
     /// Turns the first `len` bytes of the input into open bytes.
     pub(super) fn consume(&mut self, len: usize) {
         self.read += len;
+        self.check();
     }
 
     /// Turns the open bytes into held bytes.
@@ -144,7 +147,18 @@ impl<'b> Pipe<'b> {
         let filled = Some(read + self.input().len()).filter(|end| *end <= self.bytes.len())?;
         self.move_bytes(self.read, read);
         (self.read, self.filled) = (read, filled);
+        self.check();
         Some(self.open_mut())
+    }
+
+    /// Removes `len` of the held bytes, after the first `start` of them.
+    pub(super) fn remove_held(&mut self, start: usize, len: usize) {
+        debug_assert!(start + len <= self.settled - self.ready);
+        self.move_bytes(self.ready + start + len, self.ready + start);
+        self.settled -= len;
+        self.read -= len;
+        self.filled -= len;
+        self.check();
     }
 
     /// Moves the remaining bytes to the start of the buffer, if all output has been sent.
@@ -162,7 +176,16 @@ impl<'b> Pipe<'b> {
         self.settled -= gone;
         self.read -= gone;
         self.filled -= gone;
+        self.check();
         Room::Made
+    }
+
+    /// Asserts the order of the cursors in debug builds. Values that grow can push `filled` past `limit`.
+    #[inline(always)]
+    fn check(&self) {
+        let Self { sent, ready, settled, read, filled, limit, .. } = *self;
+        debug_assert!([sent, ready, settled, read, filled, self.bytes.len()].is_sorted());
+        debug_assert!(limit <= self.bytes.len());
     }
 
     /// Moves the bytes between `from` and the end of the input.
@@ -171,5 +194,84 @@ impl<'b> Pipe<'b> {
         if from < self.filled && from != to {
             move_within(self.bytes, from..self.filled, to);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns a pipe with the output `ab`, the held bytes `cd`, the open bytes `ef`, the input `gh`, and no space.
+    fn filled(buffer: &mut [u8; 10]) -> Pipe<'_> {
+        let mut pipe = Pipe::new(buffer, 2);
+        pipe.space().copy_from_slice(b"abcdefgh");
+        pipe.received(8);
+        pipe.consume(2);
+        pipe.settle();
+        pipe.release();
+        pipe.consume(2);
+        pipe.settle();
+        pipe.consume(2);
+        pipe
+    }
+
+    fn parts(pipe: &mut Pipe<'_>) -> std::string::String {
+        let held = pipe.held_mut().to_vec();
+        let parts = [pipe.output(), &held, pipe.open(0), pipe.input()];
+        std::string::String::from_utf8(parts.join(&b'|')).unwrap()
+    }
+
+    #[test]
+    fn open_bytes_grow_into_the_spare_ones_and_no_further() {
+        let mut buffer = [0xa5; 10];
+        let mut pipe = filled(&mut buffer);
+        assert!(pipe.resize_open(5).is_none());
+        pipe.resize_open(4).unwrap().copy_from_slice(b"EEFF");
+        assert_eq!((parts(&mut pipe).as_str(), pipe.space().len()), ("ab|cd|EEFF|gh", 0));
+        pipe.resize_open(0).unwrap();
+        assert_eq!((parts(&mut pipe).as_str(), pipe.space().len()), ("ab|cd||gh", 2));
+    }
+
+    #[test]
+    fn removing_a_held_byte_keeps_all_others() {
+        let mut buffer = [0xa5; 10];
+        let mut pipe = filled(&mut buffer);
+        pipe.remove_held(1, 1);
+        assert_eq!((parts(&mut pipe).as_str(), pipe.space().len()), ("ab|c|ef|gh", 1));
+    }
+
+    #[test]
+    fn room_is_made_only_after_all_output_has_been_sent() {
+        let mut buffer = [0xa5; 10];
+        let mut pipe = filled(&mut buffer);
+        pipe.sent(1);
+        assert!(matches!(pipe.make_room(), Room::Wait));
+        pipe.sent(1);
+        assert!(matches!(pipe.make_room(), Room::Made));
+        assert_eq!((parts(&mut pipe).as_str(), pipe.space().len()), ("|cd|ef|gh", 2));
+        assert!(matches!(pipe.make_room(), Room::Wait));
+        pipe.received(2);
+        assert!(matches!(pipe.make_room(), Room::Full));
+    }
+
+    #[test]
+    fn lengths_that_are_too_large_move_no_cursor() {
+        for is_input in [true, false] {
+            let mut buffer = [0xa5; 10];
+            let mut pipe = filled(&mut buffer);
+            if is_input {
+                pipe.received(3)
+            } else {
+                pipe.sent(3)
+            }
+            assert_eq!((parts(&mut pipe).as_str(), pipe.is_overrun), ("ab|cd|ef|gh", true));
+        }
+    }
+
+    #[test]
+    #[cfg(debug_assertions)]
+    #[should_panic = "is_sorted"]
+    fn consuming_more_than_the_input_fails_loudly() {
+        filled(&mut [0xa5; 10]).consume(3);
     }
 }

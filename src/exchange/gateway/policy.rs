@@ -10,6 +10,8 @@ pub(super) struct Policy<'b> {
     pub(super) find: fn(ApiKey) -> Option<ApiSchema>,
     pub(super) host: &'b str,
     pub(super) allows: Option<&'b Allows<'b>>,
+    /// `true` if the filter lets DeleteRecords and DescribeConfigs pass.
+    pub(super) allows_maintenance: bool,
 }
 
 /// The closures of one call of `advance`. As trait objects, they leave one copy of the gateway's code for all callers.
@@ -26,13 +28,19 @@ impl Policy<'_> {
     /// Returns the schemas of an API that can pass, and its newest version that can.
     pub(super) fn api(&self, key: ApiKey) -> Option<(ApiSchema, i16)> {
         let api = (self.find)(key).filter(|api| api.request.accepts(key))?;
-        let checked = if self.allows.is_some() { filter::newest(api.request) } else { i16::MAX };
+        let checked = if self.allows.is_some() {
+            filter::newest(api.request, self.allows_maintenance)
+        } else {
+            i16::MAX
+        };
         let newest = checked.min(api.request.versions.last.into());
         (newest >= 0).then_some((api, newest))
     }
 
-    /// Returns the newest version of an API that can pass, or -1.
-    pub(super) fn newest(&self, key: ApiKey) -> i16 {
-        self.api(key).map_or(-1, |(_, newest)| newest)
+    /// Returns the newest version of an API that clients may be told, or -1 if the API is hidden.
+    pub(super) fn announced(&self, key: ApiKey) -> i16 {
+        // Clients infer the format of records from both of these, even if they use only one.
+        let hidden = if matches!(key, ApiKey::PRODUCE | ApiKey::FETCH) { i16::MAX } else { -1 };
+        self.api(key).map_or(hidden, |(_, newest)| newest)
     }
 }

@@ -56,6 +56,8 @@ pub enum StopReason {
     /// The program has passed a length to [`received`](super::Pipe::received) or [`sent`](super::Pipe::sent) that is
     /// larger than the space or the output.
     Overrun,
+    /// The request asks for the configs of a resource of this type, and the filter allows only those of topics.
+    ForbiddenResource(i8),
 }
 
 impl fmt::Display for Stop {
@@ -78,6 +80,9 @@ impl fmt::Display for StopReason {
             Self::UnsupportedApi => f.write_str("the gateway does not pass this API"),
             Self::UnsupportedVersion => f.write_str("the gateway does not pass this version"),
             Self::ForbiddenTopic => f.write_str("the filter forbids one of its topics"),
+            Self::ForbiddenResource(kind) => {
+                write!(f, "the filter allows only topics, and no resource of type {kind}")
+            }
             Self::UnknownTag(tag) => write!(f, "the filter cannot check the unknown tag {tag}"),
             Self::Refused(code) => write!(f, "the program has refused it with {code}"),
             Self::InvalidValue(error) => write!(f, "the program's new value is invalid: {error}"),

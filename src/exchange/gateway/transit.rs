@@ -26,6 +26,7 @@ pub(super) struct Transit {
 
 impl Transit {
     /// Begins the frame of `size` bytes at the start of the pipe's input, which has arrived up to its correlation id.
+    /// `is_selective` is `true` for the response to a Metadata request that names topics.
     // Writes to `place`, since returning a value of this size would leave two copies of it on the stack.
     pub(super) fn begin(
         place: &mut Option<Self>,
@@ -33,6 +34,7 @@ impl Transit {
         size: usize,
         ids: RequestIds,
         (schema, version): (&'static MessageSchema, i16),
+        is_selective: bool,
     ) -> Result<(), StopReason> {
         let (header, id, id_end) = match schema.role {
             Role::Request => (
@@ -49,7 +51,8 @@ impl Transit {
         let header_version =
             schema.header_version(version).ok_or(StopReason::UnsupportedVersion)?;
         let decoder = Decoder::new(header, header_version, size).map_err(StopReason::Malformed)?;
-        let editor = Editor::new(schema, version, size);
+        let mut editor = Editor::new(schema, version, size);
+        editor.filter.is_selective = is_selective;
         place
             .insert(Self { ids, decoder, editor, size, header_len: 0 })
             .decoder
@@ -62,6 +65,11 @@ impl Transit {
     /// Returns `false` for a Produce request with acks 0.
     pub(super) fn is_answered(&self) -> bool {
         self.editor.is_answered
+    }
+
+    /// Returns `true` for a Metadata request that names topics, if there is a filter.
+    pub(super) fn is_selective(&self) -> bool {
+        self.editor.filter.is_selective
     }
 
     /// Turns as much of the pipe's input into output as it can. Returns `true` at the end of the frame.

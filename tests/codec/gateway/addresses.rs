@@ -164,7 +164,7 @@ fn a_second_field_of_endpoints_does_not_pass() {
     }
 }
 
-/// Returns the newest version of each API that passes, if the broker has all versions of the API keys up to 200.
+/// Returns the newest version of each API that clients are told, if the broker has all versions of the API keys up to 200.
 pub(super) fn versions(gateway: Gateway<'_>) -> Vec<(ApiKey, i16)> {
     let apis: Vec<_> = (0..200).map(|key| ApiVersion::new(ApiKey(key), 0..=99)).collect();
     let response =
@@ -172,12 +172,7 @@ pub(super) fn versions(gateway: Gateway<'_>) -> Vec<(ApiKey, i16)> {
     let outcome = pass(gateway, &encode(3, 0, &ApiVersionsRequest::default()), &[response], 7);
     let got =
         ApiVersionsResponse::decode(3, body_of::<ApiVersionsResponse>(3, &outcome.client)).unwrap();
-    assert_eq!(got.api_keys.len(), 200);
-    got.api_keys
-        .iter()
-        .filter(|api| api.max_version != -1)
-        .map(|api| (ApiKey(api.api_key), api.max_version))
-        .collect()
+    got.api_keys.iter().map(|api| (ApiKey(api.api_key), api.max_version)).collect()
 }
 
 #[test]
@@ -187,7 +182,11 @@ fn versions_are_lowered_to_those_of_the_apis_that_the_program_returns() {
         Some(if key == ApiKey::METADATA { MetadataRequest::API } else { ApiVersionsRequest::API })
     };
     let passing = versions(Gateway::new(find, HOST, &mut [0; 1024]));
-    assert_eq!(passing, [(ApiKey::METADATA, 13), (ApiKey::API_VERSIONS, 5)]);
+    // Produce and Fetch stay as the broker has announced them.
+    let hidden = [(ApiKey::PRODUCE, 99), (ApiKey::FETCH, 99)];
+    assert_eq!(passing, [hidden, [(ApiKey::METADATA, 13), (ApiKey::API_VERSIONS, 5)]].concat());
+    let outcome = pass(Gateway::new(find, HOST, &mut [0; 1024]), &produce(9, 0, 1, &[], 0), &[], 7);
+    assert_eq!(reason(&outcome), Some(StopReason::UnsupportedApi));
 }
 
 #[test]

@@ -3,22 +3,28 @@
 use super::link::frames;
 use super::*;
 use kafka_codec::api::alter_configs::AlterConfigsRequest;
+use kafka_codec::api::constants::ConfigResource;
+use kafka_codec::api::delete_records::{DeleteRecordsRequest, DeleteRecordsTopic};
+use kafka_codec::api::describe_configs::{DescribeConfigsRequest, DescribeConfigsResource};
 use kafka_codec::api::fetch::{FetchRequest, FetchResponse, FetchableTopicResponse, PartitionData};
-use kafka_codec::api::metadata::MetadataRequestTopic;
 use kafka_codec::{ApiKey, Request, TaggedFields, message};
 
 #[test]
 fn the_apis_that_pass_are_those_in_the_documentation() {
     let docs = include_str!("../../../src/exchange/gateway.rs");
-    let rows = docs.lines().skip_while(|line| !line.contains("| Passes |")).skip(2).take(3);
-    let mut listed: Vec<_> =
-        rows.flat_map(|row| row.split('|').nth(2).unwrap().trim().split(", ")).collect();
-    let passing = addresses::versions(filtered(&mut [0; 1024]));
-    let mut passing: Vec<_> =
-        passing.iter().map(|(key, newest)| format!("{key} {newest}")).collect();
-    listed.sort_unstable();
-    passing.sort_unstable();
-    assert_eq!(passing, listed);
+    for (rows, gateway) in
+        [(3, filtered(&mut [0; 1024])), (4, filtered(&mut [0; 1024]).allow_topic_maintenance())]
+    {
+        let rows = docs.lines().skip_while(|line| !line.contains("| Passes |")).skip(2).take(rows);
+        let mut listed: Vec<_> =
+            rows.flat_map(|row| row.split('|').nth(2).unwrap().trim().split(", ")).collect();
+        let passing = addresses::versions(gateway);
+        let mut passing: Vec<_> =
+            passing.iter().map(|(key, newest)| format!("{key} {newest}")).collect();
+        listed.sort_unstable();
+        passing.sort_unstable();
+        assert_eq!(passing, listed);
+    }
 }
 
 #[test]
@@ -113,6 +119,69 @@ fn unknown_tags_in_a_request_pass_only_without_a_filter() {
 }
 
 #[test]
+fn only_the_empty_tag_of_librdkafka_2_2_passes() {
+    let run = |version: u8, header_tags: &[u8], body: &[u8]| {
+        let request = with_size(&[&[0, 3, 0, version], b"\0\0\0\0\xff\xff", header_tags, body]);
+        let outcome = pass(filtered(&mut [0; 1024]), &request, &[], 1);
+        assert!(outcome.stop.is_some() || outcome.broker == request);
+        reason(&outcome)
+    };
+    assert_eq!(run(9, b"\0", b"\0\0\0\0\x01\0\0\0"), None);
+    for (version, header_tags, body, tag) in [
+        (10, &b"\0"[..], &b"\0\0\0\0\x01\0\0\0"[..], 0),
+        (9, b"\0", b"\0\0\0\0\x01\x01\0\0", 1),
+        (9, b"\0", b"\0\0\0\0\x01\0\x01\0", 0),
+        (9, b"\x01\0\0", b"\0\0\0\0\0", 0),
+        (9, b"\0", b"\x02\x08plant.a\x01\0\0\0\0\0\0", 0),
+    ] {
+        assert_eq!(run(version, header_tags, body), Some(StopReason::UnknownTag(tag)));
+    }
+    let produce = with_size(&[b"\0\0\0\x09\0\0\0\0\xff\xff\0\0\0\x01\0\0\0\0\x01\x01\0\0"]);
+    let outcome = pass(filtered(&mut [0; 1024]), &produce, &[], 1);
+    assert_eq!(reason(&outcome), Some(StopReason::UnknownTag(0)));
+}
+
+#[test]
+fn maintenance_passes_only_after_its_call_and_only_for_allowed_topics() {
+    let configs = |resource_type, resource_name| {
+        let resources =
+            [DescribeConfigsResource { resource_type, resource_name, ..Default::default() }];
+        encode(
+            4,
+            0,
+            &DescribeConfigsRequest { resources: (&resources).into(), ..Default::default() },
+        )
+    };
+    let purge = |name| {
+        let topics = [DeleteRecordsTopic { name, ..Default::default() }];
+        encode(2, 0, &DeleteRecordsRequest { topics: (&topics).into(), ..Default::default() })
+    };
+    let (topic, broker) = (ConfigResource::TOPIC, ConfigResource::BROKER);
+    for (request, expected) in [
+        (configs(topic, "1"), None),
+        (purge("1"), None),
+        (configs(topic, "secret"), Some(StopReason::ForbiddenTopic)),
+        (purge("secret"), Some(StopReason::ForbiddenTopic)),
+        (configs(broker, "1"), Some(StopReason::ForbiddenResource(broker))),
+    ] {
+        let mut buffer = [0; 1024];
+        let mut gateway = gateway(&mut buffer).only_topics(&|topic| topic == "1");
+        // The filter overrules the program.
+        let inspect = |event: &kafka_codec::Event<'_, '_>| {
+            Ok(event.get(DescribeConfigsResource::resource_type).map(|_| broker.into()))
+        };
+        let outcome = link::run(&mut gateway, &request, &[], || 3, inspect);
+        assert_eq!(reason(&outcome), Some(StopReason::UnsupportedApi));
+
+        gateway.reset();
+        let outcome =
+            link::run(&mut gateway.allow_topic_maintenance(), &request, &[], || 3, inspect);
+        assert_eq!(reason(&outcome), expected);
+        assert_eq!(outcome.broker, if expected.is_none() { request } else { Vec::new() });
+    }
+}
+
+#[test]
 fn the_records_of_a_forbidden_topic_in_a_fetch_session_do_not_pass() {
     let partitions = [PartitionData { records: Some(Records(&[7; 9_000])), ..Default::default() }];
     let topics = [FetchableTopicResponse {
@@ -168,7 +237,8 @@ fn described(
     chunk: usize,
 ) -> (Vec<(i16, usize)>, usize) {
     let response = metadata(version, brokers, "broker", topics);
-    let outcome = pass(filtered(&mut [0; 4096]), &metadata_request(version), &[response], chunk);
+    let request = metadata_request_for(version, &["secret"]);
+    let outcome = pass(filtered(&mut [0; 4096]), &request, &[response], chunk);
     let body = body_of::<MetadataResponse>(version, &outcome.client);
     let got = MetadataResponse::decode(version, body).unwrap();
     let bare = MetadataResponse { unknown_tagged_fields: TaggedFields::None, ..got };

@@ -10,6 +10,8 @@ pub(crate) struct Topics {
     pub(crate) names: Vec<String>,
     /// `true` if the request has the id of a topic.
     pub(crate) has_id: bool,
+    /// `true` if the request has a resource that is no topic.
+    pub(crate) has_other_resource: bool,
     /// `true` if the request makes a broker act on its topics, and not only describe them or assign them to members.
     pub(crate) is_acting: bool,
     /// `false` for a Produce request with acks 0.
@@ -17,10 +19,16 @@ pub(crate) struct Topics {
 }
 
 impl Topics {
-    /// Returns `true` if the request may act on a topic that `allows` forbids.
+    /// Returns `true` if the request may act on anything but the topics that `allows` allows.
     pub(crate) fn break_filter(&self, allows: impl Fn(&str) -> bool) -> bool {
-        self.is_acting && (self.has_id || !self.names.iter().all(|name| allows(name)))
+        let is_allowed = |name: &String| allows(name) && !is_placeholder(name);
+        self.is_acting
+            && (self.has_id || self.has_other_resource || !self.names.iter().all(is_allowed))
     }
+}
+
+pub(crate) fn is_placeholder(name: &str) -> bool {
+    name.starts_with('-') && name.trim_start_matches('-').is_empty()
 }
 
 /// Returns the topics of a frame without its size, or `None` if a broker cannot read it.
@@ -142,6 +150,7 @@ impl<'a> Reader<'a> {
                 kind => {
                     let bytes = self.take(kind.size().into())?;
                     self.topics.has_id |= is_topic;
+                    self.topics.has_other_resource |= name == "resource_type" && bytes != [2];
                     self.topics.is_answered &= name != "acks" || bytes != [0, 0];
                     if name == "allow_auto_topic_creation" {
                         self.topics.is_acting = bytes != [0];

@@ -1,14 +1,17 @@
 //! Random messages of every API and version pass in random chunks, three at a time. `GATEWAY_ROUNDS` multiplies their number.
 
 use super::link::{self, HOST, Outcome, PORT, frames};
-use super::{frame_of, java, reason};
+use super::{addresses, frame_of, java, reason};
 use fastrand::Rng;
-use kafka_codec::api::api_versions::ApiVersion;
-use kafka_codec::api::metadata::{MetadataResponse, MetadataResponseTopic};
+use kafka_codec::api::api_versions::{ApiVersion, ApiVersionsResponse};
+use kafka_codec::api::describe_configs::DescribeConfigsResource;
+use kafka_codec::api::metadata::{MetadataRequest, MetadataResponse, MetadataResponseTopic};
 use kafka_codec::api::{self, MESSAGES};
 use kafka_codec::exchange::{AddressPart, Addresses, Gateway, StopReason};
 use kafka_codec::schema::{ApiSchema, MessageSchema, Role};
-use kafka_codec::{ApiKey, Decoder, Edit, EventKind, FieldId, Mode, arbitrary, frame, transcode};
+use kafka_codec::{
+    ApiKey, Decoder, Edit, EventKind, FieldId, Message, Mode, arbitrary, frame, transcode,
+};
 use std::sync::Mutex;
 
 const WITH_ADDRESSES: [ApiKey; 7] = [
@@ -80,7 +83,7 @@ impl Trial {
         let mut buffer = vec![0xa5; self.random.usize(least..=4_096)];
         let mut gateway = Gateway::<2>::new(api::find_api, HOST, &mut buffer);
         if let Some(allows) = allows {
-            gateway = gateway.only_topics(allows);
+            gateway = gateway.only_topics(allows).allow_topic_maintenance();
         }
         let most = [3, 40, 5_000][self.random.usize(..3)];
         let chunk = || self.random.usize(1..=most);
@@ -95,6 +98,14 @@ impl Trial {
         let (sent, got) = (frames(&sent), frames(&outcome.client));
         assert!(outcome.stop.is_some() || got.len() == sent.len());
         for (sent, got) in sent.into_iter().zip(got) {
+            let id = usize::from(sent[3]);
+            if self.api.request.api_key == ApiKey::API_VERSIONS {
+                self.check_versions(sent, got, is_filtered);
+                continue;
+            } else if is_filtered && self.asks_for_all_topics(&self.requests[id]) {
+                self.check_list(sent, got);
+                continue;
+            }
             assert_eq!(sent[..4], got[..4]);
             let values = |frame, is_original| {
                 let body =
@@ -103,6 +114,50 @@ impl Trial {
             };
             assert_eq!(values(got, false), values(sent, true));
         }
+    }
+
+    fn decode<'a, M: Message<'a>>(&self, frame: &'a [u8]) -> M {
+        let body = frame::decode_response(self.api.response, self.version, frame).unwrap().body;
+        let is_flexible = self.api.response.is_flexible(self.version);
+        let mode = if is_flexible { Mode::Strict } else { Mode::Lenient };
+        M::decode_with_mode(mode, self.version, body).unwrap()
+    }
+
+    fn asks_for_all_topics(&self, request: &[u8]) -> bool {
+        let request = frame::decode_request(&request[4..]).unwrap().decode::<MetadataRequest>();
+        request.is_ok_and(|request| request.topics.is_none_or(|topics| topics.is_empty()))
+    }
+
+    /// Checks that the client gets each API with the versions that pass, and no other that it could use.
+    fn check_versions(&self, sent: &[u8], got: &[u8], is_filtered: bool) {
+        let [sent, got] = [sent, got].map(|frame| self.decode::<ApiVersionsResponse>(frame));
+        let passing = addresses::versions(match is_filtered {
+            true => super::filtered(vec![0; 4_096].leak()).allow_topic_maintenance(),
+            false => super::gateway(vec![0; 4_096].leak()),
+        });
+        let expected = sent.api_keys.iter().filter_map(|api| {
+            let (_, newest) = passing.iter().find(|(key, _)| key.0 == api.api_key)?;
+            let max_version = api.max_version.min(*newest);
+            (api.min_version <= *newest).then_some(ApiVersion { max_version, ..api })
+        });
+        let is_usable = |api: &ApiVersion| api.min_version != -1 || api.max_version > -1;
+        assert!(got.api_keys.iter().filter(is_usable).eq(expected.filter(is_usable)));
+        assert_eq!(ApiVersionsResponse { api_keys: sent.api_keys, ..got }, sent);
+    }
+
+    /// Checks that a list has all allowed topics, and besides them only placeholders.
+    fn check_list(&self, sent: &[u8], got: &[u8]) {
+        let [sent, got] = [sent, got].map(|frame| self.decode::<MetadataResponse>(frame));
+        let expected = sent.topics.iter().filter(|topic| topic.name.is_none_or(allows));
+        let is_real = |topic: &MetadataResponseTopic| !topic.name.is_some_and(java::is_placeholder);
+        assert!(got.topics.iter().filter(is_real).eq(expected.filter(is_real)));
+        let ids = |response: &MetadataResponse| {
+            Vec::from_iter(response.brokers.iter().map(|broker| broker.node_id))
+        };
+        assert_eq!(
+            (ids(&got), got.cluster_id, got.error_code),
+            (ids(&sent), sent.cluster_id, sent.error_code)
+        );
     }
 }
 
@@ -119,6 +174,15 @@ fn body(schema: &MessageSchema, version: i16, random: &mut Rng) -> Vec<u8> {
                 Edit::Replace(host[..[4, 5, 20, 200][random.usize(..4)]].into())
             }
             (_, EventKind::UnknownTaggedField(..)) if !has_tags => Edit::Drop,
+            // Random keys and types would hardly ever pass.
+            (_, EventKind::I16(ApiVersion::api_key, _)) => {
+                Edit::Replace(random.i16(-1..100).into())
+            }
+            (_, EventKind::I8(DescribeConfigsResource::resource_type, _))
+                if random.usize(..4) > 0 =>
+            {
+                Edit::Replace(2_i8.into())
+            }
             // This error would announce a body in version 0.
             (_, EventKind::I16(_, 35)) if schema.api_key == ApiKey::API_VERSIONS => {
                 Edit::Replace(0_i16.into())
@@ -141,7 +205,7 @@ fn values(
     let mode = if schema.is_flexible(version) { Mode::Strict } else { Mode::Lenient };
     let mut decoder = Decoder::with_mode(mode, schema, version, body.len()).unwrap();
     let (mut values, mut addresses) = (Vec::<(FieldId, String)>::new(), Addresses::new());
-    let (mut newest, mut is_forbidden, mut is_endpoints) = (0, false, false);
+    let (mut is_forbidden, mut is_endpoints) = (false, false);
     let can_be_padded = WITH_ADDRESSES.contains(&schema.api_key);
     while let Some(event) = decoder.next(&mut body).unwrap() {
         if event.level() == 0 {
@@ -168,16 +232,8 @@ fn values(
                 assert!(can_be_padded && zeros.bytes.iter().all(|byte| *byte == 0));
                 continue;
             }
-            // The versions with a filter have a test of their own.
-            (_, EventKind::I16(ApiVersion::max_version, _)) if is_filtered => continue,
-            (_, EventKind::I16(ApiVersion::max_version, max)) if is_original => {
-                format!("int16 {}", max.min(newest))
-            }
             (_, kind) => kind.to_string(),
         };
-        if let Some(key) = event.get(ApiVersion::api_key) {
-            newest = api::find_api(ApiKey(key)).map_or(-1, |api| api.request.versions.last.into());
-        }
         if is_filtered && event.field() == MetadataResponseTopic::name {
             is_forbidden = event
                 .get(MetadataResponseTopic::name)
@@ -227,7 +283,7 @@ fn no_request_with_a_forbidden_topic_arrives_whole() {
         trial.check_responses(&outcome, true);
         let Some(stop) = outcome.stop else { return assert_eq!(arrived.len(), 3) };
         match (stop.reason, stop.role) {
-            (StopReason::ForbiddenTopic, Role::Request) => {
+            (StopReason::ForbiddenTopic | StopReason::ForbiddenResource(_), Role::Request) => {
                 assert!(
                     java::topics(&trial.requests[arrived.len()][4..]).unwrap().break_filter(allows)
                 );
@@ -268,6 +324,7 @@ fn in_damaged_requests_the_filter_sees_the_topics_that_java_reads() {
         if let Some(topics) = arrived.first().map(|request| java::topics(request).unwrap())
             && topics.is_acting
         {
+            assert!(!topics.has_other_resource);
             assert_eq!(topics.names, seen.into_inner().unwrap());
             passed += topics.names.len();
         }

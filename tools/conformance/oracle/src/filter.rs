@@ -2,9 +2,12 @@
 //! request that has passed again in its usual form, and the filter has to see the same topics in both.
 
 use crate::{Result, hex, unhex};
+use kafka_codec::api::constants::ConfigResource;
+use kafka_codec::api::describe_configs::DescribeConfigsResource;
 use kafka_codec::exchange::Gateway;
 use kafka_codec::frame::RequestHeader;
-use kafka_codec::{ApiKey, Message as _, api};
+use kafka_codec::{ApiKey, Message as _, api, patch};
+use std::collections::BTreeSet;
 use std::io::{self, BufRead as _, Write as _};
 use std::process::ExitCode;
 use std::sync::Mutex;
@@ -15,18 +18,27 @@ const BYTES: [u8; 6] = [0, 1, 2, 0x7f, 0x80, 0xff];
 const DAMAGED: usize = 100;
 /// The minimum number of damaged requests with topics that Java reads.
 const LEAST: u32 = 5_000;
+/// The number of APIs whose topics the filter checks.
+const APIS: usize = 13;
+
+/// A Metadata request with the one unknown tag that passes, and a second topic in the bytes after it.
+const EMPTY_TAG: &str = "3\t9\t02026100010000010000026200010000";
 
 /// Reads lines with an API key, a version and a body. Prints each damaged form of the request that has topics and passes
 /// the filter, without its size.
 pub(crate) fn write() -> Result<ExitCode> {
     let mut out = io::BufWriter::new(io::stdout().lock());
-    for line in io::stdin().lock().lines() {
+    for line in io::stdin().lock().lines().chain([Ok(EMPTY_TAG.into())]) {
         let line = line?;
         let [api_key, version, body] = line.split('\t').collect::<Vec<_>>()[..] else {
             return Err("no line of three parts".into());
         };
         let schema = api::find_api(ApiKey(api_key.parse()?)).ok_or("no such API")?.request;
-        let (version, body) = (version.parse()?, unhex(body).ok_or("no hex")?);
+        let (version, mut body) = (version.parse()?, unhex(body).ok_or("no hex")?);
+        // A random type of resource would hardly ever pass.
+        patch(schema, version, &mut body, |event| {
+            event.get(DescribeConfigsResource::resource_type).map(|_| ConfigResource::TOPIC.into())
+        })?;
         let mut header = vec![0; 100];
         let header_version = schema.header_version(version).ok_or("no such version")?;
         let len =
@@ -53,13 +65,14 @@ pub(crate) fn write() -> Result<ExitCode> {
 
 /// Reads lines with such a request and Java's form of it, and compares their topics.
 pub(crate) fn read() -> Result<ExitCode> {
-    let (mut passed, mut failed) = (0, 0);
+    let (mut passed, mut failed, mut apis) = (0, 0, BTreeSet::new());
     for line in io::stdin().lock().lines() {
         let line = line?;
         let (damaged, java) = line.split_once('\t').ok_or("no line of two parts")?;
         let [ours, theirs] = [damaged, java].map(|frame| topics(&unhex(frame)?));
         if ours == theirs {
             passed += 1;
+            apis.extend(damaged.get(..4).map(str::to_owned));
         } else {
             failed += 1;
             println!("FAILED: in {damaged}, Java reads {theirs:?}, and the filter sees {ours:?}");
@@ -67,6 +80,9 @@ pub(crate) fn read() -> Result<ExitCode> {
     }
     if passed < LEAST {
         return Err(format!("only {passed} passed").into());
+    }
+    if apis.len() < APIS {
+        return Err(format!("only the API keys {apis:?} passed").into());
     }
     println!("{passed} passed, {failed} failed");
     Ok(if failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
@@ -77,7 +93,7 @@ fn topics(frame: &[u8]) -> Option<Vec<String>> {
     let (seen, mut buffer) = (Mutex::new(Vec::new()), [0; 8_192]);
     let allows = |topic: &str| seen.lock().map(|mut seen| seen.push(topic.to_owned())).is_ok();
     let mut gateway: Gateway<'_> =
-        Gateway::new(api::find_api, "", &mut buffer).only_topics(&allows);
+        Gateway::new(api::find_api, "", &mut buffer).only_topics(&allows).allow_topic_maintenance();
     let request = [&(frame.len() as u32).to_be_bytes(), frame].concat();
     gateway.requests.space().get_mut(..request.len())?.copy_from_slice(&request);
     gateway.requests.received(request.len());
