@@ -108,7 +108,7 @@
 //! | Feature | Adds | Needs |
 //! |---|---|---|
 //! | `std` | connections over TCP sockets, `OwnedMessage`, `encode_to_vec`, and capturing into `String` and `Vec` | `std` |
-//! | `embedded-io`, `embedded-io-async` | connections over any transport with these traits | |
+//! | `embedded-io`, `embedded-io-async` | connections over any transport with these traits; the second also `Gateway::serve`. `std` turns both on | |
 //! | `scram` | SASL with SCRAM-SHA-256 and -512 | |
 //! | `gzip`, `snappy`, `lz4`, `zstd` | compressed records | |
 //! | `crc-table-small`, `crc-table-large` | faster checksums of records | 1 or 16 KB of flash |
@@ -134,8 +134,6 @@ mod guides {
     mod readme {}
     #[doc = include_str!("../docs/codec.md")]
     mod codec {}
-    #[doc = include_str!("../docs/proxies.md")]
-    mod proxies {}
     #[doc = include_str!("../docs/servers.md")]
     mod servers {}
 }

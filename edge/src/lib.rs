@@ -84,6 +84,11 @@ mod reference {}
 #[doc = include_str!("../../docs/device.md")]
 mod device {}
 
+/// Compiles the examples of the page about the codec's gateway, which use the connectors of this crate.
+#[cfg(all(doctest, feature = "embassy-net"))]
+#[doc = include_str!("../../docs/proxies.md")]
+mod proxies {}
+
 /// Compiles the example of the page about fleets.
 #[cfg(doctest)]
 #[doc = include_str!("../../docs/fleet.md")]

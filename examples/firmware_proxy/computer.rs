@@ -1,159 +1,144 @@
-//! The network of a computer, in place of a firmware's TCP stack.
+//! The clock, the sockets and the tasks of a computer, in place of those of a board.
 
-use crate::proxy::{End, Network};
-use embedded_io::{ErrorType, Read, ReadReady, Write, WriteReady};
-use rustix::event::{PollFd, PollFlags, Timespec, poll};
-use std::cell::RefCell;
+use crate::login::Credentials;
+use crate::proxy::{self, Proxy};
+use embedded_io_adapters::tokio_1::FromTokio;
+use embedded_io_async::ErrorKind;
+use kafka_codec::exchange::{Brokers, End, Site, Upstream};
+use kafka_codec::session::sasl::Mechanism;
+use kafka_codec::{ErrorCode, Event, Value};
+use std::collections::BTreeMap;
 use std::io;
-use std::net::{TcpListener, TcpStream};
-use std::rc::Rc;
-use std::sync::{Arc, OnceLock};
-use std::thread;
+use std::sync::Mutex;
+use std::time::{Duration, Instant};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::Semaphore;
 
-/// Sockets of the standard library that do not block.
+/// The most brokers, and the most connections. A client opens up to five connections to each broker.
+pub(crate) const BROKERS: usize = 255;
+const CONNECTIONS: usize = 500;
+
+/// The state that all tasks share.
 pub(crate) struct Computer {
-    host: String,
-    listeners: Vec<(u16, TcpListener)>,
-    awaited: Awaited,
+    proxy: Proxy<'static>,
+    brokers: Mutex<Brokers<'static, BROKERS>>,
+    credentials: Option<Credentials>,
+    buffer_len: usize,
+    start: Instant,
+    connections: Semaphore,
+    /// The ports on which the gateway cannot listen, with the reasons.
+    busy: Mutex<BTreeMap<u16, io::Error>>,
 }
-
-/// A connection.
-pub(crate) struct Socket {
-    stream: Stream,
-    awaited: Awaited,
-}
-
-/// A socket, which is missing while a thread connects it.
-type Stream = Arc<OnceLock<io::Result<TcpStream>>>;
-
-/// The sockets that were not ready, with the event that each waits for.
-type Awaited = Rc<RefCell<Vec<(Stream, PollFlags)>>>;
 
 impl Computer {
-    /// Returns a network that listens on `host`.
-    pub(crate) fn new(host: &str) -> Self {
-        Self { host: host.into(), listeners: Vec::new(), awaited: Awaited::default() }
+    pub(crate) fn new(
+        proxy: Proxy<'static>,
+        brokers: Brokers<'static, BROKERS>,
+        credentials: Option<Credentials>,
+        buffer_len: usize,
+    ) -> Self {
+        let (brokers, connections) = (Mutex::new(brokers), Semaphore::new(CONNECTIONS));
+        let (start, busy) = (Instant::now(), Mutex::default());
+        Self { proxy, brokers, credentials, buffer_len, start, connections, busy }
     }
 
-    /// Ends a round of the loop. If it was idle, waits until a socket that was not ready in it is.
-    pub(crate) fn end_round(&self, is_idle: bool) {
-        let awaited = self.awaited.take();
-        if !is_idle {
-            return;
+    /// Accepts clients on all ports. Returns only if it cannot listen on the first one.
+    pub(crate) async fn run(&'static self) {
+        // The usual limit of 1,024 files is too low. If it stays, `accept` says so when it is reached.
+        _ = rlimit::increase_nofile_limit((BROKERS + 2 * CONNECTIONS + 100) as u64);
+        let ports = self.with_brokers(|brokers| brokers.ports());
+        for port in ports.clone() {
+            let listener = self.listen(port).await;
+            if port == *ports.start() && !self.listens_on(port) {
+                return;
+            }
+            tokio::spawn(self.accept(port, listener));
         }
-        let listeners =
-            self.listeners.iter().map(|(_, listener)| PollFd::new(listener, PollFlags::IN));
-        let sockets = awaited
-            .iter()
-            .filter_map(|(stream, event)| Some(PollFd::new(stream.get()?.as_ref().ok()?, *event)));
-        // A thread that has connected wakes nobody. After an error, such as a signal, the next round tries again.
-        let timeout = Timespec { tv_sec: 0, tv_nsec: 10_000_000 };
-        _ = poll(&mut listeners.chain(sockets).collect::<Vec<_>>(), Some(&timeout));
+        println!("clients can connect to {}:{}", self.proxy.host, ports.start());
+        std::future::pending().await
     }
 
-    fn socket(&self, stream: Stream) -> Socket {
-        Socket { stream, awaited: self.awaited.clone() }
-    }
-}
-
-impl Network for Computer {
-    type Socket = Socket;
-
-    fn listen(&mut self, port: u16) -> bool {
-        let bound = TcpListener::bind((&*self.host, port)).and_then(|listener| {
-            listener.set_nonblocking(true)?;
-            self.listeners.push((port, listener));
-            Ok(())
-        });
-        bound
-            .inspect_err(|error| eprintln!("cannot listen on {}:{port}: {error}", self.host))
-            .is_ok()
+    async fn listen(&self, port: u16) -> Option<TcpListener> {
+        let result = TcpListener::bind((self.proxy.host, port)).await;
+        let mut busy = self.busy.lock().unwrap();
+        busy.remove(&port);
+        result.map_err(|error| busy.insert(port, error)).ok()
     }
 
-    fn accept(&mut self) -> Option<(u16, Socket)> {
-        let (port, (stream, _)) = self
-            .listeners
-            .iter()
-            .find_map(|(port, listener)| Some((*port, listener.accept().ok()?)))?;
-        Some((port, self.socket(Arc::new(prepare(stream).into()))))
+    async fn accept(&'static self, port: u16, mut listener: Option<TcpListener>) {
+        loop {
+            match &listener {
+                Some(listener) => match listener.accept().await {
+                    Ok((client, _)) => {
+                        tokio::spawn(self.serve(client, port));
+                        continue;
+                    }
+                    Err(error) => eprintln!("port {port}: cannot accept a client: {error}"),
+                },
+                None => listener = self.listen(port).await,
+            }
+            self.sleep(1_000).await;
+        }
     }
 
-    fn connect(&mut self, host: &str, port: u16) -> Option<Socket> {
-        let (host, stream) = (host.to_owned(), Stream::default());
-        let socket = self.socket(stream.clone());
-        // The standard library can only wait for DNS and for the connection.
-        let connect = move || {
-            let connected = TcpStream::connect((&*host, port)).and_then(prepare);
-            _ =
-                stream
-                    .set(connected.inspect_err(|error| {
-                        eprintln!("cannot connect to {host}:{port}: {error}")
-                    }));
+    async fn serve(&self, client: TcpStream, port: u16) {
+        let Ok(_permit) = self.connections.try_acquire() else {
+            return eprintln!("port {port}: there is no room for another client");
         };
-        thread::Builder::new().spawn(connect).ok().map(|_| socket)
-    }
-
-    fn log(&mut self, port: u16, end: End) {
-        match end {
+        let (mut client, mut buffer) = (adapt(client), vec![0; self.buffer_len]);
+        match self.proxy.serve(&mut buffer, (&mut client, port), &mut Tcp, self).await {
             End::Closed => {}
-            End::Failed(error) => eprintln!("port {port}: a socket has failed: {error}"),
-            End::Stopped(stop) => eprintln!("port {port}: {stop}"),
-            End::Busy => eprintln!("port {port}: there is no room for another client"),
+            end => eprintln!("port {port}: {end}"),
         }
     }
 }
 
-fn prepare(stream: TcpStream) -> io::Result<TcpStream> {
-    stream.set_nonblocking(true)?;
-    // Otherwise the end of a large frame waits for the acknowledgement of its start.
-    stream.set_nodelay(true)?;
-    Ok(stream)
-}
-
-impl Socket {
-    fn connected(&self) -> io::Result<&TcpStream> {
-        let stream = self.stream.get().ok_or(io::ErrorKind::NotConnected)?;
-        stream.as_ref().map_err(|error| error.kind().into())
+impl Site<BROKERS> for Computer {
+    fn with_brokers<R>(&self, access: impl FnOnce(&mut Brokers<'_, BROKERS>) -> R) -> R {
+        access(&mut self.brokers.lock().unwrap())
     }
 
-    fn is_ready(&self, event: PollFlags) -> io::Result<bool> {
-        let is_ready = self.stream.get().is_some()
-            && poll(&mut [PollFd::new(self.connected()?, event)], Some(&Timespec::default()))? > 0;
-        if !is_ready {
-            self.awaited.borrow_mut().push((self.stream.clone(), event));
-        }
-        Ok(is_ready)
+    fn now_ms(&self) -> u64 {
+        self.start.elapsed().as_millis() as u64
     }
-}
 
-impl ErrorType for Socket {
-    type Error = io::Error;
-}
+    async fn sleep(&self, ms: u32) {
+        tokio::time::sleep(Duration::from_millis(ms.into())).await
+    }
 
-impl ReadReady for Socket {
-    fn read_ready(&mut self) -> io::Result<bool> {
-        self.is_ready(PollFlags::IN)
+    fn login(&self) -> Option<impl Mechanism> {
+        self.credentials.as_ref().map(Credentials::login)
+    }
+
+    fn inspect(&self, event: &Event<'_, '_>) -> Result<Option<Value<'static>>, ErrorCode> {
+        Ok(proxy::edit(event))
+    }
+
+    // Other programs may use some of the 256 ports, which matters only if a broker needs one.
+    fn listens_on(&self, port: u16) -> bool {
+        let busy = self.busy.lock().unwrap();
+        let error = busy.get(&port);
+        error.inspect(|error| eprintln!("cannot listen on {}:{port}: {error}", self.proxy.host));
+        error.is_none()
     }
 }
 
-impl WriteReady for Socket {
-    fn write_ready(&mut self) -> io::Result<bool> {
-        self.is_ready(PollFlags::OUT)
+/// Connects to brokers without TLS.
+struct Tcp;
+
+impl Upstream for Tcp {
+    type Connection<'a> = FromTokio<TcpStream>;
+
+    async fn connect(&mut self, host: &str, port: u16) -> Result<FromTokio<TcpStream>, ErrorKind> {
+        TcpStream::connect((host, port)).await.map(adapt).map_err(|error| {
+            eprintln!("cannot connect to {host}:{port}: {error}");
+            error.kind().into()
+        })
     }
 }
 
-impl Read for Socket {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        io::Read::read(&mut self.connected()?, buffer)
-    }
-}
-
-impl Write for Socket {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        io::Write::write(&mut self.connected()?, bytes)
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
-    }
+fn adapt(stream: TcpStream) -> FromTokio<TcpStream> {
+    // Otherwise the end of a large frame waits for the acknowledgement of its start. If this fails, the next read does too.
+    _ = stream.set_nodelay(true);
+    FromTokio::new(stream)
 }

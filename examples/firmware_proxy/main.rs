@@ -5,95 +5,75 @@
 //!
 //! Then connect clients to `127.0.0.1:19000`. They can use only the topics whose names begin with `plant.`.
 //!
-//! Copy `proxy.rs` to your firmware, and implement its trait `Network` for your TCP stack, as `computer.rs` does. It needs
-//! `embedded-io` 0.7 and `heapless` 0.9. `computer.rs` also needs the feature `std` of `embedded-io`, and `rustix` 1 with `event`.
+//! `proxy.rs` needs no `std`, and can be copied to firmware. `computer.rs` implements `Site` and `Upstream` for tokio, as
+//! firmware does for its executor and its TCP stack. It needs `embedded-io-adapters` 0.7 with the feature `tokio-1`.
 
 mod computer;
+mod login;
 pub mod proxy;
 
 use computer::Computer;
-use kafka_codec::exchange::Gateway;
-use kafka_codec::schema::ApiSchema;
-use kafka_codec::{ApiKey, api};
-use proxy::{Brokers, Slot};
+use kafka_codec::api;
+use kafka_codec::exchange::Brokers;
+use kafka_codec::session::bootstrap;
+use login::Credentials;
+use proxy::Proxy;
 use std::process::ExitCode;
 
 const USAGE: &str = "\
-usage: firmware_proxy HOST:PORT [OPTION]...
+usage: firmware_proxy HOST:PORT[,HOST:PORT]... [OPTION]...
 
-  HOST:PORT         the address of one broker
-  --host HOST       the address at which clients find the gateway, 127.0.0.1 by default
-  --port PORT       the port that leads to that broker, 19000 by default. All brokers get the ports after it
-  --topics PREFIX   allows only the topics whose names begin with PREFIX
-  --apis basic      passes only the 17 APIs of producers, consumer groups and SASL";
-
-/// The most ports, and the most connections. A client opens up to two connections to each broker.
-const PORTS: usize = 256;
-const CONNECTIONS: usize = 500;
-
-struct Settings {
-    broker: (String, u16),
-    host: String,
-    port: u16,
-    prefix: Option<String>,
-    find: fn(ApiKey) -> Option<ApiSchema>,
-}
+  HOST:PORT           the address of a broker
+  --host HOST         the address at which clients find the gateway, 127.0.0.1 by default
+  --port PORT         the port that leads to any broker, 19000 by default. The 255 ports after it are for single brokers
+  --topics PREFIX     allows only the topics whose names begin with PREFIX
+  --apis basic        passes only the 17 APIs of producers, consumer groups and SASL
+  --buffer BYTES      the memory for each connection, 65536 by default
+  --login MECHANISM   logs in for all clients as KAFKA_USERNAME with KAFKA_PASSWORD from the environment, by PLAIN,
+                      SCRAM-SHA-256 or SCRAM-SHA-512. With OAUTHBEARER, the password is the token";
 
 fn main() -> ExitCode {
-    let Settings { broker, host, port, prefix, find } = match settings() {
-        Ok(settings) => settings,
+    let computer = match configure() {
+        Ok(computer) => &*Box::leak(computer),
         Err(fault) => {
             eprintln!("{fault}\n\n{USAGE}");
             return ExitCode::FAILURE;
         }
     };
-    let allows = |topic: &str| prefix.as_ref().is_some_and(|prefix| topic.starts_with(prefix));
-    let mut buffers = vec![[0; 4096]; CONNECTIONS];
-    let gateways = buffers.iter_mut().map(|buffer| match prefix {
-        Some(_) => Gateway::new(find, &host, buffer).only_topics(&allows),
-        None => Gateway::new(find, &host, buffer),
-    });
-    let mut slots: Vec<_> = gateways.map(Slot::new).collect();
-
-    let mut network = Computer::new(&host);
-    let Some(mut brokers) = Brokers::<PORTS>::new(&mut network, port, &broker.0, broker.1) else {
-        eprintln!("cannot lead port {port} to {}", broker.0);
-        return ExitCode::FAILURE;
-    };
-    println!("clients can connect to {host}:{port}");
-    loop {
-        let is_busy = proxy::poll(&mut network, &mut brokers, &mut slots);
-        network.end_round(!is_busy);
+    match tokio::runtime::Builder::new_current_thread().enable_all().build() {
+        Ok(runtime) => runtime.block_on(computer.run()),
+        Err(error) => eprintln!("cannot start tokio: {error}"),
     }
+    ExitCode::FAILURE
 }
 
-/// Returns the settings from the arguments, or what is wrong with them.
-fn settings() -> Result<Settings, String> {
-    let mut arguments = std::env::args().skip(1);
-    let address = arguments.next().ok_or("the address of a broker is missing")?;
-    let (host, port) = address
-        .rsplit_once(':')
-        .filter(|(host, _)| !host.is_empty() && !host.contains([',', '/']))
-        .ok_or(format!("'{address}' is not the HOST:PORT of one broker"))?;
-    let mut settings = Settings {
-        broker: (host.trim_matches(['[', ']']).into(), parse_port(port)?),
-        host: "127.0.0.1".into(),
-        port: 19_000,
-        prefix: None,
-        find: api::find_api,
-    };
+/// Returns the gateway that the arguments describe, or what is wrong with them.
+fn configure() -> Result<Box<Computer>, String> {
+    let mut arguments = std::env::args().skip(1).map(|argument| &*argument.leak());
+    let list = arguments.next().filter(|list| !list.starts_with('-'));
+    let list = list.ok_or("the address of a broker is missing")?;
+    if bootstrap::entries(list.as_bytes()).any(bootstrap::asks_for_tls) {
+        return Err(format!("'{list}' asks for TLS, which this example does not have"));
+    }
+    let mut proxy = Proxy { host: "127.0.0.1", prefix: None, find: api::find_api };
+    let (mut port, mut buffer_len, mut credentials) = (19_000, 65_536, None);
     while let Some(name) = arguments.next() {
-        match (name.as_str(), arguments.next().ok_or(format!("'{name}' has no value"))?) {
-            ("--host", host) => settings.host = host,
-            ("--port", port) => settings.port = parse_port(&port)?,
-            ("--topics", prefix) => settings.prefix = Some(prefix),
-            ("--apis", apis) if apis == "basic" => settings.find = proxy::find_basic_api,
+        match (name, arguments.next().ok_or(format!("'{name}' has no value"))?) {
+            ("--host", host) => proxy.host = host,
+            ("--port", text) => {
+                let parsed = text.parse().ok().filter(|port| *port != 0);
+                port = parsed.ok_or(format!("'{text}' is not a port"))?;
+            }
+            ("--topics", prefix) => proxy.prefix = Some(prefix),
+            ("--apis", "basic") => proxy.find = proxy::find_basic_api,
+            ("--buffer", text) => {
+                let parsed = text.parse().ok().filter(|len| (1_024..=1 << 24).contains(len));
+                buffer_len = parsed.ok_or(format!("'{text}' is not 1024 to 16777216 bytes"))?;
+            }
+            ("--login", mechanism) => credentials = Some(Credentials::from_environment(mechanism)?),
             (_, value) => return Err(format!("'{name} {value}' is not an option")),
         }
     }
-    Ok(settings)
-}
-
-fn parse_port(text: &str) -> Result<u16, String> {
-    text.parse().ok().filter(|port| *port != 0).ok_or(format!("'{text}' is not a port"))
+    let brokers = Brokers::new(list, port).map_err(|error| format!("'{list}': {error}"))?;
+    Ok(Box::new(Computer::new(proxy, brokers, credentials, buffer_len)))
 }

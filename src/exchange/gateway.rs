@@ -2,7 +2,8 @@
 
 // This file begins each frame, and pairs responses with requests. `pipe` is the buffer of one direction, and `transit`
 // takes a frame through it. For each event, `editor` applies the `change` that `redirect` or `filter` decides on, and
-// `outgoing` keeps the size of the frame true. `policy` has what the program has chosen, and `stop` the errors.
+// `outgoing` keeps the size of the frame true. `policy` has what the program has chosen, and `stop` the errors. `serve`
+// adds the I/O.
 
 mod change;
 mod editor;
@@ -11,10 +12,14 @@ mod outgoing;
 mod pipe;
 mod policy;
 mod redirect;
+#[cfg(feature = "embedded-io-async")]
+mod serve;
 mod stop;
 mod transit;
 
 pub use pipe::Pipe;
+#[cfg(feature = "embedded-io-async")]
+pub use serve::{End, Site, Timeouts, Upstream};
 pub use stop::{Stop, StopReason};
 
 use crate::error::ErrorCode;
@@ -28,12 +33,14 @@ use policy::{Policy, Program};
 use transit::Transit;
 
 /// Passes both directions of one connection between a client and a broker, and replaces the addresses of brokers with its
-/// own. Frames can have any size. The gateway does no I/O, and works in one buffer, for which 4,096 bytes are enough.
+/// own. Frames can have any size. The gateway works in one buffer, for which 4,096 bytes are enough.
 ///
-/// The program copies bytes between its sockets and the two [`Pipe`]s, and calls [`advance`](Self::advance) after each
-/// read or write. It must never wait for one socket only, since either peer may have to write before it reads again. In
-/// the repository, `examples/firmware_proxy` shows this loop without an executor, and `docs/proxies.md` shows it as
-/// async code.
+/// With the feature `embedded-io-async`, `serve` does all the work for one client: it finds the broker, logs in, and moves
+/// the bytes. `docs/proxies.md` in the repository has whole programs.
+///
+/// A program that routes by itself copies bytes between its sockets and the two [`Pipe`]s instead, and calls
+/// [`advance`](Self::advance) after each read or write. It must never wait for one socket only, since either peer may have
+/// to write before it reads again. It also needs timeouts of its own, and has to deliver the output before it closes.
 ///
 /// ```
 /// use kafka_codec::api::find_coordinator::{FindCoordinatorRequest, FindCoordinatorResponse};
@@ -74,8 +81,8 @@ use transit::Transit;
 ///   the buffer. Produce and Fetch always stay, since clients need to see both, and are refused when they are used.
 /// - If a response is too large for the buffer, the gateway has to send the size of the frame before it knows all
 ///   changes. It then sends an upper bound, and pads the response to that size. The padding is an unknown tagged field
-///   or, in versions without tagged fields, zeros after the end of the message. Sarama rejects these zeros. It uses the
-///   affected versions if it is configured for a Kafka version before 2.4.
+///   or, in versions without tagged fields, zeros after the end of the message. kafka-go rejects these zeros, and so does
+///   Sarama, which uses the affected versions if it is configured for a Kafka version before 2.4.
 ///
 /// # What stops it
 /// The gateway writes no responses of its own. If a frame cannot pass, `advance` returns a [`Stop`], and the program closes
@@ -94,6 +101,7 @@ pub struct Gateway<'b, const N: usize = 8> {
     response: Option<Transit>,
     // Not an `Exchange`, which needs a whole header in the buffer, and overlooks a response that is missing.
     in_flight: Deque<InFlight, N>,
+    gate: Gate,
     policy: Policy<'b>,
     stop: Option<Stop>,
 }
@@ -104,6 +112,19 @@ struct InFlight {
     ids: RequestIds,
     /// `true` for a Metadata request that names topics.
     is_selective: bool,
+}
+
+/// Stands before each request, so that `serve` can decide when it begins.
+#[derive(Clone, Copy, PartialEq)]
+#[cfg_attr(not(feature = "embedded-io-async"), expect(dead_code))]
+enum Gate {
+    /// All requests pass, as they do with `advance`.
+    Open,
+    Shut,
+    /// A request of this API waits.
+    Holds(ApiKey),
+    /// The next request passes, and the gate shuts behind it.
+    Admits,
 }
 
 /// The ids in a [`Stop`] that belongs to no request.
@@ -138,7 +159,14 @@ impl<'b, const N: usize> Gateway<'b, N> {
             request: None,
             response: None,
             in_flight: Deque::new(),
-            policy: Policy { find, host, allows: None, allows_maintenance: false },
+            gate: Gate::Open,
+            policy: Policy {
+                find,
+                host,
+                allows: None,
+                allows_maintenance: false,
+                has_login: false,
+            },
             stop: None,
         }
     }
@@ -213,9 +241,15 @@ impl<'b, const N: usize> Gateway<'b, N> {
     /// Forgets the connection, and keeps the buffer and the settings for the next one.
     pub fn reset(&mut self) {
         self.requests.reset();
+        self.forget_responses();
+        (self.request, self.stop) = (None, None);
+        (self.gate, self.policy.has_login) = (Gate::Open, false);
+    }
+
+    fn forget_responses(&mut self) {
         self.responses.reset();
         self.in_flight.clear();
-        (self.request, self.response, self.stop) = (None, None, None);
+        self.response = None;
     }
 
     fn advance_with(&mut self, program: &mut Program<'_>) -> Result<(), Stop> {
@@ -252,6 +286,9 @@ impl<'b, const N: usize> Gateway<'b, N> {
                 Some(size) => self.begin_request(size)?,
                 None => return Ok(()),
             }
+            if self.request.is_none() {
+                return Ok(());
+            }
         }
     }
 
@@ -274,7 +311,7 @@ impl<'b, const N: usize> Gateway<'b, N> {
         }
     }
 
-    /// Begins the request of `size` bytes at the start of the input.
+    /// Begins the request of `size` bytes at the start of the input, unless the gate holds it.
     fn begin_request(&mut self, size: usize) -> Result<(), Stop> {
         let pipe = &mut self.requests;
         let ids = RequestIds::of(frame_start(pipe, size)).map_err(StopReason::Malformed);
@@ -282,6 +319,14 @@ impl<'b, const N: usize> Gateway<'b, N> {
         let stop = stop(ids, Role::Request);
         let (api, newest) =
             self.policy.api(ids.api_key).ok_or(StopReason::UnsupportedApi).map_err(stop)?;
+        match self.gate {
+            Gate::Open => {}
+            Gate::Admits => self.gate = Gate::Shut,
+            Gate::Shut | Gate::Holds(_) => {
+                self.gate = Gate::Holds(ids.api_key);
+                return Ok(());
+            }
+        }
         let mut version = ids.api_version;
         if ids.api_key == ApiKey::API_VERSIONS && version > newest {
             // The broker might know this version, and respond in it. It cannot know the highest one, so it tells the client to
@@ -316,11 +361,7 @@ foldable! {
     /// Returns the size of the next frame if its first `len` bytes have arrived, or all of a shorter one.
     fn next_frame(pipe: &mut Pipe<'_>, len: usize) -> Result<Option<usize>, StopReason> {
         if let Some((size, start)) = pipe.input().split_first_chunk() {
-            // As a size, the start of a TLS alert or handshake would be about 360 MB, for which both peers would wait.
-            if let [0x15 | 0x16, 3, 0..=4, _] = size {
-                return Err(StopReason::Tls);
-            }
-            let size = check_size(*size, i32::MAX as u32).map_err(StopReason::Malformed)? as usize;
+            let size = frame_size(*size)?;
             if start.len() >= len.min(size) {
                 return Ok(Some(size));
             }
@@ -333,6 +374,16 @@ foldable! {
             }
         }
     }
+}
+
+/// Returns the size with which a frame begins.
+#[inline(always)]
+fn frame_size(size: [u8; SIZE.end]) -> Result<usize, StopReason> {
+    // As a size, the start of a TLS alert or handshake would be about 360 MB, for which both peers would wait.
+    if let [0x15 | 0x16, 3, 0..=4, _] = size {
+        return Err(StopReason::Tls);
+    }
+    Ok(check_size(size, i32::MAX as u32).map_err(StopReason::Malformed)? as usize)
 }
 
 /// Returns the bytes that have arrived of the frame at the start of the pipe's input, without its size.

@@ -65,6 +65,8 @@ mod upload;
 pub use connection::AsyncConnection;
 #[cfg(feature = "embedded-io")]
 pub use connection::Connection;
+#[cfg(feature = "embedded-io-async")]
+pub(crate) use connection::pause;
 #[cfg(feature = "std")]
 pub use tcp::StdStream;
 #[cfg(feature = "embedded-io-async")]

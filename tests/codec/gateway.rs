@@ -8,6 +8,7 @@ mod java;
 mod link;
 mod lists;
 mod properties;
+mod serve;
 mod stops;
 
 use kafka_codec::api::metadata::{

@@ -197,6 +197,31 @@ impl<'b> Pipe<'b> {
     }
 }
 
+/// The use of an idle pipe for a login, whose requests are written after their challenges.
+#[cfg(feature = "embedded-io-async")]
+impl Pipe<'_> {
+    pub(super) fn input_and_space(&mut self) -> (&[u8], &mut [u8]) {
+        let bytes = self.bytes.get_mut(self.read..self.limit).unwrap_or_default();
+        let (input, space) =
+            bytes.split_at_mut_checked(self.filled - self.read).unwrap_or_default();
+        (input, space)
+    }
+
+    /// Drops the input, and turns the first `len` bytes of the space into output.
+    pub(super) fn answer(&mut self, len: usize) {
+        let end = self.filled + len;
+        self.sent = self.filled;
+        (self.ready, self.settled, self.read, self.filled) = (end, end, end, end);
+        self.check();
+    }
+
+    /// Forgets and overwrites all bytes.
+    pub(super) fn wipe(&mut self) {
+        self.reset();
+        self.bytes.fill(0);
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

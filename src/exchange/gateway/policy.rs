@@ -12,6 +12,8 @@ pub(super) struct Policy<'b> {
     pub(super) allows: Option<&'b Allows<'b>>,
     /// `true` if the filter lets DeleteRecords and DescribeConfigs pass.
     pub(super) allows_maintenance: bool,
+    /// `true` if the gateway logs in for the current client.
+    pub(super) has_login: bool,
 }
 
 /// The closures of one call of `advance`. As trait objects, they leave one copy of the gateway's code for all callers.
@@ -28,6 +30,9 @@ impl Policy<'_> {
     /// Returns the schemas of an API that can pass, and its newest version that can.
     pub(super) fn api(&self, key: ApiKey) -> Option<(ApiSchema, i16)> {
         let api = (self.find)(key).filter(|api| api.request.accepts(key))?;
+        if self.has_login && (is_sasl(key) || is_for_tokens(key)) {
+            return None;
+        }
         let checked = if self.allows.is_some() {
             filter::newest(api.request, self.allows_maintenance)
         } else {
@@ -43,4 +48,19 @@ impl Policy<'_> {
         let hidden = if matches!(key, ApiKey::PRODUCE | ApiKey::FETCH) { i16::MAX } else { -1 };
         self.api(key).map_or(hidden, |(_, newest)| newest)
     }
+}
+
+pub(super) fn is_sasl(key: ApiKey) -> bool {
+    matches!(key, ApiKey::SASL_HANDSHAKE | ApiKey::SASL_AUTHENTICATE)
+}
+
+/// Returns `true` for the APIs of delegation tokens, with which a client could take the gateway's rights elsewhere.
+fn is_for_tokens(key: ApiKey) -> bool {
+    matches!(
+        key,
+        ApiKey::CREATE_DELEGATION_TOKEN
+            | ApiKey::RENEW_DELEGATION_TOKEN
+            | ApiKey::EXPIRE_DELEGATION_TOKEN
+            | ApiKey::DESCRIBE_DELEGATION_TOKEN
+    )
 }

@@ -42,14 +42,15 @@ const ENDPOINTS: [FieldId; 2] = [
 /// The size of an id, an empty host and a port, in bytes.
 const MIN_ADDRESS: usize = 4 + 1 + 4;
 
+/// Returns `true` if the responses of an API have addresses that are replaced.
+pub(super) fn names_brokers(key: ApiKey) -> bool {
+    matches!(key, ApiKey::METADATA | ApiKey::FIND_COORDINATOR | ApiKey::DESCRIBE_CLUSTER)
+}
+
 impl Redirect {
     /// Returns the state at the start of a frame of `size` bytes.
     pub(super) fn new(schema: &MessageSchema, size: usize) -> Self {
-        let has_brokers = schema.role == Role::Response
-            && matches!(
-                schema.api_key,
-                ApiKey::METADATA | ApiKey::FIND_COORDINATOR | ApiKey::DESCRIBE_CLUSTER
-            );
+        let has_brokers = schema.role == Role::Response && names_brokers(schema.api_key);
         // This bound holds until the array says how many brokers there are.
         let left = if has_brokers { size / MIN_ADDRESS } else { 0 };
         Self { addresses: Addresses::new(), left, host_len: 0 }

@@ -67,6 +67,12 @@ impl Transit {
         self.editor.is_answered
     }
 
+    /// Returns `true` if no byte of the frame has become output.
+    #[cfg(feature = "embedded-io-async")]
+    pub(super) fn is_held(&self) -> bool {
+        self.editor.outgoing.is_held()
+    }
+
     /// Returns `true` for a Metadata request that names topics, if there is a filter.
     pub(super) fn is_selective(&self) -> bool {
         self.editor.filter.is_selective

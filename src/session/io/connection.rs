@@ -272,7 +272,7 @@ connection! {
 
 /// Lets other tasks run once.
 #[cfg(feature = "embedded-io-async")]
-async fn pause() {
+pub(crate) async fn pause() {
     let mut is_first = true;
     core::future::poll_fn(|context| {
         if core::mem::take(&mut is_first) {

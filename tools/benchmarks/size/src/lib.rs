@@ -11,6 +11,8 @@ pub mod network;
 #[cfg(feature = "firmware")]
 #[path = "../../../../examples/firmware_proxy/proxy.rs"]
 pub mod proxy;
+#[cfg(feature = "serve")]
+pub mod serve;
 
 use core::hint::black_box;
 use core::panic::PanicInfo;

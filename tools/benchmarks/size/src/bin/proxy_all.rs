@@ -1,4 +1,4 @@
-//! The example `firmware_proxy` with all APIs.
+//! A loop over `Gateway::advance` with all APIs.
 #![no_std]
 #![no_main]
 

@@ -1,4 +1,4 @@
-//! The example `firmware_proxy` with the 17 APIs of producers, consumer groups and SASL.
+//! A loop over `Gateway::advance` with the 17 APIs of producers, consumer groups and SASL.
 #![no_std]
 #![no_main]
 

@@ -1,0 +1,60 @@
+//! Spaces out the logins of all connections after one has failed, since each attempt costs a handshake, and can lock the
+//! account.
+
+/// The time before which no new connection logs in.
+#[derive(Debug)]
+pub(in crate::exchange) struct Backoff {
+    /// The current distance between attempts, or 0 if the last login has succeeded.
+    delay_ms: u32,
+    until_ms: u64,
+}
+
+const MIN_DELAY_MS: u32 = 1_000;
+const MAX_DELAY_MS: u32 = 30_000;
+
+impl Backoff {
+    pub(super) const NONE: Self = Self { delay_ms: 0, until_ms: 0 };
+
+    /// Returns `true` if a new connection may log in. After a failure, that holds the others back for the next delay.
+    pub(in crate::exchange) fn try_begin(&mut self, now_ms: u64) -> bool {
+        let is_allowed = now_ms >= self.until_ms;
+        if is_allowed {
+            // Doubling here counts several connections that are refused together as one attempt.
+            self.wait((2 * self.delay_ms).min(MAX_DELAY_MS), now_ms);
+        }
+        is_allowed
+    }
+
+    pub(in crate::exchange) fn handle_failure(&mut self, now_ms: u64) {
+        self.wait(self.delay_ms.max(MIN_DELAY_MS), now_ms);
+    }
+
+    pub(in crate::exchange) fn handle_success(&mut self) {
+        *self = Self::NONE;
+    }
+
+    fn wait(&mut self, delay_ms: u32, now_ms: u64) {
+        // Without a delay, a thread that has read the clock a moment earlier must not be held back.
+        let until_ms = if delay_ms == 0 { 0 } else { now_ms.saturating_add(delay_ms.into()) };
+        *self = Self { delay_ms, until_ms };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::vec::Vec;
+
+    #[test]
+    fn the_delay_doubles_up_to_its_limit_however_many_connections_try() {
+        let (mut backoff, mut attempts) = (Backoff::NONE, Vec::new());
+        for second in 0..100 {
+            let count = (0..6).filter(|_| backoff.try_begin(second * 1_000)).count();
+            (0..count).for_each(|_| backoff.handle_failure(second * 1_000));
+            attempts.extend([second].repeat(count));
+        }
+        assert_eq!(attempts, [0, 0, 0, 0, 0, 0, 1, 3, 7, 15, 31, 61, 91]);
+        backoff.handle_success();
+        assert!(backoff.try_begin(100_000) && backoff.try_begin(99_999));
+    }
+}

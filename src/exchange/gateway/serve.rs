@@ -1,0 +1,90 @@
+//! Serves one client over async transports.
+
+// This file finds a broker for the client. For each connection to one, `relay` decides on a `step`, and `transfer`
+// carries it out. `site` has what the program provides, and `end` the results. `login` frames the gateway's own login,
+// and `misdirection` notices a client at the wrong broker.
+
+mod end;
+mod login;
+mod misdirection;
+mod race;
+mod relay;
+mod site;
+mod step;
+mod transfer;
+
+pub use end::End;
+pub use site::{Site, Timeouts, Upstream};
+
+use super::Gateway;
+use crate::exchange::brokers::{Address, Search};
+use embedded_io_async::{ErrorKind, Read, Write};
+use race::race;
+use relay::Relay;
+use step::Exit;
+
+/// The time for which a client that cannot be served keeps its connection. Otherwise it would come back many times a
+/// second, and each time cost a handshake with a broker.
+const PAUSE_MS: u32 = 1_000;
+
+impl<const N: usize> Gateway<'_, N> {
+    /// Serves a client that has connected to `port`, one of the [ports](crate::exchange::Brokers::ports) of the table,
+    /// and returns the cause of the end. The program then closes the client's connection, and can serve the next client
+    /// with the same gateway. `docs/proxies.md` in the repository has whole programs.
+    ///
+    /// This connects to the port's broker, or to any other that can say where it is, and logs in if the site has a
+    /// [login](Site::login). It asks for the list of brokers at the start, and before each request whose response names
+    /// brokers, so the gateway's APIs have to include Metadata.
+    ///
+    /// Before it returns, it delivers all requests that have passed, and their responses, also if the client has closed
+    /// its sending side. After requests with acks 0, it waits until the broker has read them.
+    ///
+    /// A read from `client` must be safe to cancel, as those of embassy-net, tokio and rustls are. [`Upstream::connect`]
+    /// says what the broker's transport needs. If the future is dropped, close both connections.
+    pub async fn serve<const B: usize>(
+        &mut self,
+        mut client: impl Read + Write,
+        port: u16,
+        upstream: &mut impl Upstream,
+        site: &impl Site<B>,
+    ) -> End {
+        let has_login = site.login().is_some();
+        let mut relay = Relay::new(self, port, site.timeouts(), has_login);
+        let (mut search, mut address) = (Search::Own, Address::NONE);
+        if has_login && !may_log_in(site) {
+            relay.handle_no_connection(End::LoginBackoff);
+            search = Search::Over;
+        }
+        while site.with_brokers(|brokers| search.next(brokers, port, &mut address)) {
+            let connect = upstream.connect(&address.host, address.port);
+            let result = race(connect, site.sleep(relay.connect_ms())).await;
+            let exit = match result.unwrap_or(Err(ErrorKind::TimedOut)) {
+                Ok(mut broker) => {
+                    relay.handle_connect();
+                    transfer::run(&mut relay, &mut client, &mut broker, site, &address).await
+                }
+                Err(kind) => {
+                    relay.handle_no_connection(End::Unreachable(kind));
+                    Exit::Failed { can_retry: true }
+                }
+            };
+            if let Exit::Failed { .. } = exit {
+                site.with_brokers(|brokers| brokers.handle_failure(&address));
+            }
+            match exit {
+                Exit::Failed { can_retry: true } => {}
+                Exit::Failed { can_retry: false } | Exit::Done => break,
+                Exit::Redirect => search = search.redirected(),
+            }
+        }
+        if relay.would_fail_again() {
+            site.sleep(PAUSE_MS).await;
+        }
+        relay.end()
+    }
+}
+
+fn may_log_in<const B: usize>(site: &impl Site<B>) -> bool {
+    let now_ms = site.now_ms();
+    site.with_brokers(|brokers| brokers.backoff.try_begin(now_ms))
+}

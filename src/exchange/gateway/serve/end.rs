@@ -1,0 +1,91 @@
+//! The causes for which `serve` returns.
+
+use crate::error::Error;
+use crate::exchange::Stop;
+use crate::exchange::brokers::{MAX_HOST, Overflow};
+use core::fmt;
+use embedded_io_async::ErrorKind;
+
+/// The cause for which [`Gateway::serve`](crate::exchange::Gateway::serve) has returned. Log it, since the client sees only
+/// a closed connection. [`Closed`](Self::Closed) and [`Idle`](Self::Idle) are the normal ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+#[non_exhaustive]
+pub enum End {
+    /// The client has closed its side. The broker has read all its requests, and all responses have been written.
+    Closed,
+    /// The client has sent no request for [`idle_ms`](super::Timeouts::idle_ms), or [`Site::evict`](super::Site::evict)
+    /// has returned.
+    Idle,
+    /// The client has closed its side in the middle of a request, of which the broker carries out nothing.
+    Truncated,
+    /// The client's transport has failed, or the client has stalled, which is [`TimedOut`](ErrorKind::TimedOut).
+    Client(ErrorKind),
+    /// No address has accepted a connection, or the port's own broker has not. This is the error of the last attempt.
+    Unreachable(ErrorKind),
+    /// The broker has closed the connection.
+    BrokerClosed,
+    /// The broker's transport has failed, or the broker has stalled, which is [`TimedOut`](ErrorKind::TimedOut).
+    Broker(ErrorKind),
+    /// The client means another broker, and finds it when it connects again. Either the port has a new broker, or the
+    /// broker has responded with `NotLeaderOrFollower` or `NotCoordinator` for three seconds.
+    WrongBroker,
+    /// The client has named another broker or cluster than the one that it has reached (KIP-1242), as it can once after a
+    /// reboot. It does not get the broker's `RebootstrapRequired`, and connects again.
+    UnexpectedBroker,
+    /// The gateway's login has failed. A wrong password is a [`Refused`](crate::SessionFault::Refused).
+    Login(Error),
+    /// The gateway has not connected, since its last login has failed. All connections share this backoff, which grows
+    /// from 1 to 30 seconds.
+    LoginBackoff,
+    /// The cluster has more brokers than the table has ports for them, which is this number.
+    TooManyBrokers(u16),
+    /// The host of the broker with this id has more than 253 bytes.
+    HostTooLong(i32),
+    /// A frame cannot pass.
+    Stopped(Stop),
+}
+
+impl End {
+    pub(super) fn of(overflow: Overflow) -> Self {
+        match overflow {
+            Overflow::Ports(count) => Self::TooManyBrokers(count),
+            Overflow::Host(id) => Self::HostTooLong(id),
+        }
+    }
+}
+
+impl fmt::Display for End {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Closed => f.write_str("the client has closed the connection"),
+            Self::Idle => f.write_str("the connection was idle"),
+            Self::Truncated => f.write_str("the client has left in the middle of a request"),
+            Self::Client(ErrorKind::TimedOut) => f.write_str("the client has stalled"),
+            Self::Client(kind) => write!(f, "the connection to the client has failed: {kind:?}"),
+            Self::Unreachable(kind) => write!(f, "cannot connect to a broker: {kind:?}"),
+            Self::BrokerClosed => f.write_str(
+                "the broker has closed the connection; if it always does, it may expect TLS or a login",
+            ),
+            Self::Broker(ErrorKind::TimedOut) => f.write_str("the broker has not responded in time"),
+            Self::Broker(kind) => write!(f, "the connection to the broker has failed: {kind:?}"),
+            Self::WrongBroker => {
+                f.write_str("the client means another broker, and has to connect again")
+            }
+            Self::UnexpectedBroker => {
+                f.write_str("the client expects another broker or cluster id, and has to connect again")
+            }
+            Self::Login(error) => write!(f, "the gateway's login has failed: {}", error.kind),
+            Self::LoginBackoff => f.write_str("the gateway waits before it tries its login again"),
+            Self::TooManyBrokers(ports) => {
+                write!(f, "the cluster has more brokers than the gateway's {ports} ports for them")
+            }
+            Self::HostTooLong(id) => {
+                write!(f, "the host name of broker {id} is too long: the limit is {MAX_HOST} bytes")
+            }
+            Self::Stopped(stop) => stop.fmt(f),
+        }
+    }
+}
+
+impl core::error::Error for End {}

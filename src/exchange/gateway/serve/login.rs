@@ -1,0 +1,101 @@
+//! The frames of the gateway's own login.
+
+// `session::Login` needs a session with its negotiation and its encoder, which would add 20 KB of flash. No ApiVersions
+// request comes first, since a broker takes it as a reason to close a connection whose session has ended.
+
+use crate::api::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
+use crate::api::sasl_handshake::{SaslHandshakeRequest, SaslHandshakeResponse};
+use crate::compose;
+use crate::error::{Error, ErrorCode, ErrorKind, Result, SessionFault};
+use crate::message::Message;
+use crate::pinned::{Pinned, in_place};
+use crate::schema::MessageSchema;
+use crate::session::sasl::{Mechanism, Step};
+use crate::stream::{Decoder, EventKind};
+
+/// One login with its mechanism.
+pub(super) struct Login<M> {
+    mechanism: M,
+    /// The schema of the response to the last request, or `None` before the first.
+    awaited: Option<&'static MessageSchema>,
+}
+
+/// The result of [`Login::step`].
+pub(super) enum Progress {
+    /// The next request has this number of bytes.
+    Send(usize),
+    /// The mechanism needs more processor time, and then the same response again.
+    Busy,
+    /// The broker has accepted the login for this number of milliseconds, or without a limit if it is 0.
+    Done(i64),
+}
+
+/// The first version of both APIs with headers around the tokens, and with the lifetime of the session.
+pub(super) const VERSION: u8 = 1;
+const HANDSHAKE: Pinned<SaslHandshakeRequest<'_>, VERSION> = Pinned::NEWEST;
+const AUTHENTICATE: Pinned<SaslAuthenticateRequest<'_>, VERSION> = Pinned::NEWEST;
+
+/// The error for a login that breaks the rules.
+pub(super) const INVALID: Error = Error::new(ErrorKind::Session(SessionFault::Authentication), 0);
+
+impl<M: Mechanism> Login<M> {
+    pub(super) fn new(mechanism: M) -> Self {
+        Self { mechanism, awaited: None }
+    }
+
+    /// Returns the schema of the response that the next step needs.
+    pub(super) fn awaited(&self) -> Option<&'static MessageSchema> {
+        self.awaited
+    }
+
+    /// Takes the awaited response without its size, and writes the next request to the start of `out`.
+    pub(super) fn step(&mut self, response: &[u8], out: &mut [u8]) -> Result<Progress> {
+        let Some(schema) = self.awaited else {
+            self.awaited = Some(const { &SaslHandshakeResponse::SCHEMA });
+            let request = compose!(SaslHandshakeRequest { mechanism: self.mechanism.name() });
+            return Ok(Progress::Send(HANDSHAKE.encode_request(0, None, request, out)?.len()));
+        };
+        let (challenge, lifetime_ms) = read(schema, response)?;
+        let mut instead = None;
+        let token = in_place(|out| {
+            instead = match self.mechanism.respond(challenge, out)? {
+                Step::Send(len) => return Ok(len),
+                Step::Busy => Some(Progress::Busy),
+                Step::Done => Some(Progress::Done(lifetime_ms)),
+            };
+            Ok(0)
+        });
+        let request = compose!(SaslAuthenticateRequest { auth_bytes: token });
+        let len = AUTHENTICATE.encode_request(0, None, request, out)?.len();
+        Ok(instead.unwrap_or_else(|| {
+            self.awaited = Some(const { &SaslAuthenticateResponse::SCHEMA });
+            Progress::Send(len)
+        }))
+    }
+}
+
+/// Returns the challenge and the lifetime of the session in a response, or its error.
+// The gateway links the `Decoder` anyway. Not inlined, so that it is off the stack while frames pass.
+#[inline(never)]
+fn read<'r>(schema: &MessageSchema, response: &'r [u8]) -> Result<(Option<&'r [u8]>, i64)> {
+    let [0, 0, 0, 0, ref body @ ..] = *response else { return Err(INVALID) };
+    let (mut body, mut challenge, mut lifetime_ms) = (body, None, 0);
+    let mut decoder = Decoder::new(schema, VERSION.into(), body.len())?;
+    while let Some(event) = decoder.next(&mut body)? {
+        match event.kind {
+            EventKind::I16(
+                SaslHandshakeResponse::error_code | SaslAuthenticateResponse::error_code,
+                code,
+            ) if code != 0 => {
+                let refused = SessionFault::Refused(ErrorCode::from_code(code));
+                return Err(Error::new(ErrorKind::Session(refused), 0));
+            }
+            EventKind::Bytes(SaslAuthenticateResponse::auth_bytes, chunk) => {
+                challenge = Some(chunk.bytes);
+            }
+            EventKind::I64(SaslAuthenticateResponse::session_lifetime_ms, ms) => lifetime_ms = ms,
+            _ => {}
+        }
+    }
+    Ok((challenge, lifetime_ms))
+}

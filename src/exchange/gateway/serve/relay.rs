@@ -1,0 +1,264 @@
+//! Decides each step of `serve`. It does no I/O.
+
+// A broker handles the requests of a connection one after the other, so the relay takes turns too: it either writes to the
+// broker, or reads a response from it. That transport therefore needs no halves, and no call that moves its bytes is
+// cancelled, which TLS would not survive.
+//
+// This file has the state, and takes the results of steps. `passing` moves bytes through the gateway, `admission` decides
+// when a request may begin, and `schedule` chooses the next step. `session` takes over during a login.
+
+mod admission;
+mod passing;
+mod schedule;
+mod session;
+
+use super::misdirection::Misdirection;
+use super::step::{Awaited, Peer, Step};
+use super::{End, Site, Timeouts};
+use crate::exchange::brokers::{Address, Listed};
+use crate::exchange::gateway::{Gate, Gateway, Pipe};
+use crate::schema::{ApiKey, Role};
+use embedded_io_async::ErrorKind;
+
+/// The state of one client, and of its current connection to a broker.
+pub(super) struct Relay<'r, 'b, const N: usize, const B: usize> {
+    pub(super) gateway: &'r mut Gateway<'b, N>,
+    /// The port that the client has connected to.
+    port: u16,
+    timeouts: Timeouts,
+    pub(super) client: Client,
+    broker: Broker,
+    phase: Phase,
+    list: List<B>,
+    /// The API of the newest request that the broker gets.
+    last_api: ApiKey,
+    /// The time from which a request has to wait for a login.
+    login_due_ms: u64,
+    /// `true` while the gateway logs in, so that the output of the pipe for responses is for the broker.
+    is_logging_in: bool,
+    misdirection: Misdirection,
+    /// `true` once the broker has responded. Until then, a TLS transport may be receiving its tickets.
+    has_responded: bool,
+    /// `true` if the gateway has to ask for the list before the end, usually since a request with acks 0 may be on its way.
+    needs_last_list: bool,
+    is_client_flushed: bool,
+    is_broker_flushed: bool,
+    /// The cause of the end. Once there is one, no further request begins, and the relay delivers what has passed.
+    end: Option<End>,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Client {
+    /// It may have sent more bytes.
+    Sending,
+    /// It had no more bytes at the last glance.
+    Quiet,
+    /// It has closed its side, or a read has failed with this error. It still gets responses.
+    Finished(Option<ErrorKind>),
+    /// Its responses are dropped, usually since a write has failed.
+    Gone,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Broker {
+    Usable,
+    /// A response has stopped the gateway, so no further one can be read. The broker still gets what has passed.
+    Unreadable,
+    /// Its transport has failed, or it has refused the login.
+    Gone,
+}
+
+/// The progress towards the right broker. Only a list of brokers shows whether this is the one, and a client that logs in
+/// by itself has to do so before the gateway can ask for that list.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Phase {
+    /// No request of the client has passed.
+    Connected,
+    /// Only ApiVersions has passed, which leaves no state in the broker.
+    Greeted,
+    /// The client has begun its own login, which cannot move to another broker.
+    Authenticated,
+    /// A list has confirmed the broker.
+    Relaying,
+}
+
+/// The gateway's own request for the list of brokers.
+enum List<const B: usize> {
+    /// The table may be out of date.
+    Stale,
+    /// The request is in flight, except for the `unsent` bytes. The response has named the `listed` brokers so far.
+    Asked { unsent: &'static [u8], listed: Listed<B> },
+    /// No request but ApiVersions has passed since the response.
+    Fresh,
+}
+
+impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
+    pub(super) fn new(
+        gateway: &'r mut Gateway<'b, N>,
+        port: u16,
+        timeouts: Timeouts,
+        has_login: bool,
+    ) -> Self {
+        gateway.reset();
+        (gateway.gate, gateway.policy.has_login) = (Gate::Shut, has_login);
+        Self {
+            gateway,
+            port,
+            timeouts,
+            client: Client::Sending,
+            broker: Broker::Gone,
+            phase: Phase::Connected,
+            list: List::Stale,
+            last_api: ApiKey::NONE,
+            login_due_ms: 0,
+            is_logging_in: false,
+            misdirection: Misdirection::default(),
+            has_responded: false,
+            needs_last_list: false,
+            is_client_flushed: true,
+            is_broker_flushed: true,
+            end: None,
+        }
+    }
+
+    /// Returns the next step. `address` is that of the broker.
+    pub(super) fn next(&mut self, site: &impl Site<B>, address: &Address) -> Step {
+        loop {
+            self.pass(site);
+            if let Some(step) = self.decide(site, address) {
+                return step;
+            }
+        }
+    }
+
+    /// Returns the bytes to write to a peer.
+    pub(super) fn output(&self, peer: Peer) -> &[u8] {
+        match &self.list {
+            _ if peer == Peer::Client || self.is_logging_in => self.gateway.responses.output(),
+            List::Asked { unsent, .. } => unsent,
+            _ => self.gateway.requests.output(),
+        }
+    }
+
+    pub(super) fn connect_ms(&self) -> u32 {
+        self.timeouts.connect_ms
+    }
+
+    /// Returns the time limit for a write or a flush.
+    pub(super) fn limit_ms(&self, peer: Peer) -> u32 {
+        match peer {
+            Peer::Client => self.timeouts.client_ms,
+            Peer::Broker if self.has_responded => self.timeouts.broker_ms,
+            Peer::Broker => self.timeouts.connect_ms,
+        }
+    }
+
+    /// Returns the cause of the end, once `serve` has no address left to try.
+    pub(super) fn end(&self) -> End {
+        debug_assert!(self.end.is_some(), "each exit has a cause");
+        self.end.unwrap_or(End::WrongBroker)
+    }
+
+    /// Returns `true` if the client could not be served at all, and would fail in the same way if it came back at once.
+    pub(super) fn would_fail_again(&self) -> bool {
+        match self.end() {
+            End::Closed | End::Idle | End::Truncated | End::Client(_) => false,
+            End::Stopped(stop) if stop.role == Role::Request => false,
+            _ => self.phase != Phase::Relaying,
+        }
+    }
+
+    /// Takes the reason why there is no connection to a broker. It replaces that of an earlier address.
+    pub(super) fn handle_no_connection(&mut self, end: End) {
+        self.end = Some(end);
+    }
+
+    /// Begins with a new connection to a broker. A request of the client may be waiting.
+    pub(super) fn handle_connect(&mut self) {
+        self.gateway.forget_responses();
+        (self.broker, self.list, self.end) = (Broker::Usable, List::Stale, None);
+        (self.has_responded, self.is_broker_flushed) = (false, true);
+        self.login_due_ms = if self.gateway.policy.has_login { 0 } else { u64::MAX };
+    }
+
+    pub(super) fn handle_write(&mut self, peer: Peer, len: usize) {
+        match &mut self.list {
+            _ if peer == Peer::Client || self.is_logging_in => self.gateway.responses.sent(len),
+            List::Asked { unsent, .. } => {
+                *unsent = unsent.get(len..).unwrap_or_default();
+            }
+            _ => self.gateway.requests.sent(len),
+        }
+        *self.is_flushed(peer) = false;
+    }
+
+    pub(super) fn handle_flush(&mut self, peer: Peer) {
+        *self.is_flushed(peer) = true;
+    }
+
+    /// Takes `len` bytes from the broker, which are in the space for responses.
+    pub(super) fn handle_response(&mut self, len: usize) {
+        self.gateway.responses.received(len);
+        if self.client == Client::Quiet {
+            self.client = Client::Sending;
+        }
+    }
+
+    pub(super) fn handle_timeout(&mut self, awaited: Awaited) {
+        match awaited {
+            Awaited::Glance => self.client = Client::Quiet,
+            Awaited::NextRequest => self.close(End::Idle),
+            Awaited::RestOfRequest => self.close(End::Client(ErrorKind::TimedOut)),
+            Awaited::Response(_) => self.handle_error(Peer::Broker, ErrorKind::TimedOut),
+        }
+    }
+
+    /// Takes the error of a write, a flush or a read from the broker. The transport is not used again.
+    pub(super) fn handle_error(&mut self, peer: Peer, kind: ErrorKind) {
+        match peer {
+            Peer::Client => {
+                self.client = Client::Gone;
+                self.close(End::Client(kind));
+            }
+            Peer::Broker => self.lose_broker(End::Broker(kind)),
+        }
+    }
+
+    pub(super) fn lose_broker(&mut self, end: End) {
+        self.broker = Broker::Gone;
+        self.close(end);
+    }
+
+    /// Lets no further request begin. The first fault is the cause, also if it only spoils a normal end.
+    #[inline(never)] // An `End` is large, and has many callers here.
+    fn close(&mut self, end: End) {
+        if matches!(self.end, None | Some(End::Closed | End::Idle)) {
+            self.end = Some(end);
+        }
+    }
+
+    fn is_flushed(&mut self, peer: Peer) -> &mut bool {
+        match peer {
+            Peer::Client => &mut self.is_client_flushed,
+            Peer::Broker => &mut self.is_broker_flushed,
+        }
+    }
+}
+
+impl Client {
+    pub(super) fn is_readable(self) -> bool {
+        matches!(self, Self::Sending | Self::Quiet)
+    }
+
+    /// Takes the result of a read into the space for requests.
+    pub(super) fn handle_read(&mut self, requests: &mut Pipe<'_>, read: Result<usize, ErrorKind>) {
+        *self = match read {
+            Ok(0) => Self::Finished(None),
+            Ok(len) => {
+                requests.received(len);
+                Self::Sending
+            }
+            Err(kind) => Self::Finished(Some(kind)),
+        }
+    }
+}

@@ -1,0 +1,123 @@
+//! Decides when a request of the client may begin, and makes the gateway's own requests that have to come first.
+
+use super::{Address, End, Gate, List, Listed, Phase, Relay, Site};
+use crate::exchange::gateway::InFlight;
+use crate::exchange::gateway::policy::is_sasl;
+use crate::exchange::gateway::redirect::names_brokers;
+use crate::exchange::gateway::serve::step::Exit;
+use crate::frame::RequestIds;
+use crate::schema::ApiKey;
+
+/// The reason why the gateway has to make a request of its own.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Need {
+    Login,
+    List,
+}
+
+/// Metadata 4 without topics and without a client id. Brokers have had this version since Kafka 1.0.
+const LIST_REQUEST: &[u8] = b"\0\0\0\x0f\0\x03\0\x04\0\0\0\0\xff\xff\0\0\0\0\0";
+const LIST_IDS: RequestIds =
+    RequestIds { api_key: ApiKey::METADATA, api_version: 4, correlation_id: 0 };
+
+impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
+    /// Returns the API of the request that waits at the gate.
+    pub(super) fn waiting(&self) -> Option<ApiKey> {
+        match self.gateway.gate {
+            Gate::Holds(api) if self.end.is_none() => Some(api),
+            _ => None,
+        }
+    }
+
+    /// Returns what has to happen before the waiting request passes, or before the connection ends.
+    pub(super) fn need(&self, site: &impl Site<B>) -> Option<Need> {
+        let needs_list = match self.waiting() {
+            // A flush proves nothing on most transports, but a response shows that the broker has read all before it.
+            None if self.end.is_some() && self.needs_last_list => true,
+            None => return None,
+            // The response then names no broker that the table lacks.
+            Some(api) if self.phase == Phase::Relaying => {
+                names_brokers(api) && !matches!(self.list, List::Fresh)
+            }
+            Some(api) => self.gateway.policy.has_login || phase_of(api) == Phase::Relaying,
+        };
+        // A broker accepts a renewal even after the session's end, so an idle connection needs none.
+        let needs_login = self.gateway.policy.has_login && site.now_ms() >= self.login_due_ms;
+        if needs_login { Some(Need::Login) } else { needs_list.then_some(Need::List) }
+    }
+
+    /// Returns `true` if a request can follow those in flight. Only Produce is pipelined, since other responses can be
+    /// large, and a broker does not read while it writes one.
+    pub(super) fn can_follow(&self) -> bool {
+        let is_asking = matches!(self.list, List::Asked { .. });
+        !is_asking && (self.last_api == ApiKey::PRODUCE || !self.is_response_due())
+    }
+
+    /// Lets the waiting request begin, unless the port has another broker by now.
+    pub(super) fn admit(&mut self, api: ApiKey, site: &impl Site<B>, address: &Address) {
+        if self.phase != Phase::Relaying {
+            self.phase = self.phase.max(phase_of(api));
+        } else if !site.with_brokers(|brokers| brokers.leads_to(self.port, address)) {
+            return self.close(End::WrongBroker);
+        }
+        if api != ApiKey::API_VERSIONS {
+            self.list = List::Stale;
+        }
+        (self.gateway.gate, self.last_api) = (Gate::Admits, api);
+    }
+
+    /// Asks for the list of brokers. The response passes the gateway like any other, and is then dropped.
+    pub(super) fn ask(&mut self) {
+        let result =
+            self.gateway.in_flight.push_back(InFlight { ids: LIST_IDS, is_selective: true });
+        debug_assert!(result.is_ok(), "the gateway asks only while nothing is in flight");
+        self.list = List::Asked { unsent: LIST_REQUEST, listed: Listed::new() };
+        self.last_api = LIST_IDS.api_key;
+    }
+
+    /// Takes the complete list. Returns an exit if another broker should take over.
+    pub(super) fn handle_list(&mut self, site: &impl Site<B>, address: &Address) -> Option<Exit> {
+        let List::Asked { listed, .. } = &mut self.list else { return None };
+        let is_right = site.with_brokers(|brokers| {
+            brokers.assign(listed);
+            brokers.leads_to(self.port, address)
+        });
+        (self.list, self.needs_last_list) = (List::Fresh, false);
+        if self.end.is_some() || self.phase == Phase::Relaying {
+            return None;
+        }
+        if is_right {
+            self.phase = Phase::Relaying;
+            return None;
+        }
+        self.close(End::WrongBroker);
+        (self.phase != Phase::Authenticated).then_some(Exit::Redirect)
+    }
+}
+
+/// Returns the phase that a request of `api` belongs to.
+fn phase_of(api: ApiKey) -> Phase {
+    match api {
+        ApiKey::API_VERSIONS => Phase::Greeted,
+        _ if is_sasl(api) => Phase::Authenticated,
+        _ => Phase::Relaying,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Pinned;
+    use crate::api::metadata::MetadataRequest;
+    use crate::message::Array;
+
+    #[test]
+    fn the_list_request_names_no_topic() {
+        let topics = Some(Array::EMPTY);
+        let request =
+            MetadataRequest { topics, allow_auto_topic_creation: false, ..Default::default() };
+        let (pinned, buffer) = (Pinned::<MetadataRequest<'_>, 4>::NEWEST, &mut [0xa5; 32]);
+        assert_eq!(pinned.encode_request(0, None, &request, buffer), Ok(LIST_REQUEST));
+        assert_eq!(RequestIds::of(&LIST_REQUEST[4..]), Ok(LIST_IDS));
+    }
+}

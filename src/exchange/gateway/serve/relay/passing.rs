@@ -1,0 +1,70 @@
+//! Moves the bytes that have arrived through the gateway, and connects it with the table of brokers.
+
+use super::{Broker, Client, End, List, Relay, Site};
+use crate::api::api_versions::ApiVersionsResponse;
+use crate::api::produce::ProduceRequest;
+use crate::error::ErrorCode;
+use crate::exchange::gateway::policy::Program;
+use crate::schema::ApiKey;
+use crate::stream::Event;
+
+const REBOOTSTRAP: i16 = ErrorCode::RebootstrapRequired.code();
+
+impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
+    /// Turns the input of both pipes into output. A stop in one direction does not hold up the other.
+    pub(super) fn pass(&mut self, site: &impl Site<B>) {
+        let is_own = matches!(self.list, List::Asked { .. });
+        let (mut overflow, mut is_unexpected) = (None, false);
+        let mut route = |id, host: &str, port| match &mut self.list {
+            List::Asked { listed, .. } => {
+                let address = (host, u16::try_from(port).unwrap_or_default());
+                overflow = site.with_brokers(|brokers| brokers.learn(listed, id, address)).err();
+                // The response is dropped, so any port will do.
+                overflow.is_none().then_some(0)
+            }
+            _ => port_for(site, id, host, self.last_api),
+        };
+        let mut inspect = |event: &Event<'_, '_>| {
+            if is_own {
+                return Ok(None);
+            }
+            self.needs_last_list |= event.get(ProduceRequest::acks) == Some(0);
+            is_unexpected |= event.get(ApiVersionsResponse::error_code) == Some(REBOOTSTRAP);
+            self.misdirection.observe(event, || site.now_ms());
+            site.inspect(event)
+        };
+        let program = &mut Program { route: &mut route, inspect: &mut inspect };
+        let is_readable = self.broker == Broker::Usable;
+        let responses = if is_readable { self.gateway.pass_responses(program) } else { Ok(()) };
+        let is_open = self.end.is_none() && responses.is_ok();
+        let requests = if is_open { self.gateway.pass_requests(program) } else { Ok(()) };
+
+        if let Err(stop) = responses {
+            self.broker = Broker::Unreadable;
+            self.needs_last_list |= self.has_responded && !self.gateway.in_flight.is_empty();
+            self.has_responded |= overflow.is_some();
+            self.close(overflow.map_or(End::Stopped(stop), End::of));
+        } else if let Err(stop) = requests {
+            self.close(End::Stopped(stop));
+        }
+        if is_unexpected {
+            // This error makes Java 4.4.0 drop all its connections, and can crash its consumer. A closed connection is
+            // enough, and the list before the end lets the next one reach the right broker.
+            (self.client, self.needs_last_list) = (Client::Gone, true);
+            self.close(End::UnexpectedBroker);
+        }
+        self.has_responded |= !self.gateway.responses.output().is_empty();
+    }
+}
+
+/// Returns the port that the client is told for a broker in a response of `api`.
+fn port_for<const B: usize>(site: &impl Site<B>, id: i32, host: &str, api: ApiKey) -> Option<u16> {
+    let port = site.with_brokers(|brokers| match brokers.port_of(id) {
+        // Beside an error code, some brokers send the id 0 without an address.
+        _ if host.is_empty() => Some(brokers.first_port()),
+        // DescribeCluster can name fenced brokers, which no list has, and to which no client connects.
+        None if api == ApiKey::DESCRIBE_CLUSTER => Some(brokers.first_port()),
+        port => port,
+    });
+    port.filter(|port| site.listens_on(*port))
+}

@@ -1,0 +1,90 @@
+//! Decides the steps of a login, and when the next one is due.
+
+// Nothing is in flight during a login, so both its requests and its responses use the pipe for responses. All code here is
+// generic over the mechanism, so a program without one links none of it.
+
+use super::{Broker, End, Relay, Site};
+use crate::error::{Error, ErrorKind};
+use crate::exchange::gateway::serve::login::{Login, Progress, VERSION};
+use crate::exchange::gateway::serve::step::{Peer, Step};
+use crate::exchange::gateway::{Stop, frame_size};
+use crate::schema::Role;
+use crate::session::sasl::Mechanism;
+
+/// Kafka refuses a renewal within a second of the previous one.
+const MIN_RENEWAL_MS: u64 = 1_000;
+
+impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
+    /// Returns the next step of a login, or `None` if it is over.
+    pub(in super::super) fn next_of_login(
+        &mut self,
+        login: &mut Login<impl Mechanism>,
+        site: &impl Site<B>,
+    ) -> Option<Step> {
+        self.is_logging_in = true;
+        if self.broker == Broker::Usable {
+            if !self.output(Peer::Broker).is_empty() {
+                return Some(Step::Write(Peer::Broker));
+            }
+            if !self.is_broker_flushed {
+                // The request may have had the password.
+                self.gateway.responses.wipe();
+                return Some(Step::Flush(Peer::Broker));
+            }
+            match self.continue_login(login) {
+                Ok(Some(Progress::Send(len))) => {
+                    self.gateway.responses.answer(len);
+                    return Some(Step::Write(Peer::Broker));
+                }
+                Ok(None) => return Some(Step::Read(self.wait_for_response())),
+                Ok(Some(Progress::Busy)) => return Some(Step::Yield),
+                Ok(Some(Progress::Done(lifetime_ms))) => self.begin_session(lifetime_ms, site),
+                Err(end) => self.fail_login(end, site),
+            }
+        }
+        self.gateway.responses.wipe();
+        self.is_logging_in = false;
+        None
+    }
+
+    /// Gives the login its response. Returns `None` if that has not arrived.
+    fn continue_login(
+        &mut self,
+        login: &mut Login<impl Mechanism>,
+    ) -> Result<Option<Progress>, End> {
+        let (input, space) = self.gateway.responses.input_and_space();
+        let mut response = input;
+        if let Some(schema) = login.awaited() {
+            let Some((size, start)) = input.split_first_chunk() else { return Ok(None) };
+            let (api_key, version, role) = (schema.api_key, VERSION.into(), Role::Response);
+            let stop = |reason| End::Stopped(Stop { api_key, version, role, reason });
+            let len = frame_size(*size).map_err(stop)?;
+            if len > start.len() + space.len() {
+                let too_small = ErrorKind::BufferTooSmall { need: len as u32 };
+                return Err(End::Login(Error::new(too_small, 0)));
+            }
+            let Some(whole) = start.get(..len) else { return Ok(None) };
+            response = whole;
+        }
+        login.step(response, space).map(Some).map_err(End::Login)
+    }
+
+    fn begin_session(&mut self, lifetime_ms: i64, site: &impl Site<B>) {
+        site.with_brokers(|brokers| brokers.backoff.handle_success());
+        self.login_due_ms = match lifetime_ms {
+            ..=0 => u64::MAX,
+            _ => site.now_ms().saturating_add((lifetime_ms as u64 / 2).max(MIN_RENEWAL_MS)),
+        };
+        (self.has_responded, self.needs_last_list) = (true, false);
+    }
+
+    fn fail_login(&mut self, end: End, site: &impl Site<B>) {
+        if let End::Login(_) = end {
+            let now_ms = site.now_ms();
+            site.with_brokers(|brokers| brokers.backoff.handle_failure(now_ms));
+            // This keeps the search from trying the same password at each address.
+            self.has_responded = true;
+        }
+        self.lose_broker(end);
+    }
+}

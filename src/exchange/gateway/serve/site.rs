@@ -1,0 +1,169 @@
+//! The traits that a program implements for `serve`, and its timeouts.
+
+use crate::error::{ErrorCode, Result};
+use crate::exchange::Brokers;
+use crate::session::sasl::{Mechanism, Step};
+use crate::stream::{Event, Value};
+use embedded_io_async::{ErrorKind, Read, Write};
+
+/// The parts of a program that all connections of a gateway share: a clock, the table of `N` brokers, and settings.
+///
+/// ```
+/// use kafka_codec::exchange::{Brokers, Site};
+/// use std::sync::Mutex;
+/// use std::time::{Duration, Instant};
+///
+/// struct Plant {
+///     brokers: Mutex<Brokers<'static, 4>>,
+///     start: Instant,
+/// }
+///
+/// impl Site<4> for Plant {
+///     fn with_brokers<R>(&self, access: impl FnOnce(&mut Brokers<'_, 4>) -> R) -> R {
+///         access(&mut self.brokers.lock().unwrap())
+///     }
+///
+///     fn now_ms(&self) -> u64 {
+///         self.start.elapsed().as_millis() as u64
+///     }
+///
+///     async fn sleep(&self, ms: u32) {
+///         tokio::time::sleep(Duration::from_millis(ms.into())).await
+///     }
+/// }
+/// ```
+///
+/// With a `Mutex`, the future of [`serve`](crate::exchange::Gateway::serve) is `Send` if those of the transports and the
+/// clock are. On one thread, a `RefCell` is enough, and nothing needs atomics.
+pub trait Site<const N: usize> {
+    /// Calls `access` with the table. `access` never waits, and calls no other method of the program.
+    fn with_brokers<R>(&self, access: impl FnOnce(&mut Brokers<'_, N>) -> R) -> R;
+
+    /// Returns the milliseconds since any fixed moment, such as the boot. They must not go back or wrap around.
+    fn now_ms(&self) -> u64;
+
+    /// Waits for `ms` milliseconds. Several of these futures can exist at a time, and most are dropped early.
+    fn sleep(&self, ms: u32) -> impl Future<Output = ()>;
+
+    /// Returns a new mechanism if the gateway logs in for its clients. By default, it does not, and the program links no
+    /// code for that. Clients can then log in by themselves.
+    ///
+    /// **Whoever reaches a gateway that logs in has its rights in the cluster.** The APIs of SASL and of delegation tokens
+    /// do not pass then.
+    ///
+    /// This is called once for each client to learn whether there is a login, and again for each login. A session is
+    /// renewed for the first request in its second half. The broker needs Kafka 2.2 or later, and each request of the
+    /// login has to fit into half of the gateway's buffer, together with the response before it.
+    #[doc(alias("SASL", "authentication"))]
+    fn login(&self) -> Option<impl Mechanism> {
+        None::<NoLogin>
+    }
+
+    /// Returns the timeouts for a new client.
+    fn timeouts(&self) -> Timeouts {
+        Timeouts::default()
+    }
+
+    /// Sees and can overwrite each field that passes, like the argument `inspect` of
+    /// [`advance`](crate::exchange::Gateway::advance). By default, it changes nothing.
+    ///
+    /// # Errors
+    /// The code with which the program refuses the frame.
+    fn inspect(
+        &self,
+        event: &Event<'_, '_>,
+    ) -> core::result::Result<Option<Value<'static>>, ErrorCode> {
+        _ = event;
+        Ok(None)
+    }
+
+    /// Returns when an idle connection should end before its timeout, for example because another client waits for its
+    /// memory. By default, it never does. The future begins each time that the connection becomes idle, and is dropped
+    /// when a request arrives.
+    fn evict(&self) -> impl Future<Output = ()> {
+        core::future::pending()
+    }
+
+    /// Returns `true`, the default, if the program listens on this port of the table. Otherwise, no client is sent there,
+    /// and a response that names the port's broker stops the gateway with [`NoPort`](crate::exchange::StopReason::NoPort).
+    fn listens_on(&self, port: u16) -> bool {
+        _ = port;
+        true
+    }
+}
+
+/// Connects to brokers for one client at a time, with TCP or with TLS.
+pub trait Upstream {
+    /// A connection, which can borrow the buffers of `self`.
+    ///
+    /// It needs no halves, and can hold bytes back until a `flush`. A read is cancelled only while no response is due,
+    /// and never before the first one. Any other cancelled call is the last on its connection.
+    type Connection<'a>: Read + Write
+    where
+        Self: 'a;
+
+    /// Connects to a broker.
+    ///
+    /// `serve` cancels a call that takes too long, and tries other addresses after an error. It reports only the last
+    /// error, so log each one here. Turn Nagle's algorithm off, or each frame that takes several writes waits about 40 ms
+    /// for an acknowledgement.
+    ///
+    /// # Errors
+    /// The errors of the transport.
+    fn connect<'a>(
+        &'a mut self,
+        host: &'a str,
+        port: u16,
+    ) -> impl Future<Output = core::result::Result<Self::Connection<'a>, ErrorKind>>;
+}
+
+/// The times in milliseconds after which [`serve`](crate::exchange::Gateway::serve) gives up. Each limits a wait for the
+/// next bytes, so a large frame on a slow link can take longer.
+///
+/// ```
+/// let mut timeouts = kafka_codec::exchange::Timeouts::default();
+/// timeouts.idle_ms = 600_000;
+/// ```
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "defmt", derive(defmt::Format))]
+#[non_exhaustive]
+pub struct Timeouts {
+    /// The time to connect to one address, with its TLS handshake, and then for the first response. Defaults to 10 s.
+    pub connect_ms: u32,
+    /// The time for which a client can keep a connection without a request. Defaults to 120 s, since routers of mobile
+    /// networks forget silent connections.
+    pub idle_ms: u32,
+    /// The time for a client to continue a request, or to take a response. It also limits `response_ms` once the client
+    /// has closed its side. Defaults to 30 s.
+    pub client_ms: u32,
+    /// The time for a broker to take bytes, to continue a response, and to respond to Produce or to a request of the
+    /// gateway. Defaults to 90 s, since producers let a broker wait for its replicas for up to a minute.
+    pub broker_ms: u32,
+    /// The time for a broker to respond to any other request. Defaults to 360 s, since JoinGroup can take five minutes.
+    pub response_ms: u32,
+}
+
+impl Default for Timeouts {
+    fn default() -> Self {
+        Self {
+            connect_ms: 10_000,
+            idle_ms: 120_000,
+            client_ms: 30_000,
+            broker_ms: 90_000,
+            response_ms: 360_000,
+        }
+    }
+}
+
+/// The mechanism of a program without a login. It has no values, so the compiler removes all code that needs one.
+enum NoLogin {}
+
+impl Mechanism for NoLogin {
+    fn name(&self) -> &str {
+        match *self {}
+    }
+
+    fn respond(&mut self, _: Option<&[u8]>, _: &mut [u8]) -> Result<Step> {
+        match *self {}
+    }
+}

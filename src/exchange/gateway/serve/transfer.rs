@@ -1,0 +1,116 @@
+//! Carries out the steps of a relay on the transports.
+
+use super::login::{self, Login};
+use super::race::race;
+use super::relay::Relay;
+use super::step::{Awaited, Exit, Peer, Step, Wait};
+use super::{End, Site};
+use crate::exchange::brokers::Address;
+use crate::session::io::pause;
+use core::future::pending;
+use embedded_io_async::{Error as _, ErrorKind, Read, Write};
+
+/// Serves the client with one connection to a broker.
+pub(super) async fn run<const N: usize, const B: usize>(
+    relay: &mut Relay<'_, '_, N, B>,
+    client: &mut (impl Read + Write),
+    broker: &mut (impl Read + Write),
+    site: &impl Site<B>,
+    address: &Address,
+) -> Exit {
+    let mut login = None;
+    loop {
+        let step = login.as_mut().and_then(|login| relay.next_of_login(login, site));
+        let step = step.unwrap_or_else(|| {
+            login = None;
+            relay.next(site, address)
+        });
+        match step {
+            Step::Write(peer) | Step::Flush(peer) => {
+                let bytes = relay.output(peer);
+                debug_assert_eq!(bytes.is_empty(), step == Step::Flush(peer));
+                let write = async {
+                    match peer {
+                        Peer::Client => write_or_flush(client, bytes).await,
+                        Peer::Broker => write_or_flush(broker, bytes).await,
+                    }
+                };
+                let result = race(write, site.sleep(relay.limit_ms(peer))).await;
+                match result.unwrap_or(Err(ErrorKind::TimedOut)) {
+                    Ok(0) => relay.handle_flush(peer),
+                    Ok(len) => relay.handle_write(peer, len),
+                    Err(kind) => relay.handle_error(peer, kind),
+                }
+            }
+            Step::Read(wait) => read(relay, client, broker, site, wait).await,
+            Step::LogIn => match site.login() {
+                Some(mechanism) => login = Some(Login::new(mechanism)),
+                None => relay.lose_broker(End::Login(login::INVALID)),
+            },
+            Step::Yield => pause().await,
+            Step::Linger(ms) => site.sleep(ms).await,
+            Step::Leave(exit) => return exit,
+        }
+    }
+}
+
+/// Writes some of `bytes`, and returns their number. Without bytes, flushes and returns 0.
+async fn write_or_flush(io: &mut impl Write, bytes: &[u8]) -> Result<usize, ErrorKind> {
+    if bytes.is_empty() {
+        return io.flush().await.map(|()| 0).map_err(|error| error.kind());
+    }
+    match io.write(bytes).await {
+        Ok(0) => Err(ErrorKind::WriteZero),
+        result => result.map_err(|error| error.kind()),
+    }
+}
+
+/// Reads from both peers until the wait is over.
+async fn read<const N: usize, const B: usize>(
+    relay: &mut Relay<'_, '_, N, B>,
+    client: &mut impl Read,
+    broker: &mut impl Read,
+    site: &impl Site<B>,
+    Wait { awaited, limit_ms, reads_broker }: Wait,
+) {
+    let (gateway, state) = (&mut *relay.gateway, &mut relay.client);
+    let from_broker = async {
+        if !reads_broker {
+            pending::<()>().await;
+        }
+        broker.read(gateway.responses.space()).await.map_err(|error| error.kind())
+    };
+    // Returns `false` if the time is up.
+    let from_client = async {
+        let requests = &mut gateway.requests;
+        while state.is_readable() {
+            if requests.space().is_empty() {
+                pending::<()>().await;
+            }
+            let result = client.read(requests.space()).await.map_err(|error| error.kind());
+            state.handle_read(requests, result);
+            if !matches!(awaited, Awaited::Response(_)) {
+                return true;
+            }
+        }
+        if let Awaited::Response(ms) = awaited {
+            site.sleep(ms).await;
+        }
+        false
+    };
+    let timeout = async {
+        match awaited {
+            // A timer of 0 ms can take a whole tick.
+            Awaited::Glance if limit_ms == 0 => {}
+            Awaited::NextRequest => _ = race(site.evict(), site.sleep(limit_ms)).await,
+            _ => site.sleep(limit_ms).await,
+        }
+    };
+    match race(from_broker, race(from_client, timeout)).await {
+        Ok(Ok(0)) => relay.lose_broker(End::BrokerClosed),
+        Ok(Ok(len)) => relay.handle_response(len),
+        Ok(Err(kind)) => relay.handle_error(Peer::Broker, kind),
+        Err(Ok(true)) => {}
+        Err(Ok(false) | Err(())) => relay.handle_timeout(awaited),
+    }
+}
