@@ -35,11 +35,12 @@ part_style() {
     rustfmt --check --edition 2024 edge-c/tests/size/baseline.rs
     git grep -lE --untracked '^#!.*[ /](ba)?sh$' -- ':!*.md' | xargs shellcheck -x
     ruff check -q --no-cache firmware/qemu tools/conformance/clients/gateway
-    ruff check -q --no-cache --extend-select ANN tools/conformance/other-brokers
-    test -z "$(gofmt -l tools/conformance/{tls,other-brokers,clients/franz-go/gateway})"
+    ruff check -q --no-cache --extend-select ANN tools/conformance/{other-brokers,clients/gateway/trials}
+    test -z "$(gofmt -l tools/conformance/{tls,other-brokers,clients/franz-go/gateway,clients/gateway})"
     go vet tools/conformance/tls/front.go
     go vet -C tools/conformance/other-brokers/kfake .
     go vet -C tools/conformance/clients/franz-go ./gateway
+    go vet -C tools/conformance/clients/gateway/trials/programs ./...
     find edge-c sensor-c firmware/modem -regex '.*\.\(c\|cpp\|h\)' ! -name kafka_edge.h ! -name kafka_sensor.h \
         -exec clang-format --dry-run -Werror {} +
     cc -std=c99 -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror -fsyntax-only -I{edge,sensor}-c/include \
@@ -398,6 +399,7 @@ part_sim() {
     cargo test --workspace --all-features --test simulator probes::
     tools/conformance/clients/test
     tools/conformance/clients/gateway/test
+    tools/conformance/clients/gateway/trials/run
     # The demo runs to its end.
     build_programs
     "$CARGO_TARGET_DIR/debug/examples/demo" | grep 'the device obeys "cool"'

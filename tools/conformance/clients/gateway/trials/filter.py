@@ -1,0 +1,147 @@
+"""Runs clients through a gateway that allows only the topics whose names begin with "plant.", beside 200 forbidden topics.
+
+Arguments: WORK_DIR
+"""
+
+import asyncio
+import re
+import signal
+import sys
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+from aiokafka import AIOKafkaProducer
+from cluster import Cluster
+from processes import PATIENCE, Client, Gateway, wait_until
+
+CLIENTS = ["aiokafka", "kafkajs", "kafka-go", "librdkafka", "java-4.4"]
+WITHOUT_PATTERNS = ["kafka-go"]
+FORBIDDEN = [f"secret.{number}" for number in range(200)]
+PARTITIONS = 3
+SMALL_BUFFER = ["--buffer", "2048"]
+
+
+class Trial:
+    def __init__(self, stack: ExitStack, work: Path) -> None:
+        self.work = work
+        self.cluster = Cluster(stack, work)
+        self.cluster.create(FORBIDDEN, 1, 1)
+        self.cluster.write_names(FORBIDDEN)
+        self.allowed: set[str] = set()
+
+    def allow(self, topics: list[str]) -> None:
+        self.cluster.create(topics, PARTITIONS, 1)
+        self.cluster.write_names(topics)
+        self.allowed.update(topics)
+
+    @contextmanager
+    def gateway(self, case: str, *options: str) -> Iterator[Gateway]:
+        with ExitStack() as stack:
+            log, port = self.work / f"gateway-{case}.log", self.cluster.gateway_port
+            yield Gateway(stack, log, self.cluster.addresses, port, "--topics", "plant.", *options)
+
+    def clients(self, case: str, options: list[str], has_placeholders: bool) -> None:
+        with self.gateway(case, *options) as gateway, ThreadPoolExecutor(len(CLIENTS)) as pool:
+            runs = {name: pool.submit(self.client, case, name, gateway.address) for name in CLIENTS}
+            placeholders = {name: run.result() for name, run in runs.items()}
+            gateway.check()
+        # Some clients hide internal topics, but kafkajs lists them.
+        assert placeholders["kafkajs"] if has_placeholders else not any(placeholders.values()), placeholders
+        assert self.cluster.read(FORBIDDEN[0], 1) == [[FORBIDDEN[0]]], "A record has reached a forbidden topic."
+        print(f"{case}: all clients work with {len(self.allowed)} allowed topics, and list these placeholders: {placeholders}")
+
+    def client(self, case: str, name: str, address: str) -> int:
+        """Takes one client through all its steps, and returns the number of placeholders in its list of topics."""
+        topic, run = f"plant.{name}", f"{case}-{name}"
+        with ExitStack() as stack:
+            client = Client(stack, name, self.work / f"{run}.log", address)
+            listed = client.ask("list").split()
+            named = [entry for entry in listed if not re.fullmatch("-+", entry)]
+            assert sorted(named) == sorted(self.allowed), f"{run} is wrong about {set(named) ^ self.allowed}"
+
+            client.send(f"subscribe {run} {topic}")
+            values = [f"{run}-{number}" for number in range(2 * PARTITIONS)]
+            for number, value in enumerate(values):
+                client.send(f"produce {topic} {number % PARTITIONS} {value}")
+            client.wait_until(lambda: set(values) - (client.acked & client.read), "the records")
+
+            client.send(f"produce {FORBIDDEN[0]} 0 intruder")
+            wait_until(lambda: not client.failed, f"an error of {run} for a forbidden topic")
+            # kafka-go looks a topic up in its list of all topics, which has no forbidden ones.
+            cause = "unknown topic" if name == "kafka-go" else "authoriz"
+            assert re.match(f"intruder .*{cause}", client.failed[0], re.IGNORECASE), f"{run} reports {client.failed}"
+
+        if name not in WITHOUT_PATTERNS:
+            with ExitStack() as stack:
+                client = Client(stack, name, self.work / f"{run}-pattern.log", address)
+                client.send(f"match {run}-pattern .*")
+                # Each topic has a record with its name.
+                client.wait_until(lambda: (self.allowed | set(values)) - client.read, "the records of all allowed topics")
+                assert not client.read & set(FORBIDDEN), f"{run} has read forbidden records."
+        return len(listed) - len(named)
+
+    def admin(self, gateway: Gateway) -> None:
+        with ExitStack() as stack:
+            admin = Client(stack, "admin", self.work / "admin.log", gateway.address)
+            for command, expected in [
+                ("describe plant.admin", f"{PARTITIONS} partitions, cleanup.policy=delete"),
+                ("delete-records plant.admin", "1"),
+                (f"describe {FORBIDDEN[0]}", "TopicAuthorizationException"),
+                (f"delete-records {FORBIDDEN[0]}", "TopicAuthorizationException"),
+            ]:
+                reply = admin.ask(command)
+                assert reply == expected, f'"{command}" has the result "{reply}"'
+                print(f"Java's Admin, {command}: {reply}")
+            gateway.check()
+            # The gateway closes the connection for these requests, so the Admin tries again until it times out.
+            for command in (f"configs TOPIC {FORBIDDEN[0]}", "configs BROKER 1"):
+                earlier = len(gateway.lines())
+                reply = admin.ask(command)
+                assert reply == "TimeoutException", f'"{command}" has the result "{reply}"'
+                refusals = [line for line in gateway.lines()[earlier:] if re.search("DescribeConfigs .* request:", line)]
+                assert refusals, f'The gateway has not refused "{command}".'
+                print(f"Java's Admin, {command}: {refusals[-1]}")
+        assert self.cluster.read("plant.admin", 1) == [[]], "The allowed record has not been deleted."
+        assert self.cluster.read(FORBIDDEN[0], 1) == [[FORBIDDEN[0]]], "The forbidden record has been deleted."
+
+    def acks_0(self, address: str) -> None:
+        values = [str(number) for number in range(20)]
+
+        async def send_and_close() -> None:
+            async with AIOKafkaProducer(bootstrap_servers=address, acks=0) as producer:
+                for value in values:
+                    await producer.send_and_wait("plant.acks-0", value.encode(), partition=0)
+
+        asyncio.run(asyncio.wait_for(send_and_close(), PATIENCE))
+        wait_until(lambda: set(values) - set(self.cluster.read("plant.acks-0", 1)[0]), "the records with acks 0")
+        print("All 20 records with acks 0 are stored.")
+
+    def old_librdkafka(self, address: str) -> None:
+        with ExitStack() as stack:
+            client = Client(stack, "librdkafka-2.2", self.work / "librdkafka-2.2.log", address)
+            assert client.ask("version") == "2.2.0"
+            listed = client.ask("list").split()
+            assert sorted(listed) == sorted(self.allowed), f"librdkafka 2.2 lists {listed}"
+        print("librdkafka 2.2 lists the allowed topics.")
+
+
+def main(work: str) -> None:
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    with ExitStack() as stack:
+        trial = Trial(stack, Path(work))
+        trial.allow([f"plant.{name}" for name in [*CLIENTS, "admin", "acks-0"]])
+        trial.clients("default-buffer", [], has_placeholders=False)
+        trial.clients("small-buffer", SMALL_BUFFER, has_placeholders=False)
+        with trial.gateway("others") as gateway:
+            trial.acks_0(gateway.address)
+            trial.old_librdkafka(gateway.address)
+            trial.admin(gateway)
+        # The Admin has deleted this topic's record.
+        trial.cluster.write_names(["plant.admin"])
+        trial.allow([f"plant.{number}" for number in range(40)])
+        trial.clients("outgrown-buffer", SMALL_BUFFER, has_placeholders=True)
+
+
+main(*sys.argv[1:])
