@@ -5,13 +5,14 @@ use crate::proxy::{self, Proxy};
 use embedded_io_adapters::tokio_1::FromTokio;
 use embedded_io_async::ErrorKind;
 use kafka_codec::exchange::{Brokers, End, Site, Upstream};
+use kafka_codec::session::bootstrap::{self, DEFAULT_PORT};
 use kafka_codec::session::sasl::Mechanism;
 use kafka_codec::{ErrorCode, Event, Value};
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpStream, lookup_host};
 use tokio::sync::Semaphore;
 
 /// The most brokers, and the most connections. A client opens up to five connections to each broker.
@@ -21,6 +22,7 @@ const CONNECTIONS: usize = 500;
 /// The state that all tasks share.
 pub(crate) struct Computer {
     proxy: Proxy<'static>,
+    bootstrap: &'static str,
     brokers: Mutex<Brokers<'static, BROKERS>>,
     credentials: Option<Credentials>,
     buffer_len: usize,
@@ -33,13 +35,14 @@ pub(crate) struct Computer {
 impl Computer {
     pub(crate) fn new(
         proxy: Proxy<'static>,
+        bootstrap: &'static str,
         brokers: Brokers<'static, BROKERS>,
         credentials: Option<Credentials>,
         buffer_len: usize,
     ) -> Self {
         let (brokers, connections) = (Mutex::new(brokers), Semaphore::new(CONNECTIONS));
         let (start, busy) = (Instant::now(), Mutex::default());
-        Self { proxy, brokers, credentials, buffer_len, start, connections, busy }
+        Self { proxy, bootstrap, brokers, credentials, buffer_len, start, connections, busy }
     }
 
     /// Accepts clients on all ports. Returns only if it cannot listen on the first one.
@@ -59,10 +62,21 @@ impl Computer {
     }
 
     async fn listen(&self, port: u16) -> Option<TcpListener> {
-        let result = TcpListener::bind((self.proxy.host, port)).await;
+        let result = self.bind(port).await;
         let mut busy = self.busy.lock().unwrap();
         busy.remove(&port);
         result.map_err(|error| busy.insert(port, error)).ok()
+    }
+
+    async fn bind(&self, port: u16) -> io::Result<TcpListener> {
+        // A broker on this computer may be down. With its port, the gateway would keep it down, and connect to itself.
+        let entries = bootstrap::entries(self.bootstrap.as_bytes());
+        for (host, its_port) in entries.filter_map(|it| bootstrap::parse(it, Some(DEFAULT_PORT))) {
+            if its_port == port && is_same(&String::from_utf8_lossy(host), self.proxy.host).await {
+                return Err(io::Error::other("it is the address of a broker"));
+            }
+        }
+        TcpListener::bind((self.proxy.host, port)).await
     }
 
     async fn accept(&'static self, port: u16, mut listener: Option<TcpListener>) {
@@ -134,6 +148,17 @@ impl Upstream for Tcp {
             eprintln!("cannot connect to {host}:{port}: {error}");
             error.kind().into()
         })
+    }
+}
+
+/// Returns `true` if two hosts have an address in common.
+async fn is_same(one: &str, other: &str) -> bool {
+    match (lookup_host((one, 0)).await, lookup_host((other, 0)).await) {
+        (Ok(one), Ok(mut other)) => {
+            let one: Vec<_> = one.collect();
+            other.any(|address| one.contains(&address))
+        }
+        _ => false,
     }
 }
 

@@ -33,6 +33,10 @@ usage: firmware_proxy HOST:PORT[,HOST:PORT]... [OPTION]...
                       SCRAM-SHA-256 or SCRAM-SHA-512. With OAUTHBEARER, the password is the token";
 
 fn main() -> ExitCode {
+    if std::env::args_os().any(|argument| argument == "--help" || argument == "-h") {
+        println!("{USAGE}");
+        return ExitCode::SUCCESS;
+    }
     let computer = match configure() {
         Ok(computer) => &*Box::leak(computer),
         Err(fault) => {
@@ -49,7 +53,8 @@ fn main() -> ExitCode {
 
 /// Returns the gateway that the arguments describe, or what is wrong with them.
 fn configure() -> Result<Box<Computer>, String> {
-    let mut arguments = std::env::args().skip(1).map(|argument| &*argument.leak());
+    let mut arguments =
+        std::env::args_os().skip(1).map(|it| &*it.to_string_lossy().into_owned().leak());
     let list = arguments.next().filter(|list| !list.starts_with('-'));
     let list = list.ok_or("the address of a broker is missing")?;
     if bootstrap::entries(list.as_bytes()).any(bootstrap::asks_for_tls) {
@@ -58,7 +63,7 @@ fn configure() -> Result<Box<Computer>, String> {
     let mut proxy = Proxy { host: "127.0.0.1", prefix: None, find: api::find_api };
     let (mut port, mut buffer_len, mut credentials) = (19_000, 65_536, None);
     while let Some(name) = arguments.next() {
-        match (name, arguments.next().ok_or(format!("'{name}' has no value"))?) {
+        match (name, arguments.next().ok_or(format!("'{name}' is not an option with a value"))?) {
             ("--host", host) => proxy.host = host,
             ("--port", text) => {
                 let parsed = text.parse().ok().filter(|port| *port != 0);
@@ -75,5 +80,5 @@ fn configure() -> Result<Box<Computer>, String> {
         }
     }
     let brokers = Brokers::new(list, port).map_err(|error| format!("'{list}': {error}"))?;
-    Ok(Box::new(Computer::new(proxy, brokers, credentials, buffer_len)))
+    Ok(Box::new(Computer::new(proxy, list, brokers, credentials, buffer_len)))
 }

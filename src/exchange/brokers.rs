@@ -5,10 +5,10 @@
 mod backoff;
 mod search;
 
+pub(super) use backoff::Backoff;
 pub(super) use search::Search;
 
 use crate::session::bootstrap::{DEFAULT_PORT, entries, parse};
-use backoff::Backoff;
 use core::fmt;
 use core::ops::RangeInclusive;
 use heapless::{String, Vec};

@@ -70,7 +70,8 @@ use transit::Transit;
 /// # }
 /// ```
 ///
-/// At most `N` requests are in flight. Further ones wait in the client's socket.
+/// At most `N` requests are in flight. Further ones wait in the client's socket. The annotation `: Gateway` chooses the
+/// default.
 ///
 /// # What changes
 /// - Each address that [`Addresses`](super::Addresses) finds is replaced or removed. Those in Metadata, FindCoordinator and

@@ -1,7 +1,7 @@
 //! Spaces out the logins of all connections after one has failed, since each attempt costs a handshake, and can lock the
 //! account.
 
-/// The time before which no new connection logs in.
+/// The time before which no connection logs in.
 #[derive(Debug)]
 pub(in crate::exchange) struct Backoff {
     /// The current distance between attempts, or 0 if the last login has succeeded.
@@ -15,9 +15,13 @@ const MAX_DELAY_MS: u32 = 30_000;
 impl Backoff {
     pub(super) const NONE: Self = Self { delay_ms: 0, until_ms: 0 };
 
-    /// Returns `true` if a new connection may log in. After a failure, that holds the others back for the next delay.
+    pub(in crate::exchange) fn is_running(&self, now_ms: u64) -> bool {
+        now_ms < self.until_ms
+    }
+
+    /// Returns `true` if a connection may log in. After a failure, that holds the others back for the next delay.
     pub(in crate::exchange) fn try_begin(&mut self, now_ms: u64) -> bool {
-        let is_allowed = now_ms >= self.until_ms;
+        let is_allowed = !self.is_running(now_ms);
         if is_allowed {
             // Doubling here counts several connections that are refused together as one attempt.
             self.wait((2 * self.delay_ms).min(MAX_DELAY_MS), now_ms);

@@ -17,7 +17,7 @@ pub use end::End;
 pub use site::{Site, Timeouts, Upstream};
 
 use super::Gateway;
-use crate::exchange::brokers::{Address, Search};
+use crate::exchange::brokers::{Address, Backoff, Search};
 use embedded_io_async::{ErrorKind, Read, Write};
 use race::race;
 use relay::Relay;
@@ -51,7 +51,7 @@ impl<const N: usize> Gateway<'_, N> {
         let has_login = site.login().is_some();
         let mut relay = Relay::new(self, port, site.timeouts(), has_login);
         let (mut search, mut address) = (Search::Own, Address::NONE);
-        if has_login && !may_log_in(site) {
+        if has_login && with_backoff(site, |backoff, now_ms| backoff.is_running(now_ms)) {
             relay.handle_no_connection(End::LoginBackoff);
             search = Search::Over;
         }
@@ -77,6 +77,9 @@ impl<const N: usize> Gateway<'_, N> {
                 Exit::Redirect => search = search.redirected(),
             }
         }
+        if has_login && matches!(relay.end(), End::Login(_)) {
+            with_backoff(site, Backoff::handle_failure);
+        }
         if relay.would_fail_again() {
             site.sleep(PAUSE_MS).await;
         }
@@ -84,7 +87,11 @@ impl<const N: usize> Gateway<'_, N> {
     }
 }
 
-fn may_log_in<const B: usize>(site: &impl Site<B>) -> bool {
+/// Calls `access` with the backoff of logins and the current time.
+fn with_backoff<R, const B: usize>(
+    site: &impl Site<B>,
+    access: impl FnOnce(&mut Backoff, u64) -> R,
+) -> R {
     let now_ms = site.now_ms();
-    site.with_brokers(|brokers| brokers.backoff.try_begin(now_ms))
+    site.with_brokers(|brokers| access(&mut brokers.backoff, now_ms))
 }

@@ -248,6 +248,7 @@ fn wrong_arguments_name_their_fault() {
     for (arguments, expected) in [
         ("a:1,b:x", "bootstrap address 2 is not HOST:PORT"),
         ("SASL_SSL://a:1", "asks for TLS"),
+        ("localhost:19000", "127.0.0.1:19000: it is the address of a broker"),
         ("a:1 --buffer 64k", "'64k' is not 1024 to"),
         ("a:1 --login GSSAPI", "'GSSAPI' is not a mechanism"),
         ("a:1 --login PLAIN", "KAFKA_PASSWORD"),

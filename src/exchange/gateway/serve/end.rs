@@ -1,6 +1,6 @@
 //! The causes for which `serve` returns.
 
-use crate::error::Error;
+use crate::error::{self, Error, ErrorCode, SessionFault};
 use crate::exchange::Stop;
 use crate::exchange::brokers::{MAX_HOST, Overflow};
 use core::fmt;
@@ -12,7 +12,8 @@ use embedded_io_async::ErrorKind;
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
 pub enum End {
-    /// The client has closed its side. The broker has read all its requests, and all responses have been written.
+    /// The client has closed its side. The broker has read all its requests, and it has got the responses that it could
+    /// still take.
     Closed,
     /// The client has sent no request for [`idle_ms`](super::Timeouts::idle_ms), or [`Site::evict`](super::Site::evict)
     /// has returned.
@@ -25,6 +26,8 @@ pub enum End {
     Unreachable(ErrorKind),
     /// The broker has closed the connection.
     BrokerClosed,
+    /// The broker has closed the connection before it has listed the brokers, as it does if it expects TLS or a login.
+    BrokerClosedEarly,
     /// The broker's transport has failed, or the broker has stalled, which is [`TimedOut`](ErrorKind::TimedOut).
     Broker(ErrorKind),
     /// The client means another broker, and finds it when it connects again. Either the port has a new broker, or the
@@ -35,7 +38,7 @@ pub enum End {
     UnexpectedBroker,
     /// The gateway's login has failed. A wrong password is a [`Refused`](crate::SessionFault::Refused).
     Login(Error),
-    /// The gateway has not connected, since its last login has failed. All connections share this backoff, which grows
+    /// The gateway does not log in or renew its session, since its last login has failed. All connections share this backoff, which grows
     /// from 1 to 30 seconds.
     LoginBackoff,
     /// The cluster has more brokers than the table has ports for them, which is this number.
@@ -45,6 +48,10 @@ pub enum End {
     /// A frame cannot pass.
     Stopped(Stop),
 }
+
+/// The refusal of a listener without SASL.
+const NO_SASL: error::ErrorKind =
+    error::ErrorKind::Session(SessionFault::Refused(ErrorCode::IllegalSaslState));
 
 impl End {
     pub(super) fn of(overflow: Overflow) -> Self {
@@ -64,16 +71,20 @@ impl fmt::Display for End {
             Self::Client(ErrorKind::TimedOut) => f.write_str("the client has stalled"),
             Self::Client(kind) => write!(f, "the connection to the client has failed: {kind:?}"),
             Self::Unreachable(kind) => write!(f, "cannot connect to a broker: {kind:?}"),
-            Self::BrokerClosed => f.write_str(
-                "the broker has closed the connection; if it always does, it may expect TLS or a login",
+            Self::BrokerClosed => f.write_str("the broker has closed the connection"),
+            Self::BrokerClosedEarly => f.write_str(
+                "the broker has closed the connection at its start: it may expect TLS or a login",
             ),
             Self::Broker(ErrorKind::TimedOut) => f.write_str("the broker has not responded in time"),
             Self::Broker(kind) => write!(f, "the connection to the broker has failed: {kind:?}"),
-            Self::WrongBroker => {
-                f.write_str("the client means another broker, and has to connect again")
-            }
+            Self::WrongBroker => f.write_str(
+                "the port has another broker, or this one keeps saying that it is not the leader or coordinator",
+            ),
             Self::UnexpectedBroker => {
                 f.write_str("the client expects another broker or cluster id, and has to connect again")
+            }
+            Self::Login(Error { kind: NO_SASL, .. }) => {
+                f.write_str("the gateway's login has failed: this port of the broker takes no login")
             }
             Self::Login(error) => write!(f, "the gateway's login has failed: {}", error.kind),
             Self::LoginBackoff => f.write_str("the gateway waits before it tries its login again"),

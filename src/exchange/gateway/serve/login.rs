@@ -9,7 +9,7 @@ use crate::compose;
 use crate::error::{Error, ErrorCode, ErrorKind, Result, SessionFault};
 use crate::message::Message;
 use crate::pinned::{Pinned, in_place};
-use crate::schema::MessageSchema;
+use crate::schema::{ApiKey, MessageSchema};
 use crate::session::sasl::{Mechanism, Step};
 use crate::stream::{Decoder, EventKind};
 
@@ -46,6 +46,10 @@ impl<M: Mechanism> Login<M> {
     /// Returns the schema of the response that the next step needs.
     pub(super) fn awaited(&self) -> Option<&'static MessageSchema> {
         self.awaited
+    }
+
+    pub(super) fn has_sent_token(&self) -> bool {
+        self.awaited.is_some_and(|schema| schema.api_key == ApiKey::SASL_AUTHENTICATE)
     }
 
     /// Takes the awaited response without its size, and writes the next request to the start of `out`.

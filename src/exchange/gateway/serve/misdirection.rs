@@ -6,7 +6,6 @@
 use crate::api::*;
 use crate::error::ErrorCode;
 use crate::schema::FieldId;
-use crate::stream::{Event, EventKind};
 
 /// The latest run of errors which say that a request was meant for another broker.
 #[derive(Default)]
@@ -52,11 +51,11 @@ const FIELDS: [FieldId; 18] = [
 ];
 
 impl Misdirection {
-    /// Takes an event of a response.
-    pub(super) fn observe(&mut self, event: &Event<'_, '_>, now_ms: impl FnOnce() -> u64) {
-        if let EventKind::I16(field, code) = event.kind
-            && FIELDS.contains(&field.id())
-        {
+    /// Takes an error code, or any other `i16` of a message.
+    // Inlined, this would be in both copies of the closure that the gateway calls.
+    #[inline(never)]
+    pub(super) fn observe(&mut self, field: FieldId, code: i16, now_ms: impl FnOnce() -> u64) {
+        if FIELDS.contains(&field) {
             if WRONG_BROKER.contains(&code) {
                 self.handle_error(now_ms());
             } else {

@@ -47,7 +47,7 @@ pub(super) struct Relay<'r, 'b, const N: usize, const B: usize> {
     end: Option<End>,
 }
 
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, Copy)]
 pub(super) enum Client {
     /// It may have sent more bytes.
     Sending,
@@ -76,7 +76,7 @@ enum Phase {
     Connected,
     /// Only ApiVersions has passed, which leaves no state in the broker.
     Greeted,
-    /// The client has begun its own login, which cannot move to another broker.
+    /// A login has begun that cannot move to another broker: the client's own, or one that the broker has refused.
     Authenticated,
     /// A list has confirmed the broker.
     Relaying,
@@ -199,7 +199,7 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
     /// Takes `len` bytes from the broker, which are in the space for responses.
     pub(super) fn handle_response(&mut self, len: usize) {
         self.gateway.responses.received(len);
-        if self.client == Client::Quiet {
+        if let Client::Quiet = self.client {
             self.client = Client::Sending;
         }
     }
@@ -218,10 +218,18 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
         match peer {
             Peer::Client => {
                 self.client = Client::Gone;
-                self.close(End::Client(kind));
+                // A client that has closed both directions cannot take its last responses.
+                if !matches!(self.end, Some(End::Closed)) {
+                    self.close(End::Client(kind));
+                }
             }
             Peer::Broker => self.lose_broker(End::Broker(kind)),
         }
+    }
+
+    pub(super) fn handle_broker_close(&mut self) {
+        let is_early = self.phase != Phase::Relaying;
+        self.lose_broker(if is_early { End::BrokerClosedEarly } else { End::BrokerClosed });
     }
 
     pub(super) fn lose_broker(&mut self, end: End) {
@@ -248,6 +256,10 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
 impl Client {
     pub(super) fn is_readable(self) -> bool {
         matches!(self, Self::Sending | Self::Quiet)
+    }
+
+    fn is_gone(self) -> bool {
+        matches!(self, Self::Gone)
     }
 
     /// Takes the result of a read into the space for requests.

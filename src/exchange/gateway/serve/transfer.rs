@@ -107,7 +107,7 @@ async fn read<const N: usize, const B: usize>(
         }
     };
     match race(from_broker, race(from_client, timeout)).await {
-        Ok(Ok(0)) => relay.lose_broker(End::BrokerClosed),
+        Ok(Ok(0)) => relay.handle_broker_close(),
         Ok(Ok(len)) => relay.handle_response(len),
         Ok(Err(kind)) => relay.handle_error(Peer::Broker, kind),
         Err(Ok(true)) => {}

@@ -47,6 +47,8 @@ pub(super) enum Host {
     Closing,
     /// It responds with a TLS alert.
     Tls,
+    /// It is a web server.
+    Http,
 }
 
 impl Cluster {
@@ -210,6 +212,7 @@ impl<'w> Connection<'w> {
             Host::Tls => {
                 return self.incoming.push_back((at, b"\x15\x03\x03\0\x02\x02\x50".into()));
             }
+            Host::Http => return self.incoming.push_back((at, b"HTTP/1.1 400 Bad\r\n\r\n".into())),
             _ => return,
         };
         cluster.requests.push((at, ids.api_key));

@@ -70,13 +70,21 @@ fn the_responses_before_a_refused_request_arrive() {
 #[test]
 fn requests_that_have_passed_arrive_although_the_client_takes_no_response() {
     for kind in [ErrorKind::BrokenPipe, ErrorKind::TimedOut] {
-        let (world, mut client) = (world(), Client::sending([record(1), record(0), record(1)]));
+        let (world, mut client) =
+            (world(), Client::sending([record(1), record(0), record(1)]).staying());
         client.write_error = Some(kind);
         assert_eq!(
             (world.serve(FIRST, client).end, world.take_stored().len()),
             (End::Client(kind), 3)
         );
     }
+}
+
+#[test]
+fn a_consumer_that_leaves_during_a_fetch_is_a_normal_end() {
+    let mut client = Client::sending([fetch()]);
+    client.write_error = Some(ErrorKind::BrokenPipe);
+    assert_eq!(world().serve(FIRST, client).end, End::Closed);
 }
 
 #[test]

@@ -1,10 +1,13 @@
 //! The gateway logs in for its clients, or lets them do so.
 
+use super::broker::Host;
 use super::*;
+use embassy_futures::join::join;
 use kafka_codec::api::api_versions::ApiVersionsResponse;
 use kafka_codec::api::create_delegation_token::CreateDelegationTokenRequest;
 use kafka_codec::api::sasl_authenticate::SaslAuthenticateRequest;
 use kafka_codec::api::sasl_handshake::SaslHandshakeRequest;
+use kafka_codec::exchange::Site;
 
 const PASSWORD: &str = "open sesame";
 
@@ -25,6 +28,15 @@ fn own_login() -> Vec<u8> {
 #[test]
 fn a_client_without_credentials_reaches_its_broker() {
     assert_eq!(store_through(&world(Some(PASSWORD), 0), 19_003), 2);
+}
+
+#[test]
+fn an_address_that_fails_the_handshake_is_passed_over() {
+    for host in [Host::Frozen, Host::Closing, Host::Tls, Host::Http] {
+        let world = world(Some(PASSWORD), 0);
+        world.cluster().hosts.insert("b1".into(), host);
+        assert_eq!(store_through(&world, FIRST), 2);
+    }
 }
 
 #[test]
@@ -56,11 +68,27 @@ fn all_connections_share_one_backoff_after_a_refusal() {
         "the gateway's login has failed: the broker refused with SASL_AUTHENTICATION_FAILED";
     assert!(end().to_string().starts_with(expected), "{}", end());
     let refused = (0..100).filter(|_| end() != End::LoginBackoff).count();
-    assert_eq!((refused, world.cluster().dialled.len()), (7, 8));
+    // Each attempt begins at the next address, in case only one refuses.
+    assert!(refused == 7 && world.cluster().dialled == ["b1", "b2"].repeat(4));
 
     world.password.set(Some(PASSWORD));
     assert!((0..31).any(|_| end() == End::Closed));
     assert_eq!(end(), End::Closed);
+}
+
+#[test]
+fn a_renewal_respects_the_backoff_and_still_delivers_what_has_passed() {
+    let world = world(Some(PASSWORD), 10_000);
+    let other = async {
+        world.sleep(4_800).await;
+        world.password.set(Some("wrong password"));
+        world.serving(FIRST, Client::sending([api_versions()])).await.end
+    };
+    let client = Client::timed([(0, record(0)), (5_500, record(0))]);
+    let (served, other) = world.run(join(world.serving(FIRST, client), other));
+    assert!(matches!((served.end, other), (End::LoginBackoff, End::Login(_))));
+    assert_eq!(world.cluster().times_of(ApiKey::SASL_AUTHENTICATE).len(), 2);
+    assert_eq!(world.take_stored().len(), 1);
 }
 
 #[test]

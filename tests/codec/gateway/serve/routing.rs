@@ -38,7 +38,7 @@ fn clients_are_served_while_a_bootstrap_broker_is_down() {
 
 #[test]
 fn an_address_that_accepts_and_then_fails_costs_at_most_one_client() {
-    for host in [Host::Frozen, Host::Closing, Host::Tls] {
+    for host in [Host::Frozen, Host::Closing, Host::Tls, Host::Http] {
         let world = World::new("b1,b2", &[2]);
         world.cluster().hosts.insert("b1".into(), host);
         // The gateway's own request comes first here, so the client notices nothing.
@@ -47,7 +47,8 @@ fn an_address_that_accepts_and_then_fails_costs_at_most_one_client() {
         let served = world.serve(FIRST, Client::sending([api_versions()]));
         let expected = match host {
             Host::Frozen => "the broker has not responded in time",
-            Host::Closing => "the broker has closed the connection",
+            Host::Closing => "the broker has closed the connection at its start",
+            Host::Http => "ApiVersions v3 response: it does not belong to the oldest request",
             _ => "ApiVersions v3 response: the peer speaks TLS",
         };
         assert!(served.end.to_string().starts_with(expected) && served.took_ms < 12_000);

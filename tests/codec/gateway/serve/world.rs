@@ -103,12 +103,16 @@ impl World {
     }
 
     pub(super) fn serve(&self, port: u16, script: Client) -> Served {
+        self.run(self.serving(port, script))
+    }
+
+    pub(super) async fn serving(&self, port: u16, script: Client) -> Served {
         let (start, mut buffer) = (self.now.get(), vec![0xa5; self.buffer_len]);
         let mut client =
             Socket { world: self, script, start, unflushed: Vec::new(), received: Vec::new() };
         let mut gateway =
             if self.has_filter { filtered(&mut buffer) } else { gateway(&mut buffer) };
-        let end = self.run(gateway.serve(&mut client, port, &mut &*self, self));
+        let end = gateway.serve(&mut client, port, &mut &*self, self).await;
         let password = self.password.get().unwrap_or("no password").as_bytes();
         assert!(
             !buffer[self.buffer_len / 4..].windows(password.len()).any(|bytes| bytes == password)
@@ -117,7 +121,7 @@ impl World {
     }
 
     /// Polls a future as firmware without an executor does, and lets time pass whenever it waits.
-    fn run<T>(&self, future: impl Future<Output = T>) -> T {
+    pub(super) fn run<T>(&self, future: impl Future<Output = T>) -> T {
         let mut future = pin!(future);
         loop {
             if let Poll::Ready(output) =

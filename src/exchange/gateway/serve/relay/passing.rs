@@ -6,7 +6,7 @@ use crate::api::produce::ProduceRequest;
 use crate::error::ErrorCode;
 use crate::exchange::gateway::policy::Program;
 use crate::schema::ApiKey;
-use crate::stream::Event;
+use crate::stream::{Event, EventKind::I16};
 
 const REBOOTSTRAP: i16 = ErrorCode::RebootstrapRequired.code();
 
@@ -28,9 +28,12 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             if is_own {
                 return Ok(None);
             }
-            self.needs_last_list |= event.get(ProduceRequest::acks) == Some(0);
-            is_unexpected |= event.get(ApiVersionsResponse::error_code) == Some(REBOOTSTRAP);
-            self.misdirection.observe(event, || site.now_ms());
+            match event.kind {
+                I16(ProduceRequest::acks, 0) => self.needs_last_list = true,
+                I16(ApiVersionsResponse::error_code, REBOOTSTRAP) => is_unexpected = true,
+                I16(field, code) => self.misdirection.observe(field.id(), code, || site.now_ms()),
+                _ => {}
+            }
             site.inspect(event)
         };
         let program = &mut Program { route: &mut route, inspect: &mut inspect };

@@ -16,7 +16,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
     pub(super) fn decide(&mut self, site: &impl Site<B>, address: &Address) -> Option<Step> {
         let is_asking = matches!(self.list, List::Asked { .. });
         let responses = &mut self.gateway.responses;
-        if (is_asking || self.client == Client::Gone) && !responses.output().is_empty() {
+        if (is_asking || self.client.is_gone()) && !responses.output().is_empty() {
             responses.sent(responses.output().len());
             return None;
         }
@@ -83,7 +83,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             Some(Step::Write(Peer::Broker))
         } else if !self.output(Peer::Client).is_empty() {
             Some(Step::Write(Peer::Client))
-        } else if self.client == Client::Gone || is_usable && self.gateway.response.is_some() {
+        } else if self.client.is_gone() || is_usable && self.gateway.response.is_some() {
             None
         } else {
             (!self.is_client_flushed).then_some(Step::Flush(Peer::Client))
@@ -102,9 +102,8 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             return Step::Flush(Peer::Broker);
         }
         // The rest of a response that nobody takes is read only for the sake of the requests after it.
-        let is_wanted = self.client != Client::Gone
-            || self.needs_last_list
-            || !self.gateway.in_flight.is_empty();
+        let is_wanted =
+            !self.client.is_gone() || self.needs_last_list || !self.gateway.in_flight.is_empty();
         match self.end {
             _ if is_due && is_wanted => Step::Read(self.wait_for_response()),
             None if self.is_within_request() => {

@@ -3,11 +3,12 @@
 // Nothing is in flight during a login, so both its requests and its responses use the pipe for responses. All code here is
 // generic over the mechanism, so a program without one links none of it.
 
-use super::{Broker, End, Relay, Site};
-use crate::error::{Error, ErrorKind};
+use super::{Broker, End, Phase, Relay, Site};
+use crate::exchange::brokers::Backoff;
 use crate::exchange::gateway::serve::login::{Login, Progress, VERSION};
 use crate::exchange::gateway::serve::step::{Peer, Step};
-use crate::exchange::gateway::{Stop, frame_size};
+use crate::exchange::gateway::serve::with_backoff;
+use crate::exchange::gateway::{Stop, StopReason, frame_size};
 use crate::schema::Role;
 use crate::session::sasl::Mechanism;
 
@@ -21,6 +22,9 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
         login: &mut Login<impl Mechanism>,
         site: &impl Site<B>,
     ) -> Option<Step> {
+        if !self.is_logging_in && !self.may_log_in(site) {
+            return None;
+        }
         self.is_logging_in = true;
         if self.broker == Broker::Usable {
             if !self.output(Peer::Broker).is_empty() {
@@ -39,12 +43,28 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
                 Ok(None) => return Some(Step::Read(self.wait_for_response())),
                 Ok(Some(Progress::Busy)) => return Some(Step::Yield),
                 Ok(Some(Progress::Done(lifetime_ms))) => self.begin_session(lifetime_ms, site),
-                Err(end) => self.fail_login(end, site),
+                Err(end) => {
+                    // Another address would refuse the same password, but can take over after a failed handshake.
+                    if login.has_sent_token() {
+                        self.phase = self.phase.max(Phase::Authenticated);
+                    }
+                    self.lose_broker(end);
+                }
             }
         }
         self.gateway.responses.wipe();
         self.is_logging_in = false;
         None
+    }
+
+    /// Asks the shared backoff. If it forbids a login, the connection ends within its current session.
+    fn may_log_in(&mut self, site: &impl Site<B>) -> bool {
+        let is_allowed = with_backoff(site, Backoff::try_begin);
+        if !is_allowed {
+            self.login_due_ms = u64::MAX;
+            self.close(End::LoginBackoff);
+        }
+        is_allowed
     }
 
     /// Gives the login its response. Returns `None` if that has not arrived.
@@ -58,11 +78,15 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             let Some((size, start)) = input.split_first_chunk() else { return Ok(None) };
             let (api_key, version, role) = (schema.api_key, VERSION.into(), Role::Response);
             let stop = |reason| End::Stopped(Stop { api_key, version, role, reason });
-            let len = frame_size(*size).map_err(stop)?;
-            if len > start.len() + space.len() {
-                let too_small = ErrorKind::BufferTooSmall { need: len as u32 };
-                return Err(End::Login(Error::new(too_small, 0)));
-            }
+            let len = match frame_size(*size) {
+                // No broker has such a long list of mechanisms.
+                Ok(len) if len > start.len() + space.len() => Err(match login.has_sent_token() {
+                    true => StopReason::BufferTooSmall,
+                    false => StopReason::UnexpectedResponse,
+                }),
+                len => len,
+            };
+            let len = len.map_err(stop)?;
             let Some(whole) = start.get(..len) else { return Ok(None) };
             response = whole;
         }
@@ -76,15 +100,5 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             _ => site.now_ms().saturating_add((lifetime_ms as u64 / 2).max(MIN_RENEWAL_MS)),
         };
         (self.has_responded, self.needs_last_list) = (true, false);
-    }
-
-    fn fail_login(&mut self, end: End, site: &impl Site<B>) {
-        if let End::Login(_) = end {
-            let now_ms = site.now_ms();
-            site.with_brokers(|brokers| brokers.backoff.handle_failure(now_ms));
-            // This keeps the search from trying the same password at each address.
-            self.has_responded = true;
-        }
-        self.lose_broker(end);
     }
 }
