@@ -100,9 +100,12 @@ impl Computer {
             return eprintln!("port {port}: there is no room for another client");
         };
         let (mut client, mut buffer) = (adapt(client), vec![0; self.buffer_len]);
-        match self.proxy.serve(&mut buffer, (&mut client, port), &mut Tcp, self).await {
-            End::Closed => {}
-            end => eprintln!("port {port}: {end}"),
+        let end = self.proxy.serve(&mut buffer, (&mut client, port), &mut Tcp, self).await;
+        if end != End::Closed {
+            eprintln!("port {port}: {end}");
+        }
+        if end.needs_reset() {
+            _ = client.inner().set_zero_linger();
         }
     }
 }

@@ -244,6 +244,13 @@ fn it_logs_in_for_clients_at_the_first_broker_that_is_up() {
 }
 
 #[test]
+fn a_client_that_should_try_again_is_reset() {
+    let gateway = Gateway::start(&format!("{}:9", new_host()), &[]);
+    assert_eq!(gateway.connect().read(&mut [0]).unwrap_err().kind(), ErrorKind::ConnectionReset);
+    assert!(gateway.stop().ends_with("cannot connect to a broker: ConnectionRefused\n"));
+}
+
+#[test]
 fn wrong_arguments_name_their_fault() {
     for (arguments, expected) in [
         ("a:1,b:x", "bootstrap address 2 is not HOST:PORT"),

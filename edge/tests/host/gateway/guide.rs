@@ -7,7 +7,7 @@ mod polled;
 
 use super::{TOPIC, produce};
 use embassy_futures::join::join_array;
-use embassy_futures::select::select3;
+use embassy_futures::select::{select, select3};
 use embassy_futures::yield_now;
 use embassy_net::{Stack, tcp::TcpSocket};
 use embedded_io::{ErrorKind, ErrorType, Read, ReadReady, Write, WriteReady};
@@ -93,6 +93,21 @@ fn on_embassy_net_records_with_acks_0_reach_their_leader_right_after_a_reboot() 
             let stored = cluster.end_offset(TOPIC, 0) + cluster.end_offset(TOPIC, 1);
             assert_eq!((ends.take(), stored as usize), (vec![End::Closed], boot * RECORDS));
         }
+    });
+}
+
+#[test]
+fn on_embassy_net_a_client_is_reset_while_the_cluster_is_down() {
+    embassy_link::run(async |device, server, _| {
+        let plant = embassy::Plant(RefCell::new(Brokers::new(BOOTSTRAP, 19_000).unwrap()));
+        let log = |end| assert_eq!(end, End::Unreachable(ErrorKind::ConnectionRefused));
+        let client = async {
+            let [incoming, outgoing] = &mut [[0; 1_024]; 2];
+            let mut socket = TcpSocket::new(server, incoming, outgoing);
+            socket.connect((Ipv4Addr::new(192, 0, 2, 1), 19_000)).await.unwrap();
+            assert!(socket.read(&mut [0]).await.is_err());
+        };
+        select(embassy::connection(device, &plant, "192.0.2.1", 19_000, log), client).await;
     });
 }
 

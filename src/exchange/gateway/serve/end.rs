@@ -54,6 +54,21 @@ const NO_SASL: error::ErrorKind =
     error::ErrorKind::Session(SessionFault::Refused(ErrorCode::IllegalSaslState));
 
 impl End {
+    /// Returns `true` if the program should reset the client's connection (TCP's RST) instead of closing it, since the
+    /// client should try again. franz-go takes an early close for a wrong setting, and fails the records that wait.
+    pub const fn needs_reset(self) -> bool {
+        matches!(
+            self,
+            Self::Unreachable(_)
+                | Self::BrokerClosedEarly
+                | Self::Broker(_)
+                | Self::WrongBroker
+                | Self::UnexpectedBroker
+                | Self::Login(_)
+                | Self::LoginBackoff
+        )
+    }
+
     pub(super) fn of(overflow: Overflow) -> Self {
         match overflow {
             Overflow::Ports(count) => Self::TooManyBrokers(count),

@@ -51,10 +51,15 @@ pub async fn connection(stack: Stack<'_>, plant: &Plant, host: &str, port: u16, 
         .only_topics(&|topic| topic.starts_with("plant."));
     loop {
         if client.accept(port).await.is_ok() {
-            log(gateway.serve(&mut client, port, &mut network, plant).await);
+            let end = gateway.serve(&mut client, port, &mut network, plant).await;
+            log(end);
+            if end.needs_reset() {
+                client.abort()
+            } else {
+                client.close()
+            }
+            _ = with_timeout(Duration::from_secs(2), client.flush()).await;
         }
-        client.close();
-        _ = with_timeout(Duration::from_secs(2), client.flush()).await;
         client.abort();
         network.0.close().await;
     }
