@@ -58,7 +58,8 @@ class Cluster:
         os.close(process)
         assert has_ended, f"Broker {broker} does not end."
         self._running.remove(broker)
-        self._wait_for_brokers()
+        if self._running:
+            self._wait_for_brokers()
 
     def restart(self, broker: int) -> None:
         script("restart", self._dir, broker)

@@ -141,6 +141,14 @@ class Trial:
         self.passed("new clients are served without it")
         self.cluster.restart(3)
 
+    def outage(self) -> None:
+        """The gateway accepts clients while it reaches no broker."""
+        for broker in (3, 2, 1):
+            self.cluster.stop(broker)
+        for broker in (1, 2, 3):
+            self.cluster.restart(broker)
+        self.passed("the whole cluster was down")
+
     def colliding_id(self) -> None:
         self.cluster.add(NEWCOMER)
         self.lead(1, 2, 3, NEWCOMER)
@@ -219,6 +227,7 @@ def main(work: str, mechanism: str | None = None) -> None:
         trial.transactions()
         trial.rolling_restart()
         trial.dead_bootstrap_broker()
+        trial.outage()
         trial.colliding_id()
         trial.changing_ports()
         trial.changing_ports_unseen()
