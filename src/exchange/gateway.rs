@@ -124,7 +124,7 @@ enum Gate {
     Shut,
     /// A request of this API waits.
     Holds(ApiKey),
-    /// The next request passes, and the gate shuts behind it.
+    /// The next request passes, and the gate shuts after it.
     Admits,
 }
 

@@ -38,8 +38,8 @@ pub enum End {
     UnexpectedBroker,
     /// The gateway's login has failed. A wrong password is a [`Refused`](crate::SessionFault::Refused).
     Login(Error),
-    /// The gateway does not log in or renew its session, since its last login has failed. All connections share this backoff, which grows
-    /// from 1 to 30 seconds.
+    /// The gateway does not log in or renew its session, since its last login has failed. All connections share this
+    /// backoff, which grows from 1 to 30 seconds.
     LoginBackoff,
     /// The cluster has more brokers than the table has ports for them, which is this number.
     TooManyBrokers(u16),

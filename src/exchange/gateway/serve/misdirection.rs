@@ -22,7 +22,7 @@ struct Run {
 /// The length of a run that ends the connection.
 const LIMIT_MS: u64 = 3_000;
 /// The time without errors that ends a run, if something has succeeded. Clients retry at least once a second, and a
-/// success alone proves nothing, since a follower can serve some of a consumer's partitions.
+/// success by itself proves nothing, since a follower can serve some of a consumer's partitions.
 const GAP_MS: u64 = 2_000;
 
 const WRONG_BROKER: [i16; 2] =

@@ -53,10 +53,9 @@ pub async fn connection(stack: Stack<'_>, plant: &Plant, host: &str, port: u16, 
         if client.accept(port).await.is_ok() {
             let end = gateway.serve(&mut client, port, &mut network, plant).await;
             log(end);
-            if end.needs_reset() {
-                client.abort()
-            } else {
-                client.close()
+            match end.needs_reset() {
+                true => client.abort(),
+                false => client.close(),
             }
             _ = with_timeout(Duration::from_secs(2), client.flush()).await;
         }
