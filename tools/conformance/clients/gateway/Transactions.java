@@ -62,6 +62,9 @@ class Transactions {
             consumer.subscribe(List.of(topic));
             for (String compression : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
                 settings.putAll(Map.of("compression.type", compression, "transactional.id", topic));
+                // A partition of Kafka 3.9 accepts any sequence number from a producer that it does not know. If its leader
+                // changes between the first pipelined batches, it stores a later one, and then refuses the first for ever.
+                settings.put("max.in.flight.requests.per.connection", count == 0 ? 1 : 5);
                 try (var producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
                     producer.initTransactions();
                     write(producer, topic, false);
