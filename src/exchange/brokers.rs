@@ -13,11 +13,11 @@ use core::fmt;
 use core::ops::RangeInclusive;
 use heapless::{String, Vec};
 
-/// The ports of a gateway, and the brokers behind them. The first port leads to any broker, and each of the next `N` to
+/// The ports of a gateway, and the broker of each. The first port leads to any broker, and each of the next `N` to
 /// one broker. `N` has to be at least the number of brokers that run at the same time.
 ///
 /// All connections of a gateway share one table, which [`Gateway::serve`](super::Gateway::serve) keeps up to date. It is
-/// plain data of about `270 * N` bytes, so put it behind a `RefCell` or a `Mutex`, as [`Site`](super::Site) shows.
+/// plain data of about `270 * N` bytes, so put it in a `RefCell` or a `Mutex`, as [`Site`](super::Site) shows.
 ///
 /// ```
 /// use kafka_codec::exchange::Brokers;
@@ -36,7 +36,7 @@ pub struct Brokers<'a, const N: usize> {
     /// The number of entries in `bootstrap`.
     bootstrap_len: usize,
     first_port: u16,
-    /// The id of the broker behind each port after the first, or [`VACANT`].
+    /// The id of the broker of each port after the first, or [`VACANT`].
     owners: [i32; N],
     /// The addresses of the brokers, in any order.
     known: [Known; N],
@@ -192,7 +192,7 @@ impl<'a, const N: usize> Brokers<'a, N> {
         usize::from(u16::MAX - self.first_port).min(N) as u16
     }
 
-    /// Returns the broker behind a port, unless the port leads to any broker.
+    /// Returns the broker of a port, unless the port leads to any broker.
     fn behind(&self, port: u16) -> Option<&Known> {
         let index = port.checked_sub(self.first_port)?.checked_sub(1)?;
         let owner = self.owners.get(usize::from(index)).filter(|owner| **owner != VACANT)?;

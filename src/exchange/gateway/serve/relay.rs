@@ -39,7 +39,8 @@ pub(super) struct Relay<'r, 'b, const N: usize, const B: usize> {
     misdirection: Misdirection,
     /// `true` once the broker has responded. Until then, a TLS transport may be receiving its tickets.
     has_responded: bool,
-    /// `true` if the gateway has to ask for the list before the end, usually since a request with acks 0 may be on its way.
+    /// `true` if the gateway has to ask for the list before the end. The response either proves that the broker has read
+    /// the requests with acks 0, or fills the table for a client that has expected another broker.
     needs_last_list: bool,
     is_client_flushed: bool,
     is_broker_flushed: bool,
@@ -64,7 +65,7 @@ enum Broker {
     Usable,
     /// A response has stopped the gateway, so no further one can be read. The broker still gets what has passed.
     Unreadable,
-    /// Its transport has failed, or it has refused the login.
+    /// Its transport has failed or ended, it has refused the login, or there is no connection yet.
     Gone,
 }
 
@@ -77,7 +78,7 @@ enum Phase {
     /// Only ApiVersions has passed, which leaves no state in the broker.
     Greeted,
     /// A login has begun that cannot move to another broker: the client's own, or one that the broker has refused.
-    Authenticated,
+    LoginBegun,
     /// A list has confirmed the broker.
     Relaying,
 }
@@ -213,7 +214,7 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
         }
     }
 
-    /// Takes the error of a write, a flush or a read from the broker. The transport is not used again.
+    /// Takes the error of a write or a flush, or of a read from the broker. The transport is not used again.
     pub(super) fn handle_error(&mut self, peer: Peer, kind: ErrorKind) {
         match peer {
             Peer::Client => {
@@ -237,7 +238,7 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
         self.close(end);
     }
 
-    /// Lets no further request begin. The first fault is the cause, also if it only spoils a normal end.
+    /// Lets no further request begin. The first fault is the cause of the end, and replaces a normal one.
     #[inline(never)] // An `End` is large, and has many callers here.
     fn close(&mut self, end: End) {
         if matches!(self.end, None | Some(End::Closed | End::Idle)) {

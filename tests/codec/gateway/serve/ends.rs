@@ -1,4 +1,4 @@
-//! What has passed is delivered, and each end names its cause.
+//! `serve` delivers the requests that have passed, and each end names its cause.
 
 use super::broker::LATENCY_MS;
 use super::*;

@@ -91,7 +91,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             return None;
         }
         self.close(End::WrongBroker);
-        (self.phase != Phase::Authenticated).then_some(Exit::Redirect)
+        (self.phase != Phase::LoginBegun).then_some(Exit::Redirect)
     }
 }
 
@@ -99,7 +99,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
 fn phase_of(api: ApiKey) -> Phase {
     match api {
         ApiKey::API_VERSIONS => Phase::Greeted,
-        _ if is_sasl(api) => Phase::Authenticated,
+        _ if is_sasl(api) => Phase::LoginBegun,
         _ => Phase::Relaying,
     }
 }

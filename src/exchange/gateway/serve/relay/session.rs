@@ -46,7 +46,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
                 Err(end) => {
                     // Another address would refuse the same password, but can take over after a failed handshake.
                     if login.has_sent_token() {
-                        self.phase = self.phase.max(Phase::Authenticated);
+                        self.phase = self.phase.max(Phase::LoginBegun);
                     }
                     self.lose_broker(end);
                 }
