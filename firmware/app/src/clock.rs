@@ -10,7 +10,6 @@ use embassy_net::Stack;
 use embassy_net::dns::{self, DnsQueryType};
 use embassy_net::udp::{BindError, PacketMetadata, UdpSocket};
 use embassy_time::{Duration, Instant, Timer, WithTimeout};
-use kafka_edge::Kafka;
 use sntpc::{NtpContext, NtpTimestampGenerator};
 use sntpc_net_embassy::UdpSocketWrapper;
 
@@ -20,9 +19,8 @@ const MAX_BACKOFF: Duration = Duration::from_secs(64);
 /// A crystal drifts by a fraction of a second in this time.
 const RESYNC_INTERVAL: Duration = Duration::from_secs(3_600);
 
-/// Sets the client's time as soon as the network is up, and corrects it from then on.
-#[embassy_executor::task]
-pub async fn keep_time(kafka: Kafka<'static>, network: Stack<'static>) {
+/// Passes the milliseconds since 1970 to `set_time` as soon as the network is up, and corrects them from then on.
+pub async fn keep_time(network: Stack<'_>, set_time: impl Fn(i64)) -> ! {
     let mut backoff = FIRST_BACKOFF;
     loop {
         // `wait_config_up` has room for one task. A second one, such as the board's, would keep both spinning.
@@ -31,7 +29,7 @@ pub async fn keep_time(kafka: Kafka<'static>, network: Stack<'static>) {
         }
         match query(network).await {
             Ok(unix_ms) => {
-                kafka.set_time(unix_ms);
+                set_time(unix_ms);
                 info!("the time is {=u64:iso8601ms}", unix_ms.cast_unsigned());
                 backoff = FIRST_BACKOFF;
                 Timer::after(RESYNC_INTERVAL).await;

@@ -73,7 +73,7 @@ pub async fn run(spawner: Spawner, mut board: Board<impl NorFlash>) -> ! {
         .sasl(settings::login(nonce));
     let (kafka, mut runner) = kafka_edge::with_options(MEMORY.take(), options);
     spawner.spawn(readings::measure(kafka, name.clone()).unwrap());
-    spawner.spawn(clock::keep_time(kafka, board.network).unwrap());
+    spawner.spawn(keep_time(kafka, board.network).unwrap());
     spawner.spawn(log_problems(kafka).unwrap());
 
     // Until the time is known, an expired certificate would pass. Readings wait in the store instead.
@@ -88,6 +88,11 @@ pub async fn run(spawner: Spawner, mut board: Board<impl NorFlash>) -> ! {
     let network = Tls::with_settings(tcp, trust, board.random, TLS_IN.take(), TLS_OUT.take());
     // The store's buffer has room for the longest host name, so that the client remembers its leader.
     runner.run(network, FlashStore::<_, 384>::new(board.flash, board.store)).await
+}
+
+#[embassy_executor::task]
+async fn keep_time(kafka: Kafka<'static>, network: Stack<'static>) {
+    clock::keep_time(network, |unix_ms| kafka.set_time(unix_ms)).await
 }
 
 /// Logs the client's status in words whenever its newest problem changes.

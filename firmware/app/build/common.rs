@@ -1,0 +1,145 @@
+//! The settings that the sensor and `firmware/gateway` have in common, and the reading of their files.
+
+use crate::files;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use std::num::NonZeroU16;
+use std::path::{Path, PathBuf};
+use std::{env, fs};
+
+pub type Result<T> = std::result::Result<T, String>;
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Tls {
+    ca: PathBuf,
+    certificate: Option<PathBuf>,
+    key: Option<PathBuf>,
+    algorithms: Option<Vec<Algorithm>>,
+}
+
+/// The names of the constants in `kafka_edge::tls`.
+#[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
+#[expect(clippy::upper_case_acronyms)]
+pub enum Algorithm {
+    P256,
+    P384,
+    RSA,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Sasl {
+    pub mechanism: Mechanism,
+    pub username: String,
+    pub password: String,
+}
+
+#[derive(Deserialize)]
+pub enum Mechanism {
+    #[serde(rename = "PLAIN")]
+    Plain,
+    #[serde(rename = "SCRAM-SHA-256")]
+    ScramSha256,
+    #[serde(rename = "SCRAM-SHA-512")]
+    ScramSha512,
+}
+
+/// Reads the file that the environment's `variable` names, and writes the result of `code` to `settings.rs`, or fails the
+/// build. `code` also gets the file's directory.
+pub fn generate<S: DeserializeOwned>(variable: &str, code: fn(S, &Path) -> Result<String>) {
+    println!("cargo::rerun-if-env-changed={variable}");
+    let module = Path::new(&env::var_os("OUT_DIR").unwrap()).join("settings.rs");
+    match convert(variable, code) {
+        Ok(code) => fs::write(module, code).unwrap(),
+        Err(error) => error.lines().for_each(|line| println!("cargo::error={line}")),
+    }
+}
+
+fn convert<S: DeserializeOwned>(
+    variable: &str,
+    code: fn(S, &Path) -> Result<String>,
+) -> Result<String> {
+    let path = PathBuf::from(env::var_os(variable).unwrap_or_default());
+    ensure(
+        path.is_absolute(),
+        &format!("run cargo in the board's directory, or set {variable} to an absolute path"),
+    )?;
+    let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("settings.example.toml");
+    let bytes = files::read(&path)
+        .map_err(|error| format!("{error}\nStart with a copy of {}", example.display()))?;
+    let text = files::text(&bytes).ok_or(format!("{}: save it as UTF-8", path.display()))?;
+    toml::from_str(&text)
+        .map_err(|error| {
+            // The error's own text quotes the line, which may have a password.
+            let before = &text[..error.span().map_or(0, |span| span.start)];
+            format!("line {}: {}", before.split('\n').count(), error.message())
+        })
+        .and_then(|settings| code(settings, path.parent().unwrap()))
+        .map_err(|error| format!("{}: {error}", path.display()))
+}
+
+impl Tls {
+    pub fn code(self, directory: &Path) -> Result<String> {
+        let roots = files::certificates(&directory.join(self.ca))?;
+        let algorithms =
+            self.algorithms.unwrap_or(vec![Algorithm::P256, Algorithm::P384, Algorithm::RSA]);
+        let is_named = |algorithm| algorithms.contains(&algorithm);
+        let unusable = roots.iter().filter(|root| !root.algorithm.is_some_and(is_named)).count();
+        ensure(
+            unusable < roots.len(),
+            "no root in `tls.ca` has a type of key that is in `tls.algorithms`",
+        )?;
+        if unusable > 0 {
+            println!(
+                "cargo::warning=roots in `tls.ca` whose type of key is not in `tls.algorithms`: {unusable}"
+            );
+        }
+        let roots = Vec::from_iter(roots.iter().map(|root| format!("&{:?}", root.der)));
+        let algorithms =
+            Vec::from_iter(algorithms.iter().map(|algorithm| format!("tls::{algorithm:?}")));
+        let client = match (self.certificate, self.key) {
+            (Some(certificate), Some(key)) => {
+                let chain = files::certificates(&directory.join(certificate))?;
+                if chain.len() > 1 {
+                    println!(
+                        "cargo::warning=the device sends only the first certificate of \
+                        `tls.certificate`, so the brokers must trust its issuer directly"
+                    );
+                }
+                let key = files::private_key(&directory.join(key), &chain[0])?;
+                format!("Some((&{:?}, &{:?}))", chain[0].der, key)
+            }
+            (None, None) => "None".into(),
+            _ => return Err("set both `tls.certificate` and `tls.key`, or neither".into()),
+        };
+        Ok(format!(
+            "pub const ROOTS: &[&[u8]] = &[{}];
+            pub const ALGORITHMS: &[tls::Algorithm] = &[{}];
+            pub const CERTIFICATE_AND_KEY: Option<(&[u8], &[u8])> = {client};",
+            roots.join(", "),
+            algorithms.join(", ")
+        ))
+    }
+}
+
+/// Returns the constants that `clock.rs` needs.
+pub fn time_server(host: Option<String>, port: Option<NonZeroU16>) -> Result<String> {
+    let host = host.as_deref().unwrap_or("pool.ntp.org");
+    ensure(
+        !host.is_empty() && !host.contains(':'),
+        "`time_server` must be a host name or an IPv4 address; the port is `time_port`",
+    )?;
+    let port = port.map_or(123, NonZeroU16::get);
+    Ok(format!("pub const TIME_SERVER: &str = {host:?}; pub const TIME_PORT: u16 = {port};"))
+}
+
+/// Returns `true` if Kafka allows a topic with this name.
+pub fn is_topic(name: &str) -> bool {
+    let is_legal = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
+    (1..=249).contains(&name.len()) && name.bytes().all(is_legal)
+}
+
+pub fn ensure(condition: bool, error: &str) -> Result<()> {
+    condition.then_some(()).ok_or_else(|| error.into())
+}
