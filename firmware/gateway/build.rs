@@ -1,0 +1,102 @@
+//! Checks the file that `GATEWAY_SETTINGS` names, and turns it into the module `settings`.
+
+#[path = "../app/build/common.rs"]
+mod common;
+#[path = "../app/build/files.rs"]
+mod files;
+
+use common::{Mechanism, Result, Sasl, Tls, ensure};
+use kafka_codec::exchange::Brokers;
+use kafka_codec::session::bootstrap::{self, DEFAULT_PORT};
+use serde::Deserialize;
+use std::num::NonZeroU16;
+use std::path::Path;
+
+/// See `settings.example.toml`.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Settings {
+    brokers: String,
+    host: String,
+    first_port: Option<NonZeroU16>,
+    topics: Vec<String>,
+    time_server: Option<String>,
+    time_port: Option<NonZeroU16>,
+    tls: Option<Tls>,
+    sasl: Option<Sasl>,
+}
+
+fn main() {
+    println!("cargo::rerun-if-changed=memory.x");
+    println!("cargo::rustc-link-search={}", env!("CARGO_MANIFEST_DIR"));
+    common::generate("GATEWAY_SETTINGS", Settings::code);
+}
+
+impl Settings {
+    fn code(self, directory: &Path) -> Result<String> {
+        let Settings { brokers, host, .. } = self;
+        let first_port = self.first_port.map_or(19_000, NonZeroU16::get);
+        ensure(
+            Brokers::<1>::new(&brokers, first_port).is_ok(),
+            "`brokers` must be a list such as \"kafka-1:9093,kafka-2:9093\"",
+        )?;
+        let asks_for_tls = bootstrap::entries(brokers.as_bytes()).any(bootstrap::asks_for_tls);
+        ensure(
+            self.tls.is_some() || !asks_for_tls,
+            "`brokers` asks for TLS, but [tls] is missing",
+        )?;
+        let parsed = bootstrap::parse(host.as_bytes(), Some(DEFAULT_PORT));
+        ensure(
+            parsed.is_some_and(|(name, _)| name == host.as_bytes() && name.len() <= 253),
+            "`host` must be a host name or an IPv4 address; the port is `first_port`",
+        )?;
+        let is_allowed = condition(&self.topics)?;
+        let time_server = common::time_server(self.time_server, self.time_port)?;
+        let mut code = format!(
+            "const BOOTSTRAP: &str = {brokers:?};
+            pub const HOST: &str = {host:?};
+            pub const FIRST_PORT: u16 = {first_port};
+            pub fn is_allowed(topic: &str) -> bool {{ {is_allowed} }}"
+        );
+        if let Some(tls) = self.tls {
+            println!("cargo::rustc-cfg=tls");
+            code += &format!("use kafka_edge::tls; {} {time_server}", tls.code(directory)?);
+        }
+        if let Some(sasl) = self.sasl {
+            println!("cargo::rustc-cfg=sasl");
+            code += &mechanism(sasl);
+        }
+        Ok(code)
+    }
+}
+
+/// Returns an expression that is `true` if `topic` matches one of the patterns.
+fn condition(patterns: &[String]) -> Result<String> {
+    ensure(!patterns.is_empty(), "`topics` is empty; [\"*\"] allows all topics")?;
+    let compare = |pattern: &String| match pattern.strip_suffix('*') {
+        Some(start) if start.is_empty() || common::is_topic(start) => {
+            Ok(format!("topic.starts_with({start:?})"))
+        }
+        None if common::is_topic(pattern) => Ok(format!("topic == {pattern:?}")),
+        _ => {
+            Err(format!("{pattern:?} in `topics` is neither a topic's name nor its start and a *"))
+        }
+    };
+    Ok(patterns.iter().map(compare).collect::<Result<Vec<_>>>()?.join(" || "))
+}
+
+fn mechanism(Sasl { mechanism, username, password }: Sasl) -> String {
+    let scram =
+        |hash| format!("sasl::Scram::<sasl::{hash}>::new({username:?}, {password:?}, _random)");
+    let value = match mechanism {
+        Mechanism::Plain => {
+            format!("sasl::Plain {{ username: {username:?}, password: {password:?} }}")
+        }
+        Mechanism::ScramSha256 => scram("Sha256"),
+        Mechanism::ScramSha512 => scram("Sha512"),
+    };
+    format!(
+        "use kafka_codec::session::sasl;
+        pub fn mechanism(_random: [u8; 15]) -> impl sasl::Mechanism {{ {value} }}"
+    )
+}

@@ -1,0 +1,69 @@
+#!/usr/bin/env bash
+# Lints the gateway, tests its door on this machine, checks that wrong settings fail the build, and prints the sizes in bytes.
+# Fails if a size is above its limit. `./check.sh gateway-image` installs what it needs.
+set -euo pipefail
+cd "$(dirname "$0")"
+here=$PWD
+CARGO_TARGET_DIR=$(realpath -m "${CARGO_TARGET_DIR:-../../target}")
+image=$CARGO_TARGET_DIR/thumbv7em-none-eabihf/release/gateway-qemu
+dir=$(mktemp -d)
+trap 'rm -rf "$dir"' EXIT
+export CARGO_TARGET_DIR GATEWAY_SETTINGS=$dir/settings.toml
+
+fail() { echo "check.sh: $*" >&2; exit 1; }
+
+# Outside this directory, Cargo builds for this machine.
+cd "$dir"
+cargo clippy -q --locked --manifest-path "$here/tests/Cargo.toml" --tests -- -D warnings
+cargo test -q --locked --manifest-path "$here/tests/Cargo.toml"
+"$here/../../tools/scripts/issue-certificate" ca P-256
+"$here/../../tools/scripts/issue-certificate" device P-256 ca DNS:device.test
+cd "$here"
+
+# Writes the example with all of its optional lines.
+settings() { # [SED_COMMAND]
+    sed -E -e 's/^# ([a-z_]+ = )/\1/' -e "${1-}" settings.example.toml >"$GATEWAY_SETTINGS"
+}
+
+accepts() { # SED_COMMAND [OPTION]...
+    settings "$1"
+    cargo +nightly clippy -q --locked --release "${@:2}" -- -D warnings
+}
+
+refuses() { # SED_COMMAND MESSAGE
+    ! accepts "$1" 2>"$dir/errors" || fail "the build should fail with: $2"
+    grep -qF "$2" "$dir/errors" || { cat "$dir/errors" >&2; fail "the build should fail with: $2"; }
+}
+
+without_tls='/^\[tls/,/^$/d' without_sasl='/^\[sasl/,/^$/d'
+accepts '' --all-features
+accepts "$without_tls; $without_sasl"
+accepts "$without_tls; s/\"SCRAM-SHA-256\"/\"PLAIN\"/; s/plant\.\*/*/"
+accepts "$without_sasl"
+accepts 's/"SCRAM-SHA-256"/"SCRAM-SHA-512"/'
+refuses '/^topics/d' "missing field \`topics\`"
+refuses 's/^topics.*/topics = []/' "\`topics\` is empty"
+refuses 's/plant\.\*/*.plant/' "is neither a topic's name"
+refuses 's/^\[tls/[ssl/' "unknown field \`ssl\`"
+refuses 's/:9093/:99999/' 'must be a list such as'
+refuses "$without_tls; s|kafka-2|SASL_SSL://&|" '[tls] is missing'
+refuses 's/"127.0.0.1"/"127.0.0.1:19000"/' "the port is \`first_port\`"
+refuses 's/ca\.pem/ca.key/' 'has no certificate'
+
+# Prints the size of the static variable whose name ends with this text.
+size_of() { nm -CS -t d "$image" | awk -v name="$1" '$0 ~ name "$" { print $2 + 0; found = 1 } END { exit !found }'; }
+
+measure() { # NAME SED_COMMAND FLASH_LIMIT RAM_LIMIT
+    local flash ram tasks sockets connections
+    settings "$2"
+    cargo +nightly build -q --locked --release
+    read -r flash ram < <(size "$image" | awk 'END { print $1 + $2, $2 + $3 }')
+    tasks=$(size_of connection::POOL) sockets=$(size_of SOCKETS)
+    connections=$(sed -n 's/^const CONNECTIONS: usize = \([0-9]*\);/\1/p' src/main.rs)
+    echo "| $1 | $flash | $ram | $((tasks / connections + 2 * sockets / (2 * connections + 3))) |"
+    ((flash <= $3 && ram <= $4)) || fail "the limits are $3 bytes of flash and $4 bytes of RAM"
+}
+
+printf '%s\n' '| Image | Flash | Static RAM | RAM for each connection |' '|---|---|---|---|'
+measure Plaintext "$without_tls; $without_sasl" 104000 62000
+measure 'TLS and SCRAM' '/^(certificate|key) /d; s/, "P384", "RSA"//' 205000 190000

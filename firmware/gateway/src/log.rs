@@ -1,0 +1,86 @@
+//! The warnings of the gateway. Clients retry many times a minute, so a warning is repeated only after a minute.
+
+use crate::CONNECTIONS;
+use crate::door::Client;
+use core::cell::RefCell;
+use core::fmt::{self, Write};
+use core::hash::Hasher;
+use core::net::Ipv4Addr;
+use embassy_sync::blocking_mutex::CriticalSectionMutex;
+use embassy_time::{Duration, Instant};
+use embedded_io_async::{Error as _, ErrorKind as IoError};
+use fnv::FnvHasher;
+use heapless::HistoryBuf;
+use kafka_codec::exchange::End;
+use kafka_codec::{Error, ErrorCode, ErrorKind, SessionFault};
+use kafka_edge::Cause;
+
+/// The time for which a warning is not repeated.
+const QUIET: Duration = Duration::from_secs(60);
+
+/// Logs the end of a client's connection, unless it is normal or its cause already has a warning.
+pub fn end(client: Client, end: End) {
+    const WRONG_PASSWORD: ErrorKind =
+        ErrorKind::Session(SessionFault::Refused(ErrorCode::SaslAuthenticationFailed));
+    match end {
+        End::Closed | End::Idle | End::Unreachable(_) | End::LoginBackoff => {}
+        End::Login(Error { kind: WRONG_PASSWORD, .. }) => {
+            warn(format_args!("the broker refuses the gateway's user name or password"))
+        }
+        // In TLS 1.3, the verdict on the client certificate comes after the handshake.
+        End::Broker(IoError::InvalidData) => {
+            warn(format_args!("TLS has failed; the broker may want another client certificate"))
+        }
+        End::Client(_) | End::Truncated | End::Stopped(_) => {
+            warn(format_args!("client {}: {end}", client.address.ip()))
+        }
+        _ => warn(format_args!("{end}")),
+    }
+}
+
+/// Logs a failed attempt to connect to a broker.
+pub fn unreachable(host: &str, port: u16, cause: Cause) {
+    // The cause's own text would link those of all the client's problems.
+    let text: &dyn fmt::Display = match &cause {
+        #[cfg(tls)]
+        Cause::Tls(fault, _) => fault,
+        Cause::Unreachable(IoError::AddrNotAvailable) => &"DNS has no address for it",
+        Cause::Unreachable(IoError::ConnectionRefused) => &"it refuses the connection",
+        Cause::Unreachable(IoError::NotConnected) => &"the gateway has no route to it",
+        Cause::Disconnected => &"it closes the connection; the port may be plaintext",
+        Cause::TimedOut => &"it does not respond",
+        _ => &cause.kind(),
+    };
+    warn(format_args!("cannot connect to {host}:{port}: {text}"));
+}
+
+/// Logs a client for which there is no connection.
+pub fn waiting(address: Ipv4Addr) {
+    warn(format_args!("client {address} waits, since all {CONNECTIONS} connections are busy"));
+}
+
+fn warn(line: fmt::Arguments<'_>) {
+    /// The hashes and times of the last lines.
+    static RECENT: CriticalSectionMutex<RefCell<HistoryBuf<(u64, Instant), 16>>> =
+        CriticalSectionMutex::new(RefCell::new(HistoryBuf::new()));
+    let mut text = Text(FnvHasher::default());
+    _ = text.write_fmt(line);
+    let hash = text.0.finish();
+    RECENT.lock(|recent| {
+        let mut recent = recent.borrow_mut();
+        if !recent.iter().any(|(other, time)| *other == hash && time.elapsed() < QUIET) {
+            recent.write((hash, Instant::now()));
+            defmt::warn!("{}", defmt::Display2Format(&line));
+        }
+    });
+}
+
+/// Hashes the text that is written to it.
+struct Text(FnvHasher);
+
+impl Write for Text {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        self.0.write(text.as_bytes());
+        Ok(())
+    }
+}
