@@ -16,7 +16,7 @@ export CARGO_TERM_COLOR=never CARGO_INCREMENTAL=0 RUST_BACKTRACE=1
 # Two rows run side by side, so that one compiles while the other waits for a broker. Cargo locks its build directory,
 # so the second row, whose parts build with other compilers or flags anyway, has its own.
 first=(tests verify thorough broker style docs links api wide sensor package drift oracle other-brokers rebalances tls torture sim site fuzz semver)
-second=(bare-metal size opt-levels device defmt features no-std small tests-32 big-endian hosts wycheproof budgets kernel mbedtls c sensor-firmware boards)
+second=(bare-metal size opt-levels device gateway-image gateway-firmware defmt features no-std small tests-32 big-endian hosts wycheproof budgets kernel mbedtls c sensor-firmware boards)
 
 # The tests and doctests of the workspace, which include the released stores and the recorded traffic.
 part_tests() {

@@ -25,6 +25,7 @@ jobs:
           - bare-metal size budgets
           - opt-levels
           - device defmt kernel
+          - gateway-image gateway-firmware
           - mbedtls
           - c
           - sensor-firmware

@@ -3,11 +3,11 @@
 
 group codec-changes 'after a change in src/, tests/ or examples/' \
     tests verify thorough style docs api broker drift oracle sim fuzz \
-    bare-metal size sensor opt-levels defmt features small tests-32 big-endian budgets kernel
+    bare-metal size sensor opt-levels defmt features small tests-32 big-endian budgets kernel gateway-image gateway-firmware
 
 group edge-changes 'after a change in edge/' \
     tests thorough style docs api broker wide other-brokers rebalances tls torture fuzz \
-    size device no-std hosts wycheproof mbedtls c boards
+    size device no-std hosts wycheproof mbedtls c boards gateway-image gateway-firmware
 
 group sensor-changes 'after a change in sensor/' \
     tests thorough style docs api sensor other-brokers fuzz sensor-all \
@@ -26,14 +26,14 @@ group cli-changes 'after a change in cli/' \
 
 group firmware-changes 'after a change in firmware/' \
     style \
-    device kernel mbedtls sensor-firmware boards
+    device gateway-image gateway-firmware kernel mbedtls sensor-firmware boards
 
 group docs-changes 'after a change in docs/ or another page of the manual' \
     tests docs links
 
 group api-changes 'after a change of a public type or of a dependency' \
     tests style docs api package semver oldest \
-    boards
+    boards gateway-image
 
 # shellcheck disable=SC2154 # check.sh defines the rows.
 group all 'all parts but the long trials, the benchmarks, and the checks for a release' \

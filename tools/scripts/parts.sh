@@ -239,6 +239,16 @@ part_device() {
     firmware/qemu/run.sh 300
 }
 
+# The gateway's firmware builds within its sizes, and its door accepts clients on this machine.
+part_gateway-image() {
+    firmware/gateway/check.sh
+}
+
+# That firmware in QEMU, between other people's clients and real brokers with TLS and SCRAM.
+part_gateway-firmware() {
+    tools/conformance/clients/gateway/trials/run firmware
+}
+
 # A sensor in C with a modem, on a Cortex-M0 in QEMU and on this machine with sanitizers, through resets.
 part_sensor-firmware() {
     firmware/modem/run.sh

@@ -16,7 +16,7 @@ from confluent_kafka import (
     Producer,
     TopicPartition,
 )
-from confluent_kafka.admin import AdminClient, NewTopic
+from confluent_kafka.admin import AdminClient, NewTopic, ScramCredentialInfo, ScramMechanism, UserScramCredentialUpsertion
 from processes import PATIENCE, wait_until
 
 GATEWAY_PORTS = 256
@@ -77,10 +77,23 @@ class Cluster:
         wait_until(difference, "a change in the list of brokers")
 
     def create(self, topics: list[str], partitions: int, replicas: int) -> None:
+        self._create([NewTopic(topic, partitions, replicas) for topic in topics])
+
+    def create_on(self, topics: list[str], leaders: list[int]) -> None:
+        """Creates topics with one partition for each entry of `leaders`, and no other replicas."""
+        self._create([NewTopic(topic, len(leaders), replica_assignment=[[leader] for leader in leaders]) for topic in topics])
+
+    def _create(self, topics: list[NewTopic]) -> None:
         admin = AdminClient(self._settings)
-        for future in admin.create_topics([NewTopic(topic, partitions, replicas) for topic in topics]).values():
+        futures = admin.create_topics(topics)
+        for future in futures.values():
             future.result(PATIENCE)
-        wait_until(lambda: set(topics) - set(admin.list_topics(timeout=PATIENCE).topics), "the new topics")
+        wait_until(lambda: set(futures) - set(admin.list_topics(timeout=PATIENCE).topics), "the new topics")
+
+    def set_password(self, user: str, password: str) -> None:
+        """Creates or changes a user of SCRAM-SHA-256."""
+        admin, credential = AdminClient(self._settings), ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096)
+        admin.alter_user_scram_credentials([UserScramCredentialUpsertion(user, credential, password.encode())])[user].result(PATIENCE)
 
     def write_names(self, topics: list[str]) -> None:
         """Writes a record to each topic, whose value is the topic's name."""

@@ -211,6 +211,7 @@ class Trial:
             workload.stop()
         for workload in self.workloads:
             workload.check_records(self.cluster)
+            workload.check_aborted(self.cluster)
         self.gateway.check()
         # Java 4.4.0 can throw IllegalStateException from `poll` after REBOOTSTRAP_REQUIRED, so the gateway must not deliver it.
         for log in self.work.glob("java-4.4*.log"):

@@ -65,10 +65,13 @@ class Workload:
         for partition, values in enumerate(partitions):
             plain = [value for value in values if value not in self.committed]
             assert plain == self.sent[partition::PARTITIONS], f"Partition {partition} of {self.name} is out of order."
-        # The aborted records have to be in the log, or their absence above would prove nothing.
-        uncommitted = set(itertools.chain(*cluster.read(self.name, PARTITIONS, "read_uncommitted")))
-        assert self.aborted and uncommitted - expected == self.aborted, f"{self.name} has aborted {uncommitted - expected}"
         print(f"{self.name}: {len(self.sent)} records and {len(self.committed)} in transactions are stored once, and were read")
+
+    def check_aborted(self, cluster: Cluster) -> None:
+        """Fails unless the aborted records are in the log, since their absence in `check_records` would then prove nothing."""
+        uncommitted = set(itertools.chain(*cluster.read(self.name, PARTITIONS, "read_uncommitted")))
+        aborted = uncommitted - set(self.sent) - self.committed
+        assert self.aborted and aborted == self.aborted, f"{self.name} has aborted {aborted}"
 
 
 def require_progress(event: str, workloads: list[Workload]) -> None:

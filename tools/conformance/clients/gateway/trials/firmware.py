@@ -1,0 +1,211 @@
+"""Runs Java and librdkafka through the gateway's firmware in QEMU, to three brokers with TLS and SCRAM, and then in plaintext.
+
+Arguments: WORK_DIR
+"""
+
+import random
+import shutil
+import signal
+import socket
+import struct
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager, suppress
+from pathlib import Path
+
+from cluster import Cluster
+from confluent_kafka import Producer
+from device import Device
+from processes import PATIENCE, Client, wait_until
+from workload import Workload, require_commits, require_progress
+
+CONNECTIONS = 6
+# With leaders on two brokers, a producer and a consumer need five connections, and their idle ones have to make room.
+LEADERS = [1, 2, 1, 2]
+ALLOWED = 'topics = ["plant.*", "java-4.4", "librdkafka"]\n'
+
+
+@contextmanager
+def step(name: str) -> Iterator[ExitStack]:
+    start = time.monotonic()
+    with ExitStack() as stack:
+        yield stack
+    print(f"{time.strftime('%T')} {name}: {time.monotonic() - start:.1f} s")
+
+
+def frame(api_key: int, version: int, body: bytes = b"") -> bytes:
+    return struct.pack("!ihhih", 10 + len(body), api_key, version, 7, -1) + body
+
+
+API_VERSIONS = frame(18, 0)
+
+
+class Trial:
+    def __init__(self, work: Path, cluster: Cluster, device: Device) -> None:
+        self.work, self.cluster, self.device = work, cluster, device
+
+    def client(self, stack: ExitStack, program: str) -> Client:
+        return Client(stack, program, self.work / f"{program}.log", self.device.address)
+
+    def connect(self, stack: ExitStack, request: bytes = b"") -> socket.socket:
+        connection = stack.enter_context(socket.create_connection(("127.0.0.1", self.device.port), PATIENCE))
+        connection.sendall(request)
+        return connection
+
+    def require_one_warning(self, text: str) -> None:
+        """Fails unless several clients in a row are turned away with this one line in the log."""
+        earlier = len(self.device.warnings())
+        for _ in range(3):
+            with ExitStack() as stack, suppress(ConnectionResetError):
+                assert not self.connect(stack, API_VERSIONS).recv(1), f"A client is served although {text}."
+        self.device.wait_for_warning(text, earlier)
+        lines = self.device.warnings()[earlier:]
+        assert len(lines) == 1, lines
+        print(f"The log says: {lines[0]}")
+
+    def recovers_from_faults(self) -> None:
+        """Removes one fault after the other, while the firmware keeps running."""
+        self.require_one_warning("the time is not set")
+        (self.work / "clock_offset").write_text("0")
+        self.device.wait_for_time()
+        self.require_one_warning("the certificate is not from a trusted CA")
+        for broker in (3, 2, 1):
+            self.cluster.stop(broker)
+        self.require_one_warning("it refuses the connection")
+        shutil.copy(self.work / "trusted.store", self.work / "broker.store")
+        for broker in (1, 2, 3):
+            self.cluster.restart(broker)
+        self.require_one_warning("the broker refuses the gateway's user name or password")
+        with step("A record passes once the faults are gone") as stack:
+            client = self.client(stack, "librdkafka")
+            client.send("produce plant.first 0 hello")
+            self.cluster.set_password("gateway", "right")
+            client.wait_until(lambda: not client.acked, "the first record")
+        assert self.cluster.read("plant.first", 1) == [["hello"]]
+
+    def passes_a_large_record(self, topic: str) -> None:
+        value = random.Random(1).randbytes(450_000).hex()
+        with step("Java writes and reads a record of 900 KB") as stack:
+            client = self.client(stack, "java-4.4")
+            client.send(f"produce {topic} 0 {value}")
+            client.wait_until(lambda: not client.acked, "the large record")
+            client.send(f"subscribe {topic} {topic}")
+            client.wait_until(lambda: not client.read, "the large record")
+            assert client.read == {value}, "Another value was read."
+        assert self.cluster.read(topic, 1) == [[value]], "Another value is stored."
+
+    def stores_records_with_acks_0(self) -> None:
+        values = [str(number) for number in range(3_000)]
+        with step("3,000 requests with acks 0 are all stored"):
+            producer = Producer({"bootstrap.servers": self.device.address, "acks": 0, "batch.num.messages": 1, "log_level": 0})
+            for value in values:
+                producer.produce("plant.unacked", value, partition=0)
+            assert producer.flush(PATIENCE) == 0
+            # The connection is closed while most records are still on their way.
+            del producer
+            wait_until(lambda: len(values) - len(self.cluster.read("plant.unacked", 1)[0]), "the missing records")
+        assert self.cluster.read("plant.unacked", 1) == [values]
+
+    def serves_a_group_through_a_reset(self, program: str) -> None:
+        with step(f"{program} produces and consumes in a group through a reset") as stack:
+            workloads = [Workload(stack, self.work, program, self.device.address)]
+            require_progress("start", workloads)
+            require_commits(self.cluster, workloads)
+            self.device.reset()
+            require_progress("reset", workloads)
+            require_commits(self.cluster, workloads)
+            workloads[0].stop()
+            workloads[0].check_records(self.cluster)
+
+    def refuses_a_forbidden_topic(self) -> None:
+        with step("A forbidden topic is refused") as stack:
+            for program, error in (("java-4.4", "TopicAuthorizationException"), ("librdkafka", "TOPIC_AUTHORIZATION_FAILED")):
+                client = self.client(stack, program)
+                client.send("produce payroll 0 forged")
+                wait_until(lambda client=client: not client.failed, "the refusal")
+                assert error in client.failed[0], client.failed
+            # A client can also skip the metadata.
+            produce = frame(0, 3, struct.pack("!hhiih7siii", -1, 1, 1_000, 1, 7, b"payroll", 1, 0, 0))
+            assert not self.connect(stack, produce).recv(1), "The request has got a response."
+            self.device.wait_for_warning("Produce v3 request: the filter forbids one of its topics")
+        assert self.cluster.read("payroll", 1) == [[]]
+
+    def makes_room(self) -> None:
+        with step("Clients that send nothing make room") as stack:
+            for _ in range(CONNECTIONS):
+                self.connect(stack)
+            assert self.connect(stack, API_VERSIONS).recv(1)
+        with step("A client waits until others with half a frame have stalled") as stack:
+            for _ in range(CONNECTIONS):
+                assert self.connect(stack, API_VERSIONS + API_VERSIONS[:7]).recv(1)
+            earlier, start = len(self.device.warnings()), time.monotonic()
+            assert self.connect(stack, API_VERSIONS).recv(1)
+            assert time.monotonic() - start > 15, "A busy connection has made room."
+            self.device.wait_for_warning("the client has stalled", earlier)
+            self.device.wait_for_warning(f"waits, since all {CONNECTIONS} connections are busy")
+
+    def serves_a_burst(self) -> None:
+        """The handshakes of all connections together take longer than the timeout of one."""
+        self.device.wait_for_time()
+        with ExitStack() as stack:
+            connections = [self.connect(stack, API_VERSIONS) for _ in range(CONNECTIONS)]
+            responses = [connection.recv(1) for connection in connections]
+            assert all(responses) and not self.device.warnings(), self.device.warnings()
+
+
+def start_time_server(stack: ExitStack, work: Path) -> int:
+    """Starts a server that answers once the file `clock_offset` exists, and returns its port."""
+    server = subprocess.Popen([sys.executable, "firmware/qemu/time_server.py", work / "clock_offset"], stdout=subprocess.PIPE)
+    stack.callback(server.wait)
+    stack.callback(server.kill)
+    return int(server.stdout.readline())
+
+
+def main(directory: str) -> None:
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    work, issue = Path(directory), Path("tools/scripts/issue-certificate").resolve()
+    for arguments in ("ca P-256", "trusted P-256 ca IP:127.0.0.1", "other P-256", "broker P-256 other IP:127.0.0.1"):
+        subprocess.check_call([issue, *arguments.split()], cwd=work)
+    with ExitStack() as stack:
+        # The short sessions make the gateway renew its logins.
+        cluster = Cluster(
+            stack, work, "ssl.keystore.type=PEM", f"ssl.keystore.location={work}/broker.store",
+            "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_SSL,CONTROLLER:PLAINTEXT",
+            "connections.max.reauth.ms=60000",
+        )
+        cluster.create(["plant.first", "plant.large", "plant.plain", "plant.unacked", "payroll"], 1, 1)
+        cluster.create_on(["java-4.4", "librdkafka"], LEADERS)
+        cluster.set_password("gateway", "wrong")
+
+        secure = f"""{ALLOWED}
+            brokers = "{cluster.sasl_addresses[0]}"
+            time_server = "10.0.2.2"
+            time_port = {start_time_server(stack, work)}
+            tls = {{ ca = "ca.pem", algorithms = ["P256"] }}
+            sasl = {{ mechanism = "SCRAM-SHA-256", username = "gateway", password = "right" }}
+        """
+        with step("With TLS and SCRAM") as power:
+            trial = Trial(work, cluster, Device(power, work, "tls", cluster.gateway_port, secure))
+            trial.recovers_from_faults()
+            trial.passes_a_large_record("plant.large")
+            trial.stores_records_with_acks_0()
+            trial.serves_a_group_through_a_reset("java-4.4")
+            trial.serves_a_group_through_a_reset("librdkafka")
+            trial.refuses_a_forbidden_topic()
+            trial.makes_room()
+            trial.device.check_stack(19_000)
+
+        with step("Six handshakes at once, with 16 million instructions a second") as power:
+            Trial(work, cluster, Device(power, work, "slow", cluster.gateway_port + 10, secure, "-icount", "shift=6")).serves_a_burst()
+
+        with step("In plaintext") as power:
+            settings = f'{ALLOWED}brokers = "{cluster.addresses[0]}"'
+            trial = Trial(work, cluster, Device(power, work, "plain", cluster.gateway_port + 20, settings))
+            trial.passes_a_large_record("plant.plain")
+            trial.refuses_a_forbidden_topic()
+            trial.device.check_stack(3_000)
+
+
+main(*sys.argv[1:])
