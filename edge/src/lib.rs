@@ -84,8 +84,8 @@ mod reference {}
 #[doc = include_str!("../../docs/device.md")]
 mod device {}
 
-/// Compiles the examples of the page about the codec's gateway, which use the connectors of this crate.
-#[cfg(all(doctest, feature = "embassy-net"))]
+/// Compiles the examples of the page about the codec's gateway.
+#[cfg(doctest)]
 #[doc = include_str!("../../docs/proxies.md")]
 mod proxies {}
 

@@ -1,114 +1,26 @@
-//! The programs of docs/proxies.md, on the stacks that they name, through reboots.
+//! The programs of docs/proxies.md. The one without an executor runs here, through reboots, and the firmware runs in QEMU.
 
-#[expect(unreachable_pub, reason = "the file is a copy of the guide's code")]
-pub(super) mod embassy;
 #[expect(unreachable_pub, reason = "the file is a copy of the guide's code")]
 mod polled;
 
-use super::{TOPIC, produce};
-use embassy_futures::join::join_array;
-use embassy_futures::select::{select, select3};
+use super::{BOOTSTRAP, RECORDS, TOPIC, cluster, records};
 use embassy_futures::yield_now;
-use embassy_net::{Stack, tcp::TcpSocket};
 use embedded_io::{ErrorKind, ErrorType, Read, ReadReady, Write, WriteReady};
 use kafka_codec::exchange::{Brokers, End, Gateway, Site, Upstream};
 use kafka_codec::session::sasl::{Mechanism, Scram, Sha256};
-use kafka_sim::{Cluster, Settings, Stream};
+use kafka_sim::{Cluster, Stream};
 use polled::Polled;
 use std::cell::RefCell;
 use std::collections::VecDeque;
-use std::net::Ipv4Addr;
 use std::pin::pin;
 use std::time::Duration;
-use test_support::embassy_link;
 
 #[test]
 fn the_guide_shows_these_programs() {
     let guide = include_str!("../../../../docs/proxies.md");
-    for program in [include_str!("guide/embassy.rs"), include_str!("guide/polled.rs")] {
-        assert!(guide.contains(&format!("```rust\n{program}```")), "{program}");
-    }
-}
-
-/// The first address has no broker.
-const BOOTSTRAP: &str = "v4.test:9000,v4.test:9092";
-const RECORDS: usize = 20;
-
-/// Returns a cluster of two brokers, and the port of the gateway for the leader of each of its two partitions.
-fn cluster(users: &[(String, String)]) -> (Cluster, [u16; 2]) {
-    let (host, users) = ("v4.test".into(), users.into());
-    let cluster = Cluster::new(Settings { brokers: 2, host, users, ..Settings::default() });
-    cluster.create_topic(TOPIC, 2);
-    let ports = [0, 1].map(|partition| 19_001 + cluster.leader(TOPIC, partition).unwrap() as u16);
-    assert_ne!(ports[0], ports[1]);
-    (cluster, ports)
-}
-
-/// Returns records that need several reads and writes, and no response.
-fn records(partition: i32) -> Vec<u8> {
-    produce(partition, 0, &[7; 700]).repeat(RECORDS)
-}
-
-/// Connects one client after the other to a simulated broker.
-async fn broker(stack: Stack<'_>, cluster: &Cluster, port: u16) {
-    use embedded_io_async::Write as _;
-    let [incoming, outgoing, bytes] = &mut [[0; 1_024]; 3];
-    let mut socket = TcpSocket::new(stack, incoming, outgoing);
-    loop {
-        socket.accept(port).await.unwrap();
-        let mut stream = cluster.connect(&format!("v4.test:{port}")).unwrap();
-        stream.set_read_timeout(Duration::from_millis(100));
-        while let Ok(len @ 1..) = socket.read(bytes).await {
-            stream.write_all(&bytes[..len]).unwrap();
-            while let Ok(len @ 1..) = stream.read(bytes) {
-                socket.write_all(&bytes[..len]).await.unwrap();
-            }
-        }
-        socket.abort();
-        _ = socket.flush().await;
-    }
-}
-
-#[test]
-fn on_embassy_net_records_with_acks_0_reach_their_leader_right_after_a_reboot() {
-    use embedded_io_async::Write as _;
-    let (cluster, ports) = cluster(&[]);
-    embassy_link::run(async |device, server, _| {
-        for (boot, partition) in (1..).zip([0, 1, 0, 1]) {
-            let plant = embassy::Plant(RefCell::new(Brokers::new(BOOTSTRAP, 19_000).unwrap()));
-            let ends = RefCell::new(Vec::new());
-            let log = |end| ends.borrow_mut().push(end);
-            let gateway =
-                ports.map(|port| embassy::connection(device, &plant, "192.0.2.1", port, log));
-            let brokers = [9092, 9092, 9093].map(|port| broker(server, &cluster, port));
-            let client = async {
-                let [incoming, outgoing] = &mut [[0; 1_024]; 2];
-                let mut socket = TcpSocket::new(server, incoming, outgoing);
-                socket.connect((Ipv4Addr::new(192, 0, 2, 1), ports[partition])).await.unwrap();
-                socket.write_all(&records(partition as i32)).await.unwrap();
-                socket.close();
-                assert_eq!(socket.read(&mut [0]).await, Ok(0));
-            };
-            select3(join_array(gateway), join_array(brokers), client).await;
-            let stored = cluster.end_offset(TOPIC, 0) + cluster.end_offset(TOPIC, 1);
-            assert_eq!((ends.take(), stored as usize), (vec![End::Closed], boot * RECORDS));
-        }
-    });
-}
-
-#[test]
-fn on_embassy_net_a_client_is_reset_while_the_cluster_is_down() {
-    embassy_link::run(async |device, server, _| {
-        let plant = embassy::Plant(RefCell::new(Brokers::new(BOOTSTRAP, 19_000).unwrap()));
-        let log = |end| assert_eq!(end, End::Unreachable(ErrorKind::ConnectionRefused));
-        let client = async {
-            let [incoming, outgoing] = &mut [[0; 1_024]; 2];
-            let mut socket = TcpSocket::new(server, incoming, outgoing);
-            socket.connect((Ipv4Addr::new(192, 0, 2, 1), 19_000)).await.unwrap();
-            assert!(socket.read(&mut [0]).await.is_err());
-        };
-        select(embassy::connection(device, &plant, "192.0.2.1", 19_000, log), client).await;
-    });
+    assert!(guide.contains(&format!("```rust\n{}```", include_str!("guide/polled.rs"))));
+    let excerpt = guide.split_once("```rust,ignore\n").unwrap().1.split_once("```").unwrap().0;
+    assert!(include_str!("../../../../firmware/gateway/src/main.rs").contains(excerpt));
 }
 
 /// Firmware without an executor, which logs in with SCRAM.

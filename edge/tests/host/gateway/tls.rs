@@ -1,6 +1,6 @@
 //! `Gateway::serve` under `tokio::spawn`, with the broker behind rustls on a narrow link, and behind embedded-tls.
 
-use super::guide::embassy::Network;
+use super::embassy::Network;
 use super::{TOPIC, produce};
 use crate::broker::{PATIENCE, wait_until};
 use embedded_io_adapters::tokio_1::FromTokio;
