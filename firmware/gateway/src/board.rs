@@ -9,6 +9,7 @@ use crate::door::{Door, Guarded};
 use crate::{CONNECTIONS, settings};
 use core::cell::RefCell;
 use core::panic::PanicInfo;
+use core::sync::atomic::{AtomicBool, Ordering};
 use defmt_semihosting as _;
 use embassy_executor::Spawner;
 use embassy_net::{Config, Runner, Stack, StackResources};
@@ -74,9 +75,13 @@ async fn report(network: Stack<'static>) {
 /// Restarts after a panic, since nobody is at the site.
 #[panic_handler]
 fn restart(panic: &PanicInfo<'_>) -> ! {
-    if cfg!(feature = "panic-messages") {
-        defmt::error!("{}", defmt::Display2Format(panic));
+    // The log panics too if it was in use.
+    static IS_FIRST: AtomicBool = AtomicBool::new(true);
+    if IS_FIRST.swap(false, Ordering::Relaxed) {
+        if cfg!(feature = "panic-messages") {
+            defmt::error!("{}", defmt::Display2Format(panic));
+        }
+        defmt::error!("restarting after a panic");
     }
-    defmt::error!("restarting after a panic");
     cortex_m::peripheral::SCB::sys_reset()
 }
