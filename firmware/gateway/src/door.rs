@@ -4,18 +4,23 @@
 //! wrapper of the driver keeps each client's first segment, its SYN, until a free socket listens on the port. It knows IPv4
 //! over Ethernet, which drivers for Wi-Fi present too, and passes all other frames on.
 //!
+//! Clients enter one at a time: the next one when the last has got its first bytes. Otherwise, after a power cut, the TLS
+//! handshakes and logins of all would share the processor, and each client would give up before its own had finished.
+//!
 //! This file needs nothing of the board or of Kafka. It depends on `embassy-futures`, `embassy-net`, `embassy-sync`,
-//! `embassy-time`, `heapless`, and the `smoltcp` of `embassy-net`. All its tasks have to run on one executor.
+//! `embassy-time`, `embedded-io-async`, `heapless`, and the `smoltcp` of `embassy-net`. Its tasks have to share one executor.
 
 use core::cell::RefCell;
 use core::future::poll_fn;
 use core::net::{Ipv4Addr, SocketAddrV4};
 use core::ops::RangeInclusive;
 use core::task::{Context, Poll};
+use embassy_futures::{poll_once, select::select};
 use embassy_net::driver::{Capabilities, Driver, HardwareAddress, LinkState, RxToken};
 use embassy_net::tcp::{self, TcpSocket};
 use embassy_sync::waitqueue::MultiWakerRegistration;
 use embassy_time::{Duration, Instant, Timer, with_timeout};
+use embedded_io_async::{ErrorType, Read, Write};
 use heapless::Vec;
 use smoltcp::wire::{EthernetFrame, EthernetProtocol, IpProtocol, Ipv4Packet, TcpPacket};
 
@@ -25,15 +30,17 @@ pub const BACKLOG: usize = 8;
 const SYN_LIFETIME: Duration = Duration::from_secs(20);
 /// The time without a request after which a connection can make room. Consumers send a heartbeat at least every 5 seconds.
 const MIN_IDLE_MS: u32 = 6_000;
-/// The time for a client to complete TCP's handshake. smoltcp repeats its SYN-ACK after 1 and 3 seconds.
-const HANDSHAKE_MS: u64 = 4_000;
+/// The time for a client to complete TCP's handshake. smoltcp repeats its SYN-ACK after a second.
+const HANDSHAKE_MS: u64 = 2_000;
+/// The time after which the next client enters although the last has got nothing, since it or its broker may be silent.
+const START_MS: u32 = 2_000;
 /// The time for a client to close its side, and the time for the stack to transmit an RST.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The frame of a SYN: an Ethernet header, and the longest headers of IPv4 and TCP.
 type Frame = Vec<u8, { 14 + 60 + 60 }>;
 
-/// The entrance to `N` sockets, each of which has a task that calls [`accept`](Self::accept) and [`close`](Self::close) in turn.
+/// The entrance to `N` sockets, each of which has a task that calls [`accept`](Self::accept) and [`Connection::close`] in turn.
 pub struct Door<const N: usize> {
     ports: RangeInclusive<u16>,
     on_wait: fn(Ipv4Addr),
@@ -49,8 +56,12 @@ pub struct Client {
 }
 
 struct State<const N: usize> {
-    /// The clients that wait for a socket or are in their handshake, oldest first.
+    /// The clients that wait for a socket, oldest first. The first may be in its handshake.
     syns: Vec<Syn, BACKLOG>,
+    /// `true` if a free socket has been chosen for the next client.
+    is_accepting: bool,
+    /// The last client that has entered, until it has got its first bytes.
+    starting: Option<Client>,
     connected: Vec<Client, N>,
     /// For each connection that could make room, the time at which it became idle.
     idle: Vec<Instant, N>,
@@ -79,10 +90,16 @@ enum Stage {
 impl<const N: usize> Door<N> {
     /// Returns a door for `ports`. It calls `on_wait` for each SYN that finds neither a free socket nor an idle connection.
     pub fn new(ports: RangeInclusive<u16>, on_wait: fn(Ipv4Addr)) -> Self {
-        let (syns, connected, idle) = (Vec::new(), Vec::new(), Vec::new());
-        let wakers = MultiWakerRegistration::new();
-        let state = RefCell::new(State { syns, connected, idle, leaving: 0, wakers });
-        Self { ports, on_wait, state }
+        let state = State {
+            syns: Vec::new(),
+            is_accepting: false,
+            starting: None,
+            connected: Vec::new(),
+            idle: Vec::new(),
+            leaving: 0,
+            wakers: MultiWakerRegistration::new(),
+        };
+        Self { ports, on_wait, state: RefCell::new(state) }
     }
 
     /// Returns the driver to pass to `embassy_net::new` in place of `driver`.
@@ -91,37 +108,20 @@ impl<const N: usize> Door<N> {
     }
 
     /// Connects `socket` to the next client of any port. Do not cancel this call.
-    pub async fn accept(&self, socket: &mut TcpSocket<'_>) -> Client {
+    pub async fn accept<'a, 's>(&'a self, socket: &'a mut TcpSocket<'s>) -> Connection<'a, 's, N> {
+        self.until(|state| (!state.is_accepting).then(|| state.is_accepting = true)).await;
+        select(self.until(|state| state.starting.is_none().then_some(())), sleep(START_MS)).await;
         loop {
             let client = self.until(State::next_client).await;
             let is_connected = self.shake_hands(socket, client).await;
-            if !is_connected {
-                reset(socket).await;
-            }
             self.update(|state| state.handle_handshake(client, is_connected));
             if is_connected {
                 // The end of a response would wait for the acknowledgement of its beginning.
                 socket.set_nagle_enabled(false);
-                return client;
+                return Connection { client, door: self, socket };
             }
+            reset(socket).await;
         }
-    }
-
-    /// Ends the connection of `client`: with RST if `needs_reset`, and otherwise with FIN after the bytes that are unsent.
-    pub async fn close(&self, socket: &mut TcpSocket<'_>, client: Client, needs_reset: bool) {
-        if !needs_reset {
-            socket.close();
-            let finished = async {
-                while let Ok(1..) = socket.read_with(|bytes| (bytes.len(), bytes.len())).await {}
-                socket.flush().await
-            };
-            _ = with_timeout(CLOSE_TIMEOUT, finished).await;
-        }
-        reset(socket).await;
-        self.update(|state| {
-            state.connected.retain(|other| *other != client);
-            state.leaving = state.leaving.saturating_sub(1);
-        });
     }
 
     /// Returns when the caller has to close its connection for a client that waits. Call it when the connection becomes
@@ -140,7 +140,7 @@ impl<const N: usize> Door<N> {
     /// Listens for `client`, and returns `true` if it completes the handshake.
     async fn shake_hands(&self, socket: &mut TcpSocket<'_>, client: Client) -> bool {
         // The first poll begins to listen. The future would not notice a client that has given up and responds with RST.
-        _ = embassy_futures::poll_once(socket.accept(client.port));
+        _ = poll_once(socket.accept(client.port));
         const STEP_MS: u64 = 5;
         for _ in 0..HANDSHAKE_MS / STEP_MS {
             Timer::after_millis(STEP_MS).await;
@@ -204,13 +204,7 @@ impl<const N: usize> State<N> {
 
     /// Chooses the client for a free socket.
     fn next_client(&mut self) -> Option<Client> {
-        // A port has one handshake at a time, since a SYN would go to any of the sockets that listen there.
-        let is_ready = |syn: &Syn| {
-            let mut rivals = self.syns.iter().filter(|other| other.client.port == syn.client.port);
-            rivals.all(|other| other.stage == Stage::Waiting)
-        };
-        let index = self.syns.iter().position(is_ready)?;
-        let syn = self.syns.get_mut(index)?;
+        let syn = self.syns.first_mut()?;
         syn.stage = Stage::Due;
         Some(syn.client)
     }
@@ -218,6 +212,7 @@ impl<const N: usize> State<N> {
     fn handle_handshake(&mut self, client: Client, is_connected: bool) {
         self.syns.retain(|syn| syn.client != client);
         if is_connected {
+            (self.is_accepting, self.starting) = (false, Some(client));
             let result = self.connected.push(client);
             debug_assert!(result.is_ok(), "the door has more than N sockets");
         }
@@ -240,6 +235,61 @@ impl<const N: usize> State<N> {
 impl Syn {
     fn is_due(&self) -> bool {
         self.stage == Stage::Due
+    }
+}
+
+/// A socket with a client.
+pub struct Connection<'a, 's, const N: usize> {
+    pub client: Client,
+    door: &'a Door<N>,
+    socket: &'a mut TcpSocket<'s>,
+}
+
+impl<const N: usize> Connection<'_, '_, N> {
+    /// Ends the connection: with RST if `needs_reset`, and otherwise with FIN after the bytes that are unsent.
+    pub async fn close(self, needs_reset: bool) {
+        self.let_next_enter();
+        let Self { client, door, socket } = self;
+        if !needs_reset {
+            socket.close();
+            let finished = async {
+                while let Ok(1..) = socket.read_with(|bytes| (bytes.len(), bytes.len())).await {}
+                socket.flush().await
+            };
+            _ = with_timeout(CLOSE_TIMEOUT, finished).await;
+        }
+        reset(socket).await;
+        door.update(|state| {
+            state.connected.retain(|other| *other != client);
+            state.leaving = state.leaving.saturating_sub(1);
+        });
+    }
+
+    fn let_next_enter(&self) {
+        if self.door.state.borrow().starting == Some(self.client) {
+            self.door.update(|state| state.starting = None);
+        }
+    }
+}
+
+impl<const N: usize> ErrorType for Connection<'_, '_, N> {
+    type Error = tcp::Error;
+}
+
+impl<const N: usize> Read for Connection<'_, '_, N> {
+    fn read(&mut self, buffer: &mut [u8]) -> impl Future<Output = Result<usize, tcp::Error>> {
+        Read::read(self.socket, buffer)
+    }
+}
+
+impl<const N: usize> Write for Connection<'_, '_, N> {
+    fn write(&mut self, bytes: &[u8]) -> impl Future<Output = Result<usize, tcp::Error>> {
+        self.let_next_enter();
+        Write::write(self.socket, bytes)
+    }
+
+    fn flush(&mut self) -> impl Future<Output = Result<(), tcp::Error>> {
+        self.socket.flush()
     }
 }
 

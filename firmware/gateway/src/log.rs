@@ -1,7 +1,6 @@
 //! The warnings of the gateway. Clients retry many times a minute, so a warning is repeated only after a minute.
 
 use crate::CONNECTIONS;
-use crate::door::Client;
 use core::cell::RefCell;
 use core::fmt::{self, Write};
 use core::hash::Hasher;
@@ -11,15 +10,16 @@ use embassy_time::{Duration, Instant};
 use embedded_io_async::{Error as _, ErrorKind as IoError};
 use fnv::FnvHasher;
 use heapless::HistoryBuf;
-use kafka_codec::exchange::End;
+use kafka_codec::exchange::{End, Stop, StopReason};
+use kafka_codec::schema::Role;
 use kafka_codec::{Error, ErrorCode, ErrorKind, SessionFault};
-use kafka_edge::Cause;
+use kafka_edge::{Cause, TlsFault};
 
 /// The time for which a warning is not repeated.
 const QUIET: Duration = Duration::from_secs(60);
 
 /// Logs the end of a client's connection, unless it is normal or its cause already has a warning.
-pub fn end(client: Client, end: End) {
+pub fn end(client: Ipv4Addr, end: End) {
     const WRONG_PASSWORD: ErrorKind =
         ErrorKind::Session(SessionFault::Refused(ErrorCode::SaslAuthenticationFailed));
     match end {
@@ -28,11 +28,14 @@ pub fn end(client: Client, end: End) {
             warn(format_args!("the broker refuses the gateway's user name or password"))
         }
         // In TLS 1.3, the verdict on the client certificate comes after the handshake.
-        End::Broker(IoError::InvalidData) => {
-            warn(format_args!("TLS has failed; the broker may want another client certificate"))
+        End::Broker(IoError::InvalidData) => warn(format_args!(
+            "TLS has failed; the broker may want a client certificate, or another one"
+        )),
+        End::Stopped(Stop { role: Role::Response, reason: StopReason::Tls, .. }) => {
+            warn(format_args!("the broker expects TLS, but the settings have no [tls]"))
         }
-        End::Client(_) | End::Truncated | End::Stopped(_) => {
-            warn(format_args!("client {}: {end}", client.address.ip()))
+        End::Client(_) | End::Truncated | End::Stopped(Stop { role: Role::Request, .. }) => {
+            warn(format_args!("client {client}: {end}"))
         }
         _ => warn(format_args!("{end}")),
     }
@@ -42,12 +45,14 @@ pub fn end(client: Client, end: End) {
 pub fn unreachable(host: &str, port: u16, cause: Cause) {
     // The cause's own text would link those of all the client's problems.
     let text: &dyn fmt::Display = match &cause {
+        Cause::Tls(TlsFault::NoHandshake, _) | Cause::Disconnected => {
+            &"it does not complete TLS's handshake; it may be restarting, or the port may be plaintext"
+        }
         #[cfg(tls)]
         Cause::Tls(fault, _) => fault,
         Cause::Unreachable(IoError::AddrNotAvailable) => &"DNS has no address for it",
         Cause::Unreachable(IoError::ConnectionRefused) => &"it refuses the connection",
         Cause::Unreachable(IoError::NotConnected) => &"the gateway has no route to it",
-        Cause::Disconnected => &"it closes the connection; the port may be plaintext",
         Cause::TimedOut => &"it does not respond",
         _ => &cause.kind(),
     };

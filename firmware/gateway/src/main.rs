@@ -59,14 +59,15 @@ async fn connection(plant: &'static Plant) {
     let ([incoming, outgoing], mut buffer) = (&mut [[0; 1_024]; 2], [0; 2_048]);
     let mut socket = TcpSocket::new(plant.board.network, incoming, outgoing);
     let mut memory = uplink::Memory::EMPTY;
-    let mut uplink = uplink::Uplink::new(&plant.board, &mut memory);
+    let mut uplink = uplink::Uplink::new(&plant.board, &mut memory).await;
     let mut gateway: Gateway =
         Gateway::new(apis::find, settings::HOST, &mut buffer).only_topics(&settings::is_allowed);
     loop {
-        let client = plant.door.accept(&mut socket).await;
-        let end = gateway.serve(&mut socket, client.port, &mut uplink, plant).await;
-        log::end(client, end);
-        plant.door.close(&mut socket, client, end.needs_reset()).await;
+        let mut connection = plant.door.accept(&mut socket).await;
+        let client = connection.client;
+        let end = gateway.serve(&mut connection, client.port, &mut uplink, plant).await;
+        log::end(*client.address.ip(), end);
+        connection.close(end.needs_reset()).await;
         uplink.close().await;
     }
 }
@@ -78,7 +79,5 @@ async fn main(spawner: embassy_executor::Spawner) {
     let brokers = settings::brokers();
     let door = DOOR.init_with(|| Door::new(brokers.borrow().ports(), log::waiting));
     let plant = PLANT.init_with(|| Plant { board: Board::start(spawner, door), brokers, door });
-    for _ in 0..CONNECTIONS {
-        spawner.spawn(connection(plant).unwrap());
-    }
+    (0..CONNECTIONS).for_each(|_| spawner.spawn(connection(plant).unwrap()));
 }

@@ -8,6 +8,8 @@ pub use tls::keep_time;
 
 use crate::board::Board;
 use crate::log;
+use core::pin::Pin;
+use core::task::{Context, Poll};
 use embedded_io_async::{Error, ErrorKind};
 use kafka_codec::exchange::Upstream;
 use kafka_edge::{Cause, Connect, EmbassyTcp};
@@ -23,6 +25,8 @@ type Connector<'m> = tls::Tls<'m, EmbassyTcp<'m>>;
 #[cfg(not(tls))]
 type Connector<'m> = EmbassyTcp<'m>;
 
+type ConnectError = <Connector<'static> as Connect>::Error;
+
 /// The buffers of an [`Uplink`].
 pub struct Memory {
     tcp: [[u8; WINDOW]; 2],
@@ -31,7 +35,9 @@ pub struct Memory {
 }
 
 impl<'m> Uplink<'m> {
-    pub fn new(board: &Board, memory: &'m mut Memory) -> Self {
+    pub async fn new(board: &Board, memory: &'m mut Memory) -> Self {
+        #[cfg(tls)]
+        tls::wait_for_time().await;
         let [incoming, outgoing] = &mut memory.tcp;
         let connector = EmbassyTcp::new(board.network, incoming, outgoing);
         #[cfg(tls)]
@@ -51,20 +57,16 @@ impl<'m> Upstream for Uplink<'m> {
     where
         Self: 'a;
 
-    async fn connect<'a>(
+    fn connect<'a>(
         &'a mut self,
         host: &'a str,
         port: u16,
-    ) -> Result<Self::Connection<'a>, ErrorKind> {
+    ) -> impl Future<Output = Result<Self::Connection<'a>, ErrorKind>> {
         #[cfg(tls)]
         tls::set_time(&mut self.0);
         // `serve` cancels an attempt that takes too long.
-        let mut attempt = Attempt { host, port, failure: Some(Cause::TimedOut) };
-        let result = self.0.connect(host, port).await;
-        #[cfg(not(tls))]
-        let result = result.map_err(Cause::Unreachable);
-        attempt.failure = result.as_ref().err().copied();
-        result.map_err(|cause| cause.kind())
+        let outcome = Outcome { host, port, failure: Some(Cause::TimedOut) };
+        Attempt { connect: self.0.connect(host, port), outcome }
     }
 }
 
@@ -77,14 +79,45 @@ impl Memory {
     };
 }
 
-/// An attempt to connect, which logs its failure when it is dropped.
-struct Attempt<'a> {
+pin_project_lite::pin_project! {
+    /// An attempt to connect.
+    // An `async fn` would copy the connection once more, which takes 1.3 KB of stack with TLS.
+    struct Attempt<'a, F> {
+        #[pin]
+        connect: F,
+        outcome: Outcome<'a>,
+    }
+}
+
+impl<T, F: Future<Output = Result<T, ConnectError>>> Future for Attempt<'_, F> {
+    type Output = Result<T, ErrorKind>;
+
+    fn poll(self: Pin<&mut Self>, task: &mut Context<'_>) -> Poll<Self::Output> {
+        let this = self.project();
+        match this.connect.poll(task) {
+            Poll::Pending => Poll::Pending,
+            Poll::Ready(Ok(connection)) => {
+                this.outcome.failure = None;
+                Poll::Ready(Ok(connection))
+            }
+            Poll::Ready(Err(cause)) => {
+                #[cfg(not(tls))]
+                let cause = Cause::Unreachable(cause);
+                this.outcome.failure = Some(cause);
+                Poll::Ready(Err(cause.kind()))
+            }
+        }
+    }
+}
+
+/// Logs the failure of an attempt when it is dropped.
+struct Outcome<'a> {
     host: &'a str,
     port: u16,
     failure: Option<Cause>,
 }
 
-impl Drop for Attempt<'_> {
+impl Drop for Outcome<'_> {
     fn drop(&mut self) {
         if let Some(cause) = self.failure {
             log::unreachable(self.host, self.port, cause);

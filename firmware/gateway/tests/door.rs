@@ -227,11 +227,12 @@ fn a_client_whose_syn_ack_is_lost_takes_one_socket() {
         Timer::after_secs(10).await;
         lan.to_computer.muted.borrow_mut().push(19_001);
         let repair = async {
-            Timer::after_secs(2).await;
+            Timer::after_millis(500).await;
+            lan.to_device.deliver(&lan.to_device.syns.borrow()[1]);
             lan.to_computer.muted.take();
         };
         join(lan.connect(19_001), repair).await;
-        assert!(lan.to_device.syns.borrow().len() > 2);
+        assert_eq!(lan.to_computer.syns.borrow().len(), 3);
         ping(&mut idle).await;
         assert_eq!((accepted_ports(lan), lan.evicted.take()), (vec![19_000, 19_001], vec![]));
     });
@@ -251,14 +252,27 @@ fn clients_that_have_given_up_cost_no_time() {
 }
 
 #[test]
-fn a_client_that_vanishes_in_its_handshake_delays_only_its_port_for_four_seconds() {
-    run::<2>(async |lan| {
-        let sockets = [lan.connect(19_000).await, lan.connect(19_000).await];
+fn a_client_that_vanishes_in_its_handshake_delays_the_next_by_two_seconds() {
+    run::<1>(async |lan| {
+        let socket = lan.connect(19_000).await;
         give_up(lan, 19_001, true).await;
-        join_all(sockets.map(leave)).await;
-        let visit = async |port| millis_of(async { leave(lan.connect(port).await).await }).await.0;
-        let (same, other) = join(visit(19_001), visit(19_002)).await;
-        assert!(other < 100 && (3_900..4_200).contains(&same), "{other} {same}");
+        let ((ms, _socket), ()) = join(millis_of(lan.connect(19_001)), leave(socket)).await;
+        assert!((2_000..2_100).contains(&ms), "{ms}");
+    });
+}
+
+#[test]
+fn the_next_client_enters_when_the_last_has_got_bytes_or_after_two_seconds() {
+    run::<4>(async |lan| {
+        let mut slow = lan.socket();
+        slow.connect((DEVICE, 19_000)).await.unwrap();
+        let ((ms, _socket), ()) = join(millis_of(lan.connect(19_001)), use_for(1, &mut slow)).await;
+        assert!((1_000..1_100).contains(&ms), "{ms}");
+
+        let mut silent = lan.socket();
+        silent.connect((DEVICE, 19_000)).await.unwrap();
+        let (ms, _socket) = millis_of(lan.connect(19_001)).await;
+        assert!((2_000..2_100).contains(&ms), "{ms}");
     });
 }
 

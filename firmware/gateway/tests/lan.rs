@@ -6,12 +6,12 @@ use embassy_net::driver::{Capabilities, Driver, HardwareAddress, LinkState, RxTo
 use embassy_net::tcp::TcpSocket;
 use embassy_net::{Config, Ipv4Cidr, Stack, StackResources, StaticConfigV4};
 use embassy_time::{Duration, Instant, MockDriver};
-use embedded_io_async::Write;
+use embedded_io_async::{Read, Write};
 use futures::executor::LocalPool;
 use futures::task::LocalSpawnExt;
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddrV4};
 use std::ops::RangeInclusive;
 use std::sync::Mutex;
 use std::task::{Context, Waker};
@@ -78,6 +78,8 @@ impl Lan {
         let mut socket = self.socket();
         socket.connect((DEVICE, port)).await.unwrap();
         ping(&mut socket).await;
+        let address = SocketAddrV4::new(COMPUTER, socket.local_endpoint().unwrap().port);
+        assert!(self.accepted.borrow().contains(&Client { address, port }));
         socket
     }
 }
@@ -93,14 +95,13 @@ async fn echo<const N: usize>(stack: Stack<'static>, door: &Door<N>, lan: &Lan) 
     let mut socket = TcpSocket::new(stack, leak([0; 1_024]), leak([0; 1_024]));
     let mut buffer = [0; 512];
     loop {
-        let client = door.accept(&mut socket).await;
-        let (remote, local) = (socket.remote_endpoint().unwrap(), socket.local_endpoint().unwrap());
-        assert_eq!((remote, local.port), (client.address.into(), client.port));
+        let mut connection = door.accept(&mut socket).await;
+        let client = connection.client;
         lan.accepted.borrow_mut().push(client);
         let needs_reset = loop {
-            match select(socket.read(&mut buffer), door.make_room()).await {
+            match select(connection.read(&mut buffer), door.make_room()).await {
                 Either::First(Ok(len @ 1..)) => {
-                    _ = socket.write_all(&buffer[..len]).await;
+                    _ = connection.write_all(&buffer[..len]).await;
                     if let last @ (RESET | CLOSE) = buffer[len - 1] {
                         break last == RESET;
                     }
@@ -112,7 +113,7 @@ async fn echo<const N: usize>(stack: Stack<'static>, door: &Door<N>, lan: &Lan) 
                 }
             }
         };
-        door.close(&mut socket, client, needs_reset).await;
+        connection.close(needs_reset).await;
     }
 }
 

@@ -8,7 +8,7 @@ use crate::settings::{ALGORITHMS, CERTIFICATE_AND_KEY, ROOTS};
 use core::cell::Cell;
 use embassy_net::Stack;
 use embassy_sync::blocking_mutex::CriticalSectionMutex;
-use embassy_time::Instant;
+use embassy_time::{Instant, Timer};
 use kafka_edge::Connect;
 use kafka_edge::tls::{MAX_RECORD_LEN, PrivateKey, Settings};
 use rand_chacha::rand_core::SeedableRng;
@@ -51,6 +51,13 @@ pub fn around<'m, C: Connect>(tcp: C, board: &Board, memory: &'m mut Memory) -> 
 pub fn set_time(connector: &mut impl Connect) {
     if let Some(boot_time) = BOOT_TIME.lock(Cell::get) {
         connector.set_unix_time(boot_time + uptime_ms());
+    }
+}
+
+/// Gives SNTP a few seconds after the boot, since the clients that come back at once would otherwise be turned away.
+pub async fn wait_for_time() {
+    while BOOT_TIME.lock(Cell::get).is_none() && uptime_ms() < 5_000 {
+        Timer::after_millis(50).await;
     }
 }
 

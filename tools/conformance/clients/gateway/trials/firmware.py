@@ -4,6 +4,7 @@ Arguments: WORK_DIR
 """
 
 import random
+import select
 import shutil
 import signal
 import socket
@@ -147,12 +148,18 @@ class Trial:
             self.device.wait_for_warning(f"waits, since all {CONNECTIONS} connections are busy")
 
     def serves_a_burst(self) -> None:
-        """The handshakes of all connections together take longer than the timeout of one."""
+        """The handshakes of all connections together take longer than the timeout of one, and than a client waits."""
         self.device.wait_for_time()
         with ExitStack() as stack:
-            connections = [self.connect(stack, API_VERSIONS) for _ in range(CONNECTIONS)]
-            responses = [connection.recv(1) for connection in connections]
-            assert all(responses) and not self.device.warnings(), self.device.warnings()
+            start, seconds = time.monotonic(), []
+            waiting = [self.connect(stack, API_VERSIONS) for _ in range(CONNECTIONS)]
+            while waiting:
+                connection = select.select(waiting, [], [], PATIENCE)[0][0]
+                assert connection.recv(1) and not self.device.warnings(), self.device.warnings()
+                waiting.remove(connection)
+                seconds.append(round(time.monotonic() - start, 1))
+        print(f"The clients were served after {seconds} s.")
+        assert seconds[0] < seconds[-1] / 2, "The first client has waited for the others."
 
 
 def start_time_server(stack: ExitStack, work: Path) -> int:
