@@ -10,7 +10,7 @@ root=$(realpath "$(dirname "$0")/../..")
 scripts=$root/tools/scripts
 CARGO_TARGET_DIR=$(realpath -m "${CARGO_TARGET_DIR:-$root/target}")
 export CARGO_TARGET_DIR
-echo "Installing the tools that are missing."
+echo "Installing the tools that are missing, which can take five minutes."
 "$scripts/install" "$CARGO_TARGET_DIR/tools" gateway-demo
 
 dir=$(mktemp -d)

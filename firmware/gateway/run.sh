@@ -12,16 +12,18 @@ CARGO_TARGET_DIR=$(realpath -m "${CARGO_TARGET_DIR:-$root/target}")
 export GATEWAY_SETTINGS CARGO_TARGET_DIR PATH=$PATH:$CARGO_TARGET_DIR/tools/bin
 "$root/tools/scripts/install" "$CARGO_TARGET_DIR/tools" gateway-run
 cd "$root/firmware/gateway"
-cargo +nightly build --release
-image=$CARGO_TARGET_DIR/thumbv7em-none-eabihf/release/gateway-qemu
 
-# The build has checked the settings, which can be in UTF-16.
+# The settings can be in UTF-16.
 first=$(tr -dc '[:print:]\n' <"$GATEWAY_SETTINGS" | sed -n 's/^ *first_port *= *\([0-9_]*\).*/\1/p' | tr -d _)
 brokers=$(sed -n 's/^const BROKERS: usize = \([0-9]*\);/\1/p' src/main.rs)
 network=user
 for ((port = ${first:-19000}; port <= ${first:-19000} + brokers && port < 65536; port++)); do
+    ! (: <>"/dev/tcp/127.0.0.1/$port") 2>/dev/null || { echo "run.sh: port $port is in use" >&2; exit 1; }
     network+=,hostfwd=tcp:127.0.0.1:$port-:$port
 done
+
+cargo +nightly build --release
+image=$CARGO_TARGET_DIR/thumbv7em-none-eabihf/release/gateway-qemu
 
 # Without -icount, the board misses ticks of its clock on a busy computer, and renews its logins too late.
 exec qemu-system-arm -machine mps2-an386 -icount shift=auto -nic "$network" -display none -serial none -monitor none \
