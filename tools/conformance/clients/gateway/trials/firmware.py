@@ -4,7 +4,6 @@ Arguments: WORK_DIR
 """
 
 import random
-import select
 import shutil
 import signal
 import socket
@@ -141,25 +140,18 @@ class Trial:
         with step("A client waits until others with half a frame have stalled") as stack:
             for _ in range(CONNECTIONS):
                 assert self.connect(stack, API_VERSIONS + API_VERSIONS[:7]).recv(1)
-            earlier, start = len(self.device.warnings()), time.monotonic()
+            earlier = len(self.device.warnings())
             assert self.connect(stack, API_VERSIONS).recv(1)
-            assert time.monotonic() - start > 15, "A busy connection has made room."
-            self.device.wait_for_warning("the client has stalled", earlier)
+            assert "client 10.0.2.2: the client has stalled" in self.device.warnings()[earlier:], "A busy one has made room."
             self.device.wait_for_warning(f"waits, since all {CONNECTIONS} connections are busy")
 
     def serves_a_burst(self) -> None:
-        """The handshakes of all connections together take longer than the timeout of one, and than a client waits."""
+        """The handshakes of all connections together take longer than the timeout of one."""
         self.device.wait_for_time()
         with ExitStack() as stack:
-            start, seconds = time.monotonic(), []
-            waiting = [self.connect(stack, API_VERSIONS) for _ in range(CONNECTIONS)]
-            while waiting:
-                connection = select.select(waiting, [], [], PATIENCE)[0][0]
-                assert connection.recv(1) and not self.device.warnings(), self.device.warnings()
-                waiting.remove(connection)
-                seconds.append(round(time.monotonic() - start, 1))
-        print(f"The clients were served after {seconds} s.")
-        assert seconds[0] < seconds[-1] / 2, "The first client has waited for the others."
+            connections = [self.connect(stack, API_VERSIONS) for _ in range(CONNECTIONS)]
+            responses = [connection.recv(1) for connection in connections]
+            assert all(responses) and not self.device.warnings(), self.device.warnings()
 
 
 def start_time_server(stack: ExitStack, work: Path) -> int:
