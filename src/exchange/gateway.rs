@@ -36,7 +36,7 @@ use transit::Transit;
 /// own. Frames can have any size. The gateway works in one buffer, for which 4,096 bytes are enough.
 ///
 /// With the feature `embedded-io-async`, `serve` does all the work for one client: it finds the broker, logs in, and moves
-/// the bytes. `docs/proxies.md` in the repository has whole programs.
+/// the bytes. `docs/proxies.md` in the repository leads to whole programs.
 ///
 /// A program that routes by itself copies bytes between its sockets and the two [`Pipe`]s instead, and calls
 /// [`advance`](Self::advance) after each read or write. It must never wait for one socket only, since either peer may have

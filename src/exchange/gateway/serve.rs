@@ -30,7 +30,7 @@ const PAUSE_MS: u32 = 1_000;
 impl<const N: usize> Gateway<'_, N> {
     /// Serves a client that has connected to `port`, one of the [ports](crate::exchange::Brokers::ports) of the table,
     /// and returns the cause of the end. The program then closes or [resets](End::needs_reset) the client's connection,
-    /// and can serve the next client with the same gateway. `docs/proxies.md` in the repository has whole programs.
+    /// and can serve the next client with the same gateway. `docs/proxies.md` in the repository leads to whole programs.
     ///
     /// This connects to the port's broker, or to any other that can say where it is, and logs in if the site has a
     /// [login](Site::login). It asks for the list of brokers at the start, and before each request whose response names
