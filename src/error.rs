@@ -192,8 +192,8 @@ pub enum ErrorKind {
     Structure,
     /// A batch is compressed, but the function that was called reads the response in chunks and does not decompress it.
     /// Receive the whole response, and read it with [`PartitionReader::read`](crate::record::PartitionReader::read).
-    /// Batches that are compressed with gzip or LZ4 can also be read in chunks, see
-    /// [`PartitionReader::stream`](crate::record::PartitionReader::stream).
+    /// An `Unpacker` also reads gzip and LZ4 in chunks. If a batch in another codec is larger than memory, change the
+    /// `compression.type` of its producer or topic, and send its records again.
     ///
     /// The error does not contain the size of the decompressed records, since Java's producer does not write that size
     /// at the start of a batch. If the decompressed records do not fit into their buffer, `PartitionReader::read`

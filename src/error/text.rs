@@ -93,8 +93,9 @@ impl fmt::Display for ErrorKind {
             ),
             Self::CompressedBatch { size } => write!(
                 f,
-                "a batch of {} is compressed: receive the response as a whole, and use \
-                 PartitionReader::read",
+                "a batch of {} is compressed: an Unpacker reads gzip and LZ4 if their features are on; \
+                 for other codecs, set compression.type of the topic to uncompressed, gzip or lz4 \
+                 and send the records again, or use PartitionReader::read on a whole response",
                 Bytes(size)
             ),
             Self::Batch(fault) => write!(f, "record batch: {fault}"),
@@ -139,7 +140,7 @@ impl fmt::Display for BatchFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Crc => "checksum does not match",
-            Self::Magic => "magic byte is unknown",
+            Self::Magic => "magic byte is unknown, or this call does not read its format",
             Self::Length => "length of a batch or record is not possible",
             Self::RecordCount => "number of records does not match the header",
             Self::Headers => "record headers are malformed",

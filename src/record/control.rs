@@ -97,7 +97,7 @@ impl<'a> ControlRecord<'a> {
     /// [`BatchFault::Control`] if the key or the value is null or too short, or if the version of
     /// the key is negative. The byte offset in the error is always 0.
     pub fn decode(record: &Record<'a>) -> Result<Self> {
-        let (version, control_type) = split_key(record)?;
+        let (version, control_type) = split_key(record.key)?;
         let Some(value) = record.value else { return Err(FAULT) };
         let Some(value_version) = value.first_chunk() else { return Err(FAULT) };
         let value_version = i16::from_wire(*value_version);
@@ -108,8 +108,8 @@ impl<'a> ControlRecord<'a> {
 const FAULT: Error = Error::new(ErrorKind::Batch(BatchFault::Control), 0);
 
 /// Returns the version and the type from the key of a control record.
-pub(super) fn split_key(record: &Record<'_>) -> Result<(i16, ControlType)> {
-    let key = record.key.and_then(|key| key.first_chunk());
+pub(super) fn split_key(key: Option<&[u8]>) -> Result<(i16, ControlType)> {
+    let key = key.and_then(|key| key.first_chunk());
     let Some([v0, v1, t0, t1]) = key else { return Err(FAULT) };
     let version = i16::from_wire([*v0, *v1]);
     if version < 0 {

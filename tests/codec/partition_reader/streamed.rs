@@ -436,13 +436,13 @@ fn many_aborted_transactions_are_left_out() {
 }
 
 /// Returns the parts of a record: its key, its value, and its headers.
-fn parts() -> impl Strategy<Value = RecordParts> {
+pub(super) fn parts() -> impl Strategy<Value = RecordParts> {
     let bytes = || vec(any::<u8>(), 0..90);
     let optional = move || proptest::option::of(bytes());
     (optional(), optional(), vec((bytes(), optional()), 0..4))
 }
 
-type RecordParts = (Option<Vec<u8>>, Option<Vec<u8>>, Vec<(Vec<u8>, Option<Vec<u8>>)>);
+pub(super) type RecordParts = (Option<Vec<u8>>, Option<Vec<u8>>, Vec<(Vec<u8>, Option<Vec<u8>>)>);
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(1_000))]

@@ -1,0 +1,399 @@
+//! Applies the rules of a consumer to the events of a Fetch response.
+
+use super::form::Form;
+use super::front::{Front, Prefix};
+use super::transactions::Transactions;
+use super::unpack::{Unpack, compressed};
+use super::{PartitionReader, located};
+use crate::ErrorCode;
+use crate::api::fetch::{AbortedTransaction, FetchResponse, FetchableTopicResponse, PartitionData};
+use crate::error::{BatchFault, Error, ErrorKind, Result, SessionFault};
+use crate::record::control::split_key;
+use crate::record::{BatchHeader, Compression, ControlType, RecordDecoder, RecordEvent};
+use crate::stream::{Chunk, Event, EventKind};
+
+/// Selects the records of a partition that are for the application, and passes them to a [`Form`]. Moves the reader past
+/// each batch that has ended without a fault.
+#[derive(Debug)]
+pub(super) struct Selector<'r, F> {
+    pub(super) form: F,
+    reader: &'r mut PartitionReader,
+    unpacker: Option<&'r mut dyn Unpack>,
+    aborted: Transactions,
+    decoder: RecordDecoder,
+    /// The size of the `records` field in bytes.
+    size: u32,
+    /// The number of bytes of the `records` field that have not been read, or `None` before its first chunk.
+    left: Option<u32>,
+    state: State,
+    /// The first bytes of the next batch.
+    front: Front,
+    /// The byte offset of the current batch in the `records` field.
+    start: u32,
+    /// The position of the reader before the current batch.
+    position: i64,
+    /// The record offset after the current batch.
+    end: i64,
+    /// The base offset of the current batch plus the number of its records. If the batch is damaged, `end` may
+    /// be too high.
+    least_end: i64,
+    content: Content,
+    /// The offset after the last record that `form` has got.
+    after_record: i64,
+    /// `true` if the current record is for the application.
+    is_wanted: bool,
+    failed: Option<Error>,
+}
+
+/// `true` if there can be an unpacker. Otherwise, the compiler removes the code that uses it.
+const HAS_CODEC: bool = cfg!(any(feature = "gzip", feature = "lz4"));
+
+/// The part of the `records` field to read next.
+#[derive(Clone, Copy, Debug)]
+enum State {
+    /// The first bytes of a batch or message.
+    Front,
+    Batch,
+    /// The compressed records of a batch.
+    Packed,
+    /// A message of magic 0 or 1, of which this number of bytes is left.
+    Message(u32),
+    /// Nothing. The next response continues with the current batch.
+    Done,
+}
+
+/// The treatment of the records of a batch.
+#[derive(Clone, Copy, Debug)]
+enum Content {
+    /// Return them.
+    Records,
+    /// Look for the marker of this producer that aborts a transaction. The start of a record's key has its type.
+    Control { producer_id: i64, key: Prefix<4> },
+    /// Ignore them, since they have been read or were aborted.
+    Ignored,
+    /// Return this error after the checksum has been compared.
+    Refused(ErrorKind),
+}
+
+impl<'r, F: Form> Selector<'r, F> {
+    pub(super) fn new(reader: &'r mut PartitionReader, form: F) -> Self {
+        let position = reader.next_offset;
+        Self {
+            form,
+            reader,
+            unpacker: None,
+            aborted: Transactions::new(),
+            decoder: RecordDecoder::new(),
+            size: 0,
+            left: None,
+            state: State::Front,
+            front: Front::EMPTY,
+            start: 0,
+            position,
+            end: position,
+            least_end: position,
+            content: Content::Ignored,
+            after_record: position,
+            is_wanted: false,
+            failed: None,
+        }
+    }
+
+    #[cfg(any(feature = "gzip", feature = "lz4"))]
+    pub(super) fn set_unpacker(&mut self, unpacker: &'r mut dyn Unpack) {
+        self.unpacker = Some(unpacker);
+    }
+
+    /// Reads `event` until the form pauses. Returns `false` at the end of the event.
+    ///
+    /// # Errors
+    /// The errors of [`StreamedRecords::next`](super::StreamedRecords::next).
+    pub(super) fn advance(&mut self, event: &Event<'_, '_>) -> Result<bool> {
+        if let Some(error) = self.failed {
+            return Err(error);
+        }
+        if let EventKind::Records(PartitionData::records, chunk) = event.kind {
+            return self.resume(chunk);
+        }
+        self.prepare(&event.kind)?;
+        Ok(false)
+    }
+
+    /// Moves the reader past the last record that the form has got, without waiting for the end of its batch.
+    pub(super) fn pass_record(&mut self) {
+        self.reader.pass(self.after_record);
+    }
+
+    /// Moves the reader past the current batch.
+    pub(super) fn skip_batch(&mut self) {
+        self.reader.pass(self.end);
+    }
+
+    /// Reads a field that precedes the records.
+    fn prepare(&mut self, kind: &EventKind<'_>) -> Result<()> {
+        let fault = |kind, field| Err(Error { kind, offset: 0, field });
+        match *kind {
+            EventKind::I16(
+                field @ (FetchResponse::error_code | PartitionData::error_code),
+                code,
+            ) if code != 0 => {
+                let refused = SessionFault::Refused(ErrorCode::from_code(code));
+                fault(ErrorKind::Session(refused), field.id())
+            }
+            EventKind::Array(field, 2..)
+                if field == FetchResponse::responses.id()
+                    || field == FetchableTopicResponse::partitions.id() =>
+            {
+                fault(ErrorKind::Batch(BatchFault::Partitions), field)
+            }
+            EventKind::I32(field @ PartitionData::partition_index, _) if self.left.is_some() => {
+                fault(ErrorKind::Batch(BatchFault::Partitions), field.id())
+            }
+            EventKind::I64(AbortedTransaction::producer_id, id) => {
+                self.aborted.set_producer(id);
+                Ok(())
+            }
+            EventKind::I64(AbortedTransaction::first_offset, offset) => {
+                self.aborted.add(offset);
+                Ok(())
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Reads the rest of a chunk of the `records` field. Returns `true` if the form pauses.
+    fn resume(&mut self, chunk: Chunk<'_>) -> Result<bool> {
+        if chunk.is_first && self.left.is_none() {
+            (self.size, self.left) = (chunk.total(), Some(chunk.total()));
+        }
+        // If the caller has not read an earlier chunk to its end, more is left than from this chunk on.
+        let unread = self.left.and_then(|left| chunk.total().checked_sub(left));
+        let Some(bytes) = unread.and_then(|read| chunk.bytes.get(read as usize..)) else {
+            return Ok(false);
+        };
+        let mut input = Chunk { bytes, ..chunk };
+        let is_paused = self.find(&mut input);
+        self.left = Some(input.total());
+        is_paused.map_err(|error| self.fail(located(error, self.start as usize)))
+    }
+
+    #[cold]
+    fn fail(&mut self, error: Error) -> Error {
+        self.reader.next_offset = self.position;
+        self.end = self.end.max(self.position.saturating_add(1));
+        *self.failed.insert(error)
+    }
+
+    /// Returns an error that may be due to a wrong byte anywhere in the batch.
+    #[cold]
+    fn damaged(&mut self, error: Error) -> Error {
+        self.end = self.end.min(self.least_end);
+        error
+    }
+
+    /// Does the work of [`resume`](Self::resume), and removes the bytes that were read from `input`.
+    fn find(&mut self, input: &mut Chunk<'_>) -> Result<bool> {
+        loop {
+            match self.state {
+                State::Front => {
+                    if !self.open(input)? {
+                        return Ok(false);
+                    }
+                }
+                State::Batch => match self.decode(&mut input.bytes) {
+                    Ok(Some(event)) => {
+                        if self.read(&event)? {
+                            return Ok(true);
+                        }
+                    }
+                    Ok(None) if input.bytes.is_empty() => return Ok(false),
+                    Ok(None) => {}
+                    Err(error) => return Err(self.damaged(error)),
+                },
+                State::Packed => match self.unpack(&mut input.bytes) {
+                    Ok(Some(is_paused)) => return Ok(is_paused),
+                    Ok(None) => self.state = State::Batch,
+                    // If the checksum does not match, the end of the batch returns that error instead.
+                    Err(kind) => {
+                        (self.state, self.content) = (State::Batch, Content::Refused(kind))
+                    }
+                },
+                State::Message(left) => {
+                    let bytes = split_off(&mut input.bytes, left as usize);
+                    if self.is_wanted {
+                        self.form.continue_message(bytes);
+                    }
+                    self.state = State::Message(left - bytes.len() as u32);
+                    if bytes.len() < left as usize {
+                        return Ok(false);
+                    }
+                    self.state = State::Front;
+                    if self.is_wanted {
+                        self.form.end_message(self.reader.checks_crcs)?;
+                        return Ok(true);
+                    }
+                }
+                State::Done => return Ok(false),
+            }
+        }
+    }
+
+    /// Reads the first bytes of a batch or message. Returns `false` if more input is needed, or if the rest of
+    /// the batch is not in this response.
+    fn open(&mut self, input: &mut Chunk<'_>) -> Result<bool> {
+        if self.front.bytes().is_empty() {
+            if input.total() == 0 {
+                return Ok(false);
+            }
+            self.start = self.size - input.total();
+            self.position = self.reader.next_offset;
+            self.end = self.position;
+        }
+        input.bytes = self.front.fill(input.bytes);
+        if !self.front.is_full() && input.left > 0 {
+            return Ok(false);
+        }
+        let filled = self.front.bytes().len() as u32;
+        let (need, remaining) = (self.front.size()?, filled + input.total());
+        if need > remaining {
+            if self.start == 0 {
+                return Err(Error::new(ErrorKind::Truncated { need, remaining }, 0));
+            }
+            self.state = State::Done;
+            return Ok(false);
+        }
+        if self.front.is_message() {
+            self.state = State::Message(need - filled);
+            self.open_message(need)?;
+        } else {
+            self.state = State::Batch;
+            // There is no event yet, since this is only a part of the header.
+            self.decoder.next(&mut self.front.bytes())?;
+        }
+        self.front = Front::EMPTY;
+        Ok(true)
+    }
+
+    fn open_message(&mut self, size: u32) -> Result<()> {
+        self.end = self.front.message_offset().wrapping_add(1);
+        self.after_record = self.end;
+        self.is_wanted = self.end > self.position;
+        if self.is_wanted { self.form.begin_message(&self.front, size) } else { Ok(()) }
+    }
+
+    /// Decodes the next event of a batch, from no more bytes than the form has room for.
+    fn decode<'i>(&mut self, input: &mut &'i [u8]) -> Result<Option<RecordEvent<'i>>> {
+        let Some(mut rest) = input.get(..self.form.room()) else {
+            return self.decoder.next(input);
+        };
+        let event = self.decoder.next(&mut rest);
+        split_off(input, self.form.room() - rest.len());
+        event
+    }
+
+    /// Reads a part of a batch. Returns `true` if the form pauses.
+    fn read(&mut self, event: &RecordEvent<'_>) -> Result<bool> {
+        match event {
+            RecordEvent::Batch(header) => self.open_batch(header),
+            RecordEvent::Record(begin) => {
+                let is_new = begin.offset >= self.after_record;
+                self.is_wanted = is_new && matches!(self.content, Content::Records);
+                if self.is_wanted {
+                    self.after_record = begin.offset.saturating_add(1).min(self.end);
+                }
+            }
+            RecordEvent::BatchEnd(verdict) => {
+                if self.reader.checks_crcs {
+                    verdict.check().map_err(|error| self.damaged(error))?;
+                }
+                if let Content::Refused(kind) = self.content {
+                    return Err(Error::new(kind, 0));
+                }
+                // Compaction may have removed the records at the end of the batch.
+                self.reader.pass(self.end);
+                self.state = State::Front;
+                return Ok(self.form.add(event));
+            }
+            part => self.read_marker(part),
+        }
+        Ok(self.is_wanted && self.form.add(event))
+    }
+
+    fn open_batch(&mut self, header: &BatchHeader) {
+        (self.after_record, self.is_wanted) = (self.position, false);
+        self.end = header.last_offset().wrapping_add(1);
+        self.least_end = header.base_offset.wrapping_add(i64::from(header.record_count));
+        self.content = match self.aborted.has(header) {
+            _ if header.record_count == 0 => Content::Ignored,
+            _ if header.attributes.is_control() => {
+                Content::Control { producer_id: header.producer_id, key: Prefix::EMPTY }
+            }
+            _ if self.end <= self.position => Content::Ignored,
+            Some(true) => Content::Ignored,
+            Some(false) => Content::Records,
+            None if self.start == 0 => Content::Refused(ErrorKind::Batch(BatchFault::Transactions)),
+            None => {
+                // The next response does not list the transactions that end before this batch.
+                (self.state, self.end) = (State::Done, self.position);
+                Content::Ignored
+            }
+        };
+        if header.attributes.compression() != Compression::None
+            && let Content::Records | Content::Control { .. } = self.content
+        {
+            let unpacker = self.unpacker.as_mut().filter(|_| HAS_CODEC);
+            match unpacker.map_or(Err(compressed(header)), |unpacker| unpacker.start(header)) {
+                Ok(()) => self.state = State::Packed,
+                Err(kind) => self.content = Content::Refused(kind),
+            }
+        }
+    }
+
+    /// Decompresses a part of the batch. Returns `true` if the form pauses, `false` if more input is needed, and
+    /// `None` at the end of the batch.
+    fn unpack(&mut self, input: &mut &[u8]) -> core::result::Result<Option<bool>, ErrorKind> {
+        let Some(unpacker) = self.unpacker.take().filter(|_| HAS_CODEC) else { return Ok(None) };
+        let batch = input.get(..self.decoder.missing()).unwrap_or(input);
+        let mut rest = batch;
+        // Errors are only returned for the end of a batch, which is not among these events.
+        let is_paused = unpacker.read(&mut rest, self.form.room(), &mut |event| {
+            self.read(event).is_ok_and(|is_paused| is_paused)
+        });
+        let is_complete = unpacker.finish();
+        self.unpacker = Some(unpacker);
+        let mut read = split_off(input, batch.len() - rest.len());
+        if !read.is_empty() {
+            // Adds the bytes to the checksum.
+            self.decoder.next(&mut read).map_err(|error| error.kind)?;
+        }
+        match is_paused? {
+            false if self.decoder.missing() == 0 => is_complete.map(|()| None),
+            is_paused => Ok(Some(is_paused)),
+        }
+    }
+
+    /// Reads a part of a record if the batch is a control batch.
+    fn read_marker(&mut self, part: &RecordEvent<'_>) {
+        let Content::Control { producer_id, key } = &mut self.content else { return };
+        match part {
+            RecordEvent::Key(Some(chunk)) => _ = key.fill(chunk.bytes),
+            RecordEvent::RecordEnd => match split_key(Some(key.bytes())) {
+                Ok((_, control_type)) => {
+                    *key = Prefix::EMPTY;
+                    if control_type == ControlType::Abort {
+                        self.aborted.end(*producer_id, self.end.wrapping_sub(1));
+                    }
+                }
+                Err(error) => self.content = Content::Refused(error.kind),
+            },
+            _ => {}
+        }
+    }
+}
+
+/// Splits off the first `len` bytes, or all bytes if there are fewer.
+fn split_off<'a>(bytes: &mut &'a [u8], len: usize) -> &'a [u8] {
+    let (head, rest) = bytes.split_at_checked(len).unwrap_or((bytes, &[]));
+    *bytes = rest;
+    head
+}
