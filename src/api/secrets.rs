@@ -82,8 +82,18 @@ impl SecretFinder {
 /// Returns `true` if the configuration with this name contains a password. A name that has not arrived as a whole is
 /// taken for one.
 fn is_password(name: &[u8], is_whole: bool) -> bool {
-    const PARTS: [&[u8]; 6] =
-        [b"password", b"secret", b"credential", b"jaas.config", b"keystore.key", b"user.info"];
+    // Parts of names also match the settings of listeners, which have a prefix, and those of plugins.
+    const PARTS: &[&[u8]] = &[
+        b"password",
+        b"passphrase",
+        b"secret",
+        b"credential",
+        b"jaas.config",
+        b"keystore.key",
+        // Kafka gives the certificates in key stores and trust stores the type PASSWORD too.
+        b"store.certificate",
+        b"user.info",
+    ];
     // `windows` would link a panic, for the length 0.
     let has = |part: &[u8]| {
         let mut windows = (0..).map_while(|start| name.get(start..)?.get(..part.len()));

@@ -76,6 +76,59 @@ fn only_passwords_in_configurations_are_masked() {
     assert!(masked[2].contains(r#"{"name":"retention.ms","value":"100"}"#), "{}", masked[2]);
 }
 
+/// The settings of Kafka 4.4.0 that have the type PASSWORD. A Java program listed them by reflection, from each static
+/// `ConfigDef` in the Maven artifacts `kafka_2.13`, `connect-runtime` and `kafka-streams` and in Kafka's artifacts that
+/// these depend on, such as `kafka-clients`. MirrorMaker's were not among them.
+const PASSWORDS: &[&str] = &[
+    "delegation.token.secret.key",
+    "sasl.jaas.config",
+    "sasl.oauthbearer.assertion.private.key.passphrase",
+    "sasl.oauthbearer.client.credentials.client.secret",
+    "ssl.key.password",
+    "ssl.keystore.certificate.chain",
+    "ssl.keystore.key",
+    "ssl.keystore.password",
+    "ssl.truststore.certificates",
+    "ssl.truststore.password",
+];
+
+fn is_setting_masked(name: &str) -> bool {
+    let configs = [AlterableConfig { name, value: Some("qqzz"), ..Default::default() }];
+    let resources =
+        [AlterConfigsResource { configs: Array::Items(&configs), ..Default::default() }];
+    let [[tree, _, json], _] =
+        shown(&AlterConfigsRequest { resources: Array::Items(&resources), ..Default::default() });
+    assert_eq!(tree.contains("qqzz"), json.contains("qqzz"), "{name}");
+    !json.contains("qqzz")
+}
+
+#[test]
+fn each_password_setting_of_kafka_is_masked_with_any_prefix() {
+    for prefix in [
+        "",
+        "listener.name.outside.",
+        "listener.name.outside.oauthbearer.",
+        "producer.override.",
+        "source.cluster.",
+    ] {
+        let names = PASSWORDS.iter().map(|name| format!("{prefix}{name}"));
+        let shown: Vec<_> = names.filter(|name| !is_setting_masked(name)).collect();
+        assert_eq!(shown, [""; 0]);
+    }
+}
+
+#[test]
+fn settings_are_masked_by_the_words_in_their_names() {
+    assert!(is_setting_masked("plugin.vault.Passphrase"));
+    for name in [
+        "sasl.oauthbearer.assertion.private.key.file",
+        "ssl.truststore.type",
+        "ssl.keystore.location",
+    ] {
+        assert!(!is_setting_masked(name), "{name}");
+    }
+}
+
 #[test]
 fn empty_values_are_not_masked() {
     let [masked, open] = shown(&SaslAuthenticateRequest::default());
