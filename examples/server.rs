@@ -20,12 +20,16 @@ use std::sync::{Arc, Condvar, Mutex};
 use std::thread;
 use std::time::Duration;
 
-/// All that the server supports. In later versions, requests contain the ids of topics instead of their names.
+/// All that the server announces. In later versions, requests contain the ids of topics instead of their names.
 const APIS: &[ApiVersion] = &[
     ApiVersion::new(ApiKey::API_VERSIONS, 0..=4),
     ApiVersion::new(ApiKey::METADATA, 1..=12),
     ApiVersion::new(ApiKey::INIT_PRODUCER_ID, 0..=4),
-    ApiVersion::new(ApiKey::PRODUCE, 3..=12),
+    // Older releases of librdkafka use gzip, Snappy and LZ4 only if version 0 is announced, although they send a later
+    // one. `append` refuses the record formats of versions 0 to 2.
+    ApiVersion::new(ApiKey::PRODUCE, 0..=12),
+    // For LZ4, librdkafka also looks for this API. The server has no groups, so it refuses each such request.
+    ApiVersion::new(ApiKey::FIND_COORDINATOR, 0..=0),
     ApiVersion::new(ApiKey::LIST_OFFSETS, 1..=6),
     ApiVersion::new(ApiKey::FETCH, 4..=12),
 ];
@@ -235,6 +239,7 @@ impl Server {
                     partition_index: partition.partition,
                     error_code: if is_in_log { 0 } else { ErrorCode::OffsetOutOfRange.code() },
                     high_watermark: end,
+                    // librdkafka cannot parse null, so the records are `Some` even if they are empty.
                     records: Nullable(Some(gap(len))),
                 })
             });

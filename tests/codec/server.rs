@@ -1,6 +1,12 @@
 //! The example server is a broker for the other examples.
 #![cfg(all(feature = "std", feature = "registry", feature = "names", feature = "gzip"))]
 
+use kafka_codec::api::api_versions::{ApiVersionsRequest, ApiVersionsResponse};
+use kafka_codec::api::fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic};
+use kafka_codec::api::find_coordinator::{FindCoordinatorRequest, FindCoordinatorResponse};
+use kafka_codec::frame::{self, RequestHeader};
+use kafka_codec::record::{Compression, RecordBatch};
+use kafka_codec::{ApiKey, Array, ErrorCode, Message};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Shutdown, TcpStream};
 use std::path::PathBuf;
@@ -12,6 +18,17 @@ fn example(name: &str) -> PathBuf {
     let path = tests.ancestors().nth(2).expect("is in deps").join("examples").join(name);
     assert!(path.exists(), "run `cargo build --examples --all-features`");
     path
+}
+
+/// Runs a program, and returns what it prints. Fails if the program takes longer than 30 seconds.
+fn output_of(program: PathBuf, arguments: &[&str], input: &str) -> String {
+    let mut command = Command::new("timeout");
+    command.arg("30").arg(program).args(arguments);
+    let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+    process.stdin.take().expect("is piped").write_all(input.as_bytes()).expect("is read");
+    let output = process.wait_with_output().expect("ends");
+    assert!(output.status.success(), "{command:?}: {}", output.status);
+    String::from_utf8(output.stdout).expect("prints text")
 }
 
 struct Server {
@@ -30,16 +47,30 @@ impl Server {
         Self { process, address: format!("127.0.0.1:{port}") }
     }
 
-    /// Runs an example with this server as its broker, and returns what it prints. Fails if the example takes
-    /// longer than 30 seconds.
+    /// Runs an example with this server as its broker, and returns what it prints.
     fn run(&self, name: &str, arguments: &[&str], input: &str) -> String {
-        let mut command = Command::new("timeout");
-        command.arg("30").arg(example(name)).args([&self.address, "readings"]).args(arguments);
-        let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-        process.stdin.take().expect("is piped").write_all(input.as_bytes()).expect("is read");
-        let output = process.wait_with_output().expect("ends");
-        assert!(output.status.success(), "{name}: {}", output.status);
-        String::from_utf8(output.stdout).expect("prints text")
+        output_of(example(name), &[&[&self.address, "readings"], arguments].concat(), input)
+    }
+
+    /// Sends a request in a version that is not flexible, and returns the body of the response.
+    fn call<'a, M: Message<'a>>(&self, version: i16, request: &M) -> Vec<u8> {
+        let (header, mut buffer) = (RequestHeader::of(&M::SCHEMA, version, 7, None), [0; 200]);
+        let frame = frame::encode_request(&header, request, &mut buffer).expect("fits");
+        // The size and the correlation id come first.
+        self.exchange(frame).split_off(8)
+    }
+
+    /// Fetches the records at the start of a topic. Returns `None` if they are null.
+    fn first_batch(&self, topic: &str) -> Option<Vec<u8>> {
+        let partitions = [FetchPartition::default()];
+        let topics =
+            [FetchTopic { topic, partitions: Array::Items(&partitions), ..Default::default() }];
+        let body =
+            self.call(11, &FetchRequest { topics: Array::Items(&topics), ..Default::default() });
+        let topics = FetchResponse::decode(11, &body).expect("decodes").responses;
+        let partition =
+            topics.iter().flat_map(|topic| topic.partitions).next().expect("a partition");
+        partition.records.map(|records| records.0.to_vec())
     }
 
     /// Sends these bytes, and returns the whole answer.
@@ -78,6 +109,53 @@ fn a_file_is_uploaded_and_served() {
     std::fs::write(&path, &text).unwrap();
     assert_eq!(server.run("upload", &[&path], ""), "partition 0 offset 0\n");
     assert!(server.run("read_records", &[], "") == format!("0 {text}\n"));
+}
+
+#[test]
+#[ignore = "needs kcat: ./check.sh sim"]
+fn kcat_sends_compressed_batches() {
+    let (server, line) = (Server::start(), "reading ".repeat(100) + "\n");
+    let codecs = [
+        ("gzip", Compression::Gzip),
+        ("snappy", Compression::Snappy),
+        ("lz4", Compression::Lz4),
+        ("zstd", Compression::Zstd),
+    ];
+    let stored = codecs.map(|(codec, _)| {
+        let kcat = |mode: &[&str], input| {
+            output_of("kcat".into(), &[&["-b", &server.address, "-t", codec], mode].concat(), input)
+        };
+        kcat(&["-P", "-z", codec], &line);
+        assert_eq!(kcat(&["-C", "-e", "-q"], ""), line);
+        let batch = server.first_batch(codec).expect("has records");
+        (codec, RecordBatch::decode(&batch).expect("is a batch").compression())
+    });
+    assert_eq!(stored, codecs);
+}
+
+#[test]
+fn the_versions_that_let_librdkafka_compress_are_announced() {
+    let server = Server::start();
+    let body = server.call(0, &ApiVersionsRequest::default());
+    let apis = ApiVersionsResponse::decode(0, &body).expect("decodes").api_keys;
+    for (key, version) in [
+        (ApiKey::PRODUCE, 0),
+        (ApiKey::FIND_COORDINATOR, 0),
+        (ApiKey::PRODUCE, 7),
+        (ApiKey::FETCH, 10),
+    ] {
+        let api = apis.iter().find(|api| api.api_key == key.0).expect("is announced");
+        assert!((api.min_version..=api.max_version).contains(&version), "{api:?}");
+    }
+    // The server has no groups.
+    let body = server.call(0, &FindCoordinatorRequest::default());
+    let response = FindCoordinatorResponse::decode(0, &body).expect("decodes");
+    assert_eq!(response.error_code, ErrorCode::UnsupportedVersion.code());
+}
+
+#[test]
+fn an_empty_topic_has_empty_records_instead_of_null() {
+    assert_eq!(Server::start().first_batch("readings"), Some(vec![]));
 }
 
 #[test]
