@@ -209,8 +209,8 @@ mod response {
             pub aborted_transactions: Option<Array<'a, AbortedTransaction<'a>>> = since(4).nullable_since(4).ignorable(),
             /// Broker that the consumer should read from; -1 for no preference (KIP-392).
             pub preferred_read_replica: i32 = since(11).default(-1),
-            /// Record batches, the last of which may be incomplete; null or empty if there are
-            /// none.
+            /// Record batches, the last of which may be incomplete; empty if there are none. Servers
+            /// should never send null, since librdkafka then fails to parse the response and retries for ever.
             pub records: Option<Records<'a>> = since(0).nullable_since(0),
         }
     }

@@ -137,8 +137,8 @@ mod response {
             pub acknowledge_error_message: Option<&'a str> = since(0).nullable_since(0).default(None),
             /// Leader of the partition as this broker knows it.
             pub current_leader: LeaderIdAndEpoch<'a> = since(0),
-            /// Record batches. They can contain records that are not acquired for the member. Null
-            /// only in version 0.
+            /// Record batches. They can contain records that are not acquired for the member. Servers
+            /// should send empty records if there are none, since only version 0 allows null.
             pub records: Option<Records<'a>> = since(0).nullable(0, 0),
             /// Offset ranges that the member may process and has to acknowledge.
             pub acquired_records: Array<'a, AcquiredRecords<'a>> = since(0),

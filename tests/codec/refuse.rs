@@ -31,8 +31,8 @@ use kafka_codec::frame::{self, RequestHeader, ResponseHeader};
 use kafka_codec::inspect::smallest_frame;
 use kafka_codec::schema::{MessageSchema, Role};
 use kafka_codec::{
-    ApiKey, Array, Decoder, Edit, ErrorCode, ErrorKind, EventKind, Message, Mode, Request, Uuid,
-    Value, patch, transcode,
+    ApiKey, Array, Decoder, Edit, ErrorCode, ErrorKind, EventKind, Message, Mode, Records, Request,
+    Uuid, Value, patch, transcode,
 };
 
 const ERROR: ErrorCode = ErrorCode::TopicAuthorizationFailed;
@@ -84,6 +84,29 @@ fn each_response_is_valid_and_contains_the_error() {
             assert_eq!(error.needed(), Some(frame.len()), "{} {version}", response.name());
         }
     }
+}
+
+/// librdkafka cannot parse a Fetch response with null records.
+#[test]
+fn records_are_empty_instead_of_null() {
+    assert_eq!(PartitionData::default().records, Some(Records(&[])));
+    let mut with_records = vec![];
+    for (schema, version, request) in requests() {
+        let request = frame::decode_request(&request).expect("decodes");
+        let mut buffer = [0xa5; 1_000];
+        let frame = request.refuse(ERROR, &mut buffer).expect("fits");
+        let response = find(schema.api_key, Role::Response).expect("there is a response");
+        let mut body =
+            frame::decode_response(response, version, &frame[4..]).expect("decodes").body;
+        let mut decoder = Decoder::with_mode(Mode::Strict, response, version, body.len()).unwrap();
+        while let Some(event) = decoder.next(&mut body).expect("is valid") {
+            if event.name() == "records" {
+                assert!(!matches!(event.kind, EventKind::Null(_)), "{} {version}", response.name());
+                with_records.push(schema.api_key);
+            }
+        }
+    }
+    assert!(with_records.contains(&ApiKey::FETCH));
 }
 
 #[test]
