@@ -6,8 +6,8 @@ use crate::errors;
 use crate::input::{self, Source};
 use crate::terminal::{Out, warn};
 use anyhow::{Context as _, Result};
-use kafka_codec::schema::Role;
-use kafka_codec::{ApiKey, api};
+use kafka_codec::schema::{MessageSchema, Role};
+use kafka_codec::{ApiKey, api, inspect};
 use kafka_codec_cli::target::Target;
 use kafka_codec_cli::{json, names, text};
 use serde_json::{Value as Json, json};
@@ -39,11 +39,12 @@ pub(crate) struct Args {
 /// Runs the command.
 ///
 /// # Errors
-/// If the JSON does not fit the request, or the broker does not answer.
+/// If no broker serves the message, the JSON does not fit the request, or the broker does not answer.
 pub(crate) fn run(args: &Args) -> Result<ExitCode> {
     let request = names::find(&args.api, Role::Request)?;
-    let response = api::find(request.api_key, Role::Response);
-    let response = response.with_context(|| format!("{} is no request", request.name()))?;
+    let response =
+        api::find(request.api_key, Role::Response).filter(|_| request.role == Role::Request);
+    let response = response.with_context(|| why_unserved(request))?;
     let body = match args.body.as_deref() {
         Some("-") => Some(input::json(Source::open(None)?)?),
         Some(body) => Some(serde_json::from_str(&text::plain(body)).context("the body")?),
@@ -75,6 +76,23 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
         Ok(ExitCode::FAILURE)
     });
     out.finish(result)
+}
+
+/// Returns the reason why `message`, which is not one of Kafka's requests, cannot be sent to a broker.
+fn why_unserved(message: &MessageSchema) -> String {
+    let api = inspect::api_name(message);
+    let instead = match api {
+        "AlterTopics" => {
+            "CreatePartitions adds partitions, and AlterPartitionReassignments moves replicas"
+        }
+        "ReplicaStatus" => {
+            "ListPartitionReassignments lists moving replicas, and DescribeLogDirs has their sizes"
+        }
+        _ => return format!("{} is not a request; `apis` lists the APIs", message.name()),
+    };
+    format!(
+        "no broker serves {api}: KIP-179 proposed it, but Kafka never released it or gave it an API key\nhelp: {instead}"
+    )
 }
 
 /// Returns the body of a request without one. Brokers refuse some defaults of Kafka.

@@ -28,16 +28,28 @@ fn text(args: &Args) -> Result<String> {
     };
     let letters = |name: &str| name.replace(['_', '-', ' '], "").to_lowercase();
     let is_it = |error: &ErrorCode| {
-        name.parse() == Ok(error.code()) || letters(error.name()) == letters(name)
+        name.parse() == Ok(error.code()) || names(*error).any(|own| letters(own) == letters(name))
     };
     let Some(error) = all().find(is_it) else {
-        match did_you_mean(name, all().map(|error| error.name().to_owned())) {
+        match did_you_mean(name, all().flat_map(names).map(str::to_owned)) {
             None => bail!("no error is called {name}; `errors` lists them"),
             Some(hint) => bail!("no error is called {name}; {hint}"),
         }
     };
     let (about, advice) = (error.meaning(), advice(error));
-    Ok(format!("{error}\n\n{about}\n\nWhat a client should do: {advice}\n"))
+    let alias =
+        name_in_kip_179(error).map(|name| format!(" KIP-179 calls it {name}.")).unwrap_or_default();
+    Ok(format!("{error}\n\n{about}{alias}\n\nWhat a client should do: {advice}\n"))
+}
+
+/// Returns the names by which an error can be looked up.
+fn names(error: ErrorCode) -> impl Iterator<Item = &'static str> {
+    [error.name()].into_iter().chain(name_in_kip_179(error))
+}
+
+/// Returns the name that KIP-179 proposed for an error, if Kafka chose another.
+fn name_in_kip_179(error: ErrorCode) -> Option<&'static str> {
+    (error == ErrorCode::ReassignmentInProgress).then_some("PARTITION_REASSIGNMENT_IN_PROGRESS")
 }
 
 /// Returns all errors by their codes.
@@ -156,6 +168,19 @@ mod tests {
         assert!(explained("-1").starts_with("UNKNOWN_SERVER_ERROR (-1)\n"));
         let error = text(&Args { error: Some("NOT_LEADER".into()) }).expect_err("none");
         assert!(error.to_string().contains("did you mean NOT_LEADER_OR_FOLLOWER"), "{error}");
+    }
+
+    #[test]
+    fn the_name_in_kip_179_finds_the_code_that_kafka_gave_it() {
+        for name in ["PARTITION_REASSIGNMENT_IN_PROGRESS", "PartitionReassignmentInProgress"] {
+            let text = explained(name);
+            assert!(text.starts_with("REASSIGNMENT_IN_PROGRESS (60)\n"), "{text}");
+            assert!(
+                text.contains("KIP-179 calls it PARTITION_REASSIGNMENT_IN_PROGRESS."),
+                "{text}"
+            );
+        }
+        assert!(!explained("85").contains("KIP-179"));
     }
 
     #[test]

@@ -101,7 +101,9 @@ pub mod response {
         pub struct PartitionData<'a> {
             /// Partition number within the topic.
             pub partition_index: i32 = since(0),
-            /// Error for this partition; 0 if the change was made.
+            /// Error for this partition; 0 if the change was made. Version 2 adds UNKNOWN_TOPIC_ID,
+            /// INELIGIBLE_REPLICA if a proposed broker may not join the set, and NEW_LEADER_ELECTED if
+            /// the change was made but the sender no longer leads.
             pub error_code: i16 = since(0),
             /// Broker id of the leader.
             pub leader_id: i32 = since(0),

@@ -14,7 +14,7 @@ pub mod alter_topics {
 
         message! {
             /// Changes the number of partitions, the replication factor or the replicas of topics
-            /// (KIP-179). Can be sent to any broker.
+            /// (KIP-179). The proposal lets any broker take it. Only one reassignment can run at a time.
             #[message(Request, response = super::AlterTopicsResponse, versions = 0..=0)]
             pub struct AlterTopicsRequest<'a> {
                 /// Topics to change.
@@ -68,7 +68,8 @@ pub mod alter_topics {
             pub struct TopicError<'a> {
                 /// Topic name.
                 pub topic: &'a str = since(0),
-                /// Error of this topic; 0 if the change has begun.
+                /// Error of this topic; 0 if the change has begun. While another reassignment runs, it is
+                /// PARTITION_REASSIGNMENT_IN_PROGRESS, which Kafka calls REASSIGNMENT_IN_PROGRESS.
                 pub error_code: i16 = since(0),
                 /// Message for the error; null if there is none.
                 pub error_message: Option<&'a str> = since(0).nullable_since(0),
@@ -122,13 +123,17 @@ pub mod replica_status {
         structure! {
             /// Lag of one replica.
             pub struct ReplicaStatus<'a> {
-                /// Topic name.
+                /// Topic name. An unknown topic gets the error INVALID_TOPIC_EXCEPTION.
                 pub topic: &'a str = since(0),
-                /// Partition number within the topic.
+                /// Partition number within the topic. A number that the topic lacks gets the error
+                /// INVALID_PARTITIONS.
                 pub partition_id: i32 = since(0),
-                /// Id of the follower.
+                /// Id of the follower. An unknown broker gets the error UNKNOWN_MEMBER_ID, and one that
+                /// does not follow this partition gets UNKNOWN_TOPIC_OR_PARTITION.
                 pub broker: i32 = since(0),
-                /// Error of this replica; 0 if its status is known.
+                /// Error of this replica; 0 if its status is known. KIP-179 anticipates the errors of the
+                /// three fields before this one, and CLUSTER_AUTHORIZATION_FAILED if the client lacks
+                /// permission.
                 pub error_code: i16 = since(0),
                 /// Time of the status, in milliseconds since the Unix epoch.
                 pub status_time: i64 = since(0),

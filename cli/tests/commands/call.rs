@@ -169,6 +169,23 @@ fn no_broker_is_an_error() {
 }
 
 #[test]
+fn messages_that_no_broker_serves_are_explained() {
+    let address = broker(&[]);
+    for (name, reason) in [
+        ("AlterTopics", "no broker serves AlterTopics: KIP-179"),
+        ("AlterTopicsResponse", "AlterPartitionReassignments"),
+        ("ReplicaStatus", "no broker serves ReplicaStatus: KIP-179"),
+        ("ReplicaStatusRequest", "DescribeLogDirs"),
+        ("VotersRecord", "VotersRecord is not a request"),
+        ("MetadataResponse", "MetadataResponse is not a request"),
+    ] {
+        let shown = run(&["call", &address, name], b"");
+        assert_eq!(shown.code, Some(1), "{name}");
+        assert!(shown.err.contains(reason), "{}", shown.err);
+    }
+}
+
+#[test]
 fn a_tls_alert_means_that_the_port_expects_tls() {
     let address = reply_with(b"\x15\x03\x03\0\x02\x02\x50");
     let shown = run(&["call", &address, "Metadata"], b"");
