@@ -17,6 +17,7 @@ pub use spec::{Spec, since, versions};
 pub(crate) mod prelude {
     pub(crate) use super::{since, versions};
     pub(crate) use crate::message::{Array, Records, Uuid};
+    pub(crate) use crate::schema::Entity;
 }
 
 /// Defines a structure: a part of a message with fields of its own.
@@ -44,6 +45,8 @@ pub(crate) mod prelude {
 macro_rules! structure {
     (
         $(#[doc = $doc:expr])*
+        // Only the requests in `api` can have this attribute, since `with_listeners` is private.
+        $(#[listeners($($listener:ident),+)])?
         pub struct $name:ident<$a:lifetime> {
             $( $(#[doc = $field_doc:expr])* pub $field:ident: $ty:ty =
                 $form:ident($($versions:tt)*) $(.$rule:ident($($value:tt)*))* ),* $(,)?
@@ -67,7 +70,7 @@ macro_rules! structure {
             enum Index { $($field,)* __Count }
 
             const ID: support::StructId = support::struct_id(module_path!(), stringify!($name));
-            static STRUCT: support::StructSchema = $crate::__struct! {
+            static STRUCT: support::StructSchema = support::annotate($crate::__struct! {
                 ID,
                 $name::__SPECS.fields,
                 &support::children::<{ support::count_children($name::__SPECS.structures) }>(
@@ -75,7 +78,7 @@ macro_rules! structure {
                 ),
                 concat!(stringify!($name) $(, " ", stringify!($field))*),
                 &[concat!("" $(, $doc)*) $(, concat!("" $(, $field_doc)*))*]
-            };
+            }, $name::__SPECS.annotations) $(.with_listeners(&[$(stringify!($listener)),+]))?;
 
             #[allow(non_upper_case_globals, reason = "handles are named like their fields")]
             impl<$a> $name<$a> {
@@ -92,6 +95,7 @@ macro_rules! structure {
                         },
                         fields: &support::fields([$($field.row),*]),
                         structures: &[$($field.row.ty.of),*],
+                        annotations: &[$($field.row.annotation),*],
                     }
                 };
                 $(
@@ -293,9 +297,10 @@ macro_rules! message {
     (
         $(#[doc = $doc:expr])*
         #[api($key:literal, $role:ident, $($facts:tt)*)]
+        $(#[listeners $listeners:tt])?
         pub struct $name:ident<$a:lifetime> { $($fields:tt)* }
     ) => {
-        $crate::structure! { $(#[doc = $doc])* pub struct $name<$a> { $($fields)* } }
+        $crate::structure! { $(#[doc = $doc])* $(#[listeners $listeners])? pub struct $name<$a> { $($fields)* } }
         $crate::__body! { $name, $key, $role, $($facts)* }
     };
     (
@@ -324,7 +329,7 @@ macro_rules! __if_tagged {
     // This lists every method of `Spec` except `tagged`. If one is missing, the code is only slower: the
     // first block is correct for all fields.
     (
-        [$(. $(nullable)? $(nullable_since)? $(ignorable)? $(classic)? $(default)?)*]
+        [$(. $(nullable)? $(nullable_since)? $(ignorable)? $(classic)? $(default)? $(map_key)? $(entity)?)*]
         $tagged:tt else { $($otherwise:tt)* }
     ) => { $($otherwise)* };
     ([$(. $rule:ident)*] { $($tagged:tt)* } else $otherwise:tt) => { $($tagged)* };

@@ -4,9 +4,10 @@
 //! [`structure!`](crate::structure!) build them at compile time. Nothing here reads or writes
 //! messages.
 
-// `message`, `structure` and `field` have the three levels of a schema. `kind`, `versions` and `default` are properties
-// of a field. `ids` identifies structures and fields, and `api_key` the APIs.
+// `message`, `structure` and `field` have the three levels of a schema. `kind`, `versions`, `default` and `annotation`
+// are properties of a field. `ids` identifies structures and fields, and `api_key` the APIs.
 
+mod annotation;
 mod api_key;
 mod default;
 mod field;
@@ -16,6 +17,7 @@ mod message;
 mod structure;
 mod versions;
 
+pub(crate) use annotation::{Annotation, Entity};
 pub use api_key::ApiKey;
 pub use default::DefaultValue;
 pub use field::FieldSchema;

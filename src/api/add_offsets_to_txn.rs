@@ -11,15 +11,16 @@ mod request {
         /// the error PRODUCER_FENCED (KIP-588), 4 TRANSACTION_ABORTABLE (KIP-890).
         #[api(25, Request, response = super::AddOffsetsToTxnResponse,
             versions = 0..=4, flexible = 3..)]
+        #[listeners(broker)]
         pub struct AddOffsetsToTxnRequest<'a> {
             /// Transactional id of the producer.
-            pub transactional_id: &'a str = since(0),
+            pub transactional_id: &'a str = since(0).entity(Entity::TransactionalId),
             /// Producer id that belongs to the transactional id.
-            pub producer_id: i64 = since(0),
+            pub producer_id: i64 = since(0).entity(Entity::ProducerId),
             /// Epoch of the producer; brokers refuse an outdated epoch.
             pub producer_epoch: i16 = since(0),
             /// Consumer group whose offsets the transaction will commit.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
         }
     }
 }

@@ -12,13 +12,14 @@ mod request {
         /// 0 to 3. Brokers use later ones, for several transactions at once (KIP-890).
         #[api(24, Request, response = super::AddPartitionsToTxnResponse,
             versions = 0..=5, flexible = 3..)]
+        #[listeners(broker)]
         pub struct AddPartitionsToTxnRequest<'a> {
             /// Transactions to add partitions to, or to verify, by transactional id.
             pub transactions: Array<'a, AddPartitionsToTxnTransaction<'a>> = since(4),
             /// Transactional id of the producer that writes.
-            pub v3_and_below_transactional_id: &'a str = versions(0, 3),
+            pub v3_and_below_transactional_id: &'a str = versions(0, 3).entity(Entity::TransactionalId),
             /// Producer id that InitProducerId gave for this transactional id.
-            pub v3_and_below_producer_id: i64 = versions(0, 3),
+            pub v3_and_below_producer_id: i64 = versions(0, 3).entity(Entity::ProducerId),
             /// Epoch of the producer; brokers refuse an outdated epoch.
             pub v3_and_below_producer_epoch: i16 = versions(0, 3),
             /// Topics with the partitions that join the transaction.
@@ -30,9 +31,9 @@ mod request {
         /// One transaction with its producer and partitions, from version 4.
         pub struct AddPartitionsToTxnTransaction<'a> {
             /// Transactional id of the producer.
-            pub transactional_id: &'a str = since(4),
+            pub transactional_id: &'a str = since(4).map_key().entity(Entity::TransactionalId),
             /// Producer id that currently belongs to the transactional id.
-            pub producer_id: i64 = since(4),
+            pub producer_id: i64 = since(4).entity(Entity::ProducerId),
             /// Epoch of this producer id.
             pub producer_epoch: i16 = since(4),
             /// True to only verify that the partitions are in the transaction, without adding them.
@@ -46,7 +47,7 @@ mod request {
         /// Partitions of one topic.
         pub struct AddPartitionsToTxnTopic<'a> {
             /// Topic that the partitions belong to.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).map_key().entity(Entity::TopicName),
             /// Partition numbers to add, or to verify when `verify_only` is set.
             pub partitions: Array<'a, i32> = since(0),
         }
@@ -76,7 +77,7 @@ mod response {
         /// Results for one transaction.
         pub struct AddPartitionsToTxnResult<'a> {
             /// Transactional id that the results are for.
-            pub transactional_id: &'a str = since(4),
+            pub transactional_id: &'a str = since(4).map_key().entity(Entity::TransactionalId),
             /// Results by topic within this transaction.
             pub topic_results: Array<'a, AddPartitionsToTxnTopicResult<'a>> = since(4),
         }
@@ -86,7 +87,7 @@ mod response {
         /// Results for one topic.
         pub struct AddPartitionsToTxnTopicResult<'a> {
             /// Topic that the results are for.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).map_key().entity(Entity::TopicName),
             /// One result per requested partition.
             pub results_by_partition: Array<'a, AddPartitionsToTxnPartitionResult<'a>> = since(0),
         }
@@ -96,7 +97,7 @@ mod response {
         /// Result for one partition.
         pub struct AddPartitionsToTxnPartitionResult<'a> {
             /// Partition number within the topic.
-            pub partition_index: i32 = since(0),
+            pub partition_index: i32 = since(0).map_key(),
             /// Error for this partition, since version 5 also TRANSACTION_ABORTABLE (KIP-890); 0 if
             /// the partition is in the transaction.
             pub partition_error_code: i16 = since(0),

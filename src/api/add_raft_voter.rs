@@ -11,6 +11,7 @@ mod request {
         /// response before the change is committed (KIP-1186).
         #[api(80, Request, response = super::AddRaftVoterResponse,
             versions = 0..=1, flexible = 0..)]
+        #[listeners(controller, broker)]
         pub struct AddRaftVoterRequest<'a> {
             /// Id of the cluster that the sender expects, for the receiver to check; null for no
             /// check.
@@ -33,7 +34,7 @@ mod request {
         /// One endpoint of the new voter.
         pub struct Listener<'a> {
             /// Listener name, such as CONTROLLER.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).map_key(),
             /// Host name or address.
             pub host: &'a str = since(0),
             /// TCP port.

@@ -11,9 +11,10 @@ mod request {
         /// controllers serve this API, or brokers with ZooKeeper.
         #[api(67, Request, response = super::AllocateProducerIdsResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(controller)]
         pub struct AllocateProducerIdsRequest<'a> {
             /// Id of the broker that sends the request.
-            pub broker_id: i32 = since(0),
+            pub broker_id: i32 = since(0).entity(Entity::BrokerId),
             /// Epoch the broker got when it registered; -1 when not known.
             pub broker_epoch: i64 = since(0).default(-1),
         }
@@ -32,7 +33,7 @@ mod response {
             /// Kafka error code for the whole request; 0 for success.
             pub error_code: i16 = since(0),
             /// Lowest producer id of the block.
-            pub producer_id_start: i64 = since(0),
+            pub producer_id_start: i64 = since(0).entity(Entity::ProducerId),
             /// Number of ids in the block.
             pub producer_id_len: i32 = since(0),
         }

@@ -12,6 +12,7 @@ pub mod request {
         /// Changes the quotas of one or more entities. Version 1 is flexible (KIP-482).
         #[api(49, Request, response = super::AlterClientQuotasResponse,
             versions = 0..=1, flexible = 1..)]
+        #[listeners(broker, controller)]
         pub struct AlterClientQuotasRequest<'a> {
             /// Changes, one entry for each quota entity.
             pub entries: Array<'a, EntryData<'a>> = since(0),

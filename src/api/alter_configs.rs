@@ -12,8 +12,10 @@ mod request {
         /// IncrementalAlterConfigs (KIP-339) changes single keys instead.
         #[api(33, Request, response = super::AlterConfigsResponse,
             versions = 0..=2, flexible = 2..)]
+        #[listeners(broker, controller)]
         pub struct AlterConfigsRequest<'a> {
-            /// Resources to configure, each with its complete set of keys.
+            /// Resources to configure, each with its complete set of settings. Kafka 4.4 never responds
+            /// to a request that names a resource twice.
             pub resources: Array<'a, AlterConfigsResource<'a>> = since(0),
             /// True to check the settings without applying them.
             pub validate_only: bool = since(0),
@@ -24,9 +26,9 @@ mod request {
         /// New configuration of one resource.
         pub struct AlterConfigsResource<'a> {
             /// Kind of resource: 2 topic, 4 broker, 8 broker logger, 16 client metrics, 32 group.
-            pub resource_type: i8 = since(0),
+            pub resource_type: i8 = since(0).map_key(),
             /// Name of the resource, such as a topic name or a broker id as text.
-            pub resource_name: &'a str = since(0),
+            pub resource_name: &'a str = since(0).map_key(),
             /// Keys to set; all others are removed from the dynamic configuration.
             pub configs: Array<'a, AlterableConfig<'a>> = since(0),
         }
@@ -36,7 +38,7 @@ mod request {
         /// One key with its value.
         pub struct AlterableConfig<'a> {
             /// Configuration key, such as `retention.ms`.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).map_key(),
             /// Value to set, always as text; brokers refuse null.
             pub value: Option<&'a str> = since(0).nullable_since(0),
         }

@@ -14,9 +14,10 @@ pub mod request {
         /// 2 topic ids (KIP-841), 3 broker epochs (KIP-903).
         #[api(56, Request, response = super::AlterPartitionResponse,
             versions = 0..=3, flexible = 0.., current = 2..=3)]
+        #[listeners(controller)]
         pub struct AlterPartitionRequest<'a> {
             /// Id of the broker that sends the request.
-            pub broker_id: i32 = since(0),
+            pub broker_id: i32 = since(0).entity(Entity::BrokerId),
             /// Epoch the controller gave that broker at registration; -1 if it has none.
             pub broker_epoch: i64 = since(0).default(-1),
             /// Topics with partitions to change.
@@ -28,7 +29,7 @@ pub mod request {
         /// Proposed changes within one topic.
         pub struct TopicData<'a> {
             /// Topic by name; up to version 1.
-            pub topic_name: &'a str = versions(0, 1).ignorable(),
+            pub topic_name: &'a str = versions(0, 1).ignorable().entity(Entity::TopicName),
             /// Topic by id, in place of the name (KIP-841).
             pub topic_id: Uuid = since(2).ignorable(),
             /// Partitions to change.
@@ -44,7 +45,7 @@ pub mod request {
             /// Leader epoch of the sender; the controller refuses an outdated one.
             pub leader_epoch: i32 = since(0),
             /// Broker ids of the proposed in-sync set; up to version 2.
-            pub new_isr: Array<'a, i32> = versions(0, 2),
+            pub new_isr: Array<'a, i32> = versions(0, 2).entity(Entity::BrokerId),
             /// Proposed in-sync set with each broker's epoch (KIP-903), so that the controller can
             /// refuse brokers that have restarted since.
             pub new_isr_with_epochs: Array<'a, BrokerState<'a>> = since(3),
@@ -59,7 +60,7 @@ pub mod request {
         /// One member of the proposed in-sync set.
         pub struct BrokerState<'a> {
             /// Id of the in-sync broker.
-            pub broker_id: i32 = since(3),
+            pub broker_id: i32 = since(3).entity(Entity::BrokerId),
             /// Epoch of that broker; -1 for no check.
             pub broker_epoch: i64 = since(3).default(-1),
         }
@@ -88,7 +89,7 @@ pub mod response {
         /// Outcome within one topic.
         pub struct TopicData<'a> {
             /// Topic by name; up to version 1.
-            pub topic_name: &'a str = versions(0, 1).ignorable(),
+            pub topic_name: &'a str = versions(0, 1).ignorable().entity(Entity::TopicName),
             /// Topic by id, in place of the name (KIP-841).
             pub topic_id: Uuid = since(2).ignorable(),
             /// Outcome by partition.
@@ -106,11 +107,11 @@ pub mod response {
             /// the change was made but the sender no longer leads.
             pub error_code: i16 = since(0),
             /// Broker id of the leader.
-            pub leader_id: i32 = since(0),
+            pub leader_id: i32 = since(0).entity(Entity::BrokerId),
             /// Epoch of that leader.
             pub leader_epoch: i32 = since(0),
             /// Broker ids of the current in-sync set.
-            pub isr: Array<'a, i32> = since(0),
+            pub isr: Array<'a, i32> = since(0).entity(Entity::BrokerId),
             /// 1 while the leader still recovers from an unclean election, otherwise 0 (KIP-704).
             pub leader_recovery_state: i8 = since(1).ignorable(),
             /// Partition epoch after the change, which the next request has to contain.

@@ -11,6 +11,7 @@ mod request {
         /// changes of the replication factor (KIP-860).
         #[api(45, Request, response = super::AlterPartitionReassignmentsResponse,
             versions = 0..=1, flexible = 0..)]
+        #[listeners(broker, controller)]
         pub struct AlterPartitionReassignmentsRequest<'a> {
             /// Time that the broker may take to accept the changes, in milliseconds. The data is
             /// moved later.
@@ -26,7 +27,7 @@ mod request {
         /// Partitions of one topic to move.
         pub struct ReassignableTopic<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).entity(Entity::TopicName),
             /// Partitions whose move to start, change or cancel.
             pub partitions: Array<'a, ReassignablePartition<'a>> = since(0),
         }
@@ -39,7 +40,7 @@ mod request {
             pub partition_index: i32 = since(0),
             /// Ids of the brokers that should have the partition, with the preferred leader first;
             /// null cancels the current move.
-            pub replicas: Option<Array<'a, i32>> = since(0).nullable_since(0).default(None),
+            pub replicas: Option<Array<'a, i32>> = since(0).nullable_since(0).default(None).entity(Entity::BrokerId),
         }
     }
 }
@@ -68,7 +69,7 @@ mod response {
         /// Outcome for the partitions of one topic.
         pub struct ReassignableTopicResponse<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).entity(Entity::TopicName),
             /// Outcome for each partition of the topic.
             pub partitions: Array<'a, ReassignablePartitionResponse<'a>> = since(0),
         }

@@ -11,6 +11,7 @@ mod request {
         /// (KIP-482). Kafka 4.0 removed version 0.
         #[api(34, Request, response = super::AlterReplicaLogDirsResponse,
             versions = 0..=2, flexible = 2.., current = 1..=2)]
+        #[listeners(broker)]
         pub struct AlterReplicaLogDirsRequest<'a> {
             /// Target directories with the replicas to place in each.
             pub dirs: Array<'a, AlterReplicaLogDir<'a>> = since(0),
@@ -21,7 +22,7 @@ mod request {
         /// One target directory and its replicas.
         pub struct AlterReplicaLogDir<'a> {
             /// Absolute path of the log directory on the broker.
-            pub path: &'a str = since(0),
+            pub path: &'a str = since(0).map_key(),
             /// Topics with replicas to place there.
             pub topics: Array<'a, AlterReplicaLogDirTopic<'a>> = since(0),
         }
@@ -31,7 +32,7 @@ mod request {
         /// Replicas of one topic.
         pub struct AlterReplicaLogDirTopic<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).map_key().entity(Entity::TopicName),
             /// Indexes of the partitions whose replicas go to the directory.
             pub partitions: Array<'a, i32> = since(0),
         }
@@ -57,7 +58,7 @@ mod response {
         /// Results for one topic.
         pub struct AlterReplicaLogDirTopicResult<'a> {
             /// Name of the topic.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).entity(Entity::TopicName),
             /// Results by partition.
             pub partitions: Array<'a, AlterReplicaLogDirPartitionResult<'a>> = since(0),
         }

@@ -11,9 +11,10 @@ mod request {
         /// Asks the group coordinator to set where an empty share group resumes in each partition.
         #[api(91, Request, response = super::AlterShareGroupOffsetsResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(broker)]
         pub struct AlterShareGroupOffsetsRequest<'a> {
             /// Share group whose offsets are moved; it must be empty.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// Topics with the partitions to reposition.
             pub topics: Array<'a, AlterShareGroupOffsetsRequestTopic<'a>> = since(0),
         }
@@ -23,7 +24,7 @@ mod request {
         /// Partitions of one topic to reposition.
         pub struct AlterShareGroupOffsetsRequestTopic<'a> {
             /// Topic that the partitions belong to.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).map_key().entity(Entity::TopicName),
             /// Partitions, each with its new start offset.
             pub partitions: Array<'a, AlterShareGroupOffsetsRequestPartition<'a>> = since(0),
         }
@@ -62,7 +63,7 @@ mod response {
         /// Results for one topic.
         pub struct AlterShareGroupOffsetsResponseTopic<'a> {
             /// Topic that the results are for.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).map_key().entity(Entity::TopicName),
             /// Id of this topic.
             pub topic_id: Uuid = since(0),
             /// One result per partition.

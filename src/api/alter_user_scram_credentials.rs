@@ -10,6 +10,7 @@ mod request {
         /// Removes and stores SCRAM credentials, never the password itself (KIP-554).
         #[api(51, Request, response = super::AlterUserScramCredentialsResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(broker, controller)]
         pub struct AlterUserScramCredentialsRequest<'a> {
             /// Credentials to remove.
             pub deletions: Array<'a, ScramCredentialDeletion<'a>> = since(0),

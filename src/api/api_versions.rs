@@ -12,6 +12,7 @@ mod request {
         /// adds the client's software (KIP-511), 5 the cluster and node that the client expects
         /// (KIP-1242).
         #[api(18, Request, response = super::ApiVersionsResponse, versions = 0..=5, flexible = 3..)]
+        #[listeners(broker, controller)]
         pub struct ApiVersionsRequest<'a> {
             /// Name of the client's software: letters, digits, dots and dashes, with a letter or
             /// digit at both ends (KIP-511). For an empty name, the default, brokers return
@@ -69,7 +70,7 @@ mod response {
         /// Supported versions of one API.
         pub struct ApiVersion<'a> {
             /// Key of the API, such as 18 for ApiVersions.
-            pub api_key: i16 = since(0),
+            pub api_key: i16 = since(0).map_key(),
             /// Lowest version that the node supports.
             pub min_version: i16 = since(0),
             /// Highest version that the node supports.
@@ -90,7 +91,7 @@ mod response {
         /// Supported versions of one feature.
         pub struct SupportedFeatureKey<'a> {
             /// Name of the feature, such as metadata.version.
-            pub name: &'a str = since(3),
+            pub name: &'a str = since(3).map_key(),
             /// Lowest version that the node supports.
             pub min_version: i16 = since(3),
             /// Highest version that the node supports.
@@ -102,7 +103,7 @@ mod response {
         /// Versions of one feature that the cluster uses.
         pub struct FinalizedFeatureKey<'a> {
             /// Name of the feature, such as metadata.version.
-            pub name: &'a str = since(3),
+            pub name: &'a str = since(3).map_key(),
             /// Highest version that the cluster uses.
             pub max_version_level: i16 = since(3),
             /// Lowest version that the cluster uses.

@@ -13,9 +13,10 @@ pub mod request {
         /// controllers serve this API.
         #[api(73, Request, response = super::AssignReplicasToDirsResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(controller)]
         pub struct AssignReplicasToDirsRequest<'a> {
             /// Id of the broker that reports.
-            pub broker_id: i32 = since(0),
+            pub broker_id: i32 = since(0).entity(Entity::BrokerId),
             /// Epoch of the broker's registration; -1 if unset.
             pub broker_epoch: i64 = since(0).default(-1),
             /// Log directories with the replicas each one holds.

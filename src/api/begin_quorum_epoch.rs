@@ -15,11 +15,12 @@ pub mod request {
         /// leader (KIP-853).
         #[api(53, Request, response = super::BeginQuorumEpochResponse,
             versions = 0..=1, flexible = 1..)]
+        #[listeners(controller)]
         pub struct BeginQuorumEpochRequest<'a> {
             /// Id of the sender's cluster, for the receiver to check; null for no check.
             pub cluster_id: Option<&'a str> = since(0).nullable_since(0).default(None),
             /// Node id of the voter that should receive the request; -1 if unknown.
-            pub voter_id: i32 = since(1).default(-1).ignorable(),
+            pub voter_id: i32 = since(1).default(-1).ignorable().entity(Entity::BrokerId),
             /// KRaft topics; in practice only the metadata log.
             pub topics: Array<'a, TopicData<'a>> = since(0),
             /// Addresses under which the new leader can be reached.
@@ -31,7 +32,7 @@ pub mod request {
         /// One KRaft topic.
         pub struct TopicData<'a> {
             /// Topic name, `__cluster_metadata` for the metadata log.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).entity(Entity::TopicName),
             /// Partitions that have a new leader.
             pub partitions: Array<'a, PartitionData<'a>> = since(0),
         }
@@ -45,7 +46,7 @@ pub mod request {
             /// Id of the log directory of the receiving voter (KIP-853).
             pub voter_directory_id: Uuid = since(1).ignorable(),
             /// Replica that won the election.
-            pub leader_id: i32 = since(0),
+            pub leader_id: i32 = since(0).entity(Entity::BrokerId),
             /// Epoch of the new leader.
             pub leader_epoch: i32 = since(0),
         }
@@ -55,7 +56,7 @@ pub mod request {
         /// Address of the leader on one listener.
         pub struct LeaderEndpoint<'a> {
             /// Listener name, such as `CONTROLLER`.
-            pub name: &'a str = since(1),
+            pub name: &'a str = since(1).map_key(),
             /// Host name or IP address of the leader.
             pub host: &'a str = since(1),
             /// TCP port of the leader.
@@ -86,7 +87,7 @@ pub mod response {
         /// Results for one KRaft topic.
         pub struct TopicData<'a> {
             /// Topic that the results are for.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).entity(Entity::TopicName),
             /// One result per partition.
             pub partitions: Array<'a, PartitionData<'a>> = since(0),
         }
@@ -100,7 +101,7 @@ pub mod response {
             /// Error for this partition; 0 when the voter follows the leader.
             pub error_code: i16 = since(0),
             /// Leader that the voter knows; -1 for none.
-            pub leader_id: i32 = since(0),
+            pub leader_id: i32 = since(0).entity(Entity::BrokerId),
             /// Highest leader epoch that the voter has seen.
             pub leader_epoch: i32 = since(0),
         }
@@ -110,7 +111,7 @@ pub mod response {
         /// Address of one leader.
         pub struct NodeEndpoint<'a> {
             /// Id of the node.
-            pub node_id: i32 = since(1),
+            pub node_id: i32 = since(1).map_key().entity(Entity::BrokerId),
             /// Host name or IP address to connect to.
             pub host: &'a str = since(1),
             /// TCP port to connect to.

@@ -12,9 +12,10 @@ mod request {
         /// cordoned ones (KIP-1066).
         #[api(63, Request, response = super::BrokerHeartbeatResponse,
             versions = 0..=2, flexible = 0..)]
+        #[listeners(controller)]
         pub struct BrokerHeartbeatRequest<'a> {
             /// Id of the broker that reports.
-            pub broker_id: i32 = since(0),
+            pub broker_id: i32 = since(0).entity(Entity::BrokerId),
             /// Epoch the controller gave that broker at registration; -1 if it has none.
             pub broker_epoch: i64 = since(0).default(-1),
             /// Offset that the broker has reached in the metadata log.

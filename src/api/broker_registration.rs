@@ -11,9 +11,10 @@ mod request {
         /// from ZooKeeper (KIP-866), 2 log directories (KIP-858), 3 the previous epoch (KIP-966).
         #[api(62, Request, response = super::BrokerRegistrationResponse,
             versions = 0..=4, flexible = 0..)]
+        #[listeners(controller)]
         pub struct BrokerRegistrationRequest<'a> {
             /// Id of the broker that registers.
-            pub broker_id: i32 = since(0),
+            pub broker_id: i32 = since(0).entity(Entity::BrokerId),
             /// Id of the cluster the broker belongs to.
             pub cluster_id: &'a str = since(0),
             /// Id of the broker process, which changes with each restart.
@@ -38,7 +39,7 @@ mod request {
         /// One endpoint of the broker.
         pub struct Listener<'a> {
             /// Listener name, for example PLAINTEXT.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).map_key(),
             /// Host name or address to connect to.
             pub host: &'a str = since(0),
             /// TCP port to connect to.
@@ -52,7 +53,7 @@ mod request {
         /// Supported levels of one feature.
         pub struct Feature<'a> {
             /// Feature name, for example metadata.version.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).map_key(),
             /// Lowest level that the broker supports.
             pub min_supported_version: i16 = since(0),
             /// Highest level that the broker supports.

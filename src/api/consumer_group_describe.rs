@@ -11,9 +11,10 @@ mod request {
         /// only changes the response (KIP-1099).
         #[api(69, Request, response = super::ConsumerGroupDescribeResponse,
             versions = 0..=1, flexible = 0..)]
+        #[listeners(broker)]
         pub struct ConsumerGroupDescribeRequest<'a> {
             /// Groups to describe.
-            pub group_ids: Array<'a, &'a str> = since(0),
+            pub group_ids: Array<'a, &'a str> = since(0).entity(Entity::GroupId),
             /// True to also return the operations that the client may perform on each group.
             pub include_authorized_operations: bool = since(0),
         }
@@ -43,7 +44,7 @@ mod response {
             /// Message for the error; null if there is none.
             pub error_message: Option<&'a str> = since(0).nullable_since(0).default(None),
             /// Id of the group.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// State by name, such as `Stable`; empty if unknown.
             pub group_state: &'a str = since(0),
             /// Epoch of the group; it grows when members or subscriptions change.
@@ -76,7 +77,7 @@ mod response {
             /// Host from which the member connects.
             pub client_host: &'a str = since(0),
             /// Topics the member subscribes to by name.
-            pub subscribed_topic_names: Array<'a, &'a str> = since(0),
+            pub subscribed_topic_names: Array<'a, &'a str> = since(0).entity(Entity::TopicName),
             /// Regular expression the member subscribes with; null if it has none.
             pub subscribed_topic_regex: Option<&'a str> = since(0).nullable_since(0).default(None),
             /// Partitions the member has now.
@@ -102,7 +103,7 @@ mod response {
             /// Id of the topic.
             pub topic_id: Uuid = since(0),
             /// Name of the topic.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).entity(Entity::TopicName),
             /// Indexes of the partitions.
             pub partitions: Array<'a, i32> = since(0),
         }

@@ -15,9 +15,10 @@ pub mod request {
         /// (KIP-1082).
         #[api(68, Request, response = super::ConsumerGroupHeartbeatResponse,
             versions = 0..=1, flexible = 0..)]
+        #[listeners(broker)]
         pub struct ConsumerGroupHeartbeatRequest<'a> {
             /// Consumer group to be a member of.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// Id of the member. Since version 1, the client has to choose it, and keeps it until
             /// its process ends.
             pub member_id: &'a str = since(0),
@@ -33,7 +34,7 @@ pub mod request {
             /// which is not allowed when joining.
             pub rebalance_timeout_ms: i32 = since(0).default(-1),
             /// Topics subscribed to by name; null when unchanged.
-            pub subscribed_topic_names: Option<Array<'a, &'a str>> = since(0).nullable_since(0).default(None),
+            pub subscribed_topic_names: Option<Array<'a, &'a str>> = since(0).nullable_since(0).default(None).entity(Entity::TopicName),
             /// Pattern of topic names, matched by the broker; null when unchanged.
             pub subscribed_topic_regex: Option<&'a str> = since(1).nullable_since(1).default(None),
             /// Assignor that the coordinator should run; null for no preference or when unchanged.

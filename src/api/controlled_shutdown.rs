@@ -13,9 +13,10 @@ mod request {
         /// without client id; version 2 adds the broker epoch (KIP-380).
         #[api(7, Request, response = super::ControlledShutdownResponse,
             versions = 0..=3, flexible = 3.., current = none, header = 0..=0 => 0)]
+        #[listeners(zkBroker, controller)]
         pub struct ControlledShutdownRequest<'a> {
             /// Id of the broker that is about to stop.
-            pub broker_id: i32 = since(0),
+            pub broker_id: i32 = since(0).entity(Entity::BrokerId),
             /// Epoch of that broker's registration, which changes with each restart; -1 if unknown.
             pub broker_epoch: i64 = since(2).default(-1).ignorable(),
         }
@@ -40,9 +41,9 @@ mod response {
         /// One partition that the stopping broker still leads.
         pub struct RemainingPartition<'a> {
             /// Topic of the partition.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).map_key().entity(Entity::TopicName),
             /// Partition number within the topic.
-            pub partition_index: i32 = since(0),
+            pub partition_index: i32 = since(0).map_key(),
         }
     }
 }

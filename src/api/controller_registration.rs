@@ -12,6 +12,7 @@ mod request {
         /// serve this API.
         #[api(70, Request, response = super::ControllerRegistrationResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(controller)]
         pub struct ControllerRegistrationRequest<'a> {
             /// Node id of the controller that registers.
             pub controller_id: i32 = since(0),
@@ -30,7 +31,7 @@ mod request {
         /// One endpoint of the controller.
         pub struct Listener<'a> {
             /// Listener name, for example CONTROLLER.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).map_key(),
             /// Host name or address to connect to.
             pub host: &'a str = since(0),
             /// TCP port to connect to.
@@ -44,7 +45,7 @@ mod request {
         /// Supported levels of one feature.
         pub struct Feature<'a> {
             /// Feature name, for example metadata.version.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).map_key(),
             /// Lowest level that the controller supports.
             pub min_supported_version: i16 = since(0),
             /// Highest level that the controller supports.

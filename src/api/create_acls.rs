@@ -11,6 +11,7 @@ mod request {
         /// the USER resource type (KIP-373).
         #[api(30, Request, response = super::CreateAclsResponse,
             versions = 0..=3, flexible = 2.., current = 1..=3)]
+        #[listeners(broker, controller)]
         pub struct CreateAclsRequest<'a> {
             /// Bindings to create.
             pub creations: Array<'a, AclCreation<'a>> = since(0),

@@ -12,6 +12,7 @@ mod request {
         /// owner (KIP-373).
         #[api(38, Request, response = super::CreateDelegationTokenResponse,
             versions = 0..=3, flexible = 2.., current = 1..=3)]
+        #[listeners(broker, controller)]
         pub struct CreateDelegationTokenRequest<'a> {
             /// Principal type of the future owner; null makes the requester the owner.
             pub owner_principal_type: Option<&'a str> = since(3).nullable_since(3),

@@ -11,6 +11,7 @@ mod request {
         /// THROTTLING_QUOTA_EXCEEDED (KIP-599).
         #[api(37, Request, response = super::CreatePartitionsResponse,
             versions = 0..=3, flexible = 2..)]
+        #[listeners(broker, controller)]
         pub struct CreatePartitionsRequest<'a> {
             /// Topics to enlarge.
             pub topics: Array<'a, CreatePartitionsTopic<'a>> = since(0),
@@ -26,7 +27,7 @@ mod request {
         /// One topic to enlarge.
         pub struct CreatePartitionsTopic<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).map_key().entity(Entity::TopicName),
             /// Total number of partitions afterwards, not the number to add.
             pub count: i32 = since(0),
             /// Brokers of each added partition; null lets the cluster choose them. Brokers refuse
@@ -39,7 +40,7 @@ mod request {
         /// Brokers of one added partition.
         pub struct CreatePartitionsAssignment<'a> {
             /// Ids of the brokers that should have a replica, with the preferred leader first.
-            pub broker_ids: Array<'a, i32> = since(0),
+            pub broker_ids: Array<'a, i32> = since(0).entity(Entity::BrokerId),
         }
     }
 
@@ -80,7 +81,7 @@ mod response {
         /// Outcome for one topic.
         pub struct CreatePartitionsTopicResult<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).entity(Entity::TopicName),
             /// Error for this topic; 0 on success.
             pub error_code: i16 = since(0),
             /// Message for the error; null if there is none.

@@ -11,6 +11,7 @@ mod request {
         /// numbers of partitions and replicas (KIP-464), 6 throttling (KIP-599).
         #[api(19, Request, response = super::CreateTopicsResponse,
             versions = 0..=7, flexible = 5.., current = 2..=7)]
+        #[listeners(broker, controller)]
         pub struct CreateTopicsRequest<'a> {
             /// Topics to create.
             pub topics: Array<'a, CreatableTopic<'a>> = since(0),
@@ -25,7 +26,7 @@ mod request {
         /// One topic to create.
         pub struct CreatableTopic<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).map_key().entity(Entity::TopicName),
             /// Number of partitions; -1 for the broker's default (KIP-464) or for that of
             /// `assignments`. Brokers refuse 0, the default of this field.
             pub num_partitions: i32 = since(0),
@@ -43,9 +44,9 @@ mod request {
         /// Brokers for one partition.
         pub struct CreatableReplicaAssignment<'a> {
             /// Partition number within the topic.
-            pub partition_index: i32 = since(0),
+            pub partition_index: i32 = since(0).map_key(),
             /// Ids of the brokers that store the partition, with the preferred leader first.
-            pub broker_ids: Array<'a, i32> = since(0),
+            pub broker_ids: Array<'a, i32> = since(0).entity(Entity::BrokerId),
         }
     }
 
@@ -53,7 +54,7 @@ mod request {
         /// One setting of the topic.
         pub struct CreatableTopicConfig<'a> {
             /// Name of the setting, such as retention.ms.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).map_key(),
             /// Value of the setting, as text. Brokers refuse null.
             pub value: Option<&'a str> = since(0).nullable_since(0),
         }
@@ -88,7 +89,7 @@ mod response {
         /// Result for one topic.
         pub struct CreatableTopicResult<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).map_key().entity(Entity::TopicName),
             /// Id of the new topic (KIP-516); zero if it was not created. For a moment brokers still answer
             /// UNKNOWN_TOPIC_ID: retry, or wait until Metadata names a leader.
             pub topic_id: Uuid = since(7).ignorable(),

@@ -11,6 +11,7 @@ mod request {
         /// resource names (KIP-290), 3 the USER resource type (KIP-373).
         #[api(31, Request, response = super::DeleteAclsResponse,
             versions = 0..=3, flexible = 2.., current = 1..=3)]
+        #[listeners(broker, controller)]
         pub struct DeleteAclsRequest<'a> {
             /// Filters; a binding is deleted if any of them matches it.
             pub filters: Array<'a, DeleteAclsFilter<'a>> = since(0),

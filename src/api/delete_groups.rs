@@ -11,9 +11,10 @@ mod request {
         /// Lists the groups to delete. Version 3 changes only the response (KIP-1331).
         #[api(42, Request, response = super::DeleteGroupsResponse,
             versions = 0..=3, flexible = 2..)]
+        #[listeners(broker)]
         pub struct DeleteGroupsRequest<'a> {
             /// Ids of the groups to delete, which must have no members.
-            pub groups_names: Array<'a, &'a str> = since(0),
+            pub groups_names: Array<'a, &'a str> = since(0).entity(Entity::GroupId),
         }
     }
 }
@@ -36,7 +37,7 @@ mod response {
         /// Result for one group.
         pub struct DeletableGroupResult<'a> {
             /// Group that the result is for.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).map_key().entity(Entity::GroupId),
             /// Error for this group, such as NON_EMPTY_GROUP; 0 when it was deleted.
             pub error_code: i16 = since(0),
             /// Message for the error; null if there is none.

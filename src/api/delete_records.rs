@@ -10,6 +10,7 @@ mod request {
         /// Moves the start of partitions forward (KIP-107). Send it to their leaders.
         #[api(21, Request, response = super::DeleteRecordsResponse,
             versions = 0..=2, flexible = 2..)]
+        #[listeners(broker)]
         pub struct DeleteRecordsRequest<'a> {
             /// Topics to discard from.
             pub topics: Array<'a, DeleteRecordsTopic<'a>> = since(0),
@@ -24,7 +25,7 @@ mod request {
         /// Partitions of one topic.
         pub struct DeleteRecordsTopic<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).entity(Entity::TopicName),
             /// Partitions to discard from.
             pub partitions: Array<'a, DeleteRecordsPartition<'a>> = since(0),
         }
@@ -69,7 +70,7 @@ mod response {
         /// Outcome within one topic.
         pub struct DeleteRecordsTopicResult<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).map_key().entity(Entity::TopicName),
             /// Outcome by partition.
             pub partitions: Array<'a, DeleteRecordsPartitionResult<'a>> = since(0),
         }
@@ -79,7 +80,7 @@ mod response {
         /// Outcome for one partition.
         pub struct DeleteRecordsPartitionResult<'a> {
             /// Partition number within the topic.
-            pub partition_index: i32 = since(0),
+            pub partition_index: i32 = since(0).map_key(),
             /// Lowest log start offset among the live replicas; -1 on an error.
             pub low_watermark: i64 = since(0),
             /// Error for this partition; 0 on success.

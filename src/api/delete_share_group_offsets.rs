@@ -11,9 +11,10 @@ mod request {
         /// members.
         #[api(92, Request, response = super::DeleteShareGroupOffsetsResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(broker)]
         pub struct DeleteShareGroupOffsetsRequest<'a> {
             /// Name of the share group.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// Topics whose offsets to delete.
             pub topics: Array<'a, DeleteShareGroupOffsetsRequestTopic<'a>> = since(0),
         }
@@ -23,7 +24,7 @@ mod request {
         /// One topic whose offsets to delete.
         pub struct DeleteShareGroupOffsetsRequestTopic<'a> {
             /// Name of the topic.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).entity(Entity::TopicName),
         }
     }
 }
@@ -50,7 +51,7 @@ mod response {
         /// Result for one topic.
         pub struct DeleteShareGroupOffsetsResponseTopic<'a> {
             /// Name of the topic.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).entity(Entity::TopicName),
             /// Id of the topic.
             pub topic_id: Uuid = since(0),
             /// Error for this topic; 0 for success.

@@ -10,6 +10,7 @@ mod request {
         /// Asks a share coordinator to delete the state of a share group in partitions.
         #[api(86, Request, response = super::DeleteShareGroupStateResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(broker)]
         pub struct DeleteShareGroupStateRequest<'a> {
             /// Id of the share group.
             pub group_id: &'a str = since(0),

@@ -11,11 +11,12 @@ mod request {
         /// (KIP-516).
         #[api(20, Request, response = super::DeleteTopicsResponse,
             versions = 0..=6, flexible = 4.., current = 1..=6)]
+        #[listeners(broker, controller)]
         pub struct DeleteTopicsRequest<'a> {
             /// Topics to delete, each given by name or by id.
             pub topics: Array<'a, DeleteTopicState<'a>> = since(6),
             /// Topics to delete, by name, in versions 0 to 5. Later versions have only `topics`.
-            pub topic_names: Array<'a, &'a str> = versions(0, 5).ignorable(),
+            pub topic_names: Array<'a, &'a str> = versions(0, 5).ignorable().entity(Entity::TopicName),
             /// Time to wait until the topics are deleted, in milliseconds. With 0, the default,
             /// nothing is deleted.
             pub timeout_ms: i32 = since(0),
@@ -26,7 +27,7 @@ mod request {
         /// One topic to delete, from version 6.
         pub struct DeleteTopicState<'a> {
             /// Name of the topic; null when `topic_id` is given instead.
-            pub name: Option<&'a str> = since(6).nullable_since(6).default(None),
+            pub name: Option<&'a str> = since(6).nullable_since(6).default(None).entity(Entity::TopicName),
             /// Id of the topic; all zero when `name` is given instead.
             pub topic_id: Uuid = since(6),
         }
@@ -60,7 +61,7 @@ mod response {
         /// Result for one topic.
         pub struct DeletableTopicResult<'a> {
             /// Name of the topic; may be null from version 6 when it was requested by id.
-            pub name: Option<&'a str> = since(0).nullable_since(6),
+            pub name: Option<&'a str> = since(0).nullable_since(6).map_key().entity(Entity::TopicName),
             /// Id of the topic, from version 6.
             pub topic_id: Uuid = since(6).ignorable(),
             /// Error for this topic; 0 when it was deleted.

@@ -11,6 +11,7 @@ mod request {
         /// (KIP-290), 3 the resource type user (KIP-373).
         #[api(29, Request, response = super::DescribeAclsResponse,
             versions = 0..=3, flexible = 2.., current = 1..=3)]
+        #[listeners(broker, controller)]
         pub struct DescribeAclsRequest<'a> {
             /// 1 any, 2 topic, 3 group, 4 cluster, 5 transactional id, 6 delegation token, 7 user.
             pub resource_type_filter: i8 = since(0),

@@ -10,6 +10,7 @@ mod request {
         /// Asks for the quotas of all entities that meet every condition of a filter.
         #[api(48, Request, response = super::DescribeClientQuotasResponse,
             versions = 0..=1, flexible = 1..)]
+        #[listeners(broker)]
         pub struct DescribeClientQuotasRequest<'a> {
             /// Conditions of the filter, one per entity type.
             pub components: Array<'a, ComponentData<'a>> = since(0),

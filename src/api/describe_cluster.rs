@@ -11,6 +11,7 @@ mod request {
         /// controllers (KIP-919), 2 for fenced brokers (KIP-1073).
         #[api(60, Request, response = super::DescribeClusterResponse,
             versions = 0..=2, flexible = 0..)]
+        #[listeners(broker, controller)]
         pub struct DescribeClusterRequest<'a> {
             /// True to also return the operations that the client may perform on the cluster.
             pub include_cluster_authorized_operations: bool = since(0),
@@ -42,7 +43,7 @@ mod response {
             pub cluster_id: &'a str = since(0),
             /// Id of the active controller or, if a broker answers, of any live broker; -1 if
             /// unknown.
-            pub controller_id: i32 = since(0).default(-1),
+            pub controller_id: i32 = since(0).default(-1).entity(Entity::BrokerId),
             /// Nodes of the requested kind.
             pub brokers: Array<'a, DescribeClusterBroker<'a>> = since(0),
             /// Operations that the client may perform on the cluster: bit n stands for ACL
@@ -55,7 +56,7 @@ mod response {
         /// One node and its address.
         pub struct DescribeClusterBroker<'a> {
             /// Id of the node.
-            pub broker_id: i32 = since(0),
+            pub broker_id: i32 = since(0).map_key().entity(Entity::BrokerId),
             /// Host name or address to connect to.
             pub host: &'a str = since(0),
             /// TCP port to connect to.

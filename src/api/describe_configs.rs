@@ -12,6 +12,7 @@ mod request {
         /// (KIP-226), 3 for documentation (KIP-569).
         #[api(32, Request, response = super::DescribeConfigsResponse,
             versions = 0..=4, flexible = 4.., current = 1..=4)]
+        #[listeners(broker, controller)]
         pub struct DescribeConfigsRequest<'a> {
             /// Resources to read the configuration of.
             pub resources: Array<'a, DescribeConfigsResource<'a>> = since(0),

@@ -11,6 +11,7 @@ mod request {
         /// only (KIP-373).
         #[api(41, Request, response = super::DescribeDelegationTokenResponse,
             versions = 0..=3, flexible = 2.., current = 1..=3)]
+        #[listeners(broker, controller)]
         pub struct DescribeDelegationTokenRequest<'a> {
             /// Principals whose tokens to return; null for all.
             pub owners: Option<Array<'a, DescribeDelegationTokenOwner<'a>>> = since(0).nullable_since(0),

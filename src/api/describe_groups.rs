@@ -11,9 +11,10 @@ mod request {
         /// changes the response for unknown groups (KIP-1043).
         #[api(15, Request, response = super::DescribeGroupsResponse,
             versions = 0..=6, flexible = 5..)]
+        #[listeners(broker)]
         pub struct DescribeGroupsRequest<'a> {
             /// Names of the groups.
-            pub groups: Array<'a, &'a str> = since(0),
+            pub groups: Array<'a, &'a str> = since(0).entity(Entity::GroupId),
             /// True to also return the operations that the client may perform on each group
             /// (KIP-430).
             pub include_authorized_operations: bool = since(3),
@@ -44,7 +45,7 @@ mod response {
             /// Message for the error; null if there is none (KIP-1043).
             pub error_message: Option<&'a str> = since(6).nullable_since(6).default(None),
             /// Name of the group.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// Empty, PreparingRebalance, CompletingRebalance, Stable or Dead; may be empty on
             /// error.
             pub group_state: &'a str = since(0),

@@ -11,6 +11,7 @@ mod request {
         /// change the response.
         #[api(35, Request, response = super::DescribeLogDirsResponse,
             versions = 0..=5, flexible = 2.., current = 1..=5)]
+        #[listeners(broker)]
         pub struct DescribeLogDirsRequest<'a> {
             /// Topics whose replicas to show; null for all.
             pub topics: Option<Array<'a, DescribableLogDirTopic<'a>>> = since(0).nullable_since(0),
@@ -21,7 +22,7 @@ mod request {
         /// Partitions of one topic.
         pub struct DescribableLogDirTopic<'a> {
             /// Name of the topic.
-            pub topic: &'a str = since(0),
+            pub topic: &'a str = since(0).map_key().entity(Entity::TopicName),
             /// Indexes of the partitions to show.
             pub partitions: Array<'a, i32> = since(0),
         }
@@ -69,7 +70,7 @@ mod response {
         /// Replicas of one topic.
         pub struct DescribeLogDirsTopic<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).entity(Entity::TopicName),
             /// Replicas in the directory, by partition.
             pub partitions: Array<'a, DescribeLogDirsPartition<'a>> = since(0),
         }

@@ -12,6 +12,7 @@ mod request {
         /// transactions.
         #[api(61, Request, response = super::DescribeProducersResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(broker)]
         pub struct DescribeProducersRequest<'a> {
             /// Topics with the partitions to inspect.
             pub topics: Array<'a, TopicRequest<'a>> = since(0),
@@ -22,7 +23,7 @@ mod request {
         /// Partitions of one topic to inspect.
         pub struct TopicRequest<'a> {
             /// Topic that the partitions belong to.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).map_key().entity(Entity::TopicName),
             /// Partition numbers within the topic.
             pub partition_indexes: Array<'a, i32> = since(0),
         }
@@ -47,7 +48,7 @@ mod response {
         /// Results for one topic.
         pub struct TopicResponse<'a> {
             /// Topic that the results are for.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).entity(Entity::TopicName),
             /// One result per partition.
             pub partitions: Array<'a, PartitionResponse<'a>> = since(0),
         }
@@ -71,7 +72,7 @@ mod response {
         /// State of one producer.
         pub struct ProducerState<'a> {
             /// Id that the producer writes with.
-            pub producer_id: i64 = since(0),
+            pub producer_id: i64 = since(0).entity(Entity::ProducerId),
             /// Epoch of the producer. It has 16 bits in other messages.
             pub producer_epoch: i32 = since(0),
             /// Sequence number of the producer's latest record; -1 for none.

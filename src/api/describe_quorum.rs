@@ -13,6 +13,7 @@ pub mod request {
         /// change the response only.
         #[api(55, Request, response = super::DescribeQuorumResponse,
             versions = 0..=2, flexible = 0..)]
+        #[listeners(broker, controller)]
         pub struct DescribeQuorumRequest<'a> {
             /// KRaft topics to describe; in practice only `__cluster_metadata`.
             pub topics: Array<'a, TopicData<'a>> = since(0),
@@ -23,7 +24,7 @@ pub mod request {
         /// One topic to describe.
         pub struct TopicData<'a> {
             /// Name of the topic.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).entity(Entity::TopicName),
             /// Partitions to describe.
             pub partitions: Array<'a, PartitionData<'a>> = since(0),
         }
@@ -62,7 +63,7 @@ pub mod response {
         /// State of one topic.
         pub struct TopicData<'a> {
             /// Name of the topic.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).entity(Entity::TopicName),
             /// State by partition.
             pub partitions: Array<'a, PartitionData<'a>> = since(0),
         }
@@ -78,7 +79,7 @@ pub mod response {
             /// Message for the error; null if there is none.
             pub error_message: Option<&'a str> = since(2).nullable_since(2).ignorable(),
             /// Node id of the leader; -1 if none is known.
-            pub leader_id: i32 = since(0),
+            pub leader_id: i32 = since(0).entity(Entity::BrokerId),
             /// Newest leader epoch known.
             pub leader_epoch: i32 = since(0),
             /// Offset up to which the log is committed.
@@ -94,7 +95,7 @@ pub mod response {
         /// Progress of one replica.
         pub struct ReplicaState<'a> {
             /// Node id of the replica.
-            pub replica_id: i32 = since(0),
+            pub replica_id: i32 = since(0).entity(Entity::BrokerId),
             /// Id of the log directory the replica is in (KIP-853).
             pub replica_directory_id: Uuid = since(2),
             /// Offset after the replica's newest record; -1 if the leader does not know it.
@@ -112,7 +113,7 @@ pub mod response {
         /// One node of the quorum.
         pub struct Node<'a> {
             /// Id of the node.
-            pub node_id: i32 = since(2),
+            pub node_id: i32 = since(2).map_key().entity(Entity::BrokerId),
             /// Endpoints at which the node is reached.
             pub listeners: Array<'a, Listener<'a>> = since(2),
         }
@@ -122,7 +123,7 @@ pub mod response {
         /// One endpoint of a node.
         pub struct Listener<'a> {
             /// Listener name, such as CONTROLLER.
-            pub name: &'a str = since(2),
+            pub name: &'a str = since(2).map_key(),
             /// Host name or address.
             pub host: &'a str = since(2),
             /// TCP port.

@@ -10,6 +10,7 @@ mod request {
         /// Asks for the offsets of share groups. Version 1 only changes the response (KIP-1226).
         #[api(90, Request, response = super::DescribeShareGroupOffsetsResponse,
             versions = 0..=1, flexible = 0..)]
+        #[listeners(broker)]
         pub struct DescribeShareGroupOffsetsRequest<'a> {
             /// Share groups to look at.
             pub groups: Array<'a, DescribeShareGroupOffsetsRequestGroup<'a>> = since(0),
@@ -20,7 +21,7 @@ mod request {
         /// One share group to look at.
         pub struct DescribeShareGroupOffsetsRequestGroup<'a> {
             /// Name of the share group.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// Topics to look at; null asks for all of the group's topics.
             pub topics: Option<Array<'a, DescribeShareGroupOffsetsRequestTopic<'a>>> = since(0).nullable_since(0),
         }
@@ -30,7 +31,7 @@ mod request {
         /// Partitions of one topic to look at.
         pub struct DescribeShareGroupOffsetsRequestTopic<'a> {
             /// Name of the topic.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).entity(Entity::TopicName),
             /// Partition numbers within the topic.
             pub partitions: Array<'a, i32> = since(0),
         }
@@ -55,7 +56,7 @@ mod response {
         /// Positions of one share group.
         pub struct DescribeShareGroupOffsetsResponseGroup<'a> {
             /// Name of the share group.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// Positions by topic.
             pub topics: Array<'a, DescribeShareGroupOffsetsResponseTopic<'a>> = since(0),
             /// Error of the whole group; 0 for success.
@@ -69,7 +70,7 @@ mod response {
         /// Positions of the group in one topic.
         pub struct DescribeShareGroupOffsetsResponseTopic<'a> {
             /// Name of the topic.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).entity(Entity::TopicName),
             /// Id of the topic.
             pub topic_id: Uuid = since(0),
             /// Positions by partition.

@@ -12,6 +12,7 @@ pub mod request {
         /// Asks for topics and their partitions, with eligible leader replicas, one page at a time.
         #[api(75, Request, response = super::DescribeTopicPartitionsResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(broker)]
         pub struct DescribeTopicPartitionsRequest<'a> {
             /// Topics to describe; empty for all.
             pub topics: Array<'a, TopicRequest<'a>> = since(0),
@@ -26,7 +27,7 @@ pub mod request {
         /// One topic to describe.
         pub struct TopicRequest<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).entity(Entity::TopicName),
         }
     }
 
@@ -34,7 +35,7 @@ pub mod request {
         /// Partition with which a page begins.
         pub struct Cursor<'a> {
             /// Topic with which the page begins.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).entity(Entity::TopicName),
             /// Partition of that topic with which the page begins.
             pub partition_index: i32 = since(0),
         }
@@ -64,7 +65,7 @@ pub mod response {
             /// Error of this topic; 0 for none.
             pub error_code: i16 = since(0),
             /// Name of the topic; may be null.
-            pub name: Option<&'a str> = since(0).nullable_since(0),
+            pub name: Option<&'a str> = since(0).nullable_since(0).map_key().entity(Entity::TopicName),
             /// Id of the topic.
             pub topic_id: Uuid = since(0).ignorable(),
             /// True for topics that Kafka keeps for itself, such as `__consumer_offsets`.
@@ -85,21 +86,21 @@ pub mod response {
             /// Index of the partition.
             pub partition_index: i32 = since(0),
             /// Broker that leads the partition; -1 if there is none.
-            pub leader_id: i32 = since(0),
+            pub leader_id: i32 = since(0).entity(Entity::BrokerId),
             /// Epoch of the leader; -1 if unknown.
             pub leader_epoch: i32 = since(0).default(-1).ignorable(),
             /// Brokers that have a replica.
-            pub replica_nodes: Array<'a, i32> = since(0),
+            pub replica_nodes: Array<'a, i32> = since(0).entity(Entity::BrokerId),
             /// Brokers whose replica is in sync with the leader.
-            pub isr_nodes: Array<'a, i32> = since(0),
+            pub isr_nodes: Array<'a, i32> = since(0).entity(Entity::BrokerId),
             /// Brokers outside the ISR that can be elected without loss of data; null if unknown
             /// (KIP-966).
-            pub eligible_leader_replicas: Option<Array<'a, i32>> = since(0).nullable_since(0).default(None),
+            pub eligible_leader_replicas: Option<Array<'a, i32>> = since(0).nullable_since(0).default(None).entity(Entity::BrokerId),
             /// Brokers that were eligible leader replicas before, but no longer are; null if
             /// unknown.
-            pub last_known_elr: Option<Array<'a, i32>> = since(0).nullable_since(0).default(None),
+            pub last_known_elr: Option<Array<'a, i32>> = since(0).nullable_since(0).default(None).entity(Entity::BrokerId),
             /// Brokers whose replica is offline.
-            pub offline_replicas: Array<'a, i32> = since(0).ignorable(),
+            pub offline_replicas: Array<'a, i32> = since(0).ignorable().entity(Entity::BrokerId),
         }
     }
 
@@ -107,7 +108,7 @@ pub mod response {
         /// Partition with which a page begins.
         pub struct Cursor<'a> {
             /// Topic with which the next page begins.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).entity(Entity::TopicName),
             /// Partition of that topic with which the next page begins.
             pub partition_index: i32 = since(0),
         }

@@ -10,9 +10,10 @@ mod request {
         /// Asks a transaction coordinator for the state of transactional ids.
         #[api(65, Request, response = super::DescribeTransactionsResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(broker)]
         pub struct DescribeTransactionsRequest<'a> {
             /// Transactional ids to look up; an empty array finds nothing.
-            pub transactional_ids: Array<'a, &'a str> = since(0),
+            pub transactional_ids: Array<'a, &'a str> = since(0).entity(Entity::TransactionalId),
         }
     }
 }
@@ -37,7 +38,7 @@ mod response {
             /// Error for this id; 0 when the state follows.
             pub error_code: i16 = since(0),
             /// Transactional id that the entry is for.
-            pub transactional_id: &'a str = since(0),
+            pub transactional_id: &'a str = since(0).entity(Entity::TransactionalId),
             /// State by name: Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit and so
             /// on.
             pub transaction_state: &'a str = since(0),
@@ -47,7 +48,7 @@ mod response {
             /// if there is none.
             pub transaction_start_time_ms: i64 = since(0),
             /// Producer id that belongs to the transactional id at present.
-            pub producer_id: i64 = since(0),
+            pub producer_id: i64 = since(0).entity(Entity::ProducerId),
             /// Epoch of this producer id.
             pub producer_epoch: i16 = since(0),
             /// Partitions in the transaction. While it is committed or aborted, only those that
@@ -60,7 +61,7 @@ mod response {
         /// Partitions of one topic.
         pub struct TopicData<'a> {
             /// Topic that the partitions belong to.
-            pub topic: &'a str = since(0),
+            pub topic: &'a str = since(0).map_key().entity(Entity::TopicName),
             /// Partition numbers within the topic.
             pub partitions: Array<'a, i32> = since(0),
         }

@@ -10,6 +10,7 @@ mod request {
         /// Asks which credentials users have; secrets are never shown (KIP-554).
         #[api(50, Request, response = super::DescribeUserScramCredentialsResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(broker, controller)]
         pub struct DescribeUserScramCredentialsRequest<'a> {
             /// Users to look up; null or an empty array asks for every user that has credentials.
             pub users: Option<Array<'a, UserName<'a>>> = since(0).nullable_since(0),

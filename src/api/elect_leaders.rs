@@ -11,6 +11,7 @@ mod request {
         /// adds the unclean election (KIP-460).
         #[api(43, Request, response = super::ElectLeadersResponse,
             versions = 0..=2, flexible = 2..)]
+        #[listeners(broker, controller)]
         pub struct ElectLeadersRequest<'a> {
             /// 0 elects the preferred replica; 1 elects any live replica if none is in sync, which
             /// may lose records.
@@ -26,7 +27,7 @@ mod request {
         /// Partitions of one topic.
         pub struct TopicPartitions<'a> {
             /// Name of the topic.
-            pub topic: &'a str = since(0),
+            pub topic: &'a str = since(0).map_key().entity(Entity::TopicName),
             /// Partition numbers within the topic.
             pub partitions: Array<'a, i32> = since(0),
         }
@@ -53,7 +54,7 @@ mod response {
         /// Results of one topic.
         pub struct ReplicaElectionResult<'a> {
             /// Name of the topic.
-            pub topic: &'a str = since(0),
+            pub topic: &'a str = since(0).entity(Entity::TopicName),
             /// Results by partition.
             pub partition_result: Array<'a, PartitionResult<'a>> = since(0),
         }

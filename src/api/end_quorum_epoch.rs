@@ -14,6 +14,7 @@ pub mod request {
         /// (KIP-853).
         #[api(54, Request, response = super::EndQuorumEpochResponse,
             versions = 0..=1, flexible = 1..)]
+        #[listeners(controller)]
         pub struct EndQuorumEpochRequest<'a> {
             /// Id of the sender's cluster, for the receiver to check; null for no check.
             pub cluster_id: Option<&'a str> = since(0).nullable_since(0).default(None),
@@ -28,7 +29,7 @@ pub mod request {
         /// Partitions of one topic.
         pub struct TopicData<'a> {
             /// Name of the topic; KRaft uses `__cluster_metadata`.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).entity(Entity::TopicName),
             /// Partitions the leader resigns from.
             pub partitions: Array<'a, PartitionData<'a>> = since(0),
         }
@@ -40,7 +41,7 @@ pub mod request {
             /// Index of the partition.
             pub partition_index: i32 = since(0),
             /// Node id of the leader that resigns.
-            pub leader_id: i32 = since(0),
+            pub leader_id: i32 = since(0).entity(Entity::BrokerId),
             /// Epoch that ends.
             pub leader_epoch: i32 = since(0),
             /// Node ids of the voters that should stand for election, best first; version 0 only.
@@ -54,7 +55,7 @@ pub mod request {
         /// One voter that may stand for election.
         pub struct ReplicaInfo<'a> {
             /// Node id of the voter.
-            pub candidate_id: i32 = since(1),
+            pub candidate_id: i32 = since(1).entity(Entity::BrokerId),
             /// Id of the log directory in which the voter keeps the partition.
             pub candidate_directory_id: Uuid = since(1),
         }
@@ -64,7 +65,7 @@ pub mod request {
         /// One listener of the resigning leader.
         pub struct LeaderEndpoint<'a> {
             /// Name of the listener.
-            pub name: &'a str = since(1),
+            pub name: &'a str = since(1).map_key(),
             /// Host name or address to connect to.
             pub host: &'a str = since(1),
             /// TCP port to connect to.
@@ -95,7 +96,7 @@ pub mod response {
         /// Results for one topic.
         pub struct TopicData<'a> {
             /// Name of the topic.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).entity(Entity::TopicName),
             /// Results by partition.
             pub partitions: Array<'a, PartitionData<'a>> = since(0),
         }
@@ -109,7 +110,7 @@ pub mod response {
             /// Error for this partition; 0 for success.
             pub error_code: i16 = since(0),
             /// Node id of the leader the voter knows; -1 if it knows none.
-            pub leader_id: i32 = since(0),
+            pub leader_id: i32 = since(0).entity(Entity::BrokerId),
             /// Newest epoch the voter knows.
             pub leader_epoch: i32 = since(0),
         }
@@ -119,7 +120,7 @@ pub mod response {
         /// Address of one leader.
         pub struct NodeEndpoint<'a> {
             /// Node id of the leader.
-            pub node_id: i32 = since(1),
+            pub node_id: i32 = since(1).map_key().entity(Entity::BrokerId),
             /// Host name or address to connect to.
             pub host: &'a str = since(1),
             /// TCP port to connect to.

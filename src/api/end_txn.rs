@@ -10,11 +10,12 @@ mod request {
         /// Tells the transaction coordinator to finish the running transaction. In version 5, this
         /// always raises the producer epoch (KIP-890).
         #[api(26, Request, response = super::EndTxnResponse, versions = 0..=5, flexible = 3..)]
+        #[listeners(broker)]
         pub struct EndTxnRequest<'a> {
             /// Transactional id whose transaction ends.
-            pub transactional_id: &'a str = since(0),
+            pub transactional_id: &'a str = since(0).entity(Entity::TransactionalId),
             /// Producer id that runs the transaction.
-            pub producer_id: i64 = since(0),
+            pub producer_id: i64 = since(0).entity(Entity::ProducerId),
             /// Epoch of this producer id.
             pub producer_epoch: i16 = since(0),
             /// True to commit the transaction; false, the default, to abort it.
@@ -36,7 +37,7 @@ mod response {
             /// Error of the request, TRANSACTION_ABORTABLE included from version 4; 0 for success.
             pub error_code: i16 = since(0),
             /// Producer id for the next transaction, since version 5; -1 if unknown.
-            pub producer_id: i64 = since(5).default(-1).ignorable(),
+            pub producer_id: i64 = since(5).default(-1).ignorable().entity(Entity::ProducerId),
             /// Producer epoch for the next transaction, since version 5; -1 if unknown.
             pub producer_epoch: i16 = since(5).default(-1).ignorable(),
         }

@@ -10,6 +10,7 @@ mod request {
         /// Contains a request that a broker forwards, and the identity of its sender (KIP-590).
         /// Only controllers serve this API, or brokers with ZooKeeper.
         #[api(58, Request, response = super::EnvelopeResponse, versions = 0..=0, flexible = 0..)]
+        #[listeners(controller)]
         pub struct EnvelopeRequest<'a> {
             /// The forwarded request: its header followed by its body.
             pub request_data: &'a [u8] = since(0),

@@ -10,6 +10,7 @@ mod request {
         /// Changes the expiry of a token or revokes it.
         #[api(40, Request, response = super::ExpireDelegationTokenResponse,
             versions = 0..=2, flexible = 2.., current = 1..=2)]
+        #[listeners(broker, controller)]
         pub struct ExpireDelegationTokenRequest<'a> {
             /// HMAC that identifies the token.
             pub hmac: &'a [u8] = since(0),

@@ -15,12 +15,13 @@ mod request {
         /// (KIP-1166).
         #[api(1, Request, response = super::FetchResponse,
             versions = 0..=18, flexible = 12.., current = 4..=18)]
+        #[listeners(broker, controller)]
         pub struct FetchRequest<'a> {
             /// Id of the cluster that the client expects, for the broker to check; null if unknown.
             pub cluster_id: Option<&'a str> = since(12).nullable_since(12).tagged(0).default(None).ignorable(),
             /// Node id of a follower; -1 from a consumer. Replaced by `replica_state` in version
             /// 15.
-            pub replica_id: i32 = versions(0, 14).default(-1),
+            pub replica_id: i32 = versions(0, 14).default(-1).entity(Entity::BrokerId),
             /// Follower that fetches; unset from a consumer (KIP-903).
             pub replica_state: ReplicaState<'a> = since(15).tagged(1),
             /// Time that the broker may wait for `min_bytes` of data, in milliseconds. With 0, the
@@ -53,7 +54,7 @@ mod request {
         /// The follower that fetches.
         pub struct ReplicaState<'a> {
             /// Node id of the follower; -1 from a consumer.
-            pub replica_id: i32 = since(15).default(-1),
+            pub replica_id: i32 = since(15).default(-1).entity(Entity::BrokerId),
             /// Epoch of the follower's registration as a broker; -1 if it has none.
             pub replica_epoch: i64 = since(15).default(-1),
         }
@@ -63,7 +64,7 @@ mod request {
         /// Partitions of one topic.
         pub struct FetchTopic<'a> {
             /// Name of the topic, up to version 12.
-            pub topic: &'a str = versions(0, 12).ignorable(),
+            pub topic: &'a str = versions(0, 12).ignorable().entity(Entity::TopicName),
             /// Id of the topic, since version 13 (KIP-516). For an id of zero, brokers return
             /// UNKNOWN_TOPIC_ID.
             pub topic_id: Uuid = since(13).ignorable(),
@@ -103,7 +104,7 @@ mod request {
         /// Partitions of one topic to remove from the session.
         pub struct ForgottenTopic<'a> {
             /// Name of the topic, up to version 12.
-            pub topic: &'a str = versions(7, 12).ignorable(),
+            pub topic: &'a str = versions(7, 12).ignorable().entity(Entity::TopicName),
             /// Id of the topic, since version 13 (KIP-516).
             pub topic_id: Uuid = since(13).ignorable(),
             /// Partition numbers within the topic.
@@ -162,7 +163,7 @@ mod response {
         /// Results for one topic.
         pub struct FetchableTopicResponse<'a> {
             /// Name of the topic, up to version 12.
-            pub topic: &'a str = versions(0, 12).ignorable(),
+            pub topic: &'a str = versions(0, 12).ignorable().entity(Entity::TopicName),
             /// Id of the topic, since version 13 (KIP-516).
             pub topic_id: Uuid = since(13).ignorable(),
             /// Results by partition.
@@ -208,7 +209,7 @@ mod response {
             /// Aborted transactions among these records, for isolation level 1; else null.
             pub aborted_transactions: Option<Array<'a, AbortedTransaction<'a>>> = since(4).nullable_since(4).ignorable(),
             /// Broker that the consumer should read from; -1 for no preference (KIP-392).
-            pub preferred_read_replica: i32 = since(11).default(-1),
+            pub preferred_read_replica: i32 = since(11).default(-1).entity(Entity::BrokerId),
             /// Record batches, the last of which may be incomplete; empty if there are none. Servers
             /// should never send null, since librdkafka then fails to parse the response and retries for ever.
             pub records: Option<Records<'a>> = since(0).nullable_since(0),
@@ -229,7 +230,7 @@ mod response {
         /// Leader of a partition.
         pub struct LeaderIdAndEpoch<'a> {
             /// Broker id of the leader; -1 if unknown.
-            pub leader_id: i32 = since(12).default(-1),
+            pub leader_id: i32 = since(12).default(-1).entity(Entity::BrokerId),
             /// Epoch of the leader; -1 if unknown.
             pub leader_epoch: i32 = since(12).default(-1),
         }
@@ -249,7 +250,7 @@ mod response {
         /// One aborted transaction.
         pub struct AbortedTransaction<'a> {
             /// Id of the producer that wrote it.
-            pub producer_id: i64 = since(4),
+            pub producer_id: i64 = since(4).entity(Entity::ProducerId),
             /// Offset of the first record in the transaction.
             pub first_offset: i64 = since(4),
         }
@@ -259,7 +260,7 @@ mod response {
         /// Address of one broker (KIP-951).
         pub struct NodeEndpoint<'a> {
             /// Id of the broker.
-            pub node_id: i32 = since(16),
+            pub node_id: i32 = since(16).map_key().entity(Entity::BrokerId),
             /// Host name or address.
             pub host: &'a str = since(16),
             /// TCP port.

@@ -13,11 +13,12 @@ pub mod request {
         /// serve this API. Version 1 adds the log directory of the replica (KIP-853).
         #[api(59, Request, response = super::FetchSnapshotResponse,
             versions = 0..=1, flexible = 0..)]
+        #[listeners(controller)]
         pub struct FetchSnapshotRequest<'a> {
             /// Id of the sender's cluster; null if unknown.
             pub cluster_id: Option<&'a str> = since(0).nullable_since(0).tagged(0).default(None),
             /// Node id of the replica that downloads; -1 by default.
-            pub replica_id: i32 = since(0).default(-1),
+            pub replica_id: i32 = since(0).default(-1).entity(Entity::BrokerId),
             /// Maximum number of bytes to return, over all snapshots.
             pub max_bytes: i32 = since(0).default(0x7fffffff),
             /// KRaft topics to download from; in practice only the metadata log.
@@ -29,7 +30,7 @@ pub mod request {
         /// Snapshots to download from one topic.
         pub struct TopicSnapshot<'a> {
             /// Topic name, `__cluster_metadata` for the metadata log.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).entity(Entity::TopicName),
             /// Partitions, each with a snapshot and a position.
             pub partitions: Array<'a, PartitionSnapshot<'a>> = since(0),
         }
@@ -86,7 +87,7 @@ pub mod response {
         /// Snapshot pieces of one topic.
         pub struct TopicSnapshot<'a> {
             /// Topic that the results are for.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).entity(Entity::TopicName),
             /// One result per partition.
             pub partitions: Array<'a, PartitionSnapshot<'a>> = since(0),
         }
@@ -126,7 +127,7 @@ pub mod response {
         /// Leader of a partition and its epoch.
         pub struct LeaderIdAndEpoch<'a> {
             /// Node that leads; -1 when unknown.
-            pub leader_id: i32 = since(0),
+            pub leader_id: i32 = since(0).entity(Entity::BrokerId),
             /// Highest leader epoch that the answering node has seen.
             pub leader_epoch: i32 = since(0),
         }
@@ -136,7 +137,7 @@ pub mod response {
         /// Address of one leader.
         pub struct NodeEndpoint<'a> {
             /// Id of the node.
-            pub node_id: i32 = since(1),
+            pub node_id: i32 = since(1).map_key().entity(Entity::BrokerId),
             /// Host name or IP address to connect to.
             pub host: &'a str = since(1),
             /// TCP port to connect to.

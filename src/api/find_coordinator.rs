@@ -12,6 +12,7 @@ mod request {
         /// (KIP-932).
         #[api(10, Request, response = super::FindCoordinatorResponse,
             versions = 0..=6, flexible = 3..)]
+        #[listeners(broker)]
         pub struct FindCoordinatorRequest<'a> {
             /// Group id or transactional id, up to version 3.
             pub key: &'a str = versions(0, 3),
@@ -41,7 +42,7 @@ mod response {
             /// Message for the error; null if there is none.
             pub error_message: Option<&'a str> = versions(1, 3).nullable_since(1).ignorable(),
             /// Broker id of the coordinator; -1 if there is none.
-            pub node_id: i32 = versions(0, 3),
+            pub node_id: i32 = versions(0, 3).entity(Entity::BrokerId),
             /// Host name or address of the coordinator.
             pub host: &'a str = versions(0, 3),
             /// TCP port of the coordinator.
@@ -57,7 +58,7 @@ mod response {
             /// Key from the request.
             pub key: &'a str = since(4),
             /// Broker id of the coordinator; -1 if there is none.
-            pub node_id: i32 = since(4),
+            pub node_id: i32 = since(4).entity(Entity::BrokerId),
             /// Host name or address of the coordinator.
             pub host: &'a str = since(4),
             /// TCP port of the coordinator.

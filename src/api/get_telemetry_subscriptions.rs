@@ -11,6 +11,7 @@ mod request {
         /// changed.
         #[api(71, Request, response = super::GetTelemetrySubscriptionsResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(broker)]
         pub struct GetTelemetrySubscriptionsRequest<'a> {
             /// Id of the client instance; zero in the first request, to get one from the broker.
             pub client_instance_id: Uuid = since(0),

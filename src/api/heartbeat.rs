@@ -11,9 +11,10 @@ mod request {
         /// Tells the coordinator that a member of the group is alive. Version 3 adds static members
         /// (KIP-345).
         #[api(12, Request, response = super::HeartbeatResponse, versions = 0..=4, flexible = 4..)]
+        #[listeners(broker)]
         pub struct HeartbeatRequest<'a> {
             /// Id of the group.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// Generation of the group, from JoinGroup.
             pub generation_id: i32 = since(0),
             /// Id of the member, from JoinGroup.

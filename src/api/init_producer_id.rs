@@ -12,15 +12,16 @@ mod request {
         /// 4 and 5 allow new errors (KIP-588, KIP-890), 6 adds two-phase commit (KIP-939).
         #[api(22, Request, response = super::InitProducerIdResponse,
             versions = 0..=6, flexible = 2.., unstable = 6..=6)]
+        #[listeners(broker)]
         pub struct InitProducerIdRequest<'a> {
             /// Transactional id of the producer; null for an idempotent producer without
             /// transactions. Brokers refuse an empty id, the default, with INVALID_REQUEST.
-            pub transactional_id: Option<&'a str> = since(0).nullable_since(0),
+            pub transactional_id: Option<&'a str> = since(0).nullable_since(0).entity(Entity::TransactionalId),
             /// Time after which an open transaction is aborted, in milliseconds. Not used without a
             /// transactional id. With one, brokers refuse 0, the default.
             pub transaction_timeout_ms: i32 = since(0),
             /// Id that the producer already has and wants to keep; -1 for a new one (KIP-360).
-            pub producer_id: i64 = since(3).default(-1),
+            pub producer_id: i64 = since(3).default(-1).entity(Entity::ProducerId),
             /// Epoch that belongs to the producer's id; -1 for a new id (KIP-360).
             pub producer_epoch: i16 = since(3).default(-1),
             /// True to use two-phase commit for transactions (KIP-939).
@@ -64,11 +65,11 @@ mod response {
             /// Error of the request; 0 for success.
             pub error_code: i16 = since(0),
             /// Id that the producer has to use; -1 on an error.
-            pub producer_id: i64 = since(0).default(-1),
+            pub producer_id: i64 = since(0).default(-1).entity(Entity::ProducerId),
             /// Epoch that the producer has to use.
             pub producer_epoch: i16 = since(0),
             /// Producer id of the transaction that was kept open; -1 for none (KIP-939).
-            pub ongoing_txn_producer_id: i64 = since(6).default(-1),
+            pub ongoing_txn_producer_id: i64 = since(6).default(-1).entity(Entity::ProducerId),
             /// Epoch of the transaction that was kept open; -1 for none (KIP-939).
             pub ongoing_txn_producer_epoch: i16 = since(6).default(-1),
         }

@@ -10,6 +10,7 @@ mod request {
         /// Asks a share coordinator to start keeping state for partitions of a share group.
         #[api(83, Request, response = super::InitializeShareGroupStateResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(broker)]
         pub struct InitializeShareGroupStateRequest<'a> {
             /// Id of the share group.
             pub group_id: &'a str = since(0),

@@ -11,9 +11,10 @@ mod request {
         /// timeout (KIP-62), 4 joining in two steps (KIP-394), 5 static members (KIP-345), 8 a
         /// reason (KIP-800).
         #[api(11, Request, response = super::JoinGroupResponse, versions = 0..=9, flexible = 6..)]
+        #[listeners(broker)]
         pub struct JoinGroupRequest<'a> {
             /// Id of the group.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// Time without a heartbeat after which the coordinator removes the member, in
             /// milliseconds. By default, brokers refuse less than 6 seconds.
             pub session_timeout_ms: i32 = since(0),
@@ -39,7 +40,7 @@ mod request {
         /// One protocol that the member supports.
         pub struct JoinGroupRequestProtocol<'a> {
             /// Name of the protocol; for consumers, that of an assignor such as `range`.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).map_key(),
             /// Data for the leader of the group, which the broker passes on; for consumers, a
             /// ConsumerProtocolSubscription.
             pub metadata: &'a [u8] = since(0),

@@ -12,9 +12,10 @@ mod request {
         /// recovery state (KIP-704), 7 the migration to KRaft (KIP-866).
         #[api(4, Request, response = super::LeaderAndIsrResponse,
             versions = 0..=7, flexible = 4.., current = none)]
+        #[listeners(zkBroker)]
         pub struct LeaderAndIsrRequest<'a> {
             /// Broker id of the controller that sends this.
-            pub controller_id: i32 = since(0),
+            pub controller_id: i32 = since(0).entity(Entity::BrokerId),
             /// True if this is a KRaft controller, during the migration from ZooKeeper (KIP-866).
             pub is_k_raft_controller: bool = since(7),
             /// Epoch of the controller; brokers refuse an older one.
@@ -37,26 +38,26 @@ mod request {
         /// Role and replicas of one partition.
         pub struct LeaderAndIsrPartitionState<'a> {
             /// Topic of the partition, in versions 0 and 1.
-            pub topic_name: &'a str = versions(0, 1).ignorable(),
+            pub topic_name: &'a str = versions(0, 1).ignorable().entity(Entity::TopicName),
             /// Partition number within the topic.
             pub partition_index: i32 = since(0),
             /// Epoch of the controller that last changed this partition.
             pub controller_epoch: i32 = since(0),
             /// Broker id of the leader; -1 if the partition has none, -2 while its topic is being
             /// deleted.
-            pub leader: i32 = since(0),
+            pub leader: i32 = since(0).entity(Entity::BrokerId),
             /// Epoch of that leader.
             pub leader_epoch: i32 = since(0),
             /// Broker ids of the in-sync replicas.
-            pub isr: Array<'a, i32> = since(0),
+            pub isr: Array<'a, i32> = since(0).entity(Entity::BrokerId),
             /// Version of the partition's state in ZooKeeper, which grows with each change.
             pub partition_epoch: i32 = since(0),
             /// Broker ids of all replicas.
-            pub replicas: Array<'a, i32> = since(0),
+            pub replicas: Array<'a, i32> = since(0).entity(Entity::BrokerId),
             /// Broker ids that a running reassignment adds; empty if it adds none (KIP-455).
-            pub adding_replicas: Array<'a, i32> = since(3).ignorable(),
+            pub adding_replicas: Array<'a, i32> = since(3).ignorable().entity(Entity::BrokerId),
             /// Broker ids that a running reassignment removes; empty if it removes none (KIP-455).
-            pub removing_replicas: Array<'a, i32> = since(3).ignorable(),
+            pub removing_replicas: Array<'a, i32> = since(3).ignorable().entity(Entity::BrokerId),
             /// True if the partition is new, so that the broker may create the replica.
             pub is_new: bool = since(1).ignorable(),
             /// 1 while the leader still recovers from an unclean election, otherwise 0 (KIP-704).
@@ -68,7 +69,7 @@ mod request {
         /// Partitions of one topic.
         pub struct LeaderAndIsrTopicState<'a> {
             /// Name of the topic.
-            pub topic_name: &'a str = since(2),
+            pub topic_name: &'a str = since(2).entity(Entity::TopicName),
             /// Id of the topic (KIP-516).
             pub topic_id: Uuid = since(5).ignorable(),
             /// State by partition.
@@ -80,7 +81,7 @@ mod request {
         /// Address of one leading broker.
         pub struct LeaderAndIsrLiveLeader<'a> {
             /// Id of the broker.
-            pub broker_id: i32 = since(0),
+            pub broker_id: i32 = since(0).entity(Entity::BrokerId),
             /// Host name or address.
             pub host_name: &'a str = since(0),
             /// TCP port.
@@ -109,7 +110,7 @@ mod response {
         /// Outcome for one partition.
         pub struct LeaderAndIsrPartitionError<'a> {
             /// Topic of the partition, up to version 4.
-            pub topic_name: &'a str = versions(0, 4).ignorable(),
+            pub topic_name: &'a str = versions(0, 4).ignorable().entity(Entity::TopicName),
             /// Partition number within the topic.
             pub partition_index: i32 = since(0),
             /// Error for this partition; 0 on success.
@@ -121,7 +122,7 @@ mod response {
         /// Outcome within one topic.
         pub struct LeaderAndIsrTopicError<'a> {
             /// Id of the topic.
-            pub topic_id: Uuid = since(5),
+            pub topic_id: Uuid = since(5).map_key(),
             /// Outcome by partition.
             pub partition_errors: Array<'a, LeaderAndIsrPartitionError<'a>> = since(5),
         }

@@ -10,9 +10,10 @@ mod request {
         /// Removes one member up to version 2, and any number since version 3 (KIP-345). Version 5
         /// adds the reason (KIP-800).
         #[api(13, Request, response = super::LeaveGroupResponse, versions = 0..=5, flexible = 4..)]
+        #[listeners(broker)]
         pub struct LeaveGroupRequest<'a> {
             /// Id of the group.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// Id of the member that leaves, up to version 2.
             pub member_id: &'a str = versions(0, 2),
             /// Members that leave, since version 3. Without any, the request succeeds and does

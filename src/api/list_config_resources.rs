@@ -12,6 +12,7 @@ mod request {
         /// (KIP-1142).
         #[api(74, Request, response = super::ListConfigResourcesResponse,
             versions = 0..=1, flexible = 0..)]
+        #[listeners(broker)]
         pub struct ListConfigResourcesRequest<'a> {
             /// Types to list: 2 topic, 4 broker, 8 broker logger, 16 client metrics, 32 group;
             /// empty for all.

@@ -10,6 +10,7 @@ mod request {
         /// Asks a broker for its groups. To list all groups, ask every broker. Version 4 filters by
         /// state (KIP-518), 5 by type (KIP-848).
         #[api(16, Request, response = super::ListGroupsResponse, versions = 0..=5, flexible = 3..)]
+        #[listeners(broker)]
         pub struct ListGroupsRequest<'a> {
             /// States to include, such as `Stable` or `Empty`; an empty array includes all.
             pub states_filter: Array<'a, &'a str> = since(4),
@@ -39,7 +40,7 @@ mod response {
         /// One group.
         pub struct ListedGroup<'a> {
             /// Id of the group.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// Kind of client, such as `consumer` or `connect`.
             pub protocol_type: &'a str = since(0),
             /// State by name, such as `Stable` or `Empty`.

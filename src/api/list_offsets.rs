@@ -13,11 +13,12 @@ mod request {
         /// timestamps.
         #[api(2, Request, response = super::ListOffsetsResponse,
             versions = 0..=11, flexible = 6.., current = 1..=11)]
+        #[listeners(broker)]
         pub struct ListOffsetsRequest<'a> {
             /// Broker id of a replica; -1 for consumers, -2 for debugging. With 0, the default, the
             /// broker takes the client for a replica and returns offsets that consumers cannot read
             /// yet.
-            pub replica_id: i32 = since(0),
+            pub replica_id: i32 = since(0).entity(Entity::BrokerId),
             /// Isolation level: the latest offset is the high watermark for 0 (read uncommitted),
             /// and the last stable offset for 1 (read committed).
             pub isolation_level: i8 = since(2),
@@ -32,7 +33,7 @@ mod request {
         /// Partitions of one topic.
         pub struct ListOffsetsTopic<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).entity(Entity::TopicName),
             /// Partitions to look up.
             pub partitions: Array<'a, ListOffsetsPartition<'a>> = since(0),
         }
@@ -104,7 +105,7 @@ mod response {
         /// Results for one topic.
         pub struct ListOffsetsTopicResponse<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).entity(Entity::TopicName),
             /// Results by partition.
             pub partitions: Array<'a, ListOffsetsPartitionResponse<'a>> = since(0),
         }

@@ -11,6 +11,7 @@ mod request {
         /// Asks which partitions are being moved to other brokers.
         #[api(46, Request, response = super::ListPartitionReassignmentsResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(broker, controller)]
         pub struct ListPartitionReassignmentsRequest<'a> {
             /// Time to wait for the answer, in milliseconds.
             pub timeout_ms: i32 = since(0).default(60000),
@@ -23,7 +24,7 @@ mod request {
         /// Partitions of one topic to look at.
         pub struct ListPartitionReassignmentsTopics<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).entity(Entity::TopicName),
             /// Partition numbers within the topic.
             pub partition_indexes: Array<'a, i32> = since(0),
         }
@@ -52,7 +53,7 @@ mod response {
         /// Moved partitions of one topic.
         pub struct OngoingTopicReassignment<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).entity(Entity::TopicName),
             /// Partitions that are being moved.
             pub partitions: Array<'a, OngoingPartitionReassignment<'a>> = since(0),
         }
@@ -64,11 +65,11 @@ mod response {
             /// Partition number within its topic.
             pub partition_index: i32 = since(0),
             /// Brokers that have a replica, including those that are getting or losing it.
-            pub replicas: Array<'a, i32> = since(0),
+            pub replicas: Array<'a, i32> = since(0).entity(Entity::BrokerId),
             /// Brokers that get a replica.
-            pub adding_replicas: Array<'a, i32> = since(0),
+            pub adding_replicas: Array<'a, i32> = since(0).entity(Entity::BrokerId),
             /// Brokers that lose their replica at the end of the move.
-            pub removing_replicas: Array<'a, i32> = since(0),
+            pub removing_replicas: Array<'a, i32> = since(0).entity(Entity::BrokerId),
         }
     }
 }

@@ -11,11 +11,12 @@ mod request {
         /// filters by running time (KIP-994), 2 by a pattern (KIP-1152).
         #[api(66, Request, response = super::ListTransactionsResponse,
             versions = 0..=2, flexible = 0..)]
+        #[listeners(broker)]
         pub struct ListTransactionsRequest<'a> {
             /// Names of the states to list, such as `Ongoing`; empty for all.
             pub state_filters: Array<'a, &'a str> = since(0),
             /// Ids of the producers to list; empty for all.
-            pub producer_id_filters: Array<'a, i64> = since(0),
+            pub producer_id_filters: Array<'a, i64> = since(0).entity(Entity::ProducerId),
             /// Lists only transactions that have been running for longer than this, in
             /// milliseconds; a negative number such as -1 for all (KIP-994).
             pub duration_filter: i64 = since(1).default(-1),
@@ -48,9 +49,9 @@ mod response {
         /// One transaction.
         pub struct TransactionState<'a> {
             /// Transactional id of the producer.
-            pub transactional_id: &'a str = since(0),
+            pub transactional_id: &'a str = since(0).entity(Entity::TransactionalId),
             /// Id of the producer.
-            pub producer_id: i64 = since(0),
+            pub producer_id: i64 = since(0).entity(Entity::ProducerId),
             /// State by name, such as `Ongoing`.
             pub transaction_state: &'a str = since(0),
         }

@@ -11,6 +11,7 @@ mod request {
         /// creation of topics optional, 8 adds permitted operations (KIP-430), 11 leaves those on the
         /// cluster to DescribeCluster (KIP-700), 12 adds topic ids (KIP-516).
         #[api(3, Request, response = super::MetadataResponse, versions = 0..=13, flexible = 9..)]
+        #[listeners(broker)]
         pub struct MetadataRequest<'a> {
             /// Topics to look up; null for all. An empty array, the default, means none, except in
             /// version 0, where it means all.
@@ -32,7 +33,7 @@ mod request {
             /// Id of the topic; zero to look it up by name. Ids work only since version 12.
             pub topic_id: Uuid = since(10).ignorable(),
             /// Name of the topic; null to look it up by id, which works only since version 12.
-            pub name: Option<&'a str> = since(0).nullable_since(10),
+            pub name: Option<&'a str> = since(0).nullable_since(10).entity(Entity::TopicName),
         }
     }
 }
@@ -55,7 +56,7 @@ mod response {
             pub cluster_id: Option<&'a str> = since(2).nullable_since(2).default(None).ignorable(),
             /// Broker that accepts requests for the controller; -1 if unknown. With KRaft, this is
             /// any running broker.
-            pub controller_id: i32 = since(1).default(-1).ignorable(),
+            pub controller_id: i32 = since(1).default(-1).ignorable().entity(Entity::BrokerId),
             /// Results by topic.
             pub topics: Array<'a, MetadataResponseTopic<'a>> = since(0),
             /// Operations that the client may perform on the cluster: bit n stands for ACL
@@ -71,7 +72,7 @@ mod response {
         /// One broker and its address.
         pub struct MetadataResponseBroker<'a> {
             /// Id of the broker.
-            pub node_id: i32 = since(0),
+            pub node_id: i32 = since(0).map_key().entity(Entity::BrokerId),
             /// Host name or address that the broker advertises to clients. Proxies replace it.
             pub host: &'a str = since(0),
             /// TCP port that the broker advertises to clients.
@@ -87,7 +88,7 @@ mod response {
             /// Error for this topic, such as UNKNOWN_TOPIC_OR_PARTITION; 0 for success.
             pub error_code: i16 = since(0),
             /// Name of the topic; null if it was looked up by an unknown id, since version 12.
-            pub name: Option<&'a str> = since(0).nullable_since(12),
+            pub name: Option<&'a str> = since(0).nullable_since(12).map_key().entity(Entity::TopicName),
             /// Id of the topic; zero if it was looked up by an unknown name (KIP-516).
             pub topic_id: Uuid = since(10).ignorable(),
             /// True for Kafka's own topics, such as `__consumer_offsets`.
@@ -108,15 +109,15 @@ mod response {
             /// Partition number within the topic.
             pub partition_index: i32 = since(0),
             /// Broker id of the leader; -1 if there is none.
-            pub leader_id: i32 = since(0),
+            pub leader_id: i32 = since(0).entity(Entity::BrokerId),
             /// Epoch of the leader; -1 if unknown (KIP-320).
             pub leader_epoch: i32 = since(7).default(-1).ignorable(),
             /// Brokers that should have a replica of the partition.
-            pub replica_nodes: Array<'a, i32> = since(0),
+            pub replica_nodes: Array<'a, i32> = since(0).entity(Entity::BrokerId),
             /// Brokers whose replicas have caught up with the leader (ISR).
-            pub isr_nodes: Array<'a, i32> = since(0),
+            pub isr_nodes: Array<'a, i32> = since(0).entity(Entity::BrokerId),
             /// Brokers whose replicas are offline (KIP-112).
-            pub offline_replicas: Array<'a, i32> = since(5).ignorable(),
+            pub offline_replicas: Array<'a, i32> = since(5).ignorable().entity(Entity::BrokerId),
         }
     }
 

@@ -11,9 +11,10 @@ mod request {
         /// static members (KIP-345), 9 the consumer protocol, 10 topic ids (both KIP-848).
         #[api(8, Request, response = super::OffsetCommitResponse,
             versions = 0..=10, flexible = 8.., current = 2..=10)]
+        #[listeners(broker)]
         pub struct OffsetCommitRequest<'a> {
             /// Id of the group.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// Generation of a classic group, or epoch of the member in the consumer protocol;
             /// -1 from clients that are not members.
             pub generation_id_or_member_epoch: i32 = since(1).default(-1).ignorable(),
@@ -33,7 +34,7 @@ mod request {
         /// Offsets of one topic.
         pub struct OffsetCommitRequestTopic<'a> {
             /// Name of the topic, up to version 9.
-            pub name: &'a str = versions(0, 9).ignorable(),
+            pub name: &'a str = versions(0, 9).ignorable().entity(Entity::TopicName),
             /// Id of the topic, since version 10 (KIP-848).
             pub topic_id: Uuid = since(10).ignorable(),
             /// Offsets by partition.
@@ -80,7 +81,7 @@ mod response {
         /// Results for one topic.
         pub struct OffsetCommitResponseTopic<'a> {
             /// Name of the topic, up to version 9.
-            pub name: &'a str = versions(0, 9).ignorable(),
+            pub name: &'a str = versions(0, 9).ignorable().entity(Entity::TopicName),
             /// Id of the topic, since version 10 (KIP-848).
             pub topic_id: Uuid = since(10).ignorable(),
             /// Results by partition.

@@ -10,9 +10,10 @@ mod request {
         /// Deletes the offsets of partitions. Brokers refuse this for topics to which the group
         /// still subscribes.
         #[api(47, Request, response = super::OffsetDeleteResponse, versions = 0..=0)]
+        #[listeners(broker)]
         pub struct OffsetDeleteRequest<'a> {
             /// Name of the group.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// Topics whose offsets are to be deleted.
             pub topics: Array<'a, OffsetDeleteRequestTopic<'a>> = since(0),
         }
@@ -22,7 +23,7 @@ mod request {
         /// Partitions of one topic.
         pub struct OffsetDeleteRequestTopic<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).map_key().entity(Entity::TopicName),
             /// Partitions whose offset to delete.
             pub partitions: Array<'a, OffsetDeleteRequestPartition<'a>> = since(0),
         }
@@ -57,7 +58,7 @@ mod response {
         /// Results of one topic.
         pub struct OffsetDeleteResponseTopic<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).map_key().entity(Entity::TopicName),
             /// Results by partition.
             pub partitions: Array<'a, OffsetDeleteResponsePartition<'a>> = since(0),
         }
@@ -67,7 +68,7 @@ mod response {
         /// Result for one partition.
         pub struct OffsetDeleteResponsePartition<'a> {
             /// Partition number within its topic.
-            pub partition_index: i32 = since(0),
+            pub partition_index: i32 = since(0).map_key(),
             /// Error for this partition; 0 for success.
             pub error_code: i16 = since(0),
         }

@@ -11,9 +11,10 @@ mod request {
         /// (KIP-447), 8: several groups (KIP-709), 9: member epochs, 10: topic ids (both KIP-848).
         #[api(9, Request, response = super::OffsetFetchResponse,
             versions = 0..=10, flexible = 6.., current = 1..=10)]
+        #[listeners(broker)]
         pub struct OffsetFetchRequest<'a> {
             /// Id of the group, up to version 7.
-            pub group_id: &'a str = versions(0, 7),
+            pub group_id: &'a str = versions(0, 7).entity(Entity::GroupId),
             /// Partitions to look up, by topic, up to version 7; null for all, since version 2.
             pub topics: Option<Array<'a, OffsetFetchRequestTopic<'a>>> = versions(0, 7).nullable_since(2),
             /// Groups to look up, since version 8 (KIP-709).
@@ -28,7 +29,7 @@ mod request {
         /// Partitions of one topic, up to version 7.
         pub struct OffsetFetchRequestTopic<'a> {
             /// Name of the topic.
-            pub name: &'a str = versions(0, 7),
+            pub name: &'a str = versions(0, 7).entity(Entity::TopicName),
             /// Partition numbers within the topic.
             pub partition_indexes: Array<'a, i32> = versions(0, 7),
         }
@@ -38,7 +39,7 @@ mod request {
         /// One group to look up, since version 8.
         pub struct OffsetFetchRequestGroup<'a> {
             /// Id of the group.
-            pub group_id: &'a str = since(8),
+            pub group_id: &'a str = since(8).entity(Entity::GroupId),
             /// Id of the member that asks; null from clients that are not members (KIP-848).
             pub member_id: Option<&'a str> = since(9).nullable_since(9).default(None).ignorable(),
             /// Epoch of the member in the consumer protocol; -1 from others (KIP-848).
@@ -53,7 +54,7 @@ mod request {
         /// Partitions of one topic, since version 8.
         pub struct OffsetFetchRequestTopics<'a> {
             /// Name of the topic, up to version 9.
-            pub name: &'a str = versions(8, 9).ignorable(),
+            pub name: &'a str = versions(8, 9).ignorable().entity(Entity::TopicName),
             /// Id of the topic, since version 10 (KIP-848).
             pub topic_id: Uuid = since(10).ignorable(),
             /// Partition numbers within the topic.
@@ -94,7 +95,7 @@ mod response {
         /// Offsets of one topic, up to version 7.
         pub struct OffsetFetchResponseTopic<'a> {
             /// Name of the topic.
-            pub name: &'a str = versions(0, 7),
+            pub name: &'a str = versions(0, 7).entity(Entity::TopicName),
             /// Offsets by partition.
             pub partitions: Array<'a, OffsetFetchResponsePartition<'a>> = versions(0, 7),
         }
@@ -120,7 +121,7 @@ mod response {
         /// Offsets of one group, since version 8.
         pub struct OffsetFetchResponseGroup<'a> {
             /// Id of the group.
-            pub group_id: &'a str = since(8),
+            pub group_id: &'a str = since(8).entity(Entity::GroupId),
             /// Offsets by topic.
             pub topics: Array<'a, OffsetFetchResponseTopics<'a>> = since(8),
             /// Error for the whole group; 0 for success.
@@ -132,7 +133,7 @@ mod response {
         /// Offsets of one topic, since version 8.
         pub struct OffsetFetchResponseTopics<'a> {
             /// Name of the topic, up to version 9.
-            pub name: &'a str = versions(8, 9).ignorable(),
+            pub name: &'a str = versions(8, 9).ignorable().entity(Entity::TopicName),
             /// Id of the topic, since version 10 (KIP-848).
             pub topic_id: Uuid = since(10).ignorable(),
             /// Offsets by partition.

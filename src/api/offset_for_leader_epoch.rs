@@ -12,10 +12,11 @@ mod request {
         /// epoch (KIP-320), 3 the replica id.
         #[api(23, Request, response = super::OffsetForLeaderEpochResponse,
             versions = 0..=4, flexible = 4.., current = 2..=4)]
+        #[listeners(broker)]
         pub struct OffsetForLeaderEpochRequest<'a> {
             /// Broker id of a follower; -1 for a consumer, -2 for a debug consumer that may see
             /// everything.
-            pub replica_id: i32 = since(3).default(-2).ignorable(),
+            pub replica_id: i32 = since(3).default(-2).ignorable().entity(Entity::BrokerId),
             /// Topics with the partitions to look up.
             pub topics: Array<'a, OffsetForLeaderTopic<'a>> = since(0),
         }
@@ -25,7 +26,7 @@ mod request {
         /// Partitions of one topic to look up.
         pub struct OffsetForLeaderTopic<'a> {
             /// Topic that the partitions belong to.
-            pub topic: &'a str = since(0),
+            pub topic: &'a str = since(0).map_key().entity(Entity::TopicName),
             /// Partitions, each with the epoch to look up.
             pub partitions: Array<'a, OffsetForLeaderPartition<'a>> = since(0),
         }
@@ -63,7 +64,7 @@ mod response {
         /// Results for one topic.
         pub struct OffsetForLeaderTopicResult<'a> {
             /// Topic that the results are for.
-            pub topic: &'a str = since(0),
+            pub topic: &'a str = since(0).map_key().entity(Entity::TopicName),
             /// One result per partition.
             pub partitions: Array<'a, EpochEndOffset<'a>> = since(0),
         }

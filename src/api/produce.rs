@@ -14,9 +14,10 @@ mod request {
         /// zstd (KIP-110), 12: no need for AddPartitionsToTxn (KIP-890), 13: topic ids (KIP-516).
         #[api(0, Request, response = super::ProduceResponse,
             versions = 0..=13, flexible = 9.., current = 3..=13)]
+        #[listeners(broker)]
         pub struct ProduceRequest<'a> {
             /// Transactional id of the producer; null outside transactions (KIP-98).
-            pub transactional_id: Option<&'a str> = since(3).nullable_since(3).default(None),
+            pub transactional_id: Option<&'a str> = since(3).nullable_since(3).default(None).entity(Entity::TransactionalId),
             /// Replicas that have to store the records before the broker answers: -1 for all
             /// in-sync ones, 1 for the leader. With 0, the default, the broker does not answer, and
             /// lost records go unnoticed.
@@ -34,10 +35,10 @@ mod request {
         /// Records for one topic.
         pub struct TopicProduceData<'a> {
             /// Name of the topic, up to version 12.
-            pub name: &'a str = versions(0, 12).ignorable(),
+            pub name: &'a str = versions(0, 12).ignorable().map_key().entity(Entity::TopicName),
             /// Id of the topic, since version 13 (KIP-516). For an id of zero, brokers return
             /// UNKNOWN_TOPIC_ID.
-            pub topic_id: Uuid = since(13).ignorable(),
+            pub topic_id: Uuid = since(13).ignorable().map_key(),
             /// Records by partition.
             pub partition_data: Array<'a, PartitionProduceData<'a>> = since(0),
         }
@@ -88,9 +89,9 @@ mod response {
         /// Results for one topic.
         pub struct TopicProduceResponse<'a> {
             /// Name of the topic, up to version 12.
-            pub name: &'a str = versions(0, 12).ignorable(),
+            pub name: &'a str = versions(0, 12).ignorable().map_key().entity(Entity::TopicName),
             /// Id of the topic, since version 13 (KIP-516).
-            pub topic_id: Uuid = since(13).ignorable(),
+            pub topic_id: Uuid = since(13).ignorable().map_key(),
             /// Results by partition.
             pub partition_responses: Array<'a, PartitionProduceResponse<'a>> = since(0),
         }
@@ -146,7 +147,7 @@ mod response {
         /// Leader of a partition (KIP-951).
         pub struct LeaderIdAndEpoch<'a> {
             /// Broker id of the leader; -1 if unknown.
-            pub leader_id: i32 = since(10).default(-1),
+            pub leader_id: i32 = since(10).default(-1).entity(Entity::BrokerId),
             /// Epoch of the leader; -1 if unknown.
             pub leader_epoch: i32 = since(10).default(-1),
         }
@@ -156,7 +157,7 @@ mod response {
         /// Address of one broker (KIP-951).
         pub struct NodeEndpoint<'a> {
             /// Id of the broker.
-            pub node_id: i32 = since(10),
+            pub node_id: i32 = since(10).map_key().entity(Entity::BrokerId),
             /// Host name or address.
             pub host: &'a str = since(10),
             /// TCP port.

@@ -10,6 +10,7 @@ mod request {
         /// Contains the metrics that the response of GetTelemetrySubscriptions asked for.
         #[api(72, Request, response = super::PushTelemetryResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(broker)]
         pub struct PushTelemetryRequest<'a> {
             /// Id given to the client by GetTelemetrySubscriptions.
             pub client_instance_id: Uuid = since(0),

@@ -10,6 +10,7 @@ mod request {
         /// Asks a share coordinator for the stored state of partitions of a share group.
         #[api(84, Request, response = super::ReadShareGroupStateResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(broker)]
         pub struct ReadShareGroupStateRequest<'a> {
             /// Id of the share group.
             pub group_id: &'a str = since(0),

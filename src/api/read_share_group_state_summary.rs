@@ -12,6 +12,7 @@ mod request {
         /// the response (KIP-1226).
         #[api(87, Request, response = super::ReadShareGroupStateSummaryResponse,
             versions = 0..=1, flexible = 0..)]
+        #[listeners(broker)]
         pub struct ReadShareGroupStateSummaryRequest<'a> {
             /// Share group to read the state of.
             pub group_id: &'a str = since(0),

@@ -10,6 +10,7 @@ mod request {
         /// Asks the quorum leader to remove a voter (KIP-853).
         #[api(81, Request, response = super::RemoveRaftVoterResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(controller, broker)]
         pub struct RemoveRaftVoterRequest<'a> {
             /// Id of the cluster that the sender expects, for the receiver to check; null for no
             /// check.

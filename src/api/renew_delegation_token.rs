@@ -10,6 +10,7 @@ mod request {
         /// Extends the lifetime of a token, up to its maximum lifetime.
         #[api(39, Request, response = super::RenewDelegationTokenResponse,
             versions = 0..=2, flexible = 2.., current = 1..=2)]
+        #[listeners(broker, controller)]
         pub struct RenewDelegationTokenRequest<'a> {
             /// HMAC that identifies the token.
             pub hmac: &'a [u8] = since(0),

@@ -11,6 +11,7 @@ mod request {
         /// flexible (KIP-482).
         #[api(36, Request, response = super::SaslAuthenticateResponse,
             versions = 0..=2, flexible = 2..)]
+        #[listeners(broker, controller)]
         pub struct SaslAuthenticateRequest<'a> {
             /// Token of the client, in the format of the mechanism. It may contain a password.
             pub auth_bytes: &'a [u8] = since(0),

@@ -10,6 +10,7 @@ mod request {
         /// Proposes a mechanism. After version 0, SASL tokens are sent without Kafka's headers;
         /// after version 1, they are sent in SaslAuthenticate (KIP-152).
         #[api(17, Request, response = super::SaslHandshakeResponse, versions = 0..=1)]
+        #[listeners(broker, controller)]
         pub struct SaslHandshakeRequest<'a> {
             /// Mechanism that the client wants to use, such as `PLAIN` or `SCRAM-SHA-256`.
             pub mechanism: &'a str = since(0),

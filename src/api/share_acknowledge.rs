@@ -11,9 +11,10 @@ mod request {
         /// with Kafka 4.0; version 2 can renew the lock of records (KIP-1222).
         #[api(79, Request, response = super::ShareAcknowledgeResponse,
             versions = 0..=2, flexible = 0.., current = 1..=2, unstable = 0..=0)]
+        #[listeners(broker)]
         pub struct ShareAcknowledgeRequest<'a> {
             /// Id of the share group; the type allows null, which names no group.
-            pub group_id: Option<&'a str> = since(0).nullable_since(0).default(None),
+            pub group_id: Option<&'a str> = since(0).nullable_since(0).default(None).entity(Entity::GroupId),
             /// Id of the member that acknowledges; the type allows null, which names no member.
             pub member_id: Option<&'a str> = since(0).nullable_since(0),
             /// Number of this request in the share session; -1 ends the session. Brokers refuse 0,
@@ -30,7 +31,7 @@ mod request {
         /// Acknowledgements in one topic.
         pub struct AcknowledgeTopic<'a> {
             /// Id of the topic.
-            pub topic_id: Uuid = since(0),
+            pub topic_id: Uuid = since(0).map_key(),
             /// Acknowledgements by partition.
             pub partitions: Array<'a, AcknowledgePartition<'a>> = since(0),
         }
@@ -40,7 +41,7 @@ mod request {
         /// Acknowledgements in one partition.
         pub struct AcknowledgePartition<'a> {
             /// Partition number within the topic.
-            pub partition_index: i32 = since(0),
+            pub partition_index: i32 = since(0).map_key(),
             /// Ranges of offsets to acknowledge.
             pub acknowledgement_batches: Array<'a, AcknowledgementBatch<'a>> = since(0),
         }
@@ -89,7 +90,7 @@ mod response {
         /// Outcome within one topic.
         pub struct ShareAcknowledgeTopicResponse<'a> {
             /// Id of the topic.
-            pub topic_id: Uuid = since(0),
+            pub topic_id: Uuid = since(0).map_key(),
             /// Outcome by partition.
             pub partitions: Array<'a, PartitionData<'a>> = since(0),
         }
@@ -123,7 +124,7 @@ mod response {
         /// Address of one broker.
         pub struct NodeEndpoint<'a> {
             /// Id of the broker.
-            pub node_id: i32 = since(0),
+            pub node_id: i32 = since(0).map_key().entity(Entity::BrokerId),
             /// Host name or address.
             pub host: &'a str = since(0),
             /// TCP port.

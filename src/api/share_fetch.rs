@@ -11,9 +11,10 @@ mod request {
         /// Kafka 4.0; version 2 adds the acquire mode (KIP-1206) and renewals (KIP-1222).
         #[api(78, Request, response = super::ShareFetchResponse,
             versions = 0..=2, flexible = 0.., current = 1..=2, unstable = 0..=0)]
+        #[listeners(broker)]
         pub struct ShareFetchRequest<'a> {
             /// Id of the share group; the type allows null, which names no group.
-            pub group_id: Option<&'a str> = since(0).nullable_since(0).default(None),
+            pub group_id: Option<&'a str> = since(0).nullable_since(0).default(None).entity(Entity::GroupId),
             /// Id of the member that fetches; the type allows null, which names no member.
             pub member_id: Option<&'a str> = since(0).nullable_since(0),
             /// Number of this request in the share session; 0 begins a session, -1 ends it.
@@ -44,7 +45,7 @@ mod request {
         /// Partitions of one topic.
         pub struct FetchTopic<'a> {
             /// Id of the topic.
-            pub topic_id: Uuid = since(0),
+            pub topic_id: Uuid = since(0).map_key(),
             /// Partitions to fetch from or to acknowledge.
             pub partitions: Array<'a, FetchPartition<'a>> = since(0),
         }
@@ -54,7 +55,7 @@ mod request {
         /// One partition to fetch from or to acknowledge.
         pub struct FetchPartition<'a> {
             /// Partition number within its topic.
-            pub partition_index: i32 = since(0),
+            pub partition_index: i32 = since(0).map_key(),
             /// Limit for this partition, in bytes; 0 acknowledges without fetching (version 0
             /// only).
             pub partition_max_bytes: i32 = versions(0, 0),
@@ -116,7 +117,7 @@ mod response {
         /// Results of one topic.
         pub struct ShareFetchableTopicResponse<'a> {
             /// Id of the topic.
-            pub topic_id: Uuid = since(0),
+            pub topic_id: Uuid = since(0).map_key(),
             /// Results by partition.
             pub partitions: Array<'a, PartitionData<'a>> = since(0),
         }
@@ -171,7 +172,7 @@ mod response {
         /// Address of one broker.
         pub struct NodeEndpoint<'a> {
             /// Id of the broker.
-            pub node_id: i32 = since(0),
+            pub node_id: i32 = since(0).map_key().entity(Entity::BrokerId),
             /// Host name or address to connect to.
             pub host: &'a str = since(0),
             /// TCP port to connect to.

@@ -11,9 +11,10 @@ mod request {
         /// a preview that ended with Kafka 4.0.
         #[api(77, Request, response = super::ShareGroupDescribeResponse,
             versions = 0..=1, flexible = 0.., current = 1..=1, unstable = 0..=0)]
+        #[listeners(broker)]
         pub struct ShareGroupDescribeRequest<'a> {
             /// Groups to describe.
-            pub group_ids: Array<'a, &'a str> = since(0),
+            pub group_ids: Array<'a, &'a str> = since(0).entity(Entity::GroupId),
             /// True to also return the operations that the client may perform on each group.
             pub include_authorized_operations: bool = since(0),
         }
@@ -43,7 +44,7 @@ mod response {
             /// Message for the error; null if there is none.
             pub error_message: Option<&'a str> = since(0).nullable_since(0).default(None),
             /// Id of the group.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// State by name, such as `Stable`; empty if unknown.
             pub group_state: &'a str = since(0),
             /// Epoch of the group; it grows when members or subscriptions change.
@@ -74,7 +75,7 @@ mod response {
             /// Host from which the member connects.
             pub client_host: &'a str = since(0),
             /// Topics the member subscribes to.
-            pub subscribed_topic_names: Array<'a, &'a str> = since(0),
+            pub subscribed_topic_names: Array<'a, &'a str> = since(0).entity(Entity::TopicName),
             /// Partitions the member has now; others may share them.
             pub assignment: Assignment<'a> = since(0),
         }
@@ -94,7 +95,7 @@ mod response {
             /// Id of the topic.
             pub topic_id: Uuid = since(0),
             /// Name of the topic.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).entity(Entity::TopicName),
             /// Indexes of the partitions.
             pub partitions: Array<'a, i32> = since(0),
         }

@@ -11,9 +11,10 @@ mod request {
         /// Version 0 was a preview that ended with Kafka 4.0.
         #[api(76, Request, response = super::ShareGroupHeartbeatResponse,
             versions = 0..=1, flexible = 0.., current = 1..=1, unstable = 0..=0)]
+        #[listeners(broker)]
         pub struct ShareGroupHeartbeatRequest<'a> {
             /// Share group to be a member of.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// Id of the member, which the client chooses and keeps until its process ends.
             pub member_id: &'a str = since(0),
             /// Epoch of the member; 0 to join, -1 to leave.
@@ -21,7 +22,7 @@ mod request {
             /// Rack of the consumer; null for none or when unchanged.
             pub rack_id: Option<&'a str> = since(0).nullable_since(0).default(None),
             /// Topics subscribed to; null when unchanged.
-            pub subscribed_topic_names: Option<Array<'a, &'a str>> = since(0).nullable_since(0).default(None),
+            pub subscribed_topic_names: Option<Array<'a, &'a str>> = since(0).nullable_since(0).default(None).entity(Entity::TopicName),
         }
     }
 }

@@ -12,9 +12,10 @@ mod request {
         /// (KIP-866).
         #[api(5, Request, response = super::StopReplicaResponse,
             versions = 0..=4, flexible = 2.., current = none)]
+        #[listeners(zkBroker)]
         pub struct StopReplicaRequest<'a> {
             /// Broker id of the controller that sends this.
-            pub controller_id: i32 = since(0),
+            pub controller_id: i32 = since(0).entity(Entity::BrokerId),
             /// True if this is a KRaft controller, during the migration from ZooKeeper (KIP-866).
             pub is_k_raft_controller: bool = since(4),
             /// Epoch of the controller; brokers refuse an older one.
@@ -36,7 +37,7 @@ mod request {
         /// One replica to stop; version 0.
         pub struct StopReplicaPartitionV0<'a> {
             /// Topic of the partition.
-            pub topic_name: &'a str = versions(0, 0),
+            pub topic_name: &'a str = versions(0, 0).entity(Entity::TopicName),
             /// Partition number within the topic.
             pub partition_index: i32 = versions(0, 0),
         }
@@ -46,7 +47,7 @@ mod request {
         /// Replicas to stop in one topic; versions 1 and 2.
         pub struct StopReplicaTopicV1<'a> {
             /// Name of the topic.
-            pub name: &'a str = versions(1, 2),
+            pub name: &'a str = versions(1, 2).entity(Entity::TopicName),
             /// Partition numbers within the topic.
             pub partition_indexes: Array<'a, i32> = versions(1, 2),
         }
@@ -56,7 +57,7 @@ mod request {
         /// Replicas to stop in one topic; since version 3.
         pub struct StopReplicaTopicState<'a> {
             /// Name of the topic.
-            pub topic_name: &'a str = since(3),
+            pub topic_name: &'a str = since(3).entity(Entity::TopicName),
             /// Replicas to stop by partition.
             pub partition_states: Array<'a, StopReplicaPartitionState<'a>> = since(3),
         }
@@ -94,7 +95,7 @@ mod response {
         /// Outcome for one replica.
         pub struct StopReplicaPartitionError<'a> {
             /// Topic of the partition.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).entity(Entity::TopicName),
             /// Partition number within the topic.
             pub partition_index: i32 = since(0),
             /// Error for this partition; 0 on success.

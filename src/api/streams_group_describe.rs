@@ -11,9 +11,10 @@ mod request {
         /// Lists the groups to describe. Version 1 can ask for the full topology (KIP-1331).
         #[api(89, Request, response = super::StreamsGroupDescribeResponse,
             versions = 0..=1, flexible = 0..)]
+        #[listeners(broker)]
         pub struct StreamsGroupDescribeRequest<'a> {
             /// Names of the groups.
-            pub group_ids: Array<'a, &'a str> = since(0),
+            pub group_ids: Array<'a, &'a str> = since(0).entity(Entity::GroupId),
             /// True to also return the operations that the client may perform on each group.
             pub include_authorized_operations: bool = since(0),
             /// True to also return the full topology, with its processing nodes (KIP-1331).
@@ -45,7 +46,7 @@ mod response {
             /// Message for the error; null if there is none.
             pub error_message: Option<&'a str> = since(0).nullable_since(0).default(None),
             /// Name of the group.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// State of the group, for example Stable; may be empty on error.
             pub group_state: &'a str = since(0),
             /// Epoch of the group, which rises whenever its tasks must be assigned anew.
@@ -87,9 +88,9 @@ mod response {
             /// Identifier of the part.
             pub subtopology_id: &'a str = since(0),
             /// Topics that this part reads.
-            pub source_topics: Array<'a, &'a str> = since(0),
+            pub source_topics: Array<'a, &'a str> = since(0).entity(Entity::TopicName),
             /// Repartition topics that this part writes.
-            pub repartition_sink_topics: Array<'a, &'a str> = since(0),
+            pub repartition_sink_topics: Array<'a, &'a str> = since(0).entity(Entity::TopicName),
             /// Internal topics that back up the state stores of this part.
             pub state_changelog_topics: Array<'a, TopicInfo<'a>> = since(0),
             /// Internal repartition topics that this part reads.
@@ -101,7 +102,7 @@ mod response {
         /// One internal topic.
         pub struct TopicInfo<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).entity(Entity::TopicName),
             /// Number of partitions; 0 if the coordinator chooses it, as always for changelogs.
             pub partitions: i32 = since(0),
             /// Number of replicas of each partition; 0 for the broker's default.
@@ -229,9 +230,9 @@ mod response {
             /// 1 source, 2 processor, 3 sink.
             pub node_type: i8 = since(1),
             /// For a source, the topics it reads; empty when chosen at run time.
-            pub source_topics: Array<'a, &'a str> = since(1),
+            pub source_topics: Array<'a, &'a str> = since(1).entity(Entity::TopicName),
             /// For a sink, the topic it writes; null when chosen at run time or for other nodes.
-            pub sink_topic: Option<&'a str> = since(1).nullable_since(1).default(None),
+            pub sink_topic: Option<&'a str> = since(1).nullable_since(1).default(None).entity(Entity::TopicName),
             /// For a processor, the state stores it uses.
             pub stores: Array<'a, &'a str> = since(1),
             /// Names of the nodes that receive this node's output.

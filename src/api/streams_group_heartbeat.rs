@@ -13,9 +13,10 @@ pub mod request {
         /// only changes the response (KIP-1331).
         #[api(88, Request, response = super::StreamsGroupHeartbeatResponse,
             versions = 0..=1, flexible = 0..)]
+        #[listeners(broker)]
         pub struct StreamsGroupHeartbeatRequest<'a> {
             /// Id of the streams group.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// Id of the member, which the client chooses and keeps until its process ends.
             pub member_id: &'a str = since(0),
             /// Epoch of the member; 0 to join, -1 to leave, -2 to leave for a while as a static
@@ -68,13 +69,13 @@ pub mod request {
             /// Id of the subtopology, derived from the topology.
             pub subtopology_id: &'a str = since(0),
             /// Topics that are read, by name.
-            pub source_topics: Array<'a, &'a str> = since(0),
+            pub source_topics: Array<'a, &'a str> = since(0).entity(Entity::TopicName),
             /// Topics that are read, by regular expression.
             pub source_topic_regex: Array<'a, &'a str> = since(0),
             /// Changelog topics of the state stores; the coordinator creates them.
             pub state_changelog_topics: Array<'a, TopicInfo<'a>> = since(0),
             /// Repartition topics that are written to.
-            pub repartition_sink_topics: Array<'a, &'a str> = since(0),
+            pub repartition_sink_topics: Array<'a, &'a str> = since(0).entity(Entity::TopicName),
             /// Repartition topics that are read; the coordinator creates them.
             pub repartition_source_topics: Array<'a, TopicInfo<'a>> = since(0),
             /// Sets of source topics that need the same number of partitions.
@@ -86,7 +87,7 @@ pub mod request {
         /// One internal topic and how to create it.
         pub struct TopicInfo<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).entity(Entity::TopicName),
             /// Number of partitions; 0 leaves it to the coordinator, as always for changelogs.
             pub partitions: i32 = since(0),
             /// Number of replicas; 0 takes the default of the brokers.
@@ -244,7 +245,7 @@ pub mod response {
         /// Partitions of one topic.
         pub struct TopicPartition<'a> {
             /// Name of the topic.
-            pub topic: &'a str = since(0),
+            pub topic: &'a str = since(0).entity(Entity::TopicName),
             /// Indexes of the partitions.
             pub partitions: Array<'a, i32> = since(0),
         }

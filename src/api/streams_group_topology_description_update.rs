@@ -12,9 +12,10 @@ mod request {
         /// plugin.
         #[api(93, Request, response = super::StreamsGroupTopologyDescriptionUpdateResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(broker)]
         pub struct StreamsGroupTopologyDescriptionUpdateRequest<'a> {
             /// Streams group that runs the topology.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// Id of the member that sends the description. After UNKNOWN_MEMBER_ID, it has to join
             /// again.
             pub member_id: &'a str = since(0),
@@ -54,9 +55,9 @@ mod request {
             pub node_type: i8 = since(0),
             /// Topics a source reads; empty for other nodes, or when they are only known at run
             /// time.
-            pub source_topics: Array<'a, &'a str> = since(0),
+            pub source_topics: Array<'a, &'a str> = since(0).entity(Entity::TopicName),
             /// Topic a sink writes; null for other nodes, or when it is picked per record.
-            pub sink_topic: Option<&'a str> = since(0).nullable_since(0).default(None),
+            pub sink_topic: Option<&'a str> = since(0).nullable_since(0).default(None).entity(Entity::TopicName),
             /// State stores that a processor uses; empty for other nodes.
             pub stores: Array<'a, &'a str> = since(0),
             /// Names of the nodes that get this node's output. The graph has no cycles.

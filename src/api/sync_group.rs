@@ -10,9 +10,10 @@ mod request {
         /// Asks for the member's assignment. The leader also sends the assignments of all members.
         /// Version 3 adds static members (KIP-345), 5 a check of the protocol (KIP-559).
         #[api(14, Request, response = super::SyncGroupResponse, versions = 0..=5, flexible = 4..)]
+        #[listeners(broker)]
         pub struct SyncGroupRequest<'a> {
             /// Id of the group.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// Generation of the group, from JoinGroup.
             pub generation_id: i32 = since(0),
             /// Id of the member, from JoinGroup.

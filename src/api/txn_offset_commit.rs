@@ -11,13 +11,14 @@ mod request {
         /// (KIP-447), 5 needs no AddOffsetsToTxn (KIP-890), 6 names topics by id (KIP-1319).
         #[api(28, Request, response = super::TxnOffsetCommitResponse,
             versions = 0..=6, flexible = 3..)]
+        #[listeners(broker)]
         pub struct TxnOffsetCommitRequest<'a> {
             /// Transactional id of the producer.
-            pub transactional_id: &'a str = since(0),
+            pub transactional_id: &'a str = since(0).entity(Entity::TransactionalId),
             /// Consumer group whose offsets are committed.
-            pub group_id: &'a str = since(0),
+            pub group_id: &'a str = since(0).entity(Entity::GroupId),
             /// Producer id that belongs to the transactional id.
-            pub producer_id: i64 = since(0),
+            pub producer_id: i64 = since(0).entity(Entity::ProducerId),
             /// Epoch of the producer; brokers refuse an outdated epoch.
             pub producer_epoch: i16 = since(0),
             /// Generation in a classic group, or member epoch in the newer consumer protocol; -1
@@ -36,7 +37,7 @@ mod request {
         /// Offsets of one topic.
         pub struct TxnOffsetCommitRequestTopic<'a> {
             /// Name of the topic (until version 5).
-            pub name: &'a str = versions(0, 5).ignorable(),
+            pub name: &'a str = versions(0, 5).ignorable().entity(Entity::TopicName),
             /// Id of the topic, in place of the name (KIP-1319).
             pub topic_id: Uuid = since(6).ignorable(),
             /// Offsets by partition.
@@ -77,7 +78,7 @@ mod response {
         /// Results of one topic.
         pub struct TxnOffsetCommitResponseTopic<'a> {
             /// Name of the topic (until version 5).
-            pub name: &'a str = versions(0, 5).ignorable(),
+            pub name: &'a str = versions(0, 5).ignorable().entity(Entity::TopicName),
             /// Id of the topic, in place of the name (KIP-1319).
             pub topic_id: Uuid = since(6).ignorable(),
             /// Results by partition.

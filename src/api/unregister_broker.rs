@@ -10,9 +10,10 @@ mod request {
         /// Removes the registration of a broker that will not return.
         #[api(64, Request, response = super::UnregisterBrokerResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(broker, controller)]
         pub struct UnregisterBrokerRequest<'a> {
             /// Id of the broker to remove.
-            pub broker_id: i32 = since(0),
+            pub broker_id: i32 = since(0).entity(Entity::BrokerId),
         }
     }
 }

@@ -11,6 +11,7 @@ mod request {
         /// Removes a controller that has been taken out of service.
         #[api(94, Request, response = super::UnregisterControllerResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(broker, controller)]
         pub struct UnregisterControllerRequest<'a> {
             /// Node id of the controller to forget.
             pub controller_id: i32 = since(0),

@@ -11,6 +11,7 @@ mod request {
         /// downgrade (KIP-778), 2 changes the response only (KIP-1022).
         #[api(57, Request, response = super::UpdateFeaturesResponse,
             versions = 0..=2, flexible = 0..)]
+        #[listeners(broker, controller)]
         pub struct UpdateFeaturesRequest<'a> {
             /// Time that the controller may take, in milliseconds; one minute by default.
             pub timeout_ms: i32 = since(0).default(60000),
@@ -25,7 +26,7 @@ mod request {
         /// One feature to change.
         pub struct FeatureUpdateKey<'a> {
             /// Name of the feature, such as metadata.version.
-            pub feature: &'a str = since(0),
+            pub feature: &'a str = since(0).map_key(),
             /// Level to finalize; below 1 removes the feature.
             pub max_version_level: i16 = since(0),
             /// True to allow a lower level, in version 0. Replaced by `upgrade_type` in version 1.
@@ -60,7 +61,7 @@ mod response {
         /// Outcome for one feature; up to version 1.
         pub struct UpdatableFeatureResult<'a> {
             /// Name of the feature.
-            pub feature: &'a str = since(0),
+            pub feature: &'a str = since(0).map_key(),
             /// Error for this feature; 0 on success.
             pub error_code: i16 = since(0),
             /// Message for the error; null if there is none.

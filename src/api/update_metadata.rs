@@ -13,9 +13,10 @@ mod request {
         /// (KIP-516), 8 the migration to KRaft (KIP-866).
         #[api(6, Request, response = super::UpdateMetadataResponse,
             versions = 0..=8, flexible = 6.., current = none)]
+        #[listeners(zkBroker)]
         pub struct UpdateMetadataRequest<'a> {
             /// Id of the controller that sends.
-            pub controller_id: i32 = since(0),
+            pub controller_id: i32 = since(0).entity(Entity::BrokerId),
             /// True if this is a KRaft controller, during the migration from ZooKeeper (KIP-866).
             pub is_k_raft_controller: bool = since(8),
             /// Extent of the update: 0 unknown, 1 only changes, 2 everything (KIP-866).
@@ -37,23 +38,23 @@ mod request {
         /// State of one partition.
         pub struct UpdateMetadataPartitionState<'a> {
             /// Name of the topic, up to version 4.
-            pub topic_name: &'a str = versions(0, 4).ignorable(),
+            pub topic_name: &'a str = versions(0, 4).ignorable().entity(Entity::TopicName),
             /// Partition number within its topic.
             pub partition_index: i32 = since(0),
             /// Epoch of the controller that last changed the partition's state.
             pub controller_epoch: i32 = since(0),
             /// Broker id of the leader; -1 if there is none, -2 while the topic is being deleted.
-            pub leader: i32 = since(0),
+            pub leader: i32 = since(0).entity(Entity::BrokerId),
             /// Epoch of the leader.
             pub leader_epoch: i32 = since(0),
             /// Ids of the brokers that are in sync.
-            pub isr: Array<'a, i32> = since(0),
+            pub isr: Array<'a, i32> = since(0).entity(Entity::BrokerId),
             /// Version of the partition's state node in ZooKeeper.
             pub zk_version: i32 = since(0),
             /// Ids of all brokers that have a replica.
-            pub replicas: Array<'a, i32> = since(0),
+            pub replicas: Array<'a, i32> = since(0).entity(Entity::BrokerId),
             /// Ids of the brokers whose replicas are offline (KIP-112).
-            pub offline_replicas: Array<'a, i32> = since(4).ignorable(),
+            pub offline_replicas: Array<'a, i32> = since(4).ignorable().entity(Entity::BrokerId),
         }
     }
 
@@ -61,7 +62,7 @@ mod request {
         /// Partition states of one topic.
         pub struct UpdateMetadataTopicState<'a> {
             /// Name of the topic.
-            pub topic_name: &'a str = since(5),
+            pub topic_name: &'a str = since(5).entity(Entity::TopicName),
             /// Id of the topic (KIP-516).
             pub topic_id: Uuid = since(7).ignorable(),
             /// States by partition.
@@ -73,7 +74,7 @@ mod request {
         /// One live broker.
         pub struct UpdateMetadataBroker<'a> {
             /// Id of the broker.
-            pub id: i32 = since(0),
+            pub id: i32 = since(0).entity(Entity::BrokerId),
             /// Host name or address, in version 0, which knows a single endpoint.
             pub v0_host: &'a str = versions(0, 0).ignorable(),
             /// TCP port, in version 0.

@@ -11,6 +11,7 @@ mod request {
         /// controllers serve this API.
         #[api(82, Request, response = super::UpdateRaftVoterResponse,
             versions = 0..=0, flexible = 0..)]
+        #[listeners(controller)]
         pub struct UpdateRaftVoterRequest<'a> {
             /// Id of the sender's cluster, for the receiver to check; null for no check.
             pub cluster_id: Option<&'a str> = since(0).nullable_since(0),
@@ -31,7 +32,7 @@ mod request {
         /// One endpoint of the voter.
         pub struct Listener<'a> {
             /// Name of the listener.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).map_key(),
             /// Host name or address to connect to.
             pub host: &'a str = since(0),
             /// TCP port to connect to.
@@ -70,7 +71,7 @@ mod response {
         /// The leader and its address.
         pub struct CurrentLeader<'a> {
             /// Node id of the leader; -1 if unknown.
-            pub leader_id: i32 = since(0).default(-1),
+            pub leader_id: i32 = since(0).default(-1).entity(Entity::BrokerId),
             /// Newest leader epoch known; -1 if unknown.
             pub leader_epoch: i32 = since(0).default(-1),
             /// Host name or address to connect to.

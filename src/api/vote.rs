@@ -12,11 +12,12 @@ pub mod request {
         /// Sent by a replica that wants to lead. Only controllers serve this API. Version 1 adds
         /// directory ids and the receiving voter (KIP-853), version 2 the pre-vote (KIP-996).
         #[api(52, Request, response = super::VoteResponse, versions = 0..=2, flexible = 0..)]
+        #[listeners(controller)]
         pub struct VoteRequest<'a> {
             /// Id of the sender's cluster, for the receiver to check; null for no check.
             pub cluster_id: Option<&'a str> = since(0).nullable_since(0).default(None),
             /// Node id of the voter that should receive the request; -1 if unknown.
-            pub voter_id: i32 = since(1).default(-1).ignorable(),
+            pub voter_id: i32 = since(1).default(-1).ignorable().entity(Entity::BrokerId),
             /// KRaft topics; in practice only the metadata log.
             pub topics: Array<'a, TopicData<'a>> = since(0),
         }
@@ -26,7 +27,7 @@ pub mod request {
         /// One KRaft topic.
         pub struct TopicData<'a> {
             /// Topic name, `__cluster_metadata` for the metadata log.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).entity(Entity::TopicName),
             /// Partitions to elect a leader for.
             pub partitions: Array<'a, PartitionData<'a>> = since(0),
         }
@@ -40,7 +41,7 @@ pub mod request {
             /// Epoch of the sender.
             pub replica_epoch: i32 = since(0),
             /// Node id of the sender, which asks for the vote.
-            pub replica_id: i32 = since(0),
+            pub replica_id: i32 = since(0).entity(Entity::BrokerId),
             /// Log directory of the sender (KIP-853).
             pub replica_directory_id: Uuid = since(1).ignorable(),
             /// Id of the log directory of the receiving voter (KIP-853).
@@ -78,7 +79,7 @@ pub mod response {
         /// Results for one KRaft topic.
         pub struct TopicData<'a> {
             /// Topic that the results are for.
-            pub topic_name: &'a str = since(0),
+            pub topic_name: &'a str = since(0).entity(Entity::TopicName),
             /// One result per partition.
             pub partitions: Array<'a, PartitionData<'a>> = since(0),
         }
@@ -92,7 +93,7 @@ pub mod response {
             /// Error for this partition; 0 when the request was processed.
             pub error_code: i16 = since(0),
             /// Leader that the voter knows; -1 for none.
-            pub leader_id: i32 = since(0),
+            pub leader_id: i32 = since(0).entity(Entity::BrokerId),
             /// Highest leader epoch that the voter has seen.
             pub leader_epoch: i32 = since(0),
             /// True when the sender gets the vote.
@@ -104,7 +105,7 @@ pub mod response {
         /// Address of one leader.
         pub struct NodeEndpoint<'a> {
             /// Id of the node.
-            pub node_id: i32 = since(1),
+            pub node_id: i32 = since(1).map_key().entity(Entity::BrokerId),
             /// Host name or IP address to connect to.
             pub host: &'a str = since(1),
             /// TCP port to connect to.

@@ -11,6 +11,7 @@ mod request {
         /// share group (KIP-932). Version 1 adds the number of processed offsets (KIP-1226).
         #[api(85, Request, response = super::WriteShareGroupStateResponse,
             versions = 0..=1, flexible = 0..)]
+        #[listeners(broker)]
         pub struct WriteShareGroupStateRequest<'a> {
             /// Id of the share group.
             pub group_id: &'a str = since(0),

@@ -11,6 +11,7 @@ mod request {
         /// version (KIP-1228).
         #[api(27, Request, response = super::WriteTxnMarkersResponse,
             versions = 0..=2, flexible = 1.., current = 1..=2)]
+        #[listeners(broker)]
         pub struct WriteTxnMarkersRequest<'a> {
             /// Transactions that end.
             pub markers: Array<'a, WritableTxnMarker<'a>> = since(0),
@@ -21,7 +22,7 @@ mod request {
         /// End of one transaction.
         pub struct WritableTxnMarker<'a> {
             /// Producer whose transaction ends.
-            pub producer_id: i64 = since(0),
+            pub producer_id: i64 = since(0).entity(Entity::ProducerId),
             /// Epoch of that producer.
             pub producer_epoch: i16 = since(0),
             /// Outcome: true for commit, false for abort.
@@ -40,7 +41,7 @@ mod request {
         /// Partitions of one topic.
         pub struct WritableTxnMarkerTopic<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).entity(Entity::TopicName),
             /// Partition numbers within the topic.
             pub partition_indexes: Array<'a, i32> = since(0),
         }
@@ -63,7 +64,7 @@ mod response {
         /// Results of one transaction.
         pub struct WritableTxnMarkerResult<'a> {
             /// Producer whose transaction ends.
-            pub producer_id: i64 = since(0),
+            pub producer_id: i64 = since(0).entity(Entity::ProducerId),
             /// Results by topic.
             pub topics: Array<'a, WritableTxnMarkerTopicResult<'a>> = since(0),
         }
@@ -73,7 +74,7 @@ mod response {
         /// Results of one topic.
         pub struct WritableTxnMarkerTopicResult<'a> {
             /// Name of the topic.
-            pub name: &'a str = since(0),
+            pub name: &'a str = since(0).entity(Entity::TopicName),
             /// Results by partition.
             pub partitions: Array<'a, WritableTxnMarkerPartitionResult<'a>> = since(0),
         }

@@ -1,7 +1,7 @@
 //! The right-hand side of a field's definition: its versions, default and properties.
 
 use crate::message::FieldType;
-use crate::schema::{DefaultValue, Kind, Row, Type, Versions};
+use crate::schema::{Annotation, DefaultValue, Entity, Kind, Row, Type, Versions};
 
 /// The versions, default and properties of a field. Created with [`since`] or [`versions`].
 #[derive(Clone, Copy)]
@@ -25,6 +25,7 @@ pub const fn since<'a, T: FieldType<'a>>(first: u8) -> Spec<T> {
 pub const fn versions<'a, T: FieldType<'a>>(first: u8, last: u8) -> Spec<T> {
     let row = Row {
         ty: T::TYPE,
+        annotation: Annotation::NONE,
         versions: Versions { first, last },
         nullable: Versions::NONE,
         tag: None,
@@ -61,6 +62,18 @@ impl<T: Copy> Spec<T> {
             "only strings, bytes and records can be `classic`"
         );
         self.row.classic = true;
+        self
+    }
+
+    /// Makes the field part of the key that identifies its structure in an array. This is Kafka's `mapKey`.
+    pub(crate) const fn map_key(mut self) -> Self {
+        self.row.annotation.is_map_key = true;
+        self
+    }
+
+    /// Sets the kind of thing that the field names. This is Kafka's `entityType`.
+    pub(crate) const fn entity(mut self, entity: Entity) -> Self {
+        self.row.annotation.entity = Some(entity);
         self
     }
 }

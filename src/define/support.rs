@@ -8,7 +8,7 @@ pub use crate::schema::{
 };
 pub use crate::wire::{Context, Reader, VersionSet, Writer};
 
-use crate::schema::{FieldSchema, Row};
+use crate::schema::{Annotation, FieldSchema, Row};
 use crate::wire::{At, WriteStatus};
 
 /// Returns the id of the structure `name` in the module `path`.
@@ -42,7 +42,16 @@ pub const fn structure(
         names,
         #[cfg(feature = "descriptions")]
         descriptions,
+        #[cfg(all(feature = "descriptions", feature = "inspect"))]
+        annotations: &[],
+        #[cfg(all(feature = "descriptions", feature = "inspect"))]
+        listeners: &[],
     }
+}
+
+/// Adds the annotations of the fields to the schema of a structure, in builds that store them.
+pub const fn annotate(of: StructSchema, annotations: &'static [Annotation]) -> StructSchema {
+    of.with_annotations(annotations)
 }
 
 /// Returns the schema of the structure `T`.
@@ -122,6 +131,8 @@ pub struct Specs<T> {
     pub fields: &'static [FieldSchema],
     /// For each field, the structure that it contains, or `None`.
     pub structures: &'static [Option<&'static StructSchema>],
+    /// The annotation of each field.
+    pub annotations: &'static [Annotation],
 }
 
 /// Builds the schemas of a structure's fields.

@@ -8,8 +8,11 @@ use core::fmt::{self, Write};
 /// Prints the schema of all versions of a message as JSON. The values of `about` are this crate's own
 /// descriptions.
 ///
-/// The keys and their order are those of Kafka's schema files, without `listeners`, `entityType` and
-/// `mapKey`, which this crate does not store. Structures that are used more than once are in `commonStructs`.
+/// The keys and their order are those of Kafka's schema files. Structures that are used more than once are in
+/// `commonStructs`.
+///
+/// With the feature `descriptions`, Kafka's messages also have `listeners`, `mapKey` and `entityType`. Their values are
+/// those of Kafka 4.4, or those of Kafka 3.9 for the APIs and fields that 4.4 has removed.
 #[derive(Clone, Copy, Debug)]
 pub struct Schema<'a> {
     message: &'a MessageSchema,
@@ -36,6 +39,11 @@ impl fmt::Display for Schema<'_> {
             writeln!(f, "  \"apiKey\": {},", key.0)?;
         }
         writeln!(f, "  \"type\": \"{role}\",")?;
+        if let [first, others @ ..] = message.body.listeners() {
+            write!(f, "  \"listeners\": [\"{first}\"")?;
+            others.iter().try_for_each(|listener| write!(f, ", \"{listener}\""))?;
+            f.write_str("],\n")?;
+        }
         writeln!(f, "  \"name\": \"{}\",", message.name())?;
         writeln!(f, "  \"validVersions\": \"{}\",", message.versions)?;
         let flexible = match message.flexible_since {
@@ -108,6 +116,13 @@ impl Printer<'_, '_> {
             _ if row.default().is_null() => f.write_str(", \"default\": \"null\"")?,
             Kind::Bool => f.write_str(", \"default\": \"true\"")?,
             kind => write!(f, ", \"default\": \"{}\"", row.default().as_i64(kind))?,
+        }
+        let annotation = of.annotation(index);
+        if annotation.is_map_key {
+            f.write_str(", \"mapKey\": true")?;
+        }
+        if let Some(entity) = annotation.entity {
+            write!(f, ", \"entityType\": \"{}\"", entity.name())?;
         }
         f.write_str(if row.is_ignorable() { ", \"ignorable\": true" } else { "" })
     }

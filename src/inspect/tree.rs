@@ -4,8 +4,9 @@
 //! that the part is incomplete, since the bytes end early or are malformed.
 
 // `walk` turns events into rows, `records` adds those of batches, and `out` passes them on. `guide` draws the branches,
-// `value` formats types and values, and `columns` places the columns.
+// `value` formats types and values, `about` describes fields, and `columns` places the columns.
 
+mod about;
 mod columns;
 mod guide;
 mod out;

@@ -1,6 +1,6 @@
 //! The schema of a field, in 8 bytes.
 
-use super::{DefaultValue, Kind, Type, Versions};
+use super::{Annotation, DefaultValue, Kind, Type, Versions};
 
 /// The schema of a field: its type, versions, tag and default. Takes 8 bytes on every target.
 #[derive(Clone, Copy)]
@@ -83,6 +83,8 @@ pub(crate) const fn find_runs<const N: usize>(mut rows: [FieldSchema; N]) -> [Fi
 pub struct Row {
     /// The type of the field.
     pub ty: Type,
+    /// The properties that a [`FieldSchema`] omits.
+    pub annotation: Annotation,
     pub(crate) versions: Versions,
     pub(crate) nullable: Versions,
     pub(crate) tag: Option<u8>,
@@ -236,6 +238,7 @@ mod tests {
             let ty = Type { kind, array: false, option: false, of: None };
             let row = Row {
                 ty,
+                annotation: Annotation::NONE,
                 versions: Versions { first: 0, last: 255 },
                 nullable: Versions::NONE,
                 tag: None,

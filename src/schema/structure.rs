@@ -1,6 +1,6 @@
 //! The schema of a structure: its fields, and the structures that they contain.
 
-use super::{FieldId, FieldSchema, StructId};
+use super::{Annotation, FieldId, FieldSchema, StructId};
 
 /// The schema of a structure: its id, its fields, and the structures that the fields contain.
 pub struct StructSchema {
@@ -13,6 +13,12 @@ pub struct StructSchema {
     /// The descriptions of the structure and of its fields.
     #[cfg(feature = "descriptions")]
     pub(crate) descriptions: &'static [&'static str],
+    /// The annotations of the fields.
+    #[cfg(all(feature = "descriptions", feature = "inspect"))]
+    pub(crate) annotations: &'static [Annotation],
+    /// The listeners that serve the request whose body this is.
+    #[cfg(all(feature = "descriptions", feature = "inspect"))]
+    pub(crate) listeners: &'static [&'static str],
 }
 
 impl StructSchema {
@@ -25,6 +31,10 @@ impl StructSchema {
         names: "",
         #[cfg(feature = "descriptions")]
         descriptions: &[],
+        #[cfg(all(feature = "descriptions", feature = "inspect"))]
+        annotations: &[],
+        #[cfg(all(feature = "descriptions", feature = "inspect"))]
+        listeners: &[],
     };
 
     /// Returns a schema with the same id and these fields, without names or children.
@@ -162,6 +172,51 @@ impl StructSchema {
 
     #[cfg(not(feature = "descriptions"))]
     const fn descriptions(&self) -> &'static [&'static str] {
+        &[]
+    }
+}
+
+#[cfg(all(feature = "descriptions", feature = "inspect"))]
+impl StructSchema {
+    /// Sets the annotations of the fields.
+    pub(crate) const fn with_annotations(self, annotations: &'static [Annotation]) -> Self {
+        Self { annotations, ..self }
+    }
+
+    /// Sets the listeners that serve a request.
+    pub(crate) const fn with_listeners(self, listeners: &'static [&'static str]) -> Self {
+        Self { listeners, ..self }
+    }
+
+    /// Returns the annotation of the field at `index`.
+    pub(crate) fn annotation(&self, index: u8) -> Annotation {
+        self.annotations.get(usize::from(index)).copied().unwrap_or(Annotation::NONE)
+    }
+
+    /// Returns the listeners that serve a request in Kafka 4.4, or in Kafka 3.9 if 4.4 has removed the API.
+    pub(crate) const fn listeners(&self) -> &'static [&'static str] {
+        self.listeners
+    }
+}
+
+// Other builds drop the annotations and listeners at compile time, so they take no flash.
+#[cfg(not(all(feature = "descriptions", feature = "inspect")))]
+impl StructSchema {
+    pub(crate) const fn with_annotations(self, _: &[Annotation]) -> Self {
+        self
+    }
+
+    pub(crate) const fn with_listeners(self, _: &[&str]) -> Self {
+        self
+    }
+
+    #[cfg(feature = "inspect")]
+    pub(crate) const fn annotation(&self, _: u8) -> Annotation {
+        Annotation::NONE
+    }
+
+    #[cfg(feature = "inspect")]
+    pub(crate) const fn listeners(&self) -> &'static [&'static str] {
         &[]
     }
 }

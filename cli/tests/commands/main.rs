@@ -8,6 +8,7 @@ mod metadata;
 mod pcap;
 mod records;
 mod saved;
+mod show;
 #[cfg(target_os = "linux")]
 mod terminal;
 #[cfg(all(feature = "tls", target_os = "linux"))]

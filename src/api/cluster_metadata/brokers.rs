@@ -7,7 +7,7 @@ message! {
     #[message(Data, versions = 0..=4, flexible = 0..)]
     pub struct RegisterBrokerRecord<'a> {
         /// Node id of the broker.
-        pub broker_id: i32 = since(0),
+        pub broker_id: i32 = since(0).entity(Entity::BrokerId),
         /// True if the broker still uses ZooKeeper while the cluster migrates to KRaft (KIP-866).
         pub is_migrating_zk_broker: bool = since(2),
         /// Random id that the broker chooses at each start.
@@ -36,7 +36,7 @@ structure! {
     /// One listener of a broker.
     pub struct BrokerEndpoint<'a> {
         /// Listener name, for example PLAINTEXT or CONTROLLER.
-        pub name: &'a str = since(0),
+        pub name: &'a str = since(0).map_key(),
         /// Host name or address to connect to.
         pub host: &'a str = since(0),
         /// TCP port to connect to.
@@ -50,7 +50,7 @@ structure! {
     /// Levels of one feature that a broker supports.
     pub struct BrokerFeature<'a> {
         /// Name of the feature, for example `metadata.version`.
-        pub name: &'a str = since(0),
+        pub name: &'a str = since(0).map_key(),
         /// Lowest level that the node can run.
         pub min_supported_version: i16 = since(0),
         /// Highest level that the node can run.
@@ -63,7 +63,7 @@ message! {
     #[message(Data, versions = 0..=3, flexible = 0..)]
     pub struct BrokerRegistrationChangeRecord<'a> {
         /// Node id of the broker.
-        pub broker_id: i32 = since(0),
+        pub broker_id: i32 = since(0).entity(Entity::BrokerId),
         /// Epoch of the registration that is meant.
         pub broker_epoch: i64 = since(0),
         /// 1 fences the broker, -1 unfences it, and 0 leaves it as it is.
@@ -83,7 +83,7 @@ message! {
     #[message(Data, versions = 0..=0, flexible = 0..)]
     pub struct UnregisterBrokerRecord<'a> {
         /// Node id of the broker.
-        pub broker_id: i32 = since(0),
+        pub broker_id: i32 = since(0).entity(Entity::BrokerId),
         /// Epoch of the registration that is meant.
         pub broker_epoch: i64 = since(0),
     }
@@ -94,7 +94,7 @@ message! {
     #[message(Data, versions = 0..=0, flexible = 0..)]
     pub struct FenceBrokerRecord<'a> {
         /// Node id of the broker.
-        pub id: i32 = since(0),
+        pub id: i32 = since(0).entity(Entity::BrokerId),
         /// Epoch of the registration that is meant.
         pub epoch: i64 = since(0),
     }
@@ -105,7 +105,7 @@ message! {
     #[message(Data, versions = 0..=0, flexible = 0..)]
     pub struct UnfenceBrokerRecord<'a> {
         /// Node id of the broker.
-        pub id: i32 = since(0),
+        pub id: i32 = since(0).entity(Entity::BrokerId),
         /// Epoch of the registration that is meant.
         pub epoch: i64 = since(0),
     }
@@ -116,7 +116,7 @@ message! {
     #[message(Data, versions = 0..=0, flexible = 0..)]
     pub struct ProducerIdsRecord<'a> {
         /// Node id of the broker.
-        pub broker_id: i32 = since(0),
+        pub broker_id: i32 = since(0).entity(Entity::BrokerId),
         /// Epoch of the registration of that broker; -1 if unknown.
         pub broker_epoch: i64 = since(0).default(-1),
         /// Lowest producer id that is still free after this block.

@@ -23,7 +23,7 @@ structure! {
     /// One listener of a controller.
     pub struct ControllerEndpoint<'a> {
         /// Listener name, for example PLAINTEXT or CONTROLLER.
-        pub name: &'a str = since(0),
+        pub name: &'a str = since(0).map_key(),
         /// Host name or address to connect to.
         pub host: &'a str = since(0),
         /// TCP port to connect to.
@@ -37,7 +37,7 @@ structure! {
     /// Levels of one feature that a controller supports.
     pub struct ControllerFeature<'a> {
         /// Name of the feature, for example `metadata.version`.
-        pub name: &'a str = since(0),
+        pub name: &'a str = since(0).map_key(),
         /// Lowest level that the node can run.
         pub min_supported_version: i16 = since(0),
         /// Highest level that the node can run.

@@ -18,7 +18,7 @@ structure! {
     /// Assigned partitions of one topic.
     pub struct TopicPartition<'a> {
         /// Name of the topic.
-        pub topic: &'a str = since(0),
+        pub topic: &'a str = since(0).map_key().entity(Entity::TopicName),
         /// Partition numbers within that topic.
         pub partitions: Array<'a, i32> = since(0),
     }

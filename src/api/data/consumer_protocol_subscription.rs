@@ -25,7 +25,7 @@ structure! {
     /// Owned partitions of one topic.
     pub struct TopicPartition<'a> {
         /// Name of the topic.
-        pub topic: &'a str = since(1),
+        pub topic: &'a str = since(1).map_key().entity(Entity::TopicName),
         /// Partition numbers within the topic.
         pub partitions: Array<'a, i32> = since(1),
     }

@@ -10,7 +10,7 @@ message! {
         /// Version of this message, repeated inside it.
         pub version: i16 = since(0),
         /// Node id of the new leader.
-        pub leader_id: i32 = since(0),
+        pub leader_id: i32 = since(0).entity(Entity::BrokerId),
         /// All voters of the epoch.
         pub voters: Array<'a, Voter<'a>> = since(0),
         /// Voters that gave the leader their vote.

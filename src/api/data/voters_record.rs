@@ -17,7 +17,7 @@ structure! {
     /// One voter of the quorum.
     pub struct Voter<'a> {
         /// Node id of the voter.
-        pub voter_id: i32 = since(0),
+        pub voter_id: i32 = since(0).entity(Entity::BrokerId),
         /// Id of the voter's metadata log directory, which differs after a disk has been replaced.
         pub voter_directory_id: Uuid = since(0),
         /// Addresses on which the other nodes reach this voter.
@@ -31,7 +31,7 @@ structure! {
     /// One address of a voter.
     pub struct Endpoint<'a> {
         /// Listener name, for example CONTROLLER.
-        pub name: &'a str = since(0),
+        pub name: &'a str = since(0).map_key(),
         /// Host name or address to connect to.
         pub host: &'a str = since(0),
         /// TCP port to connect to.

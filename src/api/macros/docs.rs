@@ -5,6 +5,7 @@
 macro_rules! documented {
     (
         $public:ident, $(#[doc = $doc:expr])* $(#[api $api:tt])? $(#[message $message:tt])?
+        $(#[listeners $listeners:tt])?
         pub struct $name:ident<$a:lifetime> { $($fields:tt)* }
     ) => {
         documented_fields! {
@@ -13,6 +14,7 @@ macro_rules! documented {
                 // Without an empty line before it, the first sentence is part of the summary on the module's page.
                 $(#[doc = message_text!(api $api)] #[api $api])?
                 $(#[doc = message_text!(message $message)] #[message $message])?
+                $(#[listeners $listeners])?
                 pub struct $name<$a>
             ] [] $($fields)*
         }
@@ -114,6 +116,9 @@ macro_rules! rule_text {
     };
     (tagged($tag:tt)) => {
         concat!(" Has the tag ", $tag, ".")
+    };
+    (map_key()) => {
+        " Is part of the key that identifies this structure in an array."
     };
     ($other:ident $value:tt) => {
         ""

@@ -1,5 +1,6 @@
 //! Turns the events of a decoder into the rows of a tree.
 
+use super::about::About;
 use super::out::Out;
 use super::value::{Count, Length, Raw, TypeName, Value};
 use super::{Guide, Mark, Rows, Unpack, records};
@@ -247,7 +248,8 @@ impl Walk<'_, '_, '_> {
         let message = self.message;
         let value = Value { item, is_secret, name: snake, row, element, compact, message };
         let ty = TypeName { of, row, element, nullable: self.in_header && self.can_be_null(row) };
-        let about = if element { "" } else { of.field_description(index) };
+        let about = About { of, index, version: self.section.version };
+        let about: &dyn fmt::Display = if element { &"" } else { &about };
         let (end, is_cut) = match item {
             EventKind::Struct(_) | EventKind::Array(..) => here.end(),
             _ => (span.end, false),
@@ -259,7 +261,7 @@ impl Walk<'_, '_, '_> {
             true => self.out.of(self.out.part),
             false => self.out.of_field(of, index),
         };
-        out.marked_row(guide, &name, &ty, Some(&value), whole, mark, &about)?;
+        out.marked_row(guide, &name, &ty, Some(&value), whole, mark, about)?;
         match item {
             EventKind::Array(_, count) => {
                 self.parent = guide;

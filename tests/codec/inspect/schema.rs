@@ -4,7 +4,7 @@ use super::message;
 use kafka_codec::inspect::{self, Grammar, Notation, Schema};
 use kafka_codec::schema::Role;
 use kafka_codec::{ApiKey, ErrorKind};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 fn schema(name: &str) -> Value {
     let printed = format!("{}", Schema::new(message(name)));
@@ -63,6 +63,26 @@ fn rules_of_a_field_are_told() {
     assert_eq!(field("ReplicaId")["versions"], "0-14");
     assert!(field("MinBytes")["default"].is_null());
     assert_eq!(schema("RequestHeader")["fields"][3]["flexibleVersions"], "none");
+}
+
+#[test]
+fn keys_and_entity_types_are_printed() {
+    let resource = &schema("AlterConfigsRequest")["fields"][0]["fields"];
+    let keys = [0, 1, 2].map(|index| resource[index]["mapKey"].as_bool());
+    assert_eq!(keys, [Some(true), Some(true), None]);
+    let fields = &schema("AlterPartitionRequest")["fields"];
+    assert_eq!([0, 1].map(|index| fields[index]["entityType"].as_str()), [Some("brokerId"), None]);
+}
+
+#[test]
+fn each_request_of_kafka_has_listeners() {
+    for message in inspect::messages() {
+        let is_served = message.role == Role::Request && message.api_key != ApiKey::NONE;
+        assert_eq!(schema(message.name())["listeners"].is_array(), is_served, "{}", message.name());
+    }
+    assert_eq!(schema("AlterConfigsRequest")["listeners"], json!(["broker", "controller"]));
+    assert_eq!(schema("AlterPartitionRequest")["listeners"], json!(["controller"]));
+    assert_eq!(schema("LeaderAndIsrRequest")["listeners"], json!(["zkBroker"]));
 }
 
 #[test]

@@ -4,6 +4,7 @@
 //! defined here, the ranges of our fields are extended to them. Uses `release`, `kafka`, `set`,
 //! `constants`, and the schemas of kafka-codec.
 
+mod annotations;
 mod constants;
 mod errors;
 mod fields;
@@ -162,6 +163,7 @@ impl<'r> Check<'r> {
         self.same(name, "API key", schema.api_key.unwrap_or(-1), key);
         self.same(name, "role", schema.role.as_str(), role);
         self.valid_versions(name, &all, message);
+        self.listeners(name, schema, message);
         self.servers(name, schema, message);
 
         let unstable = if self.is_latest_unstable(schema) { all.highest() } else { Set::default() };

@@ -114,8 +114,8 @@ pub(crate) struct Field {
     pub(crate) fields: Vec<Field>,
     #[serde(default)]
     about: String,
-    #[serde(default, rename = "mapKey")]
-    _map_key: Option<IgnoredAny>,
+    /// `true` if the field is part of the key that identifies its structure in an array.
+    map_key: Option<Scalar>,
     /// What the value identifies, such as `topicName`.
     #[serde(default)]
     pub(crate) entity_type: String,
@@ -151,6 +151,11 @@ impl Schema {
 }
 
 impl Field {
+    /// Returns `true` if the field is part of the key that identifies its structure in an array.
+    pub(crate) fn is_map_key(&self) -> bool {
+        self.map_key.as_ref().is_some_and(|value| value.text() == "true")
+    }
+
     /// Returns `true` if the value may be dropped when the version lacks the field.
     pub(crate) fn is_ignorable(&self) -> bool {
         self.ignorable.as_ref().is_some_and(|value| value.text() == "true")

@@ -18,7 +18,7 @@
 //! 3. Reword the descriptions that the tool reports for sharing eight words in a row with Kafka's texts. If it reports
 //!    that a request is served by controllers, add "Only controllers serve this API." to the request's description.
 //! 4. If the tool stops at a new property of the schema files, find out what it means for the encoding, and add it to
-//!    `kafka.rs`.
+//!    `kafka.rs`. A new `entityType` needs a variant in the codec's `src/schema/annotation.rs`.
 //! 5. Set `NEWEST` in `compare.rs` to the release's number. Add the release to the intended differences that still
 //!    apply, and to `part_drift` in `tools/scripts/parts.sh`. Update the counts in `tests/codec/definitions.rs`.
 //!

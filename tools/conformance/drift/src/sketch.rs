@@ -19,13 +19,16 @@ pub(crate) fn message(schema: &Schema) -> String {
     if let Some(name) = schema.name.strip_suffix("Request") {
         facts.insert_str(0, &format!("response = super::{name}Response, "));
     }
-    let attribute = match schema.api_key {
+    let mut attribute = match schema.api_key {
         Some(id) if schema.role == "metadata" => {
             format!("    // Type {id} in `record_types!`.\n    #[message(Data, {facts})]\n")
         }
         Some(key) => format!("    #[api({key}, {role}, {facts})]\n"),
         None => format!("    #[message({role}, {facts})]\n"),
     };
+    if !schema.listeners.is_empty() {
+        let _ = writeln!(attribute, "    #[listeners({})]", schema.listeners.join(", "));
+    }
     let mut structures = vec![(schema.name.as_str(), &schema.fields[..])];
     let mut text = String::new();
     let mut done = 0;
@@ -82,6 +85,12 @@ pub(crate) fn field(field: &Field) -> String {
     }
     if field.flexible_versions.is_some_and(|Range(own)| own.is_empty()) {
         spec += ".classic()";
+    }
+    if field.is_map_key() {
+        spec += ".map_key()";
+    }
+    if !field.entity_type.is_empty() {
+        spec += &format!(".entity(Entity::{})", upper_first(&field.entity_type));
     }
     format!("pub {raw}{name}: {of} = {spec},")
 }
@@ -161,13 +170,14 @@ mod tests {
     #[test]
     fn a_message_is_written_as_its_definition() {
         let (schema, _) = Schema::parse(
-            r#"{ "apiKey": 95, "type": "request", "name": "PaintRequest",
+            r#"{ "apiKey": 95, "type": "request", "name": "PaintRequest", "listeners": ["broker", "controller"],
               "validVersions": "0-1", "flexibleVersions": "1+", "latestVersionUnstable": true,
               "fields": [
                 { "name": "Type", "type": "int8", "versions": "0", "default": "-1" },
                 { "name": "Coats", "type": "[]Coat", "versions": "0+", "nullableVersions": "1+",
                   "default": "null", "fields": [
-                    { "name": "Colour", "type": "string", "versions": "0+" },
+                    { "name": "Colour", "type": "string", "versions": "0+", "mapKey": true,
+                      "entityType": "topicName" },
                     { "name": "Shine", "type": "float64", "versions": "1+", "tag": 0,
                       "taggedVersions": "1+", "ignorable": true }
                 ]}
@@ -177,6 +187,7 @@ mod tests {
         let expected = "\
 message! {
     #[api(95, Request, response = super::PaintResponse, versions = 0..=1, flexible = 1.., unstable = 1..=1)]
+    #[listeners(broker, controller)]
     pub struct PaintRequest<'a> {
         pub r#type: i8 = versions(0, 0).default(-1),
         pub coats: Option<Array<'a, Coat<'a>>> = since(0).nullable_since(1).default(None),
@@ -184,7 +195,7 @@ message! {
 }
 structure! {
     pub struct Coat<'a> {
-        pub colour: &'a str = since(0),
+        pub colour: &'a str = since(0).map_key().entity(Entity::TopicName),
         pub shine: f64 = since(1).tagged(0).ignorable(),
     }
 }

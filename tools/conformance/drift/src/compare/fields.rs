@@ -1,6 +1,7 @@
 //! Compares the fields of a structure.
 
 use super::Check;
+use super::annotations::printed_fields;
 use crate::kafka::{Field as Theirs, Schema};
 use crate::set::Set;
 use crate::sketch;
@@ -11,6 +12,7 @@ type Place = (&'static str, Set);
 
 /// A field of ours that exists in some of the versions.
 struct Row {
+    index: u8,
     name: &'static str,
     field: &'static Ours,
     versions: Set,
@@ -33,6 +35,7 @@ impl<'r> Check<'r> {
             .filter_map(|(index, field)| {
                 let versions = all.within(field.versions());
                 (!versions.is_empty()).then_some(Row {
+                    index,
                     name: of.field_name(index)?,
                     field,
                     versions,
@@ -40,6 +43,7 @@ impl<'r> Check<'r> {
             })
             .collect();
         let ours: Vec<Place> = rows.iter().map(|row| (row.name, row.versions.clone())).collect();
+        let printed = printed_fields(message, of);
         let mut order = vec![];
         for field in theirs {
             let versions = all.within(field.versions.0);
@@ -62,6 +66,7 @@ impl<'r> Check<'r> {
             self.same_set(&place, "versions", &versions, &row.versions, all);
             let common = versions.and(&row.versions);
             self.field(&place, schema, field, message, row.field, of.child(row.field), &common);
+            self.annotation(&place, field, &printed[usize::from(row.index)]);
             // Kafka does not mark all topics.
             if field.entity_type == "topicName" {
                 self.same(&place, "topic", true, of.has_topics(row.name));

@@ -15,9 +15,9 @@ const DESCRIBE_CLUSTER: &str = r#"{
       "default": "null" },
     { "name": "EndpointType", "type": "int8", "versions": "1+", "default": "1" },
     { "name": "ClusterId", "type": "string", "versions": "0+" },
-    { "name": "ControllerId", "type": "int32", "versions": "0+", "default": "-1" },
+    { "name": "ControllerId", "type": "int32", "versions": "0+", "default": "-1", "entityType": "brokerId" },
     { "name": "Brokers", "type": "[]DescribeClusterBroker", "versions": "0+", "fields": [
-      { "name": "BrokerId", "type": "int32", "versions": "0+" },
+      { "name": "BrokerId", "type": "int32", "versions": "0+", "mapKey": true, "entityType": "brokerId" },
       { "name": "Host", "type": "string", "versions": "0+" },
       { "name": "Port", "type": "int32", "versions": "0+" },
       { "name": "Rack", "type": "string", "versions": "0+", "nullableVersions": "0+",
@@ -58,11 +58,38 @@ fn what_is_the_same_is_no_difference() {
 fn a_description_has_to_say_if_brokers_do_not_serve_the_api() {
     let served_by = |listeners: &str| {
         let listeners = format!(r#""apiKey": 60, "listeners": [{listeners}],"#);
-        lines("4.4.0", &changed(r#""apiKey": 60,"#, &listeners))
+        let mut found = lines("4.4.0", &changed(r#""apiKey": 60,"#, &listeners));
+        found.retain(|line| line.contains("served by"));
+        found
     };
     assert_eq!(served_by(r#""controller", "broker""#), [""; 0]);
     let line = "DescribeClusterResponse: served by controllers in 4.4.0, brokers here";
     assert_eq!(served_by(r#""zkBroker", "controller""#), [line]);
+}
+
+#[test]
+fn listeners_are_compared() {
+    for (version, api, listeners, expected) in [
+        ("4.4.0", "AlterConfigs", &["controller", "broker"][..], None),
+        ("4.4.0", "AlterConfigs", &["broker"], Some(("broker", "broker and controller"))),
+        ("4.4.0", "AlterPartition", &[], Some(("none", "controller"))),
+        ("3.9.2", "AlterPartition", &["zkBroker", "controller"], None),
+        ("3.9.2", "AlterPartition", &["zkBroker", "broker"], Some(("broker", "controller"))),
+        ("3.9.2", "LeaderAndIsr", &["zkBroker"], None),
+        ("3.9.2", "LeaderAndIsr", &["broker"], Some(("broker", "zkBroker"))),
+    ] {
+        let name = format!("{api}Request");
+        let json = serde_json::json!({ "type": "request", "name": name, "validVersions": "2", "listeners": listeners });
+        let (schema, _) = Schema::parse(&json.to_string()).expect("a schema");
+        let release = Release {
+            version: version.into(),
+            schemas: [(name, schema)].into(),
+            ..Release::default()
+        };
+        let found = compare(&release, &Constants::new(), &[]).differences;
+        let found = found.iter().find(|difference| difference.what == "listeners");
+        assert_eq!(found.map(|d| (d.theirs.as_str(), d.ours.as_str())), expected, "{json}");
+    }
 }
 
 #[test]
@@ -82,6 +109,22 @@ fn each_changed_fact_is_named() {
             ": unstable 2+ in 4.4.0, none here",
         ),
         (r#""0-2""#, r#""1-2""#, ": versions 1-2 in 4.4.0, 0-2 current here"),
+        (r#""mapKey": true,"#, "", ".brokers.broker_id: mapKey false in 4.4.0, true here"),
+        (
+            r#""Host","#,
+            r#""Host", "mapKey": true,"#,
+            ".brokers.host: mapKey true in 4.4.0, false here",
+        ),
+        (
+            r#""Host","#,
+            r#""Host", "entityType": "groupId","#,
+            ".brokers.host: entityType groupId in 4.4.0, none here",
+        ),
+        (
+            r#""-1", "entityType": "brokerId""#,
+            "-1",
+            ".controller_id: entityType none in 4.4.0, brokerId here",
+        ),
         (r#""ErrorCode""#, r#""Fault""#, ".Fault: versions 0+ in 4.4.0, none here"),
         (
             port,

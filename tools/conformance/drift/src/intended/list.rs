@@ -73,6 +73,30 @@ pub(crate) const RENAMED: &[Renamed] = &[
 /// Facts that differ here.
 pub(crate) const INTENDED: &[Intended] = &[
     Intended {
+        releases: &[(3, 9)],
+        reason: "keys and entity types do not change the bytes, and 4.4 marks more of them",
+        facts: &[
+            ("DescribeProducersRequest.topics.name", "mapKey", "false", "true"),
+            ("ShareAcknowledgeRequest.topics.topic_id", "mapKey", "false", "true"),
+            (
+                "ShareAcknowledgeRequest.topics.partitions.partition_index",
+                "mapKey",
+                "false",
+                "true",
+            ),
+            ("ShareAcknowledgeResponse.responses.topic_id", "mapKey", "false", "true"),
+            ("ShareFetchRequest.topics.topic_id", "mapKey", "false", "true"),
+            ("ShareFetchRequest.topics.partitions.partition_index", "mapKey", "false", "true"),
+            ("ShareFetchResponse.responses.topic_id", "mapKey", "false", "true"),
+            (
+                "ShareGroupHeartbeatRequest.subscribed_topic_names",
+                "entityType",
+                "none",
+                "topicName",
+            ),
+        ],
+    },
+    Intended {
         releases: &[(3, 9), (4, 4)],
         reason: "tagged fields are defined in the order of their tags here, in which they are encoded",
         facts: &[(
