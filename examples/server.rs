@@ -116,6 +116,8 @@ impl Server {
             ApiKey::PRODUCE => self.store(&request, buffer),
             ApiKey::LIST_OFFSETS => self.list_offsets(&request, buffer),
             ApiKey::FETCH => return self.fetch(&request, buffer, client),
+            // librdkafka would report most other errors even to consumers that assign their partitions.
+            ApiKey::FIND_COORDINATOR => request.refuse(ErrorCode::CoordinatorNotAvailable, buffer),
             _ => request.refuse(ErrorCode::UnsupportedVersion, buffer),
         };
         Ok(client.write_all(response?)?)

@@ -150,7 +150,7 @@ fn the_versions_that_let_librdkafka_compress_are_announced() {
     // The server has no groups.
     let body = server.call(0, &FindCoordinatorRequest::default());
     let response = FindCoordinatorResponse::decode(0, &body).expect("decodes");
-    assert_eq!(response.error_code, ErrorCode::UnsupportedVersion.code());
+    assert_eq!(response.error_code, ErrorCode::CoordinatorNotAvailable.code());
 }
 
 #[test]
