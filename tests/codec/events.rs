@@ -3,7 +3,8 @@
 
 use kafka_codec::api::alter_client_quotas::request::OpData;
 use kafka_codec::api::fetch::{
-    FetchPartition, FetchResponse, FetchableTopicResponse, PartitionData,
+    FetchPartition, FetchRequest, FetchResponse, FetchableTopicResponse, ForgottenTopic,
+    PartitionData,
 };
 use kafka_codec::api::find_coordinator::FindCoordinatorRequest;
 use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic};
@@ -159,21 +160,37 @@ fn decoders_are_equal_if_the_same_events_follow() {
     let names = [Some("a"), Some("bc")];
     let topics = names.map(|name| MetadataRequestTopic { name, ..Default::default() });
     let request = MetadataRequest { topics: Some((&topics).into()), ..Default::default() };
+    assert_chunks_do_not_matter(&request);
+}
+
+#[test]
+fn decoders_are_equal_after_a_chunk_has_split_a_number_in_an_array() {
+    let topics = [ForgottenTopic { partitions: Array::Items(&[1, 2, 3]), ..Default::default() }];
+    let forgotten_topics_data = Array::Items(&topics);
+    assert_chunks_do_not_matter(&FetchRequest { forgotten_topics_data, ..Default::default() });
+}
+
+fn assert_chunks_do_not_matter<'a, M: Message<'a>>(message: &M) {
     let mut body = [0xa5; 64];
-    let len = request.encode(12, &mut body).unwrap();
-    let begin = || Decoder::new(&MetadataRequest::SCHEMA, 12, len).unwrap();
+    let len = message.encode(12, &mut body).unwrap();
+    let begin = || Decoder::new(&M::SCHEMA, 12, len).unwrap();
     let mut states: Vec<Decoder> = vec![];
     for cut in 0..=len {
         // At once, and byte by byte.
         let [whole, bytes] = [len, 1].map(|size| {
-            let mut decoder = begin();
+            let (mut decoder, mut after_numbers) = (begin(), vec![]);
             for mut input in body[..cut].chunks(size) {
-                while decoder.next(&mut input).unwrap().is_some() {}
+                while let Some(event) = decoder.next(&mut input).unwrap() {
+                    if let EventKind::I32(..) = event.kind {
+                        after_numbers.push(decoder.clone());
+                    }
+                }
             }
             while decoder.next(&mut &[][..]).unwrap().is_some() {}
-            decoder
+            (decoder, after_numbers)
         });
         assert!(whole == bytes, "{cut}");
+        let (whole, _) = whole;
         assert!(states.iter().all(|earlier| *earlier != whole), "{cut}");
         states.push(whole);
     }
