@@ -1,12 +1,14 @@
-//! Implements [`defmt::Format`] for the types that cannot derive it, since their fields are not what a reader wants to see.
+//! Implements [`defmt::Format`] for the types that cannot derive it, since their fields are secret, or not what a reader
+//! wants to see.
 
+use crate::api::secrets::SecretFinder;
 use crate::capture::CapturedTaggedFields;
-use crate::frame::Frame;
+use crate::frame::{Frame, Part};
 use crate::message::{Array, FieldType, Message, TaggedFields};
 use crate::pinned::Pinned;
 use crate::record::{Headers, LegacyMessage, RecordBatch};
 use crate::schema::{Field, FieldId, MessageSchema};
-use crate::session::{ApiVersions, Sent};
+use crate::session::{ApiVersions, Outgoing, Sent};
 use crate::stream::{Event, EventKind};
 use defmt::{Format, Formatter, intern, write};
 
@@ -26,7 +28,7 @@ impl Format for EventKind<'_> {
             Float(f64),
             Bytes(&'v [u8]),
         }
-        let is = intern!("=");
+        let (field, is) = (self.field().unwrap_or(FieldId::NONE), intern!("="));
         let (name, value) = match self {
             Self::Struct(_) => (intern!("struct"), Value::None),
             Self::StructEnd(_) => (intern!("end of struct"), Value::None),
@@ -42,8 +44,16 @@ impl Format for EventKind<'_> {
             Self::I64(_, value) => (is, Value::Number(*value)),
             Self::F64(_, value) => (is, Value::Float(*value)),
             Self::Uuid(_, value) => (is, Value::Bytes(&value.0)),
-            Self::Str(_, chunk) | Self::Bytes(_, chunk) | Self::Records(_, chunk) => {
-                (is, Value::Bytes(chunk.bytes))
+            // An event does not have the name of its configuration, so the values of all configurations are masked.
+            Self::Str(_, chunk) | Self::Bytes(_, chunk) => {
+                match SecretFinder::may_be_secret(field, chunk.bytes) {
+                    true => (intern!("= ***"), Value::None),
+                    false => (is, Value::Bytes(chunk.bytes)),
+                }
+            }
+            // The records of `__cluster_metadata` contain secrets.
+            Self::Records(_, chunk) => {
+                (intern!("bytes of records:"), Value::Number(chunk.bytes.len() as i64))
             }
             Self::TaggedFields(count) => (intern!("tagged fields"), Value::Number((*count).into())),
             Self::UnknownTaggedField(_, chunk) => {
@@ -51,8 +61,7 @@ impl Format for EventKind<'_> {
             }
             Self::Trailing(chunk) => (intern!("trailing"), Value::Bytes(chunk.bytes)),
         };
-        let field = self.field().unwrap_or(FieldId::NONE).bits();
-        write!(f, "{=u32:08x} {=istr}", field, name);
+        write!(f, "{=u32:08x} {=istr}", field.bits(), name);
         match value {
             Value::None => {}
             Value::Number(number) => write!(f, " {=i64}", number),
@@ -95,6 +104,30 @@ impl<R> Format for Sent<R> {
 impl<H> Format for Frame<'_, H> {
     fn format(&self, f: Formatter<'_>) {
         write!(f, "{}, version {=i16}, {=usize} bytes", self.schema, self.version, self.body.len());
+    }
+}
+
+// Leaves out the frame, which may contain a password.
+impl Format for Outgoing<'_> {
+    fn format(&self, f: Formatter<'_>) {
+        let Self { frame, correlation_id, is_answered } = self;
+        write!(
+            f,
+            "Outgoing {{ frame: {} bytes, correlation_id: {}, is_answered: {} }}",
+            frame.len(),
+            correlation_id,
+            is_answered
+        );
+    }
+}
+
+// Leaves out the bytes, which may contain a password.
+impl Format for Part<'_> {
+    fn format(&self, f: Formatter<'_>) {
+        match self {
+            Self::Bytes(bytes) => write!(f, "Bytes({} bytes)", bytes.len()),
+            Self::Gap(len) => write!(f, "Gap({})", len),
+        }
     }
 }
 

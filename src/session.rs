@@ -90,7 +90,6 @@ pub struct Session<const N: usize = 4> {
 
 /// A request that is ready to be written to the broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Outgoing<'b> {
     /// The complete frame, with its size.
     pub frame: &'b [u8],

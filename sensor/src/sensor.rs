@@ -38,7 +38,6 @@ pub struct Sensor<'a, F, B = [u8; 512]> {
 ///
 /// If `Connect`, `Write` or `Read` fails, close the connection and call [`Sensor::disconnected`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Action<'s> {
     /// Open a connection, with TLS if the brokers expect it.
     Connect {
@@ -71,6 +70,30 @@ pub enum Action<'s> {
     },
     /// All work is done: no record waits, any commands have been read, and no connection is open. The power may be cut.
     Done,
+}
+
+// Leaves out the bytes of `Write`, which can contain a password.
+#[cfg(feature = "defmt")]
+impl defmt::Format for Action<'_> {
+    fn format(&self, f: defmt::Formatter<'_>) {
+        use defmt::write;
+        match *self {
+            Self::Connect { host, port, timeout_ms } => {
+                write!(
+                    f,
+                    "Connect {{ host: {:?}, port: {}, timeout_ms: {} }}",
+                    host, port, timeout_ms
+                )
+            }
+            Self::Write { bytes, timeout_ms } => {
+                write!(f, "Write {{ bytes: {} bytes, timeout_ms: {} }}", bytes.len(), timeout_ms)
+            }
+            Self::Read { timeout_ms } => write!(f, "Read {{ timeout_ms: {} }}", timeout_ms),
+            Self::Close => write!(f, "Close"),
+            Self::Sleep { millis } => write!(f, "Sleep {{ millis: {} }}", millis),
+            Self::Done => write!(f, "Done"),
+        }
+    }
 }
 
 impl<'a, F: NorFlash> Sensor<'a, F> {

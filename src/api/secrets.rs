@@ -28,6 +28,12 @@ impl SecretFinder {
         Self { is_password: false }
     }
 
+    /// Returns `true` if a chunk of `field` may be secret, whatever the fields before it were.
+    #[cfg(feature = "defmt")]
+    pub(crate) fn may_be_secret(field: FieldId, bytes: &[u8]) -> bool {
+        Self { is_password: true }.find(field, bytes, false)
+    }
+
     /// Returns `true` if `bytes` are secret. They are the value of `field`, or a chunk of it if `is_whole` is `false`.
     /// Call this for the strings and bytes in their order.
     // Where `field` is a constant, inlining leaves only the arm for it.

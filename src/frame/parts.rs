@@ -70,7 +70,6 @@ pub struct Parts<'b, const N: usize = 1> {
 
 /// A part of a frame. [`Parts`] returns them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Part<'b> {
     /// Bytes in the buffer. There is at least one.
     Bytes(&'b [u8]),

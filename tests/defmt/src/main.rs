@@ -8,7 +8,7 @@ use core::hint::black_box;
 use defmt::{Format, info};
 use kafka_codec::api::cluster_metadata::{ConfigRecord, MetadataRecord, UserScramCredentialRecord};
 use kafka_codec::api::*;
-use kafka_codec::{Array, Message, Records, Result, TaggedField, TaggedFields, Uuid};
+use kafka_codec::{Array, Decoder, Message, Records, Result, TaggedField, TaggedFields, Uuid};
 
 /// `run` fails if the stream contains this text.
 const SECRET: &str = "hunter2";
@@ -24,7 +24,8 @@ fn main() {
     types();
     secret_bytes();
     passwords();
-    if let Err(error) = decoded() {
+    frames();
+    if let Err(error) = events().and_then(|()| decoded()) {
         info!("{}", error);
     }
 }
@@ -87,6 +88,40 @@ fn passwords() {
         synonyms: Array::Items(&synonyms),
     }));
     log(MetadataRecord::Config(new!(ConfigRecord { name: name, value: value })));
+    let name = "sasl.oauthbearer.assertion.private.key.passphrase";
+    log(new!(alter_configs::AlterableConfig { name: name, value: value }));
+}
+
+/// Logs the types that have the bytes of a request.
+fn frames() {
+    use kafka_codec::{frame::Part, session::Outgoing};
+    use kafka_sensor::{Action, Event};
+    let bytes = SECRET.as_bytes();
+    log(Outgoing { frame: bytes, correlation_id: 3, is_answered: true });
+    log([Part::Bytes(bytes), Part::Gap(5)]);
+    log(Event::Action(Action::Write { bytes, timeout_ms: 1 }));
+    log(Action::Connect { host: "kafka-1", port: 9092, timeout_ms: 2 });
+    log([Action::Read { timeout_ms: 3 }, Action::Close, Action::Sleep { millis: 4 }, Action::Done]);
+}
+
+fn events() -> Result<()> {
+    let secret = SECRET.as_bytes();
+    log_events(new!(sasl_authenticate::SaslAuthenticateRequest { auth_bytes: secret }))?;
+    log_events(new!(ConfigRecord { name: "ssl.key.password", value: Some(SECRET) }))?;
+    let chunk = kafka_codec::Chunk { bytes: secret, is_first: true, left: 0 };
+    log(kafka_codec::EventKind::Records(fetch::PartitionData::records, chunk));
+    Ok(())
+}
+
+fn log_events<'a, M: Message<'a>>(message: M) -> Result<()> {
+    let mut buffer = [0; 64];
+    let len = message.encode(0, &mut buffer)?;
+    let mut decoder = Decoder::new(&M::SCHEMA, 0, len)?;
+    let mut body = buffer.get(..len).unwrap_or_default();
+    while let Some(event) = decoder.next(&mut body)? {
+        log(event);
+    }
+    Ok(())
 }
 
 /// Logs a decoded message, whose arrays hold their elements as bytes, and then fails.
