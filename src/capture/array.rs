@@ -22,6 +22,10 @@ where
         Self::new()
     }
 
+    fn __reset(&mut self, _: Array<'static, F>) {
+        self.clear();
+    }
+
     fn take(&mut self, cursor: &mut Cursor<'_, '_>, level: u8) -> bool {
         if let Some(count) = count(cursor, level)
             && count as usize > N
@@ -55,7 +59,11 @@ pub struct TruncatedVec<T, const N: usize> {
 }
 
 impl<T, const N: usize> TruncatedVec<T, N> {
-    const EMPTY: Self = Self { kept: Vec::new(), total: 0 };
+    // Unlike a constant, this leaves the elements uninitialized, so the compiler need not build it on the stack.
+    #[inline(always)]
+    const fn empty() -> Self {
+        Self { kept: Vec::new(), total: 0 }
+    }
 
     /// Returns `true` if there are more elements than `kept` has.
     pub fn is_truncated(&self) -> bool {
@@ -67,7 +75,12 @@ impl<F: FieldType<'static>, T: CaptureField<F>, const N: usize> CaptureField<Arr
     for TruncatedVec<T, N>
 {
     fn absent(_: Array<'static, F>) -> Self {
-        Self::EMPTY
+        Self::empty()
+    }
+
+    fn __reset(&mut self, _: Array<'static, F>) {
+        self.kept.clear();
+        self.total = 0;
     }
 
     fn take(&mut self, cursor: &mut Cursor<'_, '_>, level: u8) -> bool {
@@ -90,7 +103,12 @@ impl<F: FieldType<'static>, T: CaptureField<F>, const N: usize> CaptureField<Arr
 macro_rules! first_bytes { ($($t:ty: $variant:ident;)*) => { $(
     impl<const N: usize> CaptureField<$t> for TruncatedVec<u8, N> {
         fn absent(_: $t) -> Self {
-            Self::EMPTY
+            Self::empty()
+        }
+
+        fn __reset(&mut self, _: $t) {
+            self.kept.clear();
+            self.total = 0;
         }
 
         fn take(&mut self, cursor: &mut Cursor<'_, '_>, _: u8) -> bool {

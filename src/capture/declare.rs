@@ -119,12 +119,17 @@ macro_rules! capture {
             const __WANTED: u64 = 0 $( | __support::bit($crate::__captured!(__Of, $field).index()) )*;
 
             // Binds each field's default to the name that the user wrote, so that the compiler reports a
-            // wrong type at that name, and only once for all four functions.
+            // wrong type at that name, and only once for all functions.
             #[allow(unused_variables, unused_mut, reason = "not every declaration has fields")]
             impl $crate::capture::CaptureField<__Of> for $name {
                 fn absent(default: __Of) -> Self {
                     let __Of { $( $field, )* .. } = default;
                     Self { $( $field: $field.__absent::<$ty>(), )* }
+                }
+
+                fn __reset(&mut self, default: __Of) {
+                    let __Of { $( $field, )* .. } = default;
+                    $( $field.__reset_kept::<$ty>(&mut self.$field); )*
                 }
 
                 fn take(
@@ -133,7 +138,7 @@ macro_rules! capture {
                     level: u8,
                 ) -> bool {
                     if cursor.begins_again(level) {
-                        *self = Self::absent(__DEFAULT);
+                        self.__reset(__DEFAULT);
                     }
                     let __Of { $( $field, )* .. } = __DEFAULT;
                     let mut index = cursor.field(level, __WANTED);

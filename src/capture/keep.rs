@@ -70,6 +70,12 @@ pub trait Keeping: Sized {
         C::absent(self)
     }
 
+    /// Calls [`CaptureField::__reset`].
+    #[inline(always)]
+    fn __reset_kept<C: CaptureField<Self>>(self, kept: &mut C) {
+        kept.__reset(self);
+    }
+
     /// Calls [`CaptureField::take`].
     #[inline(always)]
     fn __take<C: CaptureField<Self>>(

@@ -52,6 +52,11 @@ impl<const N: usize, const BYTES: usize> CaptureField<TaggedFields<'static>>
         Self::new()
     }
 
+    fn __reset(&mut self, _: TaggedFields<'static>) {
+        self.fields.clear();
+        self.bytes.clear();
+    }
+
     fn take(&mut self, cursor: &mut Cursor<'_, '_>, _: u8) -> bool {
         let Some(EventKind::UnknownTaggedField(tag, chunk)) = cursor.kind() else { return true };
         if chunk.is_first {

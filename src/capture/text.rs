@@ -88,6 +88,10 @@ impl<const N: usize, LenT: LenType> CaptureField<&'static str> for String<N, Len
         Self::new()
     }
 
+    fn __reset(&mut self, _: &'static str) {
+        self.clear();
+    }
+
     fn take(&mut self, cursor: &mut Cursor<'_, '_>, _: u8) -> bool {
         take_text(self.as_mut_view(), cursor)
     }
@@ -147,6 +151,11 @@ impl<const N: usize> Text for TruncatedString<N> {
 impl<const N: usize> CaptureField<&'static str> for TruncatedString<N> {
     fn absent(_: &'static str) -> Self {
         Self { kept: String::new(), total: 0 }
+    }
+
+    fn __reset(&mut self, _: &'static str) {
+        self.kept.clear();
+        self.total = 0;
     }
 
     fn take(&mut self, cursor: &mut Cursor<'_, '_>, _: u8) -> bool {

@@ -85,6 +85,10 @@ macro_rules! bytes { ($($t:ty, |$encoder:ident, $field:ident, $kept:ident| $put:
             Self::new()
         }
 
+        fn __reset(&mut self, _: $t) {
+            self.clear();
+        }
+
         fn take(&mut self, cursor: &mut Cursor<'_, '_>, _: u8) -> bool {
             take_bytes(self.as_mut_view(), cursor)
         }

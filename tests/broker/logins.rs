@@ -1,9 +1,9 @@
 //! Logins with each mechanism, refused ones, and those that expire.
 
-use super::{connect, environment};
+use super::{connect, environment, open};
 use base64ct::{Base64UrlUnpadded, Encoding};
 use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponse};
-use kafka_codec::session::io::Error;
+use kafka_codec::session::io::{Error, StdStream};
 use kafka_codec::session::sasl::{Mechanism, OauthBearer, Plain, Scram, Sha256, Sha512, Step};
 use kafka_codec::{ErrorCode, ErrorKind, SessionFault};
 use std::thread::sleep;
@@ -13,7 +13,8 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 #[ignore = "needs a broker: tools/conformance/broker"]
 fn logins_are_accepted_and_refused() {
     let (user, right) = ("alice", "alice-secret");
-    for password in [right, "wrong"] {
+    for (password, is_pinned) in [(right, false), (right, true), ("wrong", false), ("wrong", true)]
+    {
         let mechanisms: [&mut dyn Mechanism; 3] = [
             &mut Plain { username: user, password },
             &mut Scram::<Sha256>::new(user, password, *b"not so random 1"),
@@ -22,7 +23,14 @@ fn logins_are_accepted_and_refused() {
         for mechanism in mechanisms {
             let name = mechanism.name().to_string();
             let mut kafka = connect(&environment("KAFKA_CODEC_SASL"));
-            match kafka.login(mechanism) {
+            let result = if is_pinned {
+                // On this connection, the handshake is the first request.
+                kafka.restart(StdStream::new(open(&environment("KAFKA_CODEC_SASL"))));
+                kafka.login_pinned(mechanism)
+            } else {
+                kafka.login(mechanism)
+            };
+            match result {
                 Ok(_) => assert_eq!(password, right, "{name}"),
                 Err(Error::Kafka(error)) => {
                     let refused = SessionFault::Refused(ErrorCode::SaslAuthenticationFailed);

@@ -17,6 +17,7 @@ mod login;
 #[cfg(feature = "std")]
 mod own;
 mod peer;
+mod reading;
 #[cfg(feature = "std")]
 mod released;
 #[cfg(feature = "std")]

@@ -14,6 +14,7 @@ mod futures;
 mod gateway;
 mod limits;
 mod loading;
+mod no_flush;
 mod receipts;
 mod services;
 mod syncs;

@@ -119,7 +119,7 @@ macro_rules! connection {
             }
 
             /// Writes the unsent bytes or, if there are none, reads some.
-            $($async)? fn transfer(&mut self) -> Result<(), T::Error> {
+            pub(super) $($async)? fn transfer(&mut self) -> Result<(), T::Error> {
                 if self.is_dirty || !self.session.unsent().is_empty() {
                     self.flush()$($await)*
                 } else {
@@ -234,7 +234,7 @@ connection! {
     ///
     /// A call can be cancelled by dropping its future. After that, you have to [`restart`](Self::restart) the
     /// connection in two cases: if the transport's own `read` or `write` can lose bytes when it is cancelled, or if the
-    /// call was [`login`](Self::login) or part of an [`upload`](Self::upload).
+    /// call was a [login](Self::login) or part of an [`upload`](Self::upload).
     ///
     /// If a cancelled call has already submitted its request, later calls send that request once, unless you restart
     /// the connection. To know for certain whether a request was submitted, use [`BufferedSession::submit`], which does

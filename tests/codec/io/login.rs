@@ -55,6 +55,46 @@ fn logins_are_accepted_or_refused() {
 }
 
 #[test]
+fn a_pinned_login_does_not_negotiate() {
+    let connect = |login| {
+        let peer = Peer { login, chunk: 5, ..Peer::new() };
+        Connection::new(peer, "", vec![0; 200].leak(), vec![0; 300].leak())
+    };
+    let (mut plain, mut scram) = (connect(PLAIN), connect(0));
+    let accepted = [
+        plain.login_pinned(&mut Plain { username: "user", password: "pencil" }),
+        scram.login_pinned(&mut Scram::<Sha256>::new("user", "pencil", RANDOM)),
+    ];
+    assert_eq!(accepted.map(|accepted| accepted.unwrap().session_lifetime_ms), [3_000, 2_000]);
+    assert_eq!([plain, scram].map(|kafka| kafka.versions().iter().count()), [0; 2]);
+
+    let mut kafka = connect(PLAIN);
+    kafka.login_pinned(&mut Plain { username: "user", password: "wrong" }).unwrap_err();
+    assert_eq!(kafka.session().refusal().unwrap().to_string(), "who are you?");
+    assert!(!kafka.is_open());
+    assert!(!String::from_utf8_lossy(kafka.into_parts().1.into_buffers().1).contains("wrong"));
+}
+
+#[test]
+#[cfg(feature = "std")]
+fn a_login_takes_the_newest_versions_of_the_broker() {
+    use super::server::{Server, kind};
+    use kafka_codec::ApiKey;
+    let mut plain = Plain { username: "user", password: "pencil" };
+    for (theirs, chosen) in [(0, 0), (1, 1), (2, 2), (9, 2)] {
+        let apis = [(ApiKey::SASL_HANDSHAKE, 0..=9), (ApiKey::SASL_AUTHENTICATE, 0..=theirs)];
+        let mut kafka = Server::new(apis).connect();
+        kafka.login(&mut plain).unwrap();
+        assert!(kafka.io_mut().requests.iter().map(|(_, version, _)| *version).eq([1, chosen]));
+    }
+    for (handshake, lacking) in [(0, ApiKey::SASL_HANDSHAKE), (1, ApiKey::SASL_AUTHENTICATE)] {
+        let mut kafka = Server::new([(ApiKey::SASL_HANDSHAKE, 0..=handshake)]).connect();
+        let expected = ErrorKind::Session(SessionFault::NoVersion(lacking));
+        assert_eq!(kind(kafka.login(&mut plain)), Some(expected));
+    }
+}
+
+#[test]
 fn a_broker_without_the_mechanism_lists_others() {
     let (mut incoming, mut outgoing) = ([0; 200], [0; 300]);
     let session = session(&mut incoming, &mut outgoing);

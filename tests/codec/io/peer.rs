@@ -191,7 +191,7 @@ impl Peer {
                         ..Default::default()
                     }
                 };
-                self.answer(to, 2, &body);
+                self.answer(to, to.api_version, &body);
             }
             ApiKey::METADATA => {
                 let broker = MetadataResponseBroker {

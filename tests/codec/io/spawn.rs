@@ -6,10 +6,13 @@ use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProdu
 use kafka_codec::pinned::{Nullable, from_iter};
 use kafka_codec::record::{BatchOptions, Record, ValueSum, large_batch};
 use kafka_codec::session::Walk;
+use kafka_codec::session::io::NoFlush;
 use kafka_codec::session::sasl::{Mechanism, Plain};
 use kafka_codec::{ApiKey, Array, AsyncConnection, Pinned, compose};
 use std::convert::Infallible;
 use std::rc::Rc;
+
+type Failure = Box<dyn std::error::Error + Send + Sync>;
 
 /// A transport that is `Send` if `M` is.
 struct Transport<M>(Server, M);
@@ -47,10 +50,12 @@ macro_rules! conversation {
             let apis = [ApiKey::METADATA, ApiKey::SASL_HANDSHAKE, ApiKey::SASL_AUTHENTICATE];
             let transport = Transport(Server::new(apis.map(|api_key| (api_key, 0..=12))), $marker);
             let (mut incoming, mut outgoing, name) = (vec![0; 64], vec![0; 256], String::from("a"));
-            let mut kafka = AsyncConnection::new(transport, &name, &mut incoming, &mut outgoing);
+            let mut kafka =
+                AsyncConnection::new(NoFlush(transport), &name, &mut incoming, &mut outgoing);
             kafka.negotiate().await.unwrap();
             let mechanism: $mechanism = &mut Plain { username: &name, password: &name };
             kafka.login(mechanism).await.unwrap();
+            kafka.login_pinned(mechanism).await.unwrap();
 
             let topics = [MetadataRequestTopic { name: Some(&name), ..Default::default() }];
             let request =
@@ -85,6 +90,11 @@ macro_rules! conversation {
             let sent = kafka.send_up_to::<MetadataRequest>(9, |_| Ok(())).await.unwrap();
             assert_eq!(kafka.capture::<Cluster>(sent).await.unwrap().controller_id, -1);
             let sent = kafka.send(&request).await.unwrap();
+            kafka.capture_into(sent, &mut Cluster { controller_id: 0 }).await.unwrap();
+            let sent = kafka.send(&request).await.unwrap();
+            let fails = kafka.try_walk(sent, |_| Err(Failure::from(name.as_str())));
+            assert_eq!(fails.await.unwrap_err().to_string(), name);
+            let sent = kafka.send(&request).await.unwrap();
             kafka.run(&mut Walk::new(sent, |_| Ok(()))).await.unwrap();
 
             let record = Record { key: Some(name.as_bytes()), ..Default::default() };
@@ -99,7 +109,7 @@ macro_rules! conversation {
             let sent = upload.finish().await.unwrap();
             assert!(kafka.receive(sent).await.unwrap().responses.is_empty());
             kafka.flush().await.unwrap();
-            kafka.io_mut().0.requests.len()
+            kafka.io_mut().0.0.requests.len()
         }
     };
 }
@@ -112,11 +122,11 @@ fn each_method_can_be_spawned() {
         tokio::spawn(conversation!((), &mut Plain<'_>)),
         tokio::spawn(conversation!((), &mut (dyn Mechanism + Send))),
     ];
-    assert_eq!(tasks.map(|task| runtime.block_on(task).unwrap()), [10; 2]);
+    assert_eq!(tasks.map(|task| runtime.block_on(task).unwrap()), [14; 2]);
 }
 
 #[test]
 fn neither_the_transport_nor_the_mechanism_has_to_be_send() {
     let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-    assert_eq!(runtime.block_on(conversation!(Rc::new(()), &mut dyn Mechanism)), 10);
+    assert_eq!(runtime.block_on(conversation!(Rc::new(()), &mut dyn Mechanism)), 14);
 }

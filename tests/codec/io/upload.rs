@@ -83,6 +83,15 @@ fn uploads_are_in_flight_like_other_requests() {
 }
 
 #[test]
+fn an_upload_can_follow_an_error_of_the_program_in_a_walk() {
+    let mut kafka = connect(Peer { brokers: 10_000, is_stubborn: true, ..Peer::new() });
+    let sent = kafka.send_pinned(METADATA, &MetadataRequest::default()).unwrap();
+    let own = Error::Io(Fault::Interrupted);
+    assert_eq!(kafka.try_walk(sent, |_| Err(own)), Err(own));
+    assert_eq!([upload(&mut kafka, 200_000), beat(&mut kafka)], [Ok(()); 2]);
+}
+
+#[test]
 fn short_writes_send_the_whole_frame() {
     for chunk in [1, 3, usize::MAX] {
         let mut kafka = connect(Peer { chunk, ..Peer::new() });
