@@ -284,7 +284,8 @@ pub enum SessionFault {
     Authentication,
     /// The broker refused the authentication, a request for its versions, or access to a partition.
     Refused(ErrorCode),
-    /// The connection is closed.
+    /// The connection is closed. Kafka also closes it instead of responding to an API or a version that it lacks, and if the
+    /// port expects TLS or a login.
     Closed,
     /// The request lacks the name or the id of a topic, so it cannot be sent in any version that the broker supports.
     /// Newer versions need the id of each topic, and older ones its name. The error contains the field that is empty.

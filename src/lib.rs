@@ -67,6 +67,7 @@
 //! | Change messages on their way, as proxies do | [`transcode`], [`Transcoder`]; [`patch`] to overwrite values of fixed size in place |
 //! | Read and write records, compressed or not | [`record`] |
 //! | Read the records of a topic with 1 KB of buffers | [`PartitionReader::stream`](record::PartitionReader::stream) |
+//! | Read a record that is larger than memory | [`PartitionReader::chunks`](record::PartitionReader::chunks) |
 //! | Watch or change the traffic of other programs | [`exchange`] |
 //! | Respond to requests, as brokers do | [`frame::decode_request_with`], then [`respond`](frame::Frame::respond) |
 //! | Read and write frames: the size, the header and the message | [`frame`] |
@@ -119,10 +120,15 @@
 //! | `descriptions` | the meaning of messages, fields and error codes as text, also in what `inspect` prints | |
 //! | `cluster-metadata` | `api::cluster_metadata`: the records of KRaft's metadata log and its snapshots | |
 //! | `proptest` | [`arbitrary`] messages and values of [`capture!`] structs as strategies for property tests | `std` |
-//! | `defmt` | `defmt::Format` for the messages of [`api`] with their secrets masked, and for errors, events, ids, records and captured values | |
+//! | `defmt` | `defmt::Format` for the messages of [`api`] and for events, with their secrets masked, and for errors, ids, records and captured values | |
 #![cfg_attr(docsrs, feature(doc_cfg))]
 #![no_std]
 #![deny(clippy::indexing_slicing, clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+
+#[cfg(target_pointer_width = "16")]
+compile_error!(
+    "kafka-codec needs a target with at least 32 bits, since Kafka's lengths must fit a `usize`"
+);
 
 #[cfg(any(test, feature = "std", feature = "proptest"))]
 extern crate std;

@@ -186,8 +186,9 @@ impl fmt::Display for SessionFault {
             Self::Authentication => "authentication failed: the broker's answer is not valid",
             Self::Refused(code) => return write!(f, "the broker refused with {code}"),
             Self::Closed => {
-                "the connection is closed; if this happens at the first response, the port may \
-                 expect TLS or a login; an unfinished upload also closes it"
+                "the connection is closed; the broker may lack the API or the pinned version of the \
+                 request; if this happens at the first response, the port may expect TLS or a login; \
+                 an unfinished upload also closes it"
             }
             Self::UnidentifiedTopic => {
                 "no version of the broker can identify all topics of this request: give each topic \

@@ -89,7 +89,7 @@ pub(super) struct Fit {
 }
 
 /// The maximum size of a batch, whose length is an `i32`.
-const MAX_SIZE: usize = field::LENGTH_FROM + i32::MAX as usize;
+const MAX_SIZE: usize = (field::LENGTH_FROM as u32 + i32::MAX as u32) as usize;
 
 impl<'b> BatchBuilder<'b> {
     /// Creates an empty batch at the start of `buffer`.

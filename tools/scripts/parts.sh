@@ -140,7 +140,7 @@ part_hosts() {
 part_small() {
     RUSTFLAGS="--cfg kafka_codec_small -D warnings" cargo test -p kafka-codec --all-features --lib -- --skip linear::
     RUSTFLAGS="--cfg kafka_codec_small -D warnings" cargo test -p kafka-codec --all-features --test codec -- \
-        {bad_input,capture,encoder,gateway,transcode,trailing,skip,patch,pinned,session,record_in_place,zstd}::
+        {bad_input,capture,chunks,encoder,gateway,transcode,trailing,skip,patch,pinned,session,record_in_place,zstd}::
 }
 
 # Lengths and counts that overflow a `usize` of 32 bits. Checksums by the small table are tested here too.
@@ -149,7 +149,7 @@ part_tests-32() {
     THOROUGH=1 cargo +nightly test -Zbuild-std=std,panic_abort,panic_unwind,test \
         --target i686-unknown-linux-gnu -p kafka-codec \
         --features "$(features crc-hardware crc-table-large | xargs)" \
-        --test codec -- {bad_input,capture,gateway,lengths,pinned::parts,record_hostile,record_captures}::
+        --test codec -- {bad_input,capture,chunks,gateway,lengths,pinned::parts,record_hostile,record_captures}::
 }
 
 # The tests on a big-endian processor in QEMU.
@@ -198,9 +198,13 @@ part_bare-metal() {
         -p kafka-codec-cli --lib
     echo "thumbv6m-none-eabi without features"
     cargo +nightly build -q -Zbuild-std=core --target thumbv6m-none-eabi -p kafka-codec
+    echo "msp430-none-elf, which has 16 bits, is refused"
+    local errors
+    errors=$(! cargo +nightly check -q -Zbuild-std=core --target msp430-none-elf -p kafka-codec 2>&1)
+    grep -m1 '^error' <<<"$errors" | grep -qF '32 bits' || { echo "$errors"; return 1; }
 }
 
-# Flash, RAM and stack on a Cortex-M4 stay within their ceilings, and no image links a panic.
+# Flash, RAM and stack on a Cortex-M4 and a Cortex-M0 stay within their ceilings, and no image links a panic.
 part_size() {
     tools/benchmarks/size/report
 }
