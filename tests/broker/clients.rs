@@ -9,7 +9,7 @@ use std::process::{Child, Command, Stdio};
 const CODECS: [&str; 5] = ["none", "gzip", "snappy", "lz4", "zstd"];
 
 /// Runs a program for a limited time, so that a test fails if the program hangs.
-fn limited(program: impl AsRef<OsStr>) -> Command {
+pub(super) fn limited(program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new("timeout");
     command.arg("30").arg(program);
     command

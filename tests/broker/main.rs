@@ -20,6 +20,7 @@ mod clients;
 mod compaction;
 mod constructors;
 mod defaults;
+mod download;
 mod firmware;
 mod group;
 mod leaders;

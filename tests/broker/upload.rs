@@ -37,19 +37,19 @@ fn produce<'a>(
 }
 
 /// An async transport that blocks.
-struct Stream(TcpStream);
+pub(super) struct Stream<S = TcpStream>(pub(super) S);
 
-impl embedded_io_async::ErrorType for Stream {
+impl<S> embedded_io_async::ErrorType for Stream<S> {
     type Error = io::Error;
 }
 
-impl embedded_io_async::Read for Stream {
+impl<S: Read> embedded_io_async::Read for Stream<S> {
     async fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         self.0.read(buffer)
     }
 }
 
-impl embedded_io_async::Write for Stream {
+impl<S: Write> embedded_io_async::Write for Stream<S> {
     async fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.0.write(bytes)
     }
