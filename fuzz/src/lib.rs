@@ -17,7 +17,7 @@ pub use edit::{chunk, edit};
 pub use flash::Flash;
 pub use log::{Log, events};
 pub use modem::{Modem, stored};
-pub use records::{Owned, in_pieces, owned, take};
+pub use records::{Owned, Streamed, in_pieces, owned, take};
 pub use typed::{Typed, typed};
 pub use wire::{Adversary, Wire};
 

@@ -75,7 +75,8 @@ pub fn in_pieces(bytes: &[u8], sizes: &[u8]) -> Streamed {
 }
 
 impl Streamed {
-    fn add(&mut self, event: RecordEvent<'_>, record: &mut Owned) {
+    /// Adds an event. `record` is the record that it belongs to.
+    pub fn add(&mut self, event: RecordEvent<'_>, record: &mut Owned) {
         fn join(to: &mut Option<Vec<u8>>, chunk: Option<Chunk<'_>>) {
             if let Some(chunk) = chunk {
                 to.get_or_insert_default().extend_from_slice(chunk.bytes);

@@ -1,0 +1,126 @@
+//! `PartitionReader::chunks` must fill its buffer, and verify only the records that `stream` returns.
+//!
+//! The input has the size of the buffer, flags, a list of piece sizes, and the `records` field of a response.
+#![no_main]
+
+use kafka_codec::api::fetch::*;
+use kafka_codec::record::{
+    Batch, Batches, PartitionReader, RecordBatchMut, RecordEvent, StreamedRecord, Unpacker,
+};
+use kafka_codec::{Array, BatchFault, Decoder, ErrorKind, Event, Message, Records, Result};
+use kafka_codec_fuzz::{Owned, Streamed, owned, take};
+use libfuzzer_sys::fuzz_target;
+
+const VERSION: i16 = 12;
+const LIMIT: usize = 1 << 16;
+
+/// The records of a response, the offset to fetch next, and the error.
+type Outcome<R> = (Vec<R>, i64, Result<()>);
+
+fuzz_target!(|input: &[u8]| {
+    let [page, flags, rest @ ..] = input else { return };
+    let Some((sizes, log)) = take(rest) else { return };
+    let body = response(log, flags & 1 != 0, flags & 2 != 0);
+    let outcome = chunks(&body, usize::from(*page) + 1, sizes);
+    assert_eq!(outcome, chunks(&body, LIMIT, &[]), "in other chunks");
+
+    let ((verified, offset, result), (expected, stream_offset, stream_result)) =
+        (outcome, stream(&body));
+    // Only `stream` reads messages of magic 0 and 1.
+    if !result.is_err_and(|error| error.kind == ErrorKind::Batch(BatchFault::Magic)) {
+        assert_eq!((offset, result), (stream_offset, stream_result));
+    }
+    assert!(verified.len() == expected.len() || result.is_err() && verified.len() < expected.len());
+    for (record, expected) in verified.into_iter().zip(expected) {
+        assert!(expected.is_none_or(|expected| expected == record));
+    }
+});
+
+/// Returns a response. It can have valid checksums, and list the transaction of the first batch as aborted.
+fn response(log: &[u8], repairs: bool, aborts: bool) -> Vec<u8> {
+    let (mut records, mut aborted, mut start) = (log.to_vec(), vec![], 0);
+    for batch in Batches::new(log) {
+        let Ok(Batch::Records(batch)) = batch else { break };
+        let end = start + batch.bytes().len();
+        if repairs {
+            RecordBatchMut::decode(&mut records[start..end]).expect("a batch").update_crc();
+        }
+        if aborts && start == 0 {
+            let (producer_id, first_offset) = (batch.producer_id(), batch.base_offset());
+            aborted.push(AbortedTransaction { producer_id, first_offset, ..Default::default() });
+        }
+        start = end;
+    }
+    let (records, aborted_transactions) = (Some(Records(&records)), Some(Array::Items(&aborted)));
+    let partitions = [PartitionData { records, aborted_transactions, ..Default::default() }];
+    let topics =
+        [FetchableTopicResponse { partitions: Array::Items(&partitions), ..Default::default() }];
+    let response = FetchResponse { responses: Array::Items(&topics), ..Default::default() };
+    let mut body = vec![0; response.encoded_len(VERSION).expect("a size")];
+    response.encode(VERSION, &mut body).expect("room");
+    body
+}
+
+fn walk(
+    mut body: &[u8],
+    sizes: &[u8],
+    mut on_event: impl FnMut(&Event<'_, '_>) -> Result<()>,
+) -> Result<()> {
+    let mut decoder = Decoder::new(&FetchResponse::SCHEMA, VERSION, body.len()).expect("a message");
+    let mut sizes = sizes.iter().cycle();
+    while !body.is_empty() {
+        let size = sizes.next().map_or(body.len(), |size| usize::from(*size).min(body.len()));
+        let mut piece = body.split_off(..size).expect("bytes");
+        while let Some(event) = decoder.next(&mut piece).expect("a message") {
+            on_event(&event)?;
+        }
+    }
+    Ok(())
+}
+
+/// Returns the verified records.
+fn chunks(body: &[u8], page: usize, sizes: &[u8]) -> Outcome<Owned> {
+    use RecordEvent::*;
+    let (mut buffer, mut window) = (vec![0xa5; page], vec![0xa5; LIMIT]);
+    let (mut reader, mut unpacker) = (PartitionReader::new(0), Unpacker::new(&mut window));
+    let mut chunks = reader.chunks(&mut buffer).with_unpacker(&mut unpacker);
+    let (mut verified, mut unverified) = (vec![], vec![]);
+    let result = walk(body, sizes, |event| {
+        while let Some(part) = chunks.next(event)? {
+            if let Key(Some(chunk))
+            | Value(Some(chunk))
+            | HeaderKey(chunk)
+            | HeaderValue(Some(chunk)) = part
+            {
+                assert_eq!(chunk.bytes.len(), page.min(chunk.total() as usize));
+            }
+            if let Record(_) = part {
+                unverified.push(Owned::default());
+            }
+            Streamed::default().add(part, unverified.last_mut().expect("a record has begun"));
+            if let BatchEnd(verdict) = part {
+                assert_eq!(verdict.check(), Ok(()));
+                verified.append(&mut unverified);
+            }
+        }
+        Ok(())
+    });
+    (verified, reader.next_offset(), result)
+}
+
+/// Returns `None` for each record that is too large.
+fn stream(body: &[u8]) -> Outcome<Option<Owned>> {
+    let (mut buffer, mut window, mut found) = (vec![0xa5; LIMIT], vec![0xa5; LIMIT], vec![]);
+    let (mut reader, mut unpacker) = (PartitionReader::new(0), Unpacker::new(&mut window));
+    let mut records = reader.stream(&mut buffer).with_unpacker(&mut unpacker);
+    let result = walk(body, &[], |event| {
+        while let Some(record) = records.next(event)? {
+            found.push(match record {
+                StreamedRecord::Whole(record) => Some(owned(&record)),
+                StreamedRecord::TooLarge { .. } => None,
+            });
+        }
+        Ok(())
+    });
+    (found, reader.next_offset(), result)
+}
