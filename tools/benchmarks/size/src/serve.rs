@@ -69,7 +69,7 @@ struct Network;
 
 /// The sockets of the client and of the broker have different types, as with TLS.
 #[derive(Clone, Copy)]
-struct Socket<const ID: u32>;
+pub struct Socket<const ID: u32>;
 
 impl Upstream for Network {
     type Connection<'a> = Socket<1>;
@@ -101,5 +101,21 @@ impl<const ID: u32> Write for Socket<ID> {
 
     fn flush(&mut self) -> impl Future<Output = Result<(), ErrorKind>> {
         later(ID, Ok(()))
+    }
+}
+
+impl<const ID: u32> embedded_io::Read for Socket<ID> {
+    fn read(&mut self, buffer: &mut [u8]) -> Result<usize, ErrorKind> {
+        black_box(Ok(black_box(buffer).len()))
+    }
+}
+
+impl<const ID: u32> embedded_io::Write for Socket<ID> {
+    fn write(&mut self, bytes: &[u8]) -> Result<usize, ErrorKind> {
+        black_box(Ok(black_box(bytes).len()))
+    }
+
+    fn flush(&mut self) -> Result<(), ErrorKind> {
+        black_box(Ok(()))
     }
 }

@@ -3,7 +3,7 @@
 #![no_main]
 
 use kafka_codec::exchange::Gateway;
-use kafka_codec::record::{BatchBuilder, StreamedRecords};
+use kafka_codec::record::{BatchBuilder, RecordChunks, StreamedRecords};
 use kafka_codec::session::Session;
 use kafka_codec::{Decoder, Encoder};
 
@@ -13,5 +13,6 @@ size::sizes! {
     SESSION: Session<4>;
     GATEWAY: Gateway<'static>;
     BATCH_BUILDER: BatchBuilder<'static>;
+    RECORD_CHUNKS: RecordChunks<'static>;
     STREAMED_RECORDS: StreamedRecords<'static>;
 }
