@@ -108,7 +108,7 @@ impl<H> Format for Frame<'_, H> {
 }
 
 // Leaves out the frame, which may contain a password.
-impl Format for Outgoing<'_> {
+impl<'b> Format for Outgoing<'b> {
     fn format(&self, f: Formatter<'_>) {
         let Self { frame, correlation_id, is_answered } = self;
         write!(
@@ -122,7 +122,7 @@ impl Format for Outgoing<'_> {
 }
 
 // Leaves out the bytes, which may contain a password.
-impl Format for Part<'_> {
+impl<'b> Format for Part<'b> {
     fn format(&self, f: Formatter<'_>) {
         match self {
             Self::Bytes(bytes) => write!(f, "Bytes({} bytes)", bytes.len()),

@@ -74,7 +74,7 @@ pub enum Action<'s> {
 
 // Leaves out the bytes of `Write`, which can contain a password.
 #[cfg(feature = "defmt")]
-impl defmt::Format for Action<'_> {
+impl<'s> defmt::Format for Action<'s> {
     fn format(&self, f: defmt::Formatter<'_>) {
         use defmt::write;
         match *self {
