@@ -129,9 +129,10 @@ fn download(broker: &str, topic: &str, offset: i64, mut file: File) -> Result<i6
         // A broker that enforces a quota responds without records. Otherwise, that is the end of the partition.
         if reader.next_offset() == fetch_offset {
             let Ok(millis @ 1..) = kafka.session().session().throttle_time_ms().try_into() else {
-                return Err(
-                    format!("{topic} has no committed value from offset {offset} on").into()
-                );
+                return Err(format!(
+                    "{topic} has no value from offset {offset} on, or a transaction is open"
+                )
+                .into());
             };
             std::thread::sleep(std::time::Duration::from_millis(millis));
         }

@@ -193,7 +193,7 @@ pub enum ErrorKind {
     /// A batch is compressed, but the function that was called reads the response in chunks and does not decompress it.
     /// Receive the whole response, and read it with [`PartitionReader::read`](crate::record::PartitionReader::read).
     /// An `Unpacker` also reads gzip and LZ4 in chunks. If a batch in another codec is larger than memory, change the
-    /// `compression.type` of its producer or topic, and send its records again.
+    /// `compression.type` of its producer or topic, send its records again, and skip the batch.
     ///
     /// The error does not contain the size of the decompressed records, since Java's producer does not write that size
     /// at the start of a batch. If the decompressed records do not fit into their buffer, `PartitionReader::read`

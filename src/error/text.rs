@@ -94,8 +94,9 @@ impl fmt::Display for ErrorKind {
             Self::CompressedBatch { size } => write!(
                 f,
                 "a batch of {} is compressed: an Unpacker reads gzip and LZ4 if their features are on; \
-                 for other codecs, set compression.type of the topic to uncompressed, gzip or lz4 \
-                 and send the records again, or use PartitionReader::read on a whole response",
+                 for other codecs, set compression.type of the topic to uncompressed, gzip or lz4, \
+                 send the records again and skip this batch, or use PartitionReader::read on a whole \
+                 response",
                 Bytes(size)
             ),
             Self::Batch(fault) => write!(f, "record batch: {fault}"),
@@ -186,9 +187,9 @@ impl fmt::Display for SessionFault {
             Self::Authentication => "authentication failed: the broker's answer is not valid",
             Self::Refused(code) => return write!(f, "the broker refused with {code}"),
             Self::Closed => {
-                "the connection is closed; the broker may lack the API or the pinned version of the \
-                 request; if this happens at the first response, the port may expect TLS or a login; \
-                 an unfinished upload also closes it"
+                "the connection is closed: the link or the broker may have failed, or the broker may \
+                 lack the API or the pinned version of the request; if this happens at the first \
+                 response, the port may expect TLS or a login; an unfinished upload also closes it"
             }
             Self::UnidentifiedTopic => {
                 "no version of the broker can identify all topics of this request: give each topic \

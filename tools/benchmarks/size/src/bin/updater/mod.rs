@@ -44,6 +44,7 @@ fn download(
     let partitions = [compose!(FetchPartition { fetch_offset: *offset, partition_max_bytes: 1 })];
     let topics = [compose!(FetchTopic { topic, partitions })];
     let isolation_level = IsolationLevel::READ_COMMITTED;
+    kafka.session_mut().give_up();
     let sent = kafka.send_pinned(FETCH, compose!(FetchRequest { isolation_level, topics }))?;
 
     let (mut reader, mut page, mut len, mut verified) =
@@ -53,7 +54,7 @@ fn download(
         while let Some(part) = chunks.next(event).map_err(io::Error::from)? {
             match part {
                 RecordEvent::Record(_) => (len, verified) = (None, None),
-                RecordEvent::Value(Some(chunk)) => {
+                RecordEvent::Value(Some(chunk)) if !chunk.bytes.is_empty() => {
                     let address = len.unwrap_or(0);
                     program(address, chunk.bytes)?;
                     len = Some(address + chunk.bytes.len());
