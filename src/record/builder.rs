@@ -89,6 +89,7 @@ pub(super) struct Fit {
 }
 
 /// The maximum size of a batch, whose length is an `i32`.
+// The sum is a `u32`, so that a target with 16 bits gets only the crate's own error.
 const MAX_SIZE: usize = (field::LENGTH_FROM as u32 + i32::MAX as u32) as usize;
 
 impl<'b> BatchBuilder<'b> {

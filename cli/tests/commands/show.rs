@@ -1,4 +1,4 @@
-//! What `show --full` says about keys and errors.
+//! `show --full` names the keys of arrays, and the errors of a response.
 
 use super::run;
 
