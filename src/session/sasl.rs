@@ -4,13 +4,15 @@
 //! [`Plain`] sends the password in clear text. `Scram` (feature `scram`) proves that the client knows the
 //! password without sending it. [`OauthBearer`] sends a token.
 
-// PLAIN is in this file, SCRAM in `scram`, and OAUTHBEARER in `oauth`.
+// PLAIN is in this file, SCRAM in `scram`, and OAUTHBEARER in `oauth`. `reply` reads the broker's responses.
 
 mod oauth;
+mod reply;
 #[cfg(feature = "scram")]
 mod scram;
 
 pub use oauth::OauthBearer;
+pub(crate) use reply::Reply;
 #[cfg(feature = "scram")]
 pub use scram::{Hash, Scram, ScramProgress, Sha256, Sha512};
 

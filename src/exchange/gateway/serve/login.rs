@@ -10,8 +10,8 @@ use crate::error::{Error, ErrorCode, ErrorKind, Result, SessionFault};
 use crate::message::Message;
 use crate::pinned::{Pinned, in_place};
 use crate::schema::{ApiKey, MessageSchema};
-use crate::session::sasl::{Mechanism, Step};
-use crate::stream::{Decoder, EventKind};
+use crate::session::sasl::{Mechanism, Reply, Step};
+use crate::stream::Decoder;
 
 /// One login with its mechanism.
 pub(super) struct Login<M> {
@@ -79,27 +79,15 @@ impl<M: Mechanism> Login<M> {
 }
 
 /// Returns the challenge and the lifetime of the session in a response, or its error.
-// The gateway links the `Decoder` anyway. Not inlined, so that it is off the stack while frames pass.
+// Not inlined, so that the `Decoder` is off the stack while frames pass.
 #[inline(never)]
 fn read<'r>(schema: &MessageSchema, response: &'r [u8]) -> Result<(Option<&'r [u8]>, i64)> {
     let [0, 0, 0, 0, ref body @ ..] = *response else { return Err(INVALID) };
-    let (mut body, mut challenge, mut lifetime_ms) = (body, None, 0);
     let mut decoder = Decoder::new(schema, VERSION.into(), body.len())?;
-    while let Some(event) = decoder.next(&mut body)? {
-        match event.kind {
-            EventKind::I16(
-                SaslHandshakeResponse::error_code | SaslAuthenticateResponse::error_code,
-                code,
-            ) if code != 0 => {
-                let refused = SessionFault::Refused(ErrorCode::from_code(code));
-                return Err(Error::new(ErrorKind::Session(refused), 0));
-            }
-            EventKind::Bytes(SaslAuthenticateResponse::auth_bytes, chunk) => {
-                challenge = Some(chunk.bytes);
-            }
-            EventKind::I64(SaslAuthenticateResponse::session_lifetime_ms, ms) => lifetime_ms = ms,
-            _ => {}
-        }
+    let reply = Reply::read(&mut decoder, body);
+    if let Some((_, code)) = reply.refusal {
+        let refused = SessionFault::Refused(ErrorCode::from_code(code));
+        return Err(Error::new(ErrorKind::Session(refused), 0));
     }
-    Ok((challenge, lifetime_ms))
+    decoder.error().map_or(Ok((reply.challenge, reply.session_lifetime_ms)), Err)
 }
