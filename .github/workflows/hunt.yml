@@ -69,4 +69,4 @@ jobs:
         with:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$PWD"
-      - run: .ci/run publish
+      - run: .ci/run publish advisories

@@ -70,14 +70,18 @@ part_semver() {
     tools/released/semver
 }
 
-# Builds the packages as users get them, with their doctests and examples, and asks for known vulnerabilities.
+# Builds the packages as users get them, with their doctests and examples, and compares their API with the last release.
 part_publish() {
     cargo package --allow-dirty "${packages[@]}"
     tools/scripts/packages test "${packages[@]}"
     part_api
     part_semver
-    # This comes last, since it cannot run without access to GitHub, which has the advisories.
-    cargo deny --workspace check
+    part_package
+}
+
+# No dependency has a known vulnerability. This is a part of its own, since it needs GitHub, which has the advisories.
+part_advisories() {
+    cargo deny --workspace check advisories
 }
 
 # The tests run 97 % of the core's lines. `cargo llvm-cov --workspace --all-features --html` shows the lines that no test runs.
