@@ -38,7 +38,7 @@ jobs:
     container: rust:1.95-bookworm
     steps:
       - uses: actions/checkout@v4
-      - run: .ci/run fleet-memory gateway-bench
+      - run: .ci/run fleet-memory linux-bench
 
   mutants:
     strategy:

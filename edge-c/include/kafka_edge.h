@@ -1126,7 +1126,7 @@ int kafka_edge_set_flash(struct kafka_edge *kafka,
 int kafka_edge_erase_store(struct kafka_edge *kafka);
 
 /**
- * Sends the records in a store that a device with another id has written, as after a gateway was replaced. That device may have
+ * Sends the records in a store that a device with another id has written, as after a board was replaced. That device may have
  * sent them too. Until this call or kafka_edge_discard_inherited(), they wait, with the problem KAFKA_EDGE_ERROR_INHERITED.
  *
  * Ownership: Nothing changes hands.

@@ -111,7 +111,7 @@ pub unsafe extern "C" fn kafka_edge_erase_store(kafka: *mut Client) -> c_int {
     })
 }
 
-/// Sends the records in a store that a device with another id has written, as after a gateway was replaced. That device may have
+/// Sends the records in a store that a device with another id has written, as after a board was replaced. That device may have
 /// sent them too. Until this call or kafka_edge_discard_inherited(), they wait, with the problem KAFKA_EDGE_ERROR_INHERITED.
 ///
 /// Ownership: Nothing changes hands.

@@ -1,4 +1,4 @@
-//! Gateways share a topic in a consumer group. If one of them fails, the others take over at its committed offsets.
+//! Devices share a topic in a consumer group. If one of them fails, the others take over at its committed offsets.
 
 mod network;
 
@@ -7,7 +7,7 @@ use kafka_edge::{Event, Kafka, Memory, Options, Ram, Start, Tcp};
 use network::Network;
 use static_cell::ConstStaticCell;
 
-const OPTIONS: Options<'_> = Options::new("localhost:9092").group_id("gateways");
+const OPTIONS: Options<'_> = Options::new("localhost:9092").group_id("workers");
 static MEMORY: ConstStaticCell<Memory<4096>> = ConstStaticCell::new(Memory::new());
 
 #[embassy_executor::main]

@@ -222,7 +222,7 @@ impl<'d> Kafka<'d> {
     }
 
     /// Sends the records that the store has [inherited](crate::Options::device_id) from another device, if there are any. Use this
-    /// if the store has moved here, for example from a broken gateway.
+    /// if the store has moved here, for example from a broken device.
     ///
     /// The other device may have sent them too, so the guarantee becomes [`AtLeastOnce`](crate::Promise::AtLeastOnce).
     pub fn send_inherited(&self) {

@@ -66,8 +66,8 @@
 
 /// Compiles the examples of the guide.
 #[cfg(all(doctest, feature = "rustls"))]
-#[doc = include_str!("../docs/gateway.md")]
-mod gateway {}
+#[doc = include_str!("../docs/linux.md")]
+mod linux {}
 
 /// Compiles the example of the page about consuming.
 #[cfg(all(doctest, feature = "std"))]

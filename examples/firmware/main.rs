@@ -1,4 +1,4 @@
-//! Runs the firmware in `gateway.rs` on this computer. It replaces the settings of a topic with one setting:
+//! Runs the firmware in `topic_admin.rs` on this computer. It replaces the settings of a topic with one setting:
 //!
 //!     cargo run --example firmware --all-features -- BROKER TOPIC retention.ms=60000
 //!
@@ -9,14 +9,14 @@
 //!
 //! `tools/benchmarks/size/src/bin/firmware.rs` runs the same code over a UART of a Cortex-M4.
 
-mod gateway;
+mod topic_admin;
 
-use gateway::{Broker, Gateway, Partition, Topic};
 use kafka_codec::session::io::StdStream;
 use kafka_codec::{Connection, ErrorCode};
 use std::error::Error;
 use std::net::TcpStream;
 use std::time::Duration;
+use topic_admin::{Broker, Partition, Topic, TopicAdmin};
 
 const USAGE: &str = "usage: firmware BROKER TOPIC NAME=VALUE [CONTROLLER TOPIC_ID LEADER_ID BROKER_EPOCH LEADER_EPOCH PARTITION_EPOCH]";
 
@@ -42,17 +42,17 @@ fn main() -> Result<(), Box<dyn Error>> {
         }
         _ => return Err(USAGE.into()),
     };
-    let gateway = Gateway { leader, topics: [topic].into() };
+    let admin = TopicAdmin { leader, topics: [topic].into() };
 
     let (mut incoming, mut outgoing) = ([0; 64], [0; 256]);
-    let mut kafka = Connection::new(open(broker)?, "gateway", &mut incoming, &mut outgoing);
-    gateway.alter_configs(&mut kafka, |verdict| match ErrorCode::check(verdict.error_code) {
+    let mut kafka = Connection::new(open(broker)?, "admin", &mut incoming, &mut outgoing);
+    admin.alter_configs(&mut kafka, |verdict| match ErrorCode::check(verdict.error_code) {
         Ok(()) => println!("{}: set", verdict.topic),
         Err(code) => println!("{}: {code}: {}", verdict.topic, verdict.reason.kept),
     })?;
     if let Some(controller) = controller {
         kafka.restart(open(controller)?);
-        gateway.alter_partitions(&mut kafka, |_, partition, broker| {
+        admin.alter_partitions(&mut kafka, |_, partition, broker| {
             println!("partition {partition}: broker {broker} is in sync");
         })?;
     }

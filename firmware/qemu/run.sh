@@ -14,7 +14,7 @@ readings=${1:-1000}
 here=$PWD
 cluster=$here/../../tools/scripts/cluster
 issue=$here/../../tools/scripts/issue-certificate
-image=$(realpath -m "${CARGO_TARGET_DIR:-../target}")/thumbv7em-none-eabihf/release/gateway
+image=$(realpath -m "${CARGO_TARGET_DIR:-../target}")/thumbv7em-none-eabihf/release/qemu-board
 
 fail() { echo "run.sh: $*" >&2; exit 1; }
 

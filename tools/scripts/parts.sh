@@ -405,9 +405,9 @@ part_fleet-memory() {
 
 # Compares the client with librdkafka on a real broker, and fails if a figure is above its limit.
 # Clippy runs here and not in `style`, since librdkafka takes minutes to build. With --release, it is built only once.
-part_gateway-bench() {
-    cargo clippy -q --release --manifest-path tools/benchmarks/gateway/Cargo.toml -- -D warnings
-    tools/benchmarks/gateway/run
+part_linux-bench() {
+    cargo clippy -q --release --manifest-path tools/benchmarks/linux/Cargo.toml -- -D warnings
+    tools/benchmarks/linux/run
 }
 
 # The client and real brokers are killed, frozen and cut off.

@@ -1,7 +1,7 @@
 //! `FileStore` on real files.
 
 mod file;
-mod gateway;
+mod host;
 mod model;
 
 use core::ops::ControlFlow;

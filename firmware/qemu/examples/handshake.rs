@@ -36,7 +36,7 @@ async fn main(spawner: Spawner) {
     let settings = Settings::new(&roots, algorithms).unwrap();
     let settings = settings.client_certificate(read(c"device.der", certificate), &mut key).unwrap();
 
-    let (network, random) = gateway::start(spawner);
+    let (network, random) = qemu_board::start(spawner);
     let tcp = EmbassyTcp::new(network, tcp_in, tcp_out);
     let mut tls = Tls::with_settings(tcp, settings, random, tls_in, tls_out);
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap();
@@ -54,7 +54,7 @@ async fn main(spawner: Spawner) {
     });
     connection.await.unwrap();
     // With `-icount shift=0`, an instruction takes a nanosecond.
-    println!("{} {}", gateway::stack::high_water_mark(), busy.as_millis());
+    println!("{} {}", qemu_board::stack::high_water_mark(), busy.as_millis());
     process::exit(0)
 }
 

@@ -7,7 +7,7 @@
 use core::ops::Range;
 use embassy_executor::Spawner;
 use embassy_time::Timer;
-use gateway::{Flash, stack};
+use qemu_board::{Flash, stack};
 use sensor::Board;
 
 /// The region of the store, in a flash that has no firmware. A real board has to reserve one.
@@ -15,7 +15,7 @@ const STORE: Range<u32> = 0..0x10000;
 
 #[embassy_executor::main]
 async fn main(spawner: Spawner) {
-    let (network, random) = gateway::start(spawner);
+    let (network, random) = qemu_board::start(spawner);
     spawner.spawn(log_stack().unwrap());
     let board = Board { id: 1, network, random, flash: Flash::open(), store: STORE };
     sensor::run(spawner, board).await

@@ -2,7 +2,7 @@
 
 use std::{env, fs, io, path::Path};
 
-const EXAMPLE: &str = "../../../examples/firmware/gateway.rs";
+const EXAMPLE: &str = "../../../examples/firmware/topic_admin.rs";
 
 fn main() -> io::Result<()> {
     println!("cargo:rustc-link-arg-bin=firmware=-Tdefmt.x");

@@ -28,7 +28,7 @@ const SYNC_INTERVAL: Duration = Duration::from_secs(1);
 /// use kafka_edge::{FileStore, Options, host::Client};
 ///
 /// let kafka = Client::builder(Options::new("localhost:9092"))
-///     .store(FileStore::open("gateway.state")?)
+///     .store(FileStore::open("readings.queue")?)
 ///     .memory_limit(48 << 20)
 ///     .max_partitions(12_000)
 ///     .try_start()?;

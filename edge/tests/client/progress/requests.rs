@@ -7,8 +7,8 @@ use kafka_sim::{Effect, Fault, Link};
 
 const TOPICS: [&str; 4] = ["a", "b", "c", "d"];
 
-/// Returns a gateway with slots for the topics, which have this number of partitions each.
-fn gateway<const N: usize>(partitions: i32, options: Options<'_>, disk: Option<Disk>) -> Rig {
+/// Returns a collector with slots for the topics, which have this number of partitions each.
+fn collector<const N: usize>(partitions: i32, options: Options<'_>, disk: Option<Disk>) -> Rig {
     let cluster = cluster(1);
     TOPICS.iter().for_each(|topic| cluster.create_topic(topic, partitions));
     cluster.set_link(Link::default().round_trip(SECOND / 10));
@@ -45,7 +45,7 @@ fn assert_everywhere(rig: &Rig, values: &str) {
 fn first_records_for_a_hundred_partitions_take_one_request_of_each_kind() {
     for disk in [None, Some(Disk::default())] {
         let locates = u64::from(disk.is_some());
-        let mut rig = gateway::<65_536>(25, OPTIONS, disk);
+        let mut rig = collector::<65_536>(25, OPTIONS, disk);
         send_everywhere(&rig, "20.5");
         rig.flush(SECOND);
         assert_everywhere(&rig, "20.5");
@@ -58,7 +58,7 @@ fn first_records_for_a_hundred_partitions_take_one_request_of_each_kind() {
 #[test]
 fn a_hundred_batches_in_doubt_are_settled_in_one_round_trip() {
     for effect in [Effect::CutRequest, Effect::CutResponse(0)] {
-        let mut rig = gateway::<65_536>(25, OPTIONS, Some(Disk::default()));
+        let mut rig = collector::<65_536>(25, OPTIONS, Some(Disk::default()));
         rig.cluster.plan([Fault::at(ApiKey::PRODUCE, effect)]);
         send_everywhere(&rig, "20.5");
         rig.flush(2 * SECOND);
@@ -73,7 +73,7 @@ fn a_response_that_breaks_off_anywhere_loses_and_doubles_nothing() {
     for api in [ApiKey::PRODUCE, ApiKey::METADATA, ApiKey::LIST_OFFSETS, ApiKey::DESCRIBE_PRODUCERS]
     {
         for (len, has_store) in (0..400).step_by(13).flat_map(|len| [(len, false), (len, true)]) {
-            let mut rig = gateway::<8_192>(2, OPTIONS, has_store.then(Disk::default));
+            let mut rig = collector::<8_192>(2, OPTIONS, has_store.then(Disk::default));
             let doubt = Fault::at(ApiKey::PRODUCE, Effect::CutResponse(0));
             rig.cluster
                 .plan([Fault { count: 2, ..Fault::at(api, Effect::CutResponse(len)) }, doubt]);
@@ -94,7 +94,7 @@ fn partitions_that_do_not_fit_into_a_request_get_the_next() {
         .flat_map(|codec| [(codec, false), (codec, true)])
     {
         let mut rig =
-            gateway::<6_144>(25, OPTIONS.compression(compression), has_store.then(Disk::default));
+            collector::<6_144>(25, OPTIONS.compression(compression), has_store.then(Disk::default));
         rig.cluster.plan([Fault {
             skip: 2,
             count: 3,
@@ -110,7 +110,7 @@ fn partitions_that_do_not_fit_into_a_request_get_the_next() {
 #[test]
 fn a_refused_batch_does_not_affect_the_others_in_its_request() {
     for disk in [None, Some(Disk::default())] {
-        let mut rig = gateway::<8_192>(1, OPTIONS, disk);
+        let mut rig = collector::<8_192>(1, OPTIONS, disk);
         rig.cluster.configure_topic("b", "max.message.bytes", "100");
         rig.cluster.set_writable("c", false);
         let tickets = TOPICS.map(|topic| rig.send(topic, &"x".repeat(100)));
@@ -129,7 +129,7 @@ fn a_refused_batch_does_not_affect_the_others_in_its_request() {
 fn records_without_a_key_can_be_spread_evenly() {
     for has_store in [false, true] {
         let options = OPTIONS.spread_keyless(true);
-        let mut rig = gateway::<65_536>(6, options, has_store.then(Disk::default));
+        let mut rig = collector::<65_536>(6, options, has_store.then(Disk::default));
         for _ in 0..18 {
             TOPICS.iter().for_each(|topic| _ = rig.send(topic, "x"));
         }
@@ -171,7 +171,7 @@ fn requests_shrink_to_what_a_slow_link_carries_between_its_cuts() {
 
 fn drain_through_cuts() {
     for (partitions, has_store) in [(1, false), (1, true), (25, false), (25, true)] {
-        let mut rig = gateway::<{ 1 << 20 }>(partitions, OPTIONS, has_store.then(Disk::default));
+        let mut rig = collector::<{ 1 << 20 }>(partitions, OPTIONS, has_store.then(Disk::default));
         rig.disk.iter_mut().for_each(|disk| disk.room = usize::MAX);
         rig.cluster.set_link(Link::default().round_trip(SECOND / 2).bandwidth(6_000));
         let value = "x".repeat(100);

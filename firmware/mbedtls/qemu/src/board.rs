@@ -18,13 +18,13 @@ pub fn start(spawner: Spawner) -> (Stack<'static>, &'static mut ChaCha20Rng) {
     static SOCKETS: ConstStaticCell<StackResources<3>> =
         ConstStaticCell::new(StackResources::new());
 
-    let ethernet = gateway::start_hardware();
+    let ethernet = qemu_board::start_hardware();
     let mut seed = [0; 32];
-    gateway::fill_random(&mut seed);
+    qemu_board::fill_random(&mut seed);
     let random = RANDOM.init(ChaCha20Rng::from_seed(seed));
     let dhcp = Config::dhcpv4(Default::default());
     let (stack, runner) = embassy_net::new(ethernet, dhcp, SOCKETS.take(), random.next_u64());
-    spawner.spawn(gateway::run_network(runner).unwrap());
+    spawner.spawn(qemu_board::run_network(runner).unwrap());
     (stack, random)
 }
 
@@ -50,7 +50,12 @@ pub fn unix_ms() -> i64 {
 
 /// Prints the bytes of heap in use, and the high-water marks of the heap and the stack.
 pub fn print_memory() {
-    println!("{} {} {}", heap::used(), heap::high_water_mark(), gateway::stack::high_water_mark());
+    println!(
+        "{} {} {}",
+        heap::used(),
+        heap::high_water_mark(),
+        qemu_board::stack::high_water_mark()
+    );
 }
 
 /// Prints `problem`, and ends QEMU with an error.

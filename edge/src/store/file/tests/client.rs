@@ -16,14 +16,14 @@ const PARTITIONS: i32 = 2;
 fn stored_records_arrive_once_after_a_fault_at_any_operation() {
     for seed in seeds() {
         at_every_operation(seed, &FAULTS, |disk| {
-            // The disk fills while the gateway is offline.
+            // The disk fills while the host is offline.
             disk.state().free = 60 << 10;
-            let mut gateway = Gateway::new(disk, 300 + seed as usize % 200);
-            gateway.run(2, true);
-            gateway.run(14, false);
-            let status = gateway.run(16, true);
+            let mut host = Host::new(disk, 300 + seed as usize % 200);
+            host.run(2, true);
+            host.run(14, false);
+            let status = host.run(16, true);
             assert_eq!((status.delivered, status.refused, status.promise), (16, 0, Promise::Once));
-            assert_eq!(gateway.delivered(), Vec::from_iter(0..16));
+            assert_eq!(host.delivered(), Vec::from_iter(0..16));
         });
     }
 }
@@ -36,10 +36,10 @@ fn format_1_drains_on_a_full_disk_with_a_fault_at_any_operation() {
             disk.install(&file, RESERVE);
             disk.state().free = 0;
             disk.state().is_contested = true;
-            let mut gateway = Gateway { stored: 14, ..Gateway::new(disk, 100) };
-            let status = gateway.run(16, true);
+            let mut host = Host { stored: 14, ..Host::new(disk, 100) };
+            let status = host.run(16, true);
             assert_eq!((status.delivered, status.refused, status.promise), (16, 0, Promise::Once));
-            assert_eq!(gateway.delivered(), Vec::from_iter(0..16));
+            assert_eq!(host.delivered(), Vec::from_iter(0..16));
         });
     }
 }
@@ -60,7 +60,7 @@ fn old_backlog(count: u64) -> Vec<u8> {
 fn a_record_for_a_missing_topic_does_not_pin_a_full_disk() {
     let disk = Disk::new(0);
     disk.state().free = 100 << 10;
-    let cluster = Gateway::new(&disk, 0).cluster;
+    let cluster = Host::new(&disk, 0).cluster;
     let (mut store, mut memory) = (disk.open().unwrap(), Memory::<16_384>::new());
     let (kafka, runner) = crate::with_options(&mut memory, Options::new(BROKER));
     let (mut steps, mut link) = (runner.into_steps(), Link::default());
@@ -101,7 +101,7 @@ fn a_store_at_its_limit_drops_the_oldest_readings_and_keeps_an_alarm() {
 #[test]
 fn senders_wait_at_the_limit_and_a_record_that_can_never_fit_is_refused() {
     let disk = Disk::new(0);
-    let cluster = Gateway::new(&disk, 0).cluster;
+    let cluster = Host::new(&disk, 0).cluster;
     let mut store = disk.open().unwrap().max_size(128 << 10).unwrap();
     let mut memory = Memory::<200_000>::new();
     let (kafka, runner) = crate::with_options(&mut memory, Options::new(BROKER));
@@ -122,7 +122,7 @@ fn senders_wait_at_the_limit_and_a_record_that_can_never_fit_is_refused() {
 }
 
 fn check_drop_oldest(disk: &Disk, mut store: FileStore) {
-    let cluster = Gateway::new(disk, 0).cluster;
+    let cluster = Host::new(disk, 0).cluster;
     cluster.create_topic("alarms", 1);
     let mut memory = Memory::<16_384>::new();
     let (kafka, runner) = crate::with_options(&mut memory, Options::new(BROKER).drop_oldest(true));
@@ -148,7 +148,7 @@ fn check_drop_oldest(disk: &Disk, mut store: FileStore) {
 fn a_full_disk_drains_to_more_partitions_than_its_journal_holds() {
     const COUNT: usize = 400;
     let disk = Disk::new(0);
-    let cluster = Gateway::new(&disk, 0).cluster;
+    let cluster = Host::new(&disk, 0).cluster;
     cluster.create_topic("wide", COUNT as i32);
     let (mut store, mut memory) = (disk.open().unwrap(), Memory::<65_536, COUNT, 0>::new());
     let (kafka, runner) = crate::with_options(&mut memory, Options::new(BROKER));
@@ -167,14 +167,14 @@ fn records_in_a_bad_sector_are_counted_as_refused() {
     let mut total = 0;
     for at in (0..56 << 10).step_by(4096).chain((56 << 10..62 << 10).step_by(512)) {
         let disk = Disk::new(0);
-        let mut gateway = Gateway::new(&disk, 200);
-        gateway.run(5, true);
-        gateway.run(20, false);
+        let mut host = Host::new(&disk, 200);
+        host.run(5, true);
+        host.run(20, false);
         drop(disk.open());
         let mut file = disk.file();
         file[at..at + 512].fill(0);
         disk.install(&file, &[]);
-        let (status, delivered) = (gateway.run(25, true), gateway.delivered());
+        let (status, delivered) = (host.run(25, true), host.delivered());
         assert!(delivered.is_sorted_by(|a, b| a < b), "{at}: {delivered:?}");
         let count = delivered.len() as u64;
         assert_eq!((status.delivered, status.refused), (count, 25 - count), "{at}");
@@ -195,7 +195,7 @@ fn drain(kafka: Kafka<'_>, cluster: &Cluster, steps: &mut Steps<'_>, store: &mut
 }
 
 /// A program that numbers its records, and continues after those that its store has.
-struct Gateway {
+struct Host {
     disk: Disk,
     cluster: Cluster,
     record_len: usize,
@@ -203,7 +203,7 @@ struct Gateway {
     stored: u64,
 }
 
-impl Gateway {
+impl Host {
     fn new(disk: &Disk, record_len: usize) -> Self {
         let cluster =
             Cluster::new(Settings { brokers: 1, creates_topics: false, ..Settings::default() });

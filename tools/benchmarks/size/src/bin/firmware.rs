@@ -3,11 +3,11 @@
 #![no_main]
 
 #[cfg(not(feature = "negotiated"))]
-#[path = "../../../../../examples/firmware/gateway.rs"]
-mod gateway;
+#[path = "../../../../../examples/firmware/topic_admin.rs"]
+mod topic_admin;
 #[cfg(feature = "negotiated")]
 #[expect(dead_code, reason = "the pinned versions are left over")]
-mod gateway {
+mod topic_admin {
     include!(concat!(env!("OUT_DIR"), "/negotiated.rs"));
 }
 
@@ -63,15 +63,15 @@ unsafe impl defmt::Logger for Logger {
 /// The entry point.
 #[unsafe(no_mangle)]
 pub extern "C" fn start() {
-    let (mut incoming, mut outgoing, mut gateway) =
-        ([0; 64], [0; 256], gateway::Gateway::default());
-    let mut kafka = Connection::new(Uart, "gateway", &mut incoming, &mut outgoing);
+    let (mut incoming, mut outgoing, mut admin) =
+        ([0; 64], [0; 256], topic_admin::TopicAdmin::default());
+    let mut kafka = Connection::new(Uart, "admin", &mut incoming, &mut outgoing);
     loop {
-        let gateway = black_box(&mut gateway);
+        let admin = black_box(&mut admin);
         let configs =
-            gateway.alter_configs(&mut kafka, |verdict| defmt::info!("{}", black_box(verdict)));
+            admin.alter_configs(&mut kafka, |verdict| defmt::info!("{}", black_box(verdict)));
         let result = configs.and_then(|()| {
-            gateway.alter_partitions(&mut kafka, |topic, partition, broker| {
+            admin.alter_partitions(&mut kafka, |topic, partition, broker| {
                 black_box((topic, partition, broker));
             })
         });

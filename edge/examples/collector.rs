@@ -1,4 +1,4 @@
-//! A gateway forwards what many sensors measure: to a topic for each quantity, keyed by sensor, in compressed batches.
+//! A collector forwards what many sensors measure: to a topic for each quantity, keyed by sensor, in compressed batches.
 
 mod network;
 

@@ -50,7 +50,7 @@ pub fn consumer_config(address: &str) -> ClientConfig {
     config
         .set("bootstrap.servers", address)
         // `assign` requires a group id, but does not join the group.
-        .set("group.id", "gateway-bench")
+        .set("group.id", "linux-bench")
         .set("enable.auto.commit", "false")
         .set("enable.auto.offset.store", "false")
         // By default, fetching pauses for a second whenever the queue is full.

@@ -1,4 +1,4 @@
-//! A gateway that keeps the settings of topics and the ISRs of partitions in heapless containers, and sends them to
+//! Firmware that keeps the settings of topics and the ISRs of partitions in heapless containers, and sends them to
 //! Kafka. It needs no `std`, no allocator and no buffer for a whole response, and cannot panic.
 
 use embedded_io::{Read, Write};
@@ -18,7 +18,7 @@ const ALTER_CONFIGS: Pinned<AlterConfigsRequest<'_>, 2> = Pinned::NEWEST;
 const ALTER_PARTITION: Pinned<AlterPartitionRequest<'_>, 3> = Pinned::NEWEST;
 
 #[derive(Default)]
-pub(crate) struct Gateway {
+pub(crate) struct TopicAdmin {
     /// The broker that leads the partitions.
     pub(crate) leader: Broker,
     pub(crate) topics: Vec<Topic, 2>,
@@ -55,7 +55,7 @@ pub(crate) struct Verdict {
     pub(crate) reason: TruncatedString<48>,
 }
 
-impl Gateway {
+impl TopicAdmin {
     /// Replaces the settings of all topics, and calls `on_verdict` for each.
     pub(crate) fn alter_configs<T: Read + Write>(
         &self,

@@ -33,7 +33,7 @@ type Error = Box<dyn std::error::Error + Send + Sync>;
 type Result<T> = std::result::Result<T, Error>;
 
 const USAGE: &str = "\
-gateway-bench --broker ADDRESS [OPTION]... [CASE]...
+linux-bench --broker ADDRESS [OPTION]... [CASE]...
 
 A CASE is a name, the first words of names (such as `store` or `catch-up`), or `growth`. Defaults to all cases.
 
@@ -64,7 +64,7 @@ fn main() -> ExitCode {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
-            eprintln!("gateway-bench: {error}");
+            eprintln!("linux-bench: {error}");
             ExitCode::from(2)
         }
     }
