@@ -30,7 +30,7 @@
 //! On Linux, macOS and Windows, programs can also use `host::Client`, which does without async code.
 //!
 //! You can search this documentation for Kafka's own names, such as `linger.ms` and `commit`. The manual is in the
-//! repository: `docs/reference.md` lists the settings and limits, and `docs/delivery.md` states the guarantee for each
+//! repository: `docs/clients/reference.md` lists the settings and limits, and `docs/clients/delivery.md` states the guarantee for each
 //! fault.
 //!
 //! # Features
@@ -66,22 +66,22 @@
 
 /// Compiles the examples of the guide.
 #[cfg(all(doctest, feature = "rustls"))]
-#[doc = include_str!("../docs/linux.md")]
+#[doc = include_str!("../docs/clients/linux.md")]
 mod linux {}
 
 /// Compiles the example of the page about consuming.
 #[cfg(all(doctest, feature = "std"))]
-#[doc = include_str!("../docs/consuming.md")]
+#[doc = include_str!("../docs/clients/consuming.md")]
 mod consuming {}
 
 /// Compiles the example of the reference.
 #[cfg(all(doctest, feature = "lz4"))]
-#[doc = include_str!("../docs/reference.md")]
+#[doc = include_str!("../docs/clients/reference.md")]
 mod reference {}
 
 /// Compiles the example of the guide for devices.
 #[cfg(all(doctest, feature = "defmt", feature = "embassy-net", feature = "flash"))]
-#[doc = include_str!("../docs/device.md")]
+#[doc = include_str!("../docs/clients/device.md")]
 mod device {}
 
 /// Compiles the examples of the page about the codec's gateway.
@@ -91,12 +91,12 @@ mod proxies {}
 
 /// Compiles the example of the page about fleets.
 #[cfg(doctest)]
-#[doc = include_str!("../docs/fleet.md")]
+#[doc = include_str!("../docs/clients/fleet.md")]
 mod fleet {}
 
 /// Compiles the examples of the page about TLS and SASL.
 #[cfg(all(doctest, feature = "rustls", feature = "tls-rsa"))]
-#[doc = include_str!("../docs/connecting.md")]
+#[doc = include_str!("../docs/clients/connecting.md")]
 mod connecting {}
 
 // From the bottom up: `base` has the building blocks, `status` the problems, and `cluster` the brokers and topics. `context`

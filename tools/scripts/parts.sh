@@ -186,7 +186,7 @@ part_docs() {
 
 # Each link between the Markdown files leads to a file and a heading, and so does each page that the code names.
 part_links() {
-    local page='(docs(/spec)?/[a-z-]+|\b[a-z-]+(/[a-z-]+)*/README|CHANGELOG)\.md(#[a-z0-9-]+)?'
+    local page='(docs(/spec|/clients)?/[a-z-]+|\b[a-z-]+(/[a-z-]+)*/README|CHANGELOG)\.md(#[a-z0-9-]+)?'
     git ls-files -z --cached --others --exclude-standard '*.md' | xargs -0 lychee --offline --include-fragments --no-progress
     git grep -hoE --untracked "$page" -- ':!*.md' | sort -u | sed "s|^|file://$PWD/|" |
         lychee --offline --include-fragments --no-progress -

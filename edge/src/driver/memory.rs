@@ -61,7 +61,7 @@ pub(super) const REFUSALS: usize = 8;
 /// | With a store | `records / 4 - 10`, and the store's own limit | 694, or 342 after a subscription |
 ///
 /// # Topics and partitions
-/// Each row of the tables is called a *slot*. `docs/device.md` in the repository has the sizes of the slots.
+/// Each row of the tables is called a *slot*. `docs/clients/device.md` in the repository has the sizes of the slots.
 ///
 /// - `PARTITIONS` is the number of partitions that can have records to send at the same time. Further partitions wait for a
 ///   slot.

@@ -26,7 +26,7 @@
 //!    takes the records out of the reservation, so a power cut before the sync leaves the batch in doubt, as under rule 2.
 //!
 //! The rules assume that records in the log keep their offsets, and that a request reaches the broker either soon or never.
-//! `docs/delivery.md` lists the cases in which that is not so.
+//! `docs/clients/delivery.md` lists the cases in which that is not so.
 //!
 //! # States
 //! At each `*`, the store syncs before the partition sends again.

@@ -245,7 +245,7 @@ pub enum TlsFault {
     /// `Tls` for devices cannot decode the broker's handshake, which happens if that lists a key exchange group or a signature
     /// scheme that `embedded-tls` does not know, as OpenSSL 4 does by default.
     ///
-    /// Shorten the server's lists as `docs/connecting.md` in the repository shows, or use Mbed TLS. If the server has its own
+    /// Shorten the server's lists as `docs/clients/connecting.md` in the repository shows, or use Mbed TLS. If the server has its own
     /// settings for these lists, change those, since they override OpenSSL's file.
     UnknownGroupOrScheme,
 }

@@ -1,7 +1,7 @@
 //! TLS 1.3 for devices, by `embedded-tls` and `rustls-webpki`, without an allocator.
 //!
 //! [`Tls`] wraps another connector. Its [`Settings`] name the trusted CAs, the algorithms and the client certificate.
-//! `docs/connecting.md` in the repository has the costs and the limits. Each [`TlsFault`](crate::TlsFault) says what to do about
+//! `docs/clients/connecting.md` in the repository has the costs and the limits. Each [`TlsFault`](crate::TlsFault) says what to do about
 //! it.
 
 // A handshake starts in `connector`. `records` checks the header of each record before `embedded-tls` reads it, and `provider`

@@ -1,4 +1,4 @@
-//! What `docs/connecting.md#managed-clusters` says about hosts.
+//! What `docs/clients/connecting.md#managed-clusters` says about hosts.
 
 use crate::broker::{Broker, wait_until};
 use kafka_edge::host::Client;

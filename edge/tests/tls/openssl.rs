@@ -1,4 +1,4 @@
-//! Clients against a server of OpenSSL 4: with its defaults, and with the setting of `docs/connecting.md`.
+//! Clients against a server of OpenSSL 4: with its defaults, and with the setting of `docs/clients/connecting.md`.
 
 use crate::client::{BROKER, HOST, fault};
 use crate::matrix::Loopback;
@@ -61,7 +61,8 @@ fn devices_name_the_defaults_of_openssl_4_and_connect_with_the_documented_settin
     let (root, certificate) = (pki.read("root.der"), pki.read("device.der"));
     let (roots, mut key) =
         ([root.as_slice()], PrivateKey::from_der(&pki.read("device.key.der")).unwrap());
-    let (_, guide) = include_str!("../../../docs/connecting.md").split_once("```ini\n").unwrap();
+    let (_, guide) =
+        include_str!("../../../docs/clients/connecting.md").split_once("```ini\n").unwrap();
     let (documented, _) = guide.split_once("```").unwrap();
     let (only_groups, _) = documented.split_once("ClientSignatureAlgorithms").unwrap();
     for (config, asks, expected) in [

@@ -1,4 +1,4 @@
-//! Devices with the settings of `docs/connecting.md#managed-clusters`, on imitations of the services there.
+//! Devices with the settings of `docs/clients/connecting.md#managed-clusters`, on imitations of the services there.
 
 use super::rig::{REQUEST_LOST, RESPONSE_LOST, Rig};
 use super::site::Site;

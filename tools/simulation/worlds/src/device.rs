@@ -135,7 +135,7 @@ fn options<'o>(world: &'o World, login: Login<'o>) -> Options<'o> {
     } else {
         options
     };
-    // As docs/connecting.md#managed-clusters prescribes for this service.
+    // As docs/clients/connecting.md#managed-clusters prescribes for this service.
     if world.has(Feature::EventHubs) { options.connections_max_idle(3 * MINUTE) } else { options }
 }
 

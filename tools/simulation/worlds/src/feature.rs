@@ -152,7 +152,7 @@ features! {
     ProduceQuota 8,
     // Both clients.
     InvalidIds 10,
-    // Only `kafka-sensor`. Its clock. docs/delivery.md#what-can-go-undetected has a clock that is wrong by hours with a stated
+    // Only `kafka-sensor`. Its clock. docs/clients/delivery.md#what-can-go-undetected has a clock that is wrong by hours with a stated
     // expiration.
     ClockAhead 12 excludes NoClock | StatedExpiry,
     UnsetClock 7 excludes NoClock | ClockAhead,

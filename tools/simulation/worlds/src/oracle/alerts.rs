@@ -74,7 +74,7 @@ impl<'w> Alerts<'w> {
     fn occasions(&self, topic: usize, cause: Cause) -> usize {
         match cause {
             FORBIDDEN_TOPIC => self.denials[topic],
-            // docs/consuming.md#commit: new offsets wait while records have the room.
+            // docs/clients/consuming.md#commit: new offsets wait while records have the room.
             Cause::Store(StoreFault::NoRoomForValues) if self.world.has(Feature::FullStore) => {
                 1 + self.outages
             }

@@ -128,7 +128,7 @@ impl<'w> Meter<'w> {
         let moves = if brokers > connections {
             records + polls / 2.0
         } else if polls > 0.0 && brokers > 1.0 {
-            // The brokers take turns on the other connections (docs/reference.md#connections).
+            // The brokers take turns on the other connections (docs/clients/reference.md#connections).
             seconds.min(self.longest_connection_pause().as_secs_f64()) * (connections - 1.0)
         } else {
             0.0
@@ -154,7 +154,7 @@ impl<'w> Meter<'w> {
         let envelopes = exchanges.min(sent) * (200 + 2 * names + 80 * consumed) as f64;
         let resent =
             disturbances * (MEMORIES[firmware.memory].0 + firmware.max_foreign_value) as f64;
-        // docs/delivery.md#a-batch-in-doubt: the leader lists the other producers, and a search passes their records.
+        // docs/clients/delivery.md#a-batch-in-doubt: the leader lists the other producers, and a search passes their records.
         let searches = if world.has(Feature::Store) { opened.min(disturbances) } else { 0.0 };
         let recovery = searches * work.foreign_bytes as f64;
         let bytes = handshakes
@@ -173,12 +173,12 @@ impl<'w> Meter<'w> {
         use Feature::*;
         let features = &self.world.features;
         if self.world.has(Blackhole) {
-            // docs/reference.md#slow-links: it waits for a silent address.
+            // docs/clients/reference.md#slow-links: it waits for a silent address.
             MAX_CONNECT_TIMEOUT
         } else if features.any(&[Plain, Scram])
             && features.any(&[Faults, Crashes, BrokersMove, BrokersRetire])
         {
-            // docs/reference.md#connections: it has closed during the authentication.
+            // docs/clients/reference.md#connections: it has closed during the authentication.
             AUTHENTICATION_BACKOFF
         } else {
             Duration::ZERO
@@ -188,7 +188,7 @@ impl<'w> Meter<'w> {
     /// Returns the further requests for `retries` of stored batches that are in doubt, and that their topic refuses.
     ///
     /// If the power or the link fails before a batch is acknowledged, the client asks the leader in one round trip before it resends
-    /// the batch (docs/delivery.md#a-batch-in-doubt). The batch stays in doubt until its acknowledgement is saved.
+    /// the batch (docs/clients/delivery.md#a-batch-in-doubt). The batch stays in doubt until its acknowledgement is saved.
     fn inquiries(&self, retries: f64) -> f64 {
         use Feature::*;
         let world = self.world;
@@ -215,7 +215,7 @@ impl<'w> Meter<'w> {
 
     /// Returns the bytes that a connection may spend on looking up the address of the next broker.
     ///
-    /// That takes a Metadata request only if the addresses do not fit (docs/reference.md#capacities).
+    /// That takes a Metadata request only if the addresses do not fit (docs/clients/reference.md#capacities).
     fn address_lookup_size(&self) -> f64 {
         let hosts = self.world.brokers.iter().map(|broker| broker.host.len());
         let (brokers, host) = (self.world.max_brokers, hosts.max().unwrap_or(0));

@@ -152,7 +152,7 @@ impl<'w> Counts<'w> {
         let is_old =
             self.world.features.any(&[Feature::EventHubs, Feature::Redpanda, Feature::Kafka2_1]);
         let is_evident = match status.doubt {
-            // docs/delivery.md#a-batch-in-doubt: a broker's quota lets the search download nothing.
+            // docs/clients/delivery.md#a-batch-in-doubt: a broker's quota lets the search download nothing.
             Some(Doubt::SearchLimit) => evidence.has_throttled_search,
             // A batch in doubt cannot be resent as it was if the broker refuses its producer id.
             Some(Doubt::OutOfSequence) => evidence.has_invalid_id && evidence.has_doubt,

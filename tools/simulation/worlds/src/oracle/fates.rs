@@ -111,7 +111,7 @@ impl<'w> Fates<'w> {
         Ok(())
     }
 
-    /// Returns `true` if a new record may be routed by the metadata in the store, as docs/reference.md#metadata-age allows.
+    /// Returns `true` if a new record may be routed by the metadata in the store, as docs/clients/reference.md#metadata-age allows.
     fn may_go_ahead(&self, ledger: &Ledger<'_>, topic: usize) -> bool {
         let Some((time, first)) = self.restart else { return false };
         // The refresh follows in the round trip of the topic's first batch.
@@ -217,8 +217,8 @@ impl<'w> Fates<'w> {
             }
             _ => false,
         };
-        // docs/delivery.md#other-faults: a damaged record is lost. If it was in a batch in doubt, the log may have it all the same
-        // (docs/delivery.md#a-batch-in-doubt).
+        // docs/clients/delivery.md#other-faults: a damaged record is lost. If it was in a batch in doubt, the log may have it all the same
+        // (docs/clients/delivery.md#a-batch-in-doubt).
         let is_lost_in_doubt = cause == Some(RefusalCause::Lost)
             && !matches!(self.states[index], State::Ended(_, Outcome::Delivered));
         let kind = match outcome {
@@ -275,7 +275,7 @@ impl<'w> Fates<'w> {
         let reported = self.states.iter().filter(is_delivered).count() as u64;
         let refusable = ledger.count(|entry| entry.is_refusable() && !entry.was_written);
         let damaged = ledger.count(|entry| entry.is_damaged).min(ledger.flips());
-        // docs/delivery.md#a-batch-in-doubt: the log may have a record in doubt that is dropped or damaged.
+        // docs/clients/delivery.md#a-batch-in-doubt: the log may have a record in doubt that is dropped or damaged.
         let given_up_in_doubt = uncertain.min(dropped)
             + lost.min(ledger.count(|entry| entry.is_damaged && entry.was_written));
         let is_revived = |(entry, state): (&Entry, &State)| {
@@ -318,7 +318,7 @@ impl<'w> Fates<'w> {
         Ok(())
     }
 
-    /// Checks that a client with a store gives up exactly-once only for a fault that docs/delivery.md lists.
+    /// Checks that a client with a store gives up exactly-once only for a fault that docs/clients/delivery.md lists.
     fn check_uncertain(&self, status: &Status) -> Verdict {
         use Feature::*;
         let lacks_read = self.world.features.any(&[WriteOnly, UnreadableTopic, AclChanges]);
@@ -338,7 +338,7 @@ impl<'w> Fates<'w> {
     /// Checks that each duplicate was reported.
     pub fn check_duplicates(&self, ledger: &Ledger<'_>, status: &Status) -> Verdict {
         let mut ids = ledger.duplicates();
-        // docs/delivery.md#without-a-store: without a store, a retry is reported when its response arrives.
+        // docs/clients/delivery.md#without-a-store: without a store, a retry is reported when its response arrives.
         ids.retain(|id| !self.interrupted.contains(id));
         ensure!(
             ids.is_empty() || self.has_reported_at_least_once,
@@ -410,8 +410,8 @@ impl<'w> Fates<'w> {
     }
 }
 
-/// Returns `true` if an outcome can be unknown: ranges have merged (docs/reference.md#capacities), a batch in doubt
-/// was dropped, or damage has also hit records that are not lost (docs/delivery.md#refused-records).
+/// Returns `true` if an outcome can be unknown: ranges have merged (docs/clients/reference.md#capacities), a batch in doubt
+/// was dropped, or damage has also hit records that are not lost (docs/clients/delivery.md#refused-records).
 fn may_be_unknown(ledger: &Ledger<'_>, status: &Status) -> bool {
     ledger.count(Entry::is_refusable) + status.dropped > REFUSED_RANGES
         || status.lost > LOST_RANGES

@@ -160,7 +160,7 @@ impl<'w> Ledger<'w> {
         self.unavailable[topic] = true;
     }
 
-    /// Returns `true` if the client may evict an entry (docs/reference.md#missing-and-forbidden-topics).
+    /// Returns `true` if the client may evict an entry (docs/clients/reference.md#missing-and-forbidden-topics).
     pub fn was_unavailable(&self, index: usize) -> bool {
         self.unavailable[self.entries[index].draft.topic]
     }
@@ -249,7 +249,7 @@ impl<'w> Ledger<'w> {
         entry.copies += 1;
         if std::mem::replace(&mut entry.was_written, true) {
             trace!("oracle", "#{id} is written again, at {partition}@{}", record.offset);
-            // docs/delivery.md#what-can-go-undetected: after an unclean election, a search can begin after its batch.
+            // docs/clients/delivery.md#what-can-go-undetected: after an unclean election, a search can begin after its batch.
             if std::mem::take(&mut entry.has_reused_offset) && self.world.sensor.is_some() {
                 entry.copies = entry.copies.saturating_sub(1).max(1);
             }
@@ -257,7 +257,7 @@ impl<'w> Ledger<'w> {
         }
         self.work.add(value.len());
         let newest = self.newest.entry((topic, partition, route.clone())).or_default();
-        // docs/delivery.md#a-batch-in-doubt: a sensor gives up a batch in doubt if one of its records is damaged, and counts it as
+        // docs/clients/delivery.md#a-batch-in-doubt: a sensor gives up a batch in doubt if one of its records is damaged, and counts it as
         // uncertain. The old request can still arrive, after a truncation has made the broker forget the sensor's newer epoch.
         let is_abandoned = entry.is_damaged && self.world.sensor.is_some();
         // A request from before a power cut can arrive late. A broker that has lost the producer's records can take a batch out of
@@ -281,11 +281,11 @@ impl<'w> Ledger<'w> {
             Route::Any => true,
             Route::Partition(index) | Route::Pinned(_, index) => *index == partition,
             Route::Key(_) => {
-                // docs/reference.md#metadata-age: the client does not know the time while it waits for a silent address.
+                // docs/clients/reference.md#metadata-age: the client does not know the time while it waits for a silent address.
                 let silence = MAX_CONNECT_TIMEOUT * u32::from(self.world.has(Feature::Blackhole));
                 let age = METADATA_AGE + MINUTE.max(silence) + 10 * self.world.link.round_trip;
                 let newest = self.sizes[topic].values().max();
-                // docs/reference.md#metadata-age: only records for the only partition in use go ahead of the refresh.
+                // docs/clients/reference.md#metadata-age: only records for the only partition in use go ahead of the refresh.
                 let is_in_use = self.last_written[topic].is_none_or(|last| last == partition);
                 let goes_ahead = entry.may_go_ahead && (is_in_use || self.world.sensor.is_some());
                 let sizes = self.sizes[topic].iter().filter(|(_, until)| {

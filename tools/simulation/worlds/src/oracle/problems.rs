@@ -50,7 +50,7 @@ pub fn check_causes(world: &World, kafka: Kafka<'_>) -> Verdict {
             | Cause::UnsupportedApi
             | Cause::Tls(..)
             | Cause::Unreadable(_) => &[],
-            // docs/delivery.md#other-faults: new offsets wait while records have the room.
+            // docs/clients/delivery.md#other-faults: new offsets wait while records have the room.
             Cause::Store(StoreFault::NoRoomForValues) if world.has(Consumer) => &[FullStore],
             Cause::StoreFailed | Cause::Store(_) | Cause::StateLost | Cause::InheritedRecords => {
                 &[]

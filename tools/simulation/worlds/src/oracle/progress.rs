@@ -45,7 +45,7 @@ impl<'w> Deadline<'w> {
 
     /// Adds the time by which `count` timeouts have lengthened the next one, beyond what [`patience`] has for it.
     ///
-    /// It doubles with each, up to 10 minutes (docs/reference.md#slow-links).
+    /// It doubles with each, up to 10 minutes (docs/clients/reference.md#slow-links).
     pub fn after_timeouts(self, count: u32) -> Self {
         let timeout = (REQUEST_TIMEOUT * (1 << count.min(6))).min(10 * MINUTE);
         Self { patience: self.patience + timeout.saturating_sub(3 * MINUTE), ..self }
@@ -53,7 +53,7 @@ impl<'w> Deadline<'w> {
 
     /// Adds `time` in which a rebalance has waited for uncommitted records.
     ///
-    /// That lasts up to `max_poll_interval` (docs/consuming.md#consumer-groups).
+    /// That lasts up to `max_poll_interval` (docs/clients/consuming.md#consumer-groups).
     pub fn hold_up(&mut self, time: Duration) {
         self.held_up = (self.held_up + time).min(self.world.firmware.max_poll_interval);
     }
@@ -124,7 +124,7 @@ pub fn patience(world: &World) -> Duration {
 
 /// Returns the number of times that a batch may have to be sent until one of its records is complete.
 ///
-/// docs/delivery.md#refused-records: before Kafka 2.4, a missing key takes eight attempts, and then a bisection.
+/// docs/clients/delivery.md#refused-records: before Kafka 2.4, a missing key takes eight attempts, and then a bisection.
 fn attempts(world: &World) -> u32 {
     if world.has(Feature::Kafka2_1) && world.has(Feature::MissingKeys) { 16 } else { 1 }
 }

@@ -207,7 +207,7 @@ impl<'w> Readings<'w> {
             "truth: records of an intact topic are reported as missed",
             "{records} of {name}"
         );
-        // The consumer goes back after such a report, and never forward (docs/consuming.md#changes-to-the-log).
+        // The consumer goes back after such a report, and never forward (docs/clients/consuming.md#changes-to-the-log).
         if self.world.has(Feature::OldApi) {
             doubts.into_iter().for_each(|doubt| doubt.is_excused = true);
         }
@@ -233,7 +233,7 @@ impl<'w> Readings<'w> {
         cursor.doubt = Some(Doubt { old_end, cause, is_excused: was_excused || !is_detectable });
         (cursor.unread, cursor.position) =
             (cursor.unread.min(offsets.start), cursor.position.min(offsets.start));
-        // Unless the client learns where the logs diverge, it continues at the oldest record (docs/consuming.md#changes-to-the-log).
+        // Unless the client learns where the logs diverge, it continues at the oldest record (docs/clients/consuming.md#changes-to-the-log).
         *if is_subscribed { &mut cursor.resets } else { &mut cursor.rewinds } += 1;
         (cursor.is_floating, cursor.has_polled) = (self.world.has(Feature::Newest), false);
         cursor.commit.truncate(offsets.start);

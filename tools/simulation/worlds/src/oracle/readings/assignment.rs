@@ -63,7 +63,7 @@ impl Readings<'_> {
         trace!("oracle", "the key of {} is in {home}", short(&self.world.topics[topic].name));
         if let Some(former) = cursors.iter().position(|cursor| cursor.role == Role::Selected) {
             let old = &mut cursors[former];
-            // A partition that the client has not begun to read may be left out (docs/consuming.md#limits).
+            // A partition that the client has not begun to read may be left out (docs/clients/consuming.md#limits).
             let is_read = old.notice == Notice::Assigned && old.doubt.is_none();
             let end = if is_read { site.end_offset(topic, former) } else { 0 };
             old.role = Role::Former { end };

@@ -106,7 +106,7 @@ impl Readings<'_> {
         Ok(())
     }
 
-    /// Notes that a broker delays a request beyond its timeout. That can be a commit (docs/consuming.md#limits).
+    /// Notes that a broker delays a request beyond its timeout. That can be a commit (docs/clients/consuming.md#limits).
     pub fn allow_late_commit(&mut self) {
         for cursor in self.cursors.iter_mut().flatten() {
             cursor.late_commit = self.world.has(Feature::Group).then_some(cursor.saved());
@@ -121,7 +121,7 @@ impl Readings<'_> {
             Err(Cause::Refused(_)) => self.world.has(Feature::Group),
             // The client has lost the partition or gone back in it, and the program has not polled since.
             Err(Cause::Selection(_)) => self.may_lose_partitions() || self.world.destroys_records(),
-            // docs/consuming.md#commit: new offsets wait while records have the room.
+            // docs/clients/consuming.md#commit: new offsets wait while records have the room.
             Err(Cause::Store(StoreFault::NoRoomForValues)) => self.world.has(Feature::FullStore),
             Err(_) => false,
         };

@@ -233,7 +233,7 @@ impl<'w, 'd> Subscriber<'w, 'd> {
         // The program sometimes loses interest in the result, as with a timeout.
         let is_dropped = !has_begun && self.commit_chance > 0 && self.dice.percent(10);
         if result == Some(Err(Cause::PartitionLost)) {
-            // docs/consuming.md#commit: poll again. The next partition of a key waits for this commit (#chosen-partitions).
+            // docs/clients/consuming.md#commit: poll again. The next partition of a key waits for this commit (#chosen-partitions).
             self.commit = Some(Commit { offsets: None, is_awaited: false, has_begun: false });
         } else if result.is_some() || is_dropped {
             self.commit = None;
