@@ -686,11 +686,11 @@ int kafka_sensor_start_at_newest(struct kafka_sensor *sensor);
  *   end. An error that only an operator can fix, such as a missing permission, ends the call before the timeout, but
  *   not until the work that it does not affect is finished.
  *
- * Call it until the result is not positive. That ends the wake: the connection is closed, and the power may go. In the next wake,
+ * Call it until the result is not positive. That ends the loop: the connection is closed, and the power may go. In the next loop,
  * the commands that were not confirmed come again. An error about the arguments, or _NOT_SUBSCRIBED, ends nothing.
  *
  * Meanwhile, the connection stays open, so pass the same modem in each call. The program may send a reply. It may also close the
- * connection with kafka_sensor_flush(), after which the wake goes on with the next command. To give up on a command so that it comes
+ * connection with kafka_sensor_flush(), after which the loop goes on with the next command. To give up on a command so that it comes
  * again, call kafka_sensor_subscribe().
  *
  * Ownership: Both pointers are borrowed. `*command` points into the memory of the subscription, and is valid until the next

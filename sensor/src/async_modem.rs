@@ -98,15 +98,15 @@ impl Commands<'_> {
     /// Delivers the waiting records and returns the next command as [`receive`](Self::receive) does, but lets other tasks run
     /// while it waits for the network.
     ///
-    /// The connection stays open while the program handles a command, so pass the same modem to all calls of a wake
-    /// (one loop of calls, until one returns `None` or fails).
+    /// The connection stays open while the program handles a command, so pass the same modem to all calls until one
+    /// returns `None` or fails.
     ///
     /// # Errors
     /// Those of [`receive`](Self::receive).
     ///
     /// # Cancellation
-    /// Dropping the future ends the wake, as it does for [`Sensor::flush_async`]. No command is lost: the next call begins a
-    /// new wake, in which those that were not confirmed come again.
+    /// Dropping the future ends the receive loop, as it ends [`Sensor::flush_async`]. No command is lost: the next call begins a
+    /// new loop, in which those that were not confirmed come again.
     pub async fn receive_async<F: NorFlash, B: AsMut<[u8]>>(
         &mut self,
         sensor: &mut Sensor<'_, F, B>,
@@ -139,7 +139,7 @@ impl Commands<'_> {
     }
 }
 
-/// One call of the loop. It ends the wake if it is dropped while it waits for the modem.
+/// One call of the loop. It ends the flush if it is dropped while it waits for the modem.
 struct Call<'c, 'a, F: NorFlash, B: AsMut<[u8]>, N: AsyncModem> {
     sensor: &'c mut Sensor<'a, F, B>,
     modem: &'c mut N,
@@ -157,7 +157,7 @@ impl<'c, 'a, F: NorFlash, B: AsMut<[u8]>, N: AsyncModem> Call<'c, 'a, F, B, N> {
         Self { sensor, modem, reader, is_waiting: false }
     }
 
-    /// Runs until the wake is over, or until the reader has a command.
+    /// Runs until the flush is over, or until the reader has a command.
     async fn run<M: Mechanism>(
         &mut self,
         timeout: Duration,
@@ -186,7 +186,7 @@ impl<'c, 'a, F: NorFlash, B: AsMut<[u8]>, N: AsyncModem> Call<'c, 'a, F, B, N> {
             let action = self.sensor.poll_with(now, input, sasl, lend(&mut self.reader));
             if !matches!(action, Action::Done) {
                 self.is_waiting = true;
-                // A modem that is always ready would otherwise keep the executor for the whole wake.
+                // A modem that is always ready would otherwise keep the executor for the whole flush.
                 yield_now().await;
             }
             let works = match action {

@@ -15,8 +15,8 @@ use kafka_codec::session::sasl::Mechanism;
 
 /// A consumer of one partition, which shares the store and the connections of a [`Sensor`].
 ///
-/// A *wake* is one loop of [`receive`](Self::receive), from the first call until a call returns `None` or fails. Each
-/// wake reads from the confirmed offset to the end that the log has at the wake's first fetch. So each command is
+/// A *receive loop* calls [`receive`](Self::receive) until it returns `None` or fails. Each such loop reads from the
+/// confirmed offset to the end that the log has at the loop's first fetch. So each command is
 /// received at least once, and in order. Commands in a transaction are received only after it is committed.
 pub struct Commands<'a> {
     pub(crate) inbox: Inbox<'a>,
@@ -76,11 +76,11 @@ impl<'a> Commands<'a> {
 
     /// Delivers the waiting records like [`Sensor::flush`], and returns the next command.
     ///
-    /// Call it in a loop until it returns `None` or fails. That ends the wake (one such loop): the connection is
-    /// closed, and the power may be cut. The next call begins a new wake, which returns the unconfirmed commands again.
+    /// Call it in a loop until it returns `None` or fails. That ends the receive loop: the connection is
+    /// closed, and the power may be cut. The next call begins a new loop, which returns the unconfirmed commands again.
     ///
     /// The connection stays open while the program handles a command, so a reply with [`Sensor::send`] can use the same
-    /// connection. To close the connection before all commands are read, call `flush`. That does not end the wake, so
+    /// connection. To close the connection before all commands are read, call `flush`. That does not end the loop, so
     /// the next `receive` returns the next command. To receive the unconfirmed commands again, create a new `Commands`.
     ///
     /// # Errors
@@ -134,11 +134,11 @@ impl<'a> Commands<'a> {
             // Without a cause, the status would pass for that of an empty store.
             (self.inbox.attempts.cause, sensor.readings.cause) = (*cause, *cause);
         })?;
-        self.wake(sensor);
+        self.begin_loop(sensor);
         Ok(())
     }
 
-    /// Takes the `result` of a loop, and returns the next command or else ends the wake.
+    /// Takes the `result` of a call, and returns the next command or else ends the receive loop.
     pub(crate) fn end_call<F: NorFlash, B: AsMut<[u8]>>(
         &mut self,
         sensor: &mut Sensor<'_, F, B>,
@@ -148,19 +148,19 @@ impl<'a> Commands<'a> {
             return Ok(self.take(sensor));
         }
         self.inbox.give_up();
-        // Records can be pending for a whole wake only because the commands have taken it.
+        // Records can be pending for a whole receive loop only because the commands have taken it.
         match (result, self.cause()) {
             (Ok(()) | Err(Cause::Pending), Some(cause)) => Err(cause),
             (result, _) => result.map(|()| None),
         }
     }
 
-    /// Begins a wake, unless one has begun. The store has to be confirmed, or its offset may be missing.
-    fn wake<F: NorFlash, B: AsMut<[u8]>>(&mut self, sensor: &mut Sensor<'_, F, B>) {
+    /// Begins a receive loop, unless one has begun. The store has to be confirmed, or its offset may be missing.
+    fn begin_loop<F: NorFlash, B: AsMut<[u8]>>(&mut self, sensor: &mut Sensor<'_, F, B>) {
         if self.inbox.is_asleep {
             sensor.forget_commands();
             sensor.readings.end_backoff();
-            self.inbox.wake(sensor.outbox.config, &sensor.outbox.store.tail);
+            self.inbox.begin_loop(sensor.outbox.config, &sensor.outbox.store.tail);
         }
     }
 
@@ -197,12 +197,12 @@ impl<'a> Commands<'a> {
         if sensor.outbox.store.has_stuck_ring() { Err(Cause::Flash) } else { Ok(()) }
     }
 
-    /// Returns the reason why the current or the last wake has not read the commands to their end, or `None` if it has.
+    /// Returns the reason why the current or the last receive loop has not read the commands to their end, or `None` if it has.
     pub fn cause(&self) -> Option<Cause> {
         (self.inbox.is_behind() || self.inbox.has_command()).then_some(self.inbox.attempts.cause)
     }
 
-    /// Takes the place of [`Sensor::poll`] in a program with commands. After [`Action::Done`], the next call begins a new wake.
+    /// Takes the place of [`Sensor::poll`] in a program with commands. After [`Action::Done`], the next call begins a new receive loop.
     pub fn poll<'s, 'c: 's, F: NorFlash, B: AsMut<[u8]>>(
         &'c mut self,
         sensor: &'s mut Sensor<'_, F, B>,
@@ -213,7 +213,7 @@ impl<'a> Commands<'a> {
         if let Some(millis) = sensor.confirm_store(now) {
             return Event::Action(Action::Sleep { millis });
         }
-        self.wake(sensor);
+        self.begin_loop(sensor);
         if sensor.has_command(self.reader().as_deref()) {
             return self
                 .take(sensor)
@@ -231,7 +231,7 @@ impl<'a> Commands<'a> {
         sensor.disconnected_with(now, self.reader());
     }
 
-    /// Takes the place of [`Sensor::stop`] in a program with commands, and ends the wake.
+    /// Takes the place of [`Sensor::stop`] in a program with commands, and ends the receive loop.
     pub fn stop<F: NorFlash, B: AsMut<[u8]>>(&mut self, sensor: &mut Sensor<'_, F, B>, now: Time) {
         sensor.stop_with(now, self.reader());
         self.inbox.give_up();

@@ -79,7 +79,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
         self.run(modem, timeout, Some(mechanism), None)
     }
 
-    /// Runs until the wake is over, or until `reader` has a command.
+    /// Runs until the flush is over, or until `reader` has a command.
     pub(crate) fn run<M: Mechanism>(
         &mut self,
         modem: &mut impl Modem,

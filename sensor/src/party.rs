@@ -29,7 +29,7 @@ pub(crate) struct Attempts {
     /// The time before which the party sends nothing.
     pause: Timer,
     reason: Pause,
-    /// The number of failures since the last progress in this wake.
+    /// The number of failures since the last progress in this flush.
     doublings: u8,
     /// The number of connections in a row that have failed without any response.
     silent_failures: u8,
@@ -99,7 +99,7 @@ impl Attempts {
         millis
     }
 
-    /// Returns `true` if the last attempt of this wake has met a refusal that needs a person.
+    /// Returns `true` if the last attempt of this flush has met a refusal that needs a person.
     pub(crate) fn is_refused(&self) -> bool {
         self.reason == Pause::Refusal
     }

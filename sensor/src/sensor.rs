@@ -1,8 +1,8 @@
 //! The [`Sensor`] type, which does no network I/O itself.
 //!
-//! [`wake`] decides when to open a connection, when to close it, and how long to wait before the next one.
+//! [`flush`] decides when to open a connection, when to close it, and how long to wait before the next one.
 
-mod wake;
+mod flush;
 
 use crate::config::Config;
 use crate::outbox::Outbox;
@@ -11,17 +11,14 @@ use crate::status::{Cause, Status};
 use crate::time::{NO_TIMESTAMP, Time, Timer};
 use core::ops::Range;
 use embedded_storage::nor_flash::NorFlash;
+use flush::Phase;
 use kafka_codec::session::sasl::Mechanism;
-use wake::Wake;
 
 /// A producer for one partition, whose queue is in flash.
 ///
 /// [`send`](Self::send) stores a record in flash. [`flush`](Self::flush) delivers the stored records through a blocking
 /// modem, and `flush_async` through an asynchronous one. A program with its own event loop calls [`poll`](Self::poll)
 /// instead. `B` is the buffer in which requests are built.
-///
-/// A *wake* is one period of network activity of a device that otherwise sleeps: one call of `flush`, or one loop of
-/// [`Commands::receive`](crate::Commands::receive).
 // With a small field between any two large ones, the compiler builds the result of `open` in place. Otherwise, it needs
 // a second and a third copy on the stack. It also does so if the tag of that result lies inside a large field, and not in `silence`.
 #[repr(C)]
@@ -29,7 +26,7 @@ pub struct Sensor<'a, F, B = [u8; 512]> {
     pub(crate) outbox: Outbox<'a, F>,
     /// The time for the next bytes of a response. It starts once the request is written.
     silence: Option<Timer>,
-    wake: Wake,
+    phase: Phase,
     pub(crate) readings: Attempts,
     buffer: B,
 }
@@ -165,7 +162,7 @@ impl<'a, F: NorFlash, B: AsMut<[u8]>> Sensor<'a, F, B> {
             buffer,
             readings: Attempts::new(),
             silence: None,
-            wake: Wake::Asleep,
+            phase: Phase::Asleep,
         })
     }
 

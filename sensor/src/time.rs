@@ -31,7 +31,7 @@ pub(crate) const fn is_plausible(unix_millis: &i64) -> bool {
 }
 
 /// A span of time that has begun. The count may wrap during it. After 49.7 days, the count passes `start` again, so a
-/// timer that outlives its wake has to be replaced with [`OVER`](Self::OVER) once it has ended.
+/// timer that outlives its flush has to be replaced with [`OVER`](Self::OVER) once it has ended.
 #[derive(Clone, Copy)]
 pub(crate) struct Timer {
     start: u32,

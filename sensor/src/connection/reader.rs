@@ -22,7 +22,7 @@ pub(super) type Fetch<'a> = Pinned<FetchRequest<'a>, 4, FETCH_BY_ID>;
 
 /// The side of a sensor that reads commands.
 pub(crate) trait Reader {
-    /// Returns `true` until this wake has read the commands to their end.
+    /// Returns `true` until this receive loop has read the commands to their end.
     fn is_behind(&self) -> bool;
 
     /// Returns `true` if the buffer has a command for the program.

@@ -1,9 +1,9 @@
-//! The state machine of a wake, which is one period of network activity: one flush, or one loop that receives commands.
-//! It opens and closes connections, and waits between them.
+//! The state machine of a flush. It opens and closes connections, and waits between them. A loop that receives commands
+//! counts as one flush here.
 //!
 //! Two kinds of work, called [parties](Party), share the modem: delivering readings and fetching commands. Each has its
 //! own [`Attempts`], so the backoff of one does not delay the other. If both are ready to connect, they take turns. The
-//! store saves whose turn is next, so that neither starves if each wake has time for only one of them.
+//! store saves whose turn is next, so that neither starves if each flush has time for only one of them.
 
 use super::{Action, Sensor};
 use crate::connection::{Connection, Input, Output, Reader, shares_address};
@@ -18,7 +18,7 @@ use kafka_codec::session::sasl::Mechanism;
 /// The wait of a party that has no work.
 const NEVER: u32 = u32::MAX;
 
-/// The states of a wake.
+/// The phases of a flush.
 ///
 /// ```text
 ///            a party is ready                 its work is done, it has failed,
@@ -34,11 +34,11 @@ const NEVER: u32 = u32::MAX;
 /// A connected party keeps the connection while it waits for a topic, or for the end of a throttle that the other party
 /// does not have to share. Once its work is done, the other party takes over if it is ready and has the same address.
 #[expect(clippy::large_enum_variant, reason = "there is one, and no allocator")]
-pub(super) enum Wake {
+pub(super) enum Phase {
     Asleep,
     Idle,
     Connected {
-        /// `true` if the connection has had the whole wake so far.
+        /// `true` if the connection has had the whole flush so far.
         is_first: bool,
         connection: Connection,
     },
@@ -63,16 +63,16 @@ enum Next {
 
 impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
     const fn connection(&self) -> Option<&Connection> {
-        if let Wake::Connected { connection, .. } = &self.wake { Some(connection) } else { None }
+        if let Phase::Connected { connection, .. } = &self.phase { Some(connection) } else { None }
     }
 
     pub(crate) const fn is_connected(&self) -> bool {
         self.connection().is_some()
     }
 
-    /// Prepares for new commands. Those of an unfinished wake may have been from another partition.
+    /// Prepares for new commands. Those of an unfinished receive loop may have been from another partition.
     pub(crate) fn forget_commands(&mut self) {
-        if let Wake::Connected { connection, .. } = &mut self.wake {
+        if let Phase::Connected { connection, .. } = &mut self.phase {
             connection.forget_commands();
         }
     }
@@ -156,7 +156,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
         mut input: &[u8],
         mut reader: Option<&mut (dyn Reader + '_)>,
     ) -> Result<Option<Next>, Cause> {
-        let Wake::Connected { connection, .. } = &mut self.wake else { return Ok(None) };
+        let Phase::Connected { connection, .. } = &mut self.phase else { return Ok(None) };
         if !input.is_empty() {
             self.silence = None;
         }
@@ -184,14 +184,14 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
                     // The broker has muted the connection, so the other party cannot use it, not even for a request that is due.
                     connection.serve(party);
                     if connection.is_waiting() {
-                        self.wake = Wake::Idle;
+                        self.phase = Phase::Idle;
                         return Ok(Some(Next::Close));
                     }
                 }
                 Input::NoTopic(millis) => attempts.await_topic(now, millis),
                 Input::Leave => {
                     attempts.redirect()?;
-                    self.wake = Wake::Idle;
+                    self.phase = Phase::Idle;
                     return Ok(Some(Next::Close));
                 }
             }
@@ -209,7 +209,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
         let mut reader = reader.filter(|_| !self.connection().is_some_and(Connection::is_orphaned));
         let next = loop {
             let waits = self.waits(now, reader.as_deref_mut());
-            let Wake::Connected { connection, .. } = &mut self.wake else { break Next::Close };
+            let Phase::Connected { connection, .. } = &mut self.phase else { break Next::Close };
             let party = connection.party();
             let is_shared =
                 reader.as_ref().is_some_and(|reader| shares_address(&self.outbox, reader.route()));
@@ -244,7 +244,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
             .save(Unsaved::Progress)
             .inspect_err(|_| self.outbox.end_attempt(false))?;
         if let Next::Close = next {
-            self.wake = Wake::Idle;
+            self.phase = Phase::Idle;
         }
         Ok(next)
     }
@@ -265,7 +265,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
             (0, _) => Party::Readings,
             (_, 0) => Party::Commands,
             (readings, commands) => {
-                self.wake = Wake::Idle;
+                self.phase = Phase::Idle;
                 return Ok(Next::Sleep(readings.min(commands)));
             }
         };
@@ -277,13 +277,13 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
             (Party::Commands, Some(reader)) => (reader.route().versions(), reader.attempts()),
             _ => (store.route().versions(), &mut self.readings),
         };
-        let is_first = matches!(self.wake, Wake::Asleep);
+        let is_first = matches!(self.phase, Phase::Asleep);
         let connection = Connection::new(party, versions, attempts.is_refused());
-        (self.wake, self.silence) = (Wake::Connected { is_first, connection }, None);
+        (self.phase, self.silence) = (Phase::Connected { is_first, connection }, None);
         Ok(Next::Connect)
     }
 
-    /// Confirms the store before a wake relies on its state. Until that works, it returns the backoff in milliseconds.
+    /// Confirms the store before a flush relies on its state. Until that works, it returns the backoff in milliseconds.
     pub(crate) fn confirm_store(&mut self, now: Time) -> Option<u32> {
         if !self.outbox.store.is_confirmed()
             && self.readings.wait(now) == 0
@@ -311,7 +311,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
         Waits { readings, commands }
     }
 
-    /// Ends a wake that has no work left.
+    /// Ends a flush that has no work left.
     fn finish(
         &mut self,
         now: Time,
@@ -327,7 +327,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
             reader.end_wake();
         }
         self.readings.succeed();
-        self.wake = Wake::Asleep;
+        self.phase = Phase::Asleep;
         Ok(Next::Done)
     }
 
@@ -349,10 +349,10 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
     }
 
     pub(crate) fn stop_with(&mut self, now: Time, mut reader: Option<&mut (dyn Reader + '_)>) {
-        if let Wake::Connected { is_first, ref connection, .. } = self.wake {
+        if let Phase::Connected { is_first, ref connection, .. } = self.phase {
             let (party, has_responded) = (connection.party(), connection.has_responded());
-            // These count as failures, or short wakes would never get past an address that is silent, or has stale metadata. An
-            // address that had only the rest of a wake gets the next one too, or a silent one before it could take its time
+            // These count as failures, or short flushes would never get past an address that is silent, or has stale metadata. An
+            // address that had only the rest of a flush gets the next one too, or a silent one before it could take its time
             // in every round.
             if is_first && !has_responded {
                 let cause =
@@ -363,7 +363,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
             {
                 self.fail(now, MISSING_TOPIC, reader.as_deref_mut());
             } else {
-                // For the same reason, a party that had only the rest of this wake goes first in the next.
+                // For the same reason, a party that had only the rest of this flush goes first in the next.
                 give_turn(if is_first { party.other() } else { party }, reader.as_deref_mut());
                 let cause = &mut self.readings.cause;
                 let is_reached = party == Party::Readings && has_responded;
@@ -372,11 +372,11 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
                 }
             }
         }
-        self.wake = Wake::Asleep;
-        // A backoff ends with its wake. The next one may be hours later, with a timer that has stood still.
+        self.phase = Phase::Asleep;
+        // A backoff ends with its flush. The next one may be hours later, with a timer that has stood still.
         self.readings.end_backoff();
         if self.outbox.is_search_throttled() {
-            // The search tries again in each wake, so that it gives up after a few of them.
+            // The search tries again in each flush, so that it gives up after a few of them.
             self.readings.end_pause();
         }
         self.outbox.end_attempt(true);
@@ -406,7 +406,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
                 _ => self.outbox.store.route_mut().skip(config),
             }
         }
-        self.wake = Wake::Idle;
+        self.phase = Phase::Idle;
         self.outbox.end_attempt(true);
         let random = fingerprint(now.millis, config.device_id);
         attempts_of(party, &mut self.readings, reader).fail(now, cause, failure, random);
