@@ -14,17 +14,17 @@ use crate::producer::sender::Sender;
 /// The number of failures after which a partition no longer holds up its topic's other records. It outlasts a leader election.
 const STUCK: u8 = 10;
 
-/// Express passes load records while those of short backlogs take less than one of this number of parts of the buffer.
+/// An express pass stops loading once the records of short backlogs fill `1 / EXPRESS_PARTS` of the buffer.
 const EXPRESS_PARTS: usize = 8;
 
-/// The eighths of the buffer that loaded records may use.
+/// The part of the record buffer that may hold records loaded from the store. Each value is a number of eighths.
 #[derive(Clone, Copy)]
 pub(crate) enum LoadShare {
-    /// The consumer waits for its share of the memory.
+    /// The share while a consumer waits to take its fetch buffer out of the record buffer.
     Smallest = 1,
-    /// New records need room on their way to the store.
+    /// The usual share, which leaves room for new records on their way to the store.
     Normal = 2,
-    /// New records wait until stored ones are delivered, or a batch in doubt has to be loaded whole.
+    /// The share while new records have to wait for the delivery of stored ones, or a batch in doubt has to be loaded whole.
     Largest = 6,
 }
 

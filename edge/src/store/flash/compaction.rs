@@ -18,14 +18,14 @@ pub(super) struct Compaction<'c, F, P> {
     pub(super) is_needed: P,
 }
 
-/// Consecutive pages of the chain.
+/// Consecutive pages of the chain, which may be merged into one page.
 #[derive(Clone, Copy)]
 struct Run {
-    /// The last position that they cover.
+    /// The position in the chain at which the run ends.
     last: u32,
-    /// The highest rank in them.
+    /// The highest [rank](super::rank) in the run, which is the number of its newest entry plus 1.
     rank: u64,
-    /// The size of the frames to keep, with a commit mark.
+    /// The number of bytes that the merged page needs for the frames that it keeps, and for one commit mark.
     size: u32,
 }
 
