@@ -33,7 +33,6 @@ fn clusters_of_any_size_get_the_address_of_the_gateway() {
                 got.brokers.iter().map(|broker| (broker.node_id, broker.host, broker.port));
             assert!(brokers.eq((0..count).map(|id| (id, HOST, PORT.into()))));
             assert_eq!(got.topics.get(0).unwrap().partitions.len(), 120);
-            // The figure in docs/proxies.md.
             if count <= 24 {
                 assert_eq!(
                     outcome.client.len(),
@@ -41,6 +40,26 @@ fn clusters_of_any_size_get_the_address_of_the_gateway() {
                 );
             }
         }
+    }
+}
+
+/// Checks the rule in docs/proxies.md#addresses-and-padding.
+#[test]
+fn a_buffer_of_the_documented_size_needs_no_padding() {
+    let mut random = fastrand::Rng::with_seed(1);
+    for chunk in CHUNKS.into_iter().cycle().take(100) {
+        let (brokers, version) = (random.usize(1..60), random.i16(0..=12));
+        let [old, new] = ["o", "n"].map(|letter| letter.repeat(random.usize(1..140)));
+        let list = 2 * brokers * (old.len().max(new.len()) + 20);
+        let growth = 8 * (brokers * (new.len().saturating_sub(old.len()) + 1) + new.len() + 10);
+        let mut buffer = vec![0xa5; list.max(growth).max(1_024)];
+        // The partitions keep the buffer full, so that the names can grow only into its spare bytes.
+        let topics = vec![("t", 60); buffer.len() / 1_024 + 1];
+        let response = |host: &str| metadata(version, brokers as i32, host, &topics);
+
+        let gateway = Gateway::new(api::find_api, &new, &mut buffer);
+        let outcome = pass(gateway, &metadata_request(version), &[response(&old)], chunk);
+        assert_eq!(outcome.client.len(), response(&new).len(), "{brokers} from {old} to {new}");
     }
 }
 
