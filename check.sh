@@ -2,7 +2,7 @@
 # Runs the checks of the project, and prints the result and the time of each part.
 #
 #   ./check.sh             runs the tests. Needs Rust, a C compiler, bash and openssl, and installs nothing
-#   ./check.sh GROUP...    runs the parts that a change in one folder can break
+#   ./check.sh GROUP...    runs the parts for a change in one folder
 #   ./check.sh PART...     runs single parts
 #
 # Groups and parts first install the tools that they need, which may need root.

@@ -1,17 +1,18 @@
 #!/usr/bin/env bash
-# The groups of check.sh, which sources this file. A group has the parts that a change in one place can break.
+# The groups of check.sh, which sources this file. A group has the parts that check one folder, and the main ones of the
+# code that builds on it. Only `all` has the others.
 
 group codec-changes 'after a change in src/, tests/ or examples/' \
-    tests verify thorough style docs api broker drift oracle sim fuzz \
-    bare-metal size sensor opt-levels defmt features small tests-32 big-endian budgets kernel gateway-image gateway-firmware
+    tests verify thorough style docs api broker wide drift oracle sim site fuzz \
+    bare-metal size sensor opt-levels defmt features small tests-32 big-endian budgets kernel c gateway-image gateway-firmware
 
 group edge-changes 'after a change in edge/' \
     tests thorough style docs api broker wide other-brokers rebalances tls torture fuzz \
     size device no-std hosts wycheproof mbedtls c boards gateway-image gateway-firmware
 
 group sensor-changes 'after a change in sensor/' \
-    tests thorough style docs api sensor other-brokers fuzz sensor-all \
-    opt-levels c sensor-firmware
+    tests thorough style docs api broker sensor other-brokers fuzz sensor-all \
+    opt-levels c sensor-firmware boards
 
 group c-changes 'after a change in edge-c/ or sensor-c/' \
     tests style api \
