@@ -7,6 +7,9 @@
 //! [`Consumer`] joins them. Toward the brokers, [`requests`] chooses what to ask for, and [`fetch`] writes Fetch requests and reads
 //! their responses. Toward the program, it has [`poll`], [`commit`] and [`seeking`].
 //!
+//! Each subscription has its own cursor in the one fetch buffer. If a topic is not polled, its batches are discarded for others,
+//! and fetched again later. A commit only notes an offset, and returns once the store or the group has taken it.
+//!
 //! - A [`subscription`] is a topic, with the program's [`selection`] of partitions and of where to start in them.
 //! - Each [`partition`] that the consumer reads takes one *slot*, a row of the [`table`].
 //! - `fetch_session` implements fetch sessions (KIP-227), which leave partitions without changes out of Fetch requests.

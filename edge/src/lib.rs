@@ -30,7 +30,7 @@
 //! On Linux, macOS and Windows, programs can also use `host::Client`, which does without async code.
 //!
 //! You can search this documentation for Kafka's own names, such as `linger.ms` and `commit`. The manual is in the
-//! repository: `docs/clients/reference.md` lists the settings and limits, and `docs/clients/delivery.md` states the guarantee for each
+//! repository: `docs/clients/reference.md` lists the limits, and `docs/clients/delivery.md` states the guarantee for each
 //! fault.
 //!
 //! # Features
@@ -57,6 +57,19 @@
 //! Under tokio, use tokio's timers in your own code. If a future that runs directly in `block_on` uses the timers of
 //! `embassy-time`, they can fill that crate's timer queue, and the task then spins.
 //!
+//! # Brokers
+//! The client works with Kafka 2.1 and newer. If a broker lacks one of these versions, it reports [`Cause::UnsupportedApi`].
+//!
+//! | To | The client needs these APIs and versions |
+//! |---|---|
+//! | Connect | ApiVersions 0; Metadata 4 to 7 or 11 to 13; for SASL, SaslHandshake 1 and SaslAuthenticate 0 to 1 |
+//! | Produce | InitProducerId 0 to 5; Produce 3 to 8 |
+//! | Produce with a store | Also ListOffsets 2 to 5; optionally Produce 13 |
+//! | Settle a batch in doubt | Fetch 4 to 10; DescribeProducers 0, without which the batch can become uncertain |
+//! | Consume | Fetch 4 to 11 or 13; ListOffsets 2 to 5; optionally OffsetForLeaderEpoch 2 to 3 |
+//! | Join a group | FindCoordinator 1 to 2; OffsetCommit 3 to 9; OffsetFetch 3 to 5; ConsumerGroupHeartbeat 0 |
+//! | Join a classic group | In place of the last: JoinGroup 2 to 4; 0 to 2 of SyncGroup, Heartbeat and LeaveGroup |
+//!
 //! # Logging
 //! With `std`, the client logs through `log`, under targets that begin with `kafka_edge`. Otherwise it logs through `defmt`, if
 //! that feature is enabled. Each problem is logged at `warn`, each attempt to connect and its backoff at `info`, and the setup time
@@ -74,11 +87,6 @@ mod linux {}
 #[doc = include_str!("../docs/clients/consuming.md")]
 mod consuming {}
 
-/// Compiles the example of the reference.
-#[cfg(all(doctest, feature = "lz4"))]
-#[doc = include_str!("../docs/clients/reference.md")]
-mod reference {}
-
 /// Compiles the example of the guide for devices.
 #[cfg(all(doctest, feature = "defmt", feature = "embassy-net", feature = "flash"))]
 #[doc = include_str!("../docs/clients/device.md")]
@@ -88,11 +96,6 @@ mod device {}
 #[cfg(doctest)]
 #[doc = include_str!("../docs/proxies.md")]
 mod proxies {}
-
-/// Compiles the example of the page about fleets.
-#[cfg(doctest)]
-#[doc = include_str!("../docs/clients/fleet.md")]
-mod fleet {}
 
 /// Compiles the examples of the page about TLS and SASL.
 #[cfg(all(doctest, feature = "rustls", feature = "tls-rsa"))]

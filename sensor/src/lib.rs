@@ -30,7 +30,7 @@
 //! | React to a failure | [`Cause`] |
 //! | Use your own event loop | [`Sensor::poll`] |
 //!
-//! In the repository, `sensor/README.md` is the guide, with the sizes, flash drivers and watchdogs. `docs/clients/delivery.md` has the exact
+//! In the repository, `sensor/README.md` is the guide, with the sizes and the flash drivers. `docs/clients/delivery.md` has the exact
 //! guarantee and its exceptions.
 //!
 //! # Features

@@ -19,6 +19,17 @@ use kafka_codec::session::sasl::Mechanism;
 /// [`send`](Self::send) stores a record in flash. [`flush`](Self::flush) delivers the stored records through a blocking
 /// modem, and `flush_async` through an asynchronous one. A program with its own event loop calls [`poll`](Self::poll)
 /// instead. `B` is the buffer in which requests are built.
+///
+/// # Watchdogs
+/// | Call | Blocks for at most |
+/// |---|---|
+/// | `flush`, `receive` | The timeout plus the modem's `close`. The modem has to feed the watchdog while it waits |
+/// | `send`, `confirm`, and the work between two calls of the modem | Three erases and 2 KB of writes, on healthy flash with pages of 4 KiB and the default buffer |
+/// | `open`, and the first call after it | One read of the whole region, in addition |
+/// | `reset`, `erase` | An erase of each page, and two more |
+///
+/// SCRAM computes in short steps, and calls the modem's `sleep(0)` between them. In an async program, another task can feed the
+/// watchdog.
 // With a small field between any two large ones, the compiler builds the result of `open` in place. Otherwise, it needs
 // a second and a third copy on the stack. It also does so if the tag of that result lies inside a large field, and not in `silence`.
 #[repr(C)]
@@ -99,8 +110,8 @@ impl<'a, F: NorFlash> Sensor<'a, F> {
     /// `region` is a range of the flash driver's offsets. Reserve it in the linker script or the partition table, so
     /// that the firmware can never grow into it.
     ///
-    /// The region needs four pages, or up to 20 if they are as small as 128 bytes. Pass `&mut flash` to keep the driver, for
-    /// example to call [`erase`](crate::erase) after an error.
+    /// The region needs four pages of 1 KiB or more, 6 of 512 bytes, 10 of 256 or 20 of 128. Pass `&mut flash` to keep the
+    /// driver, for example to call [`erase`](crate::erase) after an error.
     ///
     /// The flash may have words of 1 to 32 bytes, and may erase to `0xff` or to zero. Pages below 1 KiB waste space and
     /// wear out sooner.

@@ -33,7 +33,7 @@ use core::time::Duration;
 ///
 /// These settings are fixed: `acks=all`, `enable.idempotence=true`, `isolation.level=read_committed` and
 /// `allow.auto.create.topics=true`. The client retries without a limit.
-/// `docs/clients/reference.md` in the repository maps the settings of Java and librdkafka, and lists the fixed and the unsupported ones.
+/// `docs/clients/reference.md` in the repository lists the other fixed settings of Java and librdkafka, and the unsupported ones.
 ///
 /// A time is capped at 24 days, as in Kafka. Default timeouts and backoffs adapt to the link, but a value that the program sets
 /// does not.

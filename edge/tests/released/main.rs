@@ -1,4 +1,11 @@
-//! Stores written by earlier releases open whole. README.md describes the images.
+//! Stores written by earlier releases open whole. README.md has the commands.
+//!
+//! `images/COMMIT/MEDIUM/SCENARIO.bin` is a store in the format of `docs/spec/store-format.md`. The medium is `file`, or
+//! `flash-WORD-PAGE` for six pages of flash with these write and erase sizes. `generator.rs` describes the scenarios.
+//!
+//! The `.json` file beside it is a snapshot of the cluster at that moment: the record batches in Base64, the group member and
+//! the consumer's offsets. It also has the number of records that the device had stored. The tests rebuild the cluster from it
+//! with plain requests, without the client.
 
 mod device;
 mod flash;

@@ -45,7 +45,7 @@ impl<'w> Deadline<'w> {
 
     /// Adds the time by which `count` timeouts have lengthened the next one, beyond what [`patience`] has for it.
     ///
-    /// It doubles with each, up to 10 minutes (docs/clients/reference.md#slow-links).
+    /// It doubles with each, up to 10 minutes (see `Options::request_timeout`).
     pub fn after_timeouts(self, count: u32) -> Self {
         let timeout = (REQUEST_TIMEOUT * (1 << count.min(6))).min(10 * MINUTE);
         Self { patience: self.patience + timeout.saturating_sub(3 * MINUTE), ..self }

@@ -178,7 +178,7 @@ impl Life<'_, '_, '_, '_> {
     }
 
     pub(super) fn clear(&mut self) -> Verdict {
-        // docs/clients/reference.md#status-and-logs: an event stays a problem until the first response after its lifetime. If the program
+        // The rustdoc of `Problem`: an event stays a problem until the first response after its lifetime. If the program
         // cannot send, that is the response to a Fetch request.
         let awaits_fetch = self.world.has(Feature::LongPoll) && self.writable_topics().is_empty();
         let poll = if awaits_fetch { device::LONG_POLL } else { Duration::ZERO };
