@@ -205,7 +205,7 @@ impl<'d> Kafka<'d> {
     /// A [`Consumer`](crate::Consumer) has to commit its records first.
     /// Call this before the device sleeps for longer than the [session timeout](crate::Options::session_timeout). The next
     /// [`subscribe`](Self::subscribe) joins the group again.
-    #[doc(alias("LeaveGroup", "leave_group"))]
+    #[doc(alias("LeaveGroup", "consumer_close", "leave_group"))]
     pub async fn leave(&self) {
         self.wait(Client::poll_leave).await;
     }

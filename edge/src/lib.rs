@@ -58,7 +58,8 @@
 //! `embassy-time`, they can fill that crate's timer queue, and the task then spins.
 //!
 //! # Brokers
-//! The client works with Kafka 2.1 and newer. If a broker lacks one of these versions, it reports [`Cause::UnsupportedApi`].
+//! The client works with Kafka 2.1 and newer. It uses the newest versions that both sides support, and reports
+//! [`Cause::UnsupportedApi`] if a required API has none.
 //!
 //! | To | The client needs these APIs and versions |
 //! |---|---|

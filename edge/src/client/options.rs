@@ -138,6 +138,7 @@ impl<'o> Options<'o> {
     }
 
     /// Sets `batch.size`, the number of bytes at which a batch is full. Defaults to, and is limited by, what fits into a request.
+    /// On a host, the default is at most 1 MiB.
     #[doc(alias = "batch.size")]
     pub const fn batch_size(self, bytes: u32) -> Self {
         Self { batch_size: bytes, ..self }
@@ -184,7 +185,7 @@ impl<'o> Options<'o> {
     }
 
     /// Sets `group.id`, the consumer group with which the client shares the partitions of its topics. By default, it is in no
-    /// group, and reads all partitions.
+    /// group, reads all partitions, and commits to its store.
     #[doc(alias("group.id", "consumer group", "group.protocol", "partition.assignment.strategy"))]
     pub const fn group_id(self, group_id: &'o str) -> Self {
         self.group(GroupSetting::new(group_id))
@@ -205,7 +206,7 @@ impl<'o> Options<'o> {
     /// devices, and to 500 ms on hosts.
     ///
     /// A waiting request blocks its connection. So the client shortens the wait while the program sends often, and otherwise
-    /// reconnects for a record. With TLS, it does so only if the wait is longer than the default: a record waits for a shorter one.
+    /// reconnects for a record. With TLS, that costs a handshake, so it does so only if the wait is longer than the default.
     /// A member of a group does not reconnect, since its heartbeats keep the waits short.
     #[doc(alias("fetch.max.wait.ms", "fetch.wait.max.ms", "long poll"))]
     pub const fn fetch_max_wait(self, time: Duration) -> Self {

@@ -33,8 +33,8 @@ pub enum Event<'b> {
     /// The consumer gets no more records of this partition. Finish the polled ones, and commit them.
     ///
     /// If some are uncommitted, the group waits for that commit, or for the first poll that finds no further change. It waits for at
-    /// most [`max_poll_interval`](crate::Options::max_poll_interval). If none are, another member may have the partition already,
-    /// and the commit still succeeds.
+    /// most [`max_poll_interval`](crate::Options::max_poll_interval). If none are, the client gives the partition up without
+    /// waiting for a poll. Another member may then have it already, and the commit still succeeds.
     #[doc(alias = "onPartitionsRevoked")]
     Revoked {
         /// The partition.

@@ -64,7 +64,7 @@ pub(super) const REFUSALS: usize = 8;
 /// Each row of the tables is called a *slot*. `docs/clients/device.md` in the repository has the sizes of the slots.
 ///
 /// - `PARTITIONS` is the number of partitions that can have records to send at the same time. Further partitions wait for a
-///   slot.
+///   slot, so those without a leader can hold up the others.
 /// - `PARTITIONS` is also the number of topics, counting both those that the program sends to and those that it consumes. A
 ///   store holds the records of at most that many topics, so a new topic may have to wait until the records that an earlier
 ///   firmware stored for other topics are delivered.

@@ -80,7 +80,7 @@ impl Consumer<'_> {
     ///
     /// # Cancellation
     /// The future can be dropped at any time. No event is lost.
-    #[doc(alias("consume", "recv"))]
+    #[doc(alias("consume", "consumer_poll", "recv"))]
     pub async fn poll<'b>(&mut self, buffer: &'b mut [u8]) -> Event<'b> {
         let polled = self.kafka.wait(|client| client.poll_event(&mut self.reader, buffer)).await;
         polled.view(buffer)

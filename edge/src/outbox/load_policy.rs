@@ -17,7 +17,8 @@ const STUCK: u8 = 10;
 /// An express pass stops loading once the records of short backlogs fill `1 / EXPRESS_PARTS` of the buffer.
 const EXPRESS_PARTS: usize = 8;
 
-/// The part of the record buffer that may hold records loaded from the store. Each value is a number of eighths.
+/// The part of the record buffer that records from the store may fill before loading stops, except in an express pass.
+/// Each value is a number of eighths.
 #[derive(Clone, Copy)]
 pub(crate) enum LoadShare {
     /// The share while a consumer waits to take its fetch buffer out of the record buffer.

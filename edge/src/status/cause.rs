@@ -147,7 +147,8 @@ pub enum Limit {
     /// The buffer for a request: a quarter of `N`, which the connections share.
     RequestBuffer,
     /// The buffer for fetched records, which a classic group also uses in a rebalance:
-    /// [`Options::fetch_max_bytes`](crate::Options::fetch_max_bytes).
+    /// [`Options::fetch_max_bytes`](crate::Options::fetch_max_bytes). If the group's members and topics exceed it or the request
+    /// buffer, the client leaves the group, and joins again later.
     FetchBuffer,
     /// The room for the bootstrap list, the client id, the group id and the credentials: three eighths of `N`, and at most 64 KiB.
     /// The client does not connect.

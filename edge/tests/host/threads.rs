@@ -37,15 +37,15 @@ fn a_silent_broker_times_out() {
 
 #[test]
 fn a_new_login_is_used_at_once() {
-    let users = vec![("gateway".into(), "new".into())];
+    let users = vec![("alice".into(), "new".into())];
     let broker = Broker::with(Settings { users, ..Settings::default() });
     let kafka =
-        Client::builder(Options::new(&broker.address).sasl(Login::plain("gateway", "old"))).start();
+        Client::builder(Options::new(&broker.address).sasl(Login::plain("alice", "old"))).start();
     kafka.send("readings", Record::new(b"20.5")).unwrap();
     wait_until(|| {
         kafka.problems().any(|problem| matches!(problem.cause(), Cause::Authentication(_)))
     });
-    kafka.set_login(Login::plain("gateway", "new"));
+    kafka.set_login(Login::plain("alice", "new"));
     assert_eq!(kafka.flush().delivered, 1);
 }
 

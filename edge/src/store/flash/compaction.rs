@@ -18,12 +18,12 @@ pub(super) struct Compaction<'c, F, P> {
     pub(super) is_needed: P,
 }
 
-/// Consecutive pages of the chain, which may be merged into one page.
+/// Consecutive pages of the queue, which may be merged into one page.
 #[derive(Clone, Copy)]
 struct Run {
-    /// The position in the chain at which the run ends.
+    /// The position in the queue's chain at which the run ends.
     last: u32,
-    /// The highest [rank](super::rank) in the run, which is the number of its newest entry plus 1.
+    /// The highest [rank](super::rank) in the run, which goes into the merged page's header.
     rank: u64,
     /// The number of bytes that the merged page needs for the frames that it keeps, and for one commit mark.
     size: u32,

@@ -48,11 +48,11 @@ pub trait Site<const N: usize> {
     /// Returns a new mechanism if the gateway logs in for its clients. By default, it does not, and the program links no
     /// code for that. Clients can then log in by themselves.
     ///
-    /// **Whoever reaches a gateway that logs in has its rights in the cluster.** The APIs of SASL and of delegation tokens
+    /// **If a gateway logs in, anyone who reaches it has the gateway's rights.** The APIs of SASL and of delegation tokens
     /// do not pass then.
     ///
-    /// This is called once for each client to learn whether there is a login, and again for each login. A session is
-    /// renewed for the first request in its second half. The broker needs Kafka 2.2 or later, and each request of the
+    /// This is called once for each client to learn whether there is a login, and again for each login. Once half of a
+    /// session has passed, the next request renews it. The broker needs Kafka 2.2 or later, and each request of the
     /// login has to fit into half of the gateway's buffer, together with the response before it.
     #[doc(alias("SASL", "authentication"))]
     fn login(&self) -> Option<impl Mechanism> {

@@ -178,7 +178,7 @@ impl<'w> Meter<'w> {
         } else if features.any(&[Plain, Scram])
             && features.any(&[Faults, Crashes, BrokersMove, BrokersRetire])
         {
-            // docs/clients/reference.md#connections: it has closed during the authentication.
+            // The rustdoc of `Login`: it has closed during the authentication.
             AUTHENTICATION_BACKOFF
         } else {
             Duration::ZERO

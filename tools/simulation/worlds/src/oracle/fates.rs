@@ -410,7 +410,7 @@ impl<'w> Fates<'w> {
     }
 }
 
-/// Returns `true` if an outcome can be unknown: ranges have merged (docs/clients/reference.md#capacities), a batch in doubt
+/// Returns `true` if an outcome can be unknown: ranges have merged (see `Outcome::Unknown`), a batch in doubt
 /// was dropped, or damage has also hit records that are not lost (docs/clients/delivery.md#refused-records).
 fn may_be_unknown(ledger: &Ledger<'_>, status: &Status) -> bool {
     ledger.count(Entry::is_refusable) + status.dropped > REFUSED_RANGES
