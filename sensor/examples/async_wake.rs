@@ -18,9 +18,10 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     // The key is also the device id, so each device of a fleet needs its own.
     let config = Config::new(&bootstrap, "readings", b"boiler-7");
     let mut sensor = Sensor::open(&config, FileFlash::open(&path)?, STORE)?;
-    sensor.send(reading.as_bytes())?;
+    // Flush even after an error, since only delivery empties a full store.
+    let stored = sensor.send(reading.as_bytes());
     let mut socket = AsyncSocket::default();
     let result = block_on(sensor.flush_async(&mut socket, Duration::from_secs(60)));
     println!("{:?}", sensor.status());
-    Ok(result?)
+    Ok(stored.and(result)?)
 }

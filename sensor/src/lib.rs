@@ -14,8 +14,9 @@
 //!
 //! fn wake(flash: impl NorFlash, modem: &mut impl Modem) -> Result<(), Cause> {
 //!     let mut sensor = Sensor::open(&CONFIG, flash, STORE)?;
-//!     sensor.send(b"20.5")?; // The reading is in flash when this returns.
-//!     sensor.flush(modem, Duration::from_secs(60))
+//!     let stored = sensor.send(b"20.5"); // The reading is in flash if this returns `Ok`.
+//!     let flushed = sensor.flush(modem, Duration::from_secs(60)); // Flush in any case, since that empties a full store.
+//!     stored.and(flushed)
 //! }
 //! ```
 //!

@@ -1,9 +1,14 @@
 //! The examples, as processes.
 
+#[path = "../../examples/support/flash.rs"]
+mod file;
+
 use crate::rig::*;
+use kafka_sensor::Sensor;
 use kafka_sim::Settings;
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpListener;
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
@@ -15,8 +20,8 @@ fn read_frame(from: &mut impl Read) -> Option<Vec<u8>> {
     Some([&size[..], &body].concat())
 }
 
-#[test]
-fn both_examples_deliver_from_the_same_flash() {
+/// Runs examples in turn, each with its name as the reading. Returns the number that have succeeded, and the log.
+fn run(names: &[&str], flash: &Path) -> (usize, Vec<String>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     listener.set_nonblocking(true).unwrap();
     let (port, address) =
@@ -29,9 +34,9 @@ fn both_examples_deliver_from_the_same_flash() {
         begins_at,
         ..Settings::default()
     });
-    let directory = tempfile::tempdir().unwrap();
+    let mut successes = 0;
 
-    for name in ["wake", "async_wake"] {
+    for name in names {
         // `cargo test` without names of tests also builds the examples.
         let path = std::env::current_exe()
             .unwrap()
@@ -41,7 +46,7 @@ fn both_examples_deliver_from_the_same_flash() {
             .join("examples")
             .join(name);
         let mut command = Command::new(path);
-        command.arg(&address).arg(directory.path().join("flash")).arg(name).stdout(Stdio::null());
+        command.arg(&address).arg(flash).arg(name).stdout(Stdio::null());
         let mut example = command.spawn().expect("run `cargo build -p kafka-sensor --examples`");
         while example.try_wait().unwrap().is_none() {
             match listener.accept() {
@@ -58,7 +63,29 @@ fn both_examples_deliver_from_the_same_flash() {
                 Err(error) => panic!("{error}"),
             }
         }
-        assert!(example.wait().unwrap().success());
+        successes += usize::from(example.wait().unwrap().success());
     }
-    assert_eq!(log(&cluster), ["wake", "async_wake"]);
+    (successes, log(&cluster))
+}
+
+#[test]
+fn both_examples_deliver_from_the_same_flash() {
+    let flash = tempfile::NamedTempFile::new().unwrap();
+    let (successes, log) = run(&["wake", "async_wake"], flash.path());
+    assert_eq!(successes, 2);
+    assert_eq!(log, ["wake", "async_wake"]);
+}
+
+#[test]
+fn both_examples_report_a_full_store_and_empty_it() {
+    for name in ["wake", "async_wake"] {
+        let flash = tempfile::NamedTempFile::new().unwrap();
+        let driver = file::FileFlash::open(flash.path().to_str().unwrap()).unwrap();
+        let mut sensor = Sensor::open(&CONFIG, driver, file::STORE).unwrap();
+        let stored = std::iter::from_fn(|| sensor.send(name.as_bytes()).ok()).count();
+
+        // Only the second run has space for its reading.
+        let (successes, log) = run(&[name, name], flash.path());
+        assert_eq!((successes, log.len()), (1, stored + 1));
+    }
 }
