@@ -240,7 +240,7 @@ impl<F: NorFlash, B: AsMut<[u8]>, N: AsyncModem> Drop for Call<'_, '_, F, B, N> 
         if self.is_waiting {
             self.sensor.stop_with(self.modem.now(), lend(&mut self.reader));
             if let Some(reader) = &mut self.reader {
-                reader.end_wake();
+                reader.end_loop();
             }
         }
     }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The groups of check.sh, which sources this file. A group has the parts that check one folder, and the main ones of the
-# code that builds on it. Only `all` has the others.
+# code that builds on it. `all` has most of the others.
 
 group codec-changes 'after a change in src/, tests/ or examples/' \
     tests verify thorough style docs api broker wide drift oracle sim site fuzz \

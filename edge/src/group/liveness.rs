@@ -8,7 +8,7 @@ use crate::group::{Departure, Member, PollTimer};
 use crate::status::cause::Cause;
 use crate::status::problems::Scope;
 
-/// The shortest time that a program gets to react to a wake.
+/// The shortest time that a program gets to react after its task is woken.
 const MIN_REACTION: Time = 100;
 
 impl Member<'_> {

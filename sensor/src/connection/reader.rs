@@ -40,7 +40,7 @@ pub(crate) trait Reader {
     /// Moves the route on to the next address.
     fn skip_address(&mut self, config: &Config<'_>);
 
-    fn end_wake(&mut self);
+    fn end_loop(&mut self);
 
     /// Returns the topic and the partition of the commands.
     fn partition(&self) -> (&str, u32);
@@ -97,7 +97,7 @@ impl Reader for Inbox<'_> {
         self.saved.route.skip(config);
     }
 
-    fn end_wake(&mut self) {
+    fn end_loop(&mut self) {
         self.is_asleep = true;
     }
 

@@ -324,7 +324,7 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
         give_turn(Party::Readings, reader.as_deref_mut());
         self.save(reader.as_deref_mut())?;
         if let Some(reader) = reader {
-            reader.end_wake();
+            reader.end_loop();
         }
         self.readings.succeed();
         self.phase = Phase::Asleep;
