@@ -232,6 +232,7 @@ impl Connection {
                     Step::HighWatermark | Step::LogEnd | Step::LogStart,
                     I16(ListOffsetsPartitionResponse::error_code, code),
                 )
+                | (Step::Fetch | Step::Commands, I16(FetchResponse::error_code, code @ 1..))
                 | (Step::Fetch, I16(PartitionData::error_code, code))
                 | (Step::Produce, I16(PartitionProduceResponse::error_code, code)) => {
                     response.error = code

@@ -206,3 +206,12 @@ fn a_policy_violation_is_retried_with_a_backoff() {
     refuse(12);
     assert_eq!(sensor.flush(&mut Link::new(&cluster), MINUTE), Err(Cause::Broker(code)));
 }
+
+#[test]
+fn receive_reports_an_error_of_the_whole_fetch_by_its_code() {
+    let (cluster, code) = (cluster(), ErrorCode::PolicyViolation);
+    cluster.create_topic(COMMANDS, 1);
+    cluster.plan((0..20).map(|_| Fault::at(ApiKey::FETCH, Effect::Refuse(code))));
+    let (_, result) = receive(&mut boot(&CONFIG, &chip()), &mut Link::new(&cluster), 0, 64, MINUTE);
+    assert_eq!(result, Err(Cause::Broker(code)));
+}
