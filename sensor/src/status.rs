@@ -62,7 +62,8 @@ pub enum Cause {
     /// `open` or `erase` fails, and changes nothing. Choose a region that meets the requirements of
     /// [`Sensor::open`](crate::Sensor::open).
     InvalidRegion,
-    /// The region holds other data, or a store that was created with another range or page size.
+    /// The region holds other data, or a store that was created with another range or page size. Rarely, a chip that
+    /// stops responding while a new store is created leaves such data too.
     ///
     /// The data is left untouched, and no record is stored. The data may be the firmware, so check that the region is
     /// reserved for the store before you [`erase`](crate::erase) it.

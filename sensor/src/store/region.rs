@@ -75,13 +75,15 @@ impl<F: NorFlash> Store<F> {
         if needs_erase {
             chip.request_erase(page)?;
         }
-        // A silence may end during the pass, so the page is read again before the ring erases it.
+        // The chip may have ignored the erase, so the ring repeats it unless the page is evidently erased.
+        let is_erased =
+            needs_erase && chip.uniform_value(page..page + Chip::<F>::PAGE) == Some(0xff);
+        // A silence may end during any of these reads, so the last one before the ring's erase is that of its page.
         if Self::has_frames(chip, page)? || needs_erase && !chip.is_blank_at(page)? {
             self.basis = Basis::Unknown;
             return Ok(false);
         }
-        // The chip may have ignored the erase, so the ring repeats it unless the page is evidently erased.
-        if needs_erase && chip.uniform_value(page..page + Chip::<F>::PAGE) == Some(0xff) {
+        if is_erased {
             chip.erased = Some(0xff);
             ring.enter_next_page();
         }

@@ -207,3 +207,21 @@ fn no_silence_starts_a_store_in_foreign_data() {
         rest
     });
 }
+
+/// A silent chip cannot be told from a blank one without a change, so a silence can end just before an erase.
+#[test]
+fn a_hidden_state_is_read_again_directly_before_each_erase() {
+    let used = chip();
+    boot(&CONFIG, &used).send(b"1").unwrap();
+    let mut harmful = Vec::new();
+    (1..).find_map(|len| {
+        let flash = Blocking { model: used.model.fork(), ..used };
+        let send = || _ = Device::new(flash.clone()).play("s");
+        let rest = during(&flash, Silence { after: 0, len, level: 0 }, send);
+        if flash.model.chip().wear != used.model.chip().wear {
+            harmful.push(len);
+        }
+        rest
+    });
+    assert!(harmful.is_sorted_by(|one, next| one + 1 < *next), "{harmful:?}");
+}
