@@ -28,12 +28,14 @@ const CONFIG_INTERVAL: Duration = Duration::from_millis(50);
 ///     let (mut incoming, mut outgoing, mut buffer) = ([0; 1_024], [0; 512], [0; 256]);
 ///     let mut tcp = EmbassyTcp::new(stack, &mut incoming, &mut outgoing);
 ///     let mut commands = Commands::new("commands-boiler-7", 0, &mut buffer)?;
-///     let stored = sensor.send(b"20.5"); // Go on after an error, since only delivery empties a full store.
+///     if let Err(cause) = sensor.send(b"20.5") {
+///         // Report it, and go on, since only delivery empties a full store.
+///     }
 ///     while let Some(command) = commands.receive_async(sensor, &mut tcp, Duration::from_secs(60)).await? {
 ///         // Obey `command.value`.
 ///         _ = commands.confirm(sensor);
 ///     }
-///     stored
+///     Ok(())
 /// }
 /// ```
 ///
