@@ -53,7 +53,9 @@ consumer = Consumer(settings | group)
 consumer.subscribe([topic])
 count = 0
 for compression in ["none", "gzip", "snappy", "lz4", "zstd"]:
-    producer = Producer(settings | {"compression.type": compression, "transactional.id": topic})
+    # If a leader moves while several batches are in flight, librdkafka can fail the transaction with
+    # OUT_OF_ORDER_SEQUENCE_NUMBER, also without a gateway.
+    producer = Producer(settings | {"compression.type": compression, "transactional.id": topic, "max.in.flight": 1})
     producer.init_transactions()
     write(producer, False)
     producer.abort_transaction()
