@@ -40,6 +40,7 @@ pub(crate) trait Reader {
     /// Moves the route on to the next address.
     fn skip_address(&mut self, config: &Config<'_>);
 
+    /// Ends the current receive loop.
     fn end_loop(&mut self);
 
     /// Returns the topic and the partition of the commands.

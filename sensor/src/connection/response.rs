@@ -223,6 +223,7 @@ impl Connection {
                     response.number = number
                 }
 
+                // A code of 0 for a whole Fetch must not replace `NO_PARTITION`, since the partition may still be missing.
                 (Step::Versions, I16(ApiVersionsResponse::error_code, code))
                 | (Step::Handshake, I16(SaslHandshakeResponse::error_code, code))
                 | (Step::Authenticate, I16(SaslAuthenticateResponse::error_code, code))

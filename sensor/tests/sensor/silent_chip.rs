@@ -223,5 +223,6 @@ fn a_hidden_state_is_read_again_directly_before_each_erase() {
         }
         rest
     });
+    // Two lengths in a row would mean that another read lies between the check and the erase.
     assert!(harmful.is_sorted_by(|one, next| one + 1 < *next), "{harmful:?}");
 }

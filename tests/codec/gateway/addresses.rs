@@ -33,6 +33,7 @@ fn clusters_of_any_size_get_the_address_of_the_gateway() {
                 got.brokers.iter().map(|broker| (broker.node_id, broker.host, broker.port));
             assert!(brokers.eq((0..count).map(|id| (id, HOST, PORT.into()))));
             assert_eq!(got.topics.get(0).unwrap().partitions.len(), 120);
+            // A list of this length fits the buffer with either name, so it needs no padding.
             if count <= 24 {
                 assert_eq!(
                     outcome.client.len(),
