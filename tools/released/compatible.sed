@@ -4,9 +4,3 @@
 #
 #   # `Error` has moved, and is still exported from the crate's root.
 #   s/kafka_codec::error::Error\b/kafka_codec::error::kind::Error/g
-
-# The auto traits of `Captured` have the same two bounds, which rustdoc now lists in the other order.
-s/( for kafka_codec::session::Captured<C> where )(<C as [^,]*), (C: [^,]*)$/\1\3, \2/
-
-# The private fields of `Decoder` now have a fixed order.
-s/^pub struct kafka_codec::Decoder$/#[repr(C)] &/
