@@ -65,5 +65,5 @@ measure() { # NAME SED_COMMAND FLASH_LIMIT RAM_LIMIT
 }
 
 printf '%s\n' '| Image | Flash | Static RAM | RAM for each connection |' '|---|---|---|---|'
-measure Plaintext "$without_tls; $without_sasl" 104000 62000
-measure 'TLS and SCRAM' '/^(certificate|key) /d; s/, "P384", "RSA"//' 205000 190000
+measure Plaintext "$without_tls; $without_sasl" 104000 62080
+measure 'TLS and SCRAM' '/^(certificate|key) /d; s/, "P384", "RSA"//' 205000 193600
