@@ -14,7 +14,7 @@ use crate::schema::{FieldId, MessageSchema, StructId};
 use crate::stream::{Event, EventKind};
 
 /// The progress through the topics of one message.
-#[derive(Default)]
+#[derive(Clone, Default, PartialEq)]
 pub(super) struct Filter {
     /// The length of the current name in bytes.
     name_len: usize,

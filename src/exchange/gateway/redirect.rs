@@ -11,6 +11,7 @@ use crate::schema::{ApiKey, FieldId, MessageSchema, Role};
 use crate::stream::{Event, EventKind};
 
 /// The progress through the addresses of one message.
+#[derive(Clone)]
 pub(super) struct Redirect {
     addresses: Addresses,
     /// The most addresses that can still follow and have to be replaced.
@@ -54,6 +55,11 @@ impl Redirect {
         // This bound holds until the array says how many brokers there are.
         let left = if has_brokers { size / MIN_ADDRESS } else { 0 };
         Self { addresses: Addresses::new(), left, host_len: 0 }
+    }
+
+    /// Returns the state that `decide` can change.
+    pub(super) fn learned(&self) -> impl PartialEq {
+        (self.addresses.broker, self.left, self.host_len)
     }
 
     /// Returns the change for an event of a response. `open` ends with the bytes of the event.
