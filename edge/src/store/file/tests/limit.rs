@@ -74,8 +74,19 @@ fn shrinking_to_a_limit_survives_a_fault_at_any_operation() {
                 _ = now(store.forget_before(1, |_| true));
             }
             let mut store = disk.open_through_faults();
-            let numbers = (0..100).find_map(|_| read(&mut store, 1).ok());
-            assert!(numbers.is_none_or(|numbers| numbers == [Some(1), Some(2), Some(3)]));
+            let numbers = loop {
+                let before = disk.state().operations;
+                match read(&mut store, 1) {
+                    Ok(numbers) => break numbers,
+                    Err(error) => assert!(disk.has_failed_since(before), "{error}"),
+                }
+                assert!(disk.state().operations > before, "the store does not try the disk again");
+                if disk.is_down() {
+                    drop(store);
+                    store = disk.open_through_faults();
+                }
+            };
+            assert_eq!(numbers, [Some(1), Some(2), Some(3)]);
             assert_eq!(load(&mut store, 1), entry(2, 20));
         });
     }
