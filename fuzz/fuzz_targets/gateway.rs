@@ -10,11 +10,10 @@ mod java;
 #[path = "../../tests/codec/gateway/link.rs"]
 mod link;
 
-use kafka_codec::api::fetch::FetchableTopicResponse;
-use kafka_codec::api::metadata::MetadataResponseTopic;
-use kafka_codec::exchange::{AddressPart, Addresses, Gateway};
-use kafka_codec::frame::{RequestIds, ResponseHeader, answered_version};
-use kafka_codec::{Decoder, EventKind, Message, api};
+use kafka_codec::api;
+use kafka_codec::exchange::Gateway;
+use kafka_codec::frame::RequestIds;
+use kafka_codec_fuzz::gateway::{View, allows};
 use libfuzzer_sys::fuzz_target;
 use link::{HOST, PORT, frames};
 use std::sync::Mutex;
@@ -53,47 +52,7 @@ fuzz_target!(|input: &[u8]| {
     let responses = frames(&outcome.client);
     assert!(responses.len() <= answered.len());
     for ((request, names_no_topic), response) in answered.into_iter().zip(responses) {
-        // From version 10 on, a request can have ids in place of names.
-        let lists_all = names_no_topic && request.api_version < 10;
-        check_response(request, response, is_filtered, lists_all);
+        let view = View { host: HOST, ports: PORT..=PORT, is_filtered };
+        view.check_response(request, names_no_topic, response);
     }
 });
-
-fn allows(topic: &str) -> bool {
-    !topic.starts_with('s')
-}
-
-/// Reads a response as the client does.
-fn check_response(request: RequestIds, mut response: &[u8], is_filtered: bool, lists_all: bool) {
-    assert_eq!(response[..4], request.correlation_id.to_be_bytes());
-    let schema = api::find_api(request.api_key).unwrap().response;
-    let version = answered_version(request.api_key, request.api_version, &response[4..]);
-    let mut header = Decoder::new(
-        &ResponseHeader::SCHEMA,
-        schema.header_version(version).unwrap(),
-        response.len(),
-    )
-    .unwrap();
-    while !matches!(header.next(&mut response).unwrap().unwrap().kind, EventKind::StructEnd(_)) {}
-
-    let (mut decoder, mut addresses) =
-        (Decoder::new(schema, version, response.len()).unwrap(), Addresses::new());
-    while let Some(event) = decoder.next(&mut response).unwrap() {
-        match (addresses.find(&event), event.kind) {
-            (Some((_, AddressPart::Host)), EventKind::Str(_, host)) => {
-                assert_eq!(host.as_str(), Some(HOST))
-            }
-            (Some((_, AddressPart::Port)), EventKind::I32(_, port)) => {
-                assert_eq!(port, PORT.into())
-            }
-            (_, EventKind::Str(FetchableTopicResponse::topic, name)) if is_filtered => {
-                assert!(name.as_str().is_some_and(allows))
-            }
-            (_, EventKind::Str(MetadataResponseTopic::name, name)) if is_filtered && lists_all => {
-                assert!(name.as_str().is_some_and(allows))
-            }
-            _ => {}
-        }
-    }
-    decoder.finish().unwrap();
-}

@@ -7,18 +7,24 @@
 mod corrupt;
 mod edit;
 mod flash;
+pub mod gateway;
 mod log;
+#[cfg(feature = "clients")]
 mod modem;
 mod records;
 mod typed;
+#[cfg(feature = "clients")]
 mod wire;
 
+pub use corrupt::corrupt;
 pub use edit::{chunk, edit};
 pub use flash::Flash;
 pub use log::{Log, events};
+#[cfg(feature = "clients")]
 pub use modem::{Modem, stored};
 pub use records::{Owned, Streamed, in_pieces, owned, take};
 pub use typed::{Typed, typed};
+#[cfg(feature = "clients")]
 pub use wire::{Adversary, Wire};
 
 use kafka_codec::api::MESSAGES;
