@@ -5,54 +5,52 @@ on:
   pull_request:
 
 jobs:
+  plan:
+    uses: ./.github/workflows/plan.yml
+    with:
+      group: push
+
+  # This is README's test command.
+  test:
+    needs: plan
+    runs-on: ubuntu-latest
+    container: ${{ needs.plan.outputs.container }}
+    steps:
+      - uses: actions/checkout@v7
+      - run: cargo test --locked
+
   check:
+    needs: plan
     strategy:
       fail-fast: false
       matrix:
-        # Together, these are `./check.sh all`, `kfake` and `oldest`.
-        parts:
-          - tests verify thorough
-          - style docs links package
-          - api semver
-          - drift oracle broker
-          - kfake other-brokers rebalances
-          - torture sim tls
-          - wide sensor
-          - no-std
-          - site fuzz
-          - features small tests-32 big-endian
-          - hosts wycheproof
-          - bare-metal size budgets
-          - opt-levels
-          - device defmt kernel
-          - gateway-image gateway-firmware
-          - mbedtls
-          - c
-          - sensor-firmware
-          - boards
-          - oldest
+        part: ${{ fromJSON(needs.plan.outputs.parts) }}
     runs-on: ubuntu-latest
-    # The budgets in tools/benchmarks/codec are those of this compiler.
-    container: rust:1.95-bookworm
+    container: ${{ needs.plan.outputs.container }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # The part `api` builds the released commit.
           fetch-depth: 0
+      # Debian's Node.js is too old for Playwright.
+      - uses: actions/setup-node@v7
+        with:
+          node-version: ${{ needs.plan.outputs.node }}
       - run: git config --global --add safe.directory "$PWD"
-      - run: .ci/run ${{ matrix.parts }}
+      - run: .ci/run ${{ matrix.part }}
 
   # The tests have to notice faults in the lines that a pull request changes.
   mutants:
     if: github.event_name == 'pull_request'
+    needs: plan
     runs-on: ubuntu-latest
-    container: rust:1.95-bookworm
+    container: ${{ needs.plan.outputs.container }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
-      - run: cargo install -q --locked cargo-mutants
+      - run: tools/scripts/install "$CARGO_HOME" cargo-mutants
       - run: |
           git config --global --add safe.directory "$PWD"
-          git diff origin/${{ github.base_ref }}... >changes.diff
+          git diff "origin/$GITHUB_BASE_REF..." >changes.diff
           cargo mutants --in-diff changes.diff

@@ -3,6 +3,7 @@
 # Fails if a size is above its limit. `./check.sh gateway-image` installs what it needs.
 set -euo pipefail
 cd "$(dirname "$0")"
+nightly=$(../../tools/scripts/nightly)
 here=$PWD
 CARGO_TARGET_DIR=$(realpath -m "${CARGO_TARGET_DIR:-../../target}")
 image=$CARGO_TARGET_DIR/thumbv7em-none-eabihf/release/gateway-qemu
@@ -27,7 +28,7 @@ settings() { # [SED_COMMAND]
 
 accepts() { # SED_COMMAND [OPTION]...
     settings "$1"
-    cargo +nightly clippy -q --locked --release "${@:2}" -- -D warnings
+    cargo "+$nightly" clippy -q --locked --release "${@:2}" -- -D warnings -D clippy::debug_assert_with_mut_call
 }
 
 refuses() { # SED_COMMAND MESSAGE
@@ -56,7 +57,7 @@ size_of() { nm -CS -t d "$image" | awk -v name="$1" '$0 ~ name "$" { print $2 + 
 measure() { # NAME SED_COMMAND FLASH_LIMIT RAM_LIMIT
     local flash ram tasks sockets connections
     settings "$2"
-    cargo +nightly build -q --locked --release
+    cargo "+$nightly" build -q --locked --release
     read -r flash ram < <(size "$image" | awk 'END { print $1 + $2, $2 + $3 }')
     tasks=$(size_of connection::POOL) sockets=$(size_of SOCKETS)
     connections=$(sed -n 's/^const CONNECTIONS: usize = \([0-9]*\);/\1/p' src/main.rs)

@@ -11,7 +11,7 @@ scripts=$root/tools/scripts
 CARGO_TARGET_DIR=$(realpath -m "${CARGO_TARGET_DIR:-$root/target}")
 export CARGO_TARGET_DIR
 echo "Installing the tools that are missing, which can take five minutes."
-"$scripts/install" "$CARGO_TARGET_DIR/tools" gateway-demo
+"$scripts/install" "$CARGO_TARGET_DIR/tools" nightly qemu-arm defmt-print kafka python
 
 dir=$(mktemp -d)
 clean_up() {

@@ -9,9 +9,10 @@ set -euo pipefail
 GATEWAY_SETTINGS=$(realpath "$1")
 root=$(realpath "$(dirname "$0")/../..")
 CARGO_TARGET_DIR=$(realpath -m "${CARGO_TARGET_DIR:-$root/target}")
-export GATEWAY_SETTINGS CARGO_TARGET_DIR PATH=$PATH:$CARGO_TARGET_DIR/tools/bin
-"$root/tools/scripts/install" "$CARGO_TARGET_DIR/tools" gateway-run
+export GATEWAY_SETTINGS CARGO_TARGET_DIR PATH=$CARGO_TARGET_DIR/tools/bin:$PATH
+"$root/tools/scripts/install" "$CARGO_TARGET_DIR/tools" nightly qemu-arm defmt-print
 cd "$root/firmware/gateway"
+nightly=$(../../tools/scripts/nightly)
 
 # The settings can be in UTF-16.
 first=$(tr -dc '[:print:]\n' <"$GATEWAY_SETTINGS" | sed -n 's/^ *first_port *= *\([0-9_]*\).*/\1/p' | tr -d _)
@@ -22,7 +23,7 @@ for ((port = ${first:-19000}; port <= ${first:-19000} + brokers && port < 65536;
     network+=,hostfwd=tcp:127.0.0.1:$port-:$port
 done
 
-cargo +nightly build --release
+cargo "+$nightly" build --release
 image=$CARGO_TARGET_DIR/thumbv7em-none-eabihf/release/gateway-qemu
 
 # Without -icount, the board misses ticks of its clock on a busy computer, and renews its logins too late.

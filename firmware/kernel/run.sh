@@ -8,6 +8,7 @@
 # installs them.
 set -euo pipefail
 cd "$(dirname "$0")"
+nightly=$(../../tools/scripts/nightly)
 cluster=$PWD/../../tools/scripts/cluster
 image=${CARGO_TARGET_DIR:-../target}/x86_64-unknown-none/release/kernel
 
@@ -50,9 +51,9 @@ classes=$("$cluster" classpath 4.4.0)
     "$cluster" start 4.4.0 "$dir/cluster" >"$dir/addresses"
 } &
 host=$!
-cargo +nightly build --quiet --locked --release --features faults
+cargo "+$nightly" build --quiet --locked --release --features faults
 cp "$image" "$dir/faults"
-cargo +nightly build --quiet --locked --release
+cargo "+$nightly" build --quiet --locked --release
 
 found=$(fpu_instructions "$image")$(forbidden_symbols "$image")
 [ -z "$found" ] || fail "the image contains: $found"

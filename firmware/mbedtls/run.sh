@@ -8,8 +8,9 @@
 # nightly Rust with rust-src.
 set -euo pipefail
 cd "$(dirname "$0")"
+nightly=$(../../tools/scripts/nightly)
 if [ "${1-}" = cortex-m ]; then
-    exec cargo +nightly build --locked --lib -Zbuild-std=core,alloc --target thumbv7em-none-eabihf
+    exec cargo "+$nightly" build --locked --lib -Zbuild-std=core,alloc --target thumbv7em-none-eabihf
 fi
 cluster=$PWD/../../tools/scripts/cluster issue=$PWD/../../tools/scripts/issue-certificate
 examples=$(realpath -m "${CARGO_TARGET_DIR:-../target}")/debug/examples

@@ -5,6 +5,7 @@
 #   firmware/qemu/handshakes.sh [TARGET]    thumbv6m-none-eabi measures the code of a Cortex-M0+ instead
 set -euo pipefail
 cd "$(dirname "$0")"
+nightly=$(../../tools/scripts/nightly)
 here=$PWD
 cluster=$here/../../tools/scripts/cluster
 issue=$here/../../tools/scripts/issue-certificate
@@ -30,7 +31,7 @@ cases=(
 "$issue" device P-256 fleet DNS:device.test
 # The example uses none of these settings, but the crate `sensor` needs some.
 printf '%s\n' 'brokers = "127.0.0.1"' 'tls.ca = "fleet.pem"' >settings.toml
-(cd "$here" && SENSOR_SETTINGS=$dir/settings.toml cargo +nightly build --release --target "$target" --example handshake)
+(cd "$here" && SENSOR_SETTINGS=$dir/settings.toml cargo "+$nightly" build --release --target "$target" --example handshake)
 
 port=$("$cluster" ports $((${#cases[@]} + 2)))
 listeners=PLAINTEXT://127.0.0.1:$port protocols=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT stores=()

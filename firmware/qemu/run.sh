@@ -10,6 +10,7 @@
 # `./check.sh device` installs them.
 set -euo pipefail
 cd "$(dirname "$0")"
+nightly=$(../../tools/scripts/nightly)
 readings=${1:-1000}
 here=$PWD
 cluster=$here/../../tools/scripts/cluster
@@ -67,7 +68,7 @@ time_port = $time_port
 tls = { ca = "ca.pem", certificate = "device.pem", key = "device.key" }
 sasl = { mechanism = "${MECHANISM:-PLAIN}", username = "alice", password = "alice-secret" }
 END
-(cd "$here" && SENSOR_SETTINGS=$dir/settings.toml cargo +nightly build --release)
+(cd "$here" && SENSOR_SETTINGS=$dir/settings.toml cargo "+$nightly" build --release)
 wait "$starting"
 java -XX:TieredStopAtLevel=1 -cp "$("$cluster" classpath 4.4.0)" "$here/Readings.java" "127.0.0.1:$port" "$readings" &
 check=$!

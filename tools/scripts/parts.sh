@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# The parts of check.sh besides `tests` and `verify`. It sources this file, and runs each part in a subshell at the root
-# of the repository. A new part also needs its tools in `install`, a row in check.sh, its groups in groups.sh, and a job
-# in .github/workflows.
+# The parts of check.sh. It sources this file, and runs each part in a subshell at the root of the repository. A new part also
+# needs a line in parts.txt.
 
+nightly=$(tools/scripts/nightly)
+worlds=${WORLDS:-2000}
 # The crates that are published, as options for cargo.
 packages=(-p kafka-codec -p kafka-codec-cli -p kafka-edge -p kafka-sensor -p kafka-sim)
 
@@ -19,6 +20,24 @@ build_programs() {
     cargo build -q --workspace --all-features --bins --examples
 }
 
+# The tests and doctests of the workspace with all features, which include the released stores and the recorded traffic.
+part_tests() {
+    # Many tests wait for a timeout or a child process, so there are more threads than cores.
+    RUST_TEST_THREADS=${RUST_TEST_THREADS:-$((2 * $(getconf _NPROCESSORS_ONLN)))} \
+        cargo test --locked --workspace --all-features --no-fail-fast
+}
+
+# The golden vectors, which Kafka's Java classes have written, and the frames of real clients.
+part_verify() {
+    cargo build -q --locked --workspace --all-features --bin kafka-codec-verify --examples
+    local verify=$CARGO_TARGET_DIR/debug/kafka-codec-verify
+    "$verify" tests/data/vectors.jsonl tests/data/captures.jsonl
+    "$verify" --verdicts tests/data/verdicts.jsonl
+    [ -n "${FULL_TEST_DATA-}" ] || { echo "skipped: the full vectors, since FULL_TEST_DATA is not set"; return; }
+    "$verify" "$FULL_TEST_DATA"/vectors/{smallest,default,random}.jsonl "$FULL_TEST_DATA"/captures/*.jsonl
+    "$verify" --verdicts "$FULL_TEST_DATA/vectors/verdicts.jsonl"
+}
+
 # The slowest of the tests at their full size, with all their seeds, cases and kinds of power cut.
 part_thorough() {
     THOROUGH=1 cargo test --locked --workspace --all-features --no-fail-fast --lib --test={codec,client,released,tls,sensor,commands,traffic}
@@ -26,7 +45,8 @@ part_thorough() {
 
 # The formatters and linters. Clippy runs here only on the workspace: other parts lint the crates outside it.
 part_style() {
-    local manifest name
+    # Release builds leave debug assertions out, so those must change nothing.
+    local manifest lints=(-D warnings -D clippy::debug_assert_with_mut_call)
     cargo fmt --all -- --check
     # The packages outside the main workspace do not inherit its version.
     for manifest in $(git grep -l '^version = "' -- '*/Cargo.toml'); do
@@ -45,13 +65,10 @@ part_style() {
         -exec clang-format --dry-run -Werror {} +
     cc -std=c99 -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror -fsyntax-only -I{edge,sensor}-c/include \
         edge-c/transport/*.c {edge,sensor}-c/examples/*.c
-    for name in $(compgen -A function part_); do
-        grep -qE "^[^#]*(- |\.ci/run )([a-z0-9-]+ )*${name#part_}( |$)" .github/workflows/*.yml ||
-            { echo "No workflow in .github runs the part ${name#part_}."; return 1; }
-    done
-    cargo clippy --locked --workspace --all-targets --all-features -- -D warnings
+    actionlint
+    cargo clippy --locked --workspace --all-targets --all-features -- "${lints[@]}"
     # These have `test = false`, so --all-targets leaves them out.
-    cargo clippy --locked --workspace --all-features --test={broker,slow_cluster} -- -D warnings
+    cargo clippy --locked --workspace --all-features --test={broker,slow_cluster} -- "${lints[@]}"
 }
 
 # The licences of the dependencies, and the manifests and included files of the packages.
@@ -79,9 +96,15 @@ part_publish() {
     part_package
 }
 
-# No dependency has a known vulnerability. This is a part of its own, since it needs GitHub, which has the advisories.
+# No dependency in any lock file has a known vulnerability. This is a part of its own, since it needs GitHub, which has the advisories.
 part_advisories() {
-    cargo deny --workspace check advisories
+    local lock locks status=0
+    locks=$(git ls-files '*Cargo.lock')
+    for lock in $locks; do
+        echo "$lock"
+        cargo deny --locked --workspace --manifest-path "${lock%.lock}.toml" check --config deny.toml advisories || status=1
+    done
+    return $status
 }
 
 # The tests run 97 % of the core's lines. `cargo llvm-cov --workspace --all-features --html` shows the lines that no test runs.
@@ -109,17 +132,14 @@ part_oldest() {
     cargo "+$version" check -p kafka-sensor --features "$(cd sensor && features embassy-net | xargs)"
 }
 
-# Each feature compiles by itself, without warnings.
+# Each feature compiles by itself without warnings, each example builds with only its own features, and the tests pass without any.
 part_features() {
     local feature
     for feature in "" $(features); do
         echo "feature: ${feature:-none}"
         RUSTFLAGS="-D warnings" cargo check -q -p kafka-codec --lib --features "$feature"
     done
-    # Names in errors and checksums by hardware hide what there is without them.
-    echo "tests without features"
-    cargo check -q -p kafka-codec --all-targets
-    cargo test -p kafka-codec --lib -- --skip linear::
+    tools/scripts/without-features
 }
 
 # The tests in edge/tests/client, which include the recorded traffic, with the client built without `std`, as on a device.
@@ -142,17 +162,19 @@ part_hosts() {
         "${packages[@]}" --all-features --lib --bins --examples -- -D warnings
 }
 
-# The codec's tests on this machine, with the code paths of small targets.
+# All tests of the codec as firmware has it: the small variant, the default checksum, and no debug assertions.
 part_small() {
-    RUSTFLAGS="--cfg kafka_codec_small -D warnings" cargo test -p kafka-codec --all-features --lib -- --skip linear::
-    RUSTFLAGS="--cfg kafka_codec_small -D warnings" cargo test -p kafka-codec --all-features --test codec -- \
-        {bad_input,capture,chunks,encoder,events,gateway,transcode,trailing,skip,patch,pinned,session,record_in_place,zstd}::
+    local enabled
+    enabled=$(cargo tree --locked --depth 0 --format '{f}' | sed -n '1s/,/\n/gp')
+    diff <(features | grep -v ^crc- | sort) <(grep -vx default <<<"$enabled" | sort) ||
+        { echo "The codec's dev-dependency on itself has to turn on all features but crc-*."; return 1; }
+    RUSTC_WORKSPACE_WRAPPER=$PWD/tools/scripts/small-variant cargo test --locked --no-fail-fast
 }
 
 # Lengths and counts that overflow a `usize` of 32 bits. Checksums by the small table are tested here too.
 part_tests-32() {
     [ "$(uname -m)" = x86_64 ] || { echo "needs x86_64"; return 1; }
-    THOROUGH=1 cargo +nightly test -Zbuild-std=std,panic_abort,panic_unwind,test \
+    THOROUGH=1 cargo "+$nightly" test -Zbuild-std=std,panic_abort,panic_unwind,test \
         --target i686-unknown-linux-gnu -p kafka-codec \
         --features "$(features crc-hardware crc-table-large | xargs)" \
         --test codec -- {bad_input,capture,chunks,gateway,lengths,pinned::parts,record_hostile,record_captures}::
@@ -180,7 +202,7 @@ part_docs() {
     ! grep -rlE 'href="[^":]*\.md[#"]' --include='*.html' --exclude-dir=src "$CARGO_TARGET_DIR/doc" ||
         { echo "These pages have links to Markdown files, which rustdoc does not have."; return 1; }
     # As on docs.rs, where each item names the feature that it needs.
-    RUSTDOCFLAGS="--cfg docsrs -D warnings" cargo +nightly doc --all-features --no-deps --target-dir "$CARGO_TARGET_DIR/reference"
+    RUSTDOCFLAGS="--cfg docsrs -D warnings" cargo "+$nightly" doc --all-features --no-deps --target-dir "$CARGO_TARGET_DIR/reference"
     grep -q 'crate feature <code>std</code>' "$CARGO_TARGET_DIR/reference/doc/kafka_codec/struct.OwnedMessage.html"
 }
 
@@ -195,18 +217,18 @@ part_links() {
 # Nothing needs an operating system, or atomics that a target lacks. With these features there are also all
 # dependencies that the codec has without features.
 part_bare-metal() {
-    cargo +nightly check -Zbuild-std=core -p kafka-codec \
+    cargo "+$nightly" check -Zbuild-std=core -p kafka-codec \
         --target={thumbv7em-none-eabihf,thumbv6m-none-eabi,riscv32imc-unknown-none-elf,x86_64-unknown-none} \
         --features "$(features std proptest crc-hardware crc-table-large | xargs)"
     # The inspector and its reader of captures run in browsers.
     echo "wasm32-unknown-unknown"
-    cargo +nightly check -q -Zbuild-std=std,panic_abort --target wasm32-unknown-unknown \
+    cargo "+$nightly" check -q -Zbuild-std=std,panic_abort --target wasm32-unknown-unknown \
         -p kafka-codec-cli --lib
     echo "thumbv6m-none-eabi without features"
-    cargo +nightly build -q -Zbuild-std=core --target thumbv6m-none-eabi -p kafka-codec
+    cargo "+$nightly" build -q -Zbuild-std=core --target thumbv6m-none-eabi -p kafka-codec
     echo "msp430-none-elf, which has 16 bits, is refused"
     local errors
-    errors=$(! cargo +nightly check -q -Zbuild-std=core --target msp430-none-elf -p kafka-codec 2>&1)
+    errors=$(! cargo "+$nightly" check -q -Zbuild-std=core --target msp430-none-elf -p kafka-codec 2>&1)
     grep -m1 '^error' <<<"$errors" | grep -qF '32 bits' || { echo "$errors"; return 1; }
 }
 
@@ -240,7 +262,7 @@ part_budgets() {
 # Messages that a device in QEMU logs are decoded as expected, and without their secrets.
 part_defmt() {
     tests/defmt/run
-    (cd tests/defmt && cargo +nightly clippy -q --locked --release -- -D warnings)
+    (cd tests/defmt && cargo "+$nightly" clippy -q --locked --release -- -D warnings)
 }
 
 # A device in QEMU whose power fails.
@@ -271,7 +293,7 @@ part_boards() {
 
 # The codec in a kernel in QEMU.
 part_kernel() {
-    (cd firmware/kernel && cargo +nightly clippy -q --locked --release --all-features -- -D warnings)
+    (cd firmware/kernel && cargo "+$nightly" clippy -q --locked --release --all-features -- -D warnings)
     firmware/kernel/run.sh
 }
 
@@ -289,26 +311,21 @@ part_c() {
     sensor-c/tests/run
 }
 
-# Each fuzz target runs for FUZZ_SECONDS, 5 by default.
+# Each fuzz target runs for FUZZ_SECONDS, and those of the codec run in both variants.
 part_fuzz() {
     build_programs
     "$CARGO_TARGET_DIR/debug/examples/seeds"
-    # Without `unsafe`, a sanitizer finds nothing, and the build takes longer with it.
-    cargo +nightly fuzz build --sanitizer none
-    local name
-    for name in $(cargo +nightly fuzz list); do
-        echo "fuzz: $name"
-        cargo +nightly fuzz run --sanitizer none "$name" -- \
-            -max_total_time="${FUZZ_SECONDS:-5}" -timeout=20 -rss_limit_mb=2048 -verbosity=0 -print_funcs=0
-    done
+    cargo clippy -q --locked --manifest-path fuzz/Cargo.toml --no-default-features --bin serve -- -D warnings
+    fuzz/run
 }
 
 # The client in 2,000 random worlds: truth, progress and cost. In the first 1,000, it also sends and stores the recorded bytes.
 part_wide() {
     cargo clippy -q --locked --manifest-path tools/simulation/worlds/Cargo.toml -- -D warnings
-    run_wide 0..1000 --digests | diff tools/simulation/worlds/reference.txt - ||
+    local recorded=$((worlds < 1000 ? worlds : 1000))
+    run_wide "0..$recorded" --digests | diff <(head -n $recorded tools/simulation/worlds/reference.txt) - ||
         { echo "These seeds fail, or differ from the reference. See tools/simulation/worlds/README.md."; return 1; }
-    run_wide 1000..2000
+    ((worlds == recorded)) || run_wide "$recorded..$worlds"
     # Each of these has found a rare fault, in a story without a silent chip.
     local seed
     for seed in 17022 22279 74471 90201 94158; do
@@ -325,7 +342,7 @@ part_wide-all() {
 # The flash and RAM of kafka-sensor on a Cortex-M0, and 2,000 random worlds.
 part_sensor() {
     tools/benchmarks/size/sensor/report
-    run_wide 0..2000 --sensor
+    run_wide "0..$worlds" --sensor
 }
 
 # The sensor in 100,000 worlds, the cost of its wakes and of a month on real brokers, their faults, and 1,000 sensors with power cuts.
@@ -416,16 +433,20 @@ part_torture() {
     tools/simulation/torture --seconds "${TORTURE_SECONDS:-60}"
 }
 
-# Other people's clients work on the simulated cluster, and through the codec's gateway on real brokers. The simulator also
-# responds like a real broker, whose recorded responses the part `broker` checks.
+# Other people's clients work on the simulated cluster. The simulator also responds like a real broker, whose recorded responses
+# the part `broker` checks.
 part_sim() {
     cargo test --workspace --all-features --test simulator probes::
     tools/conformance/clients/test
-    tools/conformance/clients/gateway/test
-    tools/conformance/clients/gateway/trials/run
     # The demo runs to its end.
     build_programs
     "$CARGO_TARGET_DIR/debug/examples/demo" | grep 'the device obeys "cool"'
+}
+
+# Other people's clients work through the codec's gateway on real brokers, also through reboots and changes of the cluster.
+part_gateway-trials() {
+    tools/conformance/clients/gateway/test
+    tools/conformance/clients/gateway/trials/run
 }
 
 # The reference as web pages, with the decoder that runs in them.

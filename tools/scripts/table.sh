@@ -1,0 +1,46 @@
+#!/usr/bin/env bash
+# Reads parts.txt for check.sh, which sources this file after parts.sh.
+
+declare -A group_texts=(
+    [default]='what ./check.sh runs without arguments'
+    [ci]='what .ci/run adds to the tests'
+    [all]='all parts but the long trials, the benchmarks, and the checks for a release'
+    [push]='the jobs of the workflow for each push'
+    [weekly]='the jobs of the weekly workflow'
+    [codec-changes]='after a change in src/, tests/ or examples/'
+    [edge-changes]='after a change in edge/'
+    [sensor-changes]='after a change in sensor/'
+    [c-changes]='after a change in edge-c/ or sensor-c/'
+    [sim-changes]='after a change in sim/'
+    [cli-changes]='after a change in cli/'
+    [firmware-changes]='after a change in firmware/'
+    [docs-changes]='after a change in docs/ or another page of the manual'
+    [api-changes]='after a change of a public type or of a dependency'
+)
+# The parts of each group, and the row and the tools of each part.
+declare -A groups=() rows=() tools=()
+
+bad_table() { echo "tools/scripts/parts.txt: $1" >&2; exit 2; }
+
+read_table() {
+    local part row named changes needed group
+    while IFS='|' read -r part row named changes needed; do
+        part=${part// /}
+        declare -F "part_$part" >/dev/null || bad_table "parts.sh has no function part_$part"
+        [ -z "${rows[$part]-}" ] || bad_table "$part has two lines"
+        [[ ${row// /} == [12] ]] || bad_table "the row of $part is neither 1 nor 2"
+        [[ $named =~ push|weekly ]] || bad_table "no workflow runs $part, which needs the group push or weekly"
+        rows[$part]=${row// /}
+        # shellcheck disable=SC2034 # check.sh reads it.
+        tools[$part]=$needed
+        for group in $changes; do named+=" $group-changes"; done
+        for group in $named; do
+            [ -n "${group_texts[$group]-}" ] || bad_table "$part is in the unknown group $group"
+            groups[$group]+=" $part"
+        done
+    done < <(grep -vE '^\s*(#|$)' tools/scripts/parts.txt)
+    for part in $(compgen -A function part_); do
+        [ -n "${rows[${part#part_}]-}" ] || bad_table "the part ${part#part_} has no line"
+    done
+}
+read_table
