@@ -18,7 +18,7 @@ pub struct Choices {
 
 impl Choices {
     pub fn new(input: &[u8]) -> Self {
-        let rarity = [0, 8, 32, 128][input.first().map_or(0, |byte| usize::from(byte % 4))];
+        let rarity = [0, 16, 64, 256][input.first().map_or(0, |byte| usize::from(byte % 4))];
         let input = RefCell::new(Vec::from(input).into_iter());
         Self { input, seed: Cell::new(0), rarity, has_faults: Cell::new(false) }
     }
@@ -61,6 +61,11 @@ impl Choices {
         } else {
             self.one_of([0, 0, 0, 1, 99, 101, 1_500])
         }
+    }
+
+    /// Returns the most bytes of a read or a write.
+    pub fn chunk(&self) -> usize {
+        self.one_of([1, 3, 13, 100, 700, usize::MAX])
     }
 
     pub fn bytes(&self, max_len: usize) -> Vec<u8> {

@@ -57,7 +57,7 @@ impl Client {
         }
         let mut unsent = Vec::new();
         while !stream.is_empty() {
-            let len = choices.one_of([3, 30, 100, 1_500, usize::MAX]).min(stream.len());
+            let len = choices.chunk().min(stream.len());
             unsent.push(Segment::Bytes(stream.drain(..len).collect()));
         }
         if choices.flag() {

@@ -27,8 +27,6 @@ pub enum Segment {
 pub struct Socket<'a, P: Peer> {
     world: &'a World,
     peer: &'a mut P,
-    /// The most bytes of a read or a write.
-    chunk: usize,
     unflushed: Vec<u8>,
     /// The contents of both directions, with their times of arrival.
     outgoing: VecDeque<(u64, Vec<u8>)>,
@@ -42,7 +40,6 @@ impl<'a, P: Peer> Socket<'a, P> {
         Self {
             world,
             peer,
-            chunk: world.choices.one_of([1, 13, 100, 700, usize::MAX]),
             unflushed: Vec::new(),
             outgoing: [(world.now_ms(), Vec::new())].into(),
             incoming: VecDeque::new(),
@@ -70,7 +67,7 @@ impl<'a, P: Peer> Socket<'a, P> {
             Some((_, Segment::Close)) => Poll::Ready(Ok(0)),
             Some((_, Segment::Reset)) => Poll::Ready(Err(ErrorKind::ConnectionReset)),
             Some((_, Segment::Bytes(bytes))) => {
-                let len = bytes.len().min(buffer.len()).min(self.chunk);
+                let len = bytes.len().min(buffer.len()).min(self.world.choices.chunk());
                 buffer[..len].copy_from_slice(bytes.drain(..len).as_slice());
                 Poll::Ready(Ok(len))
             }
@@ -106,11 +103,8 @@ impl<P: Peer> Read for Socket<'_, P> {
 impl<P: Peer> Write for Socket<'_, P> {
     async fn write(&mut self, bytes: &[u8]) -> Result<usize, ErrorKind> {
         assert!(!self.is_broken && !bytes.is_empty());
-        let len = bytes.len().min(self.chunk);
-        // If each write could fail, few connections with small chunks would get far.
-        if self.world.choices.within(0..200) < len {
-            self.hinder().await?;
-        }
+        let len = bytes.len().min(self.world.choices.chunk());
+        self.hinder().await?;
         self.unflushed.extend(&bytes[..len]);
         Ok(len)
     }
