@@ -157,6 +157,13 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_longest_head_of_padding_fits_the_room_for_it() {
+        for tag in PADDING_TAGS {
+            assert!(1 + varint::len_u32(tag) + varint::MAX_32 <= MAX_PADDING_HEAD, "{tag}");
+        }
+    }
+
+    #[test]
     fn any_slack_becomes_one_tagged_field() {
         let near = |power: u32| (1 << power) - 8..(1 << power) + 16;
         for slack in (MAX_PADDING_HEAD - 1..300).chain([14, 21, 28].into_iter().flat_map(near)) {
