@@ -110,6 +110,7 @@ fn iterators_tell_how_much_is_left() {
 }
 
 #[test]
+#[cfg(feature = "gzip")]
 fn a_damaged_wrapper_has_its_error_after_the_front_of_the_message() {
     let (mut set, mut wrapped) = ([0; 200], [0; 200]);
     for magic in [0, 1] {
