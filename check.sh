@@ -63,7 +63,7 @@ for argument in "$@"; do
     case $argument in -h | --help) usage 0 ;; '') usage 2 >&2 ;; esac
     read -ra named <<<"${groups[$argument]-$argument}"
     for part in "${named[@]}"; do
-        declare -F "part_$part" >/dev/null || { echo "There is no group or part '$part'."; usage 2; } >&2
+        declare -F "part_$part" >/dev/null || { echo "There is no group or part '$part'. See ./check.sh --help."; exit 2; } >&2
         # Groups overlap.
         [[ " ${parts[*]} " != *" $part "* ]] || continue
         parts+=("$part")

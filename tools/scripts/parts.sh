@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# The parts of check.sh. It sources this file, and runs each part in a subshell at the root of the repository. A new part also
-# needs a line in parts.txt.
+# The parts of check.sh. It sources this file, and runs each part in a subshell at the root of the repository.
+#
+# The part NAME is the function part_NAME, and a line in parts.txt. The first sentence of its comment is its help. It fails at
+# the first command that fails. Lines that it prints with "skipped: " at the start are repeated in the summary.
 
 nightly=$(tools/scripts/nightly)
 worlds=${WORLDS:-2000}
