@@ -44,23 +44,51 @@ fn known_data_is_compressed_to_known_sizes() {
     let skewed =
         random.bytes(30_000, 256).into_iter().map(|byte| (u32::from(byte).pow(3) >> 16) as u8);
     let counters = (0..3_000u32).flat_map(|index| (1_700_000_000 + index * 70).to_le_bytes());
-    for (name, data, expected) in [
-        ("a line", lines(1), [48, 48, 37, 37, 43, 50]),
-        ("ten lines", lines(10), [111, 114, 99, 99, 127, 147]),
-        ("a thousand lines", lines(1_000), [3259, 3910, 2841, 3287, 6415, 6832]),
-        ("letters", random.bytes(2_000, 26), [1239, 1236, 1219, 1219, 2015, 2025]),
-        ("bits", random.bytes(3_000, 2), [533, 512, 142, 157, 1098, 1148]),
+    // The small variant has smaller tables and blocks, so each variant has its own sizes.
+    for (name, data, fast, small) in [
+        ("a line", lines(1), [48, 48, 37, 37, 43, 50], [48, 48, 37, 37, 43, 50]),
+        ("ten lines", lines(10), [111, 114, 99, 99, 127, 147], [113, 114, 99, 99, 127, 147]),
+        (
+            "a thousand lines",
+            lines(1_000),
+            [3259, 3910, 2841, 3287, 6415, 6832],
+            [3664, 3983, 2847, 3480, 6447, 6884],
+        ),
+        (
+            "letters",
+            random.bytes(2_000, 26),
+            [1239, 1236, 1219, 1219, 2015, 2025],
+            [1239, 1236, 1219, 1219, 2015, 2025],
+        ),
+        (
+            "bits",
+            random.bytes(3_000, 2),
+            [533, 512, 142, 157, 1098, 1148],
+            [587, 512, 143, 157, 1098, 1148],
+        ),
         (
             "small numbers more often than large ones",
             skewed.collect(),
             [24901, 24769, 24743, 24743, 30015, 30026],
+            [24726, 24769, 25763, 25763, 30015, 30026],
         ),
-        ("counters", counters.collect(), [8887, 8887, 8875, 8875, 12015, 12025]),
-        ("repetitions", repetitions(100_000), [55290, 65954, 53052, 55346, 69591, 72560]),
+        (
+            "counters",
+            counters.collect(),
+            [8887, 8887, 8875, 8875, 12015, 12025],
+            [8887, 8887, 8537, 8537, 12015, 12025],
+        ),
+        (
+            "repetitions",
+            repetitions(100_000),
+            [55290, 65954, 53052, 55346, 69591, 72560],
+            [81308, 75079, 87499, 89099, 76975, 78505],
+        ),
         (
             "noise, then repetitions",
             [random.bytes(40_000, 256), repetitions(9_000)].concat(),
             [44942, 46262, 45477, 45580, 46436, 44979],
+            [45237, 46376, 46545, 46769, 46545, 45025],
         ),
     ] {
         let encoders: [&mut dyn Compress; 6] = [
@@ -73,7 +101,7 @@ fn known_data_is_compressed_to_known_sizes() {
         ];
         let mut out = vec![0xa5; 2 * data.len() + 100];
         let sizes = encoders.map(|encoder| encoder.compress(&data, &mut out).unwrap());
-        assert_eq!(sizes, expected, "{name}");
+        assert_eq!(sizes, if cfg!(kafka_codec_small) { small } else { fast }, "{name}");
     }
 }
 
@@ -83,5 +111,5 @@ fn gzip_uses_codes_of_its_own_if_they_save_bytes() {
     let mut out = [0xa5; 2_000];
     let mut gzip = GzipEncoder::small();
     let sizes = (1..40).map(|count| gzip.compress(&lines(count), &mut out).unwrap());
-    assert_eq!(sizes.sum::<usize>(), 5498);
+    assert_eq!(sizes.sum::<usize>(), if cfg!(kafka_codec_small) { 5857 } else { 5498 });
 }
