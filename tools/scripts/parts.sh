@@ -22,7 +22,7 @@ build_programs() {
     cargo build -q --workspace --all-features --bins --examples
 }
 
-# The tests and doctests of the workspace with all features, which include the released stores and the recorded traffic.
+# The tests and doctests of the workspace with all features. They include the released stores and the recorded traffic.
 part_tests() {
     # Many tests wait for a timeout or a child process, so there are more threads than cores.
     RUST_TEST_THREADS=${RUST_TEST_THREADS:-$((2 * $(getconf _NPROCESSORS_ONLN)))} \

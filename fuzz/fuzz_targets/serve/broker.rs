@@ -111,7 +111,7 @@ impl<'w> Uplink<'w> {
         let choices = &self.world.choices;
         let body = match schema.api_key {
             ApiKey::METADATA => {
-                // As a fault, brokers leave, or join with ids that compete for the ports.
+                // A fault changes the number of brokers, and can give them ids that want the same port.
                 let (count, step) = if choices.fault() {
                     (choices.within(0..7), choices.within(1..5))
                 } else {
