@@ -1,27 +1,18 @@
 //! Both directions of a connection between a client and a broker, for programs that stand in between, such as
 //! proxies, or that watch the traffic.
 //!
-//! A [`Gateway`] is a whole proxy for one connection, in a few KB of RAM. It passes frames of any size, replaces the addresses
-//! of brokers, and can filter topics. With the feature `embedded-io-async`, it also routes clients through a table of
-//! `Brokers`, and logs in for them.
+//! An [`Exchange`] splits the bytes of both directions into messages, and matches each response to its request. It takes
+//! a fixed amount of memory, does no I/O, and also accepts messages that are newer than this crate. [`Addresses`] finds
+//! the addresses of brokers in responses.
 //!
-//! An [`Exchange`] does less: it splits the bytes of both directions into messages, and matches each response to its
-//! request. It takes a fixed amount of memory, does no I/O, and also accepts messages that are newer than this crate.
+//! For a whole proxy, see the module [`gateway`](crate::gateway), whose items are also available here.
 
-// `addresses` finds the addresses of brokers in responses, and `gateway` replaces them in frames of any size. `brokers`
-// gives each broker a port of the gateway.
-
-mod addresses;
+pub use crate::gateway::addresses::{AddressPart, Addresses};
 #[cfg(feature = "embedded-io-async")]
-mod brokers;
-mod gateway;
-
-pub use addresses::{AddressPart, Addresses};
-#[cfg(feature = "embedded-io-async")]
-pub use brokers::{Brokers, InvalidBootstrap};
-#[cfg(feature = "embedded-io-async")]
-pub use gateway::{End, Site, Timeouts, Upstream};
-pub use gateway::{Gateway, Pipe, Stop, StopReason};
+#[doc(no_inline)]
+pub use crate::gateway::{Brokers, End, InvalidBootstrap, Site, Timeouts, Upstream};
+#[doc(no_inline)]
+pub use crate::gateway::{Gateway, Pipe, Stop, StopReason};
 
 use crate::error::{Error, ErrorKind, Result, SessionFault};
 use crate::frame::{

@@ -63,7 +63,7 @@
 //! | Read and write without choosing a buffer | `call_owned`, `OwnedMessage` and `encode_to_vec`, with the feature `std` |
 //! | Link only the versions that are known at compile time | [`Pinned`]; `Connection::send_pinned` |
 //! | Use named constants for the values of Kafka's enumerations | [`api::constants`] |
-//! | Pass frames of any size between clients and brokers, in a few KB of RAM | [`exchange::Gateway`] |
+//! | Pass frames of any size between clients and brokers, in a few KB of RAM | [`gateway`] |
 //! | Change messages on their way, as proxies do | [`transcode`], [`Transcoder`]; [`patch`] to overwrite values of fixed size in place |
 //! | Read and write records, compressed or not | [`record`] |
 //! | Read the records of a topic with 1 KB of buffers | [`PartitionReader::stream`](record::PartitionReader::stream) |
@@ -154,6 +154,7 @@ pub mod capture;
 mod error;
 pub mod exchange;
 pub mod frame;
+pub mod gateway;
 #[cfg(feature = "inspect")]
 pub mod inspect;
 #[cfg(test)]

@@ -4,7 +4,7 @@ use crate::login::Credentials;
 use crate::proxy::{self, Proxy};
 use embedded_io_adapters::tokio_1::FromTokio;
 use embedded_io_async::ErrorKind;
-use kafka_codec::exchange::{Brokers, End, Site, Upstream};
+use kafka_codec::gateway::{Brokers, End, Site, Upstream};
 use kafka_codec::session::bootstrap::{self, DEFAULT_PORT};
 use kafka_codec::session::sasl::Mechanism;
 use kafka_codec::{ErrorCode, Event, Value};

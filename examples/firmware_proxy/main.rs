@@ -14,7 +14,7 @@ pub mod proxy;
 
 use computer::Computer;
 use kafka_codec::api;
-use kafka_codec::exchange::Brokers;
+use kafka_codec::gateway::Brokers;
 use kafka_codec::session::bootstrap;
 use login::Credentials;
 use proxy::Proxy;

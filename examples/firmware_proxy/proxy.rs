@@ -3,7 +3,7 @@
 
 use embedded_io_async::{Read, Write};
 use kafka_codec::api::*;
-use kafka_codec::exchange::{End, Gateway, Site, Upstream};
+use kafka_codec::gateway::{End, Gateway, Site, Upstream};
 use kafka_codec::schema::ApiSchema;
 use kafka_codec::{ApiKey, Event, Request, Value};
 

@@ -6,7 +6,7 @@ mod common;
 mod files;
 
 use common::{Mechanism, Result, Sasl, Tls, ensure};
-use kafka_codec::exchange::Brokers;
+use kafka_codec::gateway::Brokers;
 use kafka_codec::session::bootstrap::{self, DEFAULT_PORT};
 use serde::Deserialize;
 use std::num::NonZeroU16;

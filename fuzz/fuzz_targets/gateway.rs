@@ -11,8 +11,8 @@ mod java;
 mod link;
 
 use kafka_codec::api;
-use kafka_codec::exchange::Gateway;
 use kafka_codec::frame::RequestIds;
+use kafka_codec::gateway::Gateway;
 use kafka_codec_fuzz::gateway::{View, allows};
 use libfuzzer_sys::fuzz_target;
 use link::{HOST, PORT, frames};

@@ -51,7 +51,7 @@ impl<'i> Event<'_, 'i> {
     /// Do not use this method for access control. It returns `false` for the name of a config or ACL resource, even if
     /// another field says that the resource is a topic. It also returns `false` for patterns, such as the regular
     /// expression of a subscription. A filter built on it would therefore let clients change the configs of any topic.
-    /// To restrict clients to some topics, use [`Gateway::only_topics`](crate::exchange::Gateway::only_topics).
+    /// To restrict clients to some topics, use [`Gateway::only_topics`](crate::gateway::Gateway::only_topics).
     #[cfg(feature = "names")]
     pub fn is_topic(&self) -> bool {
         let is_value = matches!(self.kind, EventKind::Str(..) | EventKind::Uuid(..));

@@ -16,8 +16,8 @@ use kafka_codec::api::metadata::{
     MetadataResponsePartition, MetadataResponseTopic,
 };
 use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProduceData};
-use kafka_codec::exchange::{Gateway, StopReason};
 use kafka_codec::frame::{self, RequestHeader, ResponseHeader};
+use kafka_codec::gateway::{Gateway, StopReason};
 use kafka_codec::schema::{MessageSchema, Role};
 use kafka_codec::{Message, Records, api};
 use link::{HOST, Outcome};

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 /// The modules from the lowest layer to the highest. The documentation of each describes it.
-const LAYERS: [&str; 18] = [
+const LAYERS: [&str; 19] = [
     "tuning",
     "steps",
     "schema",
@@ -20,6 +20,7 @@ const LAYERS: [&str; 18] = [
     "record",
     "frame",
     "session",
+    "gateway",
     "exchange",
     "logging",
     "inspect",

@@ -10,7 +10,7 @@ use embassy_time::{Duration, Instant};
 use embedded_io_async::{Error as _, ErrorKind as IoError};
 use fnv::FnvHasher;
 use heapless::HistoryBuf;
-use kafka_codec::exchange::{End, Stop, StopReason};
+use kafka_codec::gateway::{End, Stop, StopReason};
 use kafka_codec::schema::Role;
 use kafka_codec::{Error, ErrorCode, ErrorKind, SessionFault};
 use kafka_edge::{Cause, TlsFault};

@@ -15,7 +15,7 @@ use core::cell::RefCell;
 use door::Door;
 use embassy_net::tcp::TcpSocket;
 use embassy_time::Instant;
-use kafka_codec::exchange::{Brokers, Gateway, Site};
+use kafka_codec::gateway::{Brokers, Gateway, Site};
 use static_cell::StaticCell;
 
 /// The number of connections that clients can have at a time.

@@ -2,7 +2,7 @@
 
 use crate::BROKERS;
 use core::cell::RefCell;
-use kafka_codec::exchange::Brokers;
+use kafka_codec::gateway::Brokers;
 use static_cell::StaticCell;
 
 include!(concat!(env!("OUT_DIR"), "/settings.rs"));

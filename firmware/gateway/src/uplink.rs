@@ -11,7 +11,7 @@ use crate::log;
 use core::pin::Pin;
 use core::task::{Context, Poll};
 use embedded_io_async::{Error, ErrorKind};
-use kafka_codec::exchange::Upstream;
+use kafka_codec::gateway::Upstream;
 use kafka_edge::{Cause, Connect, EmbassyTcp};
 
 /// The size of each buffer of the socket. A connection moves at most this number of bytes in a round trip to the broker.

@@ -15,8 +15,8 @@ mod world;
 
 use broker::Uplink;
 use client::Client;
-use kafka_codec::exchange::{End, Gateway, StopReason};
 use kafka_codec::frame::{self, RequestIds};
+use kafka_codec::gateway::{End, Gateway, StopReason};
 use kafka_codec::{ApiKey, api};
 use kafka_codec_fuzz::gateway::{View, allows};
 use libfuzzer_sys::fuzz_target;

@@ -2,7 +2,7 @@
 
 use crate::world::World;
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
-use kafka_codec::exchange::Site;
+use kafka_codec::gateway::Site;
 use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::task::Poll;

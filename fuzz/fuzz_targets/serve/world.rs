@@ -1,7 +1,7 @@
 //! The site, with its settings and a virtual clock.
 
 use crate::choices::Choices;
-use kafka_codec::exchange::{Brokers, Site};
+use kafka_codec::gateway::{Brokers, Site};
 use kafka_codec::session::sasl::{Mechanism, Plain};
 use std::cell::{Cell, RefCell};
 use std::future::{pending, poll_fn};

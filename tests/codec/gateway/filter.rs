@@ -11,7 +11,7 @@ use kafka_codec::{ApiKey, Request, TaggedFields, message};
 
 #[test]
 fn the_apis_that_pass_are_those_in_the_documentation() {
-    let docs = include_str!("../../../src/exchange/gateway.rs");
+    let docs = include_str!("../../../src/gateway.rs");
     for (rows, gateway) in
         [(3, filtered(&mut [0; 1024])), (4, filtered(&mut [0; 1024]).allow_topic_maintenance())]
     {

@@ -4,7 +4,7 @@ use super::link::{PORT, frames};
 use super::*;
 use kafka_codec::api::heartbeat::{HeartbeatRequest, HeartbeatResponse};
 use kafka_codec::api::produce::{NodeEndpoint, ProduceResponse};
-use kafka_codec::exchange::Pipe;
+use kafka_codec::gateway::Pipe;
 use kafka_codec::{Decoder, ErrorCode, Event, EventKind};
 
 fn feed(pipe: &mut Pipe<'_>, bytes: &[u8]) {

@@ -1,6 +1,6 @@
 //! Runs a gateway between a client and a broker that are byte strings. The fuzz target `gateway` shares this file.
 
-use kafka_codec::exchange::{Gateway, Pipe, Stop};
+use kafka_codec::gateway::{Gateway, Pipe, Stop};
 use kafka_codec::{ErrorCode, Event, Value, frame};
 
 /// The host and the port of the gateway.

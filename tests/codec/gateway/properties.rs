@@ -7,7 +7,8 @@ use kafka_codec::api::api_versions::{ApiVersion, ApiVersionsResponse};
 use kafka_codec::api::describe_configs::DescribeConfigsResource;
 use kafka_codec::api::metadata::{MetadataRequest, MetadataResponse, MetadataResponseTopic};
 use kafka_codec::api::{self, MESSAGES};
-use kafka_codec::exchange::{AddressPart, Addresses, Gateway, StopReason};
+use kafka_codec::exchange::{AddressPart, Addresses};
+use kafka_codec::gateway::{Gateway, StopReason};
 use kafka_codec::schema::{ApiSchema, MessageSchema, Role};
 use kafka_codec::{
     ApiKey, Decoder, Edit, EventKind, FieldId, Message, Mode, arbitrary, frame, transcode,

@@ -10,7 +10,7 @@ use super::link::frames;
 use super::*;
 use kafka_codec::ApiKey;
 use kafka_codec::api::api_versions::ApiVersionsRequest;
-use kafka_codec::exchange::End;
+use kafka_codec::gateway::End;
 use world::{Client, FIRST, Served, World};
 
 fn api_versions() -> Vec<u8> {

@@ -8,7 +8,7 @@ use embassy_time::{Duration, Instant, Timer, with_timeout};
 use embedded_io::{Read, Write};
 use embedded_io_async::{Error, ErrorKind};
 use kafka_codec::api;
-use kafka_codec::exchange::{Brokers, End, Gateway, Site, Upstream};
+use kafka_codec::gateway::{Brokers, End, Gateway, Site, Upstream};
 use kafka_edge::{Connect, EmbassyTcp};
 use kafka_sim::Cluster;
 use std::cell::RefCell;

@@ -6,7 +6,7 @@ mod polled;
 use super::{BOOTSTRAP, RECORDS, TOPIC, cluster, records};
 use embassy_futures::yield_now;
 use embedded_io::{ErrorKind, ErrorType, Read, ReadReady, Write, WriteReady};
-use kafka_codec::exchange::{Brokers, End, Gateway, Site, Upstream};
+use kafka_codec::gateway::{Brokers, End, Gateway, Site, Upstream};
 use kafka_codec::session::sasl::{Mechanism, Scram, Sha256};
 use kafka_sim::{Cluster, Stream};
 use polled::Polled;

@@ -5,7 +5,7 @@ use super::{TOPIC, produce};
 use crate::broker::{PATIENCE, wait_until};
 use embedded_io_adapters::tokio_1::FromTokio;
 use embedded_io_async::ErrorKind;
-use kafka_codec::exchange::{Brokers, End, Gateway, Site, Upstream};
+use kafka_codec::gateway::{Brokers, End, Gateway, Site, Upstream};
 use kafka_edge::host::Client;
 use kafka_edge::tls::{MAX_RECORD_LEN, P256, Settings};
 use kafka_edge::{Record, Start, Tcp, Tls};

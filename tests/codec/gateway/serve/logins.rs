@@ -7,7 +7,7 @@ use kafka_codec::api::api_versions::ApiVersionsResponse;
 use kafka_codec::api::create_delegation_token::CreateDelegationTokenRequest;
 use kafka_codec::api::sasl_authenticate::SaslAuthenticateRequest;
 use kafka_codec::api::sasl_handshake::SaslHandshakeRequest;
-use kafka_codec::exchange::Site;
+use kafka_codec::gateway::Site;
 
 const PASSWORD: &str = "open sesame";
 

@@ -3,7 +3,7 @@
 use super::broker::{Cluster, Connection};
 use super::{End, filtered, gateway};
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
-use kafka_codec::exchange::{Brokers, Site, Timeouts, Upstream};
+use kafka_codec::gateway::{Brokers, Site, Timeouts, Upstream};
 use kafka_codec::session::sasl::{Mechanism, Plain};
 use std::cell::{Cell, RefCell, RefMut};
 use std::collections::VecDeque;

@@ -3,7 +3,7 @@
 use crate::proxy;
 use core::hint::black_box;
 use kafka_codec::ApiKey;
-use kafka_codec::exchange::{Gateway, Pipe, Stop};
+use kafka_codec::gateway::{Gateway, Pipe, Stop};
 use kafka_codec::schema::ApiSchema;
 
 /// Serves clients with the APIs that `find` returns.

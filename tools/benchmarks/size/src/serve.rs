@@ -7,7 +7,7 @@ use core::hint::black_box;
 use core::pin::{Pin, pin};
 use core::task::{Context, Poll, Waker};
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
-use kafka_codec::exchange::{Brokers, End, Gateway, Site, Upstream};
+use kafka_codec::gateway::{Brokers, End, Gateway, Site, Upstream};
 
 /// The table of a gateway for four brokers.
 pub type Table = RefCell<Brokers<'static, 4>>;
@@ -17,8 +17,8 @@ pub type Table = RefCell<Brokers<'static, 4>>;
 macro_rules! site { ($($methods:item)*) => {
     struct Board($crate::serve::Table);
 
-    impl kafka_codec::exchange::Site<4> for Board {
-        fn with_brokers<R>(&self, access: impl FnOnce(&mut kafka_codec::exchange::Brokers<'_, 4>) -> R) -> R {
+    impl kafka_codec::gateway::Site<4> for Board {
+        fn with_brokers<R>(&self, access: impl FnOnce(&mut kafka_codec::gateway::Brokers<'_, 4>) -> R) -> R {
             access(&mut self.0.borrow_mut())
         }
 

@@ -4,8 +4,8 @@
 use crate::{Result, hex, unhex};
 use kafka_codec::api::constants::ConfigResource;
 use kafka_codec::api::describe_configs::DescribeConfigsResource;
-use kafka_codec::exchange::Gateway;
 use kafka_codec::frame::RequestHeader;
+use kafka_codec::gateway::Gateway;
 use kafka_codec::{ApiKey, Message as _, api, patch};
 use std::collections::BTreeSet;
 use std::io::{self, BufRead as _, Write as _};

@@ -14,8 +14,8 @@ use kafka_codec::api::produce::{
     PartitionProduceData, PartitionProduceResponse, ProduceRequest, ProduceResponse,
     TopicProduceData, TopicProduceResponse,
 };
-use kafka_codec::exchange::{Gateway, Pipe};
 use kafka_codec::frame::{self, RequestHeader, ResponseHeader};
+use kafka_codec::gateway::{Gateway, Pipe};
 use kafka_codec::schema::ApiSchema;
 use kafka_codec::{ApiKey, Message, Records, Request};
 use std::hint::black_box;

@@ -2,7 +2,7 @@
 #![no_std]
 #![no_main]
 
-use kafka_codec::exchange::Gateway;
+use kafka_codec::gateway::Gateway;
 use kafka_codec::record::{BatchBuilder, RecordChunks, StreamedRecords};
 use kafka_codec::session::Session;
 use kafka_codec::{Decoder, Encoder};

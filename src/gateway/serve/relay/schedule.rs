@@ -2,7 +2,7 @@
 
 use super::admission::Need;
 use super::{Address, Broker, Client, End, List, Phase, Relay, Site};
-use crate::exchange::gateway::serve::step::{Awaited, Exit, Peer, Step, Wait};
+use crate::gateway::serve::step::{Awaited, Exit, Peer, Step, Wait};
 use crate::schema::ApiKey;
 
 /// The time for which the rest of a request comes before a response that is due. Without it, each gap in a large

@@ -1,7 +1,7 @@
 //! The traits that a program implements for `serve`, and its timeouts.
 
 use crate::error::{ErrorCode, Result};
-use crate::exchange::Brokers;
+use crate::gateway::Brokers;
 use crate::session::sasl::{Mechanism, Step};
 use crate::stream::{Event, Value};
 use embedded_io_async::{ErrorKind, Read, Write};
@@ -9,7 +9,7 @@ use embedded_io_async::{ErrorKind, Read, Write};
 /// The parts of a program that all connections of a gateway share: a clock, the table of `N` brokers, and settings.
 ///
 /// ```
-/// use kafka_codec::exchange::{Brokers, Site};
+/// use kafka_codec::gateway::{Brokers, Site};
 /// use std::sync::Mutex;
 /// use std::time::{Duration, Instant};
 ///
@@ -33,7 +33,7 @@ use embedded_io_async::{ErrorKind, Read, Write};
 /// }
 /// ```
 ///
-/// With a `Mutex`, the future of [`serve`](crate::exchange::Gateway::serve) is `Send` if those of the transports and the
+/// With a `Mutex`, the future of [`serve`](crate::gateway::Gateway::serve) is `Send` if those of the transports and the
 /// clock are. On one thread, a `RefCell` is enough, and nothing needs atomics.
 pub trait Site<const N: usize> {
     /// Calls `access` with the table. `access` never waits, and calls no other method of the program.
@@ -65,7 +65,7 @@ pub trait Site<const N: usize> {
     }
 
     /// Sees and can overwrite each field that passes, like the argument `inspect` of
-    /// [`advance`](crate::exchange::Gateway::advance). By default, it changes nothing.
+    /// [`advance`](crate::gateway::Gateway::advance). By default, it changes nothing.
     ///
     /// # Errors
     /// The code with which the program refuses the frame.
@@ -85,7 +85,7 @@ pub trait Site<const N: usize> {
     }
 
     /// Returns `true`, the default, if the program listens on this port of the table. Otherwise, no client is sent there,
-    /// and a response that names the port's broker stops the gateway with [`NoPort`](crate::exchange::StopReason::NoPort).
+    /// and a response that names the port's broker stops the gateway with [`NoPort`](crate::gateway::StopReason::NoPort).
     fn listens_on(&self, port: u16) -> bool {
         _ = port;
         true
@@ -117,11 +117,11 @@ pub trait Upstream {
     ) -> impl Future<Output = core::result::Result<Self::Connection<'a>, ErrorKind>>;
 }
 
-/// The times in milliseconds after which [`serve`](crate::exchange::Gateway::serve) gives up. Each limits a wait for the
+/// The times in milliseconds after which [`serve`](crate::gateway::Gateway::serve) gives up. Each limits a wait for the
 /// next bytes, so a large frame on a slow link can take longer.
 ///
 /// ```
-/// let mut timeouts = kafka_codec::exchange::Timeouts::default();
+/// let mut timeouts = kafka_codec::gateway::Timeouts::default();
 /// timeouts.idle_ms = 600_000;
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use super::race::race;
 use super::relay::Relay;
 use super::step::{Awaited, Exit, Peer, Step, Wait};
 use super::{End, Site};
-use crate::exchange::brokers::Address;
+use crate::gateway::brokers::Address;
 use crate::session::io::pause;
 use core::future::pending;
 use embedded_io_async::{Error as _, ErrorKind, Read, Write};

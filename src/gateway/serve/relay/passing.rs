@@ -4,7 +4,7 @@ use super::{Broker, Client, End, List, Relay, Site};
 use crate::api::api_versions::ApiVersionsResponse;
 use crate::api::produce::ProduceRequest;
 use crate::error::ErrorCode;
-use crate::exchange::gateway::policy::Program;
+use crate::gateway::policy::Program;
 use crate::schema::ApiKey;
 use crate::stream::{Event, EventKind::I16};
 

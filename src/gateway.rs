@@ -1,10 +1,16 @@
-//! A [`Gateway`] passes frames of any size between a client and a broker, through one small buffer.
+//! A proxy between clients and brokers that needs a few KB of RAM for each connection.
+//!
+//! A [`Gateway`] passes frames of any size through one small buffer, replaces the addresses of brokers, and can filter
+//! topics. With the feature `embedded-io-async`, it also routes clients through a table of `Brokers`, and logs in for them.
 
 // This file begins each frame, and pairs responses with requests. `pipe` is the buffer of one direction, and `transit`
 // takes a frame through it. For each event, `editor` applies the `change` that `redirect` or `filter` decides on, and
-// `outgoing` keeps the size of the frame true. `policy` has what the program has chosen, and `stop` the errors. `serve`
-// adds the I/O.
+// `outgoing` keeps the size of the frame true. `policy` has what the program has chosen, and `stop` the errors. `addresses`
+// finds the addresses of brokers in responses, `brokers` gives each broker a port, and `serve` adds the I/O.
 
+pub(crate) mod addresses;
+#[cfg(feature = "embedded-io-async")]
+mod brokers;
 mod change;
 mod editor;
 mod filter;
@@ -17,6 +23,8 @@ mod serve;
 mod stop;
 mod transit;
 
+#[cfg(feature = "embedded-io-async")]
+pub use brokers::{Brokers, InvalidBootstrap};
 pub use pipe::Pipe;
 #[cfg(feature = "embedded-io-async")]
 pub use serve::{End, Site, Timeouts, Upstream};
@@ -44,7 +52,7 @@ use transit::Transit;
 ///
 /// ```
 /// use kafka_codec::api::find_coordinator::{FindCoordinatorRequest, FindCoordinatorResponse};
-/// use kafka_codec::exchange::Gateway;
+/// use kafka_codec::gateway::Gateway;
 /// use kafka_codec::{ApiKey, Message, Request};
 ///
 /// # fn main() -> Result<(), Box<dyn std::error::Error>> {
@@ -74,7 +82,7 @@ use transit::Transit;
 /// default.
 ///
 /// # What changes
-/// - Each address that [`Addresses`](super::Addresses) finds is replaced or removed. Those in Metadata, FindCoordinator and
+/// - Each address that [`Addresses`](crate::exchange::Addresses) finds is replaced or removed. Those in Metadata, FindCoordinator and
 ///   DescribeCluster are replaced. Those of new leaders (KIP-951) are removed, so clients look them up in the metadata.
 ///   Configs, DescribeQuorum and the texts of errors can still reveal addresses.
 /// - In ApiVersions responses, the maximum version of each API is lowered to the newest one that the gateway lets

@@ -4,7 +4,7 @@ use super::{Address, Brokers, VACANT, entry};
 
 /// The progress of the search for a client's broker.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(in crate::exchange) enum Search {
+pub(in crate::gateway) enum Search {
     /// Nothing has been tried. The port's own broker comes first, unless it has just failed.
     Own,
     /// Any broker will do, since each can say where the port's own broker is. This number of them has been tried.
@@ -17,7 +17,7 @@ pub(in crate::exchange) enum Search {
 
 impl Search {
     /// Writes the next address to try for a client of `port`. Returns `false` if there is none.
-    pub(in crate::exchange) fn next<const N: usize>(
+    pub(in crate::gateway) fn next<const N: usize>(
         &mut self,
         brokers: &mut Brokers<'_, N>,
         port: u16,
@@ -43,14 +43,14 @@ impl Search {
     }
 
     /// Returns the search that has only the port's own broker left, unless it has come to that before.
-    pub(in crate::exchange) fn redirected(self) -> Self {
+    pub(in crate::gateway) fn redirected(self) -> Self {
         if self == Self::Over { Self::Over } else { Self::Redirected }
     }
 }
 
 impl<const N: usize> Brokers<'_, N> {
     /// Notes that an address has refused a connection, or has not responded on it. Other addresses then come first.
-    pub(in crate::exchange) fn handle_failure(&mut self, address: &Address) {
+    pub(in crate::gateway) fn handle_failure(&mut self, address: &Address) {
         for broker in &mut self.known {
             broker.has_failed |= broker.address.parts() == address.parts();
         }

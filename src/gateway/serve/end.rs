@@ -1,12 +1,12 @@
 //! The causes for which `serve` returns.
 
 use crate::error::{self, Error, ErrorCode, SessionFault};
-use crate::exchange::Stop;
-use crate::exchange::brokers::{MAX_HOST, Overflow};
+use crate::gateway::Stop;
+use crate::gateway::brokers::{MAX_HOST, Overflow};
 use core::fmt;
 use embedded_io_async::ErrorKind;
 
-/// The cause for which [`Gateway::serve`](crate::exchange::Gateway::serve) has returned. Log it, since the client sees only
+/// The cause for which [`Gateway::serve`](crate::gateway::Gateway::serve) has returned. Log it, since the client sees only
 /// a closed connection. [`Closed`](Self::Closed) and [`Idle`](Self::Idle) are the normal ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]

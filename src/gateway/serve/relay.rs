@@ -15,8 +15,8 @@ mod session;
 use super::misdirection::Misdirection;
 use super::step::{Awaited, Peer, Step};
 use super::{End, Site, Timeouts};
-use crate::exchange::brokers::{Address, Listed};
-use crate::exchange::gateway::{Gate, Gateway, Pipe};
+use crate::gateway::brokers::{Address, Listed};
+use crate::gateway::{Gate, Gateway, Pipe};
 use crate::schema::{ApiKey, Role};
 use embedded_io_async::ErrorKind;
 

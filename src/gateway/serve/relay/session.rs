@@ -4,11 +4,11 @@
 // generic over the mechanism, so a program without one links none of it.
 
 use super::{Broker, End, Phase, Relay, Site};
-use crate::exchange::brokers::Backoff;
-use crate::exchange::gateway::serve::login::{Login, Progress, VERSION};
-use crate::exchange::gateway::serve::step::{Peer, Step};
-use crate::exchange::gateway::serve::with_backoff;
-use crate::exchange::gateway::{Stop, StopReason, frame_size};
+use crate::gateway::brokers::Backoff;
+use crate::gateway::serve::login::{Login, Progress, VERSION};
+use crate::gateway::serve::step::{Peer, Step};
+use crate::gateway::serve::with_backoff;
+use crate::gateway::{Stop, StopReason, frame_size};
 use crate::schema::Role;
 use crate::session::sasl::Mechanism;
 

@@ -17,7 +17,7 @@ pub use end::End;
 pub use site::{Site, Timeouts, Upstream};
 
 use super::Gateway;
-use crate::exchange::brokers::{Address, Backoff, Search};
+use crate::gateway::brokers::{Address, Backoff, Search};
 use embedded_io_async::{ErrorKind, Read, Write};
 use race::race;
 use relay::Relay;
@@ -28,7 +28,7 @@ use step::Exit;
 const PAUSE_MS: u32 = 1_000;
 
 impl<const N: usize> Gateway<'_, N> {
-    /// Serves a client that has connected to `port`, one of the [ports](crate::exchange::Brokers::ports) of the table,
+    /// Serves a client that has connected to `port`, one of the [ports](crate::gateway::Brokers::ports) of the table,
     /// and returns the cause of the end. The program then closes or [resets](End::needs_reset) the client's connection,
     /// and can serve the next client with the same gateway. `docs/proxies.md` in the repository leads to whole programs.
     ///

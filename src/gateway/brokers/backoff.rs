@@ -3,7 +3,7 @@
 
 /// The time before which no connection logs in.
 #[derive(Debug)]
-pub(in crate::exchange) struct Backoff {
+pub(in crate::gateway) struct Backoff {
     /// The current distance between attempts, or 0 if the last login has succeeded.
     delay_ms: u32,
     until_ms: u64,
@@ -15,12 +15,12 @@ const MAX_DELAY_MS: u32 = 30_000;
 impl Backoff {
     pub(super) const NONE: Self = Self { delay_ms: 0, until_ms: 0 };
 
-    pub(in crate::exchange) fn is_running(&self, now_ms: u64) -> bool {
+    pub(in crate::gateway) fn is_running(&self, now_ms: u64) -> bool {
         now_ms < self.until_ms
     }
 
     /// Returns `true` if a connection may log in. After a failure, that holds the others back for the next delay.
-    pub(in crate::exchange) fn try_begin(&mut self, now_ms: u64) -> bool {
+    pub(in crate::gateway) fn try_begin(&mut self, now_ms: u64) -> bool {
         let is_allowed = !self.is_running(now_ms);
         if is_allowed {
             // Doubling here counts several connections that are refused together as one attempt.
@@ -29,11 +29,11 @@ impl Backoff {
         is_allowed
     }
 
-    pub(in crate::exchange) fn handle_failure(&mut self, now_ms: u64) {
+    pub(in crate::gateway) fn handle_failure(&mut self, now_ms: u64) {
         self.wait(self.delay_ms.max(MIN_DELAY_MS), now_ms);
     }
 
-    pub(in crate::exchange) fn handle_success(&mut self) {
+    pub(in crate::gateway) fn handle_success(&mut self) {
         *self = Self::NONE;
     }
 

@@ -1,11 +1,11 @@
 //! Decides when a request of the client may begin, and makes the gateway's own requests that have to come first.
 
 use super::{Address, End, Gate, List, Listed, Phase, Relay, Site};
-use crate::exchange::gateway::InFlight;
-use crate::exchange::gateway::policy::is_sasl;
-use crate::exchange::gateway::redirect::names_brokers;
-use crate::exchange::gateway::serve::step::Exit;
 use crate::frame::RequestIds;
+use crate::gateway::InFlight;
+use crate::gateway::policy::is_sasl;
+use crate::gateway::redirect::names_brokers;
+use crate::gateway::serve::step::Exit;
 use crate::schema::ApiKey;
 
 /// The reason why the gateway has to make a request of its own.

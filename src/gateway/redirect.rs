@@ -6,7 +6,7 @@ use super::stop::StopReason;
 use crate::api::{describe_cluster, fetch, find_coordinator, metadata, produce};
 use crate::api::{share_acknowledge, share_fetch};
 use crate::error::{Error, ErrorKind};
-use crate::exchange::addresses::{AddressPart, Addresses};
+use crate::gateway::addresses::{AddressPart, Addresses};
 use crate::schema::{ApiKey, FieldId, MessageSchema, Role};
 use crate::stream::{Event, EventKind};
 

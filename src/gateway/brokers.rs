@@ -20,11 +20,11 @@ use heapless::{String, Vec};
 /// plain data of about `270 * N` bytes, so put it in a `RefCell` or a `Mutex`, as [`Site`](super::Site) shows.
 ///
 /// ```
-/// use kafka_codec::exchange::Brokers;
+/// use kafka_codec::gateway::Brokers;
 ///
 /// let brokers = Brokers::<4>::new("kafka-1:9092,kafka-2:9092", 19_000)?;
 /// assert_eq!(brokers.ports(), 19_000..=19_004);
-/// # Ok::<(), kafka_codec::exchange::InvalidBootstrap>(())
+/// # Ok::<(), kafka_codec::gateway::InvalidBootstrap>(())
 /// ```
 ///
 /// **The ports follow only from the cluster's list of brokers,** so they are the same after a reboot. A broker has the
