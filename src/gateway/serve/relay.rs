@@ -39,9 +39,7 @@ pub(super) struct Relay<'r, 'b, const N: usize, const B: usize> {
     misdirection: Misdirection,
     /// `true` once the broker has responded. Until then, a TLS transport may be receiving its tickets.
     has_responded: bool,
-    /// `true` if the gateway has to ask for the list before the end. The response either proves that the broker has read
-    /// the requests with acks 0, or fills the table for a client that has expected another broker.
-    needs_last_list: bool,
+    delivery: Delivery,
     is_client_flushed: bool,
     is_broker_flushed: bool,
     /// The cause of the end. Once there is one, no further request begins, and the relay delivers what has passed.
@@ -87,10 +85,21 @@ enum Phase {
 enum List<const B: usize> {
     /// The table may be out of date.
     Stale,
+    /// The gateway asks as soon as nothing is in flight, even if the connection is ending.
+    Wanted,
     /// The request is in flight, except for the `unsent` bytes. The response has named the `listed` brokers so far.
     Asked { unsent: &'static [u8], listed: Listed<B> },
     /// No request but ApiVersions has passed since the response.
     Fresh,
+}
+
+/// The fate of the requests whose responses the gateway will not see, such as those with acks 0.
+#[derive(Clone, Copy, PartialEq)]
+enum Delivery {
+    /// There are none, the broker has responded to a later request of the gateway, or the relay has lingered for them.
+    Confirmed,
+    /// They may still be on their way, so closing the connection could lose them.
+    Unconfirmed,
 }
 
 impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
@@ -115,7 +124,7 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
             is_logging_in: false,
             misdirection: Misdirection::default(),
             has_responded: false,
-            needs_last_list: false,
+            delivery: Delivery::Confirmed,
             is_client_flushed: true,
             is_broker_flushed: true,
             end: None,
@@ -197,11 +206,18 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
         *self.is_flushed(peer) = true;
     }
 
-    /// Takes `len` bytes from the broker, which are in the space for responses.
-    pub(super) fn handle_response(&mut self, len: usize) {
-        self.gateway.responses.received(len);
-        if let Client::Quiet = self.client {
-            self.client = Client::Sending;
+    /// Takes the result of a read into the space for responses.
+    pub(super) fn handle_broker_read(&mut self, read: Result<usize, ErrorKind>) {
+        match read {
+            Ok(0) if self.phase == Phase::Relaying => self.lose_broker(End::BrokerClosed),
+            Ok(0) => self.lose_broker(End::BrokerClosedEarly),
+            Ok(len) => {
+                self.gateway.responses.received(len);
+                if let Client::Quiet = self.client {
+                    self.client = Client::Sending;
+                }
+            }
+            Err(kind) => self.handle_error(Peer::Broker, kind),
         }
     }
 
@@ -226,11 +242,6 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
             }
             Peer::Broker => self.lose_broker(End::Broker(kind)),
         }
-    }
-
-    pub(super) fn handle_broker_close(&mut self) {
-        let is_early = self.phase != Phase::Relaying;
-        self.lose_broker(if is_early { End::BrokerClosedEarly } else { End::BrokerClosed });
     }
 
     pub(super) fn lose_broker(&mut self, end: End) {

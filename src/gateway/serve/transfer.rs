@@ -2,9 +2,10 @@
 
 use super::login::{self, Login};
 use super::race::race;
-use super::relay::Relay;
+use super::relay::{Client, Relay};
 use super::step::{Awaited, Exit, Peer, Step, Wait};
 use super::{End, Site};
+use crate::gateway::Pipe;
 use crate::gateway::brokers::Address;
 use crate::session::io::pause;
 use core::future::pending;
@@ -65,6 +66,13 @@ async fn write_or_flush(io: &mut impl Write, bytes: &[u8]) -> Result<usize, Erro
     }
 }
 
+/// The cause for which a wait ends without bytes of the broker.
+enum Wake {
+    /// The client has sent bytes, or has finished.
+    Client,
+    Timeout,
+}
+
 /// Reads from both peers until the wait is over.
 async fn read<const N: usize, const B: usize>(
     relay: &mut Relay<'_, '_, N, B>,
@@ -80,9 +88,24 @@ async fn read<const N: usize, const B: usize>(
         }
         broker.read(gateway.responses.space()).await.map_err(|error| error.kind())
     };
-    // Returns `false` if the time is up.
+    let wake = watch(client, state, &mut gateway.requests, site, awaited, limit_ms);
+    match race(from_broker, wake).await {
+        Ok(result) => relay.handle_broker_read(result),
+        Err(Wake::Client) => {}
+        Err(Wake::Timeout) => relay.handle_timeout(awaited),
+    }
+}
+
+/// Reads from the client into `requests`, until the client or the time limit ends the wait.
+async fn watch<const B: usize>(
+    client: &mut impl Read,
+    state: &mut Client,
+    requests: &mut Pipe<'_>,
+    site: &impl Site<B>,
+    awaited: Awaited,
+    limit_ms: u32,
+) -> Wake {
     let from_client = async {
-        let requests = &mut gateway.requests;
         while state.is_readable() {
             if requests.space().is_empty() {
                 pending::<()>().await;
@@ -90,13 +113,13 @@ async fn read<const N: usize, const B: usize>(
             let result = client.read(requests.space()).await.map_err(|error| error.kind());
             state.handle_read(requests, result);
             if !matches!(awaited, Awaited::Response(_)) {
-                return true;
+                return Wake::Client;
             }
         }
         if let Awaited::Response(ms) = awaited {
             site.sleep(ms).await;
         }
-        false
+        Wake::Timeout
     };
     let timeout = async {
         match awaited {
@@ -106,11 +129,5 @@ async fn read<const N: usize, const B: usize>(
             _ => site.sleep(limit_ms).await,
         }
     };
-    match race(from_broker, race(from_client, timeout)).await {
-        Ok(Ok(0)) => relay.handle_broker_close(),
-        Ok(Ok(len)) => relay.handle_response(len),
-        Ok(Err(kind)) => relay.handle_error(Peer::Broker, kind),
-        Err(Ok(true)) => {}
-        Err(Ok(false) | Err(())) => relay.handle_timeout(awaited),
-    }
+    race(from_client, timeout).await.unwrap_or(Wake::Timeout)
 }

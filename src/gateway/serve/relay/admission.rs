@@ -1,6 +1,6 @@
 //! Decides when a request of the client may begin, and makes the gateway's own requests that have to come first.
 
-use super::{Address, End, Gate, List, Listed, Phase, Relay, Site};
+use super::{Address, Delivery, End, Gate, List, Listed, Phase, Relay, Site};
 use crate::frame::RequestIds;
 use crate::gateway::InFlight;
 use crate::gateway::policy::is_sasl;
@@ -32,8 +32,9 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
     /// Returns what has to happen before the waiting request passes, or before the connection ends.
     pub(super) fn need(&self, site: &impl Site<B>) -> Option<Need> {
         let needs_list = match self.waiting() {
+            _ if matches!(self.list, List::Wanted) => true,
             // A flush proves nothing on most transports, but a response shows that the broker has read all before it.
-            None if self.end.is_some() && self.needs_last_list => true,
+            None if self.end.is_some() && self.delivery == Delivery::Unconfirmed => true,
             None => return None,
             // The response then names no broker that the table lacks.
             Some(api) if self.phase == Phase::Relaying => {
@@ -82,7 +83,8 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             brokers.assign(listed);
             brokers.leads_to(self.port, address)
         });
-        (self.list, self.needs_last_list) = (List::Fresh, false);
+        self.list = List::Fresh;
+        self.delivery = Delivery::Confirmed;
         if self.end.is_some() || self.phase == Phase::Relaying {
             return None;
         }

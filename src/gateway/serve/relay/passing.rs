@@ -1,6 +1,6 @@
 //! Moves the bytes that have arrived through the gateway, and connects it with the table of brokers.
 
-use super::{Broker, Client, End, List, Relay, Site};
+use super::{Broker, Client, Delivery, End, List, Relay, Site};
 use crate::api::api_versions::ApiVersionsResponse;
 use crate::api::produce::ProduceRequest;
 use crate::error::ErrorCode;
@@ -29,7 +29,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
                 return Ok(None);
             }
             match event.kind {
-                I16(ProduceRequest::acks, 0) => self.needs_last_list = true,
+                I16(ProduceRequest::acks, 0) => self.delivery = Delivery::Unconfirmed,
                 I16(ApiVersionsResponse::error_code, REBOOTSTRAP) => is_unexpected = true,
                 I16(field, code) => self.misdirection.observe(field.id(), code, || site.now_ms()),
                 _ => {}
@@ -44,7 +44,9 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
 
         if let Err(stop) = responses {
             self.broker = Broker::Unreadable;
-            self.needs_last_list |= self.has_responded && !self.gateway.in_flight.is_empty();
+            if self.has_responded && !self.gateway.in_flight.is_empty() {
+                self.delivery = Delivery::Unconfirmed;
+            }
             self.has_responded |= overflow.is_some();
             self.close(overflow.map_or(End::Stopped(stop), End::of));
         } else if let Err(stop) = requests {
@@ -53,7 +55,8 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
         if is_unexpected {
             // This error makes Java 4.4.0 drop all its connections, and can crash its consumer. A closed connection is
             // enough, and the list before the end lets the next one reach the right broker.
-            (self.client, self.needs_last_list) = (Client::Gone, true);
+            self.client = Client::Gone;
+            self.list = List::Wanted;
             self.close(End::UnexpectedBroker);
         }
         self.has_responded |= !self.gateway.responses.output().is_empty();

@@ -1,7 +1,7 @@
 //! Chooses the next step: first whatever needs no I/O, then writes, and only then a wait.
 
 use super::admission::Need;
-use super::{Address, Broker, Client, End, List, Phase, Relay, Site};
+use super::{Address, Broker, Client, Delivery, End, List, Phase, Relay, Site};
 use crate::gateway::serve::step::{Awaited, Exit, Peer, Step, Wait};
 use crate::schema::ApiKey;
 
@@ -102,16 +102,18 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             return Step::Flush(Peer::Broker);
         }
         // The rest of a response that nobody takes is read only for the sake of the requests after it.
-        let is_wanted =
-            !self.client.is_gone() || self.needs_last_list || !self.gateway.in_flight.is_empty();
+        let is_wanted = !self.client.is_gone()
+            || self.delivery == Delivery::Unconfirmed
+            || matches!(self.list, List::Wanted | List::Asked { .. })
+            || !self.gateway.in_flight.is_empty();
         match self.end {
             _ if is_due && is_wanted => Step::Read(self.wait_for_response()),
             None if self.is_within_request() => {
                 from_client(Awaited::RestOfRequest, self.timeouts.client_ms)
             }
             None => from_client(Awaited::NextRequest, self.timeouts.idle_ms),
-            Some(_) if self.needs_last_list && self.broker != Broker::Gone => {
-                self.needs_last_list = false;
+            Some(_) if self.delivery == Delivery::Unconfirmed && self.broker != Broker::Gone => {
+                self.delivery = Delivery::Confirmed;
                 Step::Linger(LINGER_MS)
             }
             Some(_) if self.has_responded || self.broker == Broker::Usable => {

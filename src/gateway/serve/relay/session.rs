@@ -3,7 +3,7 @@
 // Nothing is in flight during a login, so both its requests and its responses use the pipe for responses. All code here is
 // generic over the mechanism, so a program without one links none of it.
 
-use super::{Broker, End, Phase, Relay, Site};
+use super::{Broker, Delivery, End, Phase, Relay, Site};
 use crate::gateway::brokers::Backoff;
 use crate::gateway::serve::login::{Login, Progress, VERSION};
 use crate::gateway::serve::step::{Peer, Step};
@@ -99,6 +99,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             ..=0 => u64::MAX,
             _ => site.now_ms().saturating_add((lifetime_ms as u64 / 2).max(MIN_RENEWAL_MS)),
         };
-        (self.has_responded, self.needs_last_list) = (true, false);
+        self.has_responded = true;
+        self.delivery = Delivery::Confirmed;
     }
 }
