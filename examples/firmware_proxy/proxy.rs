@@ -7,6 +7,9 @@ use kafka_codec::gateway::{End, Gateway, Site, Upstream};
 use kafka_codec::schema::ApiSchema;
 use kafka_codec::{ApiKey, Event, Request, Value};
 
+/// The most requests that pass in one round trip to the broker. Each takes 12 bytes.
+const IN_FLIGHT: usize = 256;
+
 /// The settings that all connections share.
 pub struct Proxy<'a> {
     /// The address at which clients find the gateway.
@@ -27,7 +30,7 @@ impl Proxy<'_> {
         site: &impl Site<N>,
     ) -> End {
         let allows = |topic: &str| self.prefix.is_some_and(|prefix| topic.starts_with(prefix));
-        let mut gateway: Gateway = Gateway::new(self.find, self.host, buffer);
+        let mut gateway = Gateway::<IN_FLIGHT>::new(self.find, self.host, buffer);
         if self.prefix.is_some() {
             gateway = gateway.only_topics(&allows).allow_topic_maintenance();
         }

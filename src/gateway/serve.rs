@@ -4,6 +4,7 @@
 // carries it out. `site` has what the program provides, and `end` the results. `login` frames the gateway's own login,
 // and `misdirection` notices a client at the wrong broker.
 
+mod deadline;
 mod end;
 mod login;
 mod misdirection;
@@ -84,6 +85,11 @@ impl<const N: usize> Gateway<'_, N> {
             site.sleep(PAUSE_MS).await;
         }
         relay.end()
+    }
+
+    /// Returns the number of responses that have not passed completely.
+    fn responses_due(&self) -> usize {
+        self.in_flight.len() + usize::from(self.response.is_some())
     }
 }
 

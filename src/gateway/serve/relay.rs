@@ -12,6 +12,7 @@ mod passing;
 mod schedule;
 mod session;
 
+use super::deadline::Deadline;
 use super::misdirection::Misdirection;
 use super::step::{Awaited, Peer, Step};
 use super::{End, Site, Timeouts};
@@ -36,6 +37,7 @@ pub(super) struct Relay<'r, 'b, const N: usize, const B: usize> {
     login_due_ms: u64,
     /// `true` while the gateway logs in, so that the output of the pipe for responses is for the broker.
     is_logging_in: bool,
+    deadline: Deadline,
     misdirection: Misdirection,
     /// `true` once the broker has responded. Until then, a TLS transport may be receiving its tickets.
     has_responded: bool,
@@ -122,6 +124,7 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
             last_api: ApiKey::NONE,
             login_due_ms: 0,
             is_logging_in: false,
+            deadline: Deadline::default(),
             misdirection: Misdirection::default(),
             has_responded: false,
             delivery: Delivery::Confirmed,
@@ -186,6 +189,7 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
     /// Begins with a new connection to a broker. A request of the client may be waiting.
     pub(super) fn handle_connect(&mut self) {
         self.gateway.forget_responses();
+        self.deadline = Deadline::default();
         (self.broker, self.list, self.end) = (Broker::Usable, List::Stale, None);
         (self.has_responded, self.is_broker_flushed) = (false, true);
         self.login_due_ms = if self.gateway.policy.has_login { 0 } else { u64::MAX };

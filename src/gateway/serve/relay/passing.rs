@@ -38,9 +38,12 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
         };
         let program = &mut Program { route: &mut route, inspect: &mut inspect };
         let is_readable = self.broker == Broker::Usable;
+        let due = self.gateway.responses_due();
         let responses = if is_readable { self.gateway.pass_responses(program) } else { Ok(()) };
+        let ended = due - self.gateway.responses_due();
         let is_open = self.end.is_none() && responses.is_ok();
         let requests = if is_open { self.gateway.pass_requests(program) } else { Ok(()) };
+        self.deadline.update(ended, self.gateway.responses_due(), site.now_ms());
 
         if let Err(stop) = responses {
             self.broker = Broker::Unreadable;

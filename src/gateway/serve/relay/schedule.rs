@@ -32,7 +32,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             (Some(Need::List), _) if self.is_idle() => self.ask(),
             _ => {
                 let login = (need == Some(Need::Login) && self.is_idle()).then_some(Step::LogIn);
-                return Some(self.write().or(login).unwrap_or_else(|| self.read()));
+                return Some(self.write().or(login).unwrap_or_else(|| self.read(site.now_ms())));
             }
         }
         None
@@ -40,10 +40,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
 
     /// Returns `true` if the broker owes bytes.
     pub(super) fn is_response_due(&self) -> bool {
-        let gateway = &self.gateway;
-        !gateway.in_flight.is_empty()
-            || gateway.response.is_some()
-            || !gateway.responses.input().is_empty()
+        self.gateway.responses_due() > 0 || !self.gateway.responses.input().is_empty()
     }
 
     /// Returns `true` if the gateway can exchange frames of its own with the broker.
@@ -91,11 +88,11 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
     }
 
     /// Returns the step for a relay that has nothing to write.
-    fn read(&mut self) -> Step {
+    fn read(&mut self, now_ms: u64) -> Step {
         let is_due = self.broker == Broker::Usable && self.is_response_due();
         let reads_broker = self.has_responded && !is_due;
         let from_client = |awaited, limit_ms| Step::Read(Wait { awaited, limit_ms, reads_broker });
-        if let Some(limit_ms) = self.glance_ms() {
+        if let Some(limit_ms) = self.glance_ms(now_ms) {
             return from_client(Awaited::Glance, limit_ms);
         }
         if !self.is_broker_flushed && self.broker != Broker::Gone {
@@ -124,14 +121,14 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
     }
 
     /// Returns the time for which more bytes of the client come before a flush or a response.
-    fn glance_ms(&self) -> Option<u32> {
-        let is_taking =
-            self.end.is_none() && self.waiting().is_none() && !self.gateway.requests.is_paused;
-        match self.client {
-            Client::Sending if is_taking && self.gateway.request.is_some() => Some(GLANCE_MS),
-            Client::Sending if is_taking && self.last_api == ApiKey::PRODUCE => Some(0),
-            _ => None,
-        }
+    fn glance_ms(&self, now_ms: u64) -> Option<u32> {
+        let is_taking = matches!(self.client, Client::Sending)
+            && self.end.is_none()
+            && self.waiting().is_none()
+            && !self.gateway.requests.is_paused
+            && !self.deadline.has_passed(now_ms);
+        let can_pass = self.gateway.request.is_some() || self.last_api == ApiKey::PRODUCE;
+        (is_taking && can_pass).then_some(if self.is_within_request() { GLANCE_MS } else { 0 })
     }
 
     pub(super) fn wait_for_response(&self) -> Wait {
