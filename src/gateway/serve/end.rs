@@ -56,10 +56,15 @@ const NO_SASL: error::ErrorKind =
 impl End {
     /// Returns `true` if the program should reset the client's connection (TCP's RST) instead of closing it, since the
     /// client should try again. franz-go takes an early close for a wrong setting, and fails the records that wait.
+    /// kafka-go does not notice the close of an idle connection, and would lose its next record with acks 0.
+    ///
+    /// A reset discards unsent bytes, so let the last response leave first. `serve` has flushed it, which is enough on
+    /// embassy-net. On tokio, a flush does not wait, and the example `firmware_proxy` shows what to do.
     pub const fn needs_reset(self) -> bool {
         matches!(
             self,
-            Self::Unreachable(_)
+            Self::Idle
+                | Self::Unreachable(_)
                 | Self::BrokerClosedEarly
                 | Self::Broker(_)
                 | Self::WrongBroker

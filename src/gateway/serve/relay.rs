@@ -228,6 +228,12 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
     pub(super) fn handle_timeout(&mut self, awaited: Awaited) {
         match awaited {
             Awaited::Glance => self.client = Client::Quiet,
+            // The confirmation takes a round trip, in which the client can still send. So the connection stays open, and
+            // ends as soon as it is idle again.
+            Awaited::NextRequest if self.delivery == Delivery::Unconfirmed => {
+                self.list = List::Wanted;
+                self.timeouts.idle_ms = 0;
+            }
             Awaited::NextRequest => self.close(End::Idle),
             Awaited::RestOfRequest => self.close(End::Client(ErrorKind::TimedOut)),
             Awaited::Response(_) => self.handle_error(Peer::Broker, ErrorKind::TimedOut),

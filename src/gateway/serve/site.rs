@@ -79,7 +79,8 @@ pub trait Site<const N: usize> {
 
     /// Returns when an idle connection should end before its timeout, for example because another client waits for its
     /// memory. By default, it never does. The future begins each time that the connection becomes idle, and is dropped
-    /// when a request arrives.
+    /// when a request arrives. After requests with acks 0, the end takes a round trip to the broker, and requests that
+    /// arrive meanwhile still pass.
     fn evict(&self) -> impl Future<Output = ()> {
         core::future::pending()
     }

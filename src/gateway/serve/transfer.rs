@@ -124,7 +124,7 @@ async fn watch<const B: usize>(
     let timeout = async {
         match awaited {
             // A timer of 0 ms can take a whole tick.
-            Awaited::Glance if limit_ms == 0 => {}
+            Awaited::Glance | Awaited::NextRequest if limit_ms == 0 => {}
             Awaited::NextRequest => _ = race(site.evict(), site.sleep(limit_ms)).await,
             _ => site.sleep(limit_ms).await,
         }

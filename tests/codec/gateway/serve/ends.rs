@@ -136,6 +136,33 @@ fn the_site_can_end_idle_connections_sooner() {
 }
 
 #[test]
+fn an_idle_connection_is_reset_after_all_its_responses() {
+    for evicts_after in [None, Some(0)] {
+        let mut world = world();
+        world.evicts_after = evicts_after;
+        let served = world.serve(FIRST, Client::sending([record(0), record(1), fetch()]).staying());
+        assert_eq!((served.end, frames(&served.received).len()), (End::Idle, 2));
+        assert!(served.end.needs_reset());
+    }
+}
+
+#[test]
+fn a_record_that_arrives_before_an_idle_connection_has_ended_is_stored() {
+    for (evicts_after, idle_ms) in [(None, 120_000), (Some(6_000), 6_000)] {
+        for at in (idle_ms..idle_ms + 100).step_by(3) {
+            let mut world = world();
+            world.evicts_after = evicts_after;
+            let served =
+                world.serve(FIRST, Client::timed([(0, record(0)), (at, record(0))]).staying());
+            let sent = 1 + usize::from(at <= served.took_ms);
+            assert_eq!((served.end, world.take_stored().len()), (End::Idle, sent), "{at}");
+            // The first record has passed after 40 ms. Once the time is up, the site does not wait for it again.
+            assert!(at <= idle_ms + 40 || served.took_ms < idle_ms + 100);
+        }
+    }
+}
+
+#[test]
 fn a_response_to_acks_0_ends_the_connection() {
     let world = world();
     world.cluster().answers_acks_0 = true;
