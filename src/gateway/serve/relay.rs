@@ -39,7 +39,8 @@ pub(super) struct Relay<'r, 'b, const N: usize, const B: usize> {
     is_logging_in: bool,
     deadline: Deadline,
     misdirection: Misdirection,
-    /// `true` once the broker has responded. Until then, a TLS transport may be receiving its tickets.
+    /// `true` once the broker has responded to more than the gateway's login. Until then, the address may not lead to a
+    /// working broker, and a TLS transport may be receiving its tickets.
     has_responded: bool,
     delivery: Delivery,
     is_client_flushed: bool,
@@ -161,7 +162,7 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
     pub(super) fn limit_ms(&self, peer: Peer) -> u32 {
         match peer {
             Peer::Client => self.timeouts.client_ms,
-            Peer::Broker if self.has_responded => self.timeouts.broker_ms,
+            Peer::Broker if self.phase == Phase::Relaying => self.timeouts.broker_ms,
             Peer::Broker => self.timeouts.connect_ms,
         }
     }

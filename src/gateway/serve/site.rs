@@ -129,7 +129,8 @@ pub trait Upstream {
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[non_exhaustive]
 pub struct Timeouts {
-    /// The time to connect to one address, with its TLS handshake, and then for the first response. Defaults to 10 s.
+    /// The time to connect to one address, with its TLS handshake, and then for each response until the broker has listed
+    /// the brokers. Defaults to 10 s.
     pub connect_ms: u32,
     /// The time for which a client can keep a connection without a request. Defaults to 120 s, since routers of mobile
     /// networks forget silent connections.

@@ -48,8 +48,8 @@ pub(super) enum Awaited {
 pub(super) enum Exit {
     /// The client has been served as far as possible.
     Done,
-    /// The address has failed before its first response. If `can_retry`, it has got no request of the client, so another
-    /// address can take over.
+    /// The address has failed before its first response, or has stalled before its list. If `can_retry`, it has got no
+    /// request of the client, so another address can take over.
     Failed { can_retry: bool },
     /// The port belongs to another broker, which can take over.
     Redirect,

@@ -4,6 +4,7 @@ use super::admission::Need;
 use super::{Address, Broker, Client, Delivery, End, List, Phase, Relay, Site};
 use crate::gateway::serve::step::{Awaited, Exit, Peer, Step, Wait};
 use crate::schema::ApiKey;
+use embedded_io_async::ErrorKind;
 
 /// The time for which the rest of a request comes before a response that is due. Without it, each gap in a large
 /// request would cost a round trip.
@@ -113,10 +114,18 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
                 self.delivery = Delivery::Confirmed;
                 Step::Linger(LINGER_MS)
             }
-            Some(_) if self.has_responded || self.broker == Broker::Usable => {
-                Step::Leave(Exit::Done)
-            }
-            Some(_) => Step::Leave(Exit::Failed { can_retry: self.phase == Phase::Connected }),
+            Some(_) => Step::Leave(self.exit()),
+        }
+    }
+
+    /// Returns the outcome of a connection that has ended.
+    fn exit(&self) -> Exit {
+        let failed = Exit::Failed { can_retry: self.phase == Phase::Connected };
+        match self.end {
+            // Kafka's network threads complete a login even if its handlers hang, so only a list proves a broker healthy.
+            Some(End::Broker(ErrorKind::TimedOut)) if self.phase != Phase::Relaying => failed,
+            _ if self.has_responded || self.broker == Broker::Usable => Exit::Done,
+            _ => failed,
         }
     }
 
@@ -133,7 +142,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
 
     pub(super) fn wait_for_response(&self) -> Wait {
         let oldest = self.gateway.in_flight.front().map(|request| request.ids.api_key);
-        let can_take_long = self.has_responded
+        let can_take_long = self.phase == Phase::Relaying
             && self.gateway.response.is_none()
             && !matches!(self.list, List::Asked { .. })
             && oldest.is_some_and(|api| api != ApiKey::PRODUCE);

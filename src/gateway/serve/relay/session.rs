@@ -99,7 +99,6 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             ..=0 => u64::MAX,
             _ => site.now_ms().saturating_add((lifetime_ms as u64 / 2).max(MIN_RENEWAL_MS)),
         };
-        self.has_responded = true;
         self.delivery = Delivery::Confirmed;
     }
 }
