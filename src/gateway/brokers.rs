@@ -17,7 +17,7 @@ use heapless::{String, Vec};
 /// one broker. `N` has to be at least the number of brokers that run at the same time.
 ///
 /// All connections of a gateway share one table, which [`Gateway::serve`](super::Gateway::serve) keeps up to date. It is
-/// plain data of about `270 * N` bytes, so put it in a `RefCell` or a `Mutex`, as [`Site`](super::Site) shows.
+/// plain data of about `290 * N` bytes, so put it in a `RefCell` or a `Mutex`, as [`Site`](super::Site) shows.
 ///
 /// ```
 /// use kafka_codec::gateway::Brokers;
@@ -43,7 +43,8 @@ pub struct Brokers<'a, const N: usize> {
     /// The address that serves a client of any broker, as an index into the bootstrap list followed by the brokers in
     /// `known`.
     preferred: usize,
-    pub(super) backoff: Backoff,
+    /// The backoff that all addresses share which are not in `known`.
+    backoff: Backoff,
 }
 
 /// The error of [`Brokers::new`]: the list of bootstrap addresses is empty, or an entry is not a host with an optional
@@ -63,6 +64,7 @@ struct Known {
     address: Address,
     /// `true` if an attempt to reach the broker has failed since a list last named it.
     has_failed: bool,
+    backoff: Backoff,
 }
 
 /// The address of a broker.
@@ -104,7 +106,7 @@ impl<'a, const N: usize> Brokers<'a, N> {
             bootstrap_len,
             first_port,
             owners: [VACANT; N],
-            known: [const { Known { id: VACANT, address: Address::NONE, has_failed: false } }; N],
+            known: [const { Known::NONE }; N],
             preferred: 0,
             backoff: Backoff::NONE,
         })
@@ -155,6 +157,9 @@ impl<'a, const N: usize> Brokers<'a, N> {
             insert_in_order(listed, id);
         }
         let broker = index.and_then(|index| self.known.get_mut(index)).ok_or(full)?;
+        if broker.id != id {
+            broker.backoff = Backoff::NONE;
+        }
         (broker.id, broker.has_failed) = (id, false);
         broker.address.set((host, port));
         Ok(())
@@ -198,6 +203,11 @@ impl<'a, const N: usize> Brokers<'a, N> {
         let owner = self.owners.get(usize::from(index)).filter(|owner| **owner != VACANT)?;
         self.known.iter().find(|broker| broker.id == *owner)
     }
+}
+
+impl Known {
+    const NONE: Self =
+        Self { id: VACANT, address: Address::NONE, has_failed: false, backoff: Backoff::NONE };
 }
 
 impl Address {

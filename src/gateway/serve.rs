@@ -52,11 +52,21 @@ impl<const N: usize> Gateway<'_, N> {
         let has_login = site.login().is_some();
         let mut relay = Relay::new(self, port, site.timeouts(), has_login);
         let (mut search, mut address) = (Search::Own, Address::NONE);
-        if has_login && with_backoff(site, |backoff, now_ms| backoff.is_running(now_ms)) {
+        let now_ms = site.now_ms();
+        if has_login && site.with_brokers(|brokers| brokers.is_backing_off(port, now_ms)) {
             relay.handle_no_connection(End::LoginBackoff);
             search = Search::Over;
         }
         while site.with_brokers(|brokers| search.next(brokers, port, &mut address)) {
+            if has_login && with_backoff(site, &address, |it, now_ms| it.is_running(now_ms)) {
+                relay.handle_no_connection(End::LoginBackoff);
+                // The unlisted addresses share one backoff. This one keeps its turn, so that each is tried in the end.
+                if !site.with_brokers(|brokers| brokers.is_listed(&address)) {
+                    break;
+                }
+                site.with_brokers(|brokers| brokers.handle_failure(&address));
+                continue;
+            }
             let connect = upstream.connect(&address.host, address.port);
             let result = race(connect, site.sleep(relay.connect_ms())).await;
             let exit = match result.unwrap_or(Err(ErrorKind::TimedOut)) {
@@ -79,7 +89,7 @@ impl<const N: usize> Gateway<'_, N> {
             }
         }
         if has_login && matches!(relay.end(), End::Login(_)) {
-            with_backoff(site, Backoff::handle_failure);
+            with_backoff(site, &address, Backoff::handle_failure);
         }
         if relay.would_fail_again() {
             site.sleep(PAUSE_MS).await;
@@ -93,11 +103,12 @@ impl<const N: usize> Gateway<'_, N> {
     }
 }
 
-/// Calls `access` with the backoff of logins and the current time.
+/// Calls `access` with the backoff of logins at `address`, and the current time.
 fn with_backoff<R, const B: usize>(
     site: &impl Site<B>,
+    address: &Address,
     access: impl FnOnce(&mut Backoff, u64) -> R,
 ) -> R {
     let now_ms = site.now_ms();
-    site.with_brokers(|brokers| access(&mut brokers.backoff, now_ms))
+    site.with_brokers(|brokers| access(brokers.backoff(address), now_ms))
 }

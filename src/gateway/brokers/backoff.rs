@@ -1,7 +1,8 @@
-//! Spaces out the logins of all connections after one has failed, since each attempt costs a handshake, and can lock the
-//! account.
+//! Spaces out the logins at a broker after one has failed, since each attempt costs a handshake, and can lock the account.
 
-/// The time before which no connection logs in.
+use super::{Address, Brokers, Known, VACANT};
+
+/// The time before which no connection logs in at a broker.
 #[derive(Debug)]
 pub(in crate::gateway) struct Backoff {
     /// The current distance between attempts, or 0 if the last login has succeeded.
@@ -41,6 +42,29 @@ impl Backoff {
         // Without a delay, a thread that has read the clock a moment earlier must not be held back.
         let until_ms = if delay_ms == 0 { 0 } else { now_ms.saturating_add(delay_ms.into()) };
         *self = Self { delay_ms, until_ms };
+    }
+}
+
+impl<const N: usize> Brokers<'_, N> {
+    /// Returns the backoff of an address. Each listed broker has its own, so one that refuses holds up no other.
+    pub(in crate::gateway) fn backoff(&mut self, address: &Address) -> &mut Backoff {
+        let listed = self.known.iter_mut().find(|broker| broker.is_at(address));
+        listed.map_or(&mut self.backoff, |broker| &mut broker.backoff)
+    }
+
+    pub(in crate::gateway) fn is_listed(&self, address: &Address) -> bool {
+        self.known.iter().any(|broker| broker.is_at(address))
+    }
+
+    /// Returns `true` if `port` belongs to a broker whose backoff is running.
+    pub(in crate::gateway) fn is_backing_off(&self, port: u16, now_ms: u64) -> bool {
+        self.behind(port).is_some_and(|broker| broker.backoff.is_running(now_ms))
+    }
+}
+
+impl Known {
+    fn is_at(&self, address: &Address) -> bool {
+        self.id != VACANT && self.address.parts() == address.parts()
     }
 }
 

@@ -37,9 +37,10 @@ pub enum End {
     /// reboot. It does not get the broker's `RebootstrapRequired`, and connects again.
     UnexpectedBroker,
     /// The gateway's login has failed. A wrong password is a [`Refused`](crate::SessionFault::Refused).
+    /// [`BufferTooSmall`](crate::ErrorKind::BufferTooSmall) has a size for the gateway's whole buffer.
     Login(Error),
-    /// The gateway does not log in or renew its session, since its last login has failed. All connections share this
-    /// backoff, which grows from 1 to 30 seconds.
+    /// The gateway does not log in or renew its session, since its last login at this broker has failed. All connections
+    /// to the broker share this backoff, which grows from 1 to 30 seconds.
     LoginBackoff,
     /// The cluster has more brokers than the table has ports for them, which is this number.
     TooManyBrokers(u16),

@@ -21,7 +21,7 @@ pub(super) async fn run<const N: usize, const B: usize>(
 ) -> Exit {
     let mut login = None;
     loop {
-        let step = login.as_mut().and_then(|login| relay.next_of_login(login, site));
+        let step = login.as_mut().and_then(|login| relay.next_of_login(login, site, address));
         let step = step.unwrap_or_else(|| {
             login = None;
             relay.next(site, address)

@@ -3,8 +3,10 @@
 // Nothing is in flight during a login, so both its requests and its responses use the pipe for responses. All code here is
 // generic over the mechanism, so a program without one links none of it.
 
-use super::{Broker, Delivery, End, Phase, Relay, Site};
+use super::{Address, Broker, Delivery, End, Phase, Relay, Site};
+use crate::error::{Error, ErrorKind};
 use crate::gateway::brokers::Backoff;
+use crate::gateway::editor::max_growth;
 use crate::gateway::serve::login::{Login, Progress, VERSION};
 use crate::gateway::serve::step::{Peer, Step};
 use crate::gateway::serve::with_backoff;
@@ -21,8 +23,9 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
         &mut self,
         login: &mut Login<impl Mechanism>,
         site: &impl Site<B>,
+        address: &Address,
     ) -> Option<Step> {
-        if !self.is_logging_in && !self.may_log_in(site) {
+        if !self.is_logging_in && !self.may_log_in(site, address) {
             return None;
         }
         self.is_logging_in = true;
@@ -42,7 +45,9 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
                 }
                 Ok(None) => return Some(Step::Read(self.wait_for_response())),
                 Ok(Some(Progress::Busy)) => return Some(Step::Yield),
-                Ok(Some(Progress::Done(lifetime_ms))) => self.begin_session(lifetime_ms, site),
+                Ok(Some(Progress::Done(lifetime_ms))) => {
+                    self.begin_session(lifetime_ms, site, address)
+                }
                 Err(end) => {
                     // Another address would refuse the same password, but can take over after a failed handshake.
                     if login.has_sent_token() {
@@ -57,9 +62,9 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
         None
     }
 
-    /// Asks the shared backoff. If it forbids a login, the connection ends within its current session.
-    fn may_log_in(&mut self, site: &impl Site<B>) -> bool {
-        let is_allowed = with_backoff(site, Backoff::try_begin);
+    /// Asks the broker's backoff. If it forbids a login, the connection ends within its current session.
+    fn may_log_in(&mut self, site: &impl Site<B>, address: &Address) -> bool {
+        let is_allowed = with_backoff(site, address, Backoff::try_begin);
         if !is_allowed {
             self.login_due_ms = u64::MAX;
             self.close(End::LoginBackoff);
@@ -73,6 +78,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
         login: &mut Login<impl Mechanism>,
     ) -> Result<Option<Progress>, End> {
         let (input, space) = self.gateway.responses.input_and_space();
+        let taken = input.len() + max_growth(self.gateway.policy.host);
         let mut response = input;
         if let Some(schema) = login.awaited() {
             let Some((size, start)) = input.split_first_chunk() else { return Ok(None) };
@@ -90,15 +96,27 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             let Some(whole) = start.get(..len) else { return Ok(None) };
             response = whole;
         }
-        login.step(response, space).map(Some).map_err(End::Login)
+        login
+            .step(response, space)
+            .map(Some)
+            .map_err(|error| End::Login(for_whole_buffer(error, taken)))
     }
 
-    fn begin_session(&mut self, lifetime_ms: i64, site: &impl Site<B>) {
-        site.with_brokers(|brokers| brokers.backoff.handle_success());
+    fn begin_session(&mut self, lifetime_ms: i64, site: &impl Site<B>, address: &Address) {
+        site.with_brokers(|brokers| brokers.backoff(address).handle_success());
         self.login_due_ms = match lifetime_ms {
             ..=0 => u64::MAX,
             _ => site.now_ms().saturating_add((lifetime_ms as u64 / 2).max(MIN_RENEWAL_MS)),
         };
         self.delivery = Delivery::Confirmed;
     }
+}
+
+/// Turns the size that a request of the login needs into a size for the gateway's buffer. Half of that buffer is always
+/// free for the request and the `taken` bytes.
+fn for_whole_buffer(mut error: Error, taken: usize) -> Error {
+    if let ErrorKind::BufferTooSmall { need } = &mut error.kind {
+        *need = need.saturating_add(taken as u32).saturating_mul(2);
+    }
+    error
 }
