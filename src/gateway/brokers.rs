@@ -43,6 +43,8 @@ pub struct Brokers<'a, const N: usize> {
     /// The address that serves a client of any broker, as an index into the bootstrap list followed by the brokers in
     /// `known`.
     preferred: usize,
+    /// `true` if the last client whose broker has given a list had logged in by itself.
+    pub(super) clients_log_in: bool,
     /// The backoff that all addresses share which are not in `known`.
     backoff: Backoff,
 }
@@ -108,6 +110,7 @@ impl<'a, const N: usize> Brokers<'a, N> {
             owners: [VACANT; N],
             known: [const { Known::NONE }; N],
             preferred: 0,
+            clients_log_in: false,
             backoff: Backoff::NONE,
         })
     }
@@ -132,6 +135,11 @@ impl<'a, const N: usize> Brokers<'a, N> {
     /// Returns `false` if `port` belongs to a broker with another address.
     pub(super) fn leads_to(&self, port: u16, address: &Address) -> bool {
         self.behind(port).is_none_or(|broker| broker.address.parts() == address.parts())
+    }
+
+    /// Returns `true` if `port` is the first one, or belongs to the broker at `address`.
+    pub(super) fn expects(&self, port: u16, address: &Address) -> bool {
+        port == self.first_port || self.behind(port).is_some() && self.leads_to(port, address)
     }
 
     /// Stores the address of the next broker in a list. The ports change only when the list is [complete](Self::assign).

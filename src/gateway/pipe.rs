@@ -203,7 +203,7 @@ impl<'b> Pipe<'b> {
     }
 }
 
-/// The use of an idle pipe for a login, whose requests are written after their challenges.
+/// The use of an idle pipe for a login. The gateway's own requests are written after their challenges.
 #[cfg(feature = "embedded-io-async")]
 impl Pipe<'_> {
     pub(super) fn input_and_space(&mut self) -> (&[u8], &mut [u8]) {
@@ -219,6 +219,23 @@ impl Pipe<'_> {
         self.sent = self.filled;
         (self.ready, self.settled, self.read, self.filled) = (end, end, end, end);
         self.check();
+    }
+
+    /// Removes the last byte of the output, and returns it.
+    pub(super) fn take_last(&mut self) -> Option<u8> {
+        let byte = *self.output().last()?;
+        self.ready -= 1;
+        self.remove_held(0, 1);
+        Some(byte)
+    }
+
+    /// Makes `byte` the whole output.
+    pub(super) fn put_back(&mut self, byte: u8) {
+        self.reset();
+        if let Some(first) = self.bytes.first_mut() {
+            *first = byte;
+            self.answer(1);
+        }
     }
 
     /// Forgets and overwrites all bytes.

@@ -5,6 +5,7 @@
 // and `misdirection` notices a client at the wrong broker.
 
 mod deadline;
+mod departure;
 mod end;
 mod login;
 mod misdirection;
@@ -19,8 +20,7 @@ pub use site::{Site, Timeouts, Upstream};
 
 use super::Gateway;
 use crate::gateway::brokers::{Address, Backoff, Search};
-use embedded_io_async::{ErrorKind, Read, Write};
-use race::race;
+use embedded_io_async::{Read, Write};
 use relay::Relay;
 use step::Exit;
 
@@ -50,13 +50,14 @@ impl<const N: usize> Gateway<'_, N> {
         site: &impl Site<B>,
     ) -> End {
         let has_login = site.login().is_some();
-        let mut relay = Relay::new(self, port, site.timeouts(), has_login);
-        let (mut search, mut address) = (Search::Own, Address::NONE);
         let now_ms = site.now_ms();
+        let mut relay = Relay::new(self, port, site.timeouts(), has_login, now_ms);
+        let (mut search, mut address) = (Search::Own, Address::NONE);
         if has_login && site.with_brokers(|brokers| brokers.is_backing_off(port, now_ms)) {
             relay.handle_no_connection(End::LoginBackoff);
             search = Search::Over;
         }
+        let mut is_first_attempt = true;
         while site.with_brokers(|brokers| search.next(brokers, port, &mut address)) {
             if has_login && with_backoff(site, &address, |it, now_ms| it.is_running(now_ms)) {
                 relay.handle_no_connection(End::LoginBackoff);
@@ -67,26 +68,27 @@ impl<const N: usize> Gateway<'_, N> {
                 site.with_brokers(|brokers| brokers.handle_failure(&address));
                 continue;
             }
-            let connect = upstream.connect(&address.host, address.port);
-            let result = race(connect, site.sleep(relay.connect_ms())).await;
-            let exit = match result.unwrap_or(Err(ErrorKind::TimedOut)) {
-                Ok(mut broker) => {
-                    relay.handle_connect();
-                    transfer::run(&mut relay, &mut client, &mut broker, site, &address).await
-                }
-                Err(kind) => {
-                    relay.handle_no_connection(End::Unreachable(kind));
-                    Exit::Failed { can_retry: true }
-                }
+            relay.handle_address(site, &address);
+            let mut exit = Exit::Reconnect;
+            while exit == Exit::Reconnect {
+                exit = transfer::run(&mut relay, &mut client, upstream, site, &address).await;
+            }
+            let has_failed = match exit {
+                Exit::Failed { .. } => true,
+                // Otherwise, clients that give up before the gateway does would never get past a silent address. A later
+                // address has had only the rest of the client's patience.
+                Exit::Abandoned => is_first_attempt && matches!(relay.end(), departure::GAVE_UP),
+                _ => false,
             };
-            if let Exit::Failed { .. } = exit {
+            if has_failed {
                 site.with_brokers(|brokers| brokers.handle_failure(&address));
             }
             match exit {
                 Exit::Failed { can_retry: true } => {}
-                Exit::Failed { can_retry: false } | Exit::Done => break,
                 Exit::Redirect => search = search.redirected(),
+                _ => break,
             }
+            is_first_attempt = false;
         }
         if has_login && matches!(relay.end(), End::Login(_)) {
             with_backoff(site, &address, Backoff::handle_failure);

@@ -11,25 +11,31 @@ mod admission;
 mod passing;
 mod schedule;
 mod session;
+mod stand_in;
 
 use super::deadline::Deadline;
+use super::departure::Waiting;
 use super::misdirection::Misdirection;
-use super::step::{Awaited, Peer, Step};
+use super::step::{Awaited, Exit, Peer, Step, Wait};
 use super::{End, Site, Timeouts};
 use crate::gateway::brokers::{Address, Listed};
 use crate::gateway::{Gate, Gateway, Pipe};
 use crate::schema::{ApiKey, Role};
 use embedded_io_async::ErrorKind;
+use stand_in::StandIn;
 
 /// The state of one client, and of its current connection to a broker.
 pub(super) struct Relay<'r, 'b, const N: usize, const B: usize> {
     pub(super) gateway: &'r mut Gateway<'b, N>,
     /// The port that the client has connected to.
     port: u16,
+    /// The low bits of the time at which it has done so.
+    since_ms: u32,
     timeouts: Timeouts,
     pub(super) client: Client,
     broker: Broker,
     phase: Phase,
+    stand_in: StandIn,
     list: List<B>,
     /// The API of the newest request that the broker gets.
     last_api: ApiKey,
@@ -111,16 +117,19 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
         port: u16,
         timeouts: Timeouts,
         has_login: bool,
+        now_ms: u64,
     ) -> Self {
         gateway.reset();
         (gateway.gate, gateway.policy.has_login) = (Gate::Shut, has_login);
         Self {
             gateway,
             port,
+            since_ms: now_ms as u32,
             timeouts,
             client: Client::Sending,
             broker: Broker::Gone,
             phase: Phase::Connected,
+            stand_in: StandIn::No,
             list: List::Stale,
             last_api: ApiKey::NONE,
             login_due_ms: 0,
@@ -154,8 +163,15 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
         }
     }
 
-    pub(super) fn connect_ms(&self) -> u32 {
-        self.timeouts.connect_ms
+    /// Returns the wait for a connection, or for its first response.
+    pub(super) fn wait_for_broker(&self) -> Wait {
+        let waiting =
+            Waiting { since_ms: self.since_ms, has_greeted: self.phase != Phase::Connected };
+        Wait {
+            awaited: Awaited::Broker(waiting),
+            limit_ms: self.timeouts.connect_ms,
+            reads_broker: true,
+        }
     }
 
     /// Returns the time limit for a write or a flush.
@@ -185,6 +201,11 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
     /// Takes the reason why there is no connection to a broker. It replaces that of an earlier address.
     pub(super) fn handle_no_connection(&mut self, end: End) {
         self.end = Some(end);
+    }
+
+    pub(super) fn handle_unreachable(&mut self, kind: ErrorKind) -> Exit {
+        self.handle_no_connection(End::Unreachable(kind));
+        Exit::Failed { can_retry: true }
     }
 
     /// Begins with a new connection to a broker. A request of the client may be waiting.
@@ -237,7 +258,9 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
             }
             Awaited::NextRequest => self.close(End::Idle),
             Awaited::RestOfRequest => self.close(End::Client(ErrorKind::TimedOut)),
-            Awaited::Response(_) => self.handle_error(Peer::Broker, ErrorKind::TimedOut),
+            Awaited::Response(_) | Awaited::Broker(_) => {
+                self.handle_error(Peer::Broker, ErrorKind::TimedOut)
+            }
         }
     }
 
@@ -253,6 +276,13 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
             }
             Peer::Broker => self.lose_broker(End::Broker(kind)),
         }
+    }
+
+    /// Takes the end of a client that has left during the search. The broker's transport is not used again.
+    pub(super) fn handle_departure(&mut self, end: End) {
+        self.client = Client::Gone;
+        self.broker = Broker::Gone;
+        self.end = Some(end);
     }
 
     pub(super) fn lose_broker(&mut self, end: End) {

@@ -1,5 +1,7 @@
 //! The steps that the relay decides on, and that `serve` carries out.
 
+use super::departure::Waiting;
+
 /// The next thing that `serve` does.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Step {
@@ -41,6 +43,8 @@ pub(super) enum Awaited {
     RestOfRequest,
     /// A response. Bytes of the client do not end this wait, and its end leaves the broker this number of milliseconds.
     Response(u32),
+    /// A connection to a broker, or its first response. The client ends this wait only by leaving.
+    Broker(Waiting),
 }
 
 /// The outcome of one connection to a broker.
@@ -53,4 +57,8 @@ pub(super) enum Exit {
     Failed { can_retry: bool },
     /// The port belongs to another broker, which can take over.
     Redirect,
+    /// The same address needs a new connection, on which the client's login comes first.
+    Reconnect,
+    /// The client has left before the first response, and nothing has to be delivered.
+    Abandoned,
 }

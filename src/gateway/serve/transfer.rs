@@ -4,21 +4,37 @@ use super::login::{self, Login};
 use super::race::race;
 use super::relay::{Client, Relay};
 use super::step::{Awaited, Exit, Peer, Step, Wait};
-use super::{End, Site};
+use super::{End, Site, Upstream};
 use crate::gateway::Pipe;
 use crate::gateway::brokers::Address;
 use crate::session::io::pause;
 use core::future::pending;
 use embedded_io_async::{Error as _, ErrorKind, Read, Write};
 
-/// Serves the client with one connection to a broker.
+/// Connects to `address`, and serves the client with that connection.
 pub(super) async fn run<const N: usize, const B: usize>(
     relay: &mut Relay<'_, '_, N, B>,
     client: &mut (impl Read + Write),
-    broker: &mut (impl Read + Write),
+    upstream: &mut impl Upstream,
     site: &impl Site<B>,
     address: &Address,
 ) -> Exit {
+    let Wait { awaited, limit_ms, .. } = relay.wait_for_broker();
+    let mut result = race(
+        upstream.connect(&address.host, address.port),
+        watch(client, &mut relay.client, &mut relay.gateway.requests, site, awaited, limit_ms),
+    )
+    .await;
+    let broker = match result {
+        Ok(Ok(ref mut broker)) => broker,
+        Ok(Err(kind)) => return relay.handle_unreachable(kind),
+        Err(Wake::Client | Wake::Timeout) => return relay.handle_unreachable(ErrorKind::TimedOut),
+        Err(Wake::Departure(end)) => {
+            relay.handle_departure(end);
+            return Exit::Abandoned;
+        }
+    };
+    relay.handle_connect();
     let mut login = None;
     loop {
         let step = login.as_mut().and_then(|login| relay.next_of_login(login, site, address));
@@ -70,6 +86,8 @@ async fn write_or_flush(io: &mut impl Write, bytes: &[u8]) -> Result<usize, Erro
 enum Wake {
     /// The client has sent bytes, or has finished.
     Client,
+    /// The client has left, and needs no broker any more.
+    Departure(End),
     Timeout,
 }
 
@@ -92,6 +110,7 @@ async fn read<const N: usize, const B: usize>(
     match race(from_broker, wake).await {
         Ok(result) => relay.handle_broker_read(result),
         Err(Wake::Client) => {}
+        Err(Wake::Departure(end)) => relay.handle_departure(end),
         Err(Wake::Timeout) => relay.handle_timeout(awaited),
     }
 }
@@ -112,13 +131,17 @@ async fn watch<const B: usize>(
             }
             let result = client.read(requests.space()).await.map_err(|error| error.kind());
             state.handle_read(requests, result);
-            if !matches!(awaited, Awaited::Response(_)) {
-                return Wake::Client;
+            match (awaited, *state) {
+                (Awaited::Broker(waiting), Client::Finished(error)) => {
+                    if let Some(end) = waiting.end(requests.input(), error, site.now_ms()) {
+                        return Wake::Departure(end);
+                    }
+                }
+                (Awaited::Broker(_) | Awaited::Response(_), _) => {}
+                _ => return Wake::Client,
             }
         }
-        if let Awaited::Response(ms) = awaited {
-            site.sleep(ms).await;
-        }
+        site.sleep(if let Awaited::Response(ms) = awaited { ms } else { limit_ms }).await;
         Wake::Timeout
     };
     let timeout = async {

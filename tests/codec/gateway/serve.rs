@@ -4,6 +4,8 @@ mod broker;
 mod ends;
 mod logins;
 mod routing;
+mod search;
+mod slow_link;
 mod world;
 
 use super::link::frames;

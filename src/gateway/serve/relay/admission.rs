@@ -1,6 +1,6 @@
 //! Decides when a request of the client may begin, and makes the gateway's own requests that have to come first.
 
-use super::{Address, Delivery, End, Gate, List, Listed, Phase, Relay, Site};
+use super::{Address, Delivery, End, Gate, List, Listed, Phase, Relay, Site, StandIn};
 use crate::frame::RequestIds;
 use crate::gateway::InFlight;
 use crate::gateway::policy::is_sasl;
@@ -40,6 +40,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             Some(api) if self.phase == Phase::Relaying => {
                 names_brokers(api) && !matches!(self.list, List::Fresh)
             }
+            Some(_) if self.stand_in == StandIn::AskFirst => true,
             Some(api) => self.gateway.policy.has_login || phase_of(api) == Phase::Relaying,
         };
         // A broker accepts a renewal even after the session's end, so an idle connection needs none.
@@ -79,12 +80,22 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
     /// Takes the complete list. Returns an exit if another broker should take over.
     pub(super) fn handle_list(&mut self, site: &impl Site<B>, address: &Address) -> Option<Exit> {
         let List::Asked { listed, .. } = &mut self.list else { return None };
+        // Kafka closes a connection that lacks its login, but another broker may respond with an empty list first.
+        if listed.is_empty() && self.stand_in == StandIn::AskFirst && self.end.is_none() {
+            return Some(self.retry_with_login());
+        }
         let is_right = site.with_brokers(|brokers| {
+            if self.phase != Phase::Relaying {
+                brokers.clients_log_in = self.phase == Phase::LoginBegun;
+            }
             brokers.assign(listed);
             brokers.leads_to(self.port, address)
         });
         self.list = List::Fresh;
         self.delivery = Delivery::Confirmed;
+        if is_right || self.end.is_some() {
+            self.release_login();
+        }
         if self.end.is_some() || self.phase == Phase::Relaying {
             return None;
         }

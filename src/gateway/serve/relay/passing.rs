@@ -28,6 +28,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             if is_own {
                 return Ok(None);
             }
+            self.stand_in.observe(&event.kind);
             match event.kind {
                 I16(ProduceRequest::acks, 0) => self.delivery = Delivery::Unconfirmed,
                 I16(ApiVersionsResponse::error_code, REBOOTSTRAP) => is_unexpected = true,
@@ -63,6 +64,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
             self.close(End::UnexpectedBroker);
         }
         self.has_responded |= !self.gateway.responses.output().is_empty();
+        self.withhold_login();
     }
 }
 

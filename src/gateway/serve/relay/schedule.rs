@@ -1,7 +1,7 @@
 //! Chooses the next step: first whatever needs no I/O, then writes, and only then a wait.
 
 use super::admission::Need;
-use super::{Address, Broker, Client, Delivery, End, List, Phase, Relay, Site};
+use super::{Address, Broker, Client, Delivery, End, List, Phase, Relay, Site, StandIn};
 use crate::gateway::serve::step::{Awaited, Exit, Peer, Step, Wait};
 use crate::schema::ApiKey;
 use embedded_io_async::ErrorKind;
@@ -119,12 +119,16 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
     }
 
     /// Returns the outcome of a connection that has ended.
-    fn exit(&self) -> Exit {
+    fn exit(&mut self) -> Exit {
         let failed = Exit::Failed { can_retry: self.phase == Phase::Connected };
         match self.end {
             // Kafka's network threads complete a login even if its handlers hang, so only a list proves a broker healthy.
             Some(End::Broker(ErrorKind::TimedOut)) if self.phase != Phase::Relaying => failed,
             _ if self.has_responded || self.broker == Broker::Usable => Exit::Done,
+            _ if self.client.is_gone() => Exit::Abandoned,
+            Some(End::BrokerClosedEarly | End::Broker(_)) if self.stand_in == StandIn::AskFirst => {
+                self.retry_with_login()
+            }
             _ => failed,
         }
     }
@@ -141,6 +145,9 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
     }
 
     pub(super) fn wait_for_response(&self) -> Wait {
+        if !self.has_responded {
+            return self.wait_for_broker();
+        }
         let oldest = self.gateway.in_flight.front().map(|request| request.ids.api_key);
         let can_take_long = self.phase == Phase::Relaying
             && self.gateway.response.is_none()

@@ -12,8 +12,10 @@ use std::collections::{BTreeMap, VecDeque};
 use std::future::{pending, poll_fn};
 use std::task::Poll;
 
-/// The time that bytes take in each direction.
+/// The time that bytes take in each direction by default.
 pub(super) const LATENCY_MS: u64 = 10;
+/// The token to which a broker responds with a challenge.
+pub(super) const SCRAM_FIRST: &[u8] = b"n,,n=client";
 
 #[derive(Default)]
 pub(super) struct Cluster {
@@ -34,11 +36,20 @@ pub(super) struct Cluster {
     /// The password, if clients have to log in.
     pub(super) password: Option<&'static str>,
     pub(super) session_ms: i64,
+    /// The id of a broker that refuses every password.
+    pub(super) refusing: Option<i32>,
+    /// The most bytes of one read.
+    pub(super) read_len: usize,
+    pub(super) latency_ms: u64,
+    /// The bytes that a connection carries to its broker in a millisecond, if that is limited.
+    pub(super) rate: Option<usize>,
 }
 
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Host {
     Broker(i32),
+    /// It is a broker whose network threads complete a login, and whose handlers hang.
+    Hanging,
     /// It drops all packets.
     Blackhole,
     /// It accepts connections, and never responds.
@@ -53,7 +64,7 @@ pub(super) enum Host {
 
 impl Cluster {
     pub(super) fn new(ids: &[i32]) -> Self {
-        let mut cluster = Self::default();
+        let mut cluster = Self { latency_ms: LATENCY_MS, read_len: 700, ..Self::default() };
         ids.iter().for_each(|id| cluster.add(*id, &format!("b{id}")));
         cluster
     }
@@ -170,7 +181,8 @@ pub(super) struct Connection<'w> {
 impl<'w> Connection<'w> {
     pub(super) async fn open(world: &'w World, name: &str) -> Result<Self, ErrorKind> {
         world.cluster().dialled.push(name.into());
-        world.sleep(2 * LATENCY_MS as u32).await;
+        let latency_ms = world.cluster().latency_ms;
+        world.sleep(2 * latency_ms as u32).await;
         let host = *world.cluster().hosts.get(name).ok_or(ErrorKind::ConnectionRefused)?;
         if host == Host::Blackhole {
             pending::<()>().await;
@@ -209,6 +221,7 @@ impl<'w> Connection<'w> {
         let (mut cluster, ids) = (self.world.cluster(), RequestIds::of(request).unwrap());
         let id = match self.host {
             Host::Broker(id) => id,
+            Host::Hanging if self.session_end == 0 => 0,
             Host::Tls => {
                 return self.incoming.push_back((at, b"\x15\x03\x03\0\x02\x02\x50".into()));
             }
@@ -218,10 +231,20 @@ impl<'w> Connection<'w> {
         cluster.requests.push((at, ids.api_key));
         let is_allowed = cluster.password.is_none() || at < self.session_end;
         let response = match ids.api_key {
+            ApiKey::SASL_AUTHENTICATE if request.ends_with(SCRAM_FIRST) => {
+                let response = sasl_authenticate::SaslAuthenticateResponse {
+                    auth_bytes: b"r=nonce",
+                    ..default()
+                };
+                encode(ids.api_version, ids.correlation_id, &response)
+            }
             ApiKey::SASL_AUTHENTICATE => {
                 let request: sasl_authenticate::SaslAuthenticateRequest =
                     frame::decode_request(request).unwrap().decode().unwrap();
-                let is_right = request.auth_bytes.ends_with(cluster.password.unwrap().as_bytes());
+                let is_right = request.auth_bytes.ends_with(cluster.password.unwrap().as_bytes())
+                    && cluster.refusing != Some(id);
+                // A token `c=` stands for SCRAM's second message.
+                let is_scram = request.auth_bytes.starts_with(b"c=");
                 let session_lifetime_ms = cluster.session_ms;
                 self.session_end = match session_lifetime_ms {
                     0 => u64::MAX,
@@ -233,6 +256,7 @@ impl<'w> Connection<'w> {
                 let response = sasl_authenticate::SaslAuthenticateResponse {
                     error_code,
                     session_lifetime_ms,
+                    auth_bytes: if is_scram && is_right { b"v=signature" } else { b"" },
                     ..default()
                 };
                 encode(ids.api_version, ids.correlation_id, &response)
@@ -253,7 +277,7 @@ impl<'w> Connection<'w> {
         if java::topics(request).unwrap().is_answered || cluster.answers_acks_0 {
             let is_slow = matches!(ids.api_key, ApiKey::PRODUCE | ApiKey::FETCH);
             let delay_ms = if is_slow { cluster.delay_ms } else { 0 };
-            self.incoming.push_back((at + delay_ms + LATENCY_MS, response));
+            self.incoming.push_back((at + delay_ms + cluster.latency_ms, response));
         }
     }
 }
@@ -277,7 +301,7 @@ impl Read for Connection<'_> {
             self.is_torn |= !self.has_responded || !self.incoming.is_empty();
             match self.incoming.front_mut() {
                 Some((at, bytes)) if self.world.has_reached(*at) => {
-                    let len = bytes.len().min(buffer.len()).min(700);
+                    let len = bytes.len().min(buffer.len()).min(self.world.cluster().read_len);
                     buffer[..len].copy_from_slice(bytes.drain(..len).as_slice());
                     self.incoming.retain(|(_, bytes)| !bytes.is_empty());
                     Poll::Ready(len)
@@ -297,13 +321,21 @@ impl Write for Connection<'_> {
         assert!(!self.is_torn, "a read was cancelled while bytes were due");
         let unread: usize = self.incoming.iter().map(|(_, bytes)| bytes.len()).sum();
         assert!(unread < 1_000, "a broker does not read while it writes a large response");
-        let len = bytes.len().min(13);
+        let rate = self.world.cluster().rate;
+        let len = bytes.len().min(rate.unwrap_or(13));
         self.unflushed.extend(&bytes[..len]);
+        if rate.is_some() {
+            self.world.sleep(1).await;
+            // A transport sends by itself once its buffer is full.
+            if self.unflushed.len() >= 4_096 {
+                self.flush().await?;
+            }
+        }
         Ok(len)
     }
 
     async fn flush(&mut self) -> Result<(), ErrorKind> {
-        let arrival = self.world.now_ms() + LATENCY_MS;
+        let arrival = self.world.now_ms() + self.world.cluster().latency_ms;
         self.outgoing.push_back((arrival, std::mem::take(&mut self.unflushed)));
         Ok(())
     }

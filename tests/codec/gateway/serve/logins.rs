@@ -9,10 +9,10 @@ use kafka_codec::api::sasl_authenticate::SaslAuthenticateRequest;
 use kafka_codec::api::sasl_handshake::SaslHandshakeRequest;
 use kafka_codec::gateway::Site;
 
-const PASSWORD: &str = "open sesame";
+pub(super) const PASSWORD: &str = "open sesame";
 
 /// Returns a world whose brokers demand a login, and whose gateway has this password.
-fn world(password: Option<&'static str>, session_ms: i64) -> World {
+pub(super) fn world(password: Option<&'static str>, session_ms: i64) -> World {
     let world = World::new("b1,b2", &[1, 2]);
     world.password.set(password);
     world.cluster().password = Some(PASSWORD);
@@ -20,9 +20,20 @@ fn world(password: Option<&'static str>, session_ms: i64) -> World {
     world
 }
 
-fn own_login() -> Vec<u8> {
-    let token = SaslAuthenticateRequest { auth_bytes: PASSWORD.as_bytes(), ..Default::default() };
-    [encode(1, 0, &SaslHandshakeRequest::default()), encode(1, 0, &token)].concat()
+pub(super) fn own_login() -> Vec<u8> {
+    login_with(&[PASSWORD.as_bytes()])
+}
+
+pub(super) fn login_with(tokens: &[&[u8]]) -> Vec<u8> {
+    let mut requests = encode(1, 0, &SaslHandshakeRequest::default());
+    for auth_bytes in tokens {
+        requests.extend(encode(
+            1,
+            0,
+            &SaslAuthenticateRequest { auth_bytes, ..Default::default() },
+        ));
+    }
+    requests
 }
 
 #[test]
@@ -89,6 +100,67 @@ fn a_renewal_respects_the_backoff_and_still_delivers_what_has_passed() {
     assert!(matches!((served.end, other), (End::LoginBackoff, End::Login(_))));
     assert_eq!(world.cluster().times_of(ApiKey::SASL_AUTHENTICATE).len(), 2);
     assert_eq!(world.take_stored().len(), 1);
+}
+
+#[test]
+fn a_broker_that_refuses_the_password_holds_up_only_its_own_clients() {
+    for (refusing, healthy) in [(1, 19_003), (1, FIRST), (2, 19_002), (2, FIRST)] {
+        let world = world(Some(PASSWORD), 10_000);
+        world.cluster().add(3, "b3");
+        ports(&world);
+        world.cluster().refusing = Some(refusing);
+        world.cluster().dialled.clear();
+        let stubborn = async {
+            while world.now_ms() < 240_000 {
+                let port = 19_001 + refusing as u16;
+                let end = world.serving(port, Client::sending([api_versions()])).await.end;
+                assert!(matches!(end, End::Login(_) | End::LoginBackoff), "{end}");
+            }
+        };
+        let others = async {
+            for _ in 0..20 {
+                world.sleep(100).await;
+                // Each record after the first needs a renewal.
+                let client = Client::timed([0, 6_000, 12_000].map(|at| (at, record(1))));
+                assert_eq!(world.serving(healthy, client).await.end, End::Closed);
+            }
+        };
+        world.run(join(stubborn, others));
+        let host = format!("b{refusing}");
+        let refusals = world.cluster().dialled.iter().filter(|other| **other == host).count();
+        assert_eq!((world.take_stored().len(), refusals), (60, 12));
+    }
+}
+
+#[test]
+fn a_password_that_becomes_wrong_everywhere_backs_off_at_each_broker() {
+    let world = world(Some(PASSWORD), 0);
+    ports(&world);
+    let end = |port| world.serve(port, Client::sending([api_versions()])).end;
+    world.password.set(Some("wrong password"));
+    world.cluster().dialled.clear();
+    for port in [FIRST, 19_002, 19_003, 19_007].repeat(25) {
+        assert!(matches!(end(port), End::Login(_) | End::LoginBackoff));
+    }
+    assert!(world.cluster().dialled.len() <= 2 * 8, "{:?}", world.cluster().dialled);
+
+    world.password.set(Some(PASSWORD));
+    world.run(world.sleep(30_000));
+    assert_eq!([FIRST, 19_002, 19_003].map(end), [End::Closed; 3]);
+}
+
+#[test]
+fn a_login_that_does_not_fit_names_a_buffer_that_is_enough() {
+    for (len, buffer_len) in [(700, 1_024), (1_700, 2_048), (9_000, 2_048), (50_000, 65_536)] {
+        let password = Some(&*"p".repeat(len).leak());
+        let mut world = world(password, 0);
+        world.cluster().password = password;
+        world.buffer_len = buffer_len;
+        let text = world.serve(FIRST, Client::sending([api_versions()])).end.to_string();
+        world.buffer_len = text.split(' ').find_map(|word| word.parse().ok()).unwrap();
+        assert!(world.buffer_len < 2 * len + 200, "{text}");
+        assert_eq!(ports(&world).len(), 2);
+    }
 }
 
 #[test]

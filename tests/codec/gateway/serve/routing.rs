@@ -1,6 +1,6 @@
 //! Ports lead to their brokers through reboots, failures and replacements.
 
-use super::broker::Host;
+use super::broker::{Cluster, Host};
 use super::*;
 use embedded_io_async::ErrorKind;
 use kafka_codec::ErrorCode;
@@ -124,12 +124,17 @@ fn a_client_that_names_its_broker_is_never_told_to_bootstrap_again() {
         let served = world.serve(port, Client::sending([encode(5, 0, &request), record(1)]));
         (served.end, frames(&served.received).len(), world.take_stored())
     };
-    // The first attempt after a reboot fills the table.
-    assert_eq!(serve(19_003, 2), (End::UnexpectedBroker, 0, vec![]));
+    // The table is still empty, as after a reboot.
     assert_eq!(serve(19_003, 2), (End::Closed, 2, vec![2]));
     for port in [19_003, 19_005] {
         assert_eq!(serve(port, 10), (End::UnexpectedBroker, 0, vec![]));
     }
+    // If two brokers have swapped their hosts, the first attempt corrects the table.
+    *world.cluster() = Cluster::new(&[]);
+    world.cluster().add(1, "b2");
+    world.cluster().add(2, "b1");
+    assert_eq!(serve(19_003, 2), (End::UnexpectedBroker, 0, vec![]));
+    assert_eq!(serve(19_003, 2), (End::Closed, 2, vec![2]));
 }
 
 #[test]

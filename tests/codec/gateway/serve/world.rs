@@ -1,7 +1,7 @@
 //! A site with a virtual clock, and its clients.
 
 use super::broker::{Cluster, Connection};
-use super::{End, filtered, gateway};
+use super::{End, filtered, frames, gateway};
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
 use kafka_codec::gateway::{Brokers, Site, Timeouts, Upstream};
 use kafka_codec::session::sasl::{Mechanism, Plain};
@@ -47,6 +47,8 @@ pub(super) struct Served {
     pub(super) end: End,
     /// The bytes that were written to the client and flushed.
     pub(super) received: Vec<u8>,
+    /// The time at which each response was complete.
+    pub(super) response_ms: Vec<u64>,
     pub(super) took_ms: u64,
 }
 
@@ -58,6 +60,12 @@ impl Client {
 
     pub(super) fn timed(chunks: impl IntoIterator<Item = (u64, Vec<u8>)>) -> Self {
         Self { chunks: chunks.into_iter().collect(), ..Self::default() }
+    }
+
+    /// Lets the client close its connection at a time after its last chunk.
+    pub(super) fn leaving_at(mut self, ms: u64) -> Self {
+        self.chunks.push_back((ms, Vec::new()));
+        self
     }
 
     pub(super) fn staying(self) -> Self {
@@ -107,9 +115,8 @@ impl World {
     }
 
     pub(super) async fn serving(&self, port: u16, script: Client) -> Served {
-        let (start, mut buffer) = (self.now.get(), vec![0xa5; self.buffer_len]);
-        let mut client =
-            Socket { world: self, script, start, unflushed: Vec::new(), received: Vec::new() };
+        let mut buffer = vec![0xa5; self.buffer_len];
+        let mut client = Socket::new(self, script);
         let mut gateway =
             if self.has_filter { filtered(&mut buffer) } else { gateway(&mut buffer) };
         let end = gateway.serve(&mut client, port, &mut &*self, self).await;
@@ -117,7 +124,7 @@ impl World {
         assert!(
             !buffer[self.buffer_len / 4..].windows(password.len()).any(|bytes| bytes == password)
         );
-        Served { end, received: client.received, took_ms: self.now.get() - start }
+        client.finish(end)
     }
 
     /// Polls a future as firmware without an executor does, and lets time pass whenever it waits.
@@ -197,12 +204,31 @@ impl<'w> Upstream for &'w World {
 }
 
 /// The gateway's end of a client's connection.
-struct Socket<'w> {
+pub(super) struct Socket<'w> {
     world: &'w World,
     script: Client,
     start: u64,
     unflushed: Vec<u8>,
     received: Vec<u8>,
+    response_ms: Vec<u64>,
+}
+
+impl<'w> Socket<'w> {
+    pub(super) fn new(world: &'w World, script: Client) -> Self {
+        Self {
+            world,
+            script,
+            start: world.now_ms(),
+            unflushed: Vec::new(),
+            received: Vec::new(),
+            response_ms: Vec::new(),
+        }
+    }
+
+    pub(super) fn finish(self, end: End) -> Served {
+        let took_ms = self.world.now_ms() - self.start;
+        Served { end, received: self.received, response_ms: self.response_ms, took_ms }
+    }
 }
 
 impl ErrorType for Socket<'_> {
@@ -240,6 +266,7 @@ impl Write for Socket<'_> {
 
     async fn flush(&mut self) -> Result<(), ErrorKind> {
         self.received.append(&mut self.unflushed);
+        self.response_ms.resize(frames(&self.received).len(), self.world.now_ms() - self.start);
         Ok(())
     }
 }

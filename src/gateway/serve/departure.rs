@@ -1,0 +1,50 @@
+//! Decides whether the search for a broker ends with a client that has closed its side.
+
+use super::End;
+use crate::frame::SIZE;
+use crate::schema::ApiKey;
+use embedded_io_async::ErrorKind;
+
+/// A client whose broker has not responded yet.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) struct Waiting {
+    /// The low bits of the time at which it has connected.
+    pub(super) since_ms: u32,
+    /// `true` if its ApiVersions or SaslHandshake request has passed.
+    pub(super) has_greeted: bool,
+}
+
+/// The end of a client that has waited for its first response in vain.
+pub(super) const GAVE_UP: End = End::Client(ErrorKind::ConnectionAborted);
+
+/// The time within which a script closes its sending side after its last request. It still reads the response, while a
+/// client that closes later has given up. TCP does not tell the two apart.
+const HALF_CLOSE_MS: u32 = 100;
+
+impl Waiting {
+    /// Returns the end for a client that has just finished, or `None` if its `input` still needs a broker. `error` is that
+    /// of the last read.
+    pub(super) fn end(self, input: &[u8], error: Option<ErrorKind>, now_ms: u64) -> Option<End> {
+        let first = input
+            .split_first_chunk::<{ SIZE.end }>()
+            .and_then(|(size, rest)| rest.split_at_checked(u32::from_be_bytes(*size) as usize));
+        let has_greeted = match first {
+            None => self.has_greeted,
+            Some(([high, low, ..], []))
+                if [*high, *low] == ApiKey::API_VERSIONS.0.to_be_bytes() =>
+            {
+                true
+            }
+            Some(_) => return None,
+        };
+        match error {
+            _ if has_greeted && (now_ms as u32).wrapping_sub(self.since_ms) >= HALF_CLOSE_MS => {
+                Some(GAVE_UP)
+            }
+            Some(kind) => Some(End::Client(kind)),
+            None if has_greeted => None,
+            None if input.is_empty() => Some(End::Closed),
+            None => Some(End::Truncated),
+        }
+    }
+}
