@@ -35,6 +35,7 @@ use crate::frame::fixed::{API_VERSION, CORRELATION_ID};
 use crate::frame::{RequestIds, SIZE, answered_version, check_size};
 use crate::schema::{ApiKey, ApiSchema, Role};
 use crate::stream::{Event, Value};
+use filter::Lookup;
 use heapless::Deque;
 use pipe::Room;
 use policy::{Policy, Program};
@@ -119,8 +120,7 @@ pub struct Gateway<'b, const N: usize = 8> {
 #[derive(Clone, Copy)]
 struct InFlight {
     ids: RequestIds,
-    /// `true` for a Metadata request that names topics.
-    is_selective: bool,
+    lookup: Lookup,
 }
 
 /// Stands before each request, so that `serve` can decide when it begins.
@@ -190,7 +190,8 @@ impl<'b, const N: usize> Gateway<'b, N> {
     /// - Metadata requests of version 4 or later are the exception. They pass, but the gateway turns off
     ///   `allow_auto_topic_creation`, which affects all topics of the request. In the response, a forbidden topic has
     ///   the error `TopicAuthorizationFailed`, which clients report. The partitions of that topic are removed, unless
-    ///   the gateway would have to pad the shortened response with zeros, which some clients reject.
+    ///   the gateway would have to pad the shortened response with zeros, which some clients reject. If the request has only
+    ///   ids, the topic's id becomes zero, so a consumer leaves it out of an assignment (KIP-848).
     /// - A list of all topics leaves the forbidden ones out. Once the allowed ones have filled the buffer, the number of
     ///   topics has been sent, so each further forbidden one becomes a placeholder: an internal topic whose name consists
     ///   of `-`. Such names are forbidden whatever `allows` says, but Metadata reports no error for them.
@@ -280,8 +281,8 @@ impl<'b, const N: usize> Gateway<'b, N> {
                 }
                 if transit.is_answered() {
                     // The request has begun only because there was room.
-                    let (ids, is_selective) = (transit.ids, transit.is_selective());
-                    _ = self.in_flight.push_back(InFlight { ids, is_selective });
+                    let (ids, lookup) = (transit.ids, transit.lookup());
+                    _ = self.in_flight.push_back(InFlight { ids, lookup });
                 }
                 self.request = None;
             }
@@ -349,20 +350,20 @@ impl<'b, const N: usize> Gateway<'b, N> {
         } else if version > newest || (ids.api_key, version) == (ApiKey::SASL_HANDSHAKE, 0) {
             return Err(stop(StopReason::UnsupportedVersion));
         }
-        Transit::begin(&mut self.request, pipe, size, ids, (api.request, version), false)
+        Transit::begin(&mut self.request, pipe, size, ids, (api.request, version), Lookup::All)
             .map_err(stop)
     }
 
     /// Begins the frame of `size` bytes at the start of the input, which has to be the response to the oldest request.
     fn begin_response(&mut self, size: usize) -> Result<(), StopReason> {
         let pipe = &mut self.responses;
-        let InFlight { ids, is_selective } =
+        let InFlight { ids, lookup } =
             self.in_flight.pop_front().ok_or(StopReason::UnexpectedResponse)?;
         let body = frame_start(pipe, size).strip_prefix(&ids.correlation_id.to_be_bytes());
         let body = body.ok_or(StopReason::UnexpectedResponse)?;
         let version = answered_version(ids.api_key, ids.api_version, body);
         let api = (self.policy.find)(ids.api_key).ok_or(StopReason::UnsupportedApi)?;
-        Transit::begin(&mut self.response, pipe, size, ids, (api.response, version), is_selective)
+        Transit::begin(&mut self.response, pipe, size, ids, (api.response, version), lookup)
     }
 }
 

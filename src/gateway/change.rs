@@ -11,6 +11,8 @@ pub(super) enum Change {
     Undecided,
     /// A `bool` or an `i8` becomes this byte.
     Byte(u8),
+    /// A UUID becomes zero.
+    Zero,
     /// An `i16` is lowered to this value.
     AtMost(i16),
     /// The error code before the name of a topic becomes `TopicAuthorizationFailed`.

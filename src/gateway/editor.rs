@@ -107,13 +107,13 @@ impl Editor {
     /// Returns `true` if [`decide`](Self::decide) would learn nothing from the event, and neither begin nor end a change.
     // Most events take this shortcut, and save the calls of `decide` and `apply`. Debug builds check it against `decide`.
     pub(super) fn ignores(&self, event: &Event<'_, '_>) -> bool {
-        use EventKind::{Array, Bool, I8, I16, Null, Str, Struct, UnknownTaggedField};
+        use EventKind::{Array, Bool, I8, I16, Null, Str, Struct, UnknownTaggedField, Uuid};
         match event.kind {
             Str(..) | UnknownTaggedField(..) => false,
             Struct(_) | Null(_) => true,
             // The other rules are about the message itself and its brokers, topics, resources or APIs.
             _ if event.level() > 1 => true,
-            Array(..) | Bool(..) | I8(..) | I16(..) => false,
+            Array(..) | Bool(..) | I8(..) | I16(..) | Uuid(..) => false,
             _ => !self.is_removing() && !self.can_grow(),
         }
     }
@@ -217,6 +217,7 @@ impl Editor {
             Change::None => {}
             Change::Undecided => return Ok(()),
             Change::Byte(byte) => overwrite_end(pipe.open_mut(), &[byte]),
+            Change::Zero => overwrite_end(pipe.open_mut(), &[0; 16]),
             Change::Count(count) => self.count = Count::new(pipe, count),
             Change::LeaveOutApi | Change::LeaveOutTopic(_) if self.stays_held(pipe) => {
                 self.removing = Removing::Element(match change {

@@ -20,8 +20,16 @@ pub(super) struct Filter {
     name_len: usize,
     /// The kind of the last forbidden topic of a Metadata request, or of the current topic of a Metadata response.
     topic: Topic,
-    /// `true` if the Metadata request names topics, and does not ask for all.
-    pub(super) is_selective: bool,
+    pub(super) lookup: Lookup,
+}
+
+/// The way in which a Metadata request chooses its topics.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) enum Lookup {
+    #[default]
+    All,
+    ById,
+    ByName,
 }
 
 #[derive(Clone, Copy, Default, PartialEq)]
@@ -39,6 +47,8 @@ pub(super) const PLACEHOLDER: u8 = b'-';
 
 /// The first version of Metadata requests that can tell the broker not to create topics.
 const METADATA_WITHOUT_CREATION: i16 = 4;
+/// The first version of Metadata in which brokers look topics up by their ids.
+const METADATA_BY_ID: i16 = 12;
 
 impl Filter {
     /// Returns the change for an event of a message in `version`. `open` ends with the bytes of the event.
@@ -59,13 +69,16 @@ impl Filter {
                 }
                 // Java replaces bytes that are not UTF-8, so it would read another name.
                 let name = text_before(open, self.name_len, 0).ok_or(StopReason::ForbiddenTopic)?;
+                if field == MetadataRequestTopic::name && !name.is_empty() {
+                    self.lookup = Lookup::ByName;
+                }
                 self.topic = match name {
                     _ if is_placeholder(name) => Topic::Placeholder,
                     _ if allows(name) => return Ok(Change::None),
                     _ => Topic::Forbidden,
                 };
                 match field {
-                    MetadataResponseTopic::name if !self.is_selective => {
+                    MetadataResponseTopic::name if self.lookup == Lookup::All => {
                         self.topic = Topic::Placeholder;
                         Change::LeaveOutTopic(self.name_len)
                     }
@@ -82,7 +95,7 @@ impl Filter {
                 }
             }
             EventKind::Array(field, 1..) if field == MetadataRequest::topics.id() => {
-                self.is_selective = true;
+                self.lookup = Lookup::ById;
                 Change::None
             }
             EventKind::Bool(MetadataRequest::allow_auto_topic_creation, _)
@@ -98,6 +111,15 @@ impl Filter {
                 self.topic = Topic::Allowed;
                 Change::Undecided
             }
+            // With KIP-848, the broker matches a consumer's pattern, and assigns topics by their ids. If the consumer could
+            // resolve a forbidden one, it would name it in the same requests as the allowed ones, and get none of them.
+            EventKind::Uuid(MetadataResponseTopic::topic_id, _)
+                if self.lookup == Lookup::ById
+                    && version >= METADATA_BY_ID
+                    && self.topic != Topic::Allowed =>
+            {
+                Change::Zero
+            }
             // Most clients leave internal topics out of their lists and patterns.
             EventKind::Bool(MetadataResponseTopic::is_internal, _)
                 if self.topic == Topic::Placeholder =>
@@ -107,7 +129,7 @@ impl Filter {
             // librdkafka 2.0 ignores the error of a topic that has partitions, and its producer waits for a leader. A
             // placeholder in a list keeps them, since kafka-go panics at a topic without an error and without partitions.
             EventKind::Array(field, 1..)
-                if self.is_selective
+                if self.lookup != Lookup::All
                     && self.topic != Topic::Allowed
                     && field == MetadataResponseTopic::partitions.id() =>
             {

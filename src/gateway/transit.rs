@@ -1,6 +1,7 @@
 //! Takes one frame through a pipe: decodes it, and decides when its bytes may leave.
 
 use super::editor::{Editor, max_growth};
+use super::filter::Lookup;
 use super::pipe::{Pipe, Room};
 use super::policy::{Policy, Program};
 use super::stop::StopReason;
@@ -25,7 +26,7 @@ pub(super) struct Transit {
 
 impl Transit {
     /// Begins the frame of `size` bytes at the start of the pipe's input, which has arrived up to its correlation id.
-    /// `is_selective` is `true` for the response to a Metadata request that names topics.
+    /// For a response, `lookup` is that of its request.
     // Writes to `place`, since returning a value of this size would leave two copies of it on the stack.
     pub(super) fn begin(
         place: &mut Option<Self>,
@@ -33,7 +34,7 @@ impl Transit {
         size: usize,
         ids: RequestIds,
         (schema, version): (&'static MessageSchema, i16),
-        is_selective: bool,
+        lookup: Lookup,
     ) -> Result<(), StopReason> {
         let (header, id, id_end) = match schema.role {
             Role::Request => (
@@ -51,7 +52,7 @@ impl Transit {
             schema.header_version(version).ok_or(StopReason::UnsupportedVersion)?;
         let decoder = Decoder::new(header, header_version, size).map_err(StopReason::Malformed)?;
         let mut editor = Editor::new(schema, version, size);
-        editor.filter.is_selective = is_selective;
+        editor.filter.lookup = lookup;
         place
             .insert(Self { ids, decoder, editor, size, header_len: 0 })
             .decoder
@@ -72,9 +73,9 @@ impl Transit {
         self.editor.outgoing.is_held()
     }
 
-    /// Returns `true` for a Metadata request that names topics, if there is a filter.
-    pub(super) fn is_selective(&self) -> bool {
-        self.editor.filter.is_selective
+    /// Returns the way in which a Metadata request has chosen its topics, if there is a filter.
+    pub(super) fn lookup(&self) -> Lookup {
+        self.editor.filter.lookup
     }
 
     /// Turns as much of the pipe's input into output as it can. Returns `true` at the end of the frame.

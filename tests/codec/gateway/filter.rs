@@ -7,7 +7,7 @@ use kafka_codec::api::constants::ConfigResource;
 use kafka_codec::api::delete_records::{DeleteRecordsRequest, DeleteRecordsTopic};
 use kafka_codec::api::describe_configs::{DescribeConfigsRequest, DescribeConfigsResource};
 use kafka_codec::api::fetch::{FetchRequest, FetchResponse, FetchableTopicResponse, PartitionData};
-use kafka_codec::{ApiKey, Request, TaggedFields, message};
+use kafka_codec::{ApiKey, Request, TaggedFields, Uuid, message};
 
 #[test]
 fn the_apis_that_pass_are_those_in_the_documentation() {
@@ -200,6 +200,32 @@ fn the_configs_of_a_broker_stay_refused_if_a_topic_has_its_id_as_a_name() {
             );
             assert!(outcome.broker.is_empty());
         }
+    }
+}
+
+#[test]
+fn a_consumer_cannot_resolve_the_id_of_a_forbidden_topic_in_its_assignment() {
+    let assigned = [("secret", Uuid([1; 16])), ("plant.a", Uuid([2; 16]))];
+    let topics = assigned.map(|(name, topic_id)| MetadataResponseTopic {
+        name: Some(name),
+        topic_id,
+        ..Default::default()
+    });
+    let response =
+        [encode(12, 0, &MetadataResponse { topics: (&topics).into(), ..Default::default() })];
+    // librdkafka sends null as the name, and Java an empty string.
+    for (name, chunk) in [None, Some("")].into_iter().flat_map(|name| CHUNKS.map(|it| (name, it))) {
+        let ids = assigned.map(|(_, topic_id)| MetadataRequestTopic {
+            topic_id,
+            name,
+            ..Default::default()
+        });
+        let request = MetadataRequest { topics: Some((&ids).into()), ..Default::default() };
+        let outcome = pass(filtered(&mut [0; 1024]), &encode(12, 0, &request), &response, chunk);
+        let body = body_of::<MetadataResponse>(12, &outcome.client);
+        let got = Vec::from_iter(MetadataResponse::decode(12, body).unwrap().topics.iter());
+        let forbidden = MetadataResponseTopic { error_code: 29, topic_id: Uuid::ZERO, ..topics[0] };
+        assert_eq!(got, [forbidden, topics[1]]);
     }
 }
 

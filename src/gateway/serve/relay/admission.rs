@@ -3,6 +3,7 @@
 use super::{Address, Delivery, End, Gate, List, Listed, Phase, Relay, Site, StandIn};
 use crate::frame::RequestIds;
 use crate::gateway::InFlight;
+use crate::gateway::filter::Lookup;
 use crate::gateway::policy::is_sasl;
 use crate::gateway::redirect::names_brokers;
 use crate::gateway::serve::step::Exit;
@@ -71,7 +72,7 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
     /// Asks for the list of brokers. The response passes the gateway like any other, and is then dropped.
     pub(super) fn ask(&mut self) {
         let result =
-            self.gateway.in_flight.push_back(InFlight { ids: LIST_IDS, is_selective: true });
+            self.gateway.in_flight.push_back(InFlight { ids: LIST_IDS, lookup: Lookup::ByName });
         debug_assert!(result.is_ok(), "the gateway asks only while nothing is in flight");
         self.list = List::Asked { unsent: LIST_REQUEST, listed: Listed::new() };
         self.last_api = LIST_IDS.api_key;
