@@ -80,7 +80,7 @@ use transit::Transit;
 /// ```
 ///
 /// At most `N` requests are in flight. Further ones wait in the client's socket. The annotation `: Gateway` chooses the
-/// default.
+/// default. At most `N` requests pass in a round trip to the broker, and each takes 12 bytes, so raise `N` for a distant one.
 ///
 /// # What changes
 /// - Each address that [`Addresses`](crate::exchange::Addresses) finds is replaced or removed. Those in Metadata, FindCoordinator and

@@ -5,7 +5,7 @@
 mod backoff;
 mod search;
 
-pub(super) use backoff::Backoff;
+use backoff::Backoff;
 pub(super) use search::Search;
 
 use crate::session::bootstrap::{DEFAULT_PORT, entries, parse};
@@ -61,8 +61,8 @@ pub struct InvalidBootstrap {
 
 #[derive(Debug)]
 struct Known {
-    /// The id of the broker, or [`VACANT`].
-    id: i32,
+    /// The id of the broker, unless the entry is free.
+    id: Option<i32>,
     address: Address,
     /// `true` if an attempt to reach the broker has failed since a list last named it.
     has_failed: bool,
@@ -134,7 +134,7 @@ impl<'a, const N: usize> Brokers<'a, N> {
 
     /// Returns `false` if `port` belongs to a broker with another address.
     pub(super) fn leads_to(&self, port: u16, address: &Address) -> bool {
-        self.behind(port).is_none_or(|broker| broker.address.parts() == address.parts())
+        self.behind(port).is_none_or(|broker| broker.is_at(address))
     }
 
     /// Returns `true` if `port` is the first one, or belongs to the broker at `address`.
@@ -156,8 +156,8 @@ impl<'a, const N: usize> Brokers<'a, N> {
         }
         let index_of = |id| self.known.iter().position(|broker| broker.id == id);
         // In a full table, a new broker replaces one that the list has not named so far.
-        let unlisted = || self.known.iter().position(|broker| !listed.contains(&broker.id));
-        let index = index_of(id).or_else(|| index_of(VACANT)).or_else(unlisted);
+        let unlisted = || self.known.iter().position(|broker| !broker.is_in(listed));
+        let index = index_of(Some(id)).or_else(|| index_of(None)).or_else(unlisted);
         if !listed.contains(&id) {
             if listed.len() == self.port_count().into() {
                 return Err(full);
@@ -165,10 +165,10 @@ impl<'a, const N: usize> Brokers<'a, N> {
             insert_in_order(listed, id);
         }
         let broker = index.and_then(|index| self.known.get_mut(index)).ok_or(full)?;
-        if broker.id != id {
+        if broker.id != Some(id) {
             broker.backoff = Backoff::NONE;
         }
-        (broker.id, broker.has_failed) = (id, false);
+        (broker.id, broker.has_failed) = (Some(id), false);
         broker.address.set((host, port));
         Ok(())
     }
@@ -179,8 +179,8 @@ impl<'a, const N: usize> Brokers<'a, N> {
         if listed.is_empty() {
             return;
         }
-        for broker in self.known.iter_mut().filter(|broker| !listed.contains(&broker.id)) {
-            broker.id = VACANT;
+        for broker in self.known.iter_mut().filter(|broker| !broker.is_in(listed)) {
+            broker.id = None;
         }
         self.owners.fill(VACANT);
         // Each broker tries its own port before any moves on, so a collision leaves the other brokers where they are.
@@ -208,14 +208,22 @@ impl<'a, const N: usize> Brokers<'a, N> {
     /// Returns the broker of a port, unless the port leads to any broker.
     fn behind(&self, port: u16) -> Option<&Known> {
         let index = port.checked_sub(self.first_port)?.checked_sub(1)?;
-        let owner = self.owners.get(usize::from(index)).filter(|owner| **owner != VACANT)?;
-        self.known.iter().find(|broker| broker.id == *owner)
+        let owner = self.owners.get(usize::from(index))?;
+        self.known.iter().find(|broker| broker.id == Some(*owner))
     }
 }
 
 impl Known {
     const NONE: Self =
-        Self { id: VACANT, address: Address::NONE, has_failed: false, backoff: Backoff::NONE };
+        Self { id: None, address: Address::NONE, has_failed: false, backoff: Backoff::NONE };
+
+    fn is_in(&self, listed: &[i32]) -> bool {
+        self.id.is_some_and(|id| listed.contains(&id))
+    }
+
+    fn is_at(&self, address: &Address) -> bool {
+        self.id.is_some() && self.address.parts() == address.parts()
+    }
 }
 
 impl Address {
@@ -327,7 +335,7 @@ mod tests {
     fn an_empty_list_changes_nothing() {
         let mut brokers = table(&[1]);
         list(&mut brokers, &[]).unwrap();
-        assert_eq!(brokers.behind(102).unwrap().id, 1);
+        assert_eq!(brokers.behind(102).unwrap().id, Some(1));
     }
 
     #[test]

@@ -217,7 +217,7 @@ impl Editor {
             Change::None => {}
             Change::Undecided => return Ok(()),
             Change::Byte(byte) => overwrite_end(pipe.open_mut(), &[byte]),
-            Change::Zero => overwrite_end(pipe.open_mut(), &[0; 16]),
+            Change::Zero => pipe.open_mut().fill(0),
             Change::Count(count) => self.count = Count::new(pipe, count),
             Change::LeaveOutApi | Change::LeaveOutTopic(_) if self.stays_held(pipe) => {
                 self.removing = Removing::Element(match change {

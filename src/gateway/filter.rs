@@ -52,6 +52,8 @@ const METADATA_BY_ID: i16 = 12;
 
 impl Filter {
     /// Returns the change for an event of a message in `version`. `open` ends with the bytes of the event.
+    // Inlined into the loop over events, this takes 300 bytes more.
+    #[inline(never)]
     pub(super) fn decide(
         &mut self,
         event: &Event<'_, '_>,

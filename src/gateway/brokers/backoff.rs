@@ -1,6 +1,6 @@
 //! Spaces out the logins at a broker after one has failed, since each attempt costs a handshake, and can lock the account.
 
-use super::{Address, Brokers, Known, VACANT};
+use super::{Address, Brokers};
 
 /// The time before which no connection logs in at a broker.
 #[derive(Debug)]
@@ -59,12 +59,6 @@ impl<const N: usize> Brokers<'_, N> {
     /// Returns `true` if `port` belongs to a broker whose backoff is running.
     pub(in crate::gateway) fn is_backing_off(&self, port: u16, now_ms: u64) -> bool {
         self.behind(port).is_some_and(|broker| broker.backoff.is_running(now_ms))
-    }
-}
-
-impl Known {
-    fn is_at(&self, address: &Address) -> bool {
-        self.id != VACANT && self.address.parts() == address.parts()
     }
 }
 

@@ -1,6 +1,6 @@
 //! Chooses the addresses to try for one client.
 
-use super::{Address, Brokers, VACANT, entry};
+use super::{Address, Brokers, entry};
 
 /// The progress of the search for a client's broker.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -52,7 +52,7 @@ impl<const N: usize> Brokers<'_, N> {
     /// Notes that an address has refused a connection, or has not responded on it. Other addresses then come first.
     pub(in crate::gateway) fn handle_failure(&mut self, address: &Address) {
         for broker in &mut self.known {
-            broker.has_failed |= broker.address.parts() == address.parts();
+            broker.has_failed |= broker.is_at(address);
         }
         // Another connection may have moved on already.
         if self.any(0) == Some(address.parts()) {
@@ -62,7 +62,7 @@ impl<const N: usize> Brokers<'_, N> {
 
     /// Returns the preferred address, unless `tried` covers all addresses.
     fn any(&mut self, tried: usize) -> Option<(&str, u16)> {
-        let mut known = self.known.iter().filter(|broker| broker.id != VACANT);
+        let mut known = self.known.iter().filter(|broker| broker.id.is_some());
         let count = self.bootstrap_len + known.clone().count();
         if tried >= count {
             return None;

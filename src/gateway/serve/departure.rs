@@ -1,6 +1,5 @@
 //! Decides whether the search for a broker ends with a client that has closed its side.
 
-use super::End;
 use crate::frame::SIZE;
 use crate::schema::ApiKey;
 use embedded_io_async::ErrorKind;
@@ -14,17 +13,30 @@ pub(super) struct Waiting {
     pub(super) has_greeted: bool,
 }
 
-/// The end of a client that has waited for its first response in vain.
-pub(super) const GAVE_UP: End = End::Client(ErrorKind::ConnectionAborted);
+/// The way in which a client has left the search.
+#[derive(Clone, Copy)]
+pub(super) enum Departure {
+    /// It has closed its side before its first request was complete.
+    Closed,
+    Failed(ErrorKind),
+}
+
+/// The error for a client that has waited for its first response in vain.
+pub(super) const GAVE_UP: ErrorKind = ErrorKind::ConnectionAborted;
 
 /// The time within which a script closes its sending side after its last request. It still reads the response, while a
 /// client that closes later has given up. TCP does not tell the two apart.
 const HALF_CLOSE_MS: u32 = 100;
 
 impl Waiting {
-    /// Returns the end for a client that has just finished, or `None` if its `input` still needs a broker. `error` is that
-    /// of the last read.
-    pub(super) fn end(self, input: &[u8], error: Option<ErrorKind>, now_ms: u64) -> Option<End> {
+    /// Returns the cause of the end for a client that has just finished, or `None` if its `input` still needs a broker.
+    /// `error` is that of the last read.
+    pub(super) fn departure(
+        self,
+        input: &[u8],
+        error: Option<ErrorKind>,
+        now_ms: u64,
+    ) -> Option<Departure> {
         let first = input
             .split_first_chunk::<{ SIZE.end }>()
             .and_then(|(size, rest)| rest.split_at_checked(u32::from_be_bytes(*size) as usize));
@@ -39,12 +51,11 @@ impl Waiting {
         };
         match error {
             _ if has_greeted && (now_ms as u32).wrapping_sub(self.since_ms) >= HALF_CLOSE_MS => {
-                Some(GAVE_UP)
+                Some(Departure::Failed(GAVE_UP))
             }
-            Some(kind) => Some(End::Client(kind)),
+            Some(kind) => Some(Departure::Failed(kind)),
             None if has_greeted => None,
-            None if input.is_empty() => Some(End::Closed),
-            None => Some(End::Truncated),
+            None => Some(Departure::Closed),
         }
     }
 }

@@ -20,7 +20,8 @@ pub enum End {
     Idle,
     /// The client has closed its side in the middle of a request, of which the broker carries out nothing.
     Truncated,
-    /// The client's transport has failed, or the client has stalled, which is [`TimedOut`](ErrorKind::TimedOut).
+    /// The client's transport has failed, or the client has stalled, which is [`TimedOut`](ErrorKind::TimedOut). A client
+    /// that has given up before a broker has responded is [`ConnectionAborted`](ErrorKind::ConnectionAborted).
     Client(ErrorKind),
     /// No address has accepted a connection, or the port's own broker has not. This is the error of the last attempt.
     Unreachable(ErrorKind),
@@ -33,8 +34,8 @@ pub enum End {
     /// The client means another broker, and finds it when it connects again. Either the port has a new broker, or the
     /// broker has responded with `NotLeaderOrFollower` or `NotCoordinator` for three seconds.
     WrongBroker,
-    /// The client has named another broker or cluster than the one that it has reached (KIP-1242), as it can once after a
-    /// reboot. It does not get the broker's `RebootstrapRequired`, and connects again.
+    /// The client has named another broker or cluster than the one that it has reached (KIP-1242), as it can after a
+    /// change of ports. It does not get the broker's `RebootstrapRequired`, and connects again.
     UnexpectedBroker,
     /// The gateway's login has failed. A wrong password is a [`Refused`](crate::SessionFault::Refused).
     /// [`BufferTooSmall`](crate::ErrorKind::BufferTooSmall) has a size for the gateway's whole buffer.
@@ -90,6 +91,7 @@ impl fmt::Display for End {
             Self::Idle => f.write_str("the connection was idle"),
             Self::Truncated => f.write_str("the client has left in the middle of a request"),
             Self::Client(ErrorKind::TimedOut) => f.write_str("the client has stalled"),
+Self::Client(ErrorKind::ConnectionAborted) => f.write_str("the client has given up"),
             Self::Client(kind) => write!(f, "the connection to the client has failed: {kind:?}"),
             Self::Unreachable(kind) => write!(f, "cannot connect to a broker: {kind:?}"),
             Self::BrokerClosed => f.write_str("the broker has closed the connection"),

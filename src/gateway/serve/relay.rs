@@ -5,7 +5,29 @@
 // cancelled, which TLS would not survive.
 //
 // This file has the state, and takes the results of steps. `passing` moves bytes through the gateway, `admission` decides
-// when a request may begin, and `schedule` chooses the next step. `session` takes over during a login.
+// when a request may begin, and `schedule` chooses the next step. `session` takes over during the gateway's login,
+// and `stand_in` keeps a client from getting ready at the wrong broker.
+//
+// Each enum changes by itself. `Phase` and `Client` last as long as the client, and the others for one connection.
+//
+//   Phase     Connected ─ApiVersions─▶ Greeted ─SASL─▶ LoginBegun
+//                 └───────────────────────┴────────────────┴─a list confirms the broker─▶ Relaying
+//
+//   Client    Quiet ◀─a glance finds nothing─ Sending ─its stream ends─▶ Finished
+//               └──────bytes of either peer──────▲        Any state becomes Gone if its responses cannot be delivered.
+//
+//   Broker    Gone ─connect─▶ Usable ─a response cannot pass─▶ Unreadable
+//               ▲───────────────┴──────an error or a close─────────┘
+//
+//   List      Stale ─a request or the end needs it─▶ Asked ─response─▶ Fresh ─a request passes─▶ Stale
+//             Wanted ─nothing is in flight─────────────▲
+//
+//   Delivery  Confirmed ─acks 0─▶ Unconfirmed ─a list, a login or a linger─▶ Confirmed
+//
+//   StandIn   AskFirst ─refused─▶ AskAfterLogin ◀─▶ TokenAccepted ─▶ LoginEnding ─▶ Withholding
+//                 └─────────────────────┴───────a list confirms the broker───────────────┴─▶ No
+//
+// In any of these states, `end` can get a cause. The relay then delivers what has passed, and leaves.
 
 mod admission;
 mod passing;
@@ -14,7 +36,7 @@ mod session;
 mod stand_in;
 
 use super::deadline::Deadline;
-use super::departure::Waiting;
+use super::departure::{Departure, Waiting};
 use super::misdirection::Misdirection;
 use super::step::{Awaited, Exit, Peer, Step, Wait};
 use super::{End, Site, Timeouts};
@@ -28,7 +50,7 @@ use stand_in::StandIn;
 pub(super) struct Relay<'r, 'b, const N: usize, const B: usize> {
     pub(super) gateway: &'r mut Gateway<'b, N>,
     /// The port that the client has connected to.
-    port: u16,
+    pub(super) port: u16,
     /// The low bits of the time at which it has done so.
     since_ms: u32,
     timeouts: Timeouts,
@@ -279,10 +301,14 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
     }
 
     /// Takes the end of a client that has left during the search. The broker's transport is not used again.
-    pub(super) fn handle_departure(&mut self, end: End) {
+    pub(super) fn handle_departure(&mut self, departure: Departure) {
         self.client = Client::Gone;
         self.broker = Broker::Gone;
-        self.end = Some(end);
+        self.end = Some(match departure {
+            Departure::Closed if self.gateway.requests.input().is_empty() => End::Closed,
+            Departure::Closed => End::Truncated,
+            Departure::Failed(kind) => End::Client(kind),
+        });
     }
 
     pub(super) fn lose_broker(&mut self, end: End) {

@@ -105,9 +105,9 @@ pub trait Upstream {
 
     /// Connects to a broker.
     ///
-    /// `serve` cancels a call that takes too long, and tries other addresses after an error. It reports only the last
-    /// error, so log each one here. Turn Nagle's algorithm off, or each frame that takes several writes waits about 40 ms
-    /// for an acknowledgement.
+    /// `serve` cancels a call that takes too long or whose client leaves, and tries other addresses after an error.
+    /// It reports only the last error, so log each one here. Turn Nagle's algorithm off, or each frame that takes
+    /// several writes waits about 40 ms for an acknowledgement.
     ///
     /// # Errors
     /// The errors of the transport.

@@ -1,5 +1,6 @@
 //! Carries out the steps of a relay on the transports.
 
+use super::departure::Departure;
 use super::login::{self, Login};
 use super::race::race;
 use super::relay::{Client, Relay};
@@ -29,8 +30,8 @@ pub(super) async fn run<const N: usize, const B: usize>(
         Ok(Ok(ref mut broker)) => broker,
         Ok(Err(kind)) => return relay.handle_unreachable(kind),
         Err(Wake::Client | Wake::Timeout) => return relay.handle_unreachable(ErrorKind::TimedOut),
-        Err(Wake::Departure(end)) => {
-            relay.handle_departure(end);
+        Err(Wake::Departure(departure)) => {
+            relay.handle_departure(departure);
             return Exit::Abandoned;
         }
     };
@@ -87,7 +88,7 @@ enum Wake {
     /// The client has sent bytes, or has finished.
     Client,
     /// The client has left, and needs no broker any more.
-    Departure(End),
+    Departure(Departure),
     Timeout,
 }
 
@@ -110,7 +111,7 @@ async fn read<const N: usize, const B: usize>(
     match race(from_broker, wake).await {
         Ok(result) => relay.handle_broker_read(result),
         Err(Wake::Client) => {}
-        Err(Wake::Departure(end)) => relay.handle_departure(end),
+        Err(Wake::Departure(departure)) => relay.handle_departure(departure),
         Err(Wake::Timeout) => relay.handle_timeout(awaited),
     }
 }
@@ -124,7 +125,7 @@ async fn watch<const B: usize>(
     awaited: Awaited,
     limit_ms: u32,
 ) -> Wake {
-    let from_client = async {
+    let from_client = async move {
         while state.is_readable() {
             if requests.space().is_empty() {
                 pending::<()>().await;
@@ -133,8 +134,10 @@ async fn watch<const B: usize>(
             state.handle_read(requests, result);
             match (awaited, *state) {
                 (Awaited::Broker(waiting), Client::Finished(error)) => {
-                    if let Some(end) = waiting.end(requests.input(), error, site.now_ms()) {
-                        return Wake::Departure(end);
+                    if let Some(departure) =
+                        waiting.departure(requests.input(), error, site.now_ms())
+                    {
+                        return Wake::Departure(departure);
                     }
                 }
                 (Awaited::Broker(_) | Awaited::Response(_), _) => {}
@@ -144,7 +147,7 @@ async fn watch<const B: usize>(
         site.sleep(if let Awaited::Response(ms) = awaited { ms } else { limit_ms }).await;
         Wake::Timeout
     };
-    let timeout = async {
+    let timeout = async move {
         match awaited {
             // A timer of 0 ms can take a whole tick.
             Awaited::Glance | Awaited::NextRequest if limit_ms == 0 => {}

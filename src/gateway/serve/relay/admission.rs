@@ -42,10 +42,10 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
                 names_brokers(api) && !matches!(self.list, List::Fresh)
             }
             Some(_) if self.stand_in == StandIn::AskFirst => true,
-            Some(api) => self.gateway.policy.has_login || phase_of(api) == Phase::Relaying,
+            Some(api) => self.logs_in(site) || phase_of(api) == Phase::Relaying,
         };
         // A broker accepts a renewal even after the session's end, so an idle connection needs none.
-        let needs_login = self.gateway.policy.has_login && site.now_ms() >= self.login_due_ms;
+        let needs_login = self.logs_in(site) && site.now_ms() >= self.login_due_ms;
         if needs_login { Some(Need::Login) } else { needs_list.then_some(Need::List) }
     }
 

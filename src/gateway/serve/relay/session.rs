@@ -5,11 +5,9 @@
 
 use super::{Address, Broker, Delivery, End, Phase, Relay, Site};
 use crate::error::{Error, ErrorKind};
-use crate::gateway::brokers::Backoff;
 use crate::gateway::editor::max_growth;
 use crate::gateway::serve::login::{Login, Progress, VERSION};
 use crate::gateway::serve::step::{Peer, Step};
-use crate::gateway::serve::with_backoff;
 use crate::gateway::{Stop, StopReason, frame_size};
 use crate::schema::Role;
 use crate::session::sasl::Mechanism;
@@ -18,6 +16,15 @@ use crate::session::sasl::Mechanism;
 const MIN_RENEWAL_MS: u64 = 1_000;
 
 impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
+    /// Returns `true` if the gateway logs in for this client.
+    pub(in super::super) fn logs_in(&self, site: &impl Site<B>) -> bool {
+        // The default mechanism has no values, so this is a constant, and such a program links no backoff.
+        fn can_be_some<M>(_: impl FnOnce() -> Option<M>) -> bool {
+            size_of::<Option<M>>() > 0
+        }
+        can_be_some(|| site.login()) && self.gateway.policy.has_login
+    }
+
     /// Returns the next step of a login, or `None` if it is over.
     pub(in super::super) fn next_of_login(
         &mut self,
@@ -64,7 +71,8 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
 
     /// Asks the broker's backoff. If it forbids a login, the connection ends within its current session.
     fn may_log_in(&mut self, site: &impl Site<B>, address: &Address) -> bool {
-        let is_allowed = with_backoff(site, address, Backoff::try_begin);
+        let now_ms = site.now_ms();
+        let is_allowed = site.with_brokers(|brokers| brokers.backoff(address).try_begin(now_ms));
         if !is_allowed {
             self.login_due_ms = u64::MAX;
             self.close(End::LoginBackoff);

@@ -3,8 +3,9 @@
 // A client keeps its records until it has the responses to ApiVersions and to its login. After that, records with acks 0
 // are lost if the port's broker turns out to be unreachable. So the list comes before the last of these responses.
 
-use super::{Address, List, Relay, Site};
+use super::{Address, List, Relay};
 use crate::api::sasl_authenticate::SaslAuthenticateResponse;
+use crate::gateway::Brokers;
 use crate::gateway::serve::step::Exit;
 use crate::stream::EventKind;
 
@@ -44,16 +45,14 @@ impl StandIn {
 
 impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
     /// Takes the next address of the search.
-    pub(in super::super) fn handle_address(&mut self, site: &impl Site<B>, address: &Address) {
-        self.stand_in = site.with_brokers(|brokers| {
-            if self.gateway.policy.has_login || brokers.expects(self.port, address) {
-                StandIn::No
-            } else if brokers.clients_log_in {
-                StandIn::AskAfterLogin
-            } else {
-                StandIn::AskFirst
-            }
-        });
+    pub(in super::super) fn handle_address(&mut self, brokers: &Brokers<'_, B>, address: &Address) {
+        self.stand_in = if self.gateway.policy.has_login || brokers.expects(self.port, address) {
+            StandIn::No
+        } else if brokers.clients_log_in {
+            StandIn::AskAfterLogin
+        } else {
+            StandIn::AskFirst
+        };
     }
 
     /// Returns the exit from a broker that has refused its list, which it may give after the client's login.
