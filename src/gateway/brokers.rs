@@ -17,7 +17,7 @@ use heapless::{String, Vec};
 /// one broker. `N` has to be at least the number of brokers that run at the same time.
 ///
 /// All connections of a gateway share one table, which [`Gateway::serve`](super::Gateway::serve) keeps up to date. It is
-/// plain data of about `290 * N` bytes, so put it in a `RefCell` or a `Mutex`, as [`Site`](super::Site) shows.
+/// plain data of about `300 * N` bytes, so put it in a `RefCell` or a `Mutex`, as [`Site`](super::Site) shows.
 ///
 /// ```
 /// use kafka_codec::gateway::Brokers;
@@ -38,6 +38,8 @@ pub struct Brokers<'a, const N: usize> {
     first_port: u16,
     /// The id of the broker of each port after the first, or [`VACANT`].
     owners: [i32; N],
+    /// The time until which each of these ports leads to no other broker than its own, even if it becomes vacant.
+    reserved_until_ms: [u64; N],
     /// The addresses of the brokers, in any order.
     known: [Known; N],
     /// The address that serves a client of any broker, as an index into the bootstrap list followed by the brokers in
@@ -108,6 +110,7 @@ impl<'a, const N: usize> Brokers<'a, N> {
             bootstrap_len,
             first_port,
             owners: [VACANT; N],
+            reserved_until_ms: [0; N],
             known: [const { Known::NONE }; N],
             preferred: 0,
             clients_log_in: false,
@@ -139,7 +142,7 @@ impl<'a, const N: usize> Brokers<'a, N> {
 
     /// Returns `true` if `port` is the first one, or belongs to the broker at `address`.
     pub(super) fn expects(&self, port: u16, address: &Address) -> bool {
-        port == self.first_port || self.behind(port).is_some() && self.leads_to(port, address)
+        port == self.first_port || self.behind(port).is_some_and(|broker| broker.is_at(address))
     }
 
     /// Stores the address of the next broker in a list. The ports change only when the list is [complete](Self::assign).
@@ -205,10 +208,15 @@ impl<'a, const N: usize> Brokers<'a, N> {
         usize::from(u16::MAX - self.first_port).min(N) as u16
     }
 
+    /// Returns the index of a port in `owners`, which is out of bounds for the first port and for foreign ones.
+    fn index_of(&self, port: u16) -> usize {
+        usize::from(port).wrapping_sub(usize::from(self.first_port) + 1)
+    }
+
     /// Returns the broker of a port, unless the port leads to any broker.
+    #[inline(never)] // It has many callers.
     fn behind(&self, port: u16) -> Option<&Known> {
-        let index = port.checked_sub(self.first_port)?.checked_sub(1)?;
-        let owner = self.owners.get(usize::from(index))?;
+        let owner = self.owners.get(self.index_of(port))?;
         self.known.iter().find(|broker| broker.id == Some(*owner))
     }
 }

@@ -57,7 +57,7 @@ impl<const N: usize> Gateway<'_, N> {
         while attempts.next(&mut relay, site) {
             let address = &attempts.address;
             attempts.exit =
-                Some(transfer::run(&mut relay, &mut client, upstream, site, address).await);
+                Some(transfer::attempt(&mut relay, &mut client, upstream, site, address).await);
         }
         if relay.would_fail_again() {
             site.sleep(PAUSE_MS).await;

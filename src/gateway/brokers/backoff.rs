@@ -47,6 +47,7 @@ impl Backoff {
 
 impl<const N: usize> Brokers<'_, N> {
     /// Returns the backoff of an address. Each listed broker has its own, so one that refuses holds up no other.
+    #[inline(never)] // It has many callers.
     pub(in crate::gateway) fn backoff(&mut self, address: &Address) -> &mut Backoff {
         let listed = self.known.iter_mut().find(|broker| broker.is_at(address));
         listed.map_or(&mut self.backoff, |broker| &mut broker.backoff)

@@ -15,6 +15,10 @@ pub(in crate::gateway) enum Search {
     Over,
 }
 
+/// The time for clients to learn that a broker is gone. They refresh their metadata after each failed connection, and
+/// librdkafka waits up to 10 s between two.
+const RESERVATION_MS: u64 = 30_000;
+
 impl Search {
     /// Writes the next address to try for a client of `port`. Returns `false` if there is none.
     pub(in crate::gateway) fn next<const N: usize>(
@@ -58,6 +62,32 @@ impl<const N: usize> Brokers<'_, N> {
         if self.any(0) == Some(address.parts()) {
             self.preferred += 1;
         }
+    }
+
+    /// Returns `true` if the last attempt to reach the broker of `port` has failed.
+    pub(in crate::gateway) fn has_failed(&self, port: u16) -> bool {
+        self.behind(port).is_some_and(|broker| broker.has_failed)
+    }
+
+    /// Returns `true` if, by the latest list, a new client of `port` may stay at `address`. `had_failed` is the result of
+    /// [`has_failed`](Self::has_failed) before that list.
+    pub(in crate::gateway) fn confirm(
+        &mut self,
+        port: u16,
+        address: &Address,
+        had_failed: bool,
+        now_ms: u64,
+    ) -> bool {
+        let is_own = self.behind(port).map(|broker| broker.is_at(address));
+        let index = self.index_of(port);
+        let Some(until_ms) = self.reserved_until_ms.get_mut(index) else {
+            return true;
+        };
+        // If a listed broker has crashed, its port soon becomes vacant, while clients still have records for it.
+        if had_failed && is_own == Some(false) {
+            *until_ms = now_ms.saturating_add(RESERVATION_MS);
+        }
+        is_own.unwrap_or(now_ms >= *until_ms)
     }
 
     /// Returns the preferred address, unless `tried` covers all addresses.

@@ -11,6 +11,7 @@ pub(super) struct Deadline {
     /// The number of responses to which `at_ms` applies.
     responses: usize,
     at_ms: u64,
+    has_passed: bool,
 }
 
 const DELAY_MS: u64 = 1_000;
@@ -23,10 +24,11 @@ impl Deadline {
             self.responses = due;
             self.at_ms = now_ms.saturating_add(DELAY_MS);
         }
+        self.has_passed = now_ms >= self.at_ms;
     }
 
     /// Returns `true` if a response comes before any further bytes of the client.
-    pub(super) fn has_passed(&self, now_ms: u64) -> bool {
-        self.responses > 0 && now_ms >= self.at_ms
+    pub(super) fn has_passed(&self) -> bool {
+        self.has_passed
     }
 }

@@ -43,7 +43,7 @@ impl Waiting {
         let has_greeted = match first {
             None => self.has_greeted,
             Some(([high, low, ..], []))
-                if [*high, *low] == ApiKey::API_VERSIONS.0.to_be_bytes() =>
+                if !self.has_greeted && [*high, *low] == ApiKey::API_VERSIONS.0.to_be_bytes() =>
             {
                 true
             }

@@ -31,8 +31,8 @@ pub enum End {
     BrokerClosedEarly,
     /// The broker's transport has failed, or the broker has stalled, which is [`TimedOut`](ErrorKind::TimedOut).
     Broker(ErrorKind),
-    /// The client means another broker, and finds it when it connects again. Either the port has a new broker, or the
-    /// broker has responded with `NotLeaderOrFollower` or `NotCoordinator` for three seconds.
+    /// The client means another broker, and finds it when it connects again. Either the port has a new broker or has just
+    /// lost its own, or the broker has responded with `NotLeaderOrFollower` or `NotCoordinator` for three seconds.
     WrongBroker,
     /// The client has named another broker or cluster than the one that it has reached (KIP-1242), as it can after a
     /// change of ports. It does not get the broker's `RebootstrapRequired`, and connects again.

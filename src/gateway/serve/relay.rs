@@ -119,7 +119,8 @@ enum List<const B: usize> {
     /// The gateway asks as soon as nothing is in flight, even if the connection is ending.
     Wanted,
     /// The request is in flight, except for the `unsent` bytes. The response has named the `listed` brokers so far.
-    Asked { unsent: &'static [u8], listed: Listed<B> },
+    /// `had_failed` is `true` if the port's broker counted as failed before.
+    Asked { unsent: &'static [u8], listed: Listed<B>, had_failed: bool },
     /// No request but ApiVersions has passed since the response.
     Fresh,
 }
@@ -301,6 +302,7 @@ impl<'r, 'b, const N: usize, const B: usize> Relay<'r, 'b, N, B> {
     }
 
     /// Takes the end of a client that has left during the search. The broker's transport is not used again.
+    #[inline(never)] // An `End` is large.
     pub(super) fn handle_departure(&mut self, departure: Departure) {
         self.client = Client::Gone;
         self.broker = Broker::Gone;

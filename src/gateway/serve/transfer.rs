@@ -13,7 +13,7 @@ use core::future::pending;
 use embedded_io_async::{Error as _, ErrorKind, Read, Write};
 
 /// Connects to `address`, and serves the client with that connection.
-pub(super) async fn run<const N: usize, const B: usize>(
+pub(super) async fn attempt<const N: usize, const B: usize>(
     relay: &mut Relay<'_, '_, N, B>,
     client: &mut (impl Read + Write),
     upstream: &mut impl Upstream,
@@ -21,13 +21,14 @@ pub(super) async fn run<const N: usize, const B: usize>(
     address: &Address,
 ) -> Exit {
     let Wait { awaited, limit_ms, .. } = relay.wait_for_broker();
-    let mut result = race(
+    let result = race(
         upstream.connect(&address.host, address.port),
         watch(client, &mut relay.client, &mut relay.gateway.requests, site, awaited, limit_ms),
     )
     .await;
-    let broker = match result {
-        Ok(Ok(ref mut broker)) => broker,
+    // Matching on `result` itself would keep it in the future, beside the connection.
+    let mut broker = match core::convert::identity(result) {
+        Ok(Ok(broker)) => broker,
         Ok(Err(kind)) => return relay.handle_unreachable(kind),
         Err(Wake::Client | Wake::Timeout) => return relay.handle_unreachable(ErrorKind::TimedOut),
         Err(Wake::Departure(departure)) => {
@@ -35,6 +36,18 @@ pub(super) async fn run<const N: usize, const B: usize>(
             return Exit::Abandoned;
         }
     };
+    run(relay, client, &mut broker, site, address).await
+}
+
+/// Serves the client with one connection to a broker.
+// As a part of `attempt`, this would keep the connection from sharing its RAM with the handshake.
+async fn run<const N: usize, const B: usize>(
+    relay: &mut Relay<'_, '_, N, B>,
+    client: &mut (impl Read + Write),
+    broker: &mut (impl Read + Write),
+    site: &impl Site<B>,
+    address: &Address,
+) -> Exit {
     relay.handle_connect();
     let mut login = None;
     loop {

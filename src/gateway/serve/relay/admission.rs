@@ -70,27 +70,29 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
     }
 
     /// Asks for the list of brokers. The response passes the gateway like any other, and is then dropped.
-    pub(super) fn ask(&mut self) {
+    pub(super) fn ask(&mut self, site: &impl Site<B>) {
         let result =
             self.gateway.in_flight.push_back(InFlight { ids: LIST_IDS, lookup: Lookup::ByName });
         debug_assert!(result.is_ok(), "the gateway asks only while nothing is in flight");
-        self.list = List::Asked { unsent: LIST_REQUEST, listed: Listed::new() };
+        let had_failed = site.with_brokers(|brokers| brokers.has_failed(self.port));
+        self.list = List::Asked { unsent: LIST_REQUEST, listed: Listed::new(), had_failed };
         self.last_api = LIST_IDS.api_key;
     }
 
     /// Takes the complete list. Returns an exit if another broker should take over.
     pub(super) fn handle_list(&mut self, site: &impl Site<B>, address: &Address) -> Option<Exit> {
-        let List::Asked { listed, .. } = &mut self.list else { return None };
+        let List::Asked { listed, had_failed, .. } = &mut self.list else { return None };
         // Kafka closes a connection that lacks its login, but another broker may respond with an empty list first.
         if listed.is_empty() && self.stand_in == StandIn::AskFirst && self.end.is_none() {
             return Some(self.retry_with_login());
         }
+        let now_ms = site.now_ms();
         let is_right = site.with_brokers(|brokers| {
             if self.phase != Phase::Relaying {
                 brokers.clients_log_in = self.phase == Phase::LoginBegun;
             }
             brokers.assign(listed);
-            brokers.leads_to(self.port, address)
+            brokers.confirm(self.port, address, *had_failed, now_ms)
         });
         self.list = List::Fresh;
         self.delivery = Delivery::Confirmed;

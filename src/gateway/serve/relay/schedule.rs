@@ -30,10 +30,10 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
         let need = self.need(site);
         match (need, self.waiting()) {
             (None, Some(api)) if self.can_follow() => self.admit(api, site, address),
-            (Some(Need::List), _) if self.is_idle() => self.ask(),
+            (Some(Need::List), _) if self.is_idle() => self.ask(site),
             _ => {
                 let login = (need == Some(Need::Login) && self.is_idle()).then_some(Step::LogIn);
-                return Some(self.write().or(login).unwrap_or_else(|| self.read(site.now_ms())));
+                return Some(self.write().or(login).unwrap_or_else(|| self.read()));
             }
         }
         None
@@ -89,11 +89,11 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
     }
 
     /// Returns the step for a relay that has nothing to write.
-    fn read(&mut self, now_ms: u64) -> Step {
+    fn read(&mut self) -> Step {
         let is_due = self.broker == Broker::Usable && self.is_response_due();
         let reads_broker = self.has_responded && !is_due;
         let from_client = |awaited, limit_ms| Step::Read(Wait { awaited, limit_ms, reads_broker });
-        if let Some(limit_ms) = self.glance_ms(now_ms) {
+        if let Some(limit_ms) = self.glance_ms() {
             return from_client(Awaited::Glance, limit_ms);
         }
         if !self.is_broker_flushed && self.broker != Broker::Gone {
@@ -134,12 +134,12 @@ impl<const N: usize, const B: usize> Relay<'_, '_, N, B> {
     }
 
     /// Returns the time for which more bytes of the client come before a flush or a response.
-    fn glance_ms(&self, now_ms: u64) -> Option<u32> {
+    fn glance_ms(&self) -> Option<u32> {
         let is_taking = matches!(self.client, Client::Sending)
             && self.end.is_none()
             && self.waiting().is_none()
             && !self.gateway.requests.is_paused
-            && !self.deadline.has_passed(now_ms);
+            && !self.deadline.has_passed();
         let can_pass = self.gateway.request.is_some() || self.last_api == ApiKey::PRODUCE;
         (is_taking && can_pass).then_some(if self.is_within_request() { GLANCE_MS } else { 0 })
     }

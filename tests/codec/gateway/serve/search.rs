@@ -38,6 +38,21 @@ fn the_port_of_an_unreachable_broker_never_looks_ready() {
 }
 
 #[test]
+fn the_port_of_a_crashed_broker_stays_unready_while_clients_learn_that_it_is_gone() {
+    for opening in openings().into_iter().chain([api_versions()]) {
+        let world = world(None, 0);
+        world.cluster().password.take_if(|_| opening == api_versions());
+        world.cluster().hosts.remove("b2");
+        assert!((0..5).all(|_| !gets_ready(&world, &opening)));
+        world.cluster().remove(2);
+        assert!((0..20).all(|_| !gets_ready(&world, &opening)));
+        // A client that knows no other port has to find the cluster in the end.
+        let client = || Client::sending([opening.clone(), metadata_request(12)]);
+        assert!((0..10).any(|_| world.serve(19_003, client()).end == End::Closed));
+    }
+}
+
+#[test]
 fn a_client_that_logs_in_finds_its_broker_after_a_move_and_after_a_reboot() {
     for (opening, read_len) in openings().into_iter().flat_map(|it| [(it.clone(), 1), (it, 700)]) {
         let world = world(None, 0);
