@@ -2,6 +2,7 @@
 
 use crate::login::Credentials;
 use crate::proxy::{self, Proxy};
+use crate::sockets;
 use embedded_io_adapters::tokio_1::FromTokio;
 use embedded_io_async::ErrorKind;
 use kafka_codec::gateway::{Brokers, End, Site, Upstream};
@@ -76,7 +77,7 @@ impl Computer {
                 return Err(io::Error::other("it is the address of a broker"));
             }
         }
-        TcpListener::bind((self.proxy.host, port)).await
+        sockets::listen(self.proxy.host, port).await
     }
 
     async fn accept(&'static self, port: u16, mut listener: Option<TcpListener>) {
@@ -105,7 +106,7 @@ impl Computer {
             eprintln!("port {port}: {end}");
         }
         if end.needs_reset() {
-            _ = client.inner().set_zero_linger();
+            _ = sockets::reset(client.into_inner()).await;
         }
     }
 }
@@ -147,7 +148,7 @@ impl Upstream for Tcp {
     type Connection<'a> = FromTokio<TcpStream>;
 
     async fn connect(&mut self, host: &str, port: u16) -> Result<FromTokio<TcpStream>, ErrorKind> {
-        TcpStream::connect((host, port)).await.map(adapt).map_err(|error| {
+        sockets::connect(host, port).await.map(adapt).map_err(|error| {
             eprintln!("cannot connect to {host}:{port}: {error}");
             error.kind().into()
         })

@@ -7,10 +7,12 @@
 //!
 //! `proxy.rs` needs no `std`, and can be copied to firmware. `computer.rs` implements `Site` and `Upstream` for tokio, as
 //! firmware does for its executor and its TCP stack. It needs `embedded-io-adapters` 0.7 with the feature `tokio-1`.
+//! `sockets.rs` has the options for a slow link, and needs `socket2` 0.6 with the feature `all`.
 
 mod computer;
 mod login;
 pub mod proxy;
+mod sockets;
 
 use computer::Computer;
 use kafka_codec::api;
