@@ -15,6 +15,7 @@ mod world;
 
 use broker::Uplink;
 use client::Client;
+use embedded_io_async::ErrorKind;
 use kafka_codec::frame::{self, RequestIds};
 use kafka_codec::gateway::{End, Gateway, StopReason};
 use kafka_codec::{ApiKey, api};
@@ -73,8 +74,20 @@ fn check(world: &World, client: &Client, uplink: &Uplink<'_>, end: End) {
 
 /// Checks that a client is served if nothing fails.
 fn check_progress(world: &World, client: &Client, uplink: &Uplink<'_>, end: End) {
+    // A client that closes a while after a lone ApiVersions request has given up.
+    if end == End::Client(ErrorKind::ConnectionAborted) {
+        let [request] = &client.requests[..] else { panic!("requests were abandoned") };
+        return assert_eq!(ids(&request[4..]).api_key, ApiKey::API_VERSIONS);
+    }
+    // A login does not complete at the wrong broker.
+    let last = uplink.client_requests().last().map(|request| ids(request).api_key);
+    let withheld = usize::from(end == End::WrongBroker && last == Some(ApiKey::SASL_AUTHENTICATE));
     let due = uplink.client_requests().filter(|request| java::topics(request).unwrap().is_answered);
-    assert_eq!(frames(&client.received).count(), due.count(), "a response is missing: {end}");
+    assert_eq!(
+        frames(&client.received).count() + withheld,
+        due.count(),
+        "a response is missing: {end}"
+    );
     let logs_in = |request| ids(request).api_key == ApiKey::SASL_HANDSHAKE;
     match end {
         End::Closed | End::Idle => {
