@@ -38,10 +38,10 @@ def script(*arguments: object, port: int | None = None) -> str:
 class Cluster:
     """The brokers 1, 2 and 3 of Kafka 4.4. They are killed when `stack` closes."""
 
-    def __init__(self, stack: ExitStack, work: Path, *settings: str) -> None:
+    def __init__(self, stack: ExitStack, work: Path, *settings: str, port: int | None = None) -> None:
         self._dir = work / "cluster"
         # One range has the ports of the gateway, of the first brokers, and of one more broker, so that they cannot overlap.
-        self.gateway_port = int(script("ports", GATEWAY_PORTS + BROKER_PORTS + 2))
+        self.gateway_port = port or int(script("ports", GATEWAY_PORTS + BROKER_PORTS + 2))
         stack.callback(script, "stop", self._dir)
         lines = script("start", "4.4.0", self._dir, 3, *settings, port=self.gateway_port + GATEWAY_PORTS).splitlines()
         self.addresses = [line.split()[0] for line in lines]

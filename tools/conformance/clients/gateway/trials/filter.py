@@ -118,6 +118,15 @@ class Trial:
         wait_until(lambda: set(values) - set(self.cluster.read("plant.acks-0", 1)[0]), "the records with acks 0")
         print("All 20 records with acks 0 are stored.")
 
+    def broker_pattern(self, address: str) -> None:
+        """The broker matches a pattern, and so assigns a forbidden topic beside an allowed one."""
+        for name in ("librdkafka", "java-4.4"):
+            with ExitStack() as stack:
+                client = Client(stack, name, self.work / f"{name}-848.log", address)
+                client.send(f"broker-match {client.name} (plant.admin|{FORBIDDEN[0]})")
+                client.wait_until(lambda client=client: client.read ^ {"plant.admin"}, "the allowed record")
+        print("With KIP-848, librdkafka and Java read the allowed topic of a pattern that also matches a forbidden one.")
+
     def old_librdkafka(self, address: str) -> None:
         with ExitStack() as stack:
             client = Client(stack, "librdkafka-2.2", self.work / "librdkafka-2.2.log", address)
@@ -137,6 +146,7 @@ def main(work: str) -> None:
         with trial.gateway("others") as gateway:
             trial.acks_0(gateway.address)
             trial.old_librdkafka(gateway.address)
+            trial.broker_pattern(gateway.address)
             trial.admin(gateway)
         # The Admin has deleted this topic's record.
         trial.cluster.write_names(["plant.admin"])

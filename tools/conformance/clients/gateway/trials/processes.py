@@ -7,6 +7,7 @@ from each line of stdin. A program has only the commands that the trials need fr
     produce TOPIC PARTITION VALUE     "acked VALUE" or "failed VALUE CAUSE", while later commands already run
     subscribe GROUP TOPIC             "read VALUE" for each committed record, and "error CAUSE" for each error of the consumer
     match GROUP PATTERN               the lines of `subscribe`, for all topics that match
+    broker-match GROUP PATTERN        the same with KIP-848, in which the broker matches the pattern
     list                              "done TOPIC..."
     begin, commit, abort              "done"
 
@@ -53,6 +54,7 @@ def command_line(program: str) -> list[str]:
         "aiokafka": [sys.executable, f"{PROGRAMS}/with_aiokafka.py"],
         "franz-go": [f"{INSTALLED}/trials/franz-go"],
         "kafka-go": [f"{INSTALLED}/trials/kafka-go"],
+        "kafka-go-acks-0": ["env", "ACKS=0", f"{INSTALLED}/trials/kafka-go"],
         "kafkajs": ["env", f"NODE_PATH={INSTALLED}/node/node_modules", "node", f"{PROGRAMS}/kafkajs.cjs"],
     }[program]
 

@@ -38,7 +38,7 @@ class Client {
                 case "produce" -> producer.send(
                     new ProducerRecord<>(words[1], Integer.valueOf(words[2]), null, words[3]),
                     (stored, error) -> report(words[3], error));
-                case "subscribe", "match" -> new Thread(() -> consume(arguments[0], words)).start();
+                case "subscribe", "match", "broker-match" -> new Thread(() -> consume(arguments[0], words)).start();
                 case "list" -> list(arguments[0]);
                 case "end-offset" -> endOffset(arguments[0], new TopicPartition(words[1], Integer.parseInt(words[2])));
                 case "begin" -> confirm(producer::beginTransaction);
@@ -72,13 +72,26 @@ class Client {
         System.out.println("done " + idle.endOffsets(List.of(partition)).get(partition));
     }
 
+    /** Uses reflection, since this program also compiles with Kafka 3.9. */
+    static void subscribeAtBroker(KafkaConsumer<String, String> consumer, String pattern) {
+        try {
+            var type = Class.forName("org.apache.kafka.clients.consumer.SubscriptionPattern");
+            KafkaConsumer.class.getMethod("subscribe", type).invoke(consumer, type.getConstructor(String.class).newInstance(pattern));
+        } catch (ReflectiveOperationException error) {
+            throw new IllegalStateException(error);
+        }
+    }
+
     static void consume(String broker, String[] words) {
         Map<String, Object> settings = Map.of(
             "bootstrap.servers", broker, "group.id", words[1],
+            "group.protocol", words[0].equals("broker-match") ? "consumer" : "classic",
             "auto.offset.reset", "earliest", "isolation.level", "read_committed");
         var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
         if (words[0].equals("match")) {
             consumer.subscribe(Pattern.compile(words[2]));
+        } else if (words[0].equals("broker-match")) {
+            subscribeAtBroker(consumer, words[2]);
         } else {
             consumer.subscribe(List.of(words[2]));
         }

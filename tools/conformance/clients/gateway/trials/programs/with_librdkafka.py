@@ -22,8 +22,8 @@ def deliver_reports() -> None:
         producer.poll(1)
 
 
-def consume(group: str, topic: str) -> None:
-    consumer = Consumer(settings | {"group.id": group, "auto.offset.reset": "earliest"})
+def consume(group: str, topic: str, protocol: str = "classic") -> None:
+    consumer = Consumer(settings | {"group.id": group, "group.protocol": protocol, "auto.offset.reset": "earliest"})
     consumer.subscribe([topic])
     while True:
         if (record := consumer.poll(1)) is not None:
@@ -45,6 +45,8 @@ for line in sys.stdin:
             threading.Thread(target=consume, args=(group, topic), daemon=True).start()
         case ["match", group, pattern]:
             threading.Thread(target=consume, args=(group, f"^{pattern}"), daemon=True).start()
+        case ["broker-match", group, pattern]:
+            threading.Thread(target=consume, args=(group, f"^{pattern}", "consumer"), daemon=True).start()
         case ["list"]:
             say(" ".join(["done", *producer.list_topics(timeout=30).topics]))
         case ["version"]:

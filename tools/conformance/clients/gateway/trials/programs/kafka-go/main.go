@@ -9,6 +9,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/segmentio/kafka-go"
 )
@@ -24,6 +25,11 @@ func main() {
 		RequiredAcks: kafka.RequireAll,
 		BatchSize:    1,
 		Balancer:     kafka.BalancerFunc(func(record kafka.Message, _ ...int) int { return record.WriterData.(int) }),
+	}
+	if os.Getenv("ACKS") == "0" {
+		// This is the default for acks. The connection outlasts the gateway's idle timeout.
+		writer.RequiredAcks = kafka.RequireNone
+		writer.Transport = &kafka.Transport{IdleTimeout: time.Hour}
 	}
 	for input := bufio.NewScanner(os.Stdin); input.Scan(); {
 		switch words := strings.Fields(input.Text()); words[0] {
