@@ -83,9 +83,9 @@ use transit::Transit;
 /// default. At most `N` requests pass in a round trip to the broker, and each takes 12 bytes, so raise `N` for a distant one.
 ///
 /// # What changes
-/// - Each address that [`Addresses`](crate::exchange::Addresses) finds is replaced or removed. Those in Metadata, FindCoordinator and
-///   DescribeCluster are replaced. Those of new leaders (KIP-951) are removed, so clients look them up in the metadata.
-///   Configs, DescribeQuorum and the texts of errors can still reveal addresses.
+/// - Each address that [`Addresses`](crate::exchange::Addresses) finds is replaced or removed. Those in Metadata,
+///   FindCoordinator and DescribeCluster are replaced. Those of new leaders (KIP-951) are removed, so clients look them up in
+///   the metadata. Configs, DescribeQuorum and the texts of errors can still reveal addresses.
 /// - In ApiVersions responses, the maximum version of each API is lowered to the newest one that the gateway lets
 ///   through. An API that it does not let through is left out, or gets the versions -1 to -1 once the response has filled
 ///   the buffer. Produce and Fetch always stay, since clients need to see both, and are refused when they are used.

@@ -10,6 +10,7 @@ use crate::board::Board;
 use crate::log;
 use core::pin::Pin;
 use core::task::{Context, Poll};
+use embassy_time::{Duration, Instant};
 use embedded_io_async::{Error, ErrorKind};
 use kafka_codec::gateway::Upstream;
 use kafka_edge::{Cause, Connect, EmbassyTcp};
@@ -64,8 +65,7 @@ impl<'m> Upstream for Uplink<'m> {
     ) -> impl Future<Output = Result<Self::Connection<'a>, ErrorKind>> {
         #[cfg(tls)]
         tls::set_time(&mut self.0);
-        // `serve` cancels an attempt that takes too long.
-        let outcome = Outcome { host, port, failure: Some(Cause::TimedOut) };
+        let outcome = Outcome { host, port, state: State::Running(Instant::now()) };
         Attempt { connect: self.0.connect(host, port), outcome }
     }
 }
@@ -97,13 +97,13 @@ impl<T, F: Future<Output = Result<T, ConnectError>>> Future for Attempt<'_, F> {
         match this.connect.poll(task) {
             Poll::Pending => Poll::Pending,
             Poll::Ready(Ok(connection)) => {
-                this.outcome.failure = None;
+                this.outcome.state = State::Connected;
                 Poll::Ready(Ok(connection))
             }
             Poll::Ready(Err(cause)) => {
                 #[cfg(not(tls))]
                 let cause = Cause::Unreachable(cause);
-                this.outcome.failure = Some(cause);
+                this.outcome.state = State::Failed(cause);
                 Poll::Ready(Err(cause.kind()))
             }
         }
@@ -114,13 +114,26 @@ impl<T, F: Future<Output = Result<T, ConnectError>>> Future for Attempt<'_, F> {
 struct Outcome<'a> {
     host: &'a str,
     port: u16,
-    failure: Option<Cause>,
+    state: State,
 }
+
+enum State {
+    /// The attempt has begun at this time.
+    Running(Instant),
+    Connected,
+    Failed(Cause),
+}
+
+/// The time after which a cancelled attempt counts against the broker. `serve` also cancels one whose client has left.
+const SILENCE: Duration = Duration::from_secs(5);
 
 impl Drop for Outcome<'_> {
     fn drop(&mut self) {
-        if let Some(cause) = self.failure {
-            log::unreachable(self.host, self.port, cause);
-        }
+        let cause = match self.state {
+            State::Failed(cause) => cause,
+            State::Running(since) if since.elapsed() >= SILENCE => Cause::TimedOut,
+            State::Running(_) | State::Connected => return,
+        };
+        log::unreachable(self.host, self.port, cause);
     }
 }

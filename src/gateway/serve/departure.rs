@@ -21,7 +21,7 @@ pub(super) enum Departure {
     Failed(ErrorKind),
 }
 
-/// The error for a client that has waited for its first response in vain.
+/// The error for a client that has stopped waiting for its first response.
 pub(super) const GAVE_UP: ErrorKind = ErrorKind::ConnectionAborted;
 
 /// The time within which a script closes its sending side after its last request. It still reads the response, while a

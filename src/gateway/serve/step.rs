@@ -57,7 +57,7 @@ pub(super) enum Exit {
     Failed { can_retry: bool },
     /// The port belongs to another broker, which can take over.
     Redirect,
-    /// The same address needs a new connection, on which the client's login comes first.
+    /// This address needs a new connection, on which the client's login comes first.
     Reconnect,
     /// The client has left before the first response, and nothing has to be delivered.
     Abandoned,

@@ -35,6 +35,8 @@ pub(super) struct Cluster {
     pub(super) delay_ms: u64,
     /// The password, if clients have to log in.
     pub(super) password: Option<&'static str>,
+    /// `true` if Metadata before the login gets an empty list before the connection closes.
+    pub(super) answers_strangers: bool,
     pub(super) session_ms: i64,
     /// The id of a broker that refuses every password.
     pub(super) refusing: Option<i32>,
@@ -269,6 +271,10 @@ impl<'w> Connection<'w> {
             }
             ApiKey::API_VERSIONS if self.session_end == 0 => cluster.response(ids),
             _ if is_allowed => cluster.response(ids),
+            ApiKey::METADATA if cluster.answers_strangers => {
+                self.is_closed = true;
+                Cluster::default().response(ids)
+            }
             _ => return self.is_closed = true,
         };
         if ids.api_key == ApiKey::PRODUCE {

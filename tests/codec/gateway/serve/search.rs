@@ -66,6 +66,7 @@ fn a_client_that_logs_in_finds_its_broker_after_a_move_and_after_a_reboot() {
         // By now, the gateway knows that it cannot ask before the login.
         assert_eq!(world.cluster().dialled, ["b2", "b1", "new"]);
         world.reboot();
+        world.cluster().answers_strangers = true;
         assert_eq!(attempts(), [false, true]);
     }
 }

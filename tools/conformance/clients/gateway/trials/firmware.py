@@ -132,6 +132,13 @@ class Trial:
             self.device.wait_for_warning("Produce v3 request: the filter forbids one of its topics")
         assert self.cluster.read("payroll", 1) == [[]]
 
+    def blames_no_broker_for_a_client_that_leaves(self) -> None:
+        with step("A client leaves during the handshake") as stack:
+            earlier = len(self.device.warnings())
+            self.connect(stack).close()
+            assert self.connect(stack, API_VERSIONS).recv(1)
+            assert not self.device.warnings()[earlier:], self.device.warnings()
+
     def makes_room(self) -> None:
         with step("Clients that send nothing make room") as stack:
             for _ in range(CONNECTIONS):
@@ -188,6 +195,7 @@ def main(directory: str) -> None:
         with step("With TLS and SCRAM") as power:
             trial = Trial(work, cluster, Device(power, work, "tls", cluster.gateway_port, secure))
             trial.recovers_from_faults()
+            trial.blames_no_broker_for_a_client_that_leaves()
             trial.passes_a_large_record("plant.large")
             trial.stores_records_with_acks_0()
             trial.serves_a_group_through_a_reset("java-4.4")

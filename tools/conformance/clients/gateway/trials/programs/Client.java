@@ -76,7 +76,8 @@ class Client {
     static void subscribeAtBroker(KafkaConsumer<String, String> consumer, String pattern) {
         try {
             var type = Class.forName("org.apache.kafka.clients.consumer.SubscriptionPattern");
-            KafkaConsumer.class.getMethod("subscribe", type).invoke(consumer, type.getConstructor(String.class).newInstance(pattern));
+            var subscription = type.getConstructor(String.class).newInstance(pattern);
+            KafkaConsumer.class.getMethod("subscribe", type).invoke(consumer, subscription);
         } catch (ReflectiveOperationException error) {
             throw new IllegalStateException(error);
         }
