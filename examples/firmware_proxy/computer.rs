@@ -5,7 +5,7 @@ use crate::proxy::{self, Proxy};
 use crate::sockets;
 use embedded_io_adapters::tokio_1::FromTokio;
 use embedded_io_async::ErrorKind;
-use kafka_codec::gateway::{Brokers, End, Site, Upstream};
+use kafka_codec::gateway::{Brokers, End, Site, Timeouts, Upstream};
 use kafka_codec::session::bootstrap::{self, DEFAULT_PORT};
 use kafka_codec::session::sasl::Mechanism;
 use kafka_codec::{ErrorCode, Event, Value};
@@ -19,6 +19,8 @@ use tokio::sync::Semaphore;
 /// The most brokers, and the most connections. A client opens up to five connections to each broker.
 pub(crate) const BROKERS: usize = 255;
 const CONNECTIONS: usize = 500;
+/// The time for which a client can leave a response unread. A consumer may take five minutes between two polls.
+const CLIENT_MS: u32 = 300_000;
 
 /// The state that all tasks share.
 pub(crate) struct Computer {
@@ -106,7 +108,7 @@ impl Computer {
             eprintln!("port {port}: {end}");
         }
         if end.needs_reset() {
-            _ = sockets::reset(client.into_inner()).await;
+            _ = sockets::reset(client.into_inner(), CLIENT_MS).await;
         }
     }
 }
@@ -126,6 +128,12 @@ impl Site<BROKERS> for Computer {
 
     fn login(&self) -> Option<impl Mechanism> {
         self.credentials.as_ref().map(Credentials::login)
+    }
+
+    fn timeouts(&self) -> Timeouts {
+        let mut timeouts = Timeouts::default();
+        timeouts.client_ms = CLIENT_MS;
+        timeouts
     }
 
     fn inspect(&self, event: &Event<'_, '_>) -> Result<Option<Value<'static>>, ErrorCode> {

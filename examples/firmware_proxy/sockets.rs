@@ -2,7 +2,7 @@
 //!
 //! A request's timeout runs while it waits in the queues of sockets, each of which Linux lets grow to several MB. A gateway
 //! adds two sockets to the way, so behind a slow link, clients would time out and send their records again. These options
-//! keep all queues together shorter than that of a direct connection.
+//! keep the gateway's queues short, and slow the growth of the client's.
 
 use socket2::SockRef;
 use std::io;
@@ -31,12 +31,12 @@ pub(crate) async fn connect(host: &str, port: u16) -> io::Result<TcpStream> {
     Ok(broker)
 }
 
-/// Resets a connection. If the client has not taken all responses, closes it instead, since a reset would discard them.
-pub(crate) async fn reset(client: TcpStream) -> io::Result<()> {
+/// Resets a connection once all responses have left, since a reset would discard them. After `limit_ms`, closes it instead.
+pub(crate) async fn reset(client: TcpStream, limit_ms: u32) -> io::Result<()> {
     limit_unsent(&client, 1);
     // tokio remembers that the socket was writable, unless it is registered again.
     let client = TcpStream::from_std(client.into_std()?)?;
-    tokio::time::timeout(Duration::from_secs(1), client.writable()).await??;
+    tokio::time::timeout(Duration::from_millis(limit_ms.into()), client.writable()).await??;
     client.set_zero_linger()
 }
 

@@ -5,7 +5,9 @@ Arguments: WORK_DIR
 
 import os
 import signal
+import socket
 import statistics
+import struct
 import sys
 import time
 from collections.abc import Callable
@@ -18,7 +20,7 @@ from typing import NamedTuple
 from cluster import BROKER_PORTS, GATEWAY_PORTS, Cluster, script
 from confluent_kafka import KafkaError, Message, Producer
 from link import HOST, Link, spawn
-from processes import Client, Gateway, wait_until
+from processes import PATIENCE, Client, Gateway, wait_until
 
 LEADER = 2
 LOGIN = {"security.protocol": "SASL_PLAINTEXT", "sasl.username": "alice", "sasl.password": "alice-secret"}
@@ -89,6 +91,16 @@ def without_acks(address: str, topic: str, mechanism: str | None = None) -> Sent
     return Sent(producer.count, f"{time.monotonic() - start:.0f} s")
 
 
+def fetch(stack: ExitStack, address: str, max_bytes: int) -> socket.socket:
+    """Returns a connection to the leader, on which a Fetch for the records of an earlier case has been sent."""
+    host, port = address.split(":")
+    leader = int(port) + (2 * (LEADER - 1) if host == HOST else 1 + LEADER)
+    connection = stack.enter_context(socket.create_connection((host, leader), PATIENCE))
+    request = struct.pack("!hhihiiiibih11siiqi", 1, 4, 0, -1, -1, 0, 1, max_bytes, 0, 1, 11, b"slow-direct", 1, 0, 0, max_bytes)
+    connection.sendall(struct.pack("!i", len(request)) + request)
+    return connection
+
+
 class Trial:
     def __init__(self, stack: ExitStack, work: Path) -> None:
         self.work = work
@@ -148,12 +160,18 @@ class Trial:
         self.compare("crash", without_acks, lambda: (spawn(crash), time.sleep(1)))
 
     def idle(self, address: str, topic: str) -> Sent:
-        """Has kafka-go write with acks 0 before and after the gateway's idle timeout."""
+        """Has kafka-go write with acks 0 before and after the gateway's idle timeout, while two responses stay unread."""
         with ExitStack() as stack:
             client = Client(stack, "kafka-go-acks-0", self.work / f"{topic}.log", address)
             client.send(f"produce {topic} 0 0")
             client.wait_until(lambda: not client.acked, "the first record")
+            # The first fits into the queues of the sockets, so its connection becomes idle.
+            unread = {size: fetch(stack, address, size) for size in (300_000, 8_000_000)}
             time.sleep(125)
+            for size, connection in unread.items():
+                stream = connection.makefile("rb")
+                announced = int.from_bytes(stream.read(4), "big")
+                assert len(stream.read(announced)) == announced >= size, f"{topic}: a response of {size} bytes is cut off."
             client.send(f"produce {topic} 0 1")
             client.wait_until(lambda: "1" not in client.acked, "the second record")
         return Sent(2, "they were 125 s apart")
