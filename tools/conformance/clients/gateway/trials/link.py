@@ -31,17 +31,17 @@ class Link:
 
     def open(self, round_trip: float = 0, rate: int | None = None) -> None:
         """Accepts connections with a round trip in seconds, each of which carries `rate` bytes a second to the broker."""
-        self._close()
+        self.refuse()
         self._listener = socket.create_server((HOST, self._port))
         if rate:
             self._listener.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, QUEUE_BYTES)
         spawn(self._accept, self._listener, round_trip / 2, rate)
 
     def refuse_for(self, seconds: float) -> None:
-        self._close()
+        self.refuse()
         threading.Timer(seconds, self.open).start()
 
-    def _close(self) -> None:
+    def refuse(self) -> None:
         if self._listener:
             self._listener.shutdown(socket.SHUT_RDWR)
             self._listener = None

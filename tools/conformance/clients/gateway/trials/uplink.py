@@ -152,10 +152,14 @@ class Trial:
         """The cluster lists a dead leader for some seconds, and then its port is vacant until it restarts."""
 
         def crash() -> None:
-            self.links[2 * (LEADER - 1)].refuse_for(20)
+            link = self.links[2 * (LEADER - 1)]
+            link.refuse()
             self.cluster.stop(LEADER, signal.SIGKILL)
             time.sleep(15)
             self.cluster.restart(LEADER)
+            # A restarted broker accepts connections a moment before it leads, and drops records with acks 0 until then.
+            time.sleep(5)
+            link.open()
 
         self.compare("crash", without_acks, lambda: (spawn(crash), time.sleep(1)))
 
