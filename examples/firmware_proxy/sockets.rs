@@ -1,7 +1,7 @@
 //! The socket options that a gateway needs on a computer.
 //!
 //! A request's timeout runs while it waits in the queues of sockets, each of which Linux lets grow to several MB. A gateway
-//! adds two sockets to the way, so behind a slow link, clients would time out and send their records again. These options
+//! adds two sockets to the way, so on a slow link, clients would time out and send their records again. These options
 //! keep the gateway's queues short, and slow the growth of the client's.
 
 use socket2::SockRef;

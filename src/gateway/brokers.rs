@@ -29,7 +29,8 @@ use heapless::{String, Vec};
 ///
 /// **The ports follow only from the cluster's list of brokers,** so they are the same after a reboot. A broker has the
 /// port `first_port + 1 + id % N`. If several brokers want one port, the lowest id gets it, and each of the others gets
-/// the next port that is vacant. A vacant port leads to any broker, which tells the client where to go.
+/// the next port that is vacant. A vacant port leads to any broker, which tells the client where to go. If its broker was
+/// unreachable while it was listed, the port first turns clients away for 30 seconds.
 #[derive(Debug)]
 pub struct Brokers<'a, const N: usize> {
     bootstrap: &'a str,

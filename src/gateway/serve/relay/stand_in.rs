@@ -9,7 +9,7 @@ use crate::gateway::Brokers;
 use crate::gateway::serve::step::Exit;
 use crate::stream::EventKind;
 
-/// The way to the list of a broker that the table does not have for the port.
+/// The progress in checking a broker that may not be the port's own, which takes its list of brokers.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum StandIn {
     /// The broker is the expected one, a list has confirmed it, or the gateway logs in and so always asks first.
@@ -20,7 +20,7 @@ pub(super) enum StandIn {
     AskAfterLogin,
     /// A response of that login is passing. Its token will show whether it is the last one.
     TokenAccepted,
-    /// It is the last one.
+    /// The last response of the login is passing.
     LoginEnding,
     /// The last byte of that response waits for the list.
     Withholding(u8),
