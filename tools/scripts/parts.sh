@@ -261,6 +261,15 @@ part_budgets() {
     tools/benchmarks/codec/small --check /walk /skip /capture- gateway-
 }
 
+# The instructions of the guide's programs and of a sensor's wake stay within their budgets, on a Cortex-M0 and a Cortex-M4.
+part_meter() {
+    cd tools/benchmarks/meter || return
+    ./run
+    export CARGO_TARGET_DIR+=/meter
+    cargo clippy -q --locked -- -D warnings
+    (cd images && cargo "+$nightly" clippy -q --locked --release --target thumbv6m-none-eabi -- -D warnings)
+}
+
 # Messages that a device in QEMU logs are decoded as expected, and without their secrets.
 part_defmt() {
     tests/defmt/run

@@ -1,0 +1,35 @@
+//! Extracts the programs of the codec's guide, so that the meter runs the code that users copy.
+
+use std::{env, fs, io, path::Path};
+
+const GUIDE: &str = "../../../../docs/codec.md";
+
+fn main() -> io::Result<()> {
+    println!("cargo:rerun-if-changed={GUIDE}");
+    let guide = fs::read_to_string(GUIDE)?;
+    let directory = env::var_os("OUT_DIR").expect("Cargo sets it");
+    let write = |name, code: &str| fs::write(Path::new(&directory).join(name), code);
+    for function in ["produce", "leader", "upload", "download", "fetch"] {
+        write(function, program(&guide, function))?;
+    }
+
+    // The guide describes these two variants in its text.
+    let download = program(&guide, "download");
+    let unchecked = insert(download, "PartitionReader::new(*offset)", ".without_crc_checks()");
+    write("download_unchecked", &unchecked)?;
+    let unpacking = insert(download, "reader.chunks(&mut page)", ".with_unpacker(unpacker)");
+    let argument = "unpacker: &mut kafka_codec::record::Unpacker<'_>,";
+    write("download_compressed", &insert(&unpacking, "offset: &mut i64,", argument))
+}
+
+/// Returns the block of code that defines `function`.
+fn program<'g>(guide: &'g str, function: &str) -> &'g str {
+    let mut blocks = guide.split("```").filter_map(|block| block.strip_prefix("rust\n"));
+    let block = blocks.find(|block| block.contains(&format!("pub fn {function}<")));
+    block.unwrap_or_else(|| panic!("{GUIDE} has no function `{function}`"))
+}
+
+fn insert(code: &str, after: &str, addition: &str) -> String {
+    assert!(code.contains(after), "the program in {GUIDE} has no `{after}`");
+    code.replace(after, &format!("{after}{addition}"))
+}
