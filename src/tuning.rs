@@ -20,6 +20,8 @@
 )]
 mod fast;
 
+#[cfg(any(test, not(feature = "crc-hardware")))]
+pub(crate) use fast::HAS_LARGE_CRC_TABLES;
 #[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4"))]
 pub(crate) use fast::MATCH_TABLE_BITS;
 #[cfg(feature = "gzip")]

@@ -51,3 +51,7 @@ pub(crate) const ZSTD_HASHES: usize = 512;
 pub(crate) const ZSTD_LITERALS: usize = 2048;
 #[cfg(feature = "zstd")]
 pub(crate) const ZSTD_SEQUENCES: usize = 256;
+
+/// `true` if each checksum has tables of 16 KB by default.
+#[cfg(any(test, not(feature = "crc-hardware")))]
+pub(crate) const HAS_LARGE_CRC_TABLES: bool = false;

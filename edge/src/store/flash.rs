@@ -25,7 +25,7 @@ mod values;
 
 use crate::base::bytes::copy;
 use crate::status::cause::{Cause, StoreFault};
-use crate::store::flash::checksum::CRC;
+use crate::store::flash::checksum::crc32c;
 use crate::store::flash::chip::Chip;
 use crate::store::flash::compaction::Compaction;
 use crate::store::flash::error::{Error, Fallible, FlashError};
@@ -182,7 +182,7 @@ impl<F: NorFlash, const N: usize> FlashStore<F, N> {
         let longest = self.longest();
         let len = fill(self.buffer.get_mut(..longest).unwrap_or_default()).min(longest);
         let entry = self.buffer.get(..len).unwrap_or_default();
-        let hash = CRC.checksum(entry) ^ rank as u32;
+        let hash = crc32c(0, entry) ^ rank as u32;
         let end = self.queue.as_ref().map_or((0, 0), |queue| queue.head().order());
         let result = match (self.unsure.replace(Attempt { hash, end }), &self.queue) {
             (Some(last), Some(queue)) if last.hash == hash && queue.has_entry_from(last.end) => {

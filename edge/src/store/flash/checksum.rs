@@ -1,8 +1,14 @@
 //! CRC-32C, and the correction of one flipped bit with it.
 
-use crc::{CRC_32_ISCSI, Crc, Table};
+use crc::CRC_32_ISCSI;
+use kafka_codec::record::ValueSum;
 
-pub(super) static CRC: Crc<u32, Table<0>> = Crc::<u32, Table<0>>::new(&CRC_32_ISCSI);
+/// Continues a checksum with more bytes. That of no bytes is 0. The store shares the code and the table of record batches.
+pub(super) fn crc32c(so_far: u32, bytes: &[u8]) -> u32 {
+    let mut sum = ValueSum { len: 0, crc: so_far };
+    sum.update(bytes);
+    sum.crc
+}
 
 /// Corrects the message that consists of `prefix` and `rest`. `syndrome` is its checksum XOR the stored one. Returns `false` if
 /// more than one bit is wrong.

@@ -1,7 +1,7 @@
 //! The frame: an entry, a value or a mark in a page.
 
 use crate::base::bytes::copy;
-use crate::store::flash::checksum::{CRC, correct};
+use crate::store::flash::checksum::{correct, crc32c};
 use crate::store::flash::chip::{CHUNK, Chip, count_zeros, u32_at};
 use crate::store::flash::error::Fallible;
 use crate::store::flash::page::{Chain, Page};
@@ -73,10 +73,8 @@ impl Frame {
         if self.is_mark() {
             copy(&(self.descriptor() ^ salt(page)).to_le_bytes(), &mut bytes[CHECKSUM..]);
         } else {
-            let mut digest = CRC.digest();
-            digest.update(&self.tag.to_le_bytes());
-            digest.update(payload);
-            copy(&(digest.finalize() ^ salt(page)).to_le_bytes(), &mut bytes[CHECKSUM..]);
+            let crc = crc32c(crc32c(0, &self.tag.to_le_bytes()), payload);
+            copy(&(crc ^ salt(page)).to_le_bytes(), &mut bytes[CHECKSUM..]);
             copy(&self.tag.to_le_bytes(), &mut bytes[TAG..]);
         }
         bytes
@@ -144,10 +142,10 @@ pub(super) async fn read_place<F: NorFlash>(
         Some(begun @ (.., span)) if span <= page.end::<F>() - at => begun,
         _ => return Ok((Place::Junk, Chip::<F>::UNIT)),
     };
-    let (mut prefix, mut digest, mut done) = ([0; PAYLOAD], CRC.digest(), 0);
+    let (mut prefix, mut crc, mut done) = ([0; PAYLOAD], 0, 0);
     loop {
         let end = (payload_at + usize::from(frame.len)).saturating_sub(done).min(bytes.len());
-        digest.update(bytes.get(TAG.saturating_sub(done)..end).unwrap_or_default());
+        crc = crc32c(crc, bytes.get(TAG.saturating_sub(done)..end).unwrap_or_default());
         for byte in bytes {
             let target = match done.checked_sub(payload_at) {
                 Some(index) => buffer.get_mut(index),
@@ -166,7 +164,7 @@ pub(super) async fn read_place<F: NorFlash>(
             return Ok((Place::Junk, span));
         }
     }
-    let checksum = if frame.is_mark() { frame.descriptor() } else { digest.finalize() };
+    let checksum = if frame.is_mark() { frame.descriptor() } else { crc };
     let found_salt = checksum ^ u32_at(&prefix, CHECKSUM);
     let syndrome = found_salt ^ salt(page);
     // Entries are not corrected: one that was written again because of a stuck bit would be there twice.

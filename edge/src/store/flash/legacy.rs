@@ -1,6 +1,6 @@
 //! The pages of format 1. They are read in place, as the oldest pages of their chains.
 
-use crate::store::flash::checksum::CRC;
+use crate::store::flash::checksum::crc32c;
 use crate::store::flash::chip::{Chip, count_zeros, u32_at};
 use crate::store::flash::error::Fallible;
 use crate::store::flash::page::{Chain, Page};
@@ -40,11 +40,8 @@ pub(super) fn legacy_span<F: NorFlash>(len: usize) -> u32 {
 
 /// Returns the bytes before a value.
 pub(super) fn legacy_prefix(key: u8, value: &[u8]) -> [u8; PREFIX_LEN] {
-    let mut digest = CRC.digest();
-    digest.update(&[key]);
-    digest.update(value);
     let [low, high] = (value.len() as u16 + 1).to_le_bytes();
-    let [a, b, c, d] = (!digest.finalize()).to_le_bytes();
+    let [a, b, c, d] = (!crc32c(crc32c(0, &[key]), value)).to_le_bytes();
     [low, high, !low, !high, a, b, c, d, key]
 }
 

@@ -1,7 +1,7 @@
 //! The page header.
 
 use crate::base::bytes::copy;
-use crate::store::flash::checksum::{CRC, correct};
+use crate::store::flash::checksum::{correct, crc32c};
 use crate::store::flash::chip::{Chip, u32_at};
 use embedded_storage_async::nor_flash::NorFlash;
 
@@ -130,7 +130,7 @@ impl Page {
         let mut header = Header::default();
         let (covered, checksum) = header.split_at_mut(CHECKSUM);
         copy(fields.map(u32::to_le_bytes).as_flattened(), covered);
-        copy(&CRC.checksum(covered).to_le_bytes(), checksum);
+        copy(&crc32c(0, covered).to_le_bytes(), checksum);
         header
     }
 
@@ -139,7 +139,7 @@ impl Page {
         let magic = u32::from_le_bytes(MAGIC);
         let (covered, checksum) = header.split_at_mut(CHECKSUM);
         let is_valid = (u32_at(covered, 0) ^ magic).count_ones() <= 1
-            && correct(CRC.checksum(covered) ^ u32_at(checksum, 0), covered, &mut []);
+            && correct(crc32c(0, covered) ^ u32_at(checksum, 0), covered, &mut []);
         let field = |offset| u32_at(header, offset);
         (is_valid && field(0) == magic && field(STAMP) > 0).then(|| Self {
             at,
