@@ -28,14 +28,14 @@ impl<'a> BitReader<'a> {
         }
     }
 
-    tuned! {
-        /// Returns the next `count` bits, at most 32.
-        pub(super) fn peek(&mut self, count: u32) -> u32 {
-            if self.count < count as i32 {
-                self.refill();
-            }
-            (self.word & ((1 << count) - 1)) as u32
+    /// Returns the next `count` bits, at most 32.
+    // With a constant `count`, this needs no shift of 64 bits, which is a call on a Cortex-M0.
+    #[inline(always)]
+    pub(super) fn peek(&mut self, count: u32) -> u32 {
+        if self.count < count as i32 {
+            self.refill();
         }
+        (self.word & ((1 << count) - 1)) as u32
     }
 
     /// Skips `count` bits that have been peeked at.
@@ -113,19 +113,20 @@ impl<'a> BitReader<'a> {
         Some(())
     }
 
-    #[inline]
-    fn refill(&mut self) {
-        if shortcut!(self.load_word()).is_some() {
-            return;
-        }
-        for byte in self.input.get(self.position..).unwrap_or_default() {
-            // `park` needs a free bit.
-            if self.count >= 56 {
-                break;
+    tuned! {
+        fn refill(&mut self) {
+            if self.load_word().is_some() {
+                return;
             }
-            self.word |= u64::from(*byte) << self.count;
-            self.position += 1;
-            self.count += 8;
+            for byte in self.input.get(self.position..).unwrap_or_default() {
+                // `park` needs a free bit.
+                if self.count >= 56 {
+                    break;
+                }
+                self.word |= u64::from(*byte) << self.count;
+                self.position += 1;
+                self.count += 8;
+            }
         }
     }
 }

@@ -1,5 +1,8 @@
 //! The last bytes of content that is decompressed in chunks. Matches refer to them.
 
+use crate::wire::copy_exact;
+use core::cell::Cell;
+
 /// A ring of bytes.
 #[derive(Debug)]
 pub(super) struct Window<'w> {
@@ -48,30 +51,48 @@ impl<'w> Window<'w> {
         if let Some(slot) = self.bytes.get_mut(self.end) {
             *slot = byte;
         }
-        self.end += 1;
-        if self.end >= self.bytes.len() {
-            self.end = 0;
-        }
-        self.known = self.bytes.len().min(self.known + 1);
-        self.unread += 1;
+        self.advance(1);
     }
 
     pub(super) fn append(&mut self, bytes: &[u8]) {
-        bytes.iter().for_each(|byte| self.push(*byte));
+        match self.bytes.get_mut(self.end..self.end + bytes.len()) {
+            Some(target) => {
+                copy_exact(target, bytes);
+                self.advance(bytes.len());
+            }
+            None => bytes.iter().for_each(|byte| self.push(*byte)),
+        }
     }
 
     /// Repeats `length` bytes, of which the first is `distance` bytes back. Returns `None` if there are not as many.
-    pub(super) fn repeat(&mut self, length: usize, distance: usize) -> Option<()> {
+    pub(super) fn repeat(&mut self, mut length: usize, distance: usize) -> Option<()> {
         if distance == 0 || distance > self.known {
             self.is_too_small = distance > self.known && self.known == self.bytes.len();
             return None;
         }
-        let mut from = self.end.checked_sub(distance).unwrap_or(self.end + self.size() - distance);
-        for _ in 0..length {
-            self.push(*self.bytes.get(from)?);
-            from = if from + 1 < self.size() { from + 1 } else { 0 };
+        // Each round stops where the source or the target reaches the end of the ring.
+        while length > 0 {
+            let from = self.end.checked_sub(distance).unwrap_or(self.end + self.size() - distance);
+            // As cells, the source and the target can overlap.
+            let cells = Cell::from_mut(&mut *self.bytes).as_slice_of_cells();
+            let pairs = cells.get(from..)?.iter().zip(cells.get(self.end..)?).take(length);
+            let len = pairs.len();
+            pairs.for_each(|(source, target)| target.set(source.get()));
+            self.advance(len);
+            length -= len;
         }
         Some(())
+    }
+
+    /// Adds the `len` bytes that have been written from `end` on, without wrapping around.
+    #[inline(always)]
+    fn advance(&mut self, len: usize) {
+        self.end += len;
+        if self.end >= self.bytes.len() {
+            self.end = 0;
+        }
+        self.known = self.bytes.len().min(self.known + len);
+        self.unread += len;
     }
 
     pub(super) const fn has_unread(&self) -> bool {
@@ -96,6 +117,26 @@ impl<'w> Window<'w> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn literals_and_matches_wrap_around_at_any_place() {
+        let mut random = fastrand::Rng::with_seed(1);
+        let (mut bytes, mut content) = ([0xa5; 13], std::vec::Vec::new());
+        let mut window = Window::new(&mut bytes);
+        for _ in 0..5_000 {
+            let (start, len) = (content.len(), random.usize(..=13));
+            if start == 0 || random.bool() {
+                content.extend((0..len).map(|_| random.u8(..)));
+                window.append(&content[start..]);
+            } else {
+                let distance = random.usize(1..=start.min(13));
+                (start..start + len).for_each(|at| content.push(content[at - distance]));
+                assert_eq!(window.repeat(len, distance), Some(()));
+            }
+            assert_eq!(window.unread().concat(), content[start..]);
+            window.read(len);
+        }
+    }
 
     #[test]
     fn only_a_match_that_a_larger_window_would_contain_needs_one() {

@@ -81,6 +81,9 @@ impl Pieces {
         window: &mut Window<'_>,
     ) -> Option<()> {
         loop {
+            if self.part == Part::Token {
+                self.short_sequences(input, window)?;
+            }
             let (before, is_in_block) = (input.len(), self.block > 0);
             let can_continue = self.step(input, window)?;
             if is_in_block {
@@ -90,6 +93,26 @@ impl Pieces {
                 return Some(());
             }
         }
+    }
+
+    /// Fast path: reads sequences while they are complete in `input`, fit, and have both lengths in their token.
+    // Most sequences are like that, and would take six steps each, so the small variant has it too.
+    fn short_sequences(&mut self, input: &mut &[u8], window: &mut Window<'_>) -> Option<()> {
+        while let [token, rest @ ..] = *input
+            && let literals_len @ ..LONG = usize::from(token / 16)
+            && let match_length @ ..LONG = usize::from(token % 16)
+            && let Some((literals, [low, high, rest @ ..])) = rest.split_at_checked(literals_len)
+            && let Some(block) = self.block.checked_sub(input.len() - rest.len())
+            && let len = literals_len + MIN_MATCH + match_length
+            && len <= window.room().min(self.content)
+        {
+            *input = rest;
+            self.block = block;
+            self.content -= len;
+            window.append(literals);
+            window.repeat(MIN_MATCH + match_length, u16::from_le_bytes([*low, *high]).into())?;
+        }
+        Some(())
     }
 
     /// Reads a part of the frame. Returns `false` if that needs more input or more room.
