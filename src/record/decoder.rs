@@ -34,6 +34,7 @@ pub struct RecordDecoder {
     timestamp: i64,
     batch: Base,
     crc: Crc32c,
+    computes_crc: bool,
     /// The number of bytes of the batch after the current record.
     batch_left: u32,
     /// The number of bytes left of the record. The first `part_left` of them belong to the current key or
@@ -116,8 +117,8 @@ impl RecordDecoder {
             // The decompressed size is not known.
             batch_left: u32::MAX,
             records_left: header.record_count.max(0) as u32,
-            // As if all bytes had been added to the checksum, which is that of the compressed records.
-            summed: u32::MAX,
+            // The checksum is that of the compressed records.
+            computes_crc: false,
             ..Self::new()
         }
     }
@@ -130,6 +131,11 @@ impl RecordDecoder {
 
     /// Returns a decoder that expects the first byte of a batch.
     pub fn new() -> Self {
+        Self::with_crc_checks(true)
+    }
+
+    /// Returns a new decoder. Unless it `computes_crc`, it takes the checksum in each header to be right.
+    pub(super) fn with_crc_checks(computes_crc: bool) -> Self {
         Self {
             state: State::BatchHeader,
             header: [0; BATCH_HEADER_LEN],
@@ -139,6 +145,7 @@ impl RecordDecoder {
             timestamp: 0,
             batch: Base::default(),
             crc: Crc32c::new(),
+            computes_crc,
             batch_left: 0,
             record_left: 0,
             record_length: 0,
@@ -202,7 +209,7 @@ impl RecordDecoder {
     /// each event.
     #[inline]
     fn sum(&mut self, input: &[u8]) {
-        if self.state == State::BatchHeader {
+        if self.state == State::BatchHeader || !self.computes_crc {
             return;
         }
         let left = self.batch_left as usize + self.record_left as usize;
@@ -336,10 +343,10 @@ impl RecordDecoder {
                     if self.batch_left > 0 {
                         return Err(ErrorKind::Batch(BatchFault::RecordCount));
                     }
-                    let verdict =
-                        CrcVerdict { expected: self.batch.crc, computed: self.crc.value() };
+                    let expected = self.batch.crc;
+                    let computed = if self.computes_crc { self.crc.value() } else { expected };
                     (self.state, self.filled, self.position) = (State::BatchHeader, 0, 0);
-                    return Ok(Some(RecordEvent::BatchEnd(verdict)));
+                    return Ok(Some(RecordEvent::BatchEnd(CrcVerdict { expected, computed })));
                 }
             }
         }
@@ -475,6 +482,9 @@ impl RecordDecoder {
             let Some((byte, rest)) = input.split_first() else { return Ok(None) };
             *input = rest;
             self.record_left -= 1;
+            if *byte < 0x80 && self.number.len() == 0 {
+                return Ok(Some(u64::from(*byte)));
+            }
             if let Some(bytes) = self.number.push(*byte, max) {
                 return varint::of_record(bytes).ok_or(ErrorKind::InvalidVarint).map(Some);
             }

@@ -46,7 +46,9 @@ impl<'b> Buffer<'b> {
 
     /// Moves the bytes in use to the start of the buffer, and returns the free part after them.
     pub(super) fn space(&mut self) -> &mut [u8] {
-        if self.start > 0 {
+        if self.start == self.end {
+            self.clear();
+        } else if self.start > 0 {
             crate::wire::move_within(self.buffer, self.start..self.end, 0);
             (self.start, self.end) = (0, self.len());
         }

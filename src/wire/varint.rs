@@ -204,10 +204,18 @@ pub(crate) const fn zigzag_64(value: i64) -> u64 {
 
 tuned! {
     /// Returns the number of bytes that an unsigned number takes as a varint.
-    pub(crate) const fn len(value: u64) -> usize {
-        // One byte for each seven bits: (bits + 6) / 7 without a division, correct for up to 64 bits.
-        let bits = 64 - (value | 1).leading_zeros();
-        ((bits * 9 + 64) >> 6) as usize
+    pub(crate) const fn len(mut value: u64) -> usize {
+        if let Some(bits) = shortcut!(Some(64 - (value | 1).leading_zeros())) {
+            // One byte for each seven bits: (bits + 6) / 7 without a division, correct for up to 64 bits.
+            return ((bits * 9 + 64) >> 6) as usize;
+        }
+        // Small processors have no instruction to count leading zeros, and most numbers are short.
+        let mut len = 1;
+        while value >= 0x80 {
+            value >>= 7;
+            len += 1;
+        }
+        len
     }
 }
 

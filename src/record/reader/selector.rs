@@ -80,10 +80,10 @@ impl<'r, F: Form> Selector<'r, F> {
         let position = reader.next_offset;
         Self {
             form,
+            decoder: RecordDecoder::with_crc_checks(reader.checks_crcs),
             reader,
             unpacker: None,
             aborted: Transactions::new(),
-            decoder: RecordDecoder::new(),
             size: 0,
             left: None,
             state: State::Front,
@@ -201,8 +201,9 @@ impl<'r, F: Form> Selector<'r, F> {
                     }
                 }
                 State::Batch => match self.decode(&mut input.bytes) {
-                    Ok(Some(event)) => {
-                        if self.read(&event)? {
+                    // An event is large, so moving it would take a tenth of the time of a record.
+                    Ok(Some(ref event)) => {
+                        if self.read(event)? {
                             return Ok(true);
                         }
                     }
@@ -303,9 +304,7 @@ impl<'r, F: Form> Selector<'r, F> {
                 }
             }
             RecordEvent::BatchEnd(verdict) => {
-                if self.reader.checks_crcs {
-                    verdict.check().map_err(|error| self.damaged(error))?;
-                }
+                verdict.check().map_err(|error| self.damaged(error))?;
                 if let Content::Refused(kind) = self.content {
                     return Err(Error::new(kind, 0));
                 }
