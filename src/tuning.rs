@@ -24,6 +24,7 @@ mod fast;
 pub(crate) use fast::HAS_LARGE_CRC_TABLES;
 #[cfg(any(feature = "gzip", feature = "snappy", feature = "lz4"))]
 pub(crate) use fast::MATCH_TABLE_BITS;
+pub(crate) use fast::SKIPS_BY_SCHEMA;
 #[cfg(feature = "gzip")]
 pub(crate) use fast::{MAX_PIECES, SEARCH_BITS, SEARCH_WAYS};
 #[cfg(feature = "zstd")]

@@ -124,7 +124,13 @@ impl<'r, 'a> Reading<'r, 'a> {
     fn elements(&mut self, pass: Option<PassOne<'a>>) -> Option<Elements<'a>> {
         match self.advance::<AllVersions>()? {
             next if next.is_there => {
-                self.reader.elements(next.row.kind(), pass, next.cx, next.field)
+                let kind = next.row.kind();
+                if pass.is_none()
+                    && let Some(numbers) = self.reader.short_array(kind.size().into(), next.cx)
+                {
+                    return Some(numbers);
+                }
+                self.reader.elements(kind, pass, next.cx, next.field)
             }
             next if next.row.default().is_null() => None,
             next => Some(Elements { bytes: &[], count: 0, cx: next.cx }),

@@ -72,3 +72,6 @@ pub(crate) const HAS_LARGE_CRC_TABLES: bool = cfg!(any(
     target_os = "openbsd",
     target_os = "illumos",
 ));
+
+/// `true` if skipping a structure by its schema is faster than reading it. Here, reading is inlined, and unused values fold away.
+pub(crate) const SKIPS_BY_SCHEMA: bool = false;

@@ -55,3 +55,6 @@ pub(crate) const ZSTD_SEQUENCES: usize = 256;
 /// `true` if each checksum has tables of 16 KB by default.
 #[cfg(any(test, not(feature = "crc-hardware")))]
 pub(crate) const HAS_LARGE_CRC_TABLES: bool = false;
+
+/// `true` if skipping a structure by its schema is faster than reading it. Here, reading takes several calls for each field.
+pub(crate) const SKIPS_BY_SCHEMA: bool = true;

@@ -3,6 +3,7 @@
 use super::{Array, EncodedArray, unsupported};
 use crate::message::{FieldType, Reading, Writing};
 use crate::schema::{FieldId, FieldSchema, Kind, Type};
+use crate::tuning::SKIPS_BY_SCHEMA;
 use crate::wire::{
     AllVersions, Context, CopyOne, Elements, Extent, PassOne, Reader, VersionSet, Writer,
 };
@@ -29,10 +30,8 @@ impl<'a, T: FieldType<'a>> FieldType<'a> for Array<'a, T> {
         cx: Context,
         field: FieldId,
     ) -> Option<Self> {
-        if Self::IS_OF_NUMBERS
-            && let Some(elements) = shortcut!(reader.short_array(T::SIZE, cx))
-        {
-            return Some(Self::from_wire::<V>(elements));
+        if let Some(array) = shortcut!(Self::read_short::<V>(reader, cx)) {
+            return Some(array);
         }
         reader.apart(|reader| Self::read_any::<V>(reader, cx, field))
     }
@@ -118,6 +117,16 @@ impl<'a, T: FieldType<'a>> Array<'a, T> {
         if Self::IS_OF_NUMBERS { None } else { Some(Self::pass_one::<V> as PassOne<'a>) }
     }
 
+    /// Fast path: reads an array of numbers whose count fits in one byte.
+    #[inline(always)]
+    fn read_short<V: VersionSet>(reader: &mut Reader<'a>, cx: Context) -> Option<Self> {
+        if Self::IS_OF_NUMBERS {
+            Some(Self::from_wire::<V>(reader.short_array(T::SIZE, cx)?))
+        } else {
+            None
+        }
+    }
+
     /// Reads each element once, to check it and to find the end of the array. Returns `None` for null, and if
     /// the read fails.
     #[inline(never)]
@@ -146,7 +155,7 @@ impl<'a, T: FieldType<'a>> Array<'a, T> {
             // Small code is in a function of its own already, and needs no second one.
             let array = match shortcut!(Some(Self::read_nullable::<V>(reader, cx.element(), field))) {
                 Some(array) => array,
-                None => Self::read_elements::<V>(reader, cx.element(), field),
+                None => Self::read_short::<V>(reader, cx).or_else(|| Self::read_elements::<V>(reader, cx.element(), field)),
             };
             array.unwrap_or(Self::EMPTY)
         }
@@ -160,9 +169,18 @@ impl<'a, T: FieldType<'a>> Array<'a, T> {
         }
     }
 
-    /// Checks an element by reading it.
-    // Skipping it by its schema would take less stack, but 2 KB more flash.
+    /// Checks and skips an element.
+    // Each level of nesting passes its elements again, so the innermost ones matter most, and those often have only
+    // numbers. Skipping all others by their schema too would take less stack, but 2 KB more flash.
     fn pass_one<V: VersionSet>(reader: &mut Reader<'a>, cx: Context, field: FieldId) {
+        if const {
+            SKIPS_BY_SCHEMA
+                && !V::IS_PINNED
+                && matches!(T::TYPE.of, Some(of) if of.has_only_numbers())
+        } && T::TYPE.of.and_then(|of| reader.skip_numbers(of, cx)).is_some()
+        {
+            return;
+        }
         T::read::<V>(reader, cx, field);
     }
 
