@@ -141,24 +141,29 @@ impl Decoder {
         Some(self.leave())
     }
 
-    /// Reads the number of elements of an array if it takes one byte.
+    /// Reads the number of elements of an array if it fits in one byte.
     #[inline(always)]
     fn quick_array<'i>(
         &mut self,
         row: &FieldSchema,
         input: &mut &'i [u8],
     ) -> Option<EventKind<'i>> {
-        if self.cx.is_flexible()
-            && !row.is_classic()
-            && let [byte @ 1..=0x7f, rest @ ..] = *input
-        {
-            let count = u32::from(*byte) - 1;
-            let size = u32::from(row.unit()).max(1);
-            if count * size < self.left {
+        let size = u32::from(row.unit()).max(1);
+        if self.cx.is_flexible() && !row.is_classic() {
+            if let [byte @ 1..=0x7f, rest @ ..] = *input
+                && let count = u32::from(*byte) - 1
+                && count * size < self.left
+            {
                 self.left -= 1;
                 *input = rest;
                 return Some(self.array_begin(row.kind(), count));
             }
+        } else if let [0, 0, 0, count, rest @ ..] = *input
+            && u32::from(*count) * size + 4 <= self.left
+        {
+            self.left -= 4;
+            *input = rest;
+            return Some(self.array_begin(row.kind(), u32::from(*count)));
         }
         self.step = Step::Value;
         None
