@@ -14,7 +14,9 @@ mod scram;
 pub use oauth::OauthBearer;
 pub(crate) use reply::Reply;
 #[cfg(feature = "scram")]
-pub use scram::{Hash, Scram, ScramProgress, Sha256, Sha512};
+pub use scram::{
+    Hash, KeepingScram, Scram, ScramKey, ScramKeyStore, ScramProgress, Sha256, Sha512,
+};
 
 #[cfg(feature = "scram")]
 use crate::error::SessionFault;

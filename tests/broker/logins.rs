@@ -1,11 +1,15 @@
 //! Logins with each mechanism, refused ones, and those that expire.
 
-use super::{connect, environment, open};
+use super::{brokers, connect, environment, open};
 use base64ct::{Base64UrlUnpadded, Encoding};
+use kafka_codec::api::alter_user_scram_credentials::*;
 use kafka_codec::api::metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponse};
 use kafka_codec::session::io::{Error, StdStream};
-use kafka_codec::session::sasl::{Mechanism, OauthBearer, Plain, Scram, Sha256, Sha512, Step};
+use kafka_codec::session::sasl::{
+    Mechanism, OauthBearer, Plain, Scram, ScramKey, ScramKeyStore, Sha256, Sha512, Step,
+};
 use kafka_codec::{ErrorCode, ErrorKind, SessionFault};
+use std::cell::RefCell;
 use std::thread::sleep;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -117,4 +121,59 @@ fn brokers_say_why_they_refuse_a_login() {
     assert!(kafka.login(&mut Unknown).is_err());
     let refusal = kafka.session().refusal().expect("says why");
     assert!(refusal.mechanisms.iter().any(|name| name == "SCRAM-SHA-256"), "{refusal}");
+}
+
+/// All keys that have been derived.
+#[derive(Default)]
+struct Keys(RefCell<Vec<ScramKey>>);
+
+impl ScramKeyStore for Keys {
+    fn load(&self) -> ScramKey {
+        self.0.borrow().last().copied().unwrap_or_default()
+    }
+
+    fn save(&self, key: ScramKey) {
+        self.0.borrow_mut().push(key);
+    }
+}
+
+#[test]
+#[ignore = "needs a broker: tools/conformance/broker"]
+fn a_kept_key_logs_in_before_and_after_a_change_of_the_password() {
+    let scram = |password| Scram::<Sha256>::new("carol", password, *b"not so random 3");
+    let logs_in = |mechanism: &mut dyn Mechanism| {
+        connect(&environment("KAFKA_CODEC_SASL")).login(mechanism).is_ok()
+    };
+    let keys = Keys::default();
+    // The second password keeps the salt, so the broker's challenge does not show the change.
+    for (password, salt, rounds, derived) in
+        [("one", b"salt", 4_096, 1), ("two", b"salt", 4_096, 2), ("three", b"more", 8_192, 3)]
+    {
+        let salted =
+            pbkdf2::pbkdf2_hmac_array::<sha2::Sha256, 32>(password.as_bytes(), salt, rounds);
+        let upsertions = &[ScramCredentialUpsertion {
+            name: "carol",
+            mechanism: 1,
+            iterations: rounds as i32,
+            salt,
+            salted_password: &salted,
+            ..Default::default()
+        }];
+        let request = AlterUserScramCredentialsRequest {
+            upsertions: upsertions.into(),
+            ..Default::default()
+        };
+        let mut admin = connect(&brokers()[0]);
+        assert_eq!(admin.call(&request).unwrap().results.get(0).unwrap().error_code, 0);
+        let mut attempts = (0..100).inspect(|_| sleep(Duration::from_millis(100)));
+        assert!(attempts.any(|_| logs_in(&mut scram(password))), "the broker gets the password");
+
+        if password == "two" {
+            assert!(!logs_in(&mut scram("one").keeping(&keys)));
+        }
+        for _ in 0..3 {
+            assert!(logs_in(&mut scram(password).keeping(&keys)));
+            assert_eq!(keys.0.borrow().len(), derived);
+        }
+    }
 }

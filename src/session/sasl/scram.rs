@@ -1,6 +1,12 @@
 //! SCRAM (RFC 5802, RFC 7677): client and broker prove to each other that they know the password, without
 //! sending it.
 
+// `key` keeps the derived key between exchanges.
+
+mod key;
+
+pub use key::{KeepingScram, ScramKey, ScramKeyStore};
+
 use super::{Mechanism, Step, Text, broken};
 use crate::error::Result;
 use base64ct::{Base64, Encoding};
@@ -10,6 +16,9 @@ use hmac::{Hmac, KeyInit, Mac};
 
 /// SASL/SCRAM. Like Kafka's own clients, it does not support channel binding, and uses the
 /// password without normalizing it.
+///
+/// Each exchange derives a key from the password, which takes a microcontroller a second or more. With
+/// [`keeping`](Self::keeping), only the first one does.
 ///
 /// ```
 /// use kafka_codec::session::sasl::{Mechanism, Scram, Sha256};
@@ -357,13 +366,13 @@ mod tests {
     use super::*;
 
     /// The exchange in section 3 of RFC 7677.
-    const RANDOM: [u8; NONCE] =
+    pub(super) const RANDOM: [u8; NONCE] =
         [0xac, 0xea, 0x6b, 0x34, 0x67, 0xf0, 0x11, 0xb7, 0x91, 0x5a, 0x06, 0xcd, 0x12, 0x4a, 0x8e];
-    const SERVER_FIRST: &str = "r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,\
+    pub(super) const SERVER_FIRST: &str = "r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,\
          s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096";
-    const CLIENT_FINAL: &str = "c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,\
+    pub(super) const CLIENT_FINAL: &str = "c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,\
          p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=";
-    const SERVER_FINAL: &str = "v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=";
+    pub(super) const SERVER_FINAL: &str = "v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=";
 
     fn begun() -> Scram<'static, Sha256> {
         let mut scram = Scram::new("user", "pencil", RANDOM);

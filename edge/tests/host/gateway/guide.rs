@@ -7,10 +7,10 @@ use super::{BOOTSTRAP, RECORDS, TOPIC, cluster, records};
 use embassy_futures::yield_now;
 use embedded_io::{ErrorKind, ErrorType, Read, ReadReady, Write, WriteReady};
 use kafka_codec::gateway::{Brokers, End, Gateway, Site, Upstream};
-use kafka_codec::session::sasl::{Mechanism, Scram, Sha256};
+use kafka_codec::session::sasl::{Mechanism, Scram, ScramKey, Sha256};
 use kafka_sim::{Cluster, Stream};
 use polled::Polled;
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::pin::pin;
 use std::time::Duration;
@@ -24,7 +24,7 @@ fn the_guide_shows_these_programs() {
 }
 
 /// Firmware without an executor, which logs in with SCRAM.
-struct Board<'c>(&'c Cluster, RefCell<Brokers<'static, 4>>);
+struct Board<'c>(&'c Cluster, RefCell<Brokers<'static, 4>>, Cell<ScramKey>);
 
 impl Site<4> for Board<'_> {
     fn with_brokers<R>(&self, access: impl FnOnce(&mut Brokers<'_, 4>) -> R) -> R {
@@ -43,7 +43,10 @@ impl Site<4> for Board<'_> {
     }
 
     fn login(&self) -> Option<impl Mechanism> {
-        Some(Scram::<Sha256>::new("gateway", "secret", [(); 15].map(|()| fastrand::u8(..))))
+        Some(
+            Scram::<Sha256>::new("gateway", "secret", [(); 15].map(|()| fastrand::u8(..)))
+                .keeping(&self.2),
+        )
     }
 }
 
@@ -107,7 +110,11 @@ fn a_main_loop_serves_two_clients_at_a_time() {
     let (cluster, ports) = cluster(&[("gateway".into(), "secret".into())]);
     cluster.enable_sasl_mechanism(kafka_sim::Mechanism::ScramSha256);
     for boot in 1..=2 {
-        let board = &Board(&cluster, RefCell::new(Brokers::new(BOOTSTRAP, 19_000).unwrap()));
+        let board = &Board(
+            &cluster,
+            RefCell::new(Brokers::new(BOOTSTRAP, 19_000).unwrap()),
+            Cell::default(),
+        );
         let ends = &RefCell::new(Vec::new());
         let [first, second] = [0, 1].map(|partition| async move {
             let mut buffer = [0; 2_048];
