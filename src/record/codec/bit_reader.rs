@@ -20,7 +20,7 @@ impl<'a> BitReader<'a> {
     }
 
     tuned! {
-        /// Returns the next `count` bits, at most 32, and skips them.
+        /// Returns the next `count` bits, at most 24, and skips them.
         pub(super) fn read(&mut self, count: u32) -> u32 {
             let value = self.peek(count);
             self.skip(count);
@@ -28,14 +28,15 @@ impl<'a> BitReader<'a> {
         }
     }
 
-    /// Returns the next `count` bits, at most 32.
-    // With a constant `count`, this needs no shift of 64 bits, which is a call on a Cortex-M0.
-    #[inline(always)]
-    pub(super) fn peek(&mut self, count: u32) -> u32 {
-        if self.count < count as i32 {
-            self.refill();
+    tuned! {
+        /// Returns the next `count` bits, at most 24.
+        pub(super) fn peek(&mut self, count: u32) -> u32 {
+            if self.count < count as i32 {
+                self.refill();
+            }
+            // A shift of 64 bits would be a call on a Cortex-M0.
+            self.word as u32 & ((1 << count) - 1)
         }
-        (self.word & ((1 << count) - 1)) as u32
     }
 
     /// Skips `count` bits that have been peeked at.
@@ -113,20 +114,19 @@ impl<'a> BitReader<'a> {
         Some(())
     }
 
-    tuned! {
-        fn refill(&mut self) {
-            if self.load_word().is_some() {
-                return;
+    #[inline]
+    fn refill(&mut self) {
+        if self.load_word().is_some() {
+            return;
+        }
+        for byte in self.input.get(self.position..).unwrap_or_default() {
+            // `park` needs a free bit.
+            if self.count >= 56 {
+                break;
             }
-            for byte in self.input.get(self.position..).unwrap_or_default() {
-                // `park` needs a free bit.
-                if self.count >= 56 {
-                    break;
-                }
-                self.word |= u64::from(*byte) << self.count;
-                self.position += 1;
-                self.count += 8;
-            }
+            self.word |= u64::from(*byte) << self.count;
+            self.position += 1;
+            self.count += 8;
         }
     }
 }
@@ -141,7 +141,7 @@ mod tests {
         let bytes: [u8; 24] = core::array::from_fn(|index| index as u8 + 1);
         for (len, read) in (0..=24).flat_map(|len| (0..=len.min(4)).map(move |read| (len, read))) {
             let mut bits = BitReader::new(&bytes[..len]);
-            bits.read(8 * read as u32);
+            (0..read).for_each(|_| _ = bits.read(8));
             let (parked, rest) = bits.park();
             let mut bits = parked.resume(rest);
             for byte in &bytes[read..len] {

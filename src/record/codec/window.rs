@@ -1,6 +1,5 @@
 //! The last bytes of content that is decompressed in chunks. Matches refer to them.
 
-use crate::wire::copy_exact;
 use core::cell::Cell;
 
 /// A ring of bytes.
@@ -57,7 +56,8 @@ impl<'w> Window<'w> {
     pub(super) fn append(&mut self, bytes: &[u8]) {
         match self.bytes.get_mut(self.end..self.end + bytes.len()) {
             Some(target) => {
-                copy_exact(target, bytes);
+                // Most literals are so short that a call of `memcpy` would take longer.
+                target.iter_mut().zip(bytes).for_each(|(to, from)| *to = *from);
                 self.advance(bytes.len());
             }
             None => bytes.iter().for_each(|byte| self.push(*byte)),

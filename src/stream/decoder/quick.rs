@@ -148,20 +148,23 @@ impl Decoder {
         row: &FieldSchema,
         input: &mut &'i [u8],
     ) -> Option<EventKind<'i>> {
-        let size = u32::from(row.unit()).max(1);
-        if self.cx.is_flexible() && !row.is_classic() {
-            if let [byte @ 1..=0x7f, rest @ ..] = *input
-                && let count = u32::from(*byte) - 1
-                && count * size < self.left
-            {
+        if self.cx.is_flexible()
+            && !row.is_classic()
+            && let [byte @ 1..=0x7f, rest @ ..] = *input
+        {
+            let count = u32::from(*byte) - 1;
+            let size = u32::from(row.unit()).max(1);
+            if count * size < self.left {
                 self.left -= 1;
                 *input = rest;
                 return Some(self.array_begin(row.kind(), count));
             }
-        } else if let [0, 0, 0, count, rest @ ..] = *input
-            && u32::from(*count) * size + 4 <= self.left
+        } else if !self.cx.is_flexible()
+            && let [0, 0, 0, count, rest @ ..] = *input
+            && let Some(left) = self.left.checked_sub(4)
+            && u32::from(*count) * u32::from(row.unit()).max(1) <= left
         {
-            self.left -= 4;
+            self.left = left;
             *input = rest;
             return Some(self.array_begin(row.kind(), u32::from(*count)));
         }
@@ -175,8 +178,9 @@ impl Decoder {
 fn scalar<'i>(kind: Kind, id: FieldId, input: &mut &[u8], left: &mut u32) -> Option<EventKind<'i>> {
     #[inline(always)]
     fn take<const N: usize>(input: &mut &[u8], left: &mut u32) -> Option<[u8; N]> {
+        let left_after = left.checked_sub(N as u32)?;
         let (head, rest) = input.split_first_chunk()?;
-        *left = left.checked_sub(N as u32)?;
+        *left = left_after;
         *input = rest;
         Some(*head)
     }
