@@ -6,7 +6,7 @@ use crate::session::sasl::{Mechanism, Step};
 use core::cell::Cell;
 use core::fmt;
 #[cfg(feature = "std")]
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 /// The key that SCRAM has derived from a password. See [`Scram::keeping`].
 ///
@@ -92,11 +92,22 @@ impl ScramKeyStore for Mutex<ScramKey> {
     }
 }
 
+#[cfg(feature = "std")]
+impl<S: ScramKeyStore> ScramKeyStore for Arc<S> {
+    fn load(&self) -> ScramKey {
+        S::load(self)
+    }
+
+    fn save(&self, key: ScramKey) {
+        S::save(self, key);
+    }
+}
+
 impl<'a, H: Hash> Scram<'a, H> {
     /// Uses the key in `store` if it is still right. Otherwise, the exchange derives the key and saves it there.
     ///
     /// The derivation is nearly all the work of SCRAM. Skipping it changes no message, and the broker still has to prove that
-    /// it knows the password. A store holds one key, so give each user and cluster its own. Exchanges that begin before
+    /// it knows the password. A store holds one key, so give each password and cluster its own. Exchanges that begin before
     /// the key is saved each derive it.
     ///
     /// ```
@@ -270,11 +281,13 @@ mod tests {
     #[test]
     #[cfg(feature = "std")]
     fn threads_share_a_key() {
-        static KEY: Mutex<ScramKey> = Mutex::new(ScramKey::NONE);
+        let key = Arc::new(Mutex::new(ScramKey::NONE));
         for derives in [true, false] {
-            let mut scram = begun::<Sha256>("pencil", &KEY);
-            let thread = std::thread::spawn(move || prove(&mut scram, SERVER_FIRST));
-            assert_eq!(thread.join().unwrap(), (CLIENT_FINAL.into(), derives));
+            let mut scram = begun::<Sha256>("pencil", &key);
+            let proof = std::thread::scope(|scope| {
+                scope.spawn(move || prove(&mut scram, SERVER_FIRST)).join()
+            });
+            assert_eq!(proof.unwrap(), (CLIENT_FINAL.into(), derives));
         }
     }
 
