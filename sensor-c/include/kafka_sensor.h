@@ -188,6 +188,11 @@
 #define KAFKA_SENSOR_ERROR_OTHER -399
 
 /**
+ * The size of the memory for kafka_sensor_keep_scram_key().
+ */
+#define KAFKA_SENSOR_SCRAM_KEY_SIZE 80
+
+/**
  * The command does not fit the buffer, or its whole batch is above `max_batch_bytes`.
  */
 #define KAFKA_SENSOR_SKIP_TOO_LARGE 1
@@ -560,8 +565,9 @@ int kafka_sensor_set_sasl_plain(struct kafka_sensor *sensor,
                                 const char *password);
 
 /**
- * Authenticates the following connections with SCRAM-SHA-256. For each, the sensor calls `random` and computes 4,096 or more
- * iterations of HMAC, which takes a small microcontroller seconds. On a Cortex-M0, a call that connects needs about 3.9 KB of stack.
+ * Authenticates the following connections with SCRAM-SHA-256. For each, the sensor calls `random`. Deriving the key from the
+ * password takes a small microcontroller seconds, which kafka_sensor_keep_scram_key() saves in all wakes but the first.
+ * On a Cortex-M0, a call that connects needs about 3.9 KB of stack.
  *
  * Redpanda's challenges are long, so give kafka_sensor_open() a buffer of 640 bytes for it, instead of 512.
  *
@@ -585,6 +591,23 @@ int kafka_sensor_set_sasl_scram_sha512(struct kafka_sensor *sensor,
                                        const char *password,
                                        kafka_sensor_random_callback random,
                                        void *context);
+
+/**
+ * Keeps the key that SCRAM derives from the password in `key`, which has `size` bytes, and at least KAFKA_SENSOR_SCRAM_KEY_SIZE.
+ * Put it in RAM that a deep sleep retains, and call this after each kafka_sensor_open(), before or after setting the mechanism.
+ *
+ * The bytes need no alignment and no initial value, since they check themselves. If they are damaged or the password has
+ * changed, the sensor derives the key again, which has to fit into the timeout of one call.
+ * Keep them as secret as the password, since they suffice to authenticate.
+ *
+ * Returns KAFKA_SENSOR_ERROR_ARGUMENT if `size` is too small.
+ *
+ * Ownership: The sensor keeps the pointer, and uses the bytes in calls that connect. Between calls, the program may copy or
+ * erase them. They must not lie in the memory of a sensor or a subscription.
+ */
+int kafka_sensor_keep_scram_key(struct kafka_sensor *sensor,
+                                void *key,
+                                size_t size);
 
 /**
  * Stores a record, which gets the time of its delivery as its timestamp. It is in flash when this returns KAFKA_SENSOR_OK.

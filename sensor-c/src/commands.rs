@@ -77,7 +77,7 @@ pub unsafe extern "C" fn kafka_sensor_subscribe(
         // SAFETY: The caller passes a sensor.
         let state = &mut *unsafe { enter(sensor)? };
         state.commands = None;
-        if memory.addr() < state.end && sensor.addr() < memory.addr().saturating_add(size) {
+        if state.overlaps(sensor, memory, size) {
             return Err(ARGUMENT);
         }
         // SAFETY: The caller keeps the topic valid, and gives up the memory. No earlier subscription uses that any more.
@@ -140,10 +140,10 @@ pub unsafe extern "C" fn kafka_sensor_receive(
         // SAFETY: The caller passes a sensor, and lends the modem and the struct for the call.
         let (mut state, mut link, room) =
             unsafe { (enter(sensor)?, Link::new(input(modem)?)?, output(command)?) };
-        let State { sensor, login, commands, receive_cause, .. } = &mut *state;
+        let State { sensor, login, scram_key, commands, receive_cause, .. } = &mut *state;
         let (commands, timeout) =
             (commands.as_mut().ok_or(KAFKA_SENSOR_ERROR_NOT_SUBSCRIBED)?, duration(timeout_ms));
-        Login::with(login.as_ref(), |mechanism| {
+        Login::with(login.as_ref(), *scram_key, |mechanism| {
             let result = match mechanism {
                 Some(mechanism) => {
                     commands.receive_with_sasl(sensor, &mut link, timeout, || mechanism)

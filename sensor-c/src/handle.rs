@@ -3,7 +3,7 @@
 use crate::code::*;
 use crate::flash::Driver;
 use crate::pointers::{check, input};
-use crate::sasl::Login;
+use crate::sasl::{KeptKey, Login};
 use core::cell::{RefCell, RefMut};
 use core::ffi::c_void;
 use core::mem::MaybeUninit;
@@ -38,13 +38,26 @@ struct Sealed {
 
 pub(crate) struct State {
     pub(crate) login: Option<Login>,
+    pub(crate) scram_key: KeptKey,
     pub(crate) sensor: Sensor,
     /// The subscription, which has its own memory.
     pub(crate) commands: Option<&'static mut Commands<'static>>,
     /// The error of the last `kafka_sensor_receive`, for the status.
     pub(crate) receive_cause: Option<Cause>,
     /// The address after the sensor's memory.
-    pub(crate) end: usize,
+    end: usize,
+}
+
+impl State {
+    /// Returns `true` if the `size` bytes at `memory` overlap the memory of `sensor`, which has this state.
+    pub(crate) fn overlaps(
+        &self,
+        sensor: *const Handle,
+        memory: *const c_void,
+        size: usize,
+    ) -> bool {
+        memory.addr() < self.end && sensor.addr() < memory.addr().saturating_add(size)
+    }
 }
 
 impl Handle {
@@ -65,6 +78,7 @@ impl Handle {
                 Sensor::open_with(&(*sealed).config, driver, region, buffer).map_err(code_of)?;
             let state = State {
                 login: None,
+                scram_key: None,
                 sensor,
                 commands: None,
                 receive_cause: None,

@@ -73,8 +73,8 @@ pub unsafe extern "C" fn kafka_sensor_flush(
     respond(|| {
         // SAFETY: The caller passes a sensor, and lends the modem for the call.
         let (mut state, mut link) = unsafe { (enter(sensor)?, Link::new(input(modem)?)?) };
-        let (State { sensor, login, .. }, timeout) = (&mut *state, duration(timeout_ms));
-        Login::with(login.as_ref(), |mechanism| {
+        let (State { sensor, login, scram_key, .. }, timeout) = (&mut *state, duration(timeout_ms));
+        Login::with(login.as_ref(), *scram_key, |mechanism| {
             done(match mechanism {
                 Some(mechanism) => sensor.flush_with_sasl(&mut link, timeout, || mechanism),
                 None => sensor.flush(&mut link, timeout),

@@ -2,13 +2,17 @@
 
 use crate::code::*;
 use crate::handle::{Handle, enter};
-use crate::pointers::text;
-use core::cell::RefCell;
+use crate::pointers::{input, text};
+use core::cell::{Cell, RefCell};
 use core::ffi::{c_char, c_int, c_void};
 use core::ptr;
 use kafka_codec::session::sasl::Hash;
 use kafka_codec::{Error, ErrorKind, SessionFault};
-use kafka_sensor::sasl::{Mechanism, Plain, Scram, Sha256, Sha512, Step};
+use kafka_sensor::sasl::{Mechanism, Plain, Scram, ScramKey, Sha256, Sha512, Step};
+
+/// The size of the memory for kafka_sensor_keep_scram_key().
+pub const KAFKA_SENSOR_SCRAM_KEY_SIZE: usize = 80;
+const _: () = assert!(KAFKA_SENSOR_SCRAM_KEY_SIZE == ScramKey::LEN);
 
 /// Fills `buffer` with `size` bytes from a cryptographically secure generator. Returns 0, or any other number for a failure.
 pub type RandomCallback =
@@ -38,8 +42,9 @@ pub unsafe extern "C" fn kafka_sensor_set_sasl_plain(
     })
 }
 
-/// Authenticates the following connections with SCRAM-SHA-256. For each, the sensor calls `random` and computes 4,096 or more
-/// iterations of HMAC, which takes a small microcontroller seconds. On a Cortex-M0, a call that connects needs about 3.9 KB of stack.
+/// Authenticates the following connections with SCRAM-SHA-256. For each, the sensor calls `random`. Deriving the key from the
+/// password takes a small microcontroller seconds, which kafka_sensor_keep_scram_key() saves in all wakes but the first.
+/// On a Cortex-M0, a call that connects needs about 3.9 KB of stack.
 ///
 /// Redpanda's challenges are long, so give kafka_sensor_open() a buffer of 640 bytes for it, instead of 512.
 ///
@@ -73,6 +78,38 @@ pub unsafe extern "C" fn kafka_sensor_set_sasl_scram_sha512(
     unsafe { set_scram::<Sha512>(sensor, username, password, random, context) }
 }
 
+/// Keeps the key that SCRAM derives from the password in `key`, which has `size` bytes, and at least KAFKA_SENSOR_SCRAM_KEY_SIZE.
+/// Put it in RAM that a deep sleep retains, and call this after each kafka_sensor_open(), before or after setting the mechanism.
+///
+/// The bytes need no alignment and no initial value, since they check themselves. If they are damaged or the password has
+/// changed, the sensor derives the key again, which has to fit into the timeout of one call.
+/// Keep them as secret as the password, since they suffice to authenticate.
+///
+/// Returns KAFKA_SENSOR_ERROR_ARGUMENT if `size` is too small.
+///
+/// Ownership: The sensor keeps the pointer, and uses the bytes in calls that connect. Between calls, the program may copy or
+/// erase them. They must not lie in the memory of a sensor or a subscription.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn kafka_sensor_keep_scram_key(
+    sensor: *mut Handle,
+    key: *mut c_void,
+    size: usize,
+) -> c_int {
+    respond(|| {
+        // SAFETY: The caller passes a sensor.
+        let mut state = unsafe { enter(sensor)? };
+        if size < ScramKey::LEN || state.overlaps(sensor, key, ScramKey::LEN) {
+            return Err(ARGUMENT);
+        }
+        // SAFETY: The caller keeps the bytes valid. A key has their layout, and as a cell, it may change between calls.
+        state.scram_key = Some(unsafe { input(key.cast::<Cell<ScramKey>>())? });
+        Ok(KAFKA_SENSOR_OK)
+    })
+}
+
+/// The caller's memory for SCRAM's key, if any.
+pub(crate) type KeptKey = Option<&'static Cell<ScramKey>>;
+
 /// Sets SCRAM with the hash `H`. The arguments are as [`kafka_sensor_set_sasl_scram_sha256`] requires.
 unsafe fn set_scram<H: Hash>(
     sensor: *mut Handle,
@@ -97,19 +134,20 @@ pub(crate) struct Login {
     password: &'static str,
     random: RandomCallback,
     context: *mut c_void,
-    /// Calls its second argument with the mechanism. So only a program with SCRAM has the state of an exchange on its stack.
-    lend: fn(&Self, &mut dyn FnMut(Lent<'_>)),
+    /// Calls its last argument with the mechanism. So only a program with SCRAM has the state of an exchange on its stack.
+    lend: fn(&Self, KeptKey, &mut dyn FnMut(Lent<'_>)),
 }
 
 impl Login {
     /// Returns the result of `run` with the mechanism, or with `None` without a login.
     pub(crate) fn with(
         login: Option<&Self>,
+        key: KeptKey,
         mut run: impl FnMut(Option<Lent<'_>>) -> Result<c_int>,
     ) -> Result<c_int> {
         let Some(login) = login else { return run(None) };
         let mut result = Err(KAFKA_SENSOR_ERROR_OTHER);
-        (login.lend)(login, &mut |mechanism| result = run(Some(mechanism)));
+        (login.lend)(login, key, &mut |mechanism| result = run(Some(mechanism)));
         result
     }
 
@@ -141,7 +179,7 @@ impl Mechanism for Lent<'_> {
     }
 }
 
-fn lend_plain(login: &Login, run: &mut dyn FnMut(Lent<'_>)) {
+fn lend_plain(login: &Login, _: KeptKey, run: &mut dyn FnMut(Lent<'_>)) {
     let Login { username, password, .. } = *login;
     run(Lent {
         name: "PLAIN",
@@ -149,13 +187,16 @@ fn lend_plain(login: &Login, run: &mut dyn FnMut(Lent<'_>)) {
     });
 }
 
-fn lend_scram<H: Hash>(login: &Login, run: &mut dyn FnMut(Lent<'_>)) {
+fn lend_scram<H: Hash>(login: &Login, key: KeptKey, run: &mut dyn FnMut(Lent<'_>)) {
     const FAILURE: Error = Error::new(ErrorKind::Session(SessionFault::Authentication), 0);
+    // Without the caller's memory, the connections of this call still share a key.
+    let own_key = Cell::default();
+    let key = key.unwrap_or(&own_key);
     let exchange = RefCell::new(None);
     let respond: Respond<'_> = &|challenge, out| {
         let mut exchange = exchange.try_borrow_mut().map_err(|_| FAILURE)?;
         if challenge.is_none() {
-            *exchange = login.new_scram::<H>();
+            *exchange = login.new_scram::<H>().map(|scram| scram.keeping(key));
         }
         exchange.as_mut().ok_or(FAILURE)?.respond(challenge, out)
     };

@@ -39,7 +39,7 @@ fn each_function_says_who_owns_what() {
     let header = header();
     let functions: Vec<_> =
         header.split_once("extern \"C\" {").unwrap().1.split("/**").skip(1).collect();
-    assert_eq!(functions.len(), 15);
+    assert_eq!(functions.len(), 16);
     for function in functions {
         assert!(function.contains(" * Ownership: "), "{function}");
     }

@@ -191,6 +191,10 @@ fn the_other_functions_check_their_pointers() {
         for (_, set_scram) in SCRAMS {
             assert_eq!(set_scram(sensor, name, name, None, null_mut()), NULL);
         }
+        let (key, size) = (rig.block(1), KAFKA_SENSOR_SCRAM_KEY_SIZE);
+        assert_eq!(kafka_sensor_keep_scram_key(sensor, null_mut(), size), NULL);
+        assert_eq!(kafka_sensor_keep_scram_key(sensor, key, size - 1), ARGUMENT);
+        assert_eq!(kafka_sensor_keep_scram_key(sensor, sensor.cast(), size), ARGUMENT);
         assert_eq!(kafka_sensor_send(sensor, null(), 1), NULL);
         assert_eq!(kafka_sensor_send(sensor, name.cast(), usize::MAX), ARGUMENT);
         assert_eq!(kafka_sensor_get_status(sensor, null_mut()), NULL);

@@ -254,6 +254,35 @@ fn each_function_for_scram_uses_its_own_hash() {
 }
 
 #[test]
+fn a_kept_key_is_derived_again_only_after_damage() {
+    for (mechanism, set_scram) in SCRAMS {
+        let (rig, sleeps) = (secured(mechanism), Rc::new(RefCell::new(0)));
+        let counter = sleeps.clone();
+        rig.set_hook(move |name, result| {
+            *counter.borrow_mut() += u32::from(name == "sleep");
+            result
+        });
+        let mut retained = [0xa5_u8; KAFKA_SENSOR_SCRAM_KEY_SIZE + 2];
+        for (damage, derives) in [(0, true), (0, false), (1, true), (0, false)] {
+            retained[9] ^= damage;
+            boot_with_scram(&rig, 512, set_scram);
+            let key = retained[1..].as_mut_ptr().cast();
+            assert_eq!(
+                unsafe {
+                    kafka_sensor_keep_scram_key(rig.sensor.get(), key, KAFKA_SENSOR_SCRAM_KEY_SIZE)
+                },
+                OK
+            );
+            assert_eq!((rig.send(b"1"), rig.flush()), (OK, OK));
+            // The sensor sleeps after each of the 64 steps of a derivation.
+            assert_eq!(sleeps.take() / 64, u32::from(derives));
+        }
+        assert!(matches!(retained, [0xa5, .., 0xa5]));
+        assert_eq!(rig.log().len(), 4);
+    }
+}
+
+#[test]
 fn scram_needs_new_random_bytes_for_each_connection() {
     for (mechanism, set_scram) in SCRAMS {
         let (rig, calls) = (secured(mechanism), Rc::new(RefCell::new(Vec::new())));

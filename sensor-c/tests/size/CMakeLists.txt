@@ -4,7 +4,7 @@ project(kafka_sensor_size C)
 
 add_subdirectory(../../../edge-c kafka EXCLUDE_FROM_ALL)
 
-foreach(image PRODUCER COMMANDS SCRAM_SHA256 SCRAM_SHA512 TEXT)
+foreach(image PRODUCER COMMANDS SCRAM_SHA256 SCRAM_KEY SCRAM_SHA512 TEXT)
     add_executable(${image} program.c)
     target_compile_definitions(${image} PRIVATE ${image})
     target_compile_options(${image} PRIVATE -std=c99 -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror)

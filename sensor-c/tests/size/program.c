@@ -44,7 +44,7 @@ static uint32_t now_ms(void *context) {
     return (void)context, 0;
 }
 
-#if defined(SCRAM_SHA256) || defined(SCRAM_SHA512)
+#if defined(SCRAM_SHA256) || defined(SCRAM_KEY) || defined(SCRAM_SHA512)
 static int fill_random(void *context, uint8_t *buffer, size_t size) {
     return (void)context, (void)buffer, (void)size, 0;
 }
@@ -60,6 +60,10 @@ void start(void) {
     kafka_sensor_open(&sensor, memory, sizeof memory, &config, &flash);
 #if defined(SCRAM_SHA256)
     kafka_sensor_set_sasl_scram_sha256(sensor, "user", "password", fill_random, NULL);
+#elif defined(SCRAM_KEY)
+    uint8_t key[KAFKA_SENSOR_SCRAM_KEY_SIZE] = {0};
+    kafka_sensor_set_sasl_scram_sha256(sensor, "user", "password", fill_random, NULL);
+    kafka_sensor_keep_scram_key(sensor, key, sizeof key);
 #elif defined(SCRAM_SHA512)
     kafka_sensor_set_sasl_scram_sha512(sensor, "user", "password", fill_random, NULL);
 #else
