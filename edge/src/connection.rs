@@ -1,13 +1,15 @@
 //! One connection to a broker, without I/O: its handshake, its requests in flight, and their timeouts.
 //!
-//! The handshake is `api_versions`, and then `sasl` with a mechanism from `login`. `request` frames requests, and `response`
-//! decodes responses as their bytes arrive.
+//! The handshake is `api_versions`, and then `sasl` with a mechanism from `login`, which may need `scram`. `request` frames
+//! requests, and `response` decodes responses as their bytes arrive.
 
 mod api_versions;
 pub(crate) mod login;
 pub(crate) mod request;
 pub(crate) mod response;
 pub(crate) mod sasl;
+#[cfg(feature = "scram")]
+mod scram;
 
 use crate::base::strings::StringRef;
 use crate::base::time::{NEVER, Time};

@@ -7,7 +7,7 @@ use crate::connection::sasl::{Credentials, Mechanism, Method, Secrets, TokenSour
 use core::fmt;
 use kafka_codec::session::sasl::{self, OauthBearer, Plain};
 #[cfg(feature = "scram")]
-use kafka_codec::session::sasl::{Hash, Scram, Step};
+use kafka_codec::session::sasl::{Hash, Step};
 use kafka_codec::{Error, ErrorKind, SessionFault};
 
 /// A SASL mechanism with its credentials.
@@ -47,7 +47,7 @@ impl<'c> Login<'c> {
 
     /// Authenticates with SASL PLAIN, which sends the password in clear text. Use it only with TLS.
     pub const fn plain(username: &'c str, password: &'c str) -> Self {
-        const PLAIN: &Mechanism = &Mechanism::new("PLAIN", |exchange, secrets, out| {
+        const PLAIN: &Mechanism = &Mechanism::new("PLAIN", |exchange, secrets, _, out| {
             let mut plain = Plain { username: secrets.username, password: secrets.password };
             sasl::Mechanism::respond(&mut plain, exchange.challenge.as_deref(), out)
         });
@@ -62,7 +62,7 @@ impl<'c> Login<'c> {
     /// use its serial number and the number of its starts. `host::Client` adds random bytes, so there it can be `[0; 16]`.
     ///
     /// The password is hashed thousands of times, which is slow on a microcontroller. The client does that in short steps, between
-    /// which other tasks run.
+    /// which other tasks run. It keeps the result in RAM, so later connections skip that.
     /// As in Kafka, the number of iterations has to be 4,096 to 16,384, or authentication fails.
     #[doc(alias = "SCRAM-SHA-256")]
     #[cfg(feature = "scram")]
@@ -125,7 +125,7 @@ impl<'c> Login<'c> {
 
     const fn with_token(token: TokenSource) -> Self {
         const OAUTH_BEARER: &Mechanism =
-            &Mechanism::new("OAUTHBEARER", |exchange, secrets, out| {
+            &Mechanism::new("OAUTHBEARER", |exchange, secrets, _, out| {
                 // If there is no token at the moment.
                 let mut step = Err(Error::new(ErrorKind::Session(SessionFault::Authentication), 0));
                 secrets.method.token.lend(&mut |mut token| {
@@ -166,14 +166,10 @@ impl fmt::Debug for Login<'_> {
 fn scram<H: Hash>(
     exchange: &mut Exchange,
     secrets: &Secrets<'_>,
+    credentials: &Credentials,
     out: &mut [u8],
 ) -> kafka_codec::Result<Step> {
     let Secrets { username, password, method } = *secrets;
-    let mut scram = match exchange.scram.take() {
-        Some(progress) => Scram::<H>::with_progress(username, password, progress),
-        None => Scram::new(username, password, method.random),
-    };
-    let step = sasl::Mechanism::respond(&mut scram, exchange.challenge.as_deref(), out);
-    exchange.scram = Some(scram.into_progress());
-    step
+    let (key, challenge) = (&credentials.scram_key, exchange.challenge.as_deref());
+    exchange.scram.respond::<H>((username, password), method.random, key, challenge, out)
 }

@@ -3,13 +3,13 @@
 use crate::base::strings::{StringRef, Strings};
 use crate::base::time::{NEVER, Time};
 use crate::connection::request::{Api, RequestWriter};
+#[cfg(feature = "scram")]
+use crate::connection::scram;
 use crate::context::Context;
 use crate::status::cause::{Cause, Limit};
 use core::str;
 use kafka_codec::api::sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
 use kafka_codec::api::sasl_handshake::{SaslHandshakeRequest, SaslHandshakeResponse};
-#[cfg(feature = "scram")]
-use kafka_codec::session::sasl::ScramProgress;
 use kafka_codec::session::sasl::{OauthBearer, Step};
 use kafka_codec::{ErrorCode, EventKind, compose, pinned};
 
@@ -34,7 +34,7 @@ pub(super) struct Exchange {
     /// `true` if the end of the challenge did not fit.
     is_cut: bool,
     #[cfg(feature = "scram")]
-    pub(super) scram: Option<ScramProgress>,
+    pub(super) scram: scram::Exchange,
     /// The lifetime of the session, or 0 if it is unlimited.
     lifetime_ms: u32,
 }
@@ -67,7 +67,8 @@ pub(super) struct Mechanism {
 }
 
 /// Writes the response to the challenge, or the first message if there is none.
-type Respond = fn(&mut Exchange, &Secrets<'_>, &mut [u8]) -> kafka_codec::Result<Step>;
+type Respond =
+    fn(&mut Exchange, &Secrets<'_>, &Credentials, &mut [u8]) -> kafka_codec::Result<Step>;
 
 /// The input of a mechanism.
 #[derive(Clone, Copy)]
@@ -100,6 +101,8 @@ pub(crate) struct Credentials {
     /// `None` if there was no room.
     username: Option<StringRef>,
     password: Option<StringRef>,
+    #[cfg(feature = "scram")]
+    pub(super) scram_key: scram::SharedKey,
 }
 
 impl Exchange {
@@ -181,7 +184,7 @@ impl Mechanism {
         // The request is sent only if the mechanism has a message.
         let mut step = Ok(Step::Busy);
         let auth_bytes = pinned::in_place(|room| {
-            step = (self.respond)(exchange, &secrets, room);
+            step = (self.respond)(exchange, &secrets, credentials, room);
             Ok(if let Ok(Step::Send(len)) = step { len } else { 0 })
         });
         out.write(cx, &AUTHENTICATE, compose!(SaslAuthenticateRequest { auth_bytes }));
@@ -222,11 +225,15 @@ impl Credentials {
             method: secrets.method,
             username: strings.add(secrets.username.as_bytes()),
             password: strings.add(secrets.password.as_bytes()),
+            #[cfg(feature = "scram")]
+            scram_key: scram::SharedKey::default(),
         }
     }
 
     pub(super) fn replace(&mut self, strings: &mut Strings<'_>, secrets: &Secrets<'_>) {
         self.method = secrets.method;
+        #[cfg(feature = "scram")]
+        self.scram_key.erase();
         self.username =
             strings.replace(self.username.unwrap_or_default(), secrets.username.as_bytes());
         self.password =

@@ -1,9 +1,9 @@
 //! Logins to a simulated cluster.
 
 use crate::status::newest_cause;
-use kafka_codec::ErrorCode;
+use kafka_codec::{ApiKey, ErrorCode};
 use kafka_edge::{Cause, Limit, Login, Memory, OauthBearer, Options, Record};
-use kafka_sim::{Cluster, Fault, Mechanism, Settings};
+use kafka_sim::{Cluster, Effect, Fault, Mechanism, Settings};
 use std::cell::Cell;
 use std::time::Duration;
 use test_support::device::Device;
@@ -126,6 +126,46 @@ fn a_login_can_be_corrected() {
         }
         let is_delivered = device.kafka.status().delivered == 1;
         assert_eq!(is_delivered, password == "secret", "{:?}", device.kafka.status());
+    }
+}
+
+#[test]
+fn scram_derives_its_key_once_for_all_connections() {
+    let cluster = cluster();
+    cluster.enable_sasl_mechanism(Mechanism::ScramSha256);
+    let mut memory: Memory<2048> = Memory::new();
+    let login = Login::scram_sha256("sensor-7", "secret", [7; 16]);
+    let mut device = Device::new(&cluster, &mut memory, Options::new("localhost:9092").sasl(login));
+    for round in 1..=3 {
+        let opened = device.opened;
+        cluster.plan([Fault::at(ApiKey::PRODUCE, Effect::CutRequest)]);
+        device.kafka.try_send("readings", Record::new(b"1")).unwrap();
+        let steps = (0..1_000).position(|_| {
+            device.step(Duration::from_secs(1));
+            device.kafka.status().delivered == round
+        });
+        assert!(device.opened > opened);
+        // A derivation takes 64 steps.
+        assert_eq!(steps.unwrap() > 64, round == 1, "{steps:?} steps in round {round}");
+    }
+}
+
+#[test]
+fn a_password_can_be_corrected_while_scram_derives_its_key() {
+    for steps in [0, 30, 60, 90] {
+        let cluster = cluster();
+        cluster.enable_sasl_mechanism(Mechanism::ScramSha256);
+        let mut memory: Memory<2048> = Memory::new();
+        let login = |password| Login::scram_sha256("sensor-7", password, [7; 16]);
+        let options = Options::new("localhost:9092").sasl(login("old one"));
+        let mut device = Device::new(&cluster, &mut memory, options);
+        device.kafka.try_send("readings", Record::new(b"1")).unwrap();
+        (0..steps).for_each(|_| device.step(Duration::from_secs(1)));
+        device.kafka.set_login(login("secret"));
+        while cluster.now() < Duration::from_secs(300) {
+            device.step(Duration::from_secs(1));
+        }
+        assert_eq!(device.kafka.status().delivered, 1, "after {steps} steps");
     }
 }
 
