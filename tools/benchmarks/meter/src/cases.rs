@@ -3,7 +3,7 @@
 use crate::board::Board;
 use crate::emulator::{Image, Profile};
 use crate::inputs::{self, machine_code};
-use crate::interface::{FIRST_TIMESTAMP, FLASH, KEY, PASSWORD, READING, TOPIC, USER};
+use crate::interface::{FIRST_TIMESTAMP, KEY, LARGE_VALUE, PASSWORD, READING, TOPIC, USER};
 use kafka_codec::Message;
 use kafka_codec::api::metadata::MetadataResponse;
 use kafka_codec::record::{Compression, Record, RecordBatch, RecordHeader};
@@ -110,10 +110,10 @@ fn leader(image: &Image) -> Count {
 
 fn upload(image: &Image) -> Count {
     let mut board = Board::new(&[]);
-    board.flash = machine_code(FLASH);
+    board.flash = machine_code(LARGE_VALUE);
     image.run(&mut board);
     assert!(board.cluster.values(TOPIC, 0) == [board.flash], "the value is wrong");
-    Count { profile: board.profile, units: FLASH }
+    Count { profile: board.profile, units: LARGE_VALUE }
 }
 
 /// Returns a board whose topic has `count` copies of a batch.
@@ -127,7 +127,7 @@ fn with_batches(batch: &[u8], count: usize) -> Board {
 }
 
 fn download_code(image: &Image, compression: Compression) -> Count {
-    download(image, &machine_code(1 << 17), compression)
+    download(image, &machine_code(LARGE_VALUE), compression)
 }
 
 fn download(image: &Image, value: &[u8], compression: Compression) -> Count {

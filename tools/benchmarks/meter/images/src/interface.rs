@@ -6,14 +6,16 @@ pub const BROKER: &str = "localhost:9092";
 pub const TOPIC: &str = "readings";
 /// The user name for SASL.
 pub const USER: &str = "boiler-7";
-/// The password for SASL.
-pub const PASSWORD: &str = "correct horse";
+/// The password for SASL, as in the sensor's guide.
+pub const PASSWORD: &str = "secret";
 /// The key of a small record.
 pub const KEY: &[u8] = b"boiler-7";
 /// The time of the first record in a batch. The others follow at intervals of a second.
 pub const FIRST_TIMESTAMP: i64 = 1_600_000_000_000;
 /// The value of a small record.
 pub const READING: &[u8; 20] = b"{\"temperature\":20.5}";
+/// The size of a value that is uploaded or downloaded.
+pub const LARGE_VALUE: usize = 1 << 17;
 /// The size of the sensor's flash in bytes.
 pub const FLASH: usize = 0x4000;
 

@@ -1,11 +1,14 @@
-//! A sensor's wake with SCRAM-SHA-256.
+//! A sensor's wake with SCRAM-SHA-256, which keeps its key in retained RAM.
 #![no_std]
 #![no_main]
 
 mod sensor;
 
-use board::interface::{PASSWORD, USER};
+use board::Socket;
 use core::hint::black_box;
-use kafka_sensor::sasl::{Scram, Sha256};
 
-board::entry!(|_| sensor::wake(|| Scram::<Sha256>::new(USER, PASSWORD, black_box([7; _]))));
+board::guide!("flush");
+board::entry!(|retained| {
+    let retained = retained.first_chunk_mut()?;
+    sensor::wake(|sensor| guide::flush(sensor, &mut Socket, retained, || black_box([7; _])))
+});
