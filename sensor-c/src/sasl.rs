@@ -8,7 +8,7 @@ use core::ffi::{c_char, c_int, c_void};
 use core::ptr;
 use kafka_codec::session::sasl::Hash;
 use kafka_codec::{Error, ErrorKind, SessionFault};
-use kafka_sensor::sasl::{Mechanism, Plain, Scram, ScramKey, Sha256, Sha512, Step};
+use kafka_sensor::sasl::{KeepingScram, Mechanism, Plain, Scram, ScramKey, Sha256, Sha512, Step};
 
 /// The size of the memory for kafka_sensor_keep_scram_key().
 pub const KAFKA_SENSOR_SCRAM_KEY_SIZE: usize = 80;
@@ -151,11 +151,20 @@ impl Login {
         result
     }
 
-    fn new_scram<H: Hash>(&self) -> Option<Scram<'static, H>> {
+    /// Replaces `exchange` with a new one, or with `None` if there are no random bytes.
+    #[inline(never)] // Its copies of the exchange are off the stack while the hashes are computed.
+    fn begin_scram<'k, H: Hash>(
+        &self,
+        key: &'k KeptKey,
+        exchange: &mut Option<KeepingScram<'k, H, KeptKey>>,
+    ) {
         let mut nonce = [0; _];
-        // SAFETY: The callback is valid, and so is the buffer.
-        let result = unsafe { self.random?(self.context, nonce.as_mut_ptr(), size_of_val(&nonce)) };
-        (result == 0).then(|| Scram::new(self.username, self.password, nonce))
+        let result = self.random.map(|random| {
+            // SAFETY: The callback is valid, and so is the buffer.
+            unsafe { random(self.context, nonce.as_mut_ptr(), size_of_val(&nonce)) }
+        });
+        *exchange = (result == Some(0))
+            .then(|| Scram::new(self.username, self.password, nonce).keeping(key));
     }
 }
 
@@ -189,14 +198,11 @@ fn lend_plain(login: &Login, _: KeptKey, run: &mut dyn FnMut(Lent<'_>)) {
 
 fn lend_scram<H: Hash>(login: &Login, key: KeptKey, run: &mut dyn FnMut(Lent<'_>)) {
     const FAILURE: Error = Error::new(ErrorKind::Session(SessionFault::Authentication), 0);
-    // Without the caller's memory, the connections of this call still share a key.
-    let own_key = Cell::default();
-    let key = key.unwrap_or(&own_key);
     let exchange = RefCell::new(None);
     let respond: Respond<'_> = &|challenge, out| {
         let mut exchange = exchange.try_borrow_mut().map_err(|_| FAILURE)?;
         if challenge.is_none() {
-            *exchange = login.new_scram::<H>().map(|scram| scram.keeping(key));
+            login.begin_scram::<H>(&key, &mut exchange);
         }
         exchange.as_mut().ok_or(FAILURE)?.respond(challenge, out)
     };

@@ -45,8 +45,8 @@ impl Exchange {
             }
         };
         // A derivation that spans a change of the password has a wrong result, which would make all later logins fail.
-        let store = if self.revision == shared.revision { &shared.key } else { &Cell::default() };
-        let mut scram = scram.keeping(store);
+        let store = (self.revision == shared.revision).then_some(&shared.key);
+        let mut scram = scram.keeping(&store);
         let step = scram.respond(challenge, out);
         self.progress = Some(scram.into_progress());
         step

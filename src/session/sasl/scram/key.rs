@@ -81,6 +81,19 @@ impl ScramKeyStore for Cell<ScramKey> {
     }
 }
 
+/// `None` keeps nothing, for programs that decide at run time.
+impl<S: ScramKeyStore> ScramKeyStore for Option<&S> {
+    fn load(&self) -> ScramKey {
+        self.map_or(ScramKey::NONE, S::load)
+    }
+
+    fn save(&self, key: ScramKey) {
+        if let Some(store) = self {
+            store.save(key);
+        }
+    }
+}
+
 #[cfg(feature = "std")]
 impl ScramKeyStore for Mutex<ScramKey> {
     fn load(&self) -> ScramKey {
@@ -178,6 +191,11 @@ impl<H: Hash, S: ScramKeyStore> KeepingScram<'_, H, S> {
         }
         Some(())
     }
+
+    #[inline(never)] // Its buffers are off the stack while the store is used.
+    fn step(&mut self, challenge: Option<&[u8]>, out: &mut [u8]) -> Result<Step> {
+        self.scram.respond(challenge, out)
+    }
 }
 
 impl<H: Hash, S: ScramKeyStore> Mechanism for KeepingScram<'_, H, S> {
@@ -189,7 +207,7 @@ impl<H: Hash, S: ScramKeyStore> Mechanism for KeepingScram<'_, H, S> {
         if let Some(challenge) = challenge {
             self.use_store(challenge);
         }
-        self.scram.respond(challenge, out)
+        self.step(challenge, out)
     }
 }
 
