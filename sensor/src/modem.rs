@@ -65,8 +65,8 @@ impl<F: NorFlash, B: AsMut<[u8]>> Sensor<'_, F, B> {
 
     /// Flushes with SASL. `mechanism` is called for each connection, since SCRAM needs a new nonce each time.
     ///
-    /// With `Scram::keeping`, only the first connection derives the key. The timeout still has to allow for that, since a
-    /// derivation that it interrupts begins anew in the next call.
+    /// `Scram::keeping` spares later connections the derivation of the key. The timeout still has to allow for one
+    /// derivation, since an interrupted one begins anew in the next call.
     ///
     /// SCRAM with Redpanda needs a buffer of 640 bytes, through [`open_with`](Self::open_with).
     ///

@@ -61,7 +61,7 @@ impl Image {
             blocks_left: MAX_BLOCKS,
             blocks: BTreeMap::new(),
         };
-        // With `Mode::MCLASS`, Unicorn would ignore the model.
+        // `Mode::MCLASS` would make Unicorn emulate a Cortex-M33, whatever the model.
         let mut cpu = Unicorn::new_with_data(Arch::ARM, Mode::THUMB, run)?;
         cpu.ctl_set_cpu_model(self.model as i32)?;
         cpu.mem_map(0, CODE_LEN, Prot::ALL)?;
