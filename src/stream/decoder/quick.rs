@@ -178,6 +178,7 @@ impl Decoder {
 fn scalar<'i>(kind: Kind, id: FieldId, input: &mut &[u8], left: &mut u32) -> Option<EventKind<'i>> {
     #[inline(always)]
     fn take<const N: usize>(input: &mut &[u8], left: &mut u32) -> Option<[u8; N]> {
+        // In the other order, these two checks cost up to 2 % more instructions for each event on x86_64.
         let left_after = left.checked_sub(N as u32)?;
         let (head, rest) = input.split_first_chunk()?;
         *left = left_after;
