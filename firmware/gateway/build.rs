@@ -1,11 +1,6 @@
 //! Checks the file that `GATEWAY_SETTINGS` names, and turns it into the module `settings`.
 
-#[path = "../app/build/common.rs"]
-mod common;
-#[path = "../app/build/files.rs"]
-mod files;
-
-use common::{Mechanism, Result, Sasl, Tls, ensure};
+use firmware_settings::{Mechanism, Result, Sasl, Tls, ensure};
 use kafka_codec::gateway::Brokers;
 use kafka_codec::session::bootstrap::{self, DEFAULT_PORT};
 use serde::Deserialize;
@@ -29,7 +24,11 @@ struct Settings {
 fn main() {
     println!("cargo::rerun-if-changed=memory.x");
     println!("cargo::rustc-link-search={}", env!("CARGO_MANIFEST_DIR"));
-    common::generate("GATEWAY_SETTINGS", Settings::code);
+    firmware_settings::generate(
+        "GATEWAY_SETTINGS",
+        Path::new(env!("CARGO_MANIFEST_DIR")),
+        Settings::code,
+    );
 }
 
 impl Settings {
@@ -51,7 +50,7 @@ impl Settings {
             "`host` must be a host name or an IPv4 address; the port is `first_port`",
         )?;
         let is_allowed = condition(&self.topics)?;
-        let time_server = common::time_server(self.time_server, self.time_port)?;
+        let time_server = firmware_settings::time_server(self.time_server, self.time_port)?;
         let mut code = format!(
             "const BOOTSTRAP: &str = {brokers:?};
             pub const HOST: &str = {host:?};
@@ -74,10 +73,10 @@ impl Settings {
 fn condition(patterns: &[String]) -> Result<String> {
     ensure(!patterns.is_empty(), "`topics` is empty; [\"*\"] allows all topics")?;
     let compare = |pattern: &String| match pattern.strip_suffix('*') {
-        Some(start) if start.is_empty() || common::is_topic(start) => {
+        Some(start) if start.is_empty() || firmware_settings::is_topic(start) => {
             Ok(format!("topic.starts_with({start:?})"))
         }
-        None if common::is_topic(pattern) => Ok(format!("topic == {pattern:?}")),
+        None if firmware_settings::is_topic(pattern) => Ok(format!("topic == {pattern:?}")),
         _ => {
             Err(format!("{pattern:?} in `topics` is neither a topic's name nor its start and a *"))
         }

@@ -3,15 +3,13 @@
 //! This is the application of all images. A board sets up its hardware, and calls [`run`].
 #![no_std]
 
-mod clock;
-mod random;
 mod readings;
 mod settings {
     use kafka_edge::{Login, tls};
     include!(concat!(env!("OUT_DIR"), "/settings.rs"));
 }
 
-pub use random::{Random, random};
+pub use firmware_basics::{Random, random};
 #[cfg(feature = "wifi")]
 pub use settings::{WIFI_PASSWORD, WIFI_SSID};
 
@@ -21,9 +19,9 @@ use embassy_executor::Spawner;
 use embassy_net::driver::Driver;
 use embassy_net::{Runner, Stack, StackResources};
 use embedded_storage_async::nor_flash::NorFlash;
+use firmware_basics::RngCore;
 use kafka_edge::tls::{self, PrivateKey, Settings};
 use kafka_edge::{EmbassyTcp, FlashStore, Kafka, Memory, Options, Tls};
-use rand_chacha::rand_core::RngCore;
 use static_cell::ConstStaticCell;
 
 /// The hardware that the sensor needs.
@@ -92,7 +90,8 @@ pub async fn run(spawner: Spawner, mut board: Board<impl NorFlash>) -> ! {
 
 #[embassy_executor::task]
 async fn keep_time(kafka: Kafka<'static>, network: Stack<'static>) {
-    clock::keep_time(network, |unix_ms| kafka.set_time(unix_ms)).await
+    let set = |unix_ms| kafka.set_time(unix_ms);
+    firmware_basics::keep_time(network, settings::TIME_SERVER, settings::TIME_PORT, set).await
 }
 
 /// Logs the client's status in words whenever its newest problem changes.

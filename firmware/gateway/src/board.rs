@@ -1,10 +1,5 @@
 //! The set-up of the board, which is QEMU's Cortex-M4: its network, random numbers and log.
 
-#[path = "../../app/src/random.rs"]
-mod random;
-
-pub use random::Random;
-
 use crate::door::{Door, Guarded};
 use crate::{CONNECTIONS, settings};
 use core::cell::RefCell;
@@ -14,7 +9,7 @@ use defmt_semihosting as _;
 use embassy_executor::Spawner;
 use embassy_net::{Config, Runner, Stack, StackResources};
 use embassy_time::Timer;
-use rand_chacha::rand_core::RngCore;
+use firmware_basics::{Random, RngCore};
 use static_cell::ConstStaticCell;
 
 pub struct Board {
@@ -32,7 +27,7 @@ impl Board {
         static SOCKETS: ConstStaticCell<StackResources<{ 2 * CONNECTIONS + 3 }>> =
             ConstStaticCell::new(StackResources::new());
         let driver = door.guard(qemu::start_hardware());
-        let mut random = random::random(qemu::fill_random);
+        let mut random = firmware_basics::random(qemu::fill_random);
         let dhcp = Config::dhcpv4(Default::default());
         let (network, runner) = embassy_net::new(driver, dhcp, SOCKETS.take(), random.next_u64());
         spawner.spawn(run_network(runner).unwrap());

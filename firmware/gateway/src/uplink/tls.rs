@@ -1,17 +1,14 @@
 //! TLS towards the brokers, and the time against which it checks their certificates.
 
-#[path = "../../../app/src/clock.rs"]
-mod clock;
-
-use crate::board::{Board, Random};
-use crate::settings::{ALGORITHMS, CERTIFICATE_AND_KEY, ROOTS};
+use crate::board::Board;
+use crate::settings::{ALGORITHMS, CERTIFICATE_AND_KEY, ROOTS, TIME_PORT, TIME_SERVER};
 use core::cell::Cell;
 use embassy_net::Stack;
 use embassy_sync::blocking_mutex::CriticalSectionMutex;
 use embassy_time::{Instant, Timer};
+use firmware_basics::{Random, SeedableRng};
 use kafka_edge::Connect;
 use kafka_edge::tls::{MAX_RECORD_LEN, PrivateKey, Settings};
-use rand_chacha::rand_core::SeedableRng;
 
 pub type Tls<'m, C> = kafka_edge::Tls<'m, C, Random, Settings<'m>>;
 
@@ -64,7 +61,7 @@ pub async fn wait_for_time() {
 #[embassy_executor::task]
 pub async fn keep_time(network: Stack<'static>) {
     let set = |unix_ms| BOOT_TIME.lock(|time| time.set(Some(unix_ms - uptime_ms())));
-    clock::keep_time(network, set).await
+    firmware_basics::keep_time(network, TIME_SERVER, TIME_PORT, set).await
 }
 
 fn uptime_ms() -> i64 {

@@ -1,9 +1,6 @@
 //! Checks the file that `SENSOR_SETTINGS` names, and turns it into the module `settings`.
 
-mod common;
-mod files;
-
-use common::{Mechanism, Result, Sasl, Tls, ensure};
+use firmware_settings::{Mechanism, Result, Sasl, Tls, Wifi, ensure};
 use serde::Deserialize;
 use std::num::{NonZeroU16, NonZeroU32};
 use std::path::Path;
@@ -22,15 +19,12 @@ struct Settings {
     sasl: Option<Sasl>,
 }
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Wifi {
-    ssid: String,
-    password: String,
-}
-
 fn main() {
-    common::generate("SENSOR_SETTINGS", Settings::code);
+    firmware_settings::generate(
+        "SENSOR_SETTINGS",
+        Path::new(env!("CARGO_MANIFEST_DIR")),
+        Settings::code,
+    );
 }
 
 impl Settings {
@@ -43,18 +37,18 @@ impl Settings {
         )?;
         let topic = self.topic.as_deref().unwrap_or("readings");
         ensure(
-            common::is_topic(topic),
+            firmware_settings::is_topic(topic),
             "`topic` must have 1 to 249 letters, digits, dots, underscores or hyphens",
         )?;
         let interval = self.interval_ms.map_or(10_000, NonZeroU32::get);
-        let time_server = common::time_server(self.time_server, self.time_port)?;
+        let time_server = firmware_settings::time_server(self.time_server, self.time_port)?;
         let wifi = match self.wifi {
             _ if cfg!(not(feature = "wifi")) => String::new(),
             Some(wifi) => wifi.code()?,
             None => return Err("the table [wifi] is missing".into()),
         };
         let tls = self.tls.code(directory)?;
-        let login = self.sasl.map_or("Login::NONE".into(), Sasl::code);
+        let login = self.sasl.map_or("Login::NONE".into(), login);
         Ok(format!(
             "pub const BROKERS: &str = {brokers:?};
             pub const TOPIC: &str = {topic:?};
@@ -67,32 +61,12 @@ impl Settings {
     }
 }
 
-impl Wifi {
-    fn code(self) -> Result<String> {
-        let Wifi { ssid, password } = self;
-        ensure((1..=32).contains(&ssid.len()), "`wifi.ssid` must have 1 to 32 bytes")?;
-        ensure(
-            matches!(password.len(), 0 | 8..=63),
-            "`wifi.password` must have 8 to 63 bytes, or none for an open network",
-        )?;
-        Ok(format!(
-            "/// The name of the Wi-Fi network.
-            pub const WIFI_SSID: &str = {ssid:?};
-            /// The password of the Wi-Fi network. It is empty if the network is open.
-            pub const WIFI_PASSWORD: &str = {password:?};"
-        ))
-    }
-}
-
-impl Sasl {
-    fn code(self) -> String {
-        let Sasl { mechanism, username, password } = self;
-        let credentials = format!("{username:?}, {password:?}");
-        match mechanism {
-            Mechanism::Plain => format!("Login::plain({credentials})"),
-            Mechanism::ScramSha256 => format!("Login::scram_sha256({credentials}, _random)"),
-            Mechanism::ScramSha512 => format!("Login::scram_sha512({credentials}, _random)"),
-        }
+fn login(Sasl { mechanism, username, password }: Sasl) -> String {
+    let credentials = format!("{username:?}, {password:?}");
+    match mechanism {
+        Mechanism::Plain => format!("Login::plain({credentials})"),
+        Mechanism::ScramSha256 => format!("Login::scram_sha256({credentials}, _random)"),
+        Mechanism::ScramSha512 => format!("Login::scram_sha512({credentials}, _random)"),
     }
 }
 

@@ -1,6 +1,6 @@
 //! Reads settings, certificates and keys, as people save them.
 
-use crate::common::{Algorithm, Result, ensure};
+use crate::{Algorithm, Result, ensure};
 use p256::pkcs8::DecodePrivateKey;
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, alg_id};

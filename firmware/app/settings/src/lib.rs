@@ -1,6 +1,7 @@
 //! The settings that the sensor and `firmware/gateway` have in common, and the reading of their files.
 
-use crate::files;
+mod files;
+
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use std::num::NonZeroU16;
@@ -45,12 +46,23 @@ pub enum Mechanism {
     ScramSha512,
 }
 
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Wifi {
+    ssid: String,
+    password: String,
+}
+
 /// Reads the file that the environment's `variable` names, and writes the result of `code` to `settings.rs`, or fails the
-/// build. `code` also gets the file's directory.
-pub fn generate<S: DeserializeOwned>(variable: &str, code: fn(S, &Path) -> Result<String>) {
+/// build. `code` also gets the file's directory. `project` is the directory of `settings.example.toml`.
+pub fn generate<S: DeserializeOwned>(
+    variable: &str,
+    project: &Path,
+    code: fn(S, &Path) -> Result<String>,
+) {
     println!("cargo::rerun-if-env-changed={variable}");
     let module = Path::new(&env::var_os("OUT_DIR").unwrap()).join("settings.rs");
-    match convert(variable, code) {
+    match convert(variable, project, code) {
         Ok(code) => fs::write(module, code).unwrap(),
         Err(error) => error.lines().for_each(|line| println!("cargo::error={line}")),
     }
@@ -58,6 +70,7 @@ pub fn generate<S: DeserializeOwned>(variable: &str, code: fn(S, &Path) -> Resul
 
 fn convert<S: DeserializeOwned>(
     variable: &str,
+    project: &Path,
     code: fn(S, &Path) -> Result<String>,
 ) -> Result<String> {
     let path = PathBuf::from(env::var_os(variable).unwrap_or_default());
@@ -65,7 +78,7 @@ fn convert<S: DeserializeOwned>(
         path.is_absolute(),
         &format!("run cargo in the board's directory, or set {variable} to an absolute path"),
     )?;
-    let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("settings.example.toml");
+    let example = project.join("settings.example.toml");
     let bytes = files::read(&path)
         .map_err(|error| format!("{error}\nStart with a copy of {}", example.display()))?;
     let text = files::text(&bytes).ok_or(format!("{}: save it as UTF-8", path.display()))?;
@@ -123,7 +136,24 @@ impl Tls {
     }
 }
 
-/// Returns the constants that `clock.rs` needs.
+impl Wifi {
+    pub fn code(self) -> Result<String> {
+        let Wifi { ssid, password } = self;
+        ensure((1..=32).contains(&ssid.len()), "`wifi.ssid` must have 1 to 32 bytes")?;
+        ensure(
+            matches!(password.len(), 0 | 8..=63),
+            "`wifi.password` must have 8 to 63 bytes, or none for an open network",
+        )?;
+        Ok(format!(
+            "/// The name of the Wi-Fi network.
+            pub const WIFI_SSID: &str = {ssid:?};
+            /// The password of the Wi-Fi network. It is empty if the network is open.
+            pub const WIFI_PASSWORD: &str = {password:?};"
+        ))
+    }
+}
+
+/// Returns the constants for the time server.
 pub fn time_server(host: Option<String>, port: Option<NonZeroU16>) -> Result<String> {
     let host = host.as_deref().unwrap_or("pool.ntp.org");
     ensure(

@@ -3,7 +3,6 @@
 //! SNTP is not authenticated, so an attacker on the network can make an expired certificate pass, but not an untrusted
 //! one.
 
-use crate::settings::{TIME_PORT, TIME_SERVER};
 use core::net::SocketAddr;
 use defmt::{Debug2Format, info, warn};
 use embassy_net::Stack;
@@ -20,14 +19,15 @@ const MAX_BACKOFF: Duration = Duration::from_secs(64);
 const RESYNC_INTERVAL: Duration = Duration::from_secs(3_600);
 
 /// Passes the milliseconds since 1970 to `set_time` as soon as the network is up, and corrects them from then on.
-pub async fn keep_time(network: Stack<'_>, set_time: impl Fn(i64)) -> ! {
+/// `host` and `port` are those of an SNTP server.
+pub async fn keep_time(network: Stack<'_>, host: &str, port: u16, set_time: impl Fn(i64)) -> ! {
     let mut backoff = FIRST_BACKOFF;
     loop {
         // `wait_config_up` has room for one task. A second one, such as the board's, would keep both spinning.
         while !network.is_config_up() {
             Timer::after_millis(100).await;
         }
-        match query(network).await {
+        match query(network, host, port).await {
             Ok(unix_ms) => {
                 set_time(unix_ms);
                 info!("the time is {=u64:iso8601ms}", unix_ms.cast_unsigned());
@@ -35,7 +35,7 @@ pub async fn keep_time(network: Stack<'_>, set_time: impl Fn(i64)) -> ! {
                 Timer::after(RESYNC_INTERVAL).await;
             }
             Err(error) => {
-                warn!("no time from {}: {}", TIME_SERVER, Debug2Format(&error));
+                warn!("no time from {}: {}", host, Debug2Format(&error));
                 if let Error::Sntp(sntpc::Error::KissOfDeath(_)) = error {
                     // The server asks for fewer requests.
                     backoff = MAX_BACKOFF;
@@ -57,9 +57,9 @@ enum Error {
 }
 
 /// Returns the server's time, in milliseconds since 1970.
-async fn query(network: Stack<'_>) -> Result<i64, Error> {
+async fn query(network: Stack<'_>, host: &str, port: u16) -> Result<i64, Error> {
     // A pool's name resolves to other servers over time, so each query resolves it again.
-    let addresses = network.dns_query(TIME_SERVER, DnsQueryType::A).await.map_err(Error::Dns)?;
+    let addresses = network.dns_query(host, DnsQueryType::A).await.map_err(Error::Dns)?;
     let address = *addresses.first().ok_or(Error::Dns(dns::Error::Failed))?;
 
     // Each query has a new port, which late responses to earlier ones do not reach.
@@ -69,7 +69,7 @@ async fn query(network: Stack<'_>) -> Result<i64, Error> {
         UdpSocket::new(network, &mut received, &mut incoming, &mut sent, &mut outgoing);
     socket.bind(0).map_err(Error::Bind)?;
 
-    let server = SocketAddr::new(address.into(), TIME_PORT);
+    let server = SocketAddr::new(address.into(), port);
     let time = sntpc::get_time(server, &UdpSocketWrapper::new(socket), NtpContext::new(Uptime(0)))
         .with_timeout(RESPONSE_TIMEOUT)
         .await
