@@ -4,10 +4,10 @@
 //! one.
 
 use core::net::SocketAddr;
-use defmt::{Debug2Format, info, warn};
+use defmt::{info, warn};
 use embassy_net::Stack;
-use embassy_net::dns::{self, DnsQueryType};
-use embassy_net::udp::{BindError, PacketMetadata, UdpSocket};
+use embassy_net::dns::DnsQueryType;
+use embassy_net::udp::{PacketMetadata, UdpSocket};
 use embassy_time::{Duration, Instant, Timer, WithTimeout};
 use sntpc::{NtpContext, NtpTimestampGenerator};
 use sntpc_net_embassy::UdpSocketWrapper;
@@ -35,8 +35,8 @@ pub async fn keep_time(network: Stack<'_>, host: &str, port: u16, set_time: impl
                 Timer::after(RESYNC_INTERVAL).await;
             }
             Err(error) => {
-                warn!("no time from {}: {}", host, Debug2Format(&error));
-                if let Error::Sntp(sntpc::Error::KissOfDeath(_)) = error {
+                warn!("no time from {}: {}", host, error.text());
+                if let Error::KissOfDeath = error {
                     // The server asks for fewer requests.
                     backoff = MAX_BACKOFF;
                 }
@@ -47,34 +47,50 @@ pub async fn keep_time(network: Stack<'_>, host: &str, port: u16, set_time: impl
     }
 }
 
-#[derive(Debug)]
-#[expect(dead_code, reason = "the log shows the fields")]
 enum Error {
-    Dns(dns::Error),
-    Bind(BindError),
-    Sntp(sntpc::Error),
+    Dns,
+    Network,
     Timeout,
+    KissOfDeath,
+    InvalidResponse,
+}
+
+impl Error {
+    // `Debug` would take more than 1 KB of flash.
+    fn text(&self) -> &'static str {
+        match self {
+            Self::Dns => "DNS has no address for it",
+            Self::Network => "the request cannot be sent",
+            Self::Timeout => "it does not respond",
+            Self::KissOfDeath => "it refuses the request",
+            Self::InvalidResponse => "its response is invalid",
+        }
+    }
 }
 
 /// Returns the server's time, in milliseconds since 1970.
 async fn query(network: Stack<'_>, host: &str, port: u16) -> Result<i64, Error> {
     // A pool's name resolves to other servers over time, so each query resolves it again.
-    let addresses = network.dns_query(host, DnsQueryType::A).await.map_err(Error::Dns)?;
-    let address = *addresses.first().ok_or(Error::Dns(dns::Error::Failed))?;
+    let addresses = network.dns_query(host, DnsQueryType::A).await.map_err(|_| Error::Dns)?;
+    let address = *addresses.first().ok_or(Error::Dns)?;
 
     // Each query has a new port, which late responses to earlier ones do not reach.
     let (mut received, mut sent) = ([PacketMetadata::EMPTY; 1], [PacketMetadata::EMPTY; 1]);
     let (mut incoming, mut outgoing) = ([0; 128], [0; 128]);
     let mut socket =
         UdpSocket::new(network, &mut received, &mut incoming, &mut sent, &mut outgoing);
-    socket.bind(0).map_err(Error::Bind)?;
+    socket.bind(0).map_err(|_| Error::Network)?;
 
     let server = SocketAddr::new(address.into(), port);
     let time = sntpc::get_time(server, &UdpSocketWrapper::new(socket), NtpContext::new(Uptime(0)))
         .with_timeout(RESPONSE_TIMEOUT)
         .await
         .map_err(|_| Error::Timeout)?
-        .map_err(Error::Sntp)?;
+        .map_err(|error| match error {
+            sntpc::Error::Network => Error::Network,
+            sntpc::Error::KissOfDeath(_) => Error::KissOfDeath,
+            _ => Error::InvalidResponse,
+        })?;
     let fraction = sntpc::fraction_to_milliseconds(time.sec_fraction());
     Ok(time.sec().cast_signed() * 1_000 + i64::from(fraction))
 }
