@@ -10,7 +10,7 @@ use embassy_time_driver::{Driver, TICK_HZ, time_driver_impl};
 use embassy_time_queue_utils::Queue;
 
 /// The frequency of the processor.
-const HERTZ: u32 = 25_000_000;
+pub const HERTZ: u32 = 25_000_000;
 
 struct Clock {
     now: Mutex<Cell<u64>>,

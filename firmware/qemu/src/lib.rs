@@ -5,12 +5,14 @@ mod clock;
 mod ethernet;
 mod flash;
 pub mod stack;
+mod watchdog;
 
 #[cfg(feature = "sensor")]
 use defmt_semihosting as _;
 use embassy_net::Runner;
 pub use ethernet::Ethernet;
 pub use flash::Flash;
+pub use watchdog::Watchdog;
 
 /// Starts the clock and the network. The random numbers come from the host.
 ///
