@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Lints the gateway, tests its door on this machine, checks that wrong settings fail the build, and prints the sizes in bytes.
+# Lints the gateway, tests it in a simulated site, checks that wrong settings fail the build, and prints the sizes in bytes.
 # Fails if a size is above its limit. `./check.sh gateway-image` installs what it needs.
 set -euo pipefail
 cd "$(dirname "$0")"
@@ -15,8 +15,10 @@ fail() { echo "check.sh: $*" >&2; exit 1; }
 
 # Outside this directory, Cargo builds for this machine.
 cd "$dir"
-cargo clippy -q --locked --manifest-path "$here/tests/Cargo.toml" --tests -- -D warnings
-cargo test -q --locked --manifest-path "$here/tests/Cargo.toml"
+on_host() { GATEWAY_SETTINGS=$here/tests/site.toml cargo "$1" -q --locked --manifest-path "$here/../Cargo.toml" -p gateway "${@:2}"; }
+on_host clippy -p gateway-site --all-targets -- -D warnings
+on_host test --lib
+"$here/tests/run" test 1
 "$here/../../tools/scripts/issue-certificate" ca P-256
 "$here/../../tools/scripts/issue-certificate" device P-256 ca DNS:device.test
 cd "$here"
@@ -28,7 +30,7 @@ settings() { # [SED_COMMAND]
 
 accepts() { # SED_COMMAND [OPTION]...
     settings "$1"
-    cargo "+$nightly" clippy -q --locked --release "${@:2}" -- -D warnings -D clippy::debug_assert_with_mut_call
+    cargo "+$nightly" clippy -q --locked --release -p gateway -p gateway-qemu "${@:2}" -- -D warnings -D clippy::debug_assert_with_mut_call
 }
 
 refuses() { # SED_COMMAND MESSAGE
@@ -49,22 +51,26 @@ refuses 's/^\[tls/[ssl/' "unknown field \`ssl\`"
 refuses 's/:9093/:99999/' 'must be a list such as'
 refuses "$without_tls; s|kafka-2|SASL_SSL://&|" '[tls] is missing'
 refuses 's/"127.0.0.1"/"127.0.0.1:19000"/' "the port is \`first_port\`"
+refuses 's/^connections = 4/connections = 1/' "\`connections\` must be"
+refuses 's/^sockets = 32/sockets = 0/' "\`sockets\` must be"
+refuses 's/^max_brokers = 16/max_brokers = 0/' "\`max_brokers\` must be"
 refuses 's/ca\.pem/ca.key/' 'has no certificate'
 
 # Prints the size of the static variable whose name ends with this text.
 size_of() { nm -CS -t d "$image" | awk -v name="$1" '$0 ~ name "$" { print $2 + 0; found = 1 } END { exit !found }'; }
 
 measure() { # NAME SED_COMMAND FLASH_LIMIT RAM_LIMIT
-    local flash ram tasks sockets connections
+    local flash ram connections sockets socket
     settings "$2"
     cargo "+$nightly" build -q --locked --release
     read -r flash ram < <(size "$image" | awk 'END { print $1 + $2, $2 + $3 }')
-    tasks=$(size_of connection::POOL) sockets=$(size_of SOCKETS)
-    connections=$(sed -n 's/^const CONNECTIONS: usize = \([0-9]*\);/\1/p' src/main.rs)
-    echo "| $1 | $flash | $ram | $((tasks / connections + 2 * sockets / (2 * connections + 3))) |"
+    # The example has 4 connections and 32 sockets for clients, and the stack has 39 sockets.
+    connections=$(size_of connection::run::POOL) socket=$(($(size_of RESOURCES) / 39))
+    sockets=$(($(size_of client::run::POOL) + $(size_of spawn::BUFFERS) + $(size_of new::POOL)))
+    echo "| $1 | $flash | $ram | $((connections / 4 + socket)) | $((sockets / 32 + socket)) |"
     ((flash <= $3 && ram <= $4)) || fail "the limits are $3 bytes of flash and $4 bytes of RAM"
 }
 
-printf '%s\n' '| Image | Flash | Static RAM | RAM for each connection |' '|---|---|---|---|'
+printf '%s\n' '| Image | Flash | Static RAM | RAM for each connection | RAM for each socket |' '|---|---|---|---|---|'
 measure Plaintext "$without_tls; $without_sasl" 104000 62080
-measure 'TLS and SCRAM' '/^(certificate|key) /d; s/, "P384", "RSA"//' 205000 193600
+measure 'TLS and SCRAM' '/^(certificate|key) /d; s/, "P384", "RSA"//' 215000 210000

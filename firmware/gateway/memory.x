@@ -1,4 +1,4 @@
-/* The linker finds this file before that of the board. It has all of the board's RAM, so that CONNECTIONS can grow. */
+/* The linker finds this file before that of the board. It has all of the board's RAM, so that the settings can ask for more. */
 MEMORY
 {
   FLASH : ORIGIN = 0x00000000, LENGTH = 512K

@@ -14,16 +14,17 @@ export GATEWAY_SETTINGS CARGO_TARGET_DIR PATH=$CARGO_TARGET_DIR/tools/bin:$PATH
 cd "$root/firmware/gateway"
 nightly=$(../../tools/scripts/nightly)
 
-# The settings can be in UTF-16.
-first=$(tr -dc '[:print:]\n' <"$GATEWAY_SETTINGS" | sed -n 's/^ *first_port *= *\([0-9_]*\).*/\1/p' | tr -d _)
-brokers=$(sed -n 's/^const BROKERS: usize = \([0-9]*\);/\1/p' src/main.rs)
+# Prints a number of the settings, which can be in UTF-16.
+setting() { tr -dc '[:print:]\n' <"$GATEWAY_SETTINGS" | sed -n "s/^ *$1 *= *\([0-9_]*\).*/\1/p" | tr -d _; }
+
+cargo "+$nightly" build --release
+first=$(setting first_port) brokers=$(setting max_brokers)
 network=user
-for ((port = ${first:-19000}; port <= ${first:-19000} + brokers && port < 65536; port++)); do
+for ((port = ${first:-19000}; port <= ${first:-19000} + ${brokers:-4} && port < 65536; port++)); do
     ! (: <>"/dev/tcp/127.0.0.1/$port") 2>/dev/null || { echo "run.sh: port $port is in use" >&2; exit 1; }
     network+=,hostfwd=tcp:127.0.0.1:$port-:$port
 done
 
-cargo "+$nightly" build --release
 image=$CARGO_TARGET_DIR/thumbv7em-none-eabihf/release/gateway-qemu
 
 # Without -icount, the board misses ticks of its clock on a busy computer, and renews its logins too late.

@@ -1,83 +1,45 @@
-//! A gateway for a site. Clients on the local network speak plaintext to it, without credentials. It passes only the allowed
-//! topics, and reaches the cluster with TLS and a login, as `settings.toml` says. For another board, replace `board.rs`.
+//! The gateway on QEMU's Cortex-M4. The board supplies its driver, its random numbers and its watchdog, and `app` the rest.
 #![no_std]
 #![no_main]
 
-mod apis;
-mod board;
-mod door;
-mod log;
-mod settings;
-mod uplink;
-
-use board::Board;
-use core::cell::RefCell;
-use door::Door;
-use embassy_net::tcp::TcpSocket;
-use embassy_time::Instant;
-use kafka_codec::gateway::{Brokers, Gateway, Site};
-use static_cell::StaticCell;
-
-/// The number of connections that clients can have at a time.
-const CONNECTIONS: usize = 6;
-/// The largest number of brokers in the cluster. Each takes a port after `first_port`.
-const BROKERS: usize = 4;
-
-/// The state that all connections share.
-struct Plant {
-    board: Board,
-    brokers: &'static RefCell<Brokers<'static, BROKERS>>,
-    door: &'static Door<CONNECTIONS>,
-}
-
-impl Site<BROKERS> for Plant {
-    fn with_brokers<R>(&self, access: impl FnOnce(&mut Brokers<'_, BROKERS>) -> R) -> R {
-        access(&mut self.brokers.borrow_mut())
-    }
-
-    fn now_ms(&self) -> u64 {
-        Instant::now().as_millis()
-    }
-
-    fn sleep(&self, ms: u32) -> impl Future<Output = ()> {
-        door::sleep(ms)
-    }
-
-    fn evict(&self) -> impl Future<Output = ()> {
-        self.door.make_room()
-    }
-
-    #[cfg(sasl)]
-    fn login(&self) -> Option<impl kafka_codec::session::sasl::Mechanism> {
-        Some(settings::mechanism(self.board.random()))
-    }
-}
-
-/// Serves one client after the other, on any port.
-#[embassy_executor::task(pool_size = CONNECTIONS)]
-async fn connection(plant: &'static Plant) {
-    let ([incoming, outgoing], mut buffer) = (&mut [[0; 1_024]; 2], [0; 2_048]);
-    let mut socket = TcpSocket::new(plant.board.network, incoming, outgoing);
-    let mut memory = uplink::Memory::EMPTY;
-    let mut uplink = uplink::Uplink::new(&plant.board, &mut memory).await;
-    let mut gateway: Gateway =
-        Gateway::new(apis::find, settings::HOST, &mut buffer).only_topics(&settings::is_allowed);
-    loop {
-        let mut connection = plant.door.accept(&mut socket).await;
-        let client = connection.client;
-        let end = gateway.serve(&mut connection, client.port, &mut uplink, plant).await;
-        log::end(*client.address.ip(), end);
-        connection.close(end.needs_reset()).await;
-        uplink.close().await;
-    }
-}
+use core::panic::PanicInfo;
+use core::sync::atomic::{AtomicBool, Ordering};
+use defmt_semihosting as _;
+use embassy_executor::Spawner;
+use embassy_time::Timer;
+use gateway::Gateway;
 
 #[embassy_executor::main]
-async fn main(spawner: embassy_executor::Spawner) {
-    static DOOR: StaticCell<Door<CONNECTIONS>> = StaticCell::new();
-    static PLANT: StaticCell<Plant> = StaticCell::new();
-    let brokers = settings::brokers();
-    let door = DOOR.init_with(|| Door::new(brokers.borrow().ports(), log::waiting));
-    let plant = PLANT.init_with(|| Plant { board: Board::start(spawner, door), brokers, door });
-    (0..CONNECTIONS).for_each(|_| spawner.spawn(connection(plant).unwrap()));
+async fn main(spawner: Spawner) {
+    let mut watchdog = qemu::Watchdog::start();
+    spawner.spawn(report_stack().unwrap());
+    Gateway::new(qemu::start_hardware(), qemu::fill_random).run(spawner, || watchdog.feed()).await
+}
+
+/// Logs each new high-water mark of the stack.
+#[embassy_executor::task]
+async fn report_stack() {
+    let mut logged = 0;
+    loop {
+        let used = qemu::stack::high_water_mark();
+        if used > logged {
+            defmt::info!("stack: {} bytes", used);
+            logged = used;
+        }
+        Timer::after_secs(1).await;
+    }
+}
+
+/// Restarts after a panic, since nobody is at the site.
+#[panic_handler]
+fn restart(panic: &PanicInfo<'_>) -> ! {
+    // The log panics too if it was in use.
+    static IS_FIRST: AtomicBool = AtomicBool::new(true);
+    if IS_FIRST.swap(false, Ordering::Relaxed) {
+        if cfg!(feature = "panic-messages") {
+            defmt::error!("{}", defmt::Display2Format(panic));
+        }
+        defmt::error!("restarting after a panic");
+    }
+    cortex_m::peripheral::SCB::sys_reset()
 }

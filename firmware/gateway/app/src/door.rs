@@ -4,52 +4,52 @@
 //! wrapper of the driver keeps each client's first segment, its SYN, until a free socket listens on the port. It knows IPv4
 //! over Ethernet, which drivers for Wi-Fi present too, and passes all other frames on.
 //!
-//! Clients enter one at a time: the next one when the last has got its first bytes. Otherwise, after a power cut, the TLS
-//! handshakes and logins of all would share the processor, and each client would give up before its own had finished.
-//!
 //! This file needs nothing of the board or of Kafka. It depends on `embassy-futures`, `embassy-net`, `embassy-sync`,
-//! `embassy-time`, `embedded-io-async`, `heapless`, and the `smoltcp` of `embassy-net`. Its tasks have to share one executor.
+//! `embassy-time`, `heapless`, and the `smoltcp` of `embassy-net`. Its tasks have to share one executor.
+
+#[cfg(test)]
+mod lan;
+#[cfg(test)]
+mod tests;
 
 use core::cell::RefCell;
 use core::future::poll_fn;
-use core::net::{Ipv4Addr, SocketAddrV4};
+use core::net::SocketAddrV4;
 use core::ops::RangeInclusive;
 use core::task::{Context, Poll};
-use embassy_futures::{poll_once, select::select};
+use embassy_futures::poll_once;
 use embassy_net::driver::{Capabilities, Driver, HardwareAddress, LinkState, RxToken};
 use embassy_net::tcp::{self, TcpSocket};
 use embassy_sync::waitqueue::MultiWakerRegistration;
 use embassy_time::{Duration, Instant, Timer, with_timeout};
-use embedded_io_async::{ErrorType, Read, Write};
 use heapless::Vec;
 use smoltcp::wire::{EthernetFrame, EthernetProtocol, IpProtocol, Ipv4Packet, TcpPacket};
 
 /// The number of SYNs that can wait. Further ones are dropped, and their clients repeat them.
-pub const BACKLOG: usize = 8;
+pub const BACKLOG: usize = 32;
 /// The time after which a SYN that is not repeated is forgotten, since its client has probably given up.
 const SYN_LIFETIME: Duration = Duration::from_secs(20);
 /// The time without a request after which a connection can make room. Consumers send a heartbeat at least every 5 seconds.
 const MIN_IDLE_MS: u32 = 6_000;
 /// The time for a client to complete TCP's handshake. smoltcp repeats its SYN-ACK after a second.
 const HANDSHAKE_MS: u64 = 2_000;
-/// The time after which the next client enters although the last has got nothing, since it or its broker may be silent.
-const START_MS: u32 = 2_000;
+/// The wait after which a client can get the socket of a busy one.
+const OVERDUE: Duration = Duration::from_secs(2);
 /// The time for a client to close its side, and the time for the stack to transmit an RST.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The frame of a SYN: an Ethernet header, and the longest headers of IPv4 and TCP.
-type Frame = Vec<u8, { 14 + 60 + 60 }>;
+/// The frame of a SYN: the headers of Ethernet and IPv4, and the longest one of TCP.
+type Frame = Vec<u8, { 14 + 20 + 60 }>;
 
-/// The entrance to `N` sockets, each of which has a task that calls [`accept`](Self::accept) and [`Connection::close`] in turn.
+/// The entrance to `N` sockets, each of which has a task that calls [`accept`](Self::accept) and [`close`](Self::close) in turn.
 pub struct Door<const N: usize> {
     ports: RangeInclusive<u16>,
-    on_wait: fn(Ipv4Addr),
     state: RefCell<State<N>>,
 }
 
 /// The two ends of a client's connection.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Client {
+pub struct Ends {
     pub address: SocketAddrV4,
     /// The port to which the client has connected.
     pub port: u16,
@@ -60,9 +60,7 @@ struct State<const N: usize> {
     syns: Vec<Syn, BACKLOG>,
     /// `true` if a free socket has been chosen for the next client.
     is_accepting: bool,
-    /// The last client that has entered, until it has got its first bytes.
-    starting: Option<Client>,
-    connected: Vec<Client, N>,
+    connected: Vec<Ends, N>,
     /// For each connection that could make room, the time at which it became idle.
     idle: Vec<Instant, N>,
     /// The number of connections that are making room, and are not closed yet.
@@ -71,8 +69,10 @@ struct State<const N: usize> {
 }
 
 struct Syn {
-    client: Client,
+    client: Ends,
     frame: Frame,
+    /// The time of the first transmission.
+    since: Instant,
     /// The time of the last repetition.
     seen: Instant,
     stage: Stage,
@@ -88,18 +88,17 @@ enum Stage {
 }
 
 impl<const N: usize> Door<N> {
-    /// Returns a door for `ports`. It calls `on_wait` for each SYN that finds neither a free socket nor an idle connection.
-    pub fn new(ports: RangeInclusive<u16>, on_wait: fn(Ipv4Addr)) -> Self {
+    /// Returns a door for `ports`.
+    pub fn new(ports: RangeInclusive<u16>) -> Self {
         let state = State {
             syns: Vec::new(),
             is_accepting: false,
-            starting: None,
             connected: Vec::new(),
             idle: Vec::new(),
             leaving: 0,
             wakers: MultiWakerRegistration::new(),
         };
-        Self { ports, on_wait, state: RefCell::new(state) }
+        Self { ports, state: RefCell::new(state) }
     }
 
     /// Returns the driver to pass to `embassy_net::new` in place of `driver`.
@@ -108,9 +107,8 @@ impl<const N: usize> Door<N> {
     }
 
     /// Connects `socket` to the next client of any port. Do not cancel this call.
-    pub async fn accept<'a, 's>(&'a self, socket: &'a mut TcpSocket<'s>) -> Connection<'a, 's, N> {
+    pub async fn accept(&self, socket: &mut TcpSocket<'_>) -> Ends {
         self.until(|state| (!state.is_accepting).then(|| state.is_accepting = true)).await;
-        select(self.until(|state| state.starting.is_none().then_some(())), sleep(START_MS)).await;
         loop {
             let client = self.until(State::next_client).await;
             let is_connected = self.shake_hands(socket, client).await;
@@ -118,7 +116,7 @@ impl<const N: usize> Door<N> {
             if is_connected {
                 // The end of a response would wait for the acknowledgement of its beginning.
                 socket.set_nagle_enabled(false);
-                return Connection { client, door: self, socket };
+                return client;
             }
             reset(socket).await;
         }
@@ -137,8 +135,39 @@ impl<const N: usize> Door<N> {
         .await
     }
 
+    /// Returns `true` if the caller has to close its busy connection, since a client is overdue.
+    pub fn try_make_room(&self) -> bool {
+        let is_needed = self.is_anyone_overdue();
+        self.state.borrow_mut().leaving += usize::from(is_needed);
+        is_needed
+    }
+
+    /// Returns `true` if a client has waited for some time, and no socket is about to be free for it.
+    pub fn is_anyone_overdue(&self) -> bool {
+        let state = &mut *self.state.borrow_mut();
+        state.forget_old_syns();
+        state.syns.iter().rev().take(state.shortage()).any(|syn| syn.since.elapsed() >= OVERDUE)
+    }
+
+    /// Ends a connection after the bytes that are unsent: with RST if `needs_reset`, and otherwise with FIN.
+    pub async fn close(&self, socket: &mut TcpSocket<'_>, client: Ends, needs_reset: bool) {
+        let finished = async {
+            if !needs_reset {
+                socket.close();
+                while let Ok(1..) = socket.read_with(|bytes| (bytes.len(), bytes.len())).await {}
+            }
+            socket.flush().await
+        };
+        _ = with_timeout(CLOSE_TIMEOUT, finished).await;
+        reset(socket).await;
+        self.update(|state| {
+            state.connected.retain(|other| *other != client);
+            state.leaving = state.leaving.saturating_sub(1);
+        });
+    }
+
     /// Listens for `client`, and returns `true` if it completes the handshake.
-    async fn shake_hands(&self, socket: &mut TcpSocket<'_>, client: Client) -> bool {
+    async fn shake_hands(&self, socket: &mut TcpSocket<'_>, client: Ends) -> bool {
         // The first poll begins to listen. The future would not notice a client that has given up and responds with RST.
         _ = poll_once(socket.accept(client.port));
         const STEP_MS: u64 = 5;
@@ -160,10 +189,8 @@ impl<const N: usize> Door<N> {
         let syn = parse_syn(frame).filter(|(client, _)| self.ports.contains(&client.port));
         let Some((client, frame)) = syn else { return false };
         // A longer SYN has data (TCP Fast Open), and its client repeats it without the data.
-        if let Ok(frame) = Frame::from_slice(frame)
-            && self.update(|state| state.handle_syn(client, frame))
-        {
-            (self.on_wait)(*client.address.ip());
+        if let Ok(frame) = Frame::from_slice(frame) {
+            self.update(|state| state.handle_syn(client, frame));
         }
         true
     }
@@ -187,32 +214,30 @@ impl<const N: usize> Door<N> {
 }
 
 impl<const N: usize> State<N> {
-    /// Keeps a SYN, and returns `true` if its client has to wait for a busy connection.
-    fn handle_syn(&mut self, client: Client, frame: Frame) -> bool {
+    fn handle_syn(&mut self, client: Ends, frame: Frame) {
         // A late repetition would give the connection a second socket, which resets it.
         if self.connected.contains(&client) {
-            return false;
+            return;
         }
         self.forget_old_syns();
         let (seen, stage) = (Instant::now(), Stage::Waiting);
         match self.syn(client) {
             Some(syn) => (syn.frame, syn.seen) = (frame, seen),
-            None => _ = self.syns.push(Syn { client, frame, seen, stage }),
+            None => _ = self.syns.push(Syn { client, frame, since: seen, seen, stage }),
         }
-        self.shortage() > self.idle.len()
     }
 
     /// Chooses the client for a free socket.
-    fn next_client(&mut self) -> Option<Client> {
+    fn next_client(&mut self) -> Option<Ends> {
         let syn = self.syns.first_mut()?;
         syn.stage = Stage::Due;
         Some(syn.client)
     }
 
-    fn handle_handshake(&mut self, client: Client, is_connected: bool) {
+    fn handle_handshake(&mut self, client: Ends, is_connected: bool) {
         self.syns.retain(|syn| syn.client != client);
         if is_connected {
-            (self.is_accepting, self.starting) = (false, Some(client));
+            self.is_accepting = false;
             let result = self.connected.push(client);
             debug_assert!(result.is_ok(), "the door has more than N sockets");
         }
@@ -227,7 +252,7 @@ impl<const N: usize> State<N> {
         (self.syns.len() + self.connected.len()).saturating_sub(N + self.leaving)
     }
 
-    fn syn(&mut self, client: Client) -> Option<&mut Syn> {
+    fn syn(&mut self, client: Ends) -> Option<&mut Syn> {
         self.syns.iter_mut().find(|syn| syn.client == client)
     }
 }
@@ -235,61 +260,6 @@ impl<const N: usize> State<N> {
 impl Syn {
     fn is_due(&self) -> bool {
         self.stage == Stage::Due
-    }
-}
-
-/// A socket with a client.
-pub struct Connection<'a, 's, const N: usize> {
-    pub client: Client,
-    door: &'a Door<N>,
-    socket: &'a mut TcpSocket<'s>,
-}
-
-impl<const N: usize> Connection<'_, '_, N> {
-    /// Ends the connection: with RST if `needs_reset`, and otherwise with FIN after the bytes that are unsent.
-    pub async fn close(self, needs_reset: bool) {
-        self.let_next_enter();
-        let Self { client, door, socket } = self;
-        if !needs_reset {
-            socket.close();
-            let finished = async {
-                while let Ok(1..) = socket.read_with(|bytes| (bytes.len(), bytes.len())).await {}
-                socket.flush().await
-            };
-            _ = with_timeout(CLOSE_TIMEOUT, finished).await;
-        }
-        reset(socket).await;
-        door.update(|state| {
-            state.connected.retain(|other| *other != client);
-            state.leaving = state.leaving.saturating_sub(1);
-        });
-    }
-
-    fn let_next_enter(&self) {
-        if self.door.state.borrow().starting == Some(self.client) {
-            self.door.update(|state| state.starting = None);
-        }
-    }
-}
-
-impl<const N: usize> ErrorType for Connection<'_, '_, N> {
-    type Error = tcp::Error;
-}
-
-impl<const N: usize> Read for Connection<'_, '_, N> {
-    fn read(&mut self, buffer: &mut [u8]) -> impl Future<Output = Result<usize, tcp::Error>> {
-        Read::read(self.socket, buffer)
-    }
-}
-
-impl<const N: usize> Write for Connection<'_, '_, N> {
-    fn write(&mut self, bytes: &[u8]) -> impl Future<Output = Result<usize, tcp::Error>> {
-        self.let_next_enter();
-        Write::write(self.socket, bytes)
-    }
-
-    fn flush(&mut self) -> impl Future<Output = Result<(), tcp::Error>> {
-        self.socket.flush()
     }
 }
 
@@ -332,7 +302,7 @@ async fn reset(socket: &mut TcpSocket<'_>) {
 }
 
 /// Returns the client and the frame without its padding, if the frame opens a TCP connection over IPv4.
-fn parse_syn(frame: &[u8]) -> Option<(Client, &[u8])> {
+fn parse_syn(frame: &[u8]) -> Option<(Ends, &[u8])> {
     let ethernet = EthernetFrame::new_checked(frame).ok()?;
     let ip = Ipv4Packet::new_checked(ethernet.payload()).ok()?;
     let tcp = TcpPacket::new_checked(ip.payload()).ok()?;
@@ -340,7 +310,7 @@ fn parse_syn(frame: &[u8]) -> Option<(Client, &[u8])> {
     let is_syn = is_ipv4 && ip.next_header() == IpProtocol::Tcp && tcp.syn() && !tcp.ack();
     let address = SocketAddrV4::new(ip.src_addr(), tcp.src_port());
     let frame = frame.get(..EthernetFrame::<&[u8]>::buffer_len(ip.total_len().into()))?;
-    is_syn.then_some((Client { address, port: tcp.dst_port() }, frame))
+    is_syn.then_some((Ends { address, port: tcp.dst_port() }, frame))
 }
 
 /// A driver whose SYNs wait at a [`Door`].

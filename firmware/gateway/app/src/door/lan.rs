@@ -1,12 +1,12 @@
 //! A device whose sockets echo, and a computer with clients, on Ethernet in memory and in virtual time.
 
-use crate::door::{Client, Door};
+use crate::door::{Door, Ends};
 use embassy_futures::select::{Either, select};
 use embassy_net::driver::{Capabilities, Driver, HardwareAddress, LinkState, RxToken, TxToken};
 use embassy_net::tcp::TcpSocket;
 use embassy_net::{Config, Ipv4Cidr, Stack, StackResources, StaticConfigV4};
 use embassy_time::{Duration, Instant, MockDriver};
-use embedded_io_async::{Read, Write};
+use embedded_io_async::Write;
 use futures::executor::LocalPool;
 use futures::task::LocalSpawnExt;
 use std::cell::{Cell, RefCell};
@@ -23,17 +23,13 @@ pub const COMPUTER: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 2);
 pub const RESET: u8 = b'!';
 pub const CLOSE: u8 = b'.';
 
-thread_local! {
-    /// The addresses that the door has passed to `on_wait`.
-    pub static WAITS: RefCell<Vec<Ipv4Addr>> = RefCell::default();
-}
-
 pub struct Lan {
     computer: Stack<'static>,
     pub to_device: &'static Wire,
     pub to_computer: &'static Wire,
-    pub accepted: RefCell<Vec<Client>>,
-    pub evicted: RefCell<Vec<Client>>,
+    pub accepted: RefCell<Vec<Ends>>,
+    pub evicted: RefCell<Vec<Ends>>,
+    pub was_anyone_overdue: Cell<bool>,
 }
 
 /// Runs a test with a device that has `N` sockets.
@@ -42,16 +38,15 @@ pub fn run<const N: usize>(test: impl AsyncFnOnce(&'static Lan) + 'static) {
     static CLOCK: Mutex<()> = Mutex::new(());
     let _clock = CLOCK.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
     MockDriver::get().reset();
-    WAITS.take();
 
     let (to_device, to_computer) = (&*leak(Wire::default()), &*leak(Wire::default()));
-    let door =
-        &*leak(Door::<N>::new(PORTS, |address| WAITS.with_borrow_mut(|it| it.push(address))));
+    let door = &*leak(Door::<N>::new(PORTS));
     let mut tasks = LocalPool::new();
     let device = start(&tasks, DEVICE, door.guard(Nic(DEVICE, to_device, to_computer)));
     let computer = start(&tasks, COMPUTER, Nic(COMPUTER, to_computer, to_device));
-    let (accepted, evicted) = Default::default();
-    let lan = &*leak(Lan { computer, to_device, to_computer, accepted, evicted });
+    let (accepted, evicted, was_anyone_overdue) = Default::default();
+    let lan =
+        &*leak(Lan { computer, to_device, to_computer, accepted, evicted, was_anyone_overdue });
     for _ in 0..N {
         tasks.spawner().spawn_local(echo(device, door, lan)).unwrap();
     }
@@ -65,6 +60,7 @@ pub fn run<const N: usize>(test: impl AsyncFnOnce(&'static Lan) + 'static) {
         assert!(Instant::now().as_secs() < 900, "the test hangs");
         MockDriver::get().advance(Duration::from_millis(1));
         tasks.run_until_stalled();
+        lan.was_anyone_overdue.update(|was| was || door.is_anyone_overdue());
     }
 }
 
@@ -79,7 +75,7 @@ impl Lan {
         socket.connect((DEVICE, port)).await.unwrap();
         ping(&mut socket).await;
         let address = SocketAddrV4::new(COMPUTER, socket.local_endpoint().unwrap().port);
-        assert!(self.accepted.borrow().contains(&Client { address, port }));
+        assert!(self.accepted.borrow().contains(&Ends { address, port }));
         socket
     }
 }
@@ -95,13 +91,14 @@ async fn echo<const N: usize>(stack: Stack<'static>, door: &Door<N>, lan: &Lan) 
     let mut socket = TcpSocket::new(stack, leak([0; 1_024]), leak([0; 1_024]));
     let mut buffer = [0; 512];
     loop {
-        let mut connection = door.accept(&mut socket).await;
-        let client = connection.client;
+        let client = door.accept(&mut socket).await;
         lan.accepted.borrow_mut().push(client);
         let needs_reset = loop {
-            match select(connection.read(&mut buffer), door.make_room()).await {
+            match select(socket.read(&mut buffer), door.make_room()).await {
                 Either::First(Ok(len @ 1..)) => {
-                    _ = connection.write_all(&buffer[..len]).await;
+                    if buffer[len - 1] != RESET {
+                        _ = socket.write_all(&buffer[..len]).await;
+                    }
                     if let last @ (RESET | CLOSE) = buffer[len - 1] {
                         break last == RESET;
                     }
@@ -113,7 +110,7 @@ async fn echo<const N: usize>(stack: Stack<'static>, door: &Door<N>, lan: &Lan) 
                 }
             }
         };
-        connection.close(needs_reset).await;
+        door.close(&mut socket, client, needs_reset).await;
     }
 }
 
@@ -121,7 +118,7 @@ fn start(tasks: &LocalPool, address: Ipv4Addr, driver: impl Driver + 'static) ->
     let (address, dns_servers) = (Ipv4Cidr::new(address, 24), Default::default());
     let config = Config::ipv4_static(StaticConfigV4 { address, gateway: None, dns_servers });
     let (stack, mut runner) =
-        embassy_net::new(driver, config, leak(StackResources::<64>::new()), 1);
+        embassy_net::new(driver, config, leak(StackResources::<256>::new()), 1);
     tasks.spawner().spawn_local(async move { runner.run().await }).unwrap();
     stack
 }

@@ -1,6 +1,5 @@
-//! The warnings of the gateway. Clients retry many times a minute, so a warning is repeated only after a minute.
+//! The log of the gateway. Clients retry many times a minute, so a warning is repeated only after a minute.
 
-use crate::CONNECTIONS;
 use core::cell::RefCell;
 use core::fmt::{self, Write};
 use core::hash::Hasher;
@@ -18,8 +17,8 @@ use kafka_edge::{Cause, TlsFault};
 /// The time for which a warning is not repeated.
 const QUIET: Duration = Duration::from_secs(60);
 
-/// Logs the end of a client's connection, unless it is normal or its cause already has a warning.
-pub fn end(client: Ipv4Addr, end: End) {
+/// Logs the end of a connection to a broker, unless it is normal or its cause already has a warning.
+pub fn end(end: End) {
     const WRONG_PASSWORD: ErrorKind =
         ErrorKind::Session(SessionFault::Refused(ErrorCode::SaslAuthenticationFailed));
     match end {
@@ -34,9 +33,7 @@ pub fn end(client: Ipv4Addr, end: End) {
         End::Stopped(Stop { role: Role::Response, reason: StopReason::Tls, .. }) => {
             warn(format_args!("the broker expects TLS, but the settings have no [tls]"))
         }
-        End::Client(_) | End::Truncated | End::Stopped(Stop { role: Role::Request, .. }) => {
-            warn(format_args!("client {client}: {end}"))
-        }
+        End::TooManyBrokers(_) => warn(format_args!("{end}; raise `max_brokers`")),
         _ => warn(format_args!("{end}")),
     }
 }
@@ -53,18 +50,25 @@ pub fn unreachable(host: &str, port: u16, cause: Cause) {
         Cause::Unreachable(IoError::AddrNotAvailable) => &"DNS has no address for it",
         Cause::Unreachable(IoError::ConnectionRefused) => &"it refuses the connection",
         Cause::Unreachable(IoError::NotConnected) => &"the gateway has no route to it",
-        Cause::TimedOut => &"it does not respond",
+        Cause::TimedOut => &"it does not respond; it or the uplink may be down",
         _ => &cause.kind(),
     };
     warn(format_args!("cannot connect to {host}:{port}: {text}"));
 }
 
-/// Logs a client for which there is no connection.
-pub fn waiting(address: Ipv4Addr) {
-    warn(format_args!("client {address} waits, since all {CONNECTIONS} connections are busy"));
+/// Logs the fault of a client.
+pub fn client(address: Ipv4Addr, fault: &dyn fmt::Display) {
+    warn(format_args!("client {address}: {fault}"));
 }
 
-fn warn(line: fmt::Arguments<'_>) {
+pub fn info(line: fmt::Arguments<'_>) {
+    #[cfg(not(target_os = "none"))]
+    ::log::info!("{line}");
+    #[cfg(target_os = "none")]
+    defmt::info!("{}", defmt::Display2Format(&line));
+}
+
+pub fn warn(line: fmt::Arguments<'_>) {
     /// The hashes and times of the last lines.
     static RECENT: CriticalSectionMutex<RefCell<HistoryBuf<(u64, Instant), 16>>> =
         CriticalSectionMutex::new(RefCell::new(HistoryBuf::new()));
@@ -75,6 +79,9 @@ fn warn(line: fmt::Arguments<'_>) {
         let mut recent = recent.borrow_mut();
         if !recent.iter().any(|(other, time)| *other == hash && time.elapsed() < QUIET) {
             recent.write((hash, Instant::now()));
+            #[cfg(not(target_os = "none"))]
+            ::log::warn!("{line}");
+            #[cfg(target_os = "none")]
             defmt::warn!("{}", defmt::Display2Format(&line));
         }
     });

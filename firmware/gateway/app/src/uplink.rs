@@ -6,17 +6,15 @@ mod tls;
 #[cfg(tls)]
 pub use tls::keep_time;
 
-use crate::board::Board;
-use crate::log;
+use crate::{Shared, log};
 use core::pin::Pin;
 use core::task::{Context, Poll};
-use embassy_time::{Duration, Instant};
 use embedded_io_async::{Error, ErrorKind};
 use kafka_codec::gateway::Upstream;
 use kafka_edge::{Cause, Connect, EmbassyTcp};
 
 /// The size of each buffer of the socket. A connection moves at most this number of bytes in a round trip to the broker.
-const WINDOW: usize = 1_024;
+pub const WINDOW: usize = 4_096;
 
 /// Lets the gateway use a connector of `kafka-edge`, and logs why a broker cannot be reached.
 pub struct Uplink<'m>(Connector<'m>);
@@ -36,13 +34,13 @@ pub struct Memory {
 }
 
 impl<'m> Uplink<'m> {
-    pub async fn new(board: &Board, memory: &'m mut Memory) -> Self {
+    pub async fn new(shared: &Shared, memory: &'m mut Memory) -> Self {
         #[cfg(tls)]
         tls::wait_for_time().await;
         let [incoming, outgoing] = &mut memory.tcp;
-        let connector = EmbassyTcp::new(board.network, incoming, outgoing);
+        let connector = EmbassyTcp::new(shared.network, incoming, outgoing);
         #[cfg(tls)]
-        let connector = tls::around(connector, board, &mut memory.tls);
+        let connector = tls::around(connector, shared, &mut memory.tls);
         Self(connector)
     }
 
@@ -65,7 +63,7 @@ impl<'m> Upstream for Uplink<'m> {
     ) -> impl Future<Output = Result<Self::Connection<'a>, ErrorKind>> {
         #[cfg(tls)]
         tls::set_time(&mut self.0);
-        let outcome = Outcome { host, port, state: State::Running(Instant::now()) };
+        let outcome = Outcome { host, port, failure: Some(Cause::TimedOut) };
         Attempt { connect: self.0.connect(host, port), outcome }
     }
 }
@@ -97,13 +95,13 @@ impl<T, F: Future<Output = Result<T, ConnectError>>> Future for Attempt<'_, F> {
         match this.connect.poll(task) {
             Poll::Pending => Poll::Pending,
             Poll::Ready(Ok(connection)) => {
-                this.outcome.state = State::Connected;
+                this.outcome.failure = None;
                 Poll::Ready(Ok(connection))
             }
             Poll::Ready(Err(cause)) => {
                 #[cfg(not(tls))]
                 let cause = Cause::Unreachable(cause);
-                this.outcome.state = State::Failed(cause);
+                this.outcome.failure = Some(cause);
                 Poll::Ready(Err(cause.kind()))
             }
         }
@@ -114,26 +112,14 @@ impl<T, F: Future<Output = Result<T, ConnectError>>> Future for Attempt<'_, F> {
 struct Outcome<'a> {
     host: &'a str,
     port: u16,
-    state: State,
+    /// The cause to log. `serve` cancels an attempt only when it times out.
+    failure: Option<Cause>,
 }
-
-enum State {
-    /// The attempt has begun at this time.
-    Running(Instant),
-    Connected,
-    Failed(Cause),
-}
-
-/// The time after which a cancelled attempt counts against the broker. `serve` also cancels one whose client has left.
-const SILENCE: Duration = Duration::from_secs(5);
 
 impl Drop for Outcome<'_> {
     fn drop(&mut self) {
-        let cause = match self.state {
-            State::Failed(cause) => cause,
-            State::Running(since) if since.elapsed() >= SILENCE => Cause::TimedOut,
-            State::Running(_) | State::Connected => return,
-        };
-        log::unreachable(self.host, self.port, cause);
+        if let Some(cause) = self.failure {
+            log::unreachable(self.host, self.port, cause);
+        }
     }
 }

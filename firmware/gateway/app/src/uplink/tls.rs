@@ -1,6 +1,6 @@
 //! TLS towards the brokers, and the time against which it checks their certificates.
 
-use crate::board::Board;
+use crate::Shared;
 use crate::settings::{ALGORITHMS, CERTIFICATE_AND_KEY, ROOTS, TIME_PORT, TIME_SERVER};
 use core::cell::Cell;
 use embassy_net::Stack;
@@ -33,14 +33,14 @@ impl Memory {
 }
 
 /// Returns a connector that encrypts the connections of `tcp`.
-pub fn around<'m, C: Connect>(tcp: C, board: &Board, memory: &'m mut Memory) -> Tls<'m, C> {
+pub fn around<'m, C: Connect>(tcp: C, shared: &Shared, memory: &'m mut Memory) -> Tls<'m, C> {
     // Until the time is known, an expired certificate would pass.
     let mut settings = Settings::new(ROOTS, ALGORITHMS).expect("tls.ca").require_time();
     if let Some((certificate, key)) = CERTIFICATE_AND_KEY {
         let key = memory.key.insert(PrivateKey::from_der(key).expect("tls.key"));
         settings = settings.client_certificate(certificate, key).expect("tls.certificate");
     }
-    let random = Random::from_seed(board.random());
+    let random = Random::from_seed(shared.random());
     Tls::with_settings(tcp, settings, random, &mut memory.incoming, &mut memory.outgoing)
 }
 

@@ -1,10 +1,7 @@
-//! The door between two stacks of embassy-net. It is included as one file, as another board would copy it.
+//! The door between two stacks of embassy-net.
 
-#[path = "../src/door.rs"]
-mod door;
-mod lan;
-
-use door::{BACKLOG, Door};
+use super::lan::{CLOSE, DEVICE, Lan, Nic, PORTS, RESET, Wire, ping, run};
+use super::{BACKLOG, Door};
 use embassy_futures::join::{join, join3};
 use embassy_futures::poll_once;
 use embassy_futures::select::select;
@@ -13,7 +10,6 @@ use embassy_net::tcp::{ConnectError, Error, TcpSocket};
 use embassy_time::{Duration, Instant, MockDriver, Timer, with_timeout};
 use embedded_io_async::{Read, Write};
 use futures::future::join_all;
-use lan::{CLOSE, COMPUTER, DEVICE, Lan, Nic, PORTS, RESET, WAITS, Wire, ping, run};
 use std::pin::pin;
 use std::task::{Context, Waker};
 
@@ -58,7 +54,10 @@ fn one_socket_serves_all_ports_without_a_repeated_syn() {
             leave(lan.connect(port).await).await;
         }
         assert_eq!(accepted_ports(lan), Vec::from_iter(PORTS));
-        assert_eq!((lan.to_device.syns.borrow().len(), WAITS.take()), (PORTS.len(), vec![]));
+        assert_eq!(
+            (lan.to_device.syns.borrow().len(), lan.was_anyone_overdue.get()),
+            (PORTS.len(), false)
+        );
     });
 }
 
@@ -67,7 +66,7 @@ fn all_sockets_can_serve_one_port() {
     run::<4>(async |lan| {
         let mut sockets = join_all([19_001; 4].map(|port| lan.connect(port))).await;
         join_all(sockets.iter_mut().map(|socket| use_for(10, socket))).await;
-        assert_eq!((accepted_ports(lan), WAITS.take()), (vec![19_001; 4], vec![]));
+        assert_eq!((accepted_ports(lan), lan.was_anyone_overdue.get()), (vec![19_001; 4], false));
     });
 }
 
@@ -109,7 +108,7 @@ fn clients_wait_for_a_busy_connection_in_order_and_are_reported() {
         });
         join(busy, join_all(others)).await;
         assert_eq!(accepted_ports(lan), [19_000, 19_003, 19_001, 19_002]);
-        assert_eq!((lan.evicted.take(), WAITS.take()[0]), (vec![], COMPUTER));
+        assert_eq!((lan.evicted.take(), lan.was_anyone_overdue.get()), (vec![], true));
     });
 }
 
@@ -142,7 +141,7 @@ fn only_the_connection_that_is_idle_longest_makes_room() {
         assert_eq!(Vec::from_iter(lan.evicted.take().iter().map(|client| client.port)), [19_001]);
         let [first, _, third] = &mut sockets[..] else { unreachable!() };
         join3(use_for(9, first), use_for(9, third), use_for(9, &mut new)).await;
-        assert_eq!(WAITS.take().len(), 0);
+        assert!(!lan.was_anyone_overdue.get());
     });
 }
 
@@ -150,7 +149,7 @@ fn only_the_connection_that_is_idle_longest_makes_room() {
 fn the_order_in_which_tasks_run_does_not_choose_who_makes_room() {
     run::<1>(async |lan| {
         leave(lan.connect(19_000).await).await;
-        let (door, wire) = (Door::<2>::new(PORTS, |_| {}), Wire::default());
+        let (door, wire) = (Door::<2>::new(PORTS), Wire::default());
         let (mut older, mut newer) = (pin!(door.make_room()), pin!(door.make_room()));
         select(&mut older, Timer::after_secs(7)).await;
         select(&mut newer, Timer::after_secs(7)).await;
@@ -216,7 +215,7 @@ fn a_syn_that_is_repeated_at_any_moment_takes_one_socket() {
             use_for(10, &mut socket).await;
         };
         select(client, repeat).await;
-        assert_eq!((lan.to_computer.syns.borrow().len(), WAITS.take()), (2, vec![]));
+        assert_eq!((lan.to_computer.syns.borrow().len(), lan.was_anyone_overdue.get()), (2, false));
     });
 }
 
@@ -257,21 +256,6 @@ fn a_client_that_vanishes_in_its_handshake_delays_the_next_by_two_seconds() {
         let socket = lan.connect(19_000).await;
         give_up(lan, 19_001, true).await;
         let ((ms, _socket), ()) = join(millis_of(lan.connect(19_001)), leave(socket)).await;
-        assert!((2_000..2_100).contains(&ms), "{ms}");
-    });
-}
-
-#[test]
-fn the_next_client_enters_when_the_last_has_got_bytes_or_after_two_seconds() {
-    run::<4>(async |lan| {
-        let mut slow = lan.socket();
-        slow.connect((DEVICE, 19_000)).await.unwrap();
-        let ((ms, _socket), ()) = join(millis_of(lan.connect(19_001)), use_for(1, &mut slow)).await;
-        assert!((1_000..1_100).contains(&ms), "{ms}");
-
-        let mut silent = lan.socket();
-        silent.connect((DEVICE, 19_000)).await.unwrap();
-        let (ms, _socket) = millis_of(lan.connect(19_001)).await;
         assert!((2_000..2_100).contains(&ms), "{ms}");
     });
 }
@@ -325,7 +309,7 @@ fn frames_that_are_cut_short_or_no_syn_over_ipv4_reach_the_stack_unchanged() {
     run::<1>(async |lan| {
         leave(lan.connect(19_000).await).await;
         let syn = lan.to_device.syns.borrow()[0].clone();
-        let (door, wire) = (Door::<1>::new(PORTS, |_| {}), Wire::default());
+        let (door, wire) = (Door::<1>::new(PORTS), Wire::default());
         let mut driver = door.guard(Nic(DEVICE, &wire, &wire));
         let mut pass = |frame: &[u8]| {
             wire.deliver(frame);

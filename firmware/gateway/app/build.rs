@@ -1,0 +1,116 @@
+//! Checks the file that `GATEWAY_SETTINGS` names, and turns it into the module `settings`.
+
+use firmware_settings::{Mechanism, Result, Sasl, Tls, Wifi, ensure};
+use kafka_codec::gateway::Brokers;
+use kafka_codec::session::bootstrap::{self, DEFAULT_PORT};
+use serde::Deserialize;
+use std::num::NonZeroU16;
+use std::path::Path;
+
+/// See `settings.example.toml`.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Settings {
+    brokers: String,
+    host: String,
+    first_port: Option<NonZeroU16>,
+    max_brokers: Option<u32>,
+    sockets: Option<u32>,
+    connections: Option<u32>,
+    topics: Vec<String>,
+    time_server: Option<String>,
+    time_port: Option<NonZeroU16>,
+    wifi: Option<Wifi>,
+    tls: Option<Tls>,
+    sasl: Option<Sasl>,
+}
+
+fn main() {
+    let project = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+    firmware_settings::generate("GATEWAY_SETTINGS", project, Settings::code);
+}
+
+impl Settings {
+    fn code(self, directory: &Path) -> Result<String> {
+        let Settings { brokers, host, .. } = self;
+        let first_port = self.first_port.map_or(19_000, NonZeroU16::get);
+        ensure(
+            Brokers::<1>::new(&brokers, first_port).is_ok(),
+            "`brokers` must be a list such as \"kafka-1:9093,kafka-2:9093\"",
+        )?;
+        let asks_for_tls = bootstrap::entries(brokers.as_bytes()).any(bootstrap::asks_for_tls);
+        ensure(
+            self.tls.is_some() || !asks_for_tls,
+            "`brokers` asks for TLS, but [tls] is missing",
+        )?;
+        let parsed = bootstrap::parse(host.as_bytes(), Some(DEFAULT_PORT));
+        ensure(
+            parsed.is_some_and(|(name, _)| name == host.as_bytes() && name.len() <= 253),
+            "`host` must be a host name or an IPv4 address; the port is `first_port`",
+        )?;
+        // A broker's port depends on this number, so another default would move the ports of existing sites.
+        let max_brokers = self.max_brokers.unwrap_or(4);
+        ensure((1..=64).contains(&max_brokers), "`max_brokers` must be from 1 to 64")?;
+        let connections = self.connections.unwrap_or(4);
+        ensure((2..=32).contains(&connections), "`connections` must be from 2 to 32")?;
+        let sockets = self.sockets.unwrap_or(32);
+        ensure((4..=256).contains(&sockets), "`sockets` must be from 4 to 256")?;
+        let is_allowed = condition(&self.topics)?;
+        let time_server = firmware_settings::time_server(self.time_server, self.time_port)?;
+        let mut code = format!(
+            "pub const BOOTSTRAP: &str = {brokers:?};
+            pub const HOST: &str = {host:?};
+            pub const FIRST_PORT: u16 = {first_port};
+            pub const MAX_BROKERS: usize = {max_brokers};
+            pub const CONNECTIONS: usize = {connections};
+            pub const SOCKETS: usize = {sockets};
+            pub fn is_allowed(topic: &str) -> bool {{ {is_allowed} }}"
+        );
+        if cfg!(feature = "wifi") {
+            code += &self.wifi.ok_or("the table [wifi] is missing")?.code()?;
+        }
+        if let Some(tls) = self.tls {
+            println!("cargo::rustc-cfg=tls");
+            code += &format!("use kafka_edge::tls; {} {time_server}", tls.code(directory)?);
+        }
+        if let Some(sasl) = self.sasl {
+            println!("cargo::rustc-cfg=sasl");
+            code += &mechanism(sasl);
+        }
+        Ok(code)
+    }
+}
+
+/// Returns an expression that is `true` if `topic` matches one of the patterns.
+fn condition(patterns: &[String]) -> Result<String> {
+    ensure(!patterns.is_empty(), "`topics` is empty; [\"*\"] allows all topics")?;
+    let compare = |pattern: &String| match pattern.strip_suffix('*') {
+        Some(start) if start.is_empty() || firmware_settings::is_topic(start) => {
+            Ok(format!("topic.starts_with({start:?})"))
+        }
+        None if firmware_settings::is_topic(pattern) => Ok(format!("topic == {pattern:?}")),
+        _ => {
+            Err(format!("{pattern:?} in `topics` is neither a topic's name nor its start and a *"))
+        }
+    };
+    Ok(patterns.iter().map(compare).collect::<Result<Vec<_>>>()?.join(" || "))
+}
+
+fn mechanism(Sasl { mechanism, username, password }: Sasl) -> String {
+    let scram = |hash| {
+        format!(
+            "sasl::Scram::<sasl::{hash}>::new({username:?}, {password:?}, _random).keeping(_key)"
+        )
+    };
+    let value = match mechanism {
+        Mechanism::Plain => {
+            format!("sasl::Plain {{ username: {username:?}, password: {password:?} }}")
+        }
+        Mechanism::ScramSha256 => scram("Sha256"),
+        Mechanism::ScramSha512 => scram("Sha512"),
+    };
+    format!(
+        "use kafka_codec::session::sasl;
+        pub fn mechanism(_random: [u8; 15], _key: &core::cell::Cell<sasl::ScramKey>) -> impl sasl::Mechanism {{ {value} }}"
+    )
+}

@@ -1,0 +1,109 @@
+//! Tells the operator about the uplink, the load, and settings that are too low.
+
+use crate::log;
+use crate::schedule::{Ms, Schedule};
+use crate::settings::{CONNECTIONS, FIRST_PORT, HOST, SOCKETS};
+use embassy_net::Stack;
+use embassy_time::Timer;
+
+const STATUS_INTERVAL: Ms = 60_000;
+/// The silence that suggests an outage. A handshake and a login on a satellite link take less.
+const OUTAGE: Ms = 20_000;
+/// The time within which a response shows that clients do not just wait for the uplink.
+const RECENTLY: Ms = 1_000;
+
+pub struct Monitor {
+    /// The number of sockets with a client.
+    pub clients: usize,
+    /// The time of the last bytes from any broker.
+    responded_at: Ms,
+    is_uplink_down: bool,
+    request_bytes: u64,
+    response_bytes: u64,
+    refusals: u64,
+    unserved_clients: u64,
+}
+
+/// Logs when the network is up.
+#[embassy_executor::task]
+pub async fn announce(network: Stack<'static>) {
+    // `wait_config_up` has room for one task, which the board may need.
+    while !network.is_config_up() {
+        Timer::after_millis(100).await;
+    }
+    log::info(format_args!("clients can connect to {HOST}:{FIRST_PORT}"));
+}
+
+impl Monitor {
+    pub const fn new() -> Self {
+        Self {
+            clients: 0,
+            responded_at: 0,
+            is_uplink_down: false,
+            request_bytes: 0,
+            response_bytes: 0,
+            refusals: 0,
+            unserved_clients: 0,
+        }
+    }
+
+    pub fn handle_request_bytes(&mut self, len: usize) {
+        self.request_bytes += len as u64;
+    }
+
+    pub fn handle_response_bytes(&mut self, len: usize, now: Ms) {
+        self.response_bytes += len as u64;
+        self.responded_at = now;
+        if self.is_uplink_down {
+            self.is_uplink_down = false;
+            log::info(format_args!("the uplink is back"));
+        }
+    }
+
+    pub fn handle_refusal(&mut self) {
+        self.refusals += 1;
+    }
+
+    /// Counts a client that is turned away because no connection to its broker opens.
+    pub fn handle_unserved_client(&mut self) {
+        self.unserved_clients += 1;
+    }
+
+    /// Notes that no broker can be reached. The failed attempts have logged why.
+    pub fn handle_outage(&mut self) {
+        self.is_uplink_down = true;
+    }
+
+    /// Logs what is due after a tick.
+    pub fn report(&mut self, schedule: &Schedule<SOCKETS, CONNECTIONS>, lacks_sockets: bool) {
+        let quiet = schedule.now() - self.responded_at;
+        if quiet.min(schedule.longest_silence()) >= OUTAGE {
+            self.is_uplink_down = true;
+            log::warn(format_args!("no broker responds; the uplink may be down"));
+        }
+        if lacks_sockets && quiet <= RECENTLY {
+            log::warn(format_args!(
+                "clients wait, since all {SOCKETS} sockets are busy; raise `sockets`"
+            ));
+        }
+        if schedule.are_joins_stuck() && !self.is_uplink_down {
+            log::warn(format_args!(
+                "only {} consumers can join their groups at a time; raise `connections` above the number of members",
+                CONNECTIONS - 1
+            ));
+        }
+        if schedule.now().is_multiple_of(STATUS_INTERVAL) {
+            log::info(format_args!(
+                "clients: {} of {SOCKETS}, waiting: {}, connections: {} of {CONNECTIONS}, bytes sent: {}, bytes received: {}, \
+                requests refused: {}, clients turned away: {}",
+                self.clients,
+                schedule.waiting(),
+                schedule.open(),
+                self.request_bytes,
+                self.response_bytes,
+                self.refusals,
+                self.unserved_clients,
+            ));
+        }
+    }
+}

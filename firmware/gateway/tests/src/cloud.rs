@@ -1,0 +1,132 @@
+//! The brokers and the DNS server behind the link.
+
+use crate::network::address;
+use crate::site::{ENTRANCE, Setup, Site};
+use embassy_futures::select::select;
+use embassy_net::Stack;
+use embassy_net::tcp::{State, TcpSocket};
+use embassy_net::udp::{PacketMetadata, UdpSocket};
+use embassy_time::{Duration, Timer, with_timeout};
+use embedded_io_async::Write as _;
+use kafka_sim::{Cluster, Mechanism, Settings};
+use std::cell::RefCell;
+use std::io::{self, ErrorKind, Read, Write};
+use std::net::Ipv4Addr;
+
+/// The topic for readings, with a partition on each broker.
+pub const UP: &str = "plant.up";
+/// The topic for commands, with one partition.
+pub const DOWN: &str = "plant.down";
+/// A topic that the filter forbids.
+pub const FORBIDDEN: &str = "payroll";
+/// The size of each buffer of a computer's socket.
+pub const SOCKET_BUFFER: usize = 65_535;
+
+pub fn cluster(setup: Setup) -> Cluster {
+    let mut settings = Settings { brokers: setup.brokers, host: host(setup), ..Default::default() };
+    if setup.is_direct {
+        settings.port = setup.port;
+    } else {
+        settings.users = vec![("site".into(), "site-secret".into())];
+    }
+    if setup.is_live {
+        settings.begins_at = std::time::UNIX_EPOCH.elapsed().unwrap().as_millis() as i64;
+    }
+    let cluster = Cluster::new(settings);
+    cluster.enable_sasl_mechanism(Mechanism::ScramSha256);
+    cluster.create_topic(UP, setup.brokers.into());
+    cluster.create_topic(DOWN, 1);
+    cluster.create_topic(FORBIDDEN, setup.brokers.into());
+    (0..setup.backlog)
+        .for_each(|number| cluster.append(DOWN, 0, None, format!("{number:01000}").as_bytes()));
+    cluster
+}
+
+fn host(setup: Setup) -> String {
+    if setup.is_direct { address(ENTRANCE).to_string() } else { "kafka.test".into() }
+}
+
+/// Leads one connection to the broker at `port`. If that is down, no socket listens.
+pub async fn accept(site: &Site, cloud: Stack<'_>, port: u16) {
+    let Ok(mut stream) = site.cluster.try_connect(&format!("{}:{port}", host(site.setup))) else {
+        return;
+    };
+    stream.set_read_timeout(std::time::Duration::ZERO);
+    let (mut incoming, mut outgoing) = (vec![0; SOCKET_BUFFER], vec![0; SOCKET_BUFFER]);
+    let mut socket = TcpSocket::new(cloud, &mut incoming, &mut outgoing);
+    if with_timeout(Duration::from_secs(20), socket.accept(port)).await == Ok(Ok(())) {
+        // TLS takes one round trip. SCRAM takes three, which only the gateway really makes.
+        Timer::after_millis(site.setup.round_trip_ms * if site.setup.is_direct { 4 } else { 1 })
+            .await;
+        bridge(&mut socket, stream).await;
+    }
+}
+
+/// Copies between a socket and a stream that never blocks, until either ends.
+pub async fn bridge(socket: &mut TcpSocket<'_>, stream: impl Read + Write) {
+    socket.set_nagle_enabled(false);
+    let (mut reader, mut writer) = socket.split();
+    let stream = RefCell::new(stream);
+    let inward = async {
+        let mut chunk = vec![0; 16_384];
+        while let Ok(len @ 1..) = reader.read(&mut chunk).await {
+            let mut rest = &chunk[..len];
+            while !rest.is_empty() {
+                let Ok(len) = retry(|| stream.borrow_mut().write(rest)).await else { return };
+                rest = &rest[len..];
+            }
+        }
+    };
+    let outward = async {
+        let mut chunk = vec![0; 16_384];
+        while let Ok(len @ 1..) = retry(|| stream.borrow_mut().read(&mut chunk)).await
+            && writer.write_all(&chunk[..len]).await.is_ok()
+        {}
+    };
+    select(inward, outward).await;
+    drop(stream);
+    // As on Linux, a closed socket still delivers what it has taken, and responds to further bytes with RST.
+    socket.close();
+    let linger = async {
+        if socket.read(&mut [0]).await == Ok(0) {
+            _ = socket.flush().await;
+        }
+    };
+    _ = with_timeout(Duration::from_secs(60), linger).await;
+    if socket.state() != State::TimeWait {
+        socket.abort();
+    }
+    // A dropped socket would not send its last segment.
+    Timer::after_millis(20).await;
+}
+
+/// Repeats `attempt` while it would have to wait.
+pub async fn retry<T>(mut attempt: impl FnMut() -> io::Result<T>) -> io::Result<T> {
+    loop {
+        match attempt() {
+            Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => {
+                Timer::after_millis(5).await
+            }
+            result => return result,
+        }
+    }
+}
+
+/// Resolves every name to `address`.
+pub async fn serve_dns(cloud: Stack<'_>, address: Ipv4Addr) {
+    const FLAGS_AND_COUNTS: &[u8] = &[0x81, 0x80, 0, 1, 0, 1, 0, 0, 0, 0];
+    /// A pointer to the question's name, type A, class IN, a lifetime, and the length of the address.
+    const ANSWER: &[u8] = &[0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 60, 0, 4];
+    let [received, sent] = &mut [[PacketMetadata::EMPTY; 16]; 2];
+    let [incoming, outgoing, query] = &mut [[0; 1_024]; 3];
+    let mut socket = UdpSocket::new(cloud, received, incoming, sent, outgoing);
+    socket.bind(53).unwrap();
+    loop {
+        let (len, client) = socket.recv_from(query).await.unwrap();
+        let (id, question) = (&query[..2], &query[12..len]);
+        socket
+            .send_to(&[id, FLAGS_AND_COUNTS, question, ANSWER, &address.octets()].concat(), client)
+            .await
+            .unwrap();
+    }
+}
