@@ -289,7 +289,13 @@ part_gateway-image() {
 
 # That firmware in QEMU, between other people's clients and real brokers with TLS and SCRAM.
 part_gateway-firmware() {
-    tools/conformance/clients/gateway/trials/run firmware
+    tools/conformance/clients/gateway/trials/run firmware outage
+}
+
+# That firmware's logic in a simulated site with a slow link: its cases with more seeds, and librdkafka in real time.
+part_gateway-site() {
+    firmware/gateway/tests/run test 10
+    tools/conformance/clients/gateway/trials/run simulated
 }
 
 # A sensor in C with a modem, on a Cortex-M0 in QEMU and on this machine with sanitizers, through resets.

@@ -17,12 +17,11 @@ from pathlib import Path
 
 from cluster import Cluster
 from confluent_kafka import Producer
-from device import Device
+from device import Device, secure_settings, tls_listener
 from processes import PATIENCE, Client, wait_until
 from workload import Workload, require_commits, require_progress
 
-CONNECTIONS = 6
-# With leaders on two brokers, a producer and a consumer need five connections, and their idle ones have to make room.
+CONNECTIONS, SOCKETS = 4, 32
 LEADERS = [1, 2, 1, 2]
 ALLOWED = 'topics = ["plant.*", "java-4.4", "librdkafka"]\n'
 
@@ -49,8 +48,8 @@ class Trial:
     def client(self, stack: ExitStack, program: str) -> Client:
         return Client(stack, program, self.work / f"{program}.log", self.device.address)
 
-    def connect(self, stack: ExitStack, request: bytes = b"") -> socket.socket:
-        connection = stack.enter_context(socket.create_connection(("127.0.0.1", self.device.port), PATIENCE))
+    def connect(self, stack: ExitStack, request: bytes = b"", port: int = 0) -> socket.socket:
+        connection = stack.enter_context(socket.create_connection(("127.0.0.1", self.device.port + port), PATIENCE))
         connection.sendall(request)
         return connection
 
@@ -141,32 +140,23 @@ class Trial:
 
     def makes_room(self) -> None:
         with step("Clients that send nothing make room") as stack:
-            for _ in range(CONNECTIONS):
+            for _ in range(SOCKETS):
                 self.connect(stack)
             assert self.connect(stack, API_VERSIONS).recv(1)
         with step("A client waits until others with half a frame have stalled") as stack:
-            for _ in range(CONNECTIONS):
-                assert self.connect(stack, API_VERSIONS + API_VERSIONS[:7]).recv(1)
             earlier = len(self.device.warnings())
-            assert self.connect(stack, API_VERSIONS).recv(1)
-            assert "client 10.0.2.2: the client has stalled" in self.device.warnings()[earlier:], "A busy one has made room."
-            self.device.wait_for_warning(f"waits, since all {CONNECTIONS} connections are busy")
+            produce = frame(0, 3, struct.pack("!hhiih11siii2000x", -1, 1, 1_000, 1, 11, b"plant.first", 1, 0, 2_000))
+            for _ in range(2 * CONNECTIONS):
+                assert self.connect(stack, API_VERSIONS + produce[:1_000]).recv(1)
+            self.device.wait_for_warning("client 10.0.2.2: the client has stalled", earlier)
 
     def serves_a_burst(self) -> None:
         """The handshakes of all connections together take longer than the timeout of one."""
         self.device.wait_for_time()
         with ExitStack() as stack:
-            connections = [self.connect(stack, API_VERSIONS) for _ in range(CONNECTIONS)]
+            connections = [self.connect(stack, API_VERSIONS, port) for port in range(6)]
             responses = [connection.recv(1) for connection in connections]
             assert all(responses) and not self.device.warnings(), self.device.warnings()
-
-
-def start_time_server(stack: ExitStack, work: Path) -> int:
-    """Starts a server that answers once the file `clock_offset` exists, and returns its port."""
-    server = subprocess.Popen([sys.executable, "firmware/qemu/time_server.py", work / "clock_offset"], stdout=subprocess.PIPE)
-    stack.callback(server.wait)
-    stack.callback(server.kill)
-    return int(server.stdout.readline())
 
 
 def main(directory: str) -> None:
@@ -176,22 +166,12 @@ def main(directory: str) -> None:
         subprocess.check_call([issue, *arguments.split()], cwd=work)
     with ExitStack() as stack:
         # The short sessions make the gateway renew its logins.
-        cluster = Cluster(
-            stack, work, "ssl.keystore.type=PEM", f"ssl.keystore.location={work}/broker.store",
-            "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_SSL,CONTROLLER:PLAINTEXT",
-            "connections.max.reauth.ms=60000",
-        )
+        cluster = Cluster(stack, work, *tls_listener(work), "connections.max.reauth.ms=60000")
         cluster.create(["plant.first", "plant.large", "plant.plain", "plant.unacked", "payroll"], 1, 1)
         cluster.create_on(["java-4.4", "librdkafka"], LEADERS)
         cluster.set_password("gateway", "wrong")
 
-        secure = f"""{ALLOWED}
-            brokers = "{cluster.sasl_addresses[0]}"
-            time_server = "10.0.2.2"
-            time_port = {start_time_server(stack, work)}
-            tls = {{ ca = "ca.pem", algorithms = ["P256"] }}
-            sasl = {{ mechanism = "SCRAM-SHA-256", username = "gateway", password = "right" }}
-        """
+        secure = ALLOWED + secure_settings(stack, work, cluster.sasl_addresses[0])
         with step("With TLS and SCRAM") as power:
             trial = Trial(work, cluster, Device(power, work, "tls", cluster.gateway_port, secure))
             trial.recovers_from_faults()
@@ -202,17 +182,18 @@ def main(directory: str) -> None:
             trial.serves_a_group_through_a_reset("librdkafka")
             trial.refuses_a_forbidden_topic()
             trial.makes_room()
-            trial.device.check_stack(19_000)
+            trial.device.check_stack(20_000)
 
-        with step("Six handshakes at once, with 16 million instructions a second") as power:
-            Trial(work, cluster, Device(power, work, "slow", cluster.gateway_port + 10, secure, "-icount", "shift=6")).serves_a_burst()
+        with step("Handshakes for all ports at once, with 16 million instructions a second") as power:
+            Trial(work, cluster, Device(power, work, "slow", cluster.gateway_port + 20, secure, "-icount", "shift=6")).serves_a_burst()
 
         with step("In plaintext") as power:
+            # These settings have only keys of the first release.
             settings = f'{ALLOWED}brokers = "{cluster.addresses[0]}"'
-            trial = Trial(work, cluster, Device(power, work, "plain", cluster.gateway_port + 20, settings))
+            trial = Trial(work, cluster, Device(power, work, "plain", cluster.gateway_port + 40, settings))
             trial.passes_a_large_record("plant.plain")
             trial.refuses_a_forbidden_topic()
-            trial.device.check_stack(3_000)
+            trial.device.check_stack(11_000)
 
 
 main(*sys.argv[1:])

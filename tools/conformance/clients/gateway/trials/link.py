@@ -35,7 +35,12 @@ class Link:
         self._listener = socket.create_server((HOST, self._port))
         if rate:
             self._listener.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, QUEUE_BYTES)
+        self._silenced = threading.Event()
         spawn(self._accept, self._listener, round_trip / 2, rate)
+
+    def go_silent(self) -> None:
+        """Drops all further bytes of the connections from the last `open` to the next, and tells neither side."""
+        self._silenced.set()
 
     def refuse_for(self, seconds: float) -> None:
         self.refuse()
@@ -53,23 +58,26 @@ class Link:
 
     def _serve(self, client: socket.socket, delay: float, rate: int | None) -> None:
         with client, suppress(OSError), socket.create_connection(("127.0.0.1", self._port)) as broker:
-            upward = spawn(carry, client, broker, delay, rate)
-            carry(broker, client, delay, None)
+            upward = spawn(carry, client, broker, delay, rate, self._silenced)
+            carry(broker, client, delay, None, self._silenced)
             upward.join()
 
 
-def carry(source: socket.socket, sink: socket.socket, delay: float, rate: int | None) -> None:
+def carry(source: socket.socket, sink: socket.socket, delay: float, rate: int | None, silenced: threading.Event) -> None:
     chunks: Chunks = SimpleQueue()
     delivery, free_at = spawn(deliver, chunks, sink), 0.0
     with suppress(OSError):
         while chunk := source.recv(rate // 20 if rate else 1 << 20):
+            if silenced.is_set():
+                continue
             if rate:
                 # Catching up after a late wake keeps the rate true on a busy machine.
                 free_at = max(free_at, time.monotonic() - 0.1) + len(chunk) / rate
                 time.sleep(max(0, free_at - time.monotonic()))
             chunks.put((time.monotonic() + delay, chunk))
-    chunks.put((time.monotonic() + delay, b""))
-    delivery.join()
+    if not silenced.is_set():
+        chunks.put((time.monotonic() + delay, b""))
+        delivery.join()
 
 
 def deliver(chunks: Chunks, sink: socket.socket) -> None:

@@ -1,0 +1,144 @@
+"""Runs librdkafka with its defaults through the firmware's logic, in the simulated site of firmware/gateway/tests at 200 ms.
+
+Each case runs with and without lost packets, with more sockets, and on a direct connection. The times are printed, and not
+checked. So is the number of copies, since a producer without idempotence stores a request twice if it times out.
+
+Arguments: WORK_DIR
+"""
+
+import os
+import signal
+import statistics
+import subprocess
+import sys
+import threading
+import time
+from collections import defaultdict
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from pathlib import Path
+
+from cluster import script
+from confluent_kafka import Consumer, KafkaError, Message, Producer
+
+PROJECT = Path("firmware/gateway/tests")
+# A site listens on 17 ports.
+PORTS = 20
+# The seconds for which producers send, and the longest wait after that, which is librdkafka's `message.timeout.ms`.
+DURATION, PATIENCE = 60, 300
+# The option and the further settings of each site. Ten producers and two consumers want 38 sockets.
+SITES = {
+    "by default": ("loss=0", ""),
+    "with 1 % lost": ("loss=10", ""),
+    "with 48 sockets": ("loss=0", "sockets = 48"),
+    "direct": ("direct=1", ""),
+}
+
+
+class Site:
+    """A running site. It ends when `stack` closes."""
+
+    def __init__(self, stack: ExitStack, work: Path, port: int, option: str, settings: str) -> None:
+        self.settings = {"bootstrap.servers": f"127.0.0.1:{port}", "log_level": 0}
+        file = work / f"{port}.toml"
+        file.write_text(f"first_port = {port}\n{settings}\n{(PROJECT / 'site.toml').read_text()}")
+        self._process = stack.enter_context(subprocess.Popen(
+            [PROJECT / "run", "live", f"port={port}", "backlog=500", option], env=os.environ | {"SITE_SETTINGS": str(file)},
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=stack.enter_context((work / f"gateway-{port}.log").open("w")),
+            text=True, bufsize=1,
+        ))
+        assert self._process.stdout.readline() == "ready\n", "The site has not started."
+
+    def stored(self) -> int:
+        self._process.stdin.write("report\n")
+        return int(self._process.stdout.readline().split()[0])
+
+    def consumer(self, topic: str) -> Consumer:
+        consumer = Consumer(self.settings | {"group.id": topic, "auto.offset.reset": "earliest"})
+        consumer.subscribe([topic])
+        return consumer
+
+
+def produce(site: Site, count: int) -> str:
+    """Lets `count` producers each send 50 records a second. Fails unless all are stored."""
+    producers, delays, errors = [Producer(site.settings) for _ in range(count)], [], []
+
+    def report(error: KafkaError | None, record: Message) -> None:
+        if error:
+            errors.append(error)
+        else:
+            delays.append(record.latency())
+
+    before, start = site.stored(), time.monotonic()
+    for number in range(50 * DURATION):
+        time.sleep(max(0, start + number / 50 - time.monotonic()))
+        for index, producer in enumerate(producers):
+            producer.produce("plant.up", f"{index} {number}", on_delivery=report)
+            producer.poll(0)
+    assert not sum(producer.flush(PATIENCE) for producer in producers) and not errors, errors[:5]
+    copies = site.stored() - before - count * 50 * DURATION
+    assert copies >= 0, f"{-copies} records are lost."
+    return f"the median delay is {statistics.median(delays):.1f} s, and the worst {max(delays):.1f} s; {copies} copies"
+
+
+def catch_up(site: Site) -> str:
+    consumer, start = site.consumer("plant.down"), time.monotonic()
+    for number in range(500):
+        record = consumer.poll(PATIENCE)
+        assert record is not None and not record.error() and int(record.value()) == number, f"Record {number} is missing."
+    seconds = time.monotonic() - start
+    consumer.close()
+    return f"{seconds:.0f} s"
+
+
+def crowd(site: Site) -> str:
+    # The partition and the offset of the first copy of each value.
+    values: dict[bytes, tuple[int, int]] = {}
+    total, start = 10 * 50 * DURATION, time.monotonic()
+
+    def consume() -> None:
+        consumer = site.consumer("plant.up")
+        while len(values) < total and time.monotonic() - start < DURATION + PATIENCE:
+            for record in consumer.consume(500, 0.5):
+                if not record.error():
+                    values.setdefault(record.value(), (record.partition(), record.offset()))
+        consumer.close()
+
+    members = [threading.Thread(target=consume, daemon=True) for _ in range(2)]
+    for member in members:
+        member.start()
+    result = produce(site, 10)
+    for member in members:
+        member.join()
+    assert len(values) == total, f"The group has read {len(values)} of {total} records."
+    newest: dict[tuple[int, int], int] = defaultdict(lambda: -1)
+    for value, (partition, _) in sorted(values.items(), key=lambda item: item[1]):
+        producer, number = map(int, value.split())
+        assert number > newest[partition, producer], f"Record {number} of producer {producer} is out of order."
+        newest[partition, producer] = number
+    return f"{result}; all is read after {time.monotonic() - start:.0f} s"
+
+
+CASES: dict[str, Callable[[Site], str]] = {
+    # The group begins with an empty topic.
+    "Ten producers and a group of two": crowd,
+    "One producer": lambda site: produce(site, 1),
+    "A consumer that is 500 KB behind": catch_up,
+}
+
+
+def run_cases(variant: str, site: Site) -> None:
+    for name, case in CASES.items():
+        print(f"{name}, {variant}: {case(site)}")
+
+
+def main(directory: str) -> None:
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    port = int(script("ports", PORTS * len(SITES)))
+    with ExitStack() as stack, ThreadPoolExecutor() as pool:
+        sites = [Site(stack, Path(directory), port + PORTS * index, *site) for index, site in enumerate(SITES.values())]
+        list(pool.map(run_cases, SITES, sites))
+
+
+main(*sys.argv[1:])
