@@ -12,6 +12,7 @@ const SENSOR_STORE: Range<u32> = 0x1b_0000..EDGE_STORE.start;
 fn main() {
     let out = PathBuf::from(env::var_os("OUT_DIR").unwrap());
     let layout = include_str!("layout.x").replace("STORE_START", &SENSOR_STORE.start.to_string());
+    let layout = layout.replace("STACK_SIZE", option_env!("PICO_W_STACK").unwrap_or("128K"));
     fs::write(out.join("memory.x"), layout).unwrap();
     fs::write(out.join("edge_store.rs"), format!("{EDGE_STORE:?}")).unwrap();
     fs::write(out.join("sensor_store.rs"), format!("{SENSOR_STORE:?}")).unwrap();
