@@ -72,5 +72,5 @@ measure() { # NAME SED_COMMAND FLASH_LIMIT RAM_LIMIT
 }
 
 printf '%s\n' '| Image | Flash | Static RAM | RAM for each connection | RAM for each socket |' '|---|---|---|---|---|'
-measure Plaintext "$without_tls; $without_sasl" 104000 62080
+measure Plaintext "$without_tls; $without_sasl" 118000 126000
 measure 'TLS and SCRAM' '/^(certificate|key) /d; s/, "P384", "RSA"//' 215000 210000

@@ -21,7 +21,6 @@ pub struct Tls {
 
 /// The names of the constants in `kafka_edge::tls`.
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
-#[expect(clippy::upper_case_acronyms)]
 pub enum Algorithm {
     P256,
     P384,

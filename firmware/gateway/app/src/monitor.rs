@@ -9,6 +9,8 @@ use embassy_time::Timer;
 const STATUS_INTERVAL: Ms = 60_000;
 /// The silence that suggests an outage. A handshake and a login on a satellite link take less.
 const OUTAGE: Ms = 20_000;
+/// The number of waiting clients with which each request is late by several round trips.
+const LONG_QUEUE: usize = 4 * CONNECTIONS;
 /// The time within which a response shows that clients do not just wait for the uplink.
 const RECENTLY: Ms = 1_000;
 
@@ -17,7 +19,7 @@ pub struct Monitor {
     pub clients: usize,
     /// The time of the last bytes from any broker.
     responded_at: Ms,
-    is_uplink_down: bool,
+    pub is_uplink_down: bool,
     request_bytes: u64,
     response_bytes: u64,
     refusals: u64,
@@ -93,6 +95,9 @@ impl Monitor {
             ));
         }
         if schedule.now().is_multiple_of(STATUS_INTERVAL) {
+            if schedule.waiting() > LONG_QUEUE && quiet <= RECENTLY {
+                log::warn(format_args!("many clients wait for a turn; raise `connections`"));
+            }
             log::info(format_args!(
                 "clients: {} of {SOCKETS}, waiting: {}, connections: {} of {CONNECTIONS}, bytes sent: {}, bytes received: {}, \
                 requests refused: {}, clients turned away: {}",

@@ -215,6 +215,10 @@ impl Pool {
 
     /// Resets a client that has stalled. It is ready when the connection itself has to be dropped.
     pub fn poll_cut(&mut self, index: usize) -> Poll<()> {
+        // A router forgets its connections in an outage, so each one would later cost a client its timeout.
+        if self.monitor.is_uplink_down && self.schedule.state(index) == State::Idle {
+            return Poll::Ready(());
+        }
         if let Some(awaited) = self.turn(index).map(|turn| turn.awaited()) {
             self.schedule.handle_wait(index, awaited);
         }

@@ -11,6 +11,11 @@ use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::sync::mpsc::{TryRecvError, channel};
 
 pub async fn run(site: &'static Site) {
+    Timer::after_millis(200).await;
+    if !site.setup.is_direct && site.logged(&format!(":{}", site.setup.port)) == 0 {
+        eprintln!("`port` differs from `first_port` in the settings");
+        std::process::exit(2);
+    }
     let computer = site.add_node::<512>();
     for port in site.setup.port..=site.setup.port + MAX_BROKERS {
         let listener = match TcpListener::bind((Ipv4Addr::LOCALHOST, port)) {

@@ -19,18 +19,18 @@ const USAGE: &str = "\
 Commands:
   test SEEDS [PATTERN]   Runs the cases whose names contain PATTERN, each with this number of seeds.
   case NAME SEED         Runs one case, and shows the gateway's log.
-  fleet [OPTION]...      Prints the delays and the traffic of devices for five minutes.
+  fleet [OPTION]...      Prints the delays and the traffic of devices for five minutes. Fails if they do not complete.
   upload [OPTION]...     Prints the rate at which a large request passes.
   live [OPTION]...       Runs in real time, for stock clients at 127.0.0.1 and the topics plant.up and plant.down. It reads
-                         the commands `down`, `up` and `report`, and ends with its input.
+                         the commands `down`, `up` and `report`, and ends with its input. No connection survives `down`.
 Options, with their defaults:
   rtt=200       The link's round trip in ms         rate=0      Its bytes a second each way, or no limit
   loss=0        The packets of 1,000 that it loses  seed=0      The seed of the losses and the timing
-  brokers=3     Each leads one partition            direct=0    With 1, clients do without the gateway
+  brokers=3     Each leads a partition of plant.up  direct=0    With 1, clients do without the gateway
   sensors=0     Devices with kafka-sensor           edges=0     Devices with kafka-edge
   every=5000    The ms between their readings       together=0  With 1, they all wake at the same time
   commands=0    With 1, the edges also consume      backlog=0   The records of 1,000 bytes in plant.down
-  port=19000    The value of `first_port`
+  port=19000    It has to equal `first_port` in the settings
 To try other numbers of sockets or connections, let SITE_SETTINGS name a changed copy of firmware/gateway/tests/site.toml.";
 
 fn main() -> ExitCode {

@@ -74,7 +74,7 @@ fn twenty_edges_wait_for_commands(setup: Setup) {
 fn more_busy_devices_than_sockets(setup: Setup) {
     Setup { edges: 50, interval_ms: 2_000, ..setup }.run(async |site| {
         assert!(devices::run(site, 150).await.readings.worst() <= 60_000);
-        assert!(site.logged("raise `sockets`") > 0);
+        assert!(site.logged("raise `sockets`") > 0 && site.logged("raise `connections`") > 0);
     });
 }
 

@@ -12,6 +12,7 @@ use kafka_sim::Effect;
 
 cases![
     an_outage_is_blamed_on_the_uplink,
+    no_idle_connection_outlasts_an_outage,
     devices_go_on_while_brokers_crash_and_join,
     too_many_brokers_name_their_setting,
     the_second_dns_server_is_tried_in_time,
@@ -41,6 +42,20 @@ fn an_outage_is_blamed_on_the_uplink(setup: Setup) {
             assert_eq!(site.logged("the uplink is back"), 1);
         };
         join(outage, devices::run(site, 300)).await;
+    });
+}
+
+fn no_idle_connection_outlasts_an_outage(setup: Setup) {
+    setup.run(async |site| {
+        let mut peers = join_array([0, 1].map(|it| Peer::new(site, site.port_of(UP, it)))).await;
+        for peer in &mut peers {
+            peer.ask(&api_versions()).await.unwrap();
+        }
+        site.network.borrow_mut().set_down(true);
+        peers[0].send(&api_versions()).await;
+        Timer::after_secs(30).await;
+        site.network.borrow_mut().set_down(false);
+        with_timeout(Duration::from_secs(3), peers[1].ask(&api_versions())).await.unwrap().unwrap();
     });
 }
 
