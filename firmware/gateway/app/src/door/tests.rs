@@ -241,7 +241,7 @@ fn a_client_whose_syn_ack_is_lost_takes_one_socket() {
 fn clients_that_have_given_up_cost_no_time() {
     run::<1>(async |lan| {
         let first = lan.connect(19_000).await;
-        for _ in 1..BACKLOG {
+        for _ in 0..7 {
             give_up(lan, 19_001, false).await;
         }
         let ((ms, _socket), ()) = join(millis_of(lan.connect(19_001)), leave(first)).await;
