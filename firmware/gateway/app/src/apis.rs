@@ -49,7 +49,7 @@ pub fn find(key: ApiKey) -> Option<ApiSchema> {
 mod tests {
     use super::*;
 
-    // Without a login of the gateway, nothing else would stop SASL.
+    // The codec stops SASL only if the gateway logs in by itself.
     #[test]
     fn a_board_cannot_add_sasl_or_tokens() {
         const ADDED: &[ApiSchema] = &[

@@ -1,4 +1,4 @@
-//! The brokers and the DNS server behind the link.
+//! The brokers and the DNS server at the far end of the link.
 
 use crate::network::address;
 use crate::site::{ENTRANCE, Setup, Site};

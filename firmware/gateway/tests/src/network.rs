@@ -15,7 +15,7 @@ const MAX_QUEUE_US: u64 = 5_000_000;
 
 pub struct Network {
     setup: Setup,
-    /// The node behind the link, whose frames are IP packets.
+    /// The node at the far end of the link, whose frames are IP packets.
     pub cloud: u8,
     /// The frames that the switch delivers in the next millisecond, with their senders.
     sent: Vec<(u8, Vec<u8>)>,

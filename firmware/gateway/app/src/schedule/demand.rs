@@ -1,4 +1,4 @@
-//! Remembers who needs connections, and estimates whether the connections suffice if each Fetch waits at its broker.
+//! Tracks recent requests, and estimates whether the connections suffice if each Fetch waits at its broker.
 
 // The length of the queue cannot tell, since it is empty as long as the waits are shortened.
 
