@@ -1,8 +1,7 @@
 //! Decides which client has which connection, and where each connection leads. It does no I/O.
 //!
 //! 1. Clients get their turns in the order of their requests.
-//! 2. No [kind](Kind) of request that can take long has all connections. On a shared gateway, the uploads and
-//!    fetches of one address have at most half of them.
+//! 2. No [kind](Kind) of request that can take long has all connections, and an address has a [share] of them.
 //! 3. A port gets a connection at once if it has none that will be free soon, and a further one if its clients wait.
 //! 4. A turn that stands still is cut short, but only while another client is overdue.
 //!
@@ -12,6 +11,7 @@
 //! ```
 
 mod demand;
+mod share;
 #[cfg(test)]
 mod tests;
 
@@ -63,6 +63,8 @@ struct Connection {
     since: Ms,
     /// The time at which the state began, or bytes last passed.
     active_at: Ms,
+    /// The time for which the turn has kept other addresses waiting, as far as that counts against its [share].
+    hindrance: Ms,
     opened_at: Ms,
     /// The time that opening took. A wait is worth another handshake once it is as long as that, on any link and processor.
     cost: Ms,
@@ -110,6 +112,7 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
             state: State::Closed,
             since: 0,
             active_at: 0,
+            hindrance: 0,
             opened_at: 0,
             cost: 0,
         };
@@ -124,6 +127,7 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
 
     pub fn handle_tick(&mut self) {
         self.now += TICK;
+        self.count_hindrance();
         if self.is_anyone_overdue() {
             self.demand.handle_shortage(self.now);
         }
@@ -198,6 +202,8 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
             State::Closed | State::Opening | State::Idle => return Verdict::Continue,
         };
         let (limit, verdict) = match awaited {
+            Awaited::Client if self.exceeds_share(index) => return Verdict::DropClient,
+            _ if self.exceeds_share(index) => return Verdict::DropConnection,
             Awaited::Client => (OVERDUE, Verdict::DropClient),
             Awaited::Records => (OVERDUE, Verdict::DropConnection),
             Awaited::UnwantedResponse => (SILENCE, Verdict::DropConnection),
@@ -281,14 +287,6 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
         !new.can_take_long() || same + 1 < N
     }
 
-    /// Returns `false` if a client's address would leave the others too little. With one connection for several brokers,
-    /// they would mostly wait for handshakes.
-    fn is_within_share(&self, waiter: Waiter) -> bool {
-        let is_bulk = |kind| matches!(kind, Kind::Upload | Kind::Fetch);
-        let own = self.count(|it| matches!(it.state, State::Serving { address, kind, .. } if address == waiter.address && is_bulk(kind)));
-        !is_bulk(waiter.kind) || own < N / 2 || !self.demand.is_shared(self.now)
-    }
-
     /// Returns an idle connection for a client of `port`. It prefers the first, so that further ones fall out of use.
     fn idle_for(&self, port: u16) -> Option<usize> {
         let idle = (0..N).filter(|index| self.state(*index) == State::Idle);
@@ -308,8 +306,8 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
             let idle_for = self.now - it.since;
             let is_surplus = it.port == self.first_port || self.count_available(it.port) > 1;
             let is_spare = if has_none {
-                // A busy connection first works for as long as it took to open, or the gateway would only shake hands.
-                is_surplus || idle_for > TICK || self.now - it.opened_at >= it.cost
+                // A busy connection first works for twice as long as it took to open, or the gateway would mostly shake hands.
+                is_surplus || idle_for > TICK || self.now - it.opened_at >= 2 * it.cost
             } else {
                 idle_for >= if is_surplus { it.cost } else { UNUSED }
             };
@@ -350,6 +348,7 @@ impl Connection {
         self.state = state;
         self.since = now;
         self.active_at = now;
+        self.hindrance = 0;
     }
 
     /// Returns `true` if waiting for this connection is likely to be faster than opening another one.

@@ -11,7 +11,8 @@ const MEMORY: Ms = 90_000;
 
 /// The need for `N` connections: one for each client that fetches, and one for each port that gets records.
 pub struct Demand<const CLIENTS: usize, const N: usize> {
-    is_fetching: [bool; CLIENTS],
+    /// The address of each client that fetches.
+    fetchers: [Option<Ipv4Addr>; CLIENTS],
     /// The last ports that have got records, each with the time until which it counts.
     ports: [(u16, Ms); N],
     high_until: Ms,
@@ -22,7 +23,7 @@ pub struct Demand<const CLIENTS: usize, const N: usize> {
 impl<const CLIENTS: usize, const N: usize> Demand<CLIENTS, N> {
     pub const fn new() -> Self {
         Self {
-            is_fetching: [false; _],
+            fetchers: [None; _],
             ports: [(0, 0); _],
             high_until: 0,
             last_address: None,
@@ -41,23 +42,26 @@ impl<const CLIENTS: usize, const N: usize> Demand<CLIENTS, N> {
         if self.last_address.replace(address).is_some_and(|last| last != address) {
             self.shared_until = now + MEMORY;
         }
-        self.is_fetching[client] |= kind == Kind::Fetch;
+        if kind == Kind::Fetch {
+            self.fetchers[client] = Some(address);
+        }
         if matches!(kind, Kind::Produce | Kind::Upload)
             && let Some(entry) =
                 self.ports.iter_mut().min_by_key(|(other, until)| (*other != port, *until))
         {
             *entry = (port, now + MEMORY);
         }
-        let fetching = self.is_fetching.iter().filter(|it| **it).count();
+        let fetching = self.fetchers.iter().flatten().count();
+        let own = self.fetchers.iter().filter(|it| **it == Some(address)).count();
         let producing = self.ports.iter().filter(|(_, until)| now < *until).count();
-        // A Fetch never gets the last connection.
-        if fetching + producing.max(1) > N {
+        // A Fetch never gets the last connection, nor one beyond the share of its address.
+        if fetching + producing.max(1) > N || own > N / 2 && self.is_shared(now) {
             self.handle_shortage(now);
         }
     }
 
     pub fn handle_departure(&mut self, client: usize) {
-        self.is_fetching[client] = false;
+        self.fetchers[client] = None;
     }
 
     pub fn handle_shortage(&mut self, now: Ms) {

@@ -75,3 +75,16 @@ fn a_stalled_client_is_dropped_only_while_another_is_overdue() {
         [Verdict::DropClient, Verdict::Continue]
     );
 }
+
+#[test]
+fn fetches_beyond_the_share_of_an_address_make_connections_scarce_only_beside_others() {
+    let mut schedule = Schedule::<4, 4>::new(0);
+    for client in 0..3 {
+        schedule.handle_request(client, Ipv4Addr::LOCALHOST, 1, Kind::Fetch);
+    }
+    assert!(!schedule.are_connections_scarce());
+    schedule.handle_request(3, Ipv4Addr::BROADCAST, 1, Kind::Produce);
+    schedule.handle_departure(0);
+    schedule.handle_request(0, Ipv4Addr::LOCALHOST, 1, Kind::Fetch);
+    assert!(schedule.are_connections_scarce());
+}

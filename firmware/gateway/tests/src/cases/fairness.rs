@@ -45,17 +45,15 @@ fn beside(setup: Setup, disturb: impl AsyncFn(&Site, &mut Peer, i32) -> Option<(
         }
         // It has the gateway to itself at first, and takes all that it can.
         Timer::after_millis(fastrand::u64(8_000..12_000)).await;
-        require_service(site).await;
+        let ((), report) = join(require_service(site), devices::run(site, 90)).await;
         // The first reading of a device takes 5 s in any case.
-        assert!(
-            join(require_service(site), devices::run(site, 60)).await.1.readings.worst() <= 15_000
-        );
+        assert!(report.readings.worst() <= 15_000);
     });
 }
 
-/// Runs nine producers for a minute. They do not retry, so none may lose its socket.
+/// Runs nine producers for 90 seconds. They do not retry, so none may lose its socket.
 async fn require_service(site: &'static Site) {
-    let (worst, end) = (&Cell::new(0), now() + 60_000);
+    let (worst, end) = (&Cell::new(0), now() + 90_000);
     let producers = [0, 1, 2, 0, 1, 2, 0, 1, 2].map(async |partition| {
         let mut peer = Peer::new(site, site.port_of(UP, partition)).await;
         while now() < end {
@@ -66,8 +64,7 @@ async fn require_service(site: &'static Site) {
         }
     });
     join_array(producers).await;
-    print!("worst request: {} ms; ", worst.get());
-    assert!(worst.get() <= 10_000);
+    assert!(worst.get() <= 10_000, "a request took {} ms", worst.get());
 }
 
 /// Sends one request again and again, without waiting for the responses. That must not cost the socket either.
@@ -98,9 +95,13 @@ fn beside_uploads(setup: Setup) {
 }
 
 fn beside_downloads(setup: Setup) {
-    beside(setup, async |site, peer, partition| {
+    let was_cut = Cell::new(false);
+    beside(setup, async move |site, peer, partition| {
         site.cluster.append(OWN, partition, None, &vec![0; 900_000]);
-        assert!(peer.ask(&fetch(OWN, partition, 0, 500)).await.unwrap().len() > 900_000);
+        match peer.ask(&fetch(OWN, partition, 0, 500)).await {
+            Some(response) => assert!(response.len() > 900_000),
+            None => assert!(!was_cut.replace(true), "only the download beyond the share is cut"),
+        }
         None
     });
 }
@@ -131,10 +132,6 @@ fn beside_half_frames(setup: Setup) {
 
 fn beside_a_trickle(setup: Setup) {
     beside(setup, async |_, peer, partition| {
-        // A request that keeps moving is never cut, so this client has only one socket that trickles.
-        if partition > 0 {
-            std::future::pending::<()>().await;
-        }
         for chunk in produce(OWN, partition, 1, &[0; 15_000]).chunks(100) {
             peer.send(chunk).await?;
             Timer::after_secs(1).await;
