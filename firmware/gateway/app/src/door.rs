@@ -23,7 +23,10 @@ use embassy_net::tcp::{self, TcpSocket};
 use embassy_sync::waitqueue::MultiWakerRegistration;
 use embassy_time::{Duration, Instant, Timer, with_timeout};
 use heapless::Vec;
-use smoltcp::wire::{EthernetFrame, EthernetProtocol, IpProtocol, Ipv4Packet, TcpPacket};
+use smoltcp::wire::{
+    ArpOperation, ArpPacket, ArpRepr, EthernetFrame, EthernetProtocol, IpProtocol, Ipv4Packet,
+    TcpPacket,
+};
 
 /// The number of SYNs that can wait. Further ones are dropped, and their clients repeat them.
 pub const BACKLOG: usize = 32;
@@ -81,8 +84,10 @@ struct Syn {
 #[derive(Clone, Copy, PartialEq)]
 enum Stage {
     Waiting,
-    /// A socket listens, so the stack gets the frame next.
-    Due,
+    /// A socket listens, so the stack gets an [introduction] next.
+    Chosen,
+    /// The stack gets the frame next.
+    Introduced,
     /// The stack has got the frame.
     Passed,
 }
@@ -230,7 +235,7 @@ impl<const N: usize> State<N> {
     /// Chooses the client for a free socket.
     fn next_client(&mut self) -> Option<Ends> {
         let syn = self.syns.first_mut()?;
-        syn.stage = Stage::Due;
+        syn.stage = Stage::Chosen;
         Some(syn.client)
     }
 
@@ -259,7 +264,17 @@ impl<const N: usize> State<N> {
 
 impl Syn {
     fn is_due(&self) -> bool {
-        self.stage == Stage::Due
+        matches!(self.stage, Stage::Chosen | Stage::Introduced)
+    }
+
+    /// Returns the frame that is due.
+    fn next_frame(&mut self) -> Frame {
+        if self.stage == Stage::Chosen {
+            self.stage = Stage::Introduced;
+            return introduction(&self.frame);
+        }
+        self.stage = Stage::Passed;
+        self.frame.clone()
     }
 }
 
@@ -313,6 +328,24 @@ fn parse_syn(frame: &[u8]) -> Option<(Ends, &[u8])> {
     is_syn.then_some((Ends { address, port: tcp.dst_port() }, frame))
 }
 
+/// Returns an ARP reply from the sender of a SYN. smoltcp forgets a neighbour after a minute or when its cache is full, and asks
+/// for only one a second, so a crowd would otherwise get in at that rate. It ignores the reply if the sender is in another subnet.
+fn introduction(syn: &Frame) -> Frame {
+    let mut frame = syn.clone();
+    let mut ethernet = EthernetFrame::new_unchecked(&mut frame[..]);
+    let ip = Ipv4Packet::new_unchecked(&*ethernet.payload_mut());
+    let reply = ArpRepr::EthernetIpv4 {
+        operation: ArpOperation::Reply,
+        source_protocol_addr: ip.src_addr(),
+        target_protocol_addr: ip.dst_addr(),
+        source_hardware_addr: ethernet.src_addr(),
+        target_hardware_addr: ethernet.dst_addr(),
+    };
+    ethernet.set_ethertype(EthernetProtocol::Arp);
+    reply.emit(&mut ArpPacket::new_unchecked(ethernet.payload_mut()));
+    frame
+}
+
 /// A driver whose SYNs wait at a [`Door`].
 pub struct Guarded<'d, D, const N: usize> {
     driver: D,
@@ -338,8 +371,7 @@ impl<'d, D: Driver, const N: usize> Driver for Guarded<'d, D, N> {
     fn receive(&mut self, task: &mut Context<'_>) -> Option<(Self::RxToken<'_>, D::TxToken<'_>)> {
         if let Some(syn) = self.door.state.borrow_mut().syns.iter_mut().find(|syn| syn.is_due()) {
             let tx = self.driver.transmit(task)?;
-            syn.stage = Stage::Passed;
-            return Some((Received::Kept(syn.frame.clone()), tx));
+            return Some((Received::Kept(syn.next_frame()), tx));
         }
         self.driver.receive(task).map(|(rx, tx)| (Received::New(rx, self.door), tx))
     }

@@ -33,10 +33,11 @@ struct Device {
     commands: RefCell<Vec<u64>>,
 }
 
-/// Runs the site's devices for some seconds, and prints their figures.
+/// Runs the site's devices for some seconds, and prints their figures. Ends the process with a failure unless all readings
+/// and commands arrive.
 ///
 /// # Panics
-/// Panics unless each reading is stored once and in order, and each device that waits for commands gets them all.
+/// Panics unless each reading is stored once and in order.
 pub async fn run(site: &'static Site, seconds: u64) -> Report {
     let (setup, start) = (site.setup, now());
     let end = start + 1_000 * seconds;
@@ -86,10 +87,15 @@ pub async fn run(site: &'static Site, seconds: u64) -> Report {
         if unstored + unread == 0 {
             break;
         }
-        assert!(
-            now() < end + GRACE_MS,
-            "{unstored} devices still have readings, and {unread} lack commands"
-        );
+        if now() >= end + GRACE_MS {
+            let unserved = devices.iter().filter(|it| it.unstored.borrow().len() == it.times.len());
+            eprintln!(
+                "The site does not keep up: {unstored} devices still have readings, {} have stored none, and {unread} lack \
+                commands. Stored readings: {readings}",
+                unserved.count()
+            );
+            std::process::exit(1);
+        }
     }
     let commands = Delays(devices.iter().flat_map(|device| device.commands.take()).collect());
     let rate = 2 * (bytes.end - bytes.start) / seconds;

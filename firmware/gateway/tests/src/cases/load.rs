@@ -19,6 +19,7 @@ cases![
     fifty_devices_with_loss,
     twenty_edges_wait_for_commands,
     more_busy_devices_than_sockets,
+    more_devices_than_the_stack_has_neighbours,
     more_leaders_than_connections,
     a_producer_keeps_up_with_100_requests_a_second,
     producers_with_backlogs_fill_the_windows,
@@ -75,6 +76,12 @@ fn more_busy_devices_than_sockets(setup: Setup) {
     Setup { edges: 50, interval_ms: 2_000, ..setup }.run(async |site| {
         assert!(devices::run(site, 150).await.readings.worst() <= 60_000);
         assert!(site.logged("raise `sockets`") > 0 && site.logged("raise `connections`") > 0);
+    });
+}
+
+fn more_devices_than_the_stack_has_neighbours(setup: Setup) {
+    Setup { sensors: 120, interval_ms: 30_000, round_trip_ms: 50, ..setup }.run(async |site| {
+        assert!(devices::run(site, 60).await.readings.worst() <= 10_000);
     });
 }
 
