@@ -11,6 +11,11 @@ use gateway::{Gateway, WIFI_PASSWORD, WIFI_SSID};
 use pico_w::{start_radio, stay_joined};
 use static_cell::StaticCell;
 
+const _: () = assert!(
+    matches!(usize::from_str_radix(env!("PICO_W_STACK"), 10), Ok(gateway::STACK_SIZE..)),
+    "the stack is too small: set `algorithms = [\"P256\"]`, or `connections = 3` and PICO_W_STACK=73728"
+);
+
 static SECONDS_UNFED: AtomicU8 = AtomicU8::new(0);
 
 #[embassy_executor::main]

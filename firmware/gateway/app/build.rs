@@ -63,6 +63,12 @@ impl Settings {
         }
         let is_allowed = condition(&self.topics)?;
         let time_server = firmware_settings::time_server(self.time_server, self.time_port)?;
+        // The trial `firmware` holds the first two. RSA adds up to 45 KB.
+        let stack_size = match &self.tls {
+            None => 11_000,
+            Some(tls) if tls.has_only_p256() => 20_000,
+            Some(_) => 65_000,
+        };
         let mut code = format!(
             "pub const BOOTSTRAP: &str = {brokers:?};
             pub const HOST: &str = {host:?};
@@ -70,6 +76,8 @@ impl Settings {
             pub const MAX_BROKERS: usize = {max_brokers};
             pub const CONNECTIONS: usize = {connections};
             pub const SOCKETS: usize = {sockets};
+            /// The bytes of stack that these settings need on a Cortex-M4, without those of a board's driver and interrupts.
+            pub const STACK_SIZE: usize = {stack_size};
             pub fn is_allowed(topic: &str) -> bool {{ {is_allowed} }}"
         );
         if cfg!(feature = "wifi") {

@@ -92,6 +92,11 @@ fn convert<S: DeserializeOwned>(
 }
 
 impl Tls {
+    /// Returns `true` if the algorithms that need much stack are left out.
+    pub fn has_only_p256(&self) -> bool {
+        self.algorithms.as_deref() == Some(&[Algorithm::P256])
+    }
+
     pub fn code(self, directory: &Path) -> Result<String> {
         let roots = files::certificates(&directory.join(self.ca))?;
         let algorithms =

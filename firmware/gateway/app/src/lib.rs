@@ -21,6 +21,7 @@ mod settings;
 mod turn;
 mod uplink;
 
+pub use settings::STACK_SIZE;
 #[cfg(feature = "wifi")]
 pub use settings::{WIFI_PASSWORD, WIFI_SSID};
 
