@@ -96,6 +96,9 @@ class Cluster:
             future.result(PATIENCE)
         wait_until(lambda: set(futures) - set(admin.list_topics(timeout=PATIENCE).topics), "the new topics")
 
+    def leader(self, topic: str, partition: int) -> int:
+        return AdminClient(self._settings).list_topics(topic, PATIENCE).topics[topic].partitions[partition].leader
+
     def set_password(self, user: str, password: str) -> None:
         """Creates or changes a user of SCRAM-SHA-256."""
         admin, credential = AdminClient(self._settings), ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096)

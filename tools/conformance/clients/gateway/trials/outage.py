@@ -30,7 +30,7 @@ def main(directory: str) -> None:
     (work / "clock_offset").write_text("0")
     os.environ["SASL_HOST"] = HOST
     with ExitStack() as stack:
-        cluster = Cluster(stack, work, *tls_listener(work))
+        cluster = Cluster(stack, work, *tls_listener(work), "offsets.topic.replication.factor=3")
         cluster.create(PROGRAMS, PARTITIONS, 3)
         cluster.set_password("gateway", "right")
         links = [Link(int(address.split(":")[1])) for address in cluster.sasl_addresses]
@@ -49,10 +49,11 @@ def main(directory: str) -> None:
         require_recovery("start")
         device.reset()
         require_recovery("reset")
-        cluster.stop(1)
-        require_recovery("broker 1 stops")
-        cluster.restart(1)
-        require_recovery("broker 1 is back")
+        coordinator = cluster.leader("__consumer_offsets", 0)
+        cluster.stop(coordinator)
+        require_recovery("the coordinator stops")
+        cluster.restart(coordinator)
+        require_recovery("that broker is back")
 
         earlier, recoveries = len(device.warnings()), len(device.find("the uplink is back"))
         for link in links:
