@@ -34,6 +34,8 @@ pub const SILENCE: Ms = 10_000;
 const UNUSED: Ms = 30_000;
 /// The time for which a silent broker can keep a connection. Producers let it wait for its replicas for up to a minute.
 const BROKER_TIMEOUT: Ms = 90_000;
+/// The number of DNS queries for which embassy-net has room. Tasks that wait for room wake each other without a pause.
+const MAX_OPENING: usize = 4;
 
 /// The turns of up to `CLIENTS` clients on `N` connections. Both are named by their indexes.
 pub struct Schedule<const CLIENTS: usize, const N: usize> {
@@ -148,8 +150,11 @@ impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
         self.demand.handle_departure(client);
     }
 
-    /// Returns the port of a connection that is wanted, and now counts it as opening.
+    /// Returns the port of a connection that is wanted and can open now, and counts it as opening.
     pub fn begin_opening(&mut self, index: usize) -> Option<u16> {
+        if N > MAX_OPENING && self.count(|it| it.state == State::Opening) == MAX_OPENING {
+            return None;
+        }
         let connection = &mut self.connections[index];
         (connection.state == State::Wanted).then(|| {
             connection.enter(State::Opening, self.now);

@@ -41,6 +41,7 @@ fn check<const N: usize>(seed: u64) {
                 .count(|it| matches!(it.state, State::Serving { kind, .. } if kind == long));
             assert!(count < N, "seed {seed}");
         }
+        assert!(schedule.count(|it| it.state == State::Opening) <= 4, "seed {seed}");
         let oldest = requests.iter().flatten().map(|(_, since)| schedule.now() - since).max();
         assert!(oldest < Some(30_000), "seed {seed}: a client starves with {N} connections");
     }
