@@ -1,7 +1,6 @@
 //! The task of a socket, which has its client between the turns.
 
 use crate::door::{Ends, sleep};
-use crate::pool::Outcome;
 use crate::request::{HEAD_LEN, Head, Next, Refusal, Request};
 use crate::settings::SOCKETS;
 use crate::{Shared, log};
@@ -32,6 +31,17 @@ pub struct Client {
     pub last_byte: Option<u8>,
     /// The time from its request until that byte is due.
     pub wait_ms: u16,
+}
+
+/// The fate of a client's socket.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Outcome {
+    Stay,
+    /// The client stays, unless another one needs the socket.
+    MayLeave,
+    Close,
+    /// The client should try again. `End::needs_reset` says why that takes a reset.
+    Reset,
 }
 
 /// Serves one client after the other, on any port.

@@ -1,6 +1,6 @@
 //! Holds the sockets that clients have lent for their turns, and carries out the schedule's decisions.
 
-use crate::client::{Client, PENALTY_MS};
+use crate::client::{Client, Outcome, PENALTY_MS};
 use crate::log;
 use crate::monitor::Monitor;
 use crate::request::Request;
@@ -37,17 +37,6 @@ struct Loan {
     /// The result, once the turn is over.
     outcome: Option<Outcome>,
     waker: WakerRegistration,
-}
-
-/// The fate of a client's socket.
-#[derive(Clone, Copy, PartialEq)]
-pub enum Outcome {
-    Stay,
-    /// The client stays, unless another one needs the socket.
-    MayLeave,
-    Close,
-    /// The client should try again. [`End::needs_reset`] says why that takes a reset.
-    Reset,
 }
 
 impl Pool {

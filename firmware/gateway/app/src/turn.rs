@@ -3,8 +3,7 @@
 //! A turn has one request, or several Produce requests. It passes only whole frames, so that a connection can go on with
 //! another client.
 
-use crate::client::{BUFFER, Client};
-use crate::pool::Outcome;
+use crate::client::{BUFFER, Client, Outcome};
 use crate::request::{HEAD_LEN, Head, Kind, Next, Request};
 use crate::schedule::{Awaited, Ms, OVERDUE};
 use crate::uplink::WINDOW;
