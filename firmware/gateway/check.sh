@@ -53,6 +53,7 @@ refuses "$without_tls; s|kafka-2|SASL_SSL://&|" '[tls] is missing'
 refuses 's/"127.0.0.1"/"127.0.0.1:19000"/' "the port is \`first_port\`"
 refuses 's/^connections = 4/connections = 1/' "\`connections\` must be"
 refuses 's/^sockets = 32/sockets = 0/' "\`sockets\` must be"
+refuses 's/^sockets = 32/sockets = 65/' 'need SMOLTCP_IFACE_NEIGHBOR_CACHE_COUNT'
 refuses 's/^max_brokers = 16/max_brokers = 0/' "\`max_brokers\` must be"
 refuses 's/ca\.pem/ca.key/' 'has no certificate'
 

@@ -55,12 +55,10 @@ impl Settings {
         ensure((2..=32).contains(&connections), "`connections` must be from 2 to 32")?;
         let sockets = self.sockets.unwrap_or(32);
         ensure((4..=256).contains(&sockets), "`sockets` must be from 4 to 256")?;
-        if sockets > 64 && option_env!("SMOLTCP_IFACE_NEIGHBOR_CACHE_COUNT").is_none() {
-            println!(
-                "cargo::warning=more than 64 connected devices are slow without \
-                SMOLTCP_IFACE_NEIGHBOR_CACHE_COUNT=256 in the environment"
-            );
-        }
+        ensure(
+            sockets <= 64 || option_env!("SMOLTCP_IFACE_NEIGHBOR_CACHE_COUNT").is_some(),
+            "more than 64 `sockets` need SMOLTCP_IFACE_NEIGHBOR_CACHE_COUNT=256 in the environment",
+        )?;
         let is_allowed = condition(&self.topics)?;
         let time_server = firmware_settings::time_server(self.time_server, self.time_port)?;
         // The trial `firmware` holds the first two. RSA adds up to 45 KB.

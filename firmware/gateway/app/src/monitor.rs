@@ -96,7 +96,9 @@ impl Monitor {
         }
         if schedule.now().is_multiple_of(STATUS_INTERVAL) {
             if schedule.waiting() > LONG_QUEUE && quiet <= RECENTLY {
-                log::warn(format_args!("many clients wait for a turn; raise `connections`"));
+                log::warn(format_args!(
+                    "many clients wait for a turn; raise `connections`, unless the link is full"
+                ));
             }
             log::info(format_args!(
                 "clients: {} of {SOCKETS}, waiting: {}, connections: {} of {CONNECTIONS}, bytes sent: {}, bytes received: {}, \

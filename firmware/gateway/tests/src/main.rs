@@ -27,7 +27,7 @@ Options, with their defaults:
   rtt=200       The link's round trip in ms         rate=0      Its bytes a second each way, or no limit
   loss=0        The packets of 1,000 that it loses  seed=0      The seed of the losses and the timing
   brokers=3     Each leads a partition of plant.up  direct=0    With 1, clients do without the gateway
-  sensors=0     Devices with kafka-sensor           edges=0     Devices with kafka-edge
+  sensors=0     Up to 120 with kafka-sensor         edges=0     Up to 120 devices with kafka-edge
   every=5000    The ms between their readings       together=0  With 1, they all wake at the same time
   commands=0    With 1, the edges also consume      backlog=0   The records of 1,000 bytes in plant.down
   port=19000    It has to equal `first_port` in the settings
