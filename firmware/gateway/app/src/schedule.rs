@@ -361,6 +361,8 @@ impl Connection {
         match self.state {
             State::Closed | State::Wanted | State::Opening => false,
             State::Idle => true,
+            // A join usually waits for seconds.
+            State::Serving { kind: Kind::Join, .. } => false,
             State::Serving { kind, awaited, .. }
                 if kind.can_take_long() || awaited == Awaited::Client =>
             {
