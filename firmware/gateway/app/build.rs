@@ -61,7 +61,7 @@ impl Settings {
         )?;
         let is_allowed = condition(&self.topics)?;
         let time_server = firmware_settings::time_server(self.time_server, self.time_port)?;
-        // The trial `firmware` holds the first two. RSA adds up to 45 KB.
+        // The trial `firmware` checks the sizes for plaintext and P-256. The last is an estimate: RSA adds up to 45 KB.
         let stack_size = match &self.tls {
             None => 11_000,
             Some(tls) if tls.has_only_p256() => 20_000,

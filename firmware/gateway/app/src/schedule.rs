@@ -3,7 +3,7 @@
 //! 1. Clients get their turns in the order of their requests.
 //! 2. No [kind](Kind) of request that can take long has all connections, and an address has a [share] of them.
 //! 3. A port gets a connection at once if it has none that will be free soon, and a further one if its clients wait.
-//! 4. A turn that stands still is cut short, but only while another client is overdue.
+//! 4. Within its share, a turn is cut short only if it stands still while another client is overdue.
 //!
 //! ```text
 //! Closed ─▶ Wanted ─▶ Opening ─▶ Idle ◀─▶ Serving      When a connection ends, it becomes Closed unless it is Wanted.

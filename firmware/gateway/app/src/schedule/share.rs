@@ -2,12 +2,12 @@
 //! handshakes.
 //!
 //! An address can have half of the connections for uploads and fetches, and one for a short request that its client drags out.
-//! Further requests wait. A turn that has begun beyond the share is cut once it hinders others, which never hits an upload.
+//! Further requests wait. A turn that has begun beyond the share is cut once it keeps others waiting, unless it is an upload.
 
 use super::{Awaited, Connection, Kind, Ms, Schedule, State, TICK, Waiter};
 use core::net::Ipv4Addr;
 
-/// The hindrance that makes a turn long. It lets TCP retransmit once.
+/// The time for which a turn can keep other addresses waiting before it counts as long. It lets TCP retransmit once.
 const LONG: Ms = 1_200;
 
 impl<const CLIENTS: usize, const N: usize> Schedule<CLIENTS, N> {
