@@ -154,8 +154,7 @@ impl fmt::Display for BatchFault {
             Self::Delta => "offset or timestamp does not fit into the batch: start a new one",
             Self::Partitions => "response has several partitions: pass only the events of one",
             Self::Transactions => {
-                "too many aborted transactions overlap: fetch with isolation level 0, which also \
-                 returns their records"
+                "many aborted transactions overlap: fetch again with the same reader"
             }
         })
     }

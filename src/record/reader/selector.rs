@@ -32,6 +32,8 @@ pub(super) struct Selector<'r, F> {
     start: u32,
     /// The position of the reader before the current batch.
     position: i64,
+    /// `true` if the earlier batches of this response have moved the reader.
+    has_advanced: bool,
     /// The record offset after the current batch.
     end: i64,
     /// The base offset of the current batch plus the number of its records. If the batch is damaged, `end` may
@@ -90,6 +92,7 @@ impl<'r, F: Form> Selector<'r, F> {
             front: Front::EMPTY,
             start: 0,
             position,
+            has_advanced: false,
             end: position,
             least_end: position,
             content: Content::Ignored,
@@ -154,7 +157,7 @@ impl<'r, F: Form> Selector<'r, F> {
                 Ok(())
             }
             EventKind::I64(AbortedTransaction::first_offset, offset) => {
-                self.aborted.add(offset);
+                self.aborted.add(offset, self.reader.tracked_producer);
                 Ok(())
             }
             _ => Ok(()),
@@ -247,6 +250,7 @@ impl<'r, F: Form> Selector<'r, F> {
                 return Ok(false);
             }
             self.start = self.size - input.total();
+            self.has_advanced |= self.position != self.reader.next_offset;
             self.position = self.reader.next_offset;
             self.end = self.position;
         }
@@ -322,7 +326,7 @@ impl<'r, F: Form> Selector<'r, F> {
         (self.after_record, self.is_wanted) = (self.position, false);
         self.end = header.last_offset().wrapping_add(1);
         self.least_end = header.base_offset.wrapping_add(i64::from(header.record_count));
-        self.content = match self.aborted.has(header) {
+        self.content = match self.aborted.has(header, self.reader.tracked_producer) {
             _ if header.record_count == 0 => Content::Ignored,
             _ if header.attributes.is_control() => {
                 Content::Control { producer_id: header.producer_id, key: Prefix::EMPTY }
@@ -330,12 +334,7 @@ impl<'r, F: Form> Selector<'r, F> {
             _ if self.end <= self.position => Content::Ignored,
             Some(true) => Content::Ignored,
             Some(false) => Content::Records,
-            None if self.start == 0 => Content::Refused(ErrorKind::Batch(BatchFault::Transactions)),
-            None => {
-                // The next response does not list the transactions that end before this batch.
-                (self.state, self.end) = (State::Done, self.position);
-                Content::Ignored
-            }
+            None => self.postpone(header),
         };
         if header.attributes.compression() != Compression::None
             && let Content::Records | Content::Control { .. } = self.content
@@ -346,6 +345,18 @@ impl<'r, F: Form> Selector<'r, F> {
                 Err(kind) => self.content = Content::Refused(kind),
             }
         }
+    }
+
+    /// Leaves a batch that may be aborted to the next response, in which its producer is tracked.
+    fn postpone(&mut self, header: &BatchHeader) -> Content {
+        self.reader.tracked_producer = header.producer_id;
+        // Without an error, this would look like the end of the partition, and to a new reader it would do so for ever.
+        if !self.has_advanced {
+            return Content::Refused(ErrorKind::Batch(BatchFault::Transactions));
+        }
+        self.state = State::Done;
+        self.end = self.position;
+        Content::Ignored
     }
 
     /// Decompresses a part of the batch. Returns `true` if the form pauses, `false` if more input is needed, and
@@ -380,7 +391,8 @@ impl<'r, F: Form> Selector<'r, F> {
                 Ok((_, control_type)) => {
                     *key = Prefix::EMPTY;
                     if control_type == ControlType::Abort {
-                        self.aborted.end(*producer_id, self.end.wrapping_sub(1));
+                        let offset = self.end.wrapping_sub(1);
+                        self.aborted.end(*producer_id, offset, self.reader.tracked_producer);
                     }
                 }
                 Err(error) => self.content = Content::Refused(error.kind),

@@ -65,8 +65,8 @@ impl<'r> StreamedRecords<'r> {
     ///   `Unpacker` that can read them. [`PartitionReader::read`] reads them.
     /// - [`ErrorKind::BufferTooSmall`] if the window of the unpacker is too small for a batch.
     /// - [`BatchFault::Compressed`] if compressed records are malformed.
-    /// - [`BatchFault::Transactions`] if more than 8 aborted transactions overlap. Fetch with
-    ///   the isolation level `READ_UNCOMMITTED` to read their records too.
+    /// - [`BatchFault::Transactions`] at most once for a batch, if more than 8 aborted transactions span it. Fetch again
+    ///   with the same reader. Do not skip the batch, since it may be committed.
     /// - [`BatchFault::Crc`] if the checksum of a batch does not match. Since it is compared at the end of the
     ///   batch, records with wrong contents may have been returned.
     /// - [`ErrorKind::Truncated`] if the response contains only the start of one batch. Fetch it again with a

@@ -380,7 +380,7 @@ fn overlapping(producers: i64) -> Log {
 }
 
 #[test]
-fn up_to_eight_aborted_transactions_may_overlap() {
+fn plain_batches_among_overlapping_transactions_arrive() {
     for producers in [1, 8, 9, 20] {
         let (log, mut reader) = (overlapping(producers), PartitionReader::new(0));
         let (mut offsets, mut error) = (vec![], None);
@@ -390,13 +390,7 @@ fn up_to_eight_aborted_transactions_may_overlap() {
             offsets.extend(more);
             error = fault;
         }
-        if producers <= 8 {
-            assert_eq!((&offsets, error), (&log.expected, None));
-        } else {
-            let kind = ErrorKind::Batch(BatchFault::Transactions);
-            assert_eq!((offsets, error.unwrap().kind), (vec![], kind));
-            assert_eq!(reader.next_offset(), 8);
-        }
+        assert_eq!((&offsets, error), (&log.expected, None));
         // With isolation level 0, the broker sends no list.
         reader.seek(0);
         let (bytes, _) = log.fetch(0, usize::MAX);

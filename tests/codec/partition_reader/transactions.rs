@@ -1,0 +1,162 @@
+//! All three ways of reading return the committed records, however many transactions overlap.
+
+use super::streamed::{collect, response_of, walk};
+use super::*;
+use kafka_codec::record::RecordEvent;
+use std::collections::BTreeMap;
+
+const UNDECIDED: ErrorKind = ErrorKind::Batch(BatchFault::Transactions);
+
+/// Reads one response, and adds the offsets of its records.
+type Way = fn(&mut PartitionReader, &PartitionData<'_>, &mut Vec<i64>) -> Result<(), Error>;
+
+const READ: Way = |reader, partition, got| read(reader, partition).map(|more| got.extend(more));
+const STREAM: Way = |reader, partition, got| {
+    collect(&mut reader.stream(&mut [0; 64]), &response_of(&[*partition]), 500, got)
+};
+const CHUNKS: Way = |reader, partition, got| {
+    let page = &mut [0; 4];
+    let mut chunks = reader.chunks(page);
+    walk(&response_of(&[*partition]), 500, |event| {
+        while let Some(part) = chunks.next(event)? {
+            if let RecordEvent::Record(record) = part {
+                got.push(record.offset);
+            }
+        }
+        Ok(())
+    })
+};
+
+/// A log to which transactional producers write.
+#[derive(Default)]
+struct Producers {
+    log: Log,
+    /// The offsets in the open transaction of each producer.
+    open: BTreeMap<i64, Vec<i64>>,
+}
+
+impl Producers {
+    fn write(&mut self, producer_id: i64, count: i64) {
+        let offsets: Vec<_> = (self.log.end..self.log.end + count).collect();
+        let options = BatchOptions { producer_id, transactional: true, ..at(self.log.end) };
+        self.log.end += count;
+        let bytes = batch(options, &offsets, self.log.end - 1, Compression::None);
+        self.log.batches.push((self.log.end, bytes));
+        self.open.entry(producer_id).or_default().extend(offsets);
+    }
+
+    fn end(&mut self, producer_id: i64, outcome: ControlType) {
+        let log = &mut self.log;
+        match (self.open.remove(&producer_id), outcome) {
+            (Some(offsets), ControlType::Commit) => log.expected.extend(offsets),
+            (Some(offsets), _) => log.aborted.push((producer_id, offsets[0], log.end)),
+            // A transaction that has written nothing also gets a marker.
+            (None, _) => {}
+        }
+        log.batches.push((log.end + 1, marker(log.end, producer_id, outcome)));
+        log.end += 1;
+        log.expected.sort_unstable();
+    }
+}
+
+/// Returns a log in which `count` producers abort together. Another one commits before, during and after that.
+fn crashed_job(count: i64) -> Log {
+    let mut producers = Producers::default();
+    let commit = |producers: &mut Producers| {
+        producers.write(count, 1);
+        producers.end(count, ControlType::Commit);
+    };
+    commit(&mut producers);
+    (0..count).for_each(|id| producers.write(id, 1));
+    commit(&mut producers);
+    (0..count).for_each(|id| producers.end(id, ControlType::Abort));
+    commit(&mut producers);
+    producers.log
+}
+
+/// Returns a log in which `count` transactions overlap. Three of the producers then run many short transactions.
+fn busy_log(count: i64, random: &mut fastrand::Rng) -> Log {
+    let mut producers = Producers::default();
+    (0..count).for_each(|id| producers.write(id, random.i64(1..4)));
+    for _ in 0..80 {
+        let id = if random.u8(..4) == 0 { random.i64(0..count) } else { random.i64(0..3) };
+        match random.u8(..4) {
+            0 => producers.end(id, ControlType::Commit),
+            1 => producers.end(id, ControlType::Abort),
+            _ => producers.write(id, random.i64(1..4)),
+        }
+    }
+    while let Some(&id) = random.choice(producers.open.keys()) {
+        producers
+            .end(id, if random.u8(..8) == 0 { ControlType::Commit } else { ControlType::Abort });
+    }
+    producers.log
+}
+
+/// Reads the log with one reader, and returns the offsets and the number of errors. Each fetch has to advance or fail, and
+/// the one after a failure has to advance.
+fn consume(log: &Log, way: Way, start: i64, max_bytes: usize) -> (Vec<i64>, usize) {
+    let (mut reader, mut got, mut failures) = (PartitionReader::new(start), vec![], vec![]);
+    while reader.next_offset() < log.end {
+        let offset = reader.next_offset();
+        let (bytes, aborted) = log.fetch(offset, max_bytes);
+        match way(&mut reader, &partition(&bytes, &aborted), &mut got) {
+            Ok(()) => assert!(reader.next_offset() > offset, "stalls silently at {offset}"),
+            Err(error) => {
+                assert_eq!((error.kind, reader), (UNDECIDED, PartitionReader::new(offset)));
+                assert!(!failures.contains(&offset), "fails again at {offset}");
+                failures.push(offset);
+                // Some programs keep the offset themselves, and seek before each fetch.
+                reader.seek(offset);
+            }
+        }
+    }
+    (got, failures.len())
+}
+
+#[test]
+fn records_around_a_crashed_job_arrive() {
+    for count in [1, 8, 9, 200] {
+        let log = crashed_job(count);
+        for way in [READ, STREAM, CHUNKS] {
+            assert_eq!(consume(&log, way, 0, usize::MAX), (vec![0, count + 2, 2 * count + 4], 0));
+            let (got, failures) = consume(&log, way, 0, 1);
+            assert_eq!(got, log.expected);
+            assert!(count > 8 || failures == 0);
+        }
+    }
+}
+
+#[test]
+fn a_new_reader_for_each_fetch_never_stalls_silently() {
+    let log = crashed_job(9);
+    for way in [STREAM, CHUNKS] {
+        // The second response begins with a batch that the reader has passed.
+        for from in [11, 10] {
+            let (bytes, aborted) = log.fetch(from, usize::MAX);
+            let (mut reader, mut got) = (PartitionReader::new(11), vec![]);
+            let error = way(&mut reader, &partition(&bytes, &aborted), &mut got).unwrap_err();
+            assert_eq!((error.kind, reader.next_offset(), got.len()), (UNDECIDED, 11, 0));
+            way(&mut reader, &partition(&bytes, &aborted), &mut got).unwrap();
+            assert_eq!(got, [11, 22]);
+        }
+    }
+}
+
+#[test]
+fn read_stream_and_chunks_agree_on_up_to_200_overlapping_transactions() {
+    for (seed, count) in (0..).zip((1..=30).chain([64, 65, 130, 200, 200])) {
+        let random = &mut fastrand::Rng::with_seed(seed);
+        let mut log = busy_log(count, random);
+        if seed % 2 == 0 {
+            // Kafka sorts the list by the markers, but the protocol does not promise that.
+            random.shuffle(&mut log.aborted);
+        }
+        for (start, max_bytes) in [(0, random.usize(..2_000)), (random.i64(0..log.end), 1)] {
+            log.expected.retain(|offset| *offset >= start);
+            for way in [READ, STREAM, CHUNKS] {
+                assert_eq!(consume(&log, way, start, max_bytes).0, log.expected, "seed {seed}");
+            }
+        }
+    }
+}
