@@ -188,6 +188,11 @@ macro_rules! structure {
                                     writer, cx, &self.unknown_tagged_fields, own, &STRUCT, at,
                                 );
                                 $( $crate::__if_tagged! { [$(.$rule)*] {
+                                    // A field with an override has its default here, so at most one of these writes it.
+                                    support::Overrides::write_tag(
+                                        overrides, writer, &mut tags,
+                                        cx.at(Index::$field as u8), &STRUCT,
+                                    );
                                     support::write_tag::<__V, _>(
                                         &self.$field, writer, &mut tags,
                                         cx.at(Index::$field as u8), &STRUCT,

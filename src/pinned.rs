@@ -38,11 +38,14 @@
 //! removes these checks only if it can see that the fields have their defaults, and for that the struct has to be built
 //! in the function that encodes it.
 
-// `compose` has the macro. `source` and `gap` have the values that its fields can have.
+// `compose` has the macro. `source`, `borrowed` and `gap` have the values that its fields can have, and
+// `tagged` writes them as tagged fields.
 
+mod borrowed;
 mod compose;
 mod gap;
 mod source;
+mod tagged;
 
 pub use crate::wire::WithGaps;
 pub use compose::Composed;
@@ -55,6 +58,7 @@ pub use source::{
     ArrayWriter, FromFn, FromIter, InPlace, Nullable, Source, StrBytes, from_fn, from_iter,
     in_place,
 };
+pub(crate) use tagged::write_tag;
 
 use crate::error::{Error, ErrorKind, Result};
 use crate::message::{self, Array, FieldType, Message};

@@ -8,8 +8,9 @@ pub use crate::schema::{
 };
 pub use crate::wire::{Context, Reader, VersionSet, Writer};
 
+use crate::pinned;
 use crate::schema::{Annotation, FieldSchema, Row};
-use crate::wire::{At, WriteStatus};
+use crate::wire::At;
 
 /// Returns the id of the structure `name` in the module `path`.
 ///
@@ -101,26 +102,7 @@ pub fn write_tag<'a, V: VersionSet, T: FieldType<'a>>(
     at: At,
     of: &'static StructSchema,
 ) {
-    let (Some(row), cx) = (of.row(at.index), at.cx) else {
-        return;
-    };
-    if let Some(tag) = row.tag()
-        && V::is_in(cx, row.versions())
-        && !value.is_default(row)
-    {
-        let cx = V::of_field(cx, row);
-        tags.field(writer, u32::from(tag), size_of_value::<V, T>(value, cx));
-        value.write::<V>(writer, cx, of.field_id(at.index));
-    }
-}
-
-/// Returns the encoded size of a tagged field's value.
-#[inline(never)]
-fn size_of_value<'a, V: VersionSet, T: FieldType<'a>>(value: &T, cx: Context) -> usize {
-    let room = WriteStatus::of(&[]);
-    let mut counter = Writer::new(&mut [], &room);
-    value.write::<V>(&mut counter, cx, FieldId::NONE);
-    counter.position()
+    pinned::write_tag::<V, T>(&mut { value }, writer, tags, at, of);
 }
 
 /// The defaults and schemas of all fields of a structure `T`.

@@ -1,10 +1,10 @@
 //! Writes the fields of a structure, one after another.
 
 use super::fields::{self, Next};
-use super::{Array, FieldType, TaggedFields};
+use super::{Array, FieldType, TagWriter, TaggedFields};
 use crate::error::ErrorKind;
-use crate::schema::{FieldId, StructSchema};
-use crate::wire::{AllVersions, Context, CopyOne, Elements, VersionSet, Writer, copy_exact};
+use crate::schema::{FieldId, FieldSchema, StructSchema};
+use crate::wire::{AllVersions, At, Context, CopyOne, Elements, VersionSet, Writer, copy_exact};
 use core::{mem, slice};
 
 /// Writes the fields of a structure.
@@ -88,13 +88,18 @@ impl<'w, 'b> Writing<'w, 'b> {
         Some(())
     }
 
-    /// Moves to the next field, which has no fixed size and counts as not having its default. Returns the writer,
-    /// the context and the field for the caller to write the value, or `None` if this version lacks the field.
+    /// Moves to the next field, which has no fixed size. Returns the writer, the context and the field for the caller to
+    /// write the value, or `None` if the field is tagged or this version lacks it.
     #[inline(always)]
-    pub(crate) fn enter<V: VersionSet>(&mut self) -> Option<(&mut Writer<'b>, Context, FieldId)> {
+    pub(crate) fn enter<V: VersionSet>(
+        &mut self,
+        is_default: impl FnOnce(&FieldSchema) -> bool,
+    ) -> Option<(&mut Writer<'b>, Context, FieldId)> {
         let next = self.advance::<V>()?;
         if !next.is_there {
-            self.absent::<V>(&next);
+            if !is_default(next.row) {
+                self.absent::<V>(&next);
+            }
             return None;
         }
         Some((self.writer, next.cx, next.field))
@@ -262,6 +267,17 @@ impl<'w, 'b> Writing<'w, 'b> {
 pub trait Overrides<V> {
     /// Writes the next field, which is at `index`, and returns `true` if there is a replacement for it.
     fn write(&mut self, index: u8, fields: &mut Writing<'_, '_>) -> bool;
+
+    /// Writes the replacement for a tagged field, if there is one.
+    #[inline(always)]
+    fn write_tag(
+        &mut self,
+        _: &mut Writer<'_>,
+        _: &mut TagWriter<'_, '_>,
+        _: At,
+        _: &'static StructSchema,
+    ) {
+    }
 }
 
 impl<V> Overrides<V> for () {

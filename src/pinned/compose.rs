@@ -1,9 +1,10 @@
 //! Structures that consist only of the fields that a program names.
 
-use super::{Source, SourceOf};
-use crate::message::{AsMessage, FieldType, Message, Overrides, Writing};
-use crate::schema::FieldId;
-use crate::wire::{AnyVersion, Context, VersionSet, Writer};
+use super::borrowed::{AsIs, Borrowed, Converted, Kind, ValueOf};
+use super::{Source, SourceOf, write_tag};
+use crate::message::{AsMessage, FieldType, Message, Overrides, TagWriter, Writing};
+use crate::schema::{FieldId, StructSchema};
+use crate::wire::{AnyVersion, At, Context, VersionSet, Writer};
 use core::marker::PhantomData;
 
 /// Builds a message or structure from only the fields that you name. Encode the result with [`Pinned`](crate::Pinned),
@@ -13,8 +14,6 @@ use core::marker::PhantomData;
 /// [`Source`](crate::pinned::Source) of the field's type. Do not write `..Default::default()`: the fields that you
 /// leave out are encoded with their defaults. They take no memory, and need no checks during encoding.
 ///
-/// Unlike a struct expression, the macro does not coerce references. Write `name.as_str()` instead of `&name`,
-/// `b"abc".as_slice()` instead of `b"abc"`, and `Array::Items(&items)` for a slice or vector.
 /// An empty array is `Array::EMPTY`, since the compiler cannot infer the type of `[]`.
 ///
 /// ```
@@ -48,11 +47,32 @@ use core::marker::PhantomData;
 /// compose!(FetchRequest { min_bytes: 1, min_bytes: 2 });
 /// ```
 ///
-/// A tagged field does not compile either. To set one, write the structure that contains it as an ordinary struct.
+/// # Heapless containers and slices
+/// | Field | Takes a reference to |
+/// |---|---|
+/// | `&str` | a `heapless::String` |
+/// | `&[u8]`, [`Records`](crate::Records) | a `heapless::Vec`, array or slice of `u8` |
+/// | [`Array`](crate::Array) | a `heapless::Vec`, array or slice of values, heapless strings, or structs of [`capture!`](crate::capture!) |
+///
+/// A field that is an `Option` takes `Some(&container)`, or a reference to an `Option` of one. Other references are not
+/// coerced, so the `String` and `Vec` of the standard library need `as_str()` and `as_slice()`.
+///
+/// ```
+/// use kafka_codec::api::describe_configs::DescribeConfigsResource;
+/// use kafka_codec::capture::heapless::{String, Vec};
+///
+/// # let (topic, keys): (String<32>, Vec<String<32>, 4>) = Default::default();
+/// // `topic` is a `String<32>`, and `keys` is a `Vec<String<32>, 4>`.
+/// let resource = kafka_codec::compose!(DescribeConfigsResource { resource_name: &topic, configuration_keys: Some(&keys) });
+/// ```
+///
+/// # Tagged fields
+/// A tagged field is left out if it has its default, and otherwise its size precedes it. So it takes a value of its own type
+/// or one of the references above, while an iterator or a nested `compose!` does not compile:
 ///
 /// ```compile_fail,E0080
 /// # use kafka_codec::{compose, api::fetch::*};
-/// compose!(FetchRequest { cluster_id: Some("west") });
+/// compose!(FetchRequest { replica_state: compose!(ReplicaState { replica_id: 1 }) });
 /// ```
 #[macro_export]
 macro_rules! compose {
@@ -64,6 +84,7 @@ macro_rules! compose {
                     |structure| &structure.$field,
                 ),
                 $crate::compose!(@value $field $($value)?),
+                |kind| kind.__settle(),
             ) )*
     };
     ($name:path { $($field:ident $(: $value:expr)?,)* .. $($base:tt)* }) => {
@@ -103,18 +124,22 @@ impl<'a, S: FieldType<'a>, O> Composed<S, O> {
     /// Adds a field with its source.
     #[doc(hidden)]
     #[inline(always)]
-    pub fn __with<const INDEX: u8, T, X: SourceOf<T>>(
+    pub fn __with<const INDEX: u8, T, X: ValueOf<T, K>, K>(
         self,
-        Override { field, .. }: Override<INDEX, T, (), ()>,
+        _field: Override<INDEX, T, (), ()>,
         source: X,
-    ) -> Composed<S, Override<INDEX, T, X, O>> {
-        // Tagged fields are written twice, first to find their size. A source can be written only once.
+        _settle: fn(Kind<K>),
+    ) -> Composed<S, Override<INDEX, T, X, O, K>> {
+        // Tagged fields are written twice, first to find their size. Most sources can be written only once.
         #[expect(clippy::indexing_slicing, reason = "only evaluated at compile time")]
         const {
             let row = S::TYPE.structure().fields[INDEX as usize];
-            assert!(row.tag().is_none(), "`compose!` cannot set a tagged field: use the struct");
+            assert!(
+                row.tag().is_none() || X::Source::IS_VALUE,
+                "a tagged field takes only a value, or a reference to a slice or container"
+            );
         }
-        let overrides = Override { source, others: self.overrides, field };
+        let overrides = Override { source, others: self.overrides, field: PhantomData };
         Composed { overrides, structure: PhantomData }
     }
 }
@@ -136,25 +161,48 @@ impl<'a, M: Message<'a>, O: Overrides<AnyVersion> + Clone> AsMessage<'a> for Com
     }
 }
 
-/// A list of fields: the one at `INDEX`, which has the type `T` and the source `X`, and the others in `O`.
+/// A list of fields: the one at `INDEX`, which has the type `T` and the source `X`, and the others in `O`. `K` tells
+/// whether `X` has to be converted.
 #[doc(hidden)]
 #[derive(Clone)]
-pub struct Override<const INDEX: u8, T, X, O> {
+pub struct Override<const INDEX: u8, T, X, O, K = AsIs> {
     source: X,
     others: O,
-    field: PhantomData<T>,
+    field: PhantomData<(T, K)>,
 }
 
-impl<const INDEX: u8, T, X: Source<T, V>, O: Overrides<V>, V: VersionSet> Overrides<V>
-    for Override<INDEX, T, X, O>
-{
-    #[inline(always)]
-    fn write(&mut self, index: u8, fields: &mut Writing<'_, '_>) -> bool {
-        if index == INDEX {
-            self.source.write_field(fields);
-            true
-        } else {
-            self.others.write(index, fields)
+macro_rules! overrides { ($($kind:ty: $bound:path, $type:ty, |$this:ident| $source:expr;)*) => { $(
+    impl<const INDEX: u8, T, X: $bound, O: Overrides<V>, V: VersionSet> Overrides<V>
+        for Override<INDEX, T, X, O, $kind>
+    {
+        #[inline(always)]
+        fn write(&mut $this, index: u8, fields: &mut Writing<'_, '_>) -> bool {
+            if index == INDEX {
+                $source.write_field(fields);
+                true
+            } else {
+                $this.others.write(index, fields)
+            }
+        }
+
+        #[inline(always)]
+        fn write_tag(
+            &mut $this,
+            writer: &mut Writer<'_>,
+            tags: &mut TagWriter<'_, '_>,
+            at: At,
+            of: &'static StructSchema,
+        ) {
+            // The constant keeps debug builds from compiling each nested source again for each tag.
+            if const { <$type>::IS_VALUE } && at.index == INDEX {
+                write_tag(&mut $source, writer, tags, at, of);
+            } else {
+                $this.others.write_tag(writer, tags, at, of);
+            }
         }
     }
+)* } }
+overrides! {
+    AsIs: Source<T, V>, X, |self| self.source;
+    Converted: Borrowed<T, Source: Source<T, V>>, X::Source, |self| self.source.source();
 }

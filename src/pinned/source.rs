@@ -2,9 +2,12 @@
 
 use crate::error::Result;
 use crate::message::{Array, FieldType, Records, Writing, write_bytes};
-use crate::schema::FieldId;
+use crate::schema::{FieldId, FieldSchema};
 use crate::wire::{Context, Extent, VersionSet, Writer};
 use core::marker::PhantomData;
+use heapless::LenType;
+use heapless::string::{StringInner, StringStorage};
+use heapless::vec::{VecInner, VecStorage};
 
 /// A value that can be encoded as a `T`. `V` is the [`Pinned`](super::Pinned) type that encodes it.
 ///
@@ -20,6 +23,9 @@ use core::marker::PhantomData;
 /// the field, they are not run, and encoding fails with [`NotInVersion`](crate::ErrorKind::NotInVersion) unless the
 /// field is ignorable.
 ///
+/// A reference to a `heapless::String` or a `heapless::Vec<u8>` counts as its `&str` or `&[u8]`. The fields of `compose!` take
+/// [further references](crate::compose!#heapless-containers-and-slices).
+///
 /// The items of this trait are not for programs.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be encoded as `{T}`",
@@ -27,7 +33,7 @@ use core::marker::PhantomData;
     note = "a `gap` or `large_batch` needs `upload`, `request_parts` or `response_parts`"
 )]
 pub trait Source<T, V: VersionSet>: SourceOf<T> {
-    /// Writes the value. Called at most once.
+    /// Writes the value. Called at most once, unless the source [is a value](SourceOf::IS_VALUE).
     #[doc(hidden)]
     fn write_value(&mut self, writer: &mut Writer<'_>, cx: Context, field: FieldId);
 
@@ -35,9 +41,16 @@ pub trait Source<T, V: VersionSet>: SourceOf<T> {
     #[doc(hidden)]
     #[inline(always)]
     fn write_field(&mut self, fields: &mut Writing<'_, '_>) {
-        if let Some((writer, cx, field)) = fields.enter::<V>() {
+        if let Some((writer, cx, field)) = fields.enter::<V>(|row| self.__is_default(row)) {
             self.write_value(writer, cx, field);
         }
+    }
+
+    /// Returns `true` if the value is known to be the default of the field `row`.
+    #[doc(hidden)]
+    #[inline(always)]
+    fn __is_default(&self, _row: &FieldSchema) -> bool {
+        false
     }
 }
 
@@ -51,12 +64,17 @@ pub trait Source<T, V: VersionSet>: SourceOf<T> {
     label = "this field needs `{T}`",
     note = "for an `Option`, wrap a value in `Some(..)`, and any other source in `Nullable(Some(..))`",
     note = "for an `Array`, wrap an iterator in `pinned::from_iter(..)`",
-    note = "references are not coerced: use `.as_str()`, `.as_slice()` or `Array::Items(..)`"
+    note = "pass a heapless container by reference, and any other with `.as_str()` or `.as_slice()`"
 )]
-pub trait SourceOf<T> {}
+pub trait SourceOf<T> {
+    /// `true` if the source can be written twice and compared with a default, as a tagged field needs.
+    const IS_VALUE: bool = false;
+}
 
 macro_rules! values { ($($value:ty),*) => { $(
-    impl<'a, T: FieldType<'a>> SourceOf<T> for $value {}
+    impl<'a, T: FieldType<'a>> SourceOf<T> for $value {
+        const IS_VALUE: bool = true;
+    }
 
     impl<'a, T: FieldType<'a>, V: VersionSet> Source<T, V> for $value {
         #[inline(always)]
@@ -68,9 +86,39 @@ macro_rules! values { ($($value:ty),*) => { $(
         fn write_field(&mut self, fields: &mut Writing<'_, '_>) {
             fields.field::<V, T>(self);
         }
+
+        #[inline(always)]
+        fn __is_default(&self, row: &FieldSchema) -> bool {
+            T::is_default(self, row)
+        }
     }
 )* } }
 values!(T, &T);
+
+// These are sources, and not only `Borrowed`, so that they can be the elements of any array.
+macro_rules! containers { ($($container:ty, $storage:path => $value:ty;)*) => { $(
+    impl<L: LenType, S: $storage + ?Sized> SourceOf<$value> for &$container {
+        const IS_VALUE: bool = true;
+    }
+
+    impl<L: LenType, S: $storage + ?Sized, V: VersionSet> Source<$value, V> for &$container {
+        #[inline(always)]
+        fn write_value(&mut self, writer: &mut Writer<'_>, cx: Context, field: FieldId) {
+            let value: $value = self;
+            value.write::<V>(writer, cx, field);
+        }
+
+        #[inline(always)]
+        fn __is_default(&self, row: &FieldSchema) -> bool {
+            let value: $value = self;
+            value.is_default(row)
+        }
+    }
+)* } }
+containers! {
+    StringInner<L, S>, StringStorage => &str;
+    VecInner<u8, L, S>, VecStorage<u8> => &[u8];
+}
 
 impl<T, X: SourceOf<T>, const N: usize> SourceOf<Array<'_, T>> for [X; N] {}
 
@@ -239,7 +287,9 @@ impl<V: VersionSet> Source<&str, V> for StrBytes<'_> {
 #[derive(Clone, Copy, Debug)]
 pub struct Nullable<X>(pub Option<X>);
 
-impl<T, X: SourceOf<T>> SourceOf<Option<T>> for Nullable<X> {}
+impl<T, X: SourceOf<T>> SourceOf<Option<T>> for Nullable<X> {
+    const IS_VALUE: bool = X::IS_VALUE;
+}
 
 impl<'a, T: FieldType<'a>, X: Source<T, V>, V: VersionSet> Source<Option<T>, V> for Nullable<X> {
     #[inline(always)]
@@ -258,8 +308,18 @@ impl<'a, T: FieldType<'a>, X: Source<T, V>, V: VersionSet> Source<Option<T>, V> 
     fn write_field(&mut self, fields: &mut Writing<'_, '_>) {
         if self.0.is_none() {
             fields.field::<V, Option<T>>(&None);
-        } else if let Some((writer, cx, field)) = fields.enter::<V>() {
+        } else if let Some((writer, cx, field)) =
+            fields.enter::<V>(|row| Source::<Option<T>, V>::__is_default(self, row))
+        {
             Source::<Option<T>, V>::write_value(self, writer, cx, field);
+        }
+    }
+
+    #[inline(always)]
+    fn __is_default(&self, row: &FieldSchema) -> bool {
+        match &self.0 {
+            Some(source) => !row.default().is_null() && source.__is_default(row),
+            None => row.default().is_null(),
         }
     }
 }
