@@ -2,6 +2,10 @@
 //!
 //! [`constants`] names the numbers in fields such as `resource_type` and `isolation_level`.
 //!
+//! # Fields that a version lacks
+//! Encoding fails with [`NotInVersion`](crate::ErrorKind::NotInVersion) unless such a field has its default. The exception is
+//! a field that its documentation calls *ignorable*, whose value is dropped.
+//!
 //! # Logging
 //! With the feature `defmt`, each message and structure here implements `defmt::Format`. SASL bytes, SCRAM credentials,
 //! the HMACs of delegation tokens, the content of an Envelope and passwords in configurations are logged as `***`, and

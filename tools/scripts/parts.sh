@@ -200,6 +200,8 @@ part_docs() {
     grep -qF 'Exists in all versions. Defaults to <code>false</code>.' "$api/alter_configs/struct.AlterConfigsRequest.html"
     grep -qF 'Exists in versions 0 to 14. Defaults to <code>-1</code>.' "$api/fetch/struct.FetchRequest.html"
     RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --all-features
+    [ "$(grep -rhoF --include='struct.*.html' 'Is ignorable:' "$api" | wc -l)" = "$(grep -rhoF '.ignorable()' src/api | wc -l)" ] ||
+        { echo "The documentation does not mark each ignorable field."; return 1; }
     # A relative link to a page of the manual works only in the repository.
     ! grep -rlE 'href="[^":]*\.md[#"]' --include='*.html' --exclude-dir=src "$CARGO_TARGET_DIR/doc" ||
         { echo "These pages have links to Markdown files, which rustdoc does not have."; return 1; }

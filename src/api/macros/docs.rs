@@ -117,6 +117,9 @@ macro_rules! rule_text {
     (tagged($tag:tt)) => {
         concat!(" Has the tag ", $tag, ".")
     };
+    (ignorable()) => {
+        " Is ignorable: a version that lacks it drops its value instead of failing."
+    };
     (map_key()) => {
         " Is part of the key that identifies this structure in an array."
     };
