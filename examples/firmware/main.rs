@@ -1,9 +1,12 @@
-//! Runs the firmware in `topic_admin.rs` on this computer. It replaces the settings of a topic with one setting:
+//! Runs the firmware in `topic_admin.rs` on this computer. This asks whether a topic would accept a setting, and changes nothing:
 //!
-//!     cargo run --example firmware --all-features -- BROKER TOPIC retention.ms=60000
+//!     cargo run --example firmware --all-features -- BROKER TOPIC max.message.bytes=2000000 --validate-only
 //!
-//! With further arguments, it then acts as the leader of partition 0, and tells the controller that the ISR contains only
-//! the leader. The controller refuses that unless all epochs are current. Try this only on a cluster for tests:
+//! Without `--validate-only`, it applies the setting. **AlterConfigs resets all other settings of the topic,** such as
+//! `cleanup.policy` and `retention.ms`, which can delete records. IncrementalAlterConfigs changes only those that it names.
+//!
+//! With these arguments in place of the flag, it then acts as the leader of partition 0, and tells the controller that the ISR
+//! contains only the leader. The controller refuses that unless all epochs are current. Try this only on a cluster for tests:
 //!
 //!     ... CONTROLLER TOPIC_ID LEADER_ID BROKER_EPOCH LEADER_EPOCH PARTITION_EPOCH
 //!
@@ -18,7 +21,7 @@ use std::net::TcpStream;
 use std::time::Duration;
 use topic_admin::{Broker, Partition, Topic, TopicAdmin};
 
-const USAGE: &str = "usage: firmware BROKER TOPIC NAME=VALUE [CONTROLLER TOPIC_ID LEADER_ID BROKER_EPOCH LEADER_EPOCH PARTITION_EPOCH]";
+const USAGE: &str = "usage: firmware BROKER TOPIC NAME=VALUE [--validate-only | CONTROLLER TOPIC_ID LEADER_ID BROKER_EPOCH LEADER_EPOCH PARTITION_EPOCH]";
 
 fn main() -> Result<(), Box<dyn Error>> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -30,8 +33,9 @@ fn main() -> Result<(), Box<dyn Error>> {
         configs: [(text(key)?, text(value)?)].into(),
         ..Default::default()
     };
+    let validate_only = rest == ["--validate-only"];
     let (controller, leader) = match rest {
-        [] => (None, Broker::default()),
+        _ if rest.is_empty() || validate_only => (None, Broker::default()),
         [controller, topic_id, id, broker_epoch, leader_epoch, epoch] => {
             let leader = Broker { id: id.parse()?, epoch: broker_epoch.parse()? };
             let (leader_epoch, epoch) = (leader_epoch.parse()?, epoch.parse()?);
@@ -42,14 +46,21 @@ fn main() -> Result<(), Box<dyn Error>> {
         }
         _ => return Err(USAGE.into()),
     };
-    let admin = TopicAdmin { leader, topics: [topic].into() };
+    let admin = TopicAdmin { leader, topics: [topic].into(), validate_only };
 
     let (mut incoming, mut outgoing) = ([0; 64], [0; 256]);
     let mut kafka = Connection::new(open(broker)?, "admin", &mut incoming, &mut outgoing);
+    let mut is_accepted = false;
     admin.alter_configs(&mut kafka, |verdict| match ErrorCode::check(verdict.error_code) {
-        Ok(()) => println!("{}: set", verdict.topic),
+        Ok(()) => {
+            println!("{}: {}", verdict.topic, if validate_only { "valid" } else { "set" });
+            is_accepted = true;
+        }
         Err(code) => println!("{}: {code}: {}", verdict.topic, verdict.reason.kept),
     })?;
+    if !is_accepted {
+        return Err("the broker has not accepted the setting".into());
+    }
     if let Some(controller) = controller {
         kafka.restart(open(controller)?);
         admin.alter_partitions(&mut kafka, |_, partition, broker| {

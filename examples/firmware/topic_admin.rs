@@ -22,6 +22,8 @@ pub(crate) struct TopicAdmin {
     /// The broker that leads the partitions.
     pub(crate) leader: Broker,
     pub(crate) topics: Vec<Topic, 2>,
+    /// `true` if the broker should check the settings without applying them.
+    pub(crate) validate_only: bool,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -56,23 +58,28 @@ pub(crate) struct Verdict {
 }
 
 impl TopicAdmin {
-    /// Replaces the settings of all topics, and calls `on_verdict` for each.
+    /// Replaces the settings of all topics, and calls `on_verdict` for each. **A setting that a topic's `configs` lack returns to
+    /// its default,** which can delete records. To keep the others, use IncrementalAlterConfigs.
     pub(crate) fn alter_configs<T: Read + Write>(
         &self,
         broker: &mut Connection<'_, T>,
         mut on_verdict: impl FnMut(Verdict),
     ) -> Result<(), T::Error> {
         let resources = self.topics.iter().map(|topic| {
-            let configs = topic.configs.iter().map(|(name, value)| {
-                compose!(AlterableConfig { name: name.as_str(), value: Some(value.as_str()) })
-            });
+            let configs = topic
+                .configs
+                .iter()
+                .map(|(name, value)| compose!(AlterableConfig { name, value: Some(value) }));
             compose!(AlterConfigsResource {
                 resource_type: ConfigResource::TOPIC,
-                resource_name: topic.name.as_str(),
+                resource_name: &topic.name,
                 configs: from_iter(configs),
             })
         });
-        let request = compose!(AlterConfigsRequest { resources: from_iter(resources) });
+        let request = compose!(AlterConfigsRequest {
+            resources: from_iter(resources),
+            validate_only: self.validate_only
+        });
         let sent = broker.send_pinned(ALTER_CONFIGS, request)?;
 
         let mut verdict = Verdict::default();

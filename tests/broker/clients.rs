@@ -4,6 +4,7 @@ use super::topic::Topic;
 use super::{brokers, environment};
 use std::ffi::OsStr;
 use std::io::Write;
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
 const CODECS: [&str; 5] = ["none", "gzip", "snappy", "lz4", "zstd"];
@@ -15,6 +16,12 @@ pub(super) fn limited(program: impl AsRef<OsStr>) -> Command {
     command
 }
 
+/// Returns the path of a program or directory that Cargo has built with these tests.
+pub(super) fn built(name: &str) -> PathBuf {
+    let tests = std::env::current_exe().expect("is somewhere");
+    tests.ancestors().nth(2).expect("is in deps").join(name)
+}
+
 /// An example program that is running.
 pub(super) struct Example {
     command: Command,
@@ -23,9 +30,7 @@ pub(super) struct Example {
 
 impl Example {
     pub(super) fn start(name: &str, broker: &str, arguments: &[&str]) -> Self {
-        let tests = std::env::current_exe().expect("is somewhere");
-        let target = tests.ancestors().nth(2).expect("is in deps");
-        let mut command = limited(target.join("examples").join(name));
+        let mut command = limited(built("examples").join(name));
         command.arg(broker).args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped());
         let child = command.spawn().expect("the example has been built");
         Self { command, child }

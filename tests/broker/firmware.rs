@@ -1,6 +1,6 @@
 //! The example `firmware` changes a setting and an ISR.
 
-use super::clients::example;
+use super::clients::{built, example, limited};
 use super::topic::{Topic, wait_until};
 use super::{brokers, connect, environment};
 use kafka_codec::api::alter_partition::request::{AlterPartitionRequest, TopicData};
@@ -31,18 +31,38 @@ fn firmware_alters_configs_and_partitions() {
     let arguments = [name, "retention.ms=61000", &controller, &id, "1", &epoch, "0", "0"];
     let printed = example("firmware", &brokers()[0], &arguments, "");
     assert_eq!(printed, "firmware: set\npartition 0: broker 1 is in sync\n");
+    wait_until(|| setting(&mut topic, name, "retention.ms") == "61000");
+
+    // The reason is longer than the incoming buffer, and its 48th byte begins a character of two.
+    let arguments = [&brokers()[0], name, "xxääääääääääääää=1"];
+    let output = limited(built("examples/firmware")).args(arguments).output().unwrap();
+    let printed = String::from_utf8(output.stdout).unwrap();
+    assert_eq!(printed, "firmware: INVALID_CONFIG (40): Unknown topic config name: xxäääääääää\n");
+    assert_eq!(output.status.code(), Some(1));
+}
+
+#[test]
+#[ignore = "needs a broker: tools/conformance/broker"]
+fn the_shown_command_leaves_a_compacted_topic_unchanged() {
+    let name = "firmware-compacted";
+    let mut topic = Topic::create(name, &[1], &[("cleanup.policy", "compact")]);
+    let (_, shown) =
+        include_str!("../../examples/firmware/main.rs").split_once("-- BROKER ").unwrap();
+    let shown = shown.lines().next().unwrap().replace("TOPIC", name);
+    let printed = example("firmware", &brokers()[0], &shown.split(' ').collect::<Vec<_>>(), "");
+    assert_eq!(printed, "firmware-compacted: valid\n");
+    // Once the broker has a later topic, it has also applied any earlier change.
+    Topic::create("firmware-later", &[1], &[]);
+    assert_eq!(setting(&mut topic, name, "cleanup.policy"), "compact");
+}
+
+fn setting(topic: &mut Topic, name: &str, key: &str) -> String {
     let resource = compose!(DescribeConfigsResource {
         resource_type: ConfigResource::TOPIC,
         resource_name: name,
-        configuration_keys: Nullable(Some(["retention.ms"])),
+        configuration_keys: Nullable(Some([key])),
     });
-    let describe = compose!(DescribeConfigsRequest { resources: [resource] });
-    wait_until(|| {
-        let described = topic.leader.call(&describe).unwrap();
-        described.results.get(0).unwrap().configs.get(0).unwrap().value == Some("61000")
-    });
-
-    // The reason is longer than the incoming buffer, and its 48th byte begins a character of two.
-    let printed = example("firmware", &brokers()[0], &[name, "xxääääääääääääää=1"], "");
-    assert_eq!(printed, "firmware: INVALID_CONFIG (40): Unknown topic config name: xxäääääääää\n");
+    let described =
+        topic.leader.call(&compose!(DescribeConfigsRequest { resources: [resource] })).unwrap();
+    described.results.get(0).unwrap().configs.get(0).unwrap().value.unwrap().into()
 }
