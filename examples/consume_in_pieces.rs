@@ -10,7 +10,7 @@ mod leader;
 use kafka_codec::api::constants::IsolationLevel;
 use kafka_codec::api::fetch::{FetchPartition, FetchRequest, FetchTopic};
 use kafka_codec::record::{PartitionReader, StreamedRecord, Unpacker};
-use kafka_codec::{Connection, compose};
+use kafka_codec::{BatchFault, Connection, ErrorKind, compose, session::io};
 use std::error::Error;
 
 fn main() -> Result<(), Box<dyn Error>> {
@@ -42,7 +42,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         let sent = kafka.send(&request)?;
 
         let mut records = reader.stream(&mut for_record).with_unpacker(&mut unpacker);
-        kafka.walk(sent, |event| {
+        let walked = kafka.walk(sent, |event| {
             while left > 0
                 && let Some(record) = records.next(event)?
             {
@@ -58,7 +58,13 @@ fn main() -> Result<(), Box<dyn Error>> {
                 left -= 1;
             }
             Ok(())
-        })?;
+        });
+        match walked {
+            // Many aborted transactions overlap. The same reader gets past them with the next fetch.
+            Err(io::Error::Kafka(error))
+                if error.kind == ErrorKind::Batch(BatchFault::Transactions) => {}
+            walked => walked?,
+        }
     }
     Ok(())
 }

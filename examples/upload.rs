@@ -15,13 +15,15 @@ use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProdu
 use kafka_codec::record::{
     BatchOptions, PartitionReader, Record, RecordEvent, ValueSum, large_batch,
 };
-use kafka_codec::{Connection, ErrorCode, Pinned, compose, pinned::Nullable};
+use kafka_codec::{
+    BatchFault, Connection, ErrorCode, ErrorKind, Pinned, compose, pinned::Nullable,
+};
 use std::error::Error;
 use std::fs::{self, File};
 use std::io::{Read, Seek, Write};
 
-const FETCH: Pinned<FetchRequest<'_>, 10> = Pinned::NEWEST;
-const PRODUCE: Pinned<ProduceRequest<'_>, 8> = Pinned::NEWEST;
+const FETCH: Pinned<FetchRequest<'_>, 6> = Pinned::NEWEST;
+const PRODUCE: Pinned<ProduceRequest<'_>, 7> = Pinned::NEWEST;
 
 fn main() -> Result<(), Box<dyn Error>> {
     let arguments: Vec<_> = std::env::args().skip(1).collect();
@@ -108,7 +110,7 @@ fn download(broker: &str, topic: &str, offset: i64, mut file: File) -> Result<i6
         }
         // These are offsets. The batch can have further records, which only its checksum needs.
         let (mut current, mut written, mut verified) = (offset, None, None);
-        kafka.try_walk(sent, |event| {
+        let walked = kafka.try_walk(sent, |event| {
             while let Some(part) = chunks.next(event)? {
                 match part {
                     RecordEvent::Record(record) => current = record.offset,
@@ -121,7 +123,14 @@ fn download(broker: &str, topic: &str, offset: i64, mut file: File) -> Result<i6
                 }
             }
             Ok::<_, Box<dyn Error>>(())
-        })?;
+        });
+        if let Err(error) = walked {
+            match error.downcast_ref::<kafka_codec::Error>().map(|error| error.kind) {
+                // Many aborted transactions overlap. The same reader gets past them with the next fetch.
+                Some(ErrorKind::Batch(BatchFault::Transactions)) => continue,
+                _ => return Err(error),
+            }
+        }
         if let Some(offset) = verified {
             file.sync_all()?;
             return Ok(offset);

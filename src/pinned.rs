@@ -8,7 +8,7 @@
 //! use kafka_codec::api::fetch::{FetchPartition, FetchRequest, FetchTopic};
 //! use kafka_codec::{Pinned, compose, pinned};
 //!
-//! const FETCH: Pinned<FetchRequest<'_>, 10> = Pinned::NEWEST;
+//! const FETCH: Pinned<FetchRequest<'_>, 6> = Pinned::NEWEST;
 //!
 //! # fn main() -> kafka_codec::Result<()> {
 //! let positions = [(0, 1_200), (3, 87)];

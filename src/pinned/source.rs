@@ -245,7 +245,7 @@ impl<T, V: VersionSet> ArrayWriter<'_, '_, T, V> {
 /// let partition = compose!(PartitionProduceData { index: 0, records: Nullable(Some(batch)) });
 /// let topic = compose!(TopicProduceData { name: "readings", partition_data: [partition] });
 /// let request = compose!(ProduceRequest { acks: -1, timeout_ms: 30_000, topic_data: [topic] });
-/// assert_eq!(Pinned::<ProduceRequest<'_>, 8>::NEWEST.encode(request, &mut [0; 128]), Ok(106));
+/// assert_eq!(Pinned::<ProduceRequest<'_>, 7>::NEWEST.encode(request, &mut [0; 128]), Ok(106));
 /// ```
 #[inline(always)]
 #[doc(alias = "producer")]

@@ -70,7 +70,7 @@ impl VersionSet for AnyVersion {
 /// The versions `V` of a message that may have [gaps](crate::pinned::gap()).
 ///
 /// A gap is a [`Source`](crate::pinned::Source) only for this type. Name it to return a request with a gap from a
-/// function, as in `impl Source<ProduceRequest<'a>, WithGaps<Pinned<ProduceRequest<'static>, 8>>>`.
+/// function, as in `impl Source<ProduceRequest<'a>, WithGaps<Pinned<ProduceRequest<'static>, 7>>>`.
 pub struct WithGaps<V>(PhantomData<V>);
 
 impl<V: VersionSet> VersionSet for WithGaps<V> {

@@ -71,7 +71,7 @@ fn logins_are_accepted_and_refused() {
 }
 
 /// Returns a token without a signature, which the brokers of these tests accept for this time.
-fn token(seconds: u64) -> String {
+pub(super) fn token(seconds: u64) -> String {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("is later").as_secs();
     let claims = format!(r#"{{"sub":"alice","iat":{now},"exp":{}}}"#, now + seconds);
     let part = |text: &str| Base64UrlUnpadded::encode_string(text.as_bytes());

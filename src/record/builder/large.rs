@@ -27,7 +27,7 @@ use crate::wire::{Context, Extent, VersionSet, WithGaps, Writer, varint};
 /// use kafka_codec::record::{BatchOptions, Record, ValueSum, large_batch};
 /// use kafka_codec::{Pinned, compose, pinned::Nullable};
 ///
-/// const PRODUCE: Pinned<ProduceRequest<'_>, 8> = Pinned::NEWEST;
+/// const PRODUCE: Pinned<ProduceRequest<'_>, 7> = Pinned::NEWEST;
 ///
 /// let mut sum = ValueSum::default();
 /// picture.iter().for_each(|chunk| sum.update(chunk));

@@ -10,7 +10,7 @@ use kafka_codec::api::produce::{PartitionProduceData, ProduceRequest, TopicProdu
 use kafka_codec::record::{BatchOptions, Record, ValueSum, large_batch};
 use kafka_codec::{Connection, Pinned, compose, pinned::Nullable, session::io::Result};
 
-const PRODUCE: Pinned<ProduceRequest<'_>, 8> = Pinned::NEWEST;
+const PRODUCE: Pinned<ProduceRequest<'_>, 7> = Pinned::NEWEST;
 
 fn upload() -> Result<i64, Infallible> {
     let (mut incoming, mut outgoing) = ([0; 80], [0; 144]);

@@ -5,10 +5,10 @@ use core::convert::Infallible;
 use core::hint::black_box;
 use kafka_codec::api::{constants::IsolationLevel, fetch::*};
 use kafka_codec::record::{PartitionReader, RecordEvent};
-use kafka_codec::{Connection, Pinned, compose, session::io};
+use kafka_codec::{BatchFault, Connection, ErrorKind, Pinned, compose, session::io};
 use size as _;
 
-const FETCH: Pinned<FetchRequest<'_>, 10> = Pinned::NEWEST;
+const FETCH: Pinned<FetchRequest<'_>, 6> = Pinned::NEWEST;
 
 #[expect(dead_code, reason = "only `black_box` reads the causes")]
 enum Error {
@@ -41,30 +41,40 @@ fn download(
     topic: &str,
     offset: &mut i64,
 ) -> Result<Option<usize>, Error> {
-    let partitions = [compose!(FetchPartition { fetch_offset: *offset, partition_max_bytes: 1 })];
-    let topics = [compose!(FetchTopic { topic, partitions })];
-    let isolation_level = IsolationLevel::READ_COMMITTED;
-    kafka.session_mut().give_up();
-    let sent = kafka.send_pinned(FETCH, compose!(FetchRequest { isolation_level, topics }))?;
+    let (mut reader, mut page) = (PartitionReader::new(*offset), [0; 256]);
+    loop {
+        let partitions =
+            [compose!(FetchPartition { fetch_offset: *offset, partition_max_bytes: 1 })];
+        let topics = [compose!(FetchTopic { topic, partitions })];
+        let isolation_level = IsolationLevel::READ_COMMITTED;
+        kafka.session_mut().give_up();
+        let sent = kafka.send_pinned(FETCH, compose!(FetchRequest { isolation_level, topics }))?;
 
-    let (mut reader, mut page, mut len, mut verified) =
-        (PartitionReader::new(*offset), [0; 256], None, None);
-    let mut chunks = reader.chunks(&mut page);
-    kafka.try_walk(sent, |event| {
-        while let Some(part) = chunks.next(event).map_err(io::Error::from)? {
-            match part {
-                RecordEvent::Record(_) => (len, verified) = (None, None),
-                RecordEvent::Value(Some(chunk)) if !chunk.bytes.is_empty() => {
-                    let address = len.unwrap_or(0);
-                    program(address, chunk.bytes)?;
-                    len = Some(address + chunk.bytes.len());
+        let (mut chunks, mut len, mut verified, mut fault) =
+            (reader.chunks(&mut page), None, None, None);
+        let walked = kafka.try_walk(sent, |event| {
+            while let Some(part) = chunks
+                .next(event)
+                .inspect_err(|error| fault = Some(error.kind))
+                .map_err(io::Error::from)?
+            {
+                match part {
+                    RecordEvent::Record(_) => (len, verified) = (None, None),
+                    RecordEvent::Value(Some(chunk)) if !chunk.bytes.is_empty() => {
+                        let address = len.unwrap_or(0);
+                        program(address, chunk.bytes)?;
+                        len = Some(address + chunk.bytes.len());
+                    }
+                    RecordEvent::BatchEnd(_) => verified = len,
+                    _ => {}
                 }
-                RecordEvent::BatchEnd(_) => verified = len,
-                _ => {}
             }
+            Ok::<_, Error>(())
+        });
+        if !matches!(fault, Some(ErrorKind::Batch(BatchFault::Transactions))) {
+            walked?;
+            *offset = reader.next_offset();
+            return Ok(verified);
         }
-        Ok::<_, Error>(())
-    })?;
-    *offset = reader.next_offset();
-    Ok(verified)
+    }
 }
