@@ -36,6 +36,13 @@ mod record_numbers;
 mod record_properties;
 mod record_rebuild;
 mod record_shapes;
+#[allow(
+    dead_code,
+    unreachable_pub,
+    reason = "the file belongs to a library, and its users need features"
+)]
+#[path = "../support/src/refusals.rs"]
+mod refusals;
 mod refuse;
 mod request_decoder;
 mod respond;

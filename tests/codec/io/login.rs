@@ -3,11 +3,13 @@
 use super::client::{Blocking, again, negotiated, session};
 use super::peer::{Delays, PLAIN, RANDOM};
 use super::{Error, ErrorKind, Peer, SessionFault, with_clients};
-use kafka_codec::ErrorCode;
+use crate::refusals::malformed;
 use kafka_codec::api::sasl_authenticate::SaslAuthenticateResponse;
+use kafka_codec::api::sasl_handshake::SaslHandshakeResponse;
 use kafka_codec::session::io::{AsyncConnection, Connection};
 use kafka_codec::session::sasl::{OauthBearer, Plain, Scram, Sha256};
 use kafka_codec::session::{Login, Negotiate, Progress, Task};
+use kafka_codec::{ApiKey, ErrorCode};
 use std::future::Future;
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
@@ -79,7 +81,6 @@ fn a_pinned_login_does_not_negotiate() {
 #[cfg(feature = "std")]
 fn a_login_takes_the_newest_versions_of_the_broker() {
     use super::server::{Server, kind};
-    use kafka_codec::ApiKey;
     let mut plain = Plain { username: "user", password: "pencil" };
     for (theirs, chosen) in [(0, 0), (1, 1), (2, 2), (9, 2)] {
         let apis = [(ApiKey::SASL_HANDSHAKE, 0..=9), (ApiKey::SASL_AUTHENTICATE, 0..=theirs)];
@@ -107,6 +108,69 @@ fn a_broker_without_the_mechanism_lists_others() {
     assert_eq!(error.kind, ErrorKind::Session(refused));
     let refusal = kafka.session().refusal().expect("says why");
     assert_eq!(refusal.to_string(), "the broker supports PLAIN, SCRAM-SHA-256");
+}
+
+/// Logs in at a broker that responds to `api` with `body`. Returns the error and the text of the refusal, on which all ways to
+/// log in have to agree.
+fn failed_login(api: ApiKey, version: i16, body: &[u8]) -> (kafka_codec::Error, Option<String>) {
+    let sasl_body = Some((api, body.to_vec()));
+    let peer = Peer { sasl_body, authenticate_version: version, chunk: 5, ..Peer::new() };
+    let plain = &mut Plain { username: "user", password: "pencil" };
+    let (mut incoming, mut outgoing) = ([0; 200], [0; 300]);
+    let mut outcomes = Vec::new();
+    for is_pinned in [false, version == 1] {
+        let mut kafka = Connection::new(peer.clone(), "", &mut incoming, &mut outgoing);
+        let result = if is_pinned { kafka.login_pinned(plain) } else { kafka.login(plain) };
+        outcomes.push((result, kafka.session().refusal().map(|refusal| refusal.to_string())));
+        assert!(!kafka.is_open());
+
+        let mut kafka = AsyncConnection::new(peer.clone(), "", &mut incoming, &mut outgoing);
+        let result = embassy_futures::block_on(async {
+            if is_pinned { kafka.login_pinned(plain).await } else { kafka.login(plain).await }
+        });
+        outcomes.push((result, kafka.session().refusal().map(|refusal| refusal.to_string())));
+    }
+    outcomes.dedup();
+    let [(Err(Error::Kafka(error)), text)] = &outcomes[..] else { panic!("{outcomes:?}") };
+    (*error, text.clone())
+}
+
+#[test]
+fn a_later_fault_hides_no_refusal() {
+    for (api, versions, field) in [
+        (ApiKey::SASL_HANDSHAKE, 1..=1, SaslHandshakeResponse::error_code),
+        (ApiKey::SASL_AUTHENTICATE, 0..=2, SaslAuthenticateResponse::error_code),
+    ] {
+        for (version, code) in versions.flat_map(|version| [(version, 58), (version, -1)]) {
+            let refused = ErrorKind::Session(SessionFault::Refused(ErrorCode::from_code(code)));
+            for (body, text) in malformed(api, version, code) {
+                let (error, refusal) = failed_login(api, version, &body);
+                assert_eq!((error.kind, error.offset, error.field), (refused, 0, field.id()));
+                assert_eq!(refusal.unwrap(), text.unwrap_or("the broker gives no reason"));
+            }
+        }
+    }
+}
+
+#[test]
+fn a_later_fault_without_a_refusal_is_malformed() {
+    for (api, versions) in [(ApiKey::SASL_HANDSHAKE, 1..=1), (ApiKey::SASL_AUTHENTICATE, 0..=2)] {
+        for version in versions {
+            let bodies = malformed(api, version, 0).into_iter().map(|(body, _)| body);
+            // Half of an error code is no refusal either.
+            for body in bodies.chain([vec![0xff]]) {
+                let (error, refusal) = failed_login(api, version, &body);
+                assert!(!matches!(error.kind, ErrorKind::Session(_)), "{error}");
+                assert_eq!(refusal, None);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_refusal_whose_text_is_not_utf8_has_no_message() {
+    let (_, refusal) = failed_login(ApiKey::SASL_AUTHENTICATE, 0, b"\0\x3a\0\x01\xff\0\0\0\0");
+    assert_eq!(refusal.unwrap(), "the broker gives no reason");
 }
 
 #[test]

@@ -35,6 +35,10 @@ pub(super) struct Peer {
     pub(super) brokers: usize,
     /// `true` if the API versions are written with a tagged field at its default, as some brokers do.
     pub(super) writes_defaults: bool,
+    /// The highest version of SaslAuthenticate.
+    pub(super) authenticate_version: i16,
+    /// An API of SASL, and the body that replaces those of its responses.
+    pub(super) sasl_body: Option<(ApiKey, Vec<u8>)>,
 }
 
 /// The reads and writes that have to wait. A blocking transport reports a timeout then, and an asynchronous one is
@@ -109,6 +113,8 @@ impl Peer {
             is_stubborn: false,
             brokers: 5,
             writes_defaults: false,
+            authenticate_version: 2,
+            sasl_body: None,
         }
     }
 
@@ -126,6 +132,12 @@ impl Peer {
 
     fn serve(&mut self, request: &[u8]) {
         let to = RequestIds::of(request).expect("is a request");
+        if let Some((_, body)) = self.sasl_body.as_ref().filter(|(api, _)| *api == to.api_key) {
+            let tags: &[u8] = if to.api_version >= 2 { &[0] } else { &[] };
+            let response = [&to.correlation_id.to_be_bytes(), tags, body].concat();
+            self.outbox.extend((response.len() as u32).to_be_bytes());
+            return self.outbox.extend(response);
+        }
         match to.api_key {
             ApiKey::API_VERSIONS if to.api_version > self.api_versions => {
                 let own = [ApiVersion {
@@ -145,7 +157,8 @@ impl Peer {
                     ..Default::default()
                 };
                 let ranges =
-                    [(0, 9), (3, 9), (12, 3), (17, 1), (18, 4), (36, 2)].map(|(k, v)| range(k, v));
+                    [(0, 9), (3, 9), (12, 3), (17, 1), (18, 4), (36, self.authenticate_version)]
+                        .map(|(k, v)| range(k, v));
                 let body = ApiVersionsResponse { api_keys: (&ranges).into(), ..Default::default() };
                 self.answer(to, to.api_version, &body);
                 if self.writes_defaults && to.api_version >= 3 {

@@ -15,5 +15,6 @@ pub mod lent_waker;
 #[cfg(feature = "std")]
 #[path = "../../../edge/examples/network/mod.rs"]
 pub mod network;
+pub mod refusals;
 pub mod seeds;
 pub mod woken;
