@@ -99,6 +99,10 @@ use transit::Transit;
 /// both connections. The peer may have received the start of that frame, but never its last byte, so a broker does not
 /// carry out a refused request.
 ///
+/// A SaslHandshake or SaslAuthenticate response with an error code passes even if a later field is malformed, so that the
+/// client learns of the refusal. From the fault on, `inspect` gets only [trailing bytes](crate::EventKind::Trailing), and
+/// no event for the end of the message.
+///
 /// Version 0 of SaslHandshake never passes, since the frames after it have no header.
 #[doc(alias = "proxy")]
 pub struct Gateway<'b, const N: usize = 8> {

@@ -4,7 +4,7 @@ use kafka_codec::api::fetch::FetchableTopicResponse;
 use kafka_codec::api::metadata::MetadataResponseTopic;
 use kafka_codec::exchange::{AddressPart, Addresses};
 use kafka_codec::frame::{RequestIds, ResponseHeader, answered_version};
-use kafka_codec::{Decoder, EventKind, Message, api};
+use kafka_codec::{ApiKey, Decoder, EventKind, Message, api};
 use std::ops::RangeInclusive;
 
 /// The addresses and topics that a client may see.
@@ -31,6 +31,13 @@ impl View {
         .unwrap();
         while !matches!(header.next(&mut response).unwrap().unwrap().kind, EventKind::StructEnd(_))
         {
+        }
+
+        // The error code of a SASL response comes first. After a refusal, any bytes may follow.
+        if matches!(request.api_key, ApiKey::SASL_HANDSHAKE | ApiKey::SASL_AUTHENTICATE)
+            && response[..2] != [0, 0]
+        {
+            return;
         }
 
         let (mut decoder, mut addresses) =

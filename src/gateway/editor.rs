@@ -10,6 +10,8 @@ use super::stop::StopReason;
 use crate::api::api_versions::{ApiVersion, ApiVersionsResponse};
 use crate::api::metadata::MetadataResponse;
 use crate::api::produce::ProduceRequest;
+use crate::api::sasl_authenticate::SaslAuthenticateResponse;
+use crate::api::sasl_handshake::SaslHandshakeResponse;
 use crate::error::{Error, ErrorCode, ErrorKind};
 use crate::schema::{ApiKey, FieldId, MessageSchema, Role};
 use crate::stream::{Event, EventKind, Value, place_for};
@@ -30,6 +32,8 @@ pub(super) struct Editor {
     newest: i16,
     /// `false` for a Produce request with acks 0.
     pub(super) is_answered: bool,
+    /// `true` for a SaslHandshake or SaslAuthenticate response with an error code.
+    pub(super) is_sasl_refusal: bool,
 }
 
 /// The part of an array whose bytes are being removed.
@@ -59,6 +63,7 @@ impl Editor {
             count: Count::default(),
             newest: -1,
             is_answered: true,
+            is_sasl_refusal: false,
         }
     }
 
@@ -129,7 +134,8 @@ impl Editor {
 
     /// Returns the state that `decide` can change.
     fn learned(&self) -> impl PartialEq {
-        (self.redirect.learned(), &self.filter, self.removing, self.newest, self.is_answered)
+        let flags = (self.is_answered, self.is_sasl_refusal);
+        (self.redirect.learned(), &self.filter, self.removing, self.newest, flags)
     }
 
     /// Checks the program's `value` for an event, and returns the gateway's own change. `open` ends with the bytes of the
@@ -168,6 +174,10 @@ impl Editor {
                     return Err(StopReason::ChangedAcks);
                 }
             }
+            EventKind::I16(
+                SaslHandshakeResponse::error_code | SaslAuthenticateResponse::error_code,
+                code,
+            ) => self.is_sasl_refusal = code != 0,
             EventKind::Array(field, count) if field == ApiVersionsResponse::api_keys.id() => {
                 return Ok(Change::Count(count));
             }

@@ -151,6 +151,12 @@ impl Transit {
                         self.editor.discard_removed(pipe)?;
                         return Ok(self.decoder.is_done());
                     }
+                    // The client has to learn why its login has failed, and a refusal has nothing to change or to hide.
+                    Err(_) if self.editor.is_sasl_refusal => {
+                        self.decoder.resume_as_trailing();
+                        input = unsettled;
+                        continue;
+                    }
                     Err(error) => return Err(StopReason::Malformed(error)),
                 };
                 if self.header_len == 0 {

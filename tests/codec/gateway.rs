@@ -8,6 +8,7 @@ mod java;
 mod link;
 mod lists;
 mod properties;
+mod refusals;
 mod serve;
 mod stops;
 

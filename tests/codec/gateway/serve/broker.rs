@@ -2,7 +2,7 @@
 //! is on its way when it is dropped, hides the errors of writes, and does not survive a cancelled read within a response.
 
 use super::world::World;
-use super::{encode, frames, java};
+use super::{encode, frames, java, with_size};
 use embedded_io_async::{ErrorKind, ErrorType, Read, Write};
 use kafka_codec::api::*;
 use kafka_codec::frame::{self, RequestIds};
@@ -40,6 +40,8 @@ pub(super) struct Cluster {
     pub(super) session_ms: i64,
     /// The id of a broker that refuses every password.
     pub(super) refusing: Option<i32>,
+    /// An API, and the body of a response after which the broker closes the connection.
+    pub(super) last_response: Option<(ApiKey, Vec<u8>)>,
     /// The most bytes of one read.
     pub(super) read_len: usize,
     pub(super) latency_ms: u64,
@@ -231,6 +233,14 @@ impl<'w> Connection<'w> {
             _ => return,
         };
         cluster.requests.push((at, ids.api_key));
+        if let Some((_, body)) =
+            cluster.last_response.as_ref().filter(|(api, _)| *api == ids.api_key)
+        {
+            self.is_closed = true;
+            return self
+                .incoming
+                .push_back((at, with_size(&[&ids.correlation_id.to_be_bytes(), body])));
+        }
         let is_allowed = cluster.password.is_none() || at < self.session_end;
         let response = match ids.api_key {
             ApiKey::SASL_AUTHENTICATE if request.ends_with(SCRAM_FIRST) => {

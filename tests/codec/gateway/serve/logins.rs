@@ -2,6 +2,7 @@
 
 use super::broker::Host;
 use super::*;
+use crate::refusals::malformed;
 use embassy_futures::join::join;
 use kafka_codec::api::api_versions::ApiVersionsResponse;
 use kafka_codec::api::create_delegation_token::CreateDelegationTokenRequest;
@@ -85,6 +86,31 @@ fn all_connections_share_one_backoff_after_a_refusal() {
     world.password.set(Some(PASSWORD));
     assert!((0..31).any(|_| end() == End::Closed));
     assert_eq!(end(), End::Closed);
+}
+
+#[test]
+fn a_later_fault_hides_no_refusal_from_the_gateway_or_its_client() {
+    for api in [ApiKey::SASL_HANDSHAKE, ApiKey::SASL_AUTHENTICATE] {
+        for (code, read_len) in [(58, 1), (58, 700), (0, 700)] {
+            for (body, _) in malformed(api, 1, code) {
+                let serve = |password, requests| {
+                    let world = world(password, 0);
+                    world.cluster().last_response = Some((api, body.clone()));
+                    world.cluster().read_len = read_len;
+                    world.serve(FIRST, Client::sending([requests]))
+                };
+                let end = serve(Some(PASSWORD), api_versions()).end;
+                assert!(matches!(end, End::Login(_) | End::LoginBackoff), "{end}");
+                if api == ApiKey::SASL_AUTHENTICATE {
+                    assert_eq!(end.to_string().contains("SASL_AUTHENTICATION_FAILED"), code != 0);
+                }
+
+                let served = serve(None, own_login());
+                let has_passed = served.received.ends_with(&with_size(&[&[0; 4], &body]));
+                assert_eq!(has_passed, code != 0, "{}", served.end);
+            }
+        }
+    }
 }
 
 #[test]
