@@ -210,9 +210,16 @@ impl<T> Connection<T> {
         self.failure
     }
 
-    /// Returns the cause if the broker has responded with a TLS alert, or with a response that cannot be decoded.
+    /// Returns the cause if the broker has responded with a TLS alert, or with a response that cannot be decoded. The error
+    /// code of a SASL response is the cause whatever follows it.
     pub(crate) fn diagnose(&self) -> Option<Cause> {
-        self.response.as_ref()?.diagnose()
+        let response = self.response.as_ref()?;
+        match response.error() {
+            error if self.is_logging_in() && !matches!(error, ErrorCode::None) => {
+                Some(Cause::Authentication(error))
+            }
+            _ => response.diagnose(),
+        }
     }
 
     /// Returns the request that a failure after the handshake is about: the one that could not be sent, or else the one whose

@@ -1,6 +1,7 @@
 //! Brokers whose responses differ from Kafka's. The tests rewrite those of `kafka-sim`.
 
-use kafka_codec::{ApiKey, FieldId};
+use kafka_codec::session::sasl::OauthBearer;
+use kafka_codec::{ApiKey, ErrorCode, FieldId};
 use kafka_edge::{
     Cause, Consumer, Kafka, Line, Login, Memory, Options, Problem, Record, Start, Steps,
 };
@@ -9,6 +10,7 @@ use std::collections::VecDeque;
 use std::io::{Read, Write};
 use std::time::Duration;
 use test_support::items::Items;
+use test_support::refusals::malformed;
 
 const OPTIONS: Options<'_> = Options::new("localhost:9092");
 
@@ -184,6 +186,51 @@ fn a_malformed_response_is_reported_with_its_api_and_field() {
         rig.rewrite = |_, _, _| {};
         rig.until(|kafka| kafka.status().delivered == 1 && kafka.problems().next().is_none());
         assert_eq!(rig.cluster.values("readings", 0).len(), 1);
+    }
+}
+
+#[test]
+fn a_later_fault_hides_no_refusal() {
+    let null: Rewrite = |api, version, response| {
+        if api == ApiKey::SASL_AUTHENTICATE {
+            response.truncate(4);
+            response.extend(&malformed(api, version, 58)[0].0);
+        }
+    };
+    let only_code: Rewrite = |api, _, response| {
+        if api == ApiKey::SASL_AUTHENTICATE {
+            response.truncate(6);
+        }
+    };
+    let (wrong, token) = (
+        Login::plain("sensor", "wrong"),
+        Login::oauth_bearer(|log_in| log_in(OauthBearer { token: "t", extensions: &[] })),
+    );
+    for (login, rewrite, error) in [
+        (wrong, null, ErrorCode::SaslAuthenticationFailed),
+        (wrong, only_code, ErrorCode::SaslAuthenticationFailed),
+        (wrong, cut::<36>, ErrorCode::SaslAuthenticationFailed),
+        (token, cut::<17>, ErrorCode::UnsupportedSaslMechanism),
+    ] {
+        for chunk in [1, usize::MAX] {
+            let run = |rewrite| {
+                let users = vec![("sensor".into(), "secret".into())];
+                let mut rig = Rig::new(
+                    Settings { users, ..Settings::default() },
+                    OPTIONS.sasl(login),
+                    rewrite,
+                );
+                rig.chunk = chunk;
+                rig.kafka.try_send("readings", Record::new(b"20.5")).unwrap();
+                while rig.cluster.now() < Duration::from_secs(120) {
+                    rig.step();
+                }
+                let problem = rig.kafka.status().problem.unwrap();
+                assert_eq!(problem.cause(), Cause::Authentication(error));
+                (problem.to_string(), rig.opened)
+            };
+            assert_eq!(run(rewrite), run(|_, _, _| {}));
+        }
     }
 }
 
