@@ -104,7 +104,7 @@ impl Response {
 }
 
 impl Connection {
-    /// Reads a part of the response to `step`. Returns `None` at its end, or else what to do instead.
+    /// Reads a part of the response to `step`. Returns `None` at its end or at a refusal of SASL, or else what to do instead.
     /// There is a `reader` if the response is for it.
     pub(super) fn decode<F: NorFlash>(
         &mut self,
@@ -223,10 +223,17 @@ impl Connection {
                     response.number = number
                 }
 
+                (Step::Handshake, I16(SaslHandshakeResponse::error_code, code))
+                | (Step::Authenticate, I16(SaslAuthenticateResponse::error_code, code)) => {
+                    response.error = code;
+                    // A refusal ends the connection, and a fault in a later field must not hide it.
+                    if code != 0 {
+                        return Ok(None);
+                    }
+                }
+
                 // A code of 0 for a whole Fetch must not replace `NO_PARTITION`, since the partition may still be missing.
                 (Step::Versions, I16(ApiVersionsResponse::error_code, code))
-                | (Step::Handshake, I16(SaslHandshakeResponse::error_code, code))
-                | (Step::Authenticate, I16(SaslAuthenticateResponse::error_code, code))
                 | (Step::Metadata, I16(MetadataResponseTopic::error_code, code))
                 | (Step::ProducerId, I16(InitProducerIdResponse::error_code, code))
                 | (

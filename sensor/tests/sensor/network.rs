@@ -7,6 +7,7 @@ use kafka_sensor::sasl::{OauthBearer, Plain, Scram, Sha512};
 use kafka_sensor::{Action, ApiKey, Cause, Config, ErrorCode, Modem, Sensor, Time};
 use kafka_sim::{Cluster, Effect, Fault, Mechanism, Settings};
 use std::time::Duration;
+use test_support::refusals::malformed;
 
 fn with_users() -> Cluster {
     let cluster = cluster_with(Settings {
@@ -145,6 +146,48 @@ fn failed_authentication_is_named_and_leaves_no_doubt() {
     assert_eq!(flush_as(&long), (Err(Cause::BufferTooSmall), 0));
     assert_eq!(flush_as("secret"), (Ok(()), 0));
     assert_eq!(log(&cluster).len(), 4);
+}
+
+/// Responds to the SASL request of `api` with `body`, in chunks of `len` bytes. Returns the cause, and the action after closing.
+fn failed_login(api: ApiKey, body: &[u8], len: usize) -> (Option<Cause>, String) {
+    let (cluster, flash) = (with_users(), chip());
+    let mut plain = Plain { username: "sensor", password: "secret" };
+    let (mut sensor, mut link) = (boot(&CONFIG, &flash), Link::new(&cluster));
+    sensor.send(b"1").unwrap();
+    sensor.flush_with_sasl(&mut link, MINUTE, || plain).unwrap();
+
+    let (mut sensor, now) = (boot(&CONFIG, &flash), link.now());
+    sensor.send(b"2").unwrap();
+    assert!(matches!(sensor.poll(now, &[], Some(&mut plain)), Action::Connect { .. }));
+    assert!(matches!(sensor.poll(now, &[], Some(&mut plain)), Action::Write { .. }));
+    assert!(matches!(sensor.poll(now, &[], Some(&mut plain)), Action::Read { .. }));
+    let frame = |id: i32, body: &[u8]| {
+        [&(body.len() as u32 + 4).to_be_bytes(), &id.to_be_bytes(), body].concat()
+    };
+    let input = match api {
+        ApiKey::SASL_HANDSHAKE => frame(0, body),
+        _ => [frame(0, &[0; 6]), frame(1, body)].concat(),
+    };
+    assert!(
+        input.chunks(len).any(|chunk| sensor.poll(now, chunk, Some(&mut plain)) == Action::Close)
+    );
+    (sensor.status().cause, format!("{:?}", sensor.poll(now, &[], Some(&mut plain))))
+}
+
+#[test]
+fn a_later_fault_hides_no_refusal() {
+    for (api, version) in [(ApiKey::SASL_HANDSHAKE, 1), (ApiKey::SASL_AUTHENTICATE, 0)] {
+        for (code, len) in [(58_i16, 1), (58, 100), (-1, 100)] {
+            let expected = failed_login(api, &[&code.to_be_bytes()[..], &[0; 6]].concat(), len);
+            assert_eq!(expected.0, Some(Cause::Broker(ErrorCode::from_code(code))));
+            for (body, _) in malformed(api, version, code) {
+                assert_eq!(failed_login(api, &body, len), expected, "{body:?}");
+            }
+        }
+        for (body, _) in malformed(api, version, 0) {
+            assert_eq!(failed_login(api, &body, 100).0, Some(Cause::Malformed), "{body:?}");
+        }
+    }
 }
 
 /// Returns a sensor whose usual wake has sent the first of two batches.
