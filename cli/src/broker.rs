@@ -263,8 +263,10 @@ fn log_in(
     let mut with = |mechanism: &mut dyn Mechanism| match kafka.login(mechanism) {
         Ok(_) => Ok(()),
         Err(error) => match kafka.session().refusal() {
-            Some(refusal) => bail!("login: {refusal}"),
-            None => bail!("login: {error}"),
+            Some(refusal) if refusal.message.is_some() || !refusal.mechanisms.is_empty() => {
+                bail!("login: {refusal}")
+            }
+            _ => bail!("login: {error}"),
         },
     };
     match sasl {

@@ -1,12 +1,14 @@
 //! The commands that talk to brokers, with a simulated one.
 
 use super::run;
+use kafka_codec::ApiKey;
 use kafka_sim::{Settings, serve};
 use serde_json::{Value as Json, json};
 use std::io::{self, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::thread;
 use std::time::Duration;
+use test_support::refusals::malformed;
 
 /// Starts a broker, and returns its address.
 pub(super) fn broker(users: &[(&str, &str)]) -> String {
@@ -159,6 +161,43 @@ fn logins_are_accepted_or_refused() {
     }
     let shown = run(&["call", &address, "Metadata", "--sasl", "PLAIN", "--user", "me"], b"");
     assert!(shown.err.contains("KAFKA_PASSWORD"), "{}", shown.err);
+}
+
+/// Starts a server that lists version 1 of both APIs of SASL, and responds to SaslAuthenticate with `body`. Returns its address.
+fn authenticate_with(body: Vec<u8>) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let address = listener.local_addr().expect("an address").to_string();
+    thread::spawn(move || -> io::Result<()> {
+        let (mut socket, _) = listener.accept()?;
+        let versions = b"\0\0\x03\0\x11\0\x01\0\x01\0\0\x24\0\x01\0\x01\0\0\0\0\0\0";
+        for body in [&versions[..], &[0; 6], &body] {
+            let mut size = [0; 4];
+            io::Read::read_exact(&mut socket, &mut size)?;
+            let mut request = vec![0; u32::from_be_bytes(size) as usize];
+            io::Read::read_exact(&mut socket, &mut request)?;
+            socket.write_all(
+                &[&(body.len() as u32 + 4).to_be_bytes(), &request[4..8], body].concat(),
+            )?;
+        }
+        Ok(())
+    });
+    address
+}
+
+#[test]
+fn a_later_fault_hides_no_refusal() {
+    for (body, text) in malformed(ApiKey::SASL_AUTHENTICATE, 1, 58) {
+        let address = authenticate_with(body);
+        let shown =
+            run(&["apis", &address, "--sasl", "PLAIN", "--user", "me", "--password", "x"], b"");
+        let reason = text.unwrap_or("the broker refused with SASL_AUTHENTICATION_FAILED");
+        assert!(
+            shown.err.starts_with("error: login: ") && shown.err.contains(reason),
+            "{}",
+            shown.err
+        );
+        assert_eq!(shown.code, Some(1));
+    }
 }
 
 #[test]

@@ -2,9 +2,12 @@
 
 use super::wire::{self, BROKER, CLIENT, Connection, Format};
 use super::{Read, produce, read, request, response};
+use kafka_codec::ApiKey;
 use kafka_codec::api::api_versions::{ApiVersionsRequest, ApiVersionsResponse};
 use kafka_codec::api::heartbeat::{HeartbeatRequest, HeartbeatResponse};
+use kafka_codec::api::sasl_authenticate::SaslAuthenticateRequest;
 use kafka_codec::api::sasl_handshake::{SaslHandshakeRequest, SaslHandshakeResponse};
+use test_support::refusals::malformed;
 
 fn open() -> Connection {
     Connection::open("10.0.0.1:50000", "10.0.0.2:9092", [5; 2])
@@ -32,6 +35,30 @@ fn tokens_are_told_apart_and_not_shown() {
     let keys: Vec<_> = read.messages.iter().map(|found| found.ids.map(|ids| ids.0)).collect();
     assert_eq!(keys, [Some(17), Some(17), None, None, Some(12), Some(12)]);
     assert!(!read.lines.contains("secret"), "{}", read.lines);
+}
+
+#[test]
+fn a_later_fault_hides_no_refusal() {
+    let handshake = (ApiKey::SASL_HANDSHAKE, 1, request(1, 1, &SaslHandshakeRequest::default()));
+    let authenticate = |version| {
+        (
+            ApiKey::SASL_AUTHENTICATE,
+            version,
+            request(version, 1, &SaslAuthenticateRequest::default()),
+        )
+    };
+    for (api, version, request) in (0..=2).map(authenticate).chain([handshake]) {
+        for (body, text) in malformed(api, version, 58) {
+            let header: &[u8] = if version == 2 { &[0, 0, 0, 1, 0] } else { &[0, 0, 0, 1] };
+            let mut connection = open();
+            connection.send(CLIENT, &request, 1_000);
+            connection.send(BROKER, &sized(&[header, &body].concat()), 1_000);
+            let lines = read_all(&connection, &[]).lines;
+            for part in ["SASL_AUTHENTICATION_FAILED", text.unwrap_or_default(), "byte 0x"] {
+                assert!(lines.contains(part), "{lines}");
+            }
+        }
+    }
 }
 
 #[test]

@@ -8,7 +8,7 @@ use kafka_codec::api::data::consumer_protocol_assignment::ConsumerProtocolAssign
 use kafka_codec::api::data::consumer_protocol_subscription::ConsumerProtocolSubscription;
 use kafka_codec::record::{Batch, Batches};
 use kafka_codec::schema::{MessageSchema, Role};
-use kafka_codec::{Decoder, ErrorCode, EventKind, Message, Uuid};
+use kafka_codec::{ApiKey, Decoder, ErrorCode, EventKind, Message, Uuid};
 use std::borrow::Cow;
 
 /// The values in the fields of a structure.
@@ -65,6 +65,12 @@ impl Gist {
                     }
                 }
             }
+        }
+        // A fault in a later field must not hide a refused login.
+        if walk.depth > 0
+            && matches!(schema.api_key, ApiKey::SASL_HANDSHAKE | ApiKey::SASL_AUTHENTICATE)
+        {
+            walk.end();
         }
         for fault in &mut self.errors {
             fault.is_step = is_step(schema.api_key, fault.code);
