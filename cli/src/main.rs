@@ -7,6 +7,7 @@ mod decode;
 mod diff;
 mod encode;
 mod errors;
+mod field;
 mod input;
 mod pcap;
 mod show;
@@ -33,6 +34,7 @@ enum Command {
     Show(show::Args),
     Diff(diff::Args),
     Errors(errors::Args),
+    Field(field::Args),
     Decode(decode::Args),
     Encode(encode::Args),
     Pcap(pcap::Args),
@@ -60,6 +62,7 @@ fn main() -> ExitCode {
         Command::Show(args) => show::run(&args),
         Command::Diff(args) => diff::run(&args),
         Command::Errors(args) => errors::run(&args),
+        Command::Field(args) => field::run(&args),
         Command::Decode(args) => decode::run(&args),
         Command::Encode(args) => encode::run(&args),
         Command::Pcap(args) => pcap::run(&args),

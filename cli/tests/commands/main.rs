@@ -3,6 +3,7 @@
 mod call;
 mod decode;
 mod encode;
+mod field;
 mod long;
 mod metadata;
 mod pcap;
