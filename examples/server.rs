@@ -142,7 +142,10 @@ impl Server {
                 compose!(MetadataResponsePartition { replica_nodes: [0], isr_nodes: [0] });
             compose!(MetadataResponseTopic { name: Some(name), partitions: [partition] })
         }));
-        request.respond(&compose!(MetadataResponse { brokers, topics }), buffer)
+        request.respond(
+            &compose!(MetadataResponse { brokers, cluster_id: Some("server"), topics }),
+            buffer,
+        )
     }
 
     fn store<'b>(

@@ -53,7 +53,10 @@ impl Device {
             ApiKey::METADATA => {
                 let (host, port) = (&self.host, i32::from(self.port));
                 let brokers = [compose!(MetadataResponseBroker { node_id: 1, host, port })];
-                request.respond(&compose!(MetadataResponse { brokers, controller_id: 1 }), out)
+                // Some admin clients crash if the cluster has no id.
+                let (cluster_id, controller_id) = (Some("device"), 1);
+                let response = compose!(MetadataResponse { brokers, cluster_id, controller_id });
+                request.respond(&response, out)
             }
             ApiKey::DESCRIBE_CONFIGS => self.describe(&request, out),
             ApiKey::ALTER_CONFIGS => self.alter(&request, out),

@@ -9,8 +9,8 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.config.ConfigResource;
 
 /**
- * Sends an AlterConfigs request for each STEP with Kafka's own admin client. After each, prints the
- * result and the settings of broker 1, with the defaults in parentheses.
+ * Prints the cluster id, and sends an AlterConfigs request for each STEP with Kafka's own admin client.
+ * After each, prints the result and the settings of broker 1, with the defaults in parentheses.
  *
  * <p>Arguments: BROKER STEP..., where a step is "set|validate BROKER|TOPIC NAME=VALUE...".
  */
@@ -19,6 +19,7 @@ class Configure {
     public static void main(String[] arguments) throws Exception {
         var device = new ConfigResource(ConfigResource.Type.BROKER, "1");
         try (var admin = Admin.create(Map.of("bootstrap.servers", arguments[0]))) {
+            System.out.println(admin.describeCluster().clusterId().get());
             for (String step : List.of(arguments).subList(1, arguments.length)) {
                 String[] words = step.split(" ");
                 var options = new AlterConfigsOptions().validateOnly(words[0].equals("validate"));

@@ -35,5 +35,9 @@ fn the_admin_client_configures_the_device() {
 
     let output = output.unwrap();
     let expected = steps.map(|(_, result, settings)| format!("{result}: {settings}\n")).concat();
-    assert_eq!(String::from_utf8_lossy(&output.stdout), expected, "{output:?}");
+    assert_eq!(
+        String::from_utf8_lossy(&output.stdout),
+        format!("device\n{expected}"),
+        "{output:?}"
+    );
 }
