@@ -2,7 +2,6 @@
 //! Kafka. It needs no `std`, no allocator and no buffer for a whole response, and cannot panic.
 
 use embedded_io::{Read, Write};
-use heapless::{String, Vec};
 use kafka_codec::api::alter_configs::{
     AlterConfigsRequest, AlterConfigsResource, AlterConfigsResourceResponse, AlterConfigsResponse,
     AlterableConfig,
@@ -10,6 +9,7 @@ use kafka_codec::api::alter_configs::{
 use kafka_codec::api::alter_partition::{AlterPartitionRequest, request, response};
 use kafka_codec::api::constants::ConfigResource;
 use kafka_codec::capture::TruncatedString;
+use kafka_codec::capture::heapless::{String, Vec};
 use kafka_codec::pinned::from_iter;
 use kafka_codec::session::io::Result;
 use kafka_codec::{Connection, ErrorCode, EventKind, Pinned, Uuid, compose};

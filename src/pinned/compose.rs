@@ -68,7 +68,7 @@ use core::marker::PhantomData;
 ///
 /// # Tagged fields
 /// A tagged field is left out if it has its default, and otherwise its size precedes it. So it takes a value of its own type
-/// or one of the references above, while an iterator or a nested `compose!` does not compile:
+/// or one of the references above, while `[a, b]` without `&`, an iterator or a nested `compose!` does not compile:
 ///
 /// ```compile_fail,E0080
 /// # use kafka_codec::{compose, api::fetch::*};
@@ -136,7 +136,7 @@ impl<'a, S: FieldType<'a>, O> Composed<S, O> {
             let row = S::TYPE.structure().fields[INDEX as usize];
             assert!(
                 row.tag().is_none() || X::Source::IS_VALUE,
-                "a tagged field takes only a value, or a reference to a slice or container"
+                "a tagged field takes its own type, or a reference such as `&[a, b]` or `&container`"
             );
         }
         let overrides = Override { source, others: self.overrides, field: PhantomData };
