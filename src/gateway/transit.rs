@@ -128,7 +128,7 @@ impl Transit {
         policy: &Policy<'_>,
         program: &mut Program<'_>,
     ) -> Result<bool, StopReason> {
-        loop {
+        'frame: loop {
             if self.editor.can_grow() {
                 if pipe.room() < max_growth(policy.host) {
                     return Ok(false);
@@ -154,8 +154,8 @@ impl Transit {
                     // The client has to learn why its login has failed, and a refusal has nothing to change or to hide.
                     Err(_) if self.editor.is_sasl_refusal => {
                         self.decoder.resume_as_trailing();
-                        input = unsettled;
-                        continue;
+                        pipe.set_remaining(unsettled.len(), unsettled.len());
+                        continue 'frame;
                     }
                     Err(error) => return Err(StopReason::Malformed(error)),
                 };
