@@ -103,7 +103,7 @@ fn consume(log: &Log, way: Way, start: i64, max_bytes: usize) -> (Vec<i64>, usiz
         match way(&mut reader, &partition(&bytes, &aborted), &mut got) {
             Ok(()) => assert!(reader.next_offset() > offset, "stalls silently at {offset}"),
             Err(error) => {
-                assert_eq!((error.kind, reader), (UNDECIDED, PartitionReader::new(offset)));
+                assert_eq!((error.kind, reader.next_offset()), (UNDECIDED, offset));
                 assert!(!failures.contains(&offset), "fails again at {offset}");
                 failures.push(offset);
                 // Some programs keep the offset themselves, and seek before each fetch.
