@@ -1,5 +1,6 @@
 //! Lets [`compose!`](crate::compose!) take references to slices and heapless containers.
 
+use super::tagged::Suits;
 use super::{Nullable, Source, SourceOf};
 use crate::message::{Array, Records};
 use crate::schema::{FieldId, FieldSchema};
@@ -15,12 +16,10 @@ use heapless::vec::{VecInner, VecStorage};
     label = "this field needs `{T}`",
     note = "for an `Option`, wrap a value in `Some(..)`, and any other source in `Nullable(Some(..))`",
     note = "for an `Array`, wrap an iterator in `pinned::from_iter(..)`",
-    note = "pass a heapless container by reference, and any other with `.as_str()` or `.as_slice()`"
+    note = "pass a heapless container by reference, and any other with `.as_str()` or `.as_slice()`",
+    note = "a tagged field takes only its own type, or a reference such as `&[a, b]` or `&container`"
 )]
-pub trait ValueOf<T, K> {
-    /// The source that encodes the value.
-    type Source: SourceOf<T>;
-}
+pub trait ValueOf<T, K, const IS_TAGGED: bool> {}
 
 /// Marks a value that is a [`Source`].
 #[derive(Clone)]
@@ -30,18 +29,14 @@ pub struct AsIs;
 #[derive(Clone)]
 pub struct Converted;
 
-impl<T, X: SourceOf<T>> ValueOf<T, AsIs> for X {
-    type Source = X;
+impl<T, X, const IS_TAGGED: bool> ValueOf<T, AsIs, IS_TAGGED> for X where
+    X: SourceOf<T> + Suits<T, IS_TAGGED>
+{
 }
 
 // With one `impl` for all that is `Borrowed`, the compiler's error for a wrong element would name only its array.
 macro_rules! converted { ($($value:ty),*) => { $(
-    impl<T, C: ?Sized> ValueOf<T, Converted> for $value
-    where
-        Self: Borrowed<T>,
-    {
-        type Source = <Self as Borrowed<T>>::Source;
-    }
+    impl<T, C: ?Sized, const IS_TAGGED: bool> ValueOf<T, Converted, IS_TAGGED> for $value where Self: Borrowed<T> {}
 )* } }
 converted!(&C, Option<&C>, Nullable<&C>);
 
@@ -62,7 +57,7 @@ impl Kind<Converted> {
 /// A reference, or an optional one, that converts to a source of a `T`.
 pub trait Borrowed<T>: Copy {
     /// The source, which does not depend on the container's capacity, so that all capacities share their code.
-    type Source: SourceOf<T>;
+    type Source: Suits<T, true>;
 
     /// Returns the source.
     fn source(self) -> Self::Source;
@@ -147,9 +142,8 @@ nullable! {
 /// An array whose elements are encoded by reference.
 pub struct Slice<'e, E>(&'e [E]);
 
-impl<T, E> SourceOf<Array<'_, T>> for Slice<'_, E> {
-    const IS_VALUE: bool = true;
-}
+impl<T, E> SourceOf<Array<'_, T>> for Slice<'_, E> {}
+impl<T, E> Suits<Array<'_, T>, true> for Slice<'_, E> {}
 
 impl<'e, T, E, V: VersionSet> Source<Array<'_, T>, V> for Slice<'e, E>
 where

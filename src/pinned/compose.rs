@@ -70,7 +70,7 @@ use core::marker::PhantomData;
 /// A tagged field is left out if it has its default, and otherwise its size precedes it. So it takes a value of its own type
 /// or one of the references above, while `[a, b]` without `&`, an iterator or a nested `compose!` does not compile:
 ///
-/// ```compile_fail,E0080
+/// ```compile_fail,E0277
 /// # use kafka_codec::{compose, api::fetch::*};
 /// compose!(FetchRequest { replica_state: compose!(ReplicaState { replica_id: 1 }) });
 /// ```
@@ -80,9 +80,11 @@ macro_rules! compose {
     ($name:path { $($field:tt $(: $value:expr)?),* $(,)? }) => {
         $crate::pinned::Composed::<$name, ()>::__new(|$name { $($field: _,)* .. }| {})
             $( .__with(
-                $crate::pinned::Composed::<$name, ()>::__field::<{ <$name>::$field.id().index() }, _>(
-                    |structure| &structure.$field,
-                ),
+                $crate::pinned::Composed::<$name, ()>::__field::<
+                    { <$name>::$field.id().index() },
+                    { $crate::pinned::Composed::<$name, ()>::__is_tagged(<$name>::$field.id()) },
+                    _,
+                >(|structure| &structure.$field),
                 $crate::compose!(@value $field $($value)?),
                 |kind| kind.__settle(),
             ) )*
@@ -115,30 +117,30 @@ impl<S> Composed<S, ()> {
     // generic arguments, its errors would point at the whole macro instead of the source.
     #[doc(hidden)]
     #[inline(always)]
-    pub fn __field<const INDEX: u8, T>(_select: fn(&S) -> &T) -> Override<INDEX, T, (), ()> {
+    pub fn __field<const INDEX: u8, const IS_TAGGED: bool, T>(
+        _select: fn(&S) -> &T,
+    ) -> Override<INDEX, IS_TAGGED, T, (), ()> {
         Override { source: (), others: (), field: PhantomData }
     }
 }
 
 impl<'a, S: FieldType<'a>, O> Composed<S, O> {
+    /// Returns `true` if this field of the structure is tagged.
+    #[doc(hidden)]
+    #[expect(clippy::indexing_slicing, reason = "only evaluated at compile time")]
+    pub const fn __is_tagged(field: FieldId) -> bool {
+        S::TYPE.structure().fields[field.index() as usize].tag().is_some()
+    }
+
     /// Adds a field with its source.
     #[doc(hidden)]
     #[inline(always)]
-    pub fn __with<const INDEX: u8, T, X: ValueOf<T, K>, K>(
+    pub fn __with<const INDEX: u8, const IS_TAGGED: bool, T, X: ValueOf<T, K, IS_TAGGED>, K>(
         self,
-        _field: Override<INDEX, T, (), ()>,
+        _field: Override<INDEX, IS_TAGGED, T, (), ()>,
         source: X,
         _settle: fn(Kind<K>),
-    ) -> Composed<S, Override<INDEX, T, X, O, K>> {
-        // Tagged fields are written twice, first to find their size. Most sources can be written only once.
-        #[expect(clippy::indexing_slicing, reason = "only evaluated at compile time")]
-        const {
-            let row = S::TYPE.structure().fields[INDEX as usize];
-            assert!(
-                row.tag().is_none() || X::Source::IS_VALUE,
-                "a tagged field takes its own type, or a reference such as `&[a, b]` or `&container`"
-            );
-        }
+    ) -> Composed<S, Override<INDEX, IS_TAGGED, T, X, O, K>> {
         let overrides = Override { source, others: self.overrides, field: PhantomData };
         Composed { overrides, structure: PhantomData }
     }
@@ -165,15 +167,15 @@ impl<'a, M: Message<'a>, O: Overrides<AnyVersion> + Clone> AsMessage<'a> for Com
 /// whether `X` has to be converted.
 #[doc(hidden)]
 #[derive(Clone)]
-pub struct Override<const INDEX: u8, T, X, O, K = AsIs> {
+pub struct Override<const INDEX: u8, const IS_TAGGED: bool, T, X, O, K = AsIs> {
     source: X,
     others: O,
     field: PhantomData<(T, K)>,
 }
 
-macro_rules! overrides { ($($kind:ty: $bound:path, $type:ty, |$this:ident| $source:expr;)*) => { $(
-    impl<const INDEX: u8, T, X: $bound, O: Overrides<V>, V: VersionSet> Overrides<V>
-        for Override<INDEX, T, X, O, $kind>
+macro_rules! overrides { ($($kind:ty: $bound:path, |$this:ident| $source:expr;)*) => { $(
+    impl<const INDEX: u8, const IS_TAGGED: bool, T, X: $bound, O: Overrides<V>, V: VersionSet> Overrides<V>
+        for Override<INDEX, IS_TAGGED, T, X, O, $kind>
     {
         #[inline(always)]
         fn write(&mut $this, index: u8, fields: &mut Writing<'_, '_>) -> bool {
@@ -194,7 +196,7 @@ macro_rules! overrides { ($($kind:ty: $bound:path, $type:ty, |$this:ident| $sour
             of: &'static StructSchema,
         ) {
             // The constant keeps debug builds from compiling each nested source again for each tag.
-            if const { <$type>::IS_VALUE } && at.index == INDEX {
+            if IS_TAGGED && at.index == INDEX {
                 write_tag(&mut $source, writer, tags, at, of);
             } else {
                 $this.others.write_tag(writer, tags, at, of);
@@ -203,6 +205,6 @@ macro_rules! overrides { ($($kind:ty: $bound:path, $type:ty, |$this:ident| $sour
     }
 )* } }
 overrides! {
-    AsIs: Source<T, V>, X, |self| self.source;
-    Converted: Borrowed<T, Source: Source<T, V>>, X::Source, |self| self.source.source();
+    AsIs: Source<T, V>, |self| self.source;
+    Converted: Borrowed<T, Source: Source<T, V>>, |self| self.source.source();
 }

@@ -1,5 +1,6 @@
 //! The values that a field of a composed structure can have.
 
+use super::tagged::Suits;
 use crate::error::Result;
 use crate::message::{Array, FieldType, Records, Writing, write_bytes};
 use crate::schema::{FieldId, FieldSchema};
@@ -33,7 +34,7 @@ use heapless::vec::{VecInner, VecStorage};
     note = "a `gap` or `large_batch` needs `upload`, `request_parts` or `response_parts`"
 )]
 pub trait Source<T, V: VersionSet>: SourceOf<T> {
-    /// Writes the value. Called at most once, unless the source [is a value](SourceOf::IS_VALUE).
+    /// Writes the value. Called at most once, unless the source suits a tagged field.
     #[doc(hidden)]
     fn write_value(&mut self, writer: &mut Writer<'_>, cx: Context, field: FieldId);
 
@@ -66,15 +67,11 @@ pub trait Source<T, V: VersionSet>: SourceOf<T> {
     note = "for an `Array`, wrap an iterator in `pinned::from_iter(..)`",
     note = "pass a heapless container by reference, and any other with `.as_str()` or `.as_slice()`"
 )]
-pub trait SourceOf<T> {
-    /// `true` if the source can be written twice and compared with a default, as a tagged field needs.
-    const IS_VALUE: bool = false;
-}
+pub trait SourceOf<T> {}
 
 macro_rules! values { ($($value:ty),*) => { $(
-    impl<'a, T: FieldType<'a>> SourceOf<T> for $value {
-        const IS_VALUE: bool = true;
-    }
+    impl<'a, T: FieldType<'a>> SourceOf<T> for $value {}
+    impl<'a, T: FieldType<'a>> Suits<T, true> for $value {}
 
     impl<'a, T: FieldType<'a>, V: VersionSet> Source<T, V> for $value {
         #[inline(always)]
@@ -97,9 +94,8 @@ values!(T, &T);
 
 // These are sources, and not only `Borrowed`, so that they can be the elements of any array.
 macro_rules! containers { ($($container:ty, $storage:path => $value:ty;)*) => { $(
-    impl<L: LenType, S: $storage + ?Sized> SourceOf<$value> for &$container {
-        const IS_VALUE: bool = true;
-    }
+    impl<L: LenType, S: $storage + ?Sized> SourceOf<$value> for &$container {}
+    impl<L: LenType, S: $storage + ?Sized> Suits<$value, true> for &$container {}
 
     impl<L: LenType, S: $storage + ?Sized, V: VersionSet> Source<$value, V> for &$container {
         #[inline(always)]
@@ -287,9 +283,8 @@ impl<V: VersionSet> Source<&str, V> for StrBytes<'_> {
 #[derive(Clone, Copy, Debug)]
 pub struct Nullable<X>(pub Option<X>);
 
-impl<T, X: SourceOf<T>> SourceOf<Option<T>> for Nullable<X> {
-    const IS_VALUE: bool = X::IS_VALUE;
-}
+impl<T, X: SourceOf<T>> SourceOf<Option<T>> for Nullable<X> {}
+impl<T, X: Suits<T, true>> Suits<Option<T>, true> for Nullable<X> {}
 
 impl<'a, T: FieldType<'a>, X: Source<T, V>, V: VersionSet> Source<Option<T>, V> for Nullable<X> {
     #[inline(always)]

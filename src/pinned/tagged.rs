@@ -5,6 +5,14 @@ use crate::message::TagWriter;
 use crate::schema::{FieldId, StructSchema};
 use crate::wire::{At, Context, VersionSet, WriteStatus, Writer};
 
+/// A source that suits a field of the type `T`, which is tagged or not.
+///
+/// A tagged field is compared with its default, and is written twice, first to find its size. Iterators and closures allow
+/// neither.
+pub trait Suits<T, const IS_TAGGED: bool> {}
+
+impl<T, X> Suits<T, false> for X {}
+
 /// Writes a tagged field, unless it has its default value.
 #[inline(always)]
 pub(crate) fn write_tag<V: VersionSet, T>(

@@ -88,6 +88,12 @@ fn the_first_error_points_at_the_field_and_names_its_type() {
             "MetadataResponseBroker<'_>`",
             "this field needs",
         ),
+        (
+            "node_endpoints: [kafka_codec::api::fetch::NodeEndpoint::default()]",
+            "FetchResponse { FIELD }",
+            "Array<'_, ",
+            "`&[a, b]`",
+        ),
     ] {
         let calls = match source.starts_with("MetadataRequest") {
             true => &["kafka.submit(&message)", "kafka.submit_pinned(PINNED, message)"][..],
