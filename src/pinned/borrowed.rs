@@ -56,7 +56,7 @@ impl Kind<Converted> {
 
 /// A reference, or an optional one, that converts to a source of a `T`.
 pub trait Borrowed<T>: Copy {
-    /// The source, which does not depend on the container's capacity, so that all capacities share their code.
+    /// The source, which has to suit tagged fields too.
     type Source: Suits<T, true>;
 
     /// Returns the source.

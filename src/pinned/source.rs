@@ -22,7 +22,7 @@ use heapless::vec::{VecInner, VecStorage};
 ///
 /// The sources in the table never count as the default of a field, even if they are empty. If the version lacks
 /// the field, they are not run, and encoding fails with [`NotInVersion`](crate::ErrorKind::NotInVersion) unless the
-/// field is ignorable.
+/// field is ignorable. Only a `Nullable` around a plain value counts as the default if that value does.
 ///
 /// A reference to a `heapless::String` or a `heapless::Vec<u8>` counts as its `&str` or `&[u8]`. The fields of `compose!` take
 /// [further references](crate::compose!#heapless-containers-and-slices).

@@ -44,7 +44,7 @@ impl Transactions {
         self.producer_id = producer_id;
     }
 
-    /// Adds a transaction.
+    /// Adds a transaction. Here and below, `tracked` is the id of the tracked producer, which the reader keeps.
     pub(super) fn add(&mut self, first_offset: i64, tracked: i64) {
         if self.producer_id == tracked {
             self.tracked_from = self.tracked_from.map(|from| from.min(first_offset));
