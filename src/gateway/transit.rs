@@ -38,12 +38,12 @@ impl Transit {
     ) -> Result<(), StopReason> {
         let (header, id, id_end) = match schema.role {
             Role::Request => (
-                const { &RequestHeader::SCHEMA },
+                const { &RequestHeader::LATEST },
                 RequestHeader::correlation_id,
                 CORRELATION_ID.end,
             ),
             _ => (
-                const { &ResponseHeader::SCHEMA },
+                const { &ResponseHeader::LATEST },
                 ResponseHeader::correlation_id,
                 size_of::<i32>(),
             ),

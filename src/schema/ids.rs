@@ -69,6 +69,22 @@ impl FieldId {
     pub const fn index(self) -> u8 {
         self.0 as u8
     }
+
+    /// Returns `true` if `fields` contain this one. Unlike `contains`, this works at compile time.
+    pub(crate) const fn is_among(self, mut fields: &[Self]) -> bool {
+        while let [first, rest @ ..] = fields {
+            if first.bits() == self.bits() {
+                return true;
+            }
+            fields = rest;
+        }
+        false
+    }
+
+    /// Returns `true` if this field is defined directly after `other`.
+    pub(crate) const fn follows(self, other: Self) -> bool {
+        self.bits() == other.bits() + 1
+    }
 }
 
 impl fmt::Debug for FieldId {

@@ -19,6 +19,7 @@ mod frame;
 mod gateway;
 mod inspect;
 mod io;
+mod late;
 mod layers;
 mod lengths;
 mod logging;
