@@ -32,6 +32,10 @@ impl<'t, 'a> Whole<'t, 'a> {
         of: &'static StructSchema,
     ) -> TaggedFields<'a> {
         const SEARCH: Search = Search { value, unknown };
+        // A tagged structure is compared with its default even after an error.
+        if end.has_failed() {
+            return TaggedFields::None;
+        }
         let form = const { &Form { next: first_tag::<FIRST_LATE>, whole: Some(&SEARCH) } };
         TaggedFields::Encoded(EncodedFields { bytes: end.since(start), of, form, cx: cx.trusted() })
     }
