@@ -39,24 +39,7 @@ impl SecretFinder {
     // Where `field` is a constant, inlining leaves only the arm for it.
     #[inline(always)]
     pub(crate) fn find(&mut self, field: FieldId, bytes: &[u8], is_whole: bool) -> bool {
-        let is_secret = match Field::new(field) {
-            SaslAuthenticateRequest::auth_bytes
-            | SaslAuthenticateResponse::auth_bytes
-            | ScramCredentialUpsertion::salt
-            | ScramCredentialUpsertion::salted_password
-            | CreateDelegationTokenResponse::hmac
-            | DescribedDelegationToken::hmac
-            | ExpireDelegationTokenRequest::hmac
-            | RenewDelegationTokenRequest::hmac
-            | EnvelopeRequest::request_data
-            | EnvelopeResponse::response_data => true,
-            #[cfg(feature = "cluster-metadata")]
-            UserScramCredentialRecord::salt
-            | UserScramCredentialRecord::stored_key
-            | UserScramCredentialRecord::server_key => true,
-            _ => self.find_password(field, bytes, is_whole),
-        };
-        is_secret && !bytes.is_empty()
+        (is_secret(field) || self.find_password(field, bytes, is_whole)) && !bytes.is_empty()
     }
 
     /// Returns `true` if `field` is the value of a configuration that contains a password.
@@ -85,6 +68,28 @@ impl SecretFinder {
     }
 }
 
+/// Returns `true` for the bytes and strings that are always secret.
+#[inline(always)]
+fn is_secret(field: FieldId) -> bool {
+    #[cfg(feature = "cluster-metadata")]
+    if field == UserScramCredentialRecord::salt.id()
+        || field == UserScramCredentialRecord::stored_key.id()
+        || field == UserScramCredentialRecord::server_key.id()
+    {
+        return true;
+    }
+    field == SaslAuthenticateRequest::auth_bytes.id()
+        || field == SaslAuthenticateResponse::auth_bytes.id()
+        || field == ScramCredentialUpsertion::salt.id()
+        || field == ScramCredentialUpsertion::salted_password.id()
+        || field == CreateDelegationTokenResponse::hmac.id()
+        || field == DescribedDelegationToken::hmac.id()
+        || field == ExpireDelegationTokenRequest::hmac.id()
+        || field == RenewDelegationTokenRequest::hmac.id()
+        || field == EnvelopeRequest::request_data.id()
+        || field == EnvelopeResponse::response_data.id()
+}
+
 /// Returns `true` if the configuration with this name contains a password. A name that has not arrived as a whole is
 /// taken for one.
 fn is_password(name: &[u8], is_whole: bool) -> bool {
@@ -107,3 +112,6 @@ fn is_password(name: &[u8], is_whole: bool) -> bool {
     };
     !is_whole || PARTS.iter().any(|part| has(part))
 }
+
+#[cfg(all(test, feature = "inspect", feature = "cluster-metadata"))]
+mod tests;

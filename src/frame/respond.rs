@@ -189,6 +189,11 @@ pub(crate) fn is_answered(message: &MessageSchema, version: i16, body: &[u8]) ->
 
 /// Returns the field `acks` of an encoded Produce request. Only the transactional id can precede this field.
 pub(crate) fn acks(message: &MessageSchema, version: i16, body: &[u8]) -> Option<i16> {
+    const _: () = assert!(
+        ProduceRequest::transactional_id.id().index() == 0
+            && ProduceRequest::acks.id().index() == 1,
+        "`acks` has moved, so this function has to skip the new field"
+    );
     let cx = Context::of_message(message, Mode::Lenient, version).ok()?;
     let mut reader = Reader::new(body);
     let transactional_id = message.body.row(ProduceRequest::transactional_id.id().index())?;

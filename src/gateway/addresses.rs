@@ -86,6 +86,15 @@ const FIELDS: [[FieldId; 3]; 8] = [
     ],
 ];
 
+const _: () = {
+    let mut rest = FIELDS.as_slice();
+    while let [[id, host, port], others @ ..] = rest {
+        assert!(id.index() < host.index(), "the id of a broker has to precede its address");
+        assert!(port.follows(*host), "the gateway finds a host directly before its port");
+        rest = others;
+    }
+};
+
 impl Addresses {
     /// Returns the state at the start of a response.
     pub const fn new() -> Self {
@@ -147,7 +156,8 @@ mod tests {
     #[test]
     fn no_address_is_missing() {
         let mut found = Vec::new();
-        for message in api::MESSAGES.iter().filter(|message| message.role == Role::Response) {
+        for message in api::latest::MESSAGES.iter().filter(|message| message.role == Role::Response)
+        {
             let before = found.len();
             collect(message.body, &mut found);
             if OTHERS.contains(&message.api_key) {
@@ -156,7 +166,10 @@ mod tests {
             }
         }
         let known = FIELDS.map(|[_, host, port]| [host, port]);
-        assert!(found.iter().all(|fields| known.contains(fields)), "{found:?}");
+        assert!(
+            found.iter().all(|fields| known.contains(fields)),
+            "`FIELDS` lacks one of {found:?}"
+        );
         assert_eq!(found.len(), known.len());
     }
 }

@@ -8,7 +8,7 @@ use super::policy::{Policy, Route};
 use super::redirect::Redirect;
 use super::stop::StopReason;
 use crate::api::api_versions::{ApiVersion, ApiVersionsResponse};
-use crate::api::metadata::MetadataResponse;
+use crate::api::metadata::{MetadataResponse, MetadataResponseTopic};
 use crate::api::produce::ProduceRequest;
 use crate::api::sasl_authenticate::SaslAuthenticateResponse;
 use crate::api::sasl_handshake::SaslHandshakeResponse;
@@ -49,6 +49,13 @@ pub(super) fn max_growth(host: &str) -> usize {
     // The length of a host takes one to three bytes.
     (host.len() + 2).max(MAX_PADDING_HEAD)
 }
+
+const _: () = assert!(
+    ApiVersion::api_key.id().index() == 0
+        && ApiVersion::min_version.id().follows(ApiVersion::api_key.id())
+        && MetadataResponseTopic::error_code.id().index() == 0,
+    "the removal of an API or a topic begins at these fields"
+);
 
 impl Editor {
     /// Returns the editor for a frame of `size` bytes.

@@ -1,5 +1,7 @@
 //! The filter of topics: the APIs that it can check, and what happens to a message with a forbidden topic.
 
+mod tags;
+
 use super::change::{Change, text_before};
 use super::policy::Allows;
 use super::stop::StopReason;
@@ -49,6 +51,11 @@ pub(super) const PLACEHOLDER: u8 = b'-';
 const METADATA_WITHOUT_CREATION: i16 = 4;
 /// The first version of Metadata in which brokers look topics up by their ids.
 const METADATA_BY_ID: i16 = 12;
+
+const _: () = assert!(
+    MetadataResponseTopic::name.id().follows(MetadataResponseTopic::error_code.id()),
+    "the filter finds the error code of a topic directly before its name"
+);
 
 impl Filter {
     /// Returns the change for an event of a message in `version`. `open` ends with the bytes of the event.
@@ -159,6 +166,10 @@ fn is_placeholder(name: &str) -> bool {
 }
 
 const fn up_to<M: Message<'static>>(newest: i16) -> (StructId, i16) {
+    assert!(
+        tags::are_reviewed(&M::LATEST, newest),
+        "a new tag would pass the filter: review it for `TAGS` in filter/tags.rs"
+    );
     (M::SCHEMA.body.id(), newest)
 }
 

@@ -58,7 +58,7 @@ fn a_buffer_of_the_documented_size_needs_no_padding() {
         let topics = vec![("t", 60); buffer.len() / 1_024 + 1];
         let response = |host: &str| metadata(version, brokers as i32, host, &topics);
 
-        let gateway = Gateway::new(api::find_api, &new, &mut buffer);
+        let gateway = Gateway::new(api::latest::find_api, &new, &mut buffer);
         let outcome = pass(gateway, &metadata_request(version), &[response(&old)], chunk);
         assert_eq!(outcome.client.len(), response(&new).len(), "{brokers} from {old} to {new}");
     }
@@ -72,7 +72,8 @@ fn the_longest_hosts_and_topics_fit_into_1024_bytes() {
         let responses = [Vec::new(), metadata(version, 5, old, &[(&topic, 1)])];
         for chunk in CHUNKS {
             let mut buffer = [0xa5; 1024];
-            let gateway = Gateway::new(api::find_api, &new, &mut buffer).only_topics(&|_| true);
+            let gateway =
+                Gateway::new(api::latest::find_api, &new, &mut buffer).only_topics(&|_| true);
             let outcome = pass(gateway, &requests, &responses, chunk);
             assert_eq!(outcome.stop, None);
             let got = MetadataResponse::decode(
