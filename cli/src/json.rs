@@ -38,7 +38,7 @@ fn object(of: &'static StructSchema, version: u8, json: &Json, path: &str) -> Re
             object.unknown_tagged_fields = unknown_tagged_fields(json).with_context(|| path)?;
             continue;
         }
-        let Some((index, field)) = names::field_by_json_name(of, name) else {
+        let Some((index, field)) = names::field_by_json_name(of, name, version) else {
             let fields = (0..of.fields().len() as u8).map(|index| names::json_name(of, index));
             let hint =
                 names::did_you_mean(name, fields).map_or(String::new(), |hint| format!("; {hint}"));

@@ -1,7 +1,7 @@
 //! Messages and fields by the names that Kafka gives them, including those of older releases.
 
 use anyhow::{Result, anyhow};
-use kafka_codec::inspect::{self, Camel, FieldName, RecordTypes, api_name};
+use kafka_codec::inspect::{self, FieldName, RecordTypes, api_name};
 use kafka_codec::schema::{FieldSchema, MessageSchema, Role, StructSchema};
 
 /// The records of `__cluster_metadata` that the inspector names and decodes.
@@ -66,8 +66,8 @@ pub fn did_you_mean(name: &str, names: impl Iterator<Item = String>) -> Option<S
 }
 
 /// Returns the name of a field in JSON, in lower camel case.
-pub fn json_name(of: &StructSchema, index: u8) -> String {
-    Camel(of.field_name(index).unwrap_or_default()).to_string()
+pub fn json_name(of: &'static StructSchema, index: u8) -> String {
+    FieldName { of, index }.in_json().to_string()
 }
 
 /// Returns the description of a field or message as a description of the protocol. It is also the documentation of a Rust
@@ -100,11 +100,15 @@ pub fn type_name(of: &StructSchema, row: &FieldSchema) -> String {
     if row.is_array() { format!("[]{name}") } else { name.to_owned() }
 }
 
-/// Returns the field with this name in JSON, and its index.
-pub fn field_by_json_name(of: &StructSchema, name: &str) -> Option<(u8, &'static FieldSchema)> {
+/// Returns the field with this name in JSON, and its index. Of a field and its late replacement, prefers the one in `version`.
+pub fn field_by_json_name(
+    of: &'static StructSchema,
+    name: &str,
+    version: u8,
+) -> Option<(u8, &'static FieldSchema)> {
     let find = |name: &str| {
-        let index = (0..of.fields().len()).find(|i| json_name(of, *i as u8) == name)?;
-        Some((index as u8, of.fields().get(index)?))
+        let mut named = (0..).zip(of.fields()).filter(|(index, _)| json_name(of, *index) == name);
+        named.clone().find(|(_, field)| field.versions().contains(version)).or_else(|| named.next())
     };
     find(name).or_else(|| {
         let is_here = |alias: &&Alias| alias.of == of.name() && alias.other == name;
@@ -138,6 +142,28 @@ mod tests {
 
     fn found(name: &str, role: Role) -> &'static str {
         message(name, role).map_or("", MessageSchema::name)
+    }
+
+    #[test]
+    #[allow(unreachable_pub, reason = "the macro defines a public struct")]
+    fn a_late_replacement_has_the_name_of_its_member() {
+        use kafka_codec::Message;
+        use kafka_codec::define::{since, versions};
+
+        kafka_codec::message! {
+            #[message(Data, versions = 0..=0)]
+            #[latest(versions = 0..=1)]
+            pub struct Broker<'a> {
+                pub rack: &'a str = versions(0, 0),
+                late rack_v1: Option<&'a str> = since(1).nullable_since(1),
+                pub ip: i32 = since(0),
+                late ip_v6: &'a [u8] = since(1),
+            }
+        }
+        let of = Broker::LATEST.body;
+        assert_eq!([0, 1, 2, 3].map(|index| json_name(of, index)), ["rack", "rack", "ip", "ipV6"]);
+        let index = |version| field_by_json_name(of, "rack", version).map(|(index, _)| index);
+        assert_eq!([0, 1].map(index), [Some(0), Some(1)]);
     }
 
     #[test]
@@ -184,9 +210,9 @@ mod tests {
     fn every_alias_stands_for_a_field() {
         fn has(of: &'static StructSchema, alias: &Alias) -> bool {
             let here = of.name() == alias.of
-                && field_by_json_name(of, alias.other).is_some()
-                && field_by_json_name(of, alias.other).map(|(index, _)| index)
-                    == field_by_json_name(of, alias.name).map(|(index, _)| index);
+                && field_by_json_name(of, alias.other, 0).is_some()
+                && field_by_json_name(of, alias.other, 0).map(|(index, _)| index)
+                    == field_by_json_name(of, alias.name, 0).map(|(index, _)| index);
             here || of.fields().iter().any(|field| of.child(field).is_some_and(|of| has(of, alias)))
         }
         for alias in ALIASES {

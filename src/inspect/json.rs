@@ -9,7 +9,7 @@
 mod part;
 mod records;
 
-use super::name::Camel;
+use super::name::FieldName;
 use super::seen::Seen;
 use super::width::spaces;
 use super::{Inner, Log, Of, Section, Subject, Unpack};
@@ -138,7 +138,7 @@ impl Printer<'_> {
         }
         match seen.field {
             Some((index, _)) if seen.index.is_none() => {
-                self.member(&Camel(seen.of.field_name(index).unwrap_or("")))?;
+                self.member(&FieldName { of: seen.of, index }.in_json())?;
             }
             Some(_) => self.item()?,
             None => {}

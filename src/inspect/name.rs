@@ -22,9 +22,28 @@ pub struct FieldName {
     pub index: u8,
 }
 
+impl FieldName {
+    /// Returns the name as Kafka's JSON writes it.
+    #[doc(hidden)]
+    pub fn in_json(self) -> Camel<'static> {
+        Camel(self.snake())
+    }
+
+    /// Returns Kafka's name in snake_case. If a late field `rack_v14` replaces `rack` in version 14, Kafka has only one field.
+    fn snake(self) -> &'static str {
+        let name = self.of.field_name(self.index).unwrap_or("");
+        let replaced = || {
+            let stem = name.trim_end_matches(|c: char| c.is_ascii_digit()).strip_suffix("_v")?;
+            let (_, old) = self.of.field_by_name(stem)?;
+            (old.versions().last < self.of.row(self.index)?.versions().first).then_some(stem)
+        };
+        replaced().unwrap_or(name)
+    }
+}
+
 impl fmt::Display for FieldName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let name = self.of.field_name(self.index).unwrap_or("");
+        let name = self.snake();
         // These names begin with a lowercase letter in the schema files.
         let small = match name {
             "is_k_raft_controller" => true,

@@ -233,7 +233,7 @@ fn check_json(body: &Body<'_>) -> Result<(), String> {
         printed = line;
     }
     if let Some(tags) = body.unknown_tagged_fields {
-        tree::check_unknown_tags(message.body, &events, tags)
+        tree::check_unknown_tags(message.body, version as u8, &events, tags)
             .map_err(|error| format!("unknownTags: {error:#}"))?;
     }
     let encode = |tree: &Object| {

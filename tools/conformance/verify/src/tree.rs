@@ -236,6 +236,7 @@ fn show(value: Option<&Value>) -> String {
 /// The tagged field that differs.
 pub(crate) fn check_unknown_tags(
     of: &'static StructSchema,
+    version: u8,
     root: &Object,
     json: &Json,
 ) -> Result<()> {
@@ -245,7 +246,8 @@ pub(crate) fn check_unknown_tags(
     {
         let at = json.get("at").and_then(Json::as_str).unwrap_or_default();
         of_root += usize::from(at.is_empty());
-        let object = object_at(of, root, at).with_context(|| format!("{at}: no such structure"))?;
+        let object =
+            object_at(of, version, root, at).with_context(|| format!("{at}: no such structure"))?;
         if !object.unknown_tagged_fields.contains(&(tag, data)) {
             bail!("{at}: tag {tag} is not there, or is another");
         }
@@ -257,14 +259,19 @@ pub(crate) fn check_unknown_tags(
 }
 
 /// Returns the object at a path such as `topics[0].partitions[1]`. The path of the root is empty.
-fn object_at<'o>(of: &'static StructSchema, root: &'o Object, path: &str) -> Option<&'o Object> {
+fn object_at<'o>(
+    of: &'static StructSchema,
+    version: u8,
+    root: &'o Object,
+    path: &str,
+) -> Option<&'o Object> {
     let (mut of, mut object) = (of, root);
     for step in path.split('.').filter(|step| !step.is_empty()) {
         let (name, index) = match step.split_once('[') {
             Some((name, index)) => (name, Some(index.strip_suffix(']')?.parse::<usize>().ok()?)),
             None => (step, None),
         };
-        let (at, field) = names::field_by_json_name(of, name)?;
+        let (at, field) = names::field_by_json_name(of, name, version)?;
         of = of.child(field)?;
         object = match (object.get(at)?, index) {
             (Value::Struct(object), None) => object,
