@@ -2,7 +2,7 @@
 //! size that the error for a smaller one names. The request must be the same if it arrives in pieces.
 #![no_main]
 
-use kafka_codec::api::find_api;
+use kafka_codec::api::latest::find_api;
 use kafka_codec::frame::{self, RequestDecoder, RequestHeader};
 use kafka_codec::schema::Role;
 use kafka_codec::{Decoder, ErrorCode, Message};
@@ -20,7 +20,7 @@ fuzz_target!(|input: &[u8]| {
     received.truncate(len);
     received.extend(body);
 
-    let request = frame::decode_request(&received).expect("has a valid header");
+    let request = frame::decode_request_with(&received, find_api).expect("has a valid header");
     // Produce requests with acks 0 get no response.
     if request.is_answered()
         && let Err(error) = request.refuse(ErrorCode::UnknownServerError, &mut [])

@@ -1,7 +1,7 @@
 //! Rules for all definitions, and facts of the protocol that they must show.
 #![cfg(all(feature = "names", feature = "registry"))]
 
-use kafka_codec::api::{MESSAGES, find, find_by_name};
+use kafka_codec::api::latest::{MESSAGES, find, find_by_name};
 use kafka_codec::schema::{FieldSchema, MessageSchema, Role, StructSchema};
 use kafka_codec::{ApiKey, Message, Request};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -24,8 +24,9 @@ fn structs() -> Vec<&'static StructSchema> {
     all
 }
 
+/// Returns the released versions, which do not change. `cargo drift` checks the later ones.
 fn pairs(role: Role) -> impl Iterator<Item = (&'static MessageSchema, i16)> {
-    let of_role = MESSAGES.iter().filter(move |message| message.role == role);
+    let of_role = kafka_codec::api::MESSAGES.iter().filter(move |message| message.role == role);
     of_role.flat_map(|message| message.versions.iter().map(move |version| (message, version)))
 }
 
@@ -39,7 +40,8 @@ fn handles_are_unique() {
         }
     }
     let fields = |of: &&StructSchema| of.fields().len();
-    assert_eq!((all.len(), all.iter().map(fields).sum()), (552, 1_855));
+    // These are the numbers of Kafka 4.4. Later releases only add to them.
+    assert!(all.len() >= 552 && all.iter().map(fields).sum::<usize>() >= 1_855);
 }
 
 #[test]
@@ -69,7 +71,9 @@ fn requests_name_their_responses() {
     fn check<Q: Request<'static>>() {
         let (request, response) = (Q::SCHEMA, <Q::Response<'static> as Message<'static>>::SCHEMA);
         assert_eq!((response.api_key, response.role), (request.api_key, Role::Response));
-        assert_eq!(request.versions, response.versions, "{}", request.name());
+        for api in [Q::API, Q::LATEST_API] {
+            assert_eq!(api.request.versions, api.response.versions, "{}", request.name());
+        }
     }
     macro_rules! each { ($($key:literal, $role:ident, $body:path;)*) => { $(each!(@$role $body);)* };
         (@Request $body:path) => { check::<$body>() };

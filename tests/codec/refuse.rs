@@ -17,6 +17,7 @@ use kafka_codec::api::fetch::{
 use kafka_codec::api::kip_179::{
     alter_topics::AlterTopicsRequest, replica_status::ReplicaStatusRequest,
 };
+use kafka_codec::api::latest::{MESSAGES, find, find_api};
 use kafka_codec::api::metadata::{
     MetadataRequest, MetadataRequestTopic, MetadataResponse, MetadataResponseTopic,
 };
@@ -26,7 +27,6 @@ use kafka_codec::api::write_txn_markers::{
     WritableTxnMarkerTopic, WritableTxnMarkerTopicResult, WriteTxnMarkersRequest,
     WriteTxnMarkersResponse,
 };
-use kafka_codec::api::{MESSAGES, find, find_api};
 use kafka_codec::frame::{self, RequestHeader, ResponseHeader};
 use kafka_codec::inspect::smallest_frame;
 use kafka_codec::schema::{MessageSchema, Role};
@@ -46,7 +46,7 @@ fn requests() -> impl Iterator<Item = (&'static MessageSchema, i16, Vec<u8>)> {
             let len = smallest_frame(schema, version, &mut buffer).expect("fits");
             let mut frame = buffer[4..len].to_vec();
             // Produce requests with acks 0 get no answer.
-            let body = frame::decode_request(&frame).expect("decodes").body_offset as usize;
+            let body = decode_request(&frame).expect("decodes").body_offset as usize;
             patch(schema, version, &mut frame[body..], |event| {
                 event.get(ProduceRequest::acks).map(|_| Value::I16(-1))
             })
@@ -59,7 +59,7 @@ fn requests() -> impl Iterator<Item = (&'static MessageSchema, i16, Vec<u8>)> {
 #[test]
 fn each_response_is_valid_and_contains_the_error() {
     for (schema, version, request) in requests() {
-        let request = frame::decode_request(&request).expect("decodes");
+        let request = decode_request(&request).expect("decodes");
         let mut buffer = vec![0xa5; 1_000];
         let frame = request.refuse(ERROR, &mut buffer).expect("fits").to_vec();
         let response = find(schema.api_key, Role::Response).expect("there is a response");
@@ -92,7 +92,7 @@ fn records_are_empty_instead_of_null() {
     assert_eq!(PartitionData::default().records, Some(Records(&[])));
     let mut with_records = vec![];
     for (schema, version, request) in requests() {
-        let request = frame::decode_request(&request).expect("decodes");
+        let request = decode_request(&request).expect("decodes");
         let mut buffer = [0xa5; 1_000];
         let frame = request.refuse(ERROR, &mut buffer).expect("fits");
         let response = find(schema.api_key, Role::Response).expect("there is a response");
@@ -117,7 +117,7 @@ fn parts_are_listed_as_in_the_request() {
     let header = RequestHeader::of(&MetadataRequest::SCHEMA, 1, 7, None);
     let mut buffer = [0; 100];
     let frame = frame::encode_request(&header, &request, &mut buffer).expect("fits");
-    let request = frame::decode_request(&frame[4..]).expect("decodes");
+    let request = decode_request(&frame[4..]).expect("decodes");
     let expected = b"\0\0\0\x30\0\0\0\x07\0\0\0\0\xff\xff\xff\xff\0\0\0\x02\
         \0\x1d\0\x06orders\0\0\0\0\0\0\x1d\0\x08readings\0\0\0\0\0";
     assert_eq!(request.refuse(ERROR, &mut [0; 100]), Ok(&expected[..]));
@@ -126,12 +126,12 @@ fn parts_are_listed_as_in_the_request() {
 /// Checks that the refusal of `request` has the same bytes as `expected`.
 fn check<'q, 'r>(version: i16, request: &impl Message<'q>, expected: &impl Message<'r>) {
     fn schema<'a, M: Message<'a>>(_: &M) -> &'static MessageSchema {
-        const { &M::SCHEMA }
+        const { &M::LATEST }
     }
     let header = RequestHeader::of(schema(request), version, 7, None);
     let (mut sent, mut refused, mut encoded) = ([0; 200], [0; 200], [0; 200]);
     let frame = frame::encode_request(&header, request, &mut sent).expect("fits");
-    let refusal = frame::decode_request(&frame[4..]).and_then(|r| r.refuse(ERROR, &mut refused));
+    let refusal = decode_request(&frame[4..]).and_then(|r| r.refuse(ERROR, &mut refused));
     let header = ResponseHeader { correlation_id: 7, ..Default::default() };
     let expected_frame = frame::encode_response(version, &header, expected, &mut encoded);
     assert_eq!(refusal, expected_frame, "{} {version}", schema(request).name());
@@ -267,7 +267,7 @@ fn produce_requests_with_acks_0_get_no_refusal() {
     let mut buffer = [0; 100];
     let request = ProduceRequest { acks: 0, ..Default::default() };
     let frame = frame::encode_request(&header, &request, &mut buffer).expect("fits");
-    let request = frame::decode_request(&frame[4..]).expect("decodes");
+    let request = decode_request(&frame[4..]).expect("decodes");
     assert_eq!(request.refuse(ERROR, &mut [0; 100]), Ok(&[][..]));
     assert!(request.respond(&ProduceResponse::default(), &mut [0; 100]).is_ok());
 }
@@ -276,9 +276,9 @@ fn produce_requests_with_acks_0_get_no_refusal() {
 fn truncated_parts_are_errors() {
     let (mut whole, mut truncated) = (0, 0);
     for (schema, _, request) in requests() {
-        let begin = frame::decode_request(&request).expect("decodes").body_offset as usize;
+        let begin = decode_request(&request).expect("decodes").body_offset as usize;
         for end in begin..request.len() {
-            let request = frame::decode_request(&request[..end]).expect("has a complete header");
+            let request = decode_request(&request[..end]).expect("has a complete header");
             let name = schema.name();
             match request.refuse(ERROR, &mut [0; 1_000]) {
                 Ok(_) => whole += 1,
@@ -298,7 +298,7 @@ fn truncated_parts_are_errors() {
 fn an_unsupported_version_of_api_versions_is_refused_in_version_0() {
     for (_, _, request) in requests().filter(|(schema, ..)| schema.api_key == ApiKey::API_VERSIONS)
     {
-        let request = frame::decode_request(&request).expect("decodes");
+        let request = decode_request(&request).expect("decodes");
         let expected = b"\0\0\0\x10\0\0\0\0\0\x23\0\0\0\x01\0\x12\0\0\0\x05";
         let mut buffer = [0; 100];
         let refusal = request.refuse(ErrorCode::UnsupportedVersion, &mut buffer);
@@ -310,12 +310,12 @@ fn an_unsupported_version_of_api_versions_is_refused_in_version_0() {
 #[test]
 fn changed_bytes_are_refused_or_errors() {
     for (schema, version, request) in requests() {
-        let begin = frame::decode_request(&request).expect("decodes").body_offset as usize;
+        let begin = decode_request(&request).expect("decodes").body_offset as usize;
         for at in begin..request.len() {
             for byte in [0x01, 0x7f, 0x80, 0xff] {
                 let mut request = request.clone();
                 request[at] = byte;
-                let request = frame::decode_request(&request).expect("has a complete header");
+                let request = decode_request(&request).expect("has a complete header");
                 let whole = request.refuse(ERROR, &mut [0; 10_000]).map(<[u8]>::len);
                 let name = schema.name();
                 match whole {
@@ -422,7 +422,7 @@ fn a_request_without_its_body_is_refused_only_if_the_response_needs_none() {
         decoder.front(&mut stream).unwrap();
         let mut request =
             decoder.header(&mut stream, find_api(schema.api_key).unwrap()).unwrap().unwrap();
-        let (whole, mut buffer) = (frame::decode_request(&bytes).unwrap(), [0; 1_000]);
+        let (whole, mut buffer) = (decode_request(&bytes).unwrap(), [0; 1_000]);
         let expected = whole.refuse(ERROR, &mut buffer);
         match request.refuse(ERROR, &mut [0; 1_000]) {
             Ok(refusal) => {
@@ -442,4 +442,9 @@ fn a_request_without_its_body_is_refused_only_if_the_response_needs_none() {
         assert_eq!(request.refuse(ERROR, &mut [0; 1_000]), expected);
     }
     assert!(refused > 100 && bodiless > 100, "{refused}, {bodiless}");
+}
+
+/// Splits a request in any version.
+fn decode_request(frame: &[u8]) -> kafka_codec::Result<frame::Frame<'_, RequestHeader<'_>>> {
+    frame::decode_request_with(frame, find_api)
 }

@@ -87,7 +87,7 @@ impl<'w> Uplink<'w> {
     fn response(&self, request: RequestIds) -> Vec<u8> {
         let choices = &self.world.choices;
         let RequestIds { api_key, api_version: version, correlation_id } = request;
-        let schema = api::find_api(api_key).expect("a known API").response;
+        let schema = api::latest::find_api(api_key).expect("a known API").response;
         let mut body = if choices.fault() {
             choices.body(schema, version)
         } else {

@@ -3,7 +3,7 @@
 #![allow(clippy::indexing_slicing, reason = "a panic fails the test")]
 
 use super::{Decoder, NO_SKIP, Step};
-use crate::api::MESSAGES;
+use crate::api::latest::MESSAGES;
 use crate::schema::FieldId;
 use crate::stream::EventKind;
 use crate::wire::Mode;

@@ -1,8 +1,8 @@
 //! Compares the responses that refuse requests with those of Kafka's own classes.
 
 use crate::{Result, hex, unhex};
+use kafka_codec::api::latest::{MESSAGES, find, find_api};
 use kafka_codec::api::produce::ProduceRequest;
-use kafka_codec::api::{MESSAGES, find};
 use kafka_codec::frame::{self, RequestHeader};
 use kafka_codec::inspect::smallest;
 use kafka_codec::schema::{MessageSchema, Role};
@@ -117,7 +117,7 @@ fn check(api_key: ApiKey, version: i16, request: &str, java: &str) -> Result<()>
     frame.extend(unhex(request).ok_or("no hex")?);
 
     let mut buffer = vec![0; 100_000];
-    let ours = frame::decode_request(&frame)?.refuse(ERROR, &mut buffer)?;
+    let ours = frame::decode_request_with(&frame, find_api)?.refuse(ERROR, &mut buffer)?;
     let ours = frame::next(&mut &*ours, u32::MAX)?.ok_or("no answer")?;
     let response = find(api_key, Role::Response).ok_or("no such API")?;
     let ours = frame::decode_response(response, version, ours)?.body;

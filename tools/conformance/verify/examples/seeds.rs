@@ -4,12 +4,12 @@
 
 use kafka_codec::api::api_versions::ApiVersionsResponse;
 use kafka_codec::api::heartbeat::HeartbeatResponse;
+use kafka_codec::api::latest::{MESSAGES, find_api};
 use kafka_codec::api::metadata::{MetadataResponse, MetadataResponseBroker};
 use kafka_codec::api::produce::ProduceRequest;
 use kafka_codec::api::sasl_authenticate::SaslAuthenticateResponse;
 use kafka_codec::api::sasl_handshake::SaslHandshakeResponse;
-use kafka_codec::api::{MESSAGES, find_api};
-use kafka_codec::frame::{ResponseHeader, decode_request, encode_response};
+use kafka_codec::frame::{ResponseHeader, decode_request_with, encode_response};
 use kafka_codec::inspect::smallest_frame;
 use kafka_codec::record::{Batch, Batches, Compression};
 use kafka_codec::schema::{MessageSchema, Role};
@@ -93,8 +93,8 @@ fn gateways() -> Vec<Vec<u8>> {
                 buffer[..len].to_vec()
             });
             // Produce requests with acks 0 get no response.
-            if let Ok(body) =
-                decode_request(&request[4..]).map(|frame| 4 + frame.body_offset as usize)
+            if let Ok(body) = decode_request_with(&request[4..], find_api)
+                .map(|frame| 4 + frame.body_offset as usize)
             {
                 _ = patch(api.request, version, &mut request[body..], |event| {
                     event.get(ProduceRequest::acks).map(|_| 1_i16.into())
