@@ -57,7 +57,7 @@ part_style() {
     rustfmt --check --edition 2024 edge-c/tests/size/baseline.rs
     git grep -lE --untracked '^#!.*[ /](ba)?sh$' -- ':!*.md' | xargs shellcheck -x
     ruff check -q --no-cache firmware/qemu tools/conformance/clients/gateway
-    ruff check -q --no-cache --extend-select ANN tools/conformance/{other-brokers,clients/gateway/trials}
+    ruff check -q --no-cache --extend-select ANN tools/conformance/{other-brokers,clients/gateway/trials} tools/released
     test -z "$(gofmt -l tools/conformance/{tls,other-brokers,clients/franz-go/gateway,clients/gateway})"
     go vet tools/conformance/tls/front.go
     go vet -C tools/conformance/other-brokers/kfake .
@@ -79,8 +79,9 @@ part_package() {
     tools/scripts/packages includes "${packages[@]}"
 }
 
-# The libraries and the C headers have all that the last release had, with the same types.
+# The libraries and the C headers have all that the last release had, with the same types, versions and defaults.
 part_api() {
+    tools/released/frozen.py
     tools/released/api
 }
 
