@@ -25,6 +25,9 @@ pub(crate) struct Schema {
     /// The flexible versions. Missing for messages that never became flexible.
     #[serde(default)]
     pub(crate) flexible_versions: Range,
+    /// The version of the header for each range of versions, such as `{ "0": "1", "1+": "3" }` (KIP-1313). Missing up
+    /// to Kafka 4.4.
+    pub(crate) header_versions: Option<Json>,
     /// `true` if the highest valid version is not released yet. Schemas of responses omit this: the
     /// value of the request applies to both.
     #[serde(default)]
@@ -69,19 +72,26 @@ fn normalize(schema: &mut Json) {
     if let Some(schema) = schema.as_object_mut() {
         schema.remove("apiKey");
     }
-    let versions = is_key.then(|| Json::from(key.to_string()));
-    if let Some(versions) = &versions {
-        schema["validVersions"] = versions.clone();
-    }
-    for field in schema["fields"].as_array_mut().into_iter().flatten() {
-        // Some tagged fields have no other versions.
-        let tagged = field["taggedVersions"].clone();
-        match &versions {
-            Some(versions) => field["versions"] = versions.clone(),
-            None if field.get("versions").is_none() => field["versions"] = tagged,
-            None => {}
+    if is_key {
+        schema["validVersions"] = key.to_string().into();
+        for field in fields_mut(schema) {
+            field["versions"] = key.to_string().into();
         }
     }
+}
+
+/// Gives the tagged fields without `versions` those in which they are tagged.
+fn complete_versions(parent: &mut Json) {
+    for field in fields_mut(parent) {
+        if let (None, Some(tagged)) = (field.get("versions"), field.get("taggedVersions")) {
+            field["versions"] = tagged.clone();
+        }
+        complete_versions(field);
+    }
+}
+
+fn fields_mut(parent: &mut Json) -> impl Iterator<Item = &mut Json> {
+    parent.get_mut("fields").and_then(Json::as_array_mut).into_iter().flatten()
 }
 
 /// The schema of a field.
@@ -133,6 +143,7 @@ impl Schema {
         // Some files have a property twice. The last one counts, as in Java.
         let mut value: Json = serde_json::from_str(&json)?;
         normalize(&mut value);
+        complete_versions(&mut value);
         let schema: Self = serde_json::from_value(value)?;
         add_abouts(&schema.fields, &mut texts);
         for common in &schema.common_structs {
@@ -140,6 +151,16 @@ impl Schema {
             add_abouts(&common.fields, &mut texts);
         }
         Ok((schema, texts))
+    }
+
+    /// Returns the header that `headerVersions` gives a version, or `None` if it names none in a known form.
+    pub(crate) fn header_version(&self, version: i16) -> Option<i16> {
+        let version = u8::try_from(version).ok()?;
+        let (_, header) =
+            self.header_versions.as_ref()?.as_object()?.iter().find(|(range, _)| {
+                Range::try_from(range.to_string()).is_ok_and(|range| range.0.contains(version))
+            })?;
+        Scalar::deserialize(header).ok()?.text().parse().ok()
     }
 
     /// Returns the fields of the structure that a field contains.

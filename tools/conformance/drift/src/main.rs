@@ -6,12 +6,29 @@
 //! Maven downloads the jars of the release. The tool reads their schema files, and asks their classes for error codes,
 //! header versions and constants.
 //!
+//! `kafka-codec-drift 4.5.0 FOLDER...` reads the JSON files in the folders instead, such as
+//! `clients/src/main/resources/common/message` of Kafka's source, and needs neither Maven nor Java. It compares only those
+//! messages, and no error codes or constants. Headers are compared where a file has `headerVersions`. Keep each response
+//! with its request, which says whether a version is unstable.
+//!
+//! # The lines to paste
+//!
+//! | Change in Kafka | Output |
+//! |---|---|
+//! | A message's versions, or which are current, unstable, flexible or have another header | The whole `#[latest(..)]`. Put it after `#[api]` or `#[message]`, in place of an earlier one |
+//! | A new field | Its `late` line, and the field before it |
+//! | A field that newer versions lack | Its `versions(..)` |
+//! | A field that widens or becomes nullable | Its `versions(..)`, and a `late` successor such as `port_v14`. Keep that name, by which the tool pairs both with Kafka's field |
+//! | A new message or structure | Its definition, with `pub` members |
+//!
+//! The tool treats every existing definition as released. It shows a renamed field as one new and one missing field,
+//! which belong in `RENAMED` instead.
+//!
 //! # Adopting a release
 //! CONTRIBUTING.md has the steps for the definitions. These steps follow:
 //!
 //! 1. Add each intended difference to `intended/list.rs` with its reason, or to `RENAMED` there if only a name has
-//!    changed. An entry that no longer applies is an error. The tool sees only the definitions in `for_each_message!`,
-//!    so the fields and versions of new structs in a submodule such as `v5` are intended differences too.
+//!    changed. An entry that no longer applies is an error.
 //! 2. For a new enumeration, add a type to the codec's `src/api/constants/`, its Java class to `constants/classes.rs`
 //!    here, and its fields to `tests/codec/constants.rs`. List a new constant as intended for the older releases, and a
 //!    constant that no class defines with its source.
@@ -20,13 +37,15 @@
 //! 4. If the tool stops at a new property of the schema files, find out what it means for the encoding, and add it to
 //!    `kafka.rs`. A new `entityType` needs a variant in the codec's `src/schema/annotation.rs`.
 //! 5. Set `NEWEST` in `compare.rs` to the release's number. Add the release to the intended differences that still
-//!    apply, and to `part_drift` in `tools/scripts/parts.sh`, and use it in `part_oracle` there. Update the counts in
-//!    `tests/codec/definitions.rs` and `tools/conformance/verify/tests/messages/main.rs`.
+//!    apply, and to `part_drift` in `tools/scripts/parts.sh`, and use it in `part_oracle` there and as `newest` in
+//!    `tools/conformance/replay/run`. Update the counts in `tests/codec/definitions.rs` and
+//!    `tools/conformance/verify/tests/messages/`.
 //!
 //! A new error code makes `./check.sh semver` warn that `ErrorCode::Unknown` has moved, which is harmless.
 
 mod compare;
 mod constants;
+mod facts;
 mod intended;
 mod kafka;
 mod release;
@@ -42,8 +61,8 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::{env, iter};
 
-const USAGE: &str =
-    "usage: kafka-codec-drift [--intended] VERSION   (of kafka-clients, such as 4.4.0)";
+const USAGE: &str = "usage: kafka-codec-drift [--intended] VERSION [FOLDER]...\n\
+    VERSION is that of kafka-clients, such as 4.4.0. Schema files in folders replace its download.";
 
 fn main() -> ExitCode {
     match run() {
@@ -58,16 +77,24 @@ fn main() -> ExitCode {
 
 /// Returns `true` if there are only intended differences.
 fn run() -> Result<bool> {
-    let (options, versions): (Vec<_>, Vec<_>) =
+    let (options, arguments): (Vec<_>, Vec<_>) =
         env::args().skip(1).partition(|arg| arg.starts_with('-'));
     let shows_intended = options == ["--intended"];
-    let ([version], true) = (&versions[..], shows_intended || options.is_empty()) else {
+    let ([version, folders @ ..], true) = (&arguments[..], shows_intended || options.is_empty())
+    else {
         anyhow::bail!(USAGE);
     };
     series(version).context(USAGE)?;
-    let release = Release::fetch(version)?;
+    let release = match folders {
+        [] => Release::fetch(version)?,
+        _ => Release::from_folders(version, folders)?,
+    };
     let comparison = compare::compare(&release, &constants::read(&sources())?, RENAMED);
-    let sorted = intended::sort(&comparison, version, INTENDED, RENAMED);
+    let mut sorted = intended::sort(&comparison, version, INTENDED, RENAMED);
+    if release.is_partial {
+        // An entry may be about a part of the release that the folders lack.
+        sorted.stale.clear();
+    }
     let shared = texts::shared(&sources(), &release.texts)?;
 
     if shows_intended {
@@ -91,7 +118,7 @@ fn sources() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../src")
 }
 
-/// Prints new messages, fields, error codes and constants first, each with the text to add to our definitions.
+/// Prints the differences, starting with those that have a text to add to our definitions.
 fn print_unintended(sorted: &Sorted, version: &str) {
     let (new, other): (Vec<_>, Vec<_>) = sorted.unintended.iter().partition(|d| d.new.is_some());
     let is_unknown = series(version) > Some(NEWEST);

@@ -2,10 +2,11 @@
 //!
 //! Maven fetches kafka-clients, kafka-metadata, kafka-server, the coordinators of groups and transactions, and their
 //! dependencies. A small Java program then reads the jars and calls their classes. Nothing else is downloaded.
-//! Uses `constants` and `kafka`.
+//! Uses `constants`, `kafka` and `set`.
 
 use crate::constants::{CLASSES, Number};
 use crate::kafka::Schema;
+use crate::set::Set;
 use anyhow::{Context, Result, bail, ensure};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -17,6 +18,8 @@ use std::{env, fs, process};
 pub(crate) struct Release {
     /// The version, such as `4.4.0`.
     pub(crate) version: String,
+    /// `true` if only some schema files are known, and none of the classes.
+    pub(crate) is_partial: bool,
     /// All messages, by name.
     pub(crate) schemas: BTreeMap<String, Schema>,
     /// All error codes.
@@ -51,20 +54,44 @@ impl Release {
         Self::read(version, &directory.0)
     }
 
+    /// Reads the schema files in `folders` as a part of the release `version`.
+    ///
+    /// # Errors
+    /// If a folder has no schema file, or one that cannot be read.
+    pub(crate) fn from_folders(version: &str, folders: &[impl AsRef<Path>]) -> Result<Self> {
+        let mut release = Self { version: version.to_owned(), is_partial: true, ..Self::default() };
+        for folder in folders.iter().map(AsRef::as_ref) {
+            release.read_schemas(folder).with_context(|| folder.display().to_string())?;
+        }
+        Ok(release)
+    }
+
+    /// Returns the unstable versions of a message. Those of a response are in the schema of its request.
+    pub(crate) fn unstable(&self, schema: &Schema) -> Set {
+        let request = schema.name.strip_suffix("Response").map(|name| format!("{name}Request"));
+        let request = request.and_then(|name| self.schemas.get(&name));
+        match request.unwrap_or(schema).latest_version_unstable {
+            true => Set::from(schema.valid_versions.0).highest(),
+            false => Set::default(),
+        }
+    }
+
+    /// Returns the header for a version of a request or response, if its schema or the classes name one.
+    pub(crate) fn header_version(&self, schema: &Schema, version: i16) -> Option<i16> {
+        schema.header_version(version).or_else(|| {
+            let (request, response) = *self.headers.get(&(schema.api_key?, version))?;
+            match schema.role.as_str() {
+                "request" => Some(request),
+                "response" => Some(response),
+                _ => None,
+            }
+        })
+    }
+
     /// Reads the files that `Export.java` has written.
     fn read(version: &str, directory: &Path) -> Result<Self> {
         let mut release = Self { version: version.to_owned(), ..Self::default() };
-        for entry in fs::read_dir(directory.join("schemas"))? {
-            let path = entry?.path();
-            let file = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-            let text = fs::read_to_string(&path)?;
-            let (schema, texts) = Schema::parse(&text).with_context(|| file.clone())?;
-            if is_undefined_record(&schema.name) {
-                continue;
-            }
-            release.texts.extend(texts.into_iter().map(|text| (file.clone(), text)));
-            release.schemas.insert(schema.name.clone(), schema);
-        }
+        release.read_schemas(&directory.join("schemas"))?;
         for line in fs::read_to_string(directory.join("errors.tsv"))?.lines() {
             let [code, name, is_retriable, message] = columns(line)?;
             let error = KafkaError { name: name.into(), is_retriable: is_retriable.parse()? };
@@ -81,8 +108,25 @@ impl Release {
             let number = Number { value: value.parse()?, bits: bits.parse()? };
             release.constants.entry(class.into()).or_default().insert(member.into(), number);
         }
-        ensure!(!release.schemas.is_empty(), "the jar of {version} holds no schema files");
         Ok(release)
+    }
+
+    fn read_schemas(&mut self, folder: &Path) -> Result<()> {
+        let paths = fs::read_dir(folder)?.map(|entry| Ok(entry?.path()));
+        let mut paths: Vec<PathBuf> = paths.collect::<Result<_>>()?;
+        paths.retain(|path| path.extension().is_some_and(|extension| extension == "json"));
+        ensure!(!paths.is_empty(), "found no schema files of {}", self.version);
+        for path in paths {
+            let file = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+            let text = fs::read_to_string(&path)?;
+            let (schema, texts) = Schema::parse(&text).with_context(|| file.clone())?;
+            if is_undefined_record(&schema.name) {
+                continue;
+            }
+            self.texts.extend(texts.into_iter().map(|text| (file.clone(), text)));
+            self.schemas.insert(schema.name.clone(), schema);
+        }
+        Ok(())
     }
 }
 

@@ -13,6 +13,11 @@ impl Set {
         Self(self.0.intersection(&other.0).copied().collect())
     }
 
+    /// Returns the versions that are in either set.
+    pub(crate) fn or(&self, other: &Self) -> Self {
+        self.iter().chain(other.iter()).collect()
+    }
+
     /// Returns the versions that are not in `other`.
     pub(crate) fn without(&self, other: &Self) -> Self {
         Self(self.0.difference(&other.0).copied().collect())
@@ -49,10 +54,8 @@ impl Set {
         self.0.last().copied().into_iter().collect()
     }
 
-    /// Returns the set in the notation of Kafka: `none`, `3`, `0-3, 5`. If `of` is given and the set
-    /// contains its highest version, the last range is open: `5+`.
-    pub(crate) fn show(&self, of: Option<&Self>) -> String {
-        let last = of.and_then(|of| of.0.last());
+    /// Returns the first and the last version of each range without gaps.
+    pub(crate) fn runs(&self) -> Vec<(i16, i16)> {
         let mut runs: Vec<(i16, i16)> = vec![];
         for version in self.iter() {
             match runs.last_mut() {
@@ -60,6 +63,14 @@ impl Set {
                 _ => runs.push((version, version)),
             }
         }
+        runs
+    }
+
+    /// Returns the set in the notation of Kafka: `none`, `3`, `0-3, 5`. If `of` is given and the set
+    /// contains its highest version, the last range is open: `5+`.
+    pub(crate) fn show(&self, of: Option<&Self>) -> String {
+        let last = of.and_then(|of| of.0.last());
+        let runs = self.runs();
         let show = |(first, end): (i16, i16)| match end {
             end if Some(&end) == last => format!("{first}+"),
             end if first == end => first.to_string(),

@@ -1,61 +1,67 @@
 //! Writes definitions of messages and fields that are not defined here yet. They lack the
-//! descriptions, and do not compile until these are added. Uses `kafka`.
+//! descriptions, and do not compile until these are added. Uses `facts` and `kafka`.
 
+use crate::facts::Facts;
 use crate::kafka::{Field, Range, Schema};
 use std::fmt::Write;
 
 /// Returns the definition of a message and of its structures.
-pub(crate) fn message(schema: &Schema) -> String {
-    let Range(valid) = schema.valid_versions;
-    let mut facts = format!("versions = {}..={}", valid.first, valid.last);
-    let Range(flexible) = schema.flexible_versions;
-    if !flexible.is_empty() {
-        let _ = write!(facts, ", flexible = {}..", flexible.first);
-    }
-    if schema.latest_version_unstable {
-        let _ = write!(facts, ", unstable = {0}..={0}", valid.last);
-    }
+pub(crate) fn message(schema: &Schema, facts: &Facts) -> String {
     let role = upper_first(&schema.role);
-    if let Some(name) = schema.name.strip_suffix("Request") {
-        facts.insert_str(0, &format!("response = super::{name}Response, "));
-    }
-    let mut attribute = match schema.api_key {
+    let response = schema.name.strip_suffix("Request");
+    let response =
+        response.map_or(String::new(), |api| format!("response = super::{api}Response, "));
+    let mut attributes = match schema.api_key {
         Some(id) if schema.role == "metadata" => {
-            format!("    // Type {id} in `record_types!`.\n    #[message(Data, {facts})]\n")
+            format!("// Type {id} in `record_types!`.\n{}", facts.attribute("message(Data, "))
         }
-        Some(key) => format!("    #[api({key}, {role}, {facts})]\n"),
-        None => format!("    #[message({role}, {facts})]\n"),
+        Some(key) => facts.attribute(&format!("api({key}, {role}, {response}")),
+        None => facts.attribute(&format!("message({role}, ")),
     };
     if !schema.listeners.is_empty() {
-        let _ = writeln!(attribute, "    #[listeners({})]", schema.listeners.join(", "));
+        let _ = write!(attributes, "\n#[listeners({})]", schema.listeners.join(", "));
     }
-    let mut structures = vec![(schema.name.as_str(), &schema.fields[..])];
-    let mut text = String::new();
-    let mut done = 0;
-    while let Some((name, fields)) = structures.get(done).copied() {
-        let (macro_name, attribute) = match done {
-            0 => ("message", attribute.as_str()),
-            _ => ("structure", ""),
-        };
-        let _ = writeln!(text, "{macro_name}! {{\n{attribute}    pub struct {name}<'a> {{");
-        for of in fields {
-            let _ = writeln!(text, "        {}", field(of));
-            let (name, children) = (of.of.trim_start_matches("[]"), schema.fields_of(of));
-            if !children.is_empty() && structures.iter().all(|(known, _)| *known != name) {
-                structures.push((name, children));
-            }
-        }
-        text.push_str("    }\n}\n");
-        done += 1;
+    let head = format!("message! {{\n    {}", attributes.replace('\n', "\n    "));
+    definition(&head, &schema.name, &schema.fields, schema, &mut vec![])
+}
+
+/// Returns the definitions of the structures in a field that are not yet `defined`, and adds their names to that list.
+pub(crate) fn structures<'s>(
+    schema: &'s Schema,
+    field: &'s Field,
+    defined: &mut Vec<&'s str>,
+) -> String {
+    let (name, fields) = (field.of.trim_start_matches("[]"), schema.fields_of(field));
+    if fields.is_empty() || defined.contains(&name) {
+        return String::new();
     }
+    defined.push(name);
+    definition("structure! {", name, fields, schema, defined)
+}
+
+fn definition<'s>(
+    head: &str,
+    name: &str,
+    fields: &'s [Field],
+    schema: &'s Schema,
+    defined: &mut Vec<&'s str>,
+) -> String {
+    let mut text = format!("{head}\n    pub struct {name}<'a> {{\n");
+    for member in fields {
+        let line = field(&snake_case(&member.name), member, member.versions.0.first);
+        let _ = writeln!(text, "        pub {line}");
+    }
+    text.push_str("    }\n}\n");
+    text.extend(fields.iter().map(|member| structures(schema, member, defined)));
     text
 }
 
-/// Returns the line that defines a field.
-pub(crate) fn field(field: &Field) -> String {
-    let (Range(versions), Range(nullable)) = (field.versions, field.nullable_versions);
-    let name = snake_case(&field.name);
-    let raw = if ["type", "match"].contains(&name.as_str()) { "r#" } else { "" };
+/// Returns the line that defines a field from version `first` on, without `pub` or `late`.
+pub(crate) fn field(name: &str, field: &Field, first: u8) -> String {
+    let (Range(mut versions), Range(mut nullable)) = (field.versions, field.nullable_versions);
+    versions.first = first;
+    nullable.first = nullable.first.max(first);
+    let raw = if ["type", "match"].contains(&name) { "r#" } else { "" };
     let mut of = rust_type(field.of.trim_start_matches("[]"));
     if field.of.starts_with("[]") {
         of = format!("Array<'a, {of}>");
@@ -92,7 +98,7 @@ pub(crate) fn field(field: &Field) -> String {
     if !field.entity_type.is_empty() {
         spec += &format!(".entity(Entity::{})", upper_first(&field.entity_type));
     }
-    format!("pub {raw}{name}: {of} = {spec},")
+    format!("{raw}{name}: {of} = {spec},")
 }
 
 /// Returns the line that defines an error code.
@@ -128,7 +134,7 @@ fn upper_first(word: &str) -> String {
 
 /// Converts `ThrottleTimeMs` to `throttle_time_ms`, and `IsKRaftController` to
 /// `is_k_raft_controller`.
-fn snake_case(name: &str) -> String {
+pub(crate) fn snake_case(name: &str) -> String {
     let mut snake = String::new();
     let letters: Vec<char> = name.chars().collect();
     for (at, letter) in letters.iter().enumerate() {
@@ -200,7 +206,7 @@ structure! {
     }
 }
 ";
-        assert_eq!(message(&schema), expected);
+        assert_eq!(message(&schema, &Facts::new(&Default::default(), &schema)), expected);
         assert_eq!(error(95, "NO_COLOUR", true), "95 NoColour \"NO_COLOUR\" retriable, \"\";");
     }
 }

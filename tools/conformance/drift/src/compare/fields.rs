@@ -1,10 +1,10 @@
 //! Compares the fields of a structure.
 
 use super::Check;
+use super::advice::{Advice, original_name};
 use super::annotations::printed_fields;
 use crate::kafka::{Field as Theirs, Schema};
 use crate::set::Set;
-use crate::sketch;
 use kafka_codec::schema::{FieldSchema as Ours, Kind, MessageSchema, StructSchema, Versions};
 
 /// The name of a field, and the versions that have it.
@@ -16,6 +16,19 @@ struct Row {
     name: &'static str,
     field: &'static Ours,
     versions: Set,
+}
+
+/// Removes and returns the rows for the field that Kafka calls `name` in `versions`: a field and its successors.
+fn take_rows(rows: &mut Vec<Row>, name: &str, versions: &Set) -> Vec<Row> {
+    let is_named = |ours: &str| ours == name || camel_case(ours) == name;
+    let mut found: Vec<Row> = rows
+        .extract_if(.., |row| {
+            (is_named(row.name) || is_named(original_name(row.name, row.field)))
+                && !row.versions.and(versions).is_empty()
+        })
+        .collect();
+    found.sort_by_key(|row| row.field.versions().first);
+    found
 }
 
 impl<'r> Check<'r> {
@@ -44,7 +57,9 @@ impl<'r> Check<'r> {
             .collect();
         let ours: Vec<Place> = rows.iter().map(|row| (row.name, row.versions.clone())).collect();
         let printed = printed_fields(message, of);
+        let advice = Advice { schema, message, of };
         let mut order = vec![];
+        let mut previous: Option<String> = None;
         for field in theirs {
             let versions = all.within(field.versions.0);
             if versions.is_empty() {
@@ -53,33 +68,68 @@ impl<'r> Check<'r> {
             self.result.fields += 1;
             let name = self.name(&format!("{place}.{}", lower_first(&field.name)));
             let name = name.rsplit('.').next().unwrap_or("");
-            let found =
-                rows.iter().position(|row| row.name == name || camel_case(row.name) == name);
-            let Some(found) = found else {
+            let found = take_rows(&mut rows, name, &versions);
+            let Some(newest) = found.last() else {
                 let place = format!("{place}.{}", field.name);
-                self.report_new(&place, "versions", versions.show(Some(all)), sketch::field(field));
+                let text = advice.add(field, previous.as_deref());
+                self.report_new(&place, "versions", versions.show(Some(all)), text);
+                previous = Some(advice.name(field));
                 continue;
             };
-            let row = rows.remove(found);
-            order.push((row.name, versions.clone()));
-            let place = format!("{place}.{}", row.name);
-            self.same_set(&place, "versions", &versions, &row.versions, all);
-            let common = versions.and(&row.versions);
-            self.field(&place, schema, field, message, row.field, of.child(row.field), &common);
-            self.annotation(&place, field, &printed[usize::from(row.index)]);
-            // Kafka does not mark all topics.
-            if field.entity_type == "topicName" {
-                self.same(&place, "topic", true, of.has_topics(row.name));
-            }
-            if let Some(child) = of.child(row.field) {
-                self.fields(&place, schema, schema.fields_of(field), message, child, &common);
+            previous = Some(newest.name.into());
+            let mut remaining = versions;
+            for row in &found {
+                let is_newest = row.index == newest.index;
+                let versions =
+                    if is_newest { remaining.clone() } else { remaining.and(&row.versions) };
+                remaining = remaining.without(&versions);
+                order.push((row.name, versions.clone()));
+                let place = format!("{place}.{}", row.name);
+                self.field_versions(&place, &advice, &versions, row, all);
+                let common = versions.and(&row.versions);
+                let count = self.result.differences.len();
+                self.field(&place, schema, field, message, row.field, of.child(row.field), &common);
+                // A field with a successor keeps its default, since its type may not have the new one.
+                if is_newest {
+                    self.advise(count, advice.succeed(row.name, field, row.field, &common));
+                    self.same(&place, "default", their_default(field), our_default(row.field));
+                }
+                self.annotation(&place, field, &printed[usize::from(row.index)]);
+                // Kafka does not mark all topics.
+                if field.entity_type == "topicName" {
+                    self.same(&place, "topic", true, of.has_topics(row.name));
+                }
+                if let Some(child) = of.child(row.field) {
+                    self.fields(&place, schema, schema.fields_of(field), message, child, &common);
+                }
             }
         }
         for row in &rows {
-            let place = format!("{place}.{}", row.name);
-            self.report(&place, "versions", "none".into(), row.versions.show(Some(all)));
+            self.field_versions(
+                &format!("{place}.{}", row.name),
+                &advice,
+                &Set::default(),
+                row,
+                all,
+            );
         }
         self.order(place, &order, &ours, all);
+    }
+
+    /// Compares the versions that have a field.
+    fn field_versions(
+        &mut self,
+        place: &str,
+        advice: &Advice<'_>,
+        theirs: &Set,
+        row: &Row,
+        all: &Set,
+    ) {
+        let count = self.result.differences.len();
+        self.same_set(place, "versions", theirs, &row.versions, all);
+        let last = theirs.iter().last().filter(|last| row.versions.contains(last + 1));
+        let last = last.and_then(|last| u8::try_from(last).ok());
+        self.advise(count, last.map(|last| advice.end(row.name, row.field, last)));
     }
 
     /// Compares the order of the fields that both have. Reports the first version that differs.
@@ -135,7 +185,6 @@ impl<'r> Check<'r> {
         self.same_set(place, "flexible", &compact, &ours_compact, all);
 
         self.same(place, "ignorable", theirs.is_ignorable(), ours.is_ignorable());
-        self.same(place, "default", their_default(theirs), our_default(ours));
     }
 }
 

@@ -215,7 +215,14 @@ fn what_a_newer_release_adds_is_new() {
     );
     let found = differences("4.5.0", &newer);
     let sketches: Vec<_> = found.iter().filter_map(|d| d.new.as_deref()).collect();
-    assert_eq!(sketches, ["", "pub zone: Option<&'a str> = since(3).nullable_since(3),"]);
+    assert_eq!(
+        sketches,
+        [
+            "#[latest(versions = 0..=3, flexible = 0..)]",
+            "// In `DescribeClusterBroker`, after `rack`:\n\
+             late zone: Option<&'a str> = since(3).nullable_since(3),"
+        ]
+    );
     let found: Vec<_> = found.iter().map(|d| d.show("4.5.0").to_string()).collect();
     assert_eq!(
         found,
