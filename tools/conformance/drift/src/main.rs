@@ -18,7 +18,7 @@
 //! | A message's versions, or which are current, unstable, flexible or have another header | The whole `#[latest(..)]`. Put it after `#[api]` or `#[message]`, in place of an earlier one |
 //! | A new field | Its `late` line, and the field before it |
 //! | A field that newer versions lack | Its `versions(..)` |
-//! | A field that widens or becomes nullable | Its `versions(..)`, and a `late` successor such as `port_v14`. Keep that name, by which the tool pairs both with Kafka's field |
+//! | An untagged field that widens or becomes nullable | Its `versions(..)`, and a `late` successor such as `port_v14`. Keep that name, by which the tool pairs both with Kafka's field |
 //! | A new message or structure | Its definition, with `pub` members |
 //!
 //! The tool treats every existing definition as released. It shows a renamed field as one new and one missing field,

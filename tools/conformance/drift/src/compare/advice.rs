@@ -16,6 +16,13 @@ pub(super) struct Advice<'s> {
     pub(super) of: &'static StructSchema,
 }
 
+/// A late field that continues another one with a new type.
+pub(super) struct Successor {
+    pub(super) name: String,
+    /// The instruction to end the old field, and the line for the new one.
+    pub(super) text: String,
+}
+
 impl Advice<'_> {
     /// Returns our name for a new field.
     pub(super) fn name(&self, theirs: &Field) -> String {
@@ -37,14 +44,18 @@ impl Advice<'_> {
         format!("// In `{}`, end `{name}` with `versions({first}, {last})`.", self.of.name())
     }
 
-    /// Returns the lines for a successor, if our type cannot hold Kafka's values in an unreleased one of the versions `all`.
+    /// Returns a successor for the field `name`, if its type cannot hold Kafka's values in a new version among `all`.
     pub(super) fn succeed(
         &self,
         name: &str,
         theirs: &Field,
         ours: &FieldSchema,
         all: &Set,
-    ) -> Option<String> {
+    ) -> Option<Successor> {
+        // Two fields cannot share a tag.
+        if ours.tag().is_some() {
+            return None;
+        }
         let is_same_kind = match self.of.child(ours) {
             Some(_) => !self.schema.fields_of(theirs).is_empty(),
             None => theirs.of.trim_start_matches("[]") == ours.kind().name(),
@@ -59,8 +70,10 @@ impl Advice<'_> {
         let released = api::find_by_name(self.message.name()).unwrap_or(self.message).versions;
         let kept = released.last.max(ours.versions().first);
         let first = u8::try_from(changed.iter().find(|version| *version > kept.into())?).ok()?;
-        let late = self.late(&format!("{}_v{first}", original_name(name, ours)), theirs, first);
-        Some(format!("{} Add after it:\n{late}", self.end(name, ours, first - 1)))
+        let end = self.end(name, ours, first - 1);
+        let name = format!("{}_v{first}", original_name(name, ours));
+        let text = format!("{end} Add after it:\n{}", self.late(&name, theirs, first));
+        Some(Successor { name, text })
     }
 
     /// Returns the line for a late field from version `first` on, and the structures that are new with it.

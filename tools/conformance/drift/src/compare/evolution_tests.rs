@@ -180,6 +180,14 @@ fn a_field_that_widens_gets_a_successor() {
 }
 
 #[test]
+fn a_new_field_follows_the_successor_of_the_field_before_it() {
+    let schema = schema(json!({ "validVersions": "0-2", "fields": [
+        field("Colour", "string", "0+"), field("Coats", "int32", "0+"), field("Dry", "bool", "2+"),
+    ] }));
+    assert!(to_paste(&schema, RELEASED).ends_with("after `coats_v2`:\nlate dry: bool = since(2),"));
+}
+
+#[test]
 fn a_new_api_has_its_header_and_the_instability_of_its_request() {
     let folder = std::env::temp_dir().join(format!("kafka-codec-drift-new-{}", std::process::id()));
     std::fs::create_dir_all(&folder).expect("a folder");

@@ -91,7 +91,10 @@ impl<'r> Check<'r> {
                 self.field(&place, schema, field, message, row.field, of.child(row.field), &common);
                 // A field with a successor keeps its default, since its type may not have the new one.
                 if is_newest {
-                    self.advise(count, advice.succeed(row.name, field, row.field, &common));
+                    if let Some(successor) = advice.succeed(row.name, field, row.field, &common) {
+                        self.advise(count, Some(successor.text));
+                        previous = Some(successor.name);
+                    }
                     self.same(&place, "default", their_default(field), our_default(row.field));
                 }
                 self.annotation(&place, field, &printed[usize::from(row.index)]);
