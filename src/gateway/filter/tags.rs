@@ -13,7 +13,7 @@ const TAGS: &[FieldId] = &[fetch::FetchRequest::cluster_id.id()];
 
 /// Returns `true` if all tags of a request and of its header are in [`TAGS`], up to the version `newest`.
 pub(super) const fn are_reviewed(request: &MessageSchema, newest: i16) -> bool {
-    let header = request.header_version(newest).expect("the request lacks this version");
+    let Some(header) = request.header_version(newest) else { return false };
     are_listed(request.body, newest) && are_listed(RequestHeader::LATEST.body, header)
 }
 
