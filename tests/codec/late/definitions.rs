@@ -64,6 +64,8 @@ pub(super) mod after {
             late zone: &'a str = since(4).ignorable(),
             late weight: i32 = since(4).default(-1),
             pub r#type: i8 = since(0),
+            /// A tagged string in the element of an array.
+            late rack: &'a str = since(4).tagged(0),
         }
     }
     structure! {
