@@ -125,3 +125,20 @@ fn for_each_body(check: impl Fn(&Decoder, &[u8], &mut Rng)) {
         }
     }
 }
+
+#[test]
+fn the_bytes_after_an_error_in_a_nested_structure_can_become_trailing_ones() {
+    // The name of the only topic is null, which version 1 does not allow.
+    let body = b"\0\0\0\x01\xff\xffrest";
+    let schema = <crate::api::metadata::MetadataRequest<'_> as crate::message::Message<'_>>::LATEST;
+    let (mut decoder, mut input) = (Decoder::new(&schema, 1, body.len()).unwrap(), &body[..]);
+    while let Ok(event) = decoder.next(&mut input) {
+        assert!(event.is_some());
+    }
+    decoder.resume_as_trailing();
+    let event = decoder.next(&mut &b"\xff\xffrest"[..]).unwrap().unwrap();
+    assert!(
+        matches!(event.kind, crate::stream::EventKind::Trailing(chunk) if chunk.bytes == b"\xff\xffrest")
+    );
+    assert!(decoder.is_done());
+}
