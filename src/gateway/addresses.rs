@@ -90,7 +90,10 @@ const _: () = {
     let mut rest = FIELDS.as_slice();
     while let [[id, host, port], others @ ..] = rest {
         assert!(id.index() < host.index(), "the id of a broker has to precede its address");
-        assert!(port.follows(*host), "the gateway finds a host directly before its port");
+        assert!(
+            port.follows(*host),
+            "a field separates a host in `FIELDS` from its port, so `Redirect` has to skip it"
+        );
         rest = others;
     }
 };
@@ -142,12 +145,15 @@ mod tests {
         ApiKey::STREAMS_GROUP_DESCRIBE,
     ];
 
-    /// Adds the host and the port of each structure that has both.
-    fn collect(structure: &StructSchema, found: &mut Vec<[FieldId; 2]>) {
-        if let (Some((host, _)), Some((port, _))) =
-            (structure.field_by_name("host"), structure.field_by_name("port"))
-        {
-            found.push([structure.field_id(host), structure.field_id(port)]);
+    /// Adds each host that has a port, with the name of its structure.
+    fn collect(structure: &StructSchema, found: &mut Vec<(&str, [FieldId; 2])>) {
+        for (host, name) in (0..).map_while(|index| Some((index, structure.field_name(index)?))) {
+            if name.contains("host")
+                && let Some((port, _)) = structure.field_by_name(&name.replace("host", "port"))
+            {
+                found
+                    .push((structure.name(), [structure.field_id(host), structure.field_id(port)]));
+            }
         }
         let children = structure.fields().iter().filter_map(|field| structure.child(field));
         children.for_each(|child| collect(child, found));
@@ -166,10 +172,9 @@ mod tests {
             }
         }
         let known = FIELDS.map(|[_, host, port]| [host, port]);
-        assert!(
-            found.iter().all(|fields| known.contains(fields)),
-            "`FIELDS` lacks one of {found:?}"
-        );
+        for (name, fields) in &found {
+            assert!(known.contains(fields), "`FIELDS` lacks the address in {name}");
+        }
         assert_eq!(found.len(), known.len());
     }
 }

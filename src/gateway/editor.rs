@@ -54,7 +54,7 @@ const _: () = assert!(
     ApiVersion::api_key.id().index() == 0
         && ApiVersion::min_version.id().follows(ApiVersion::api_key.id())
         && MetadataResponseTopic::error_code.id().index() == 0,
-    "the removal of an API or a topic begins at these fields"
+    "an API or a topic begins with a new field, which its removal has to include"
 );
 
 impl Editor {

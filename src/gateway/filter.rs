@@ -54,7 +54,7 @@ const METADATA_BY_ID: i16 = 12;
 
 const _: () = assert!(
     MetadataResponseTopic::name.id().follows(MetadataResponseTopic::error_code.id()),
-    "the filter finds the error code of a topic directly before its name"
+    "a new field precedes the name of a topic, so `decide` has to keep its bytes open"
 );
 
 impl Filter {
@@ -233,3 +233,6 @@ const TOPICS: [FieldId; 17] = [
     delete_records::DeleteRecordsTopic::name.id(),
     DescribeConfigsResource::resource_name.id(),
 ];
+
+#[cfg(all(test, feature = "inspect", feature = "descriptions"))]
+mod tests;
