@@ -296,10 +296,13 @@ fn truncated_parts_are_errors() {
 /// After this error, clients read the response in version 0.
 #[test]
 fn an_unsupported_version_of_api_versions_is_refused_in_version_0() {
-    for (_, _, request) in requests().filter(|(schema, ..)| schema.api_key == ApiKey::API_VERSIONS)
+    for (schema, _, request) in
+        requests().filter(|(schema, ..)| schema.api_key == ApiKey::API_VERSIONS)
     {
         let request = decode_request(&request).expect("decodes");
-        let expected = b"\0\0\0\x10\0\0\0\0\0\x23\0\0\0\x01\0\x12\0\0\0\x05";
+        let expected =
+            [&b"\0\0\0\x10\0\0\0\0\0\x23\0\0\0\x01\0\x12\0\0\0"[..], &[schema.versions.last]]
+                .concat();
         let mut buffer = [0; 100];
         let refusal = request.refuse(ErrorCode::UnsupportedVersion, &mut buffer);
         assert_eq!(refusal, Ok(&expected[..]));

@@ -228,7 +228,8 @@ fn a_newer_api_versions_request_is_made_too_new_for_the_broker_too() {
         )
     };
     for chunk in CHUNKS {
-        let outcome = pass(filtered(&mut [0; 1024]), &request(6), &[response(6)], chunk);
+        let newer = i16::from(ApiVersionsRequest::LATEST.versions.last) + 1;
+        let outcome = pass(filtered(&mut [0; 1024]), &request(newer), &[response(newer)], chunk);
         assert_eq!(
             (outcome.stop, outcome.broker, outcome.client),
             (None, request(i16::MAX), response(5))

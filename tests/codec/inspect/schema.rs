@@ -134,8 +134,9 @@ include_topic_authorized_operations TAG_BUFFER
     assert!(of("RequestHeader", 2).contains("  client_id => NULLABLE_STRING\n"));
     assert!(of("RequestHeader", 2).starts_with("RequestHeader (Version: 2) => request_api_key "));
     assert!(of("ProduceRequest", 2).contains("records => RECORDS\n"));
-    let error = Grammar::new(message("MetadataRequest"), 14).expect_err("no such version");
-    assert_eq!(error.kind, ErrorKind::UnsupportedVersion { version: 14 });
+    let version = i16::from(message("MetadataRequest").versions.last) + 1;
+    let error = Grammar::new(message("MetadataRequest"), version).expect_err("no such version");
+    assert_eq!(error.kind, ErrorKind::UnsupportedVersion { version });
 }
 
 #[test]
