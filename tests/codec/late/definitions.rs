@@ -1,4 +1,4 @@
-//! The same messages before and after each kind of change that Kafka makes.
+//! Defines messages before and after each kind of change that Kafka makes.
 #![allow(unreachable_pub, reason = "the macros define public structs")]
 
 pub(super) mod before {
