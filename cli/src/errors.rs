@@ -114,6 +114,18 @@ pub(crate) const fn advice(error: ErrorCode) -> &'static str {
         ErrorCode::UnknownSubscriptionId => {
             "ask for the subscription again, with GetTelemetrySubscriptions."
         }
+        ErrorCode::ReassignmentInProgress => {
+            "wait until ListPartitionReassignments no longer lists the reassignment, and send the \
+             same request again."
+        }
+        ErrorCode::NonEmptyGroup | ErrorCode::GroupSubscribedToTopic => {
+            "wait until the group's consumers have left, and send the same request again."
+        }
+        ErrorCode::GroupMaxSizeReached => "wait until a member has left, and join the group again.",
+        ErrorCode::DuplicateBrokerRegistration => {
+            "wait until the session of the broker's previous process has expired, and register \
+             again. If the error stays, two brokers have the same id."
+        }
         ErrorCode::NewLeaderElected => by_remedy(Remedy::Nothing),
         _ => by_remedy(error.remedy()),
     }
@@ -142,8 +154,8 @@ const fn by_remedy(remedy: Remedy) -> &'static str {
         }
         Remedy::Rejoin => "join the group again.",
         _ => {
-            "give up: the same request fails again unless the request, the permissions or the \
-             configuration change."
+            "give up: the same request fails again unless the request, the permissions, the \
+             configuration or the state of the cluster change."
         }
     }
 }
@@ -181,6 +193,20 @@ mod tests {
             );
         }
         assert!(!explained("85").contains("KIP-179"));
+    }
+
+    #[test]
+    fn errors_that_pass_with_time_advise_another_attempt() {
+        for name in [
+            "REASSIGNMENT_IN_PROGRESS",
+            "NON_EMPTY_GROUP",
+            "GROUP_SUBSCRIBED_TO_TOPIC",
+            "GROUP_MAX_SIZE_REACHED",
+            "DUPLICATE_BROKER_REGISTRATION",
+        ] {
+            assert!(explained(name).contains("should do: wait until "), "{}", explained(name));
+        }
+        assert!(explained("INVALID_CONFIG").contains("should do: give up"));
     }
 
     #[test]
