@@ -166,17 +166,21 @@ fn parts(shown: &[Shown<'_>], args: &Args) -> Result<String> {
 
 const ABOUT_EXAMPLES: &str = "\
 The examples are the smallest valid messages: numbers are 0, strings and bytes are empty,
-each array has one element, and records are one empty batch of 61 bytes. Sizes include the
-four bytes of the size before a message.";
+each array has one element, and records are one empty batch of 61 bytes.";
 
 /// Returns the page as text.
 fn page(shown: &[Shown<'_>], screen: &Screen) -> Result<String> {
     let Some(first) = shown.first() else { bail!("nothing to show") };
     let mut out = String::new();
     writeln!(out, "{}\n", inspect::api_name(first.message))?;
+    let sizes = match first.framing {
+        Framing::Size => "Sizes include the\nfour bytes of the size before a message.",
+        _ => "They are shown\nwithout a frame.",
+    };
+    let about = format!("{ABOUT_EXAMPLES} {sizes}");
     match screen.width {
-        Some(_) => writeln!(out, "{}\n", ABOUT_EXAMPLES.replace('\n', " "))?,
-        None => writeln!(out, "{ABOUT_EXAMPLES}\n")?,
+        Some(_) => writeln!(out, "{}\n", about.replace('\n', " "))?,
+        None => writeln!(out, "{about}\n")?,
     }
     let facts = facts(shown);
     let width = facts.iter().map(|(name, _)| name.len()).max().unwrap_or(0);

@@ -1,4 +1,4 @@
-//! `show --full` names the keys of arrays, and the errors of a response.
+//! `show --full` names the keys of arrays, the errors of a response, and what its sizes include.
 
 use super::run;
 
@@ -47,4 +47,19 @@ fn pages_name_errors_that_can_be_looked_up() {
         }
     }
     assert!(page("AlterTopics").contains("Only one reassignment can run at a time."));
+}
+
+#[test]
+fn only_examples_with_a_frame_mention_its_size() {
+    for (args, has_frame) in [
+        (&["AlterPartition"][..], true),
+        (&["AlterTopics", "--key", "1000"], true),
+        (&["AlterTopics"], false),
+        (&["RequestHeader"], false),
+        (&["OffsetCommitKey"], false),
+    ] {
+        let page = run(&[&["show", "--full"], args].concat(), b"").out;
+        assert_eq!(page.contains("four bytes of the size"), has_frame, "{page}");
+        assert_eq!(page.contains("without a frame"), !has_frame, "{page}");
+    }
 }
