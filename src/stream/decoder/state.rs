@@ -9,7 +9,8 @@ pub(super) struct Level {
     pub(super) of: &'static StructSchema,
     /// The number of elements of the current array, or the tag of the current tagged field.
     pub(super) count: u32,
-    /// The number of elements of the current array that have not been read.
+    /// The number of elements of the current array that have not been read. Among tagged fields, while `index` is
+    /// `FieldId::UNKNOWN`, it is a flag instead: 0 before the first one, and 1 once `count` holds an unknown tag.
     pub(super) elements: u32,
     /// The value that `Decoder::left` should have at the end of the current tagged field.
     pub(super) tag_end: u32,
