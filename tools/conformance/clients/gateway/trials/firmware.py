@@ -95,6 +95,18 @@ class Trial:
             assert client.read == {value}, "Another value was read."
         assert self.cluster.read(topic, 1) == [[value]], "Another value is stored."
 
+    def measures_an_upload(self) -> None:
+        """Prints the rate of the second of two large records, which finds its connection open."""
+        value = random.Random(1).randbytes(450_000)
+        for path, address in (("the gateway", self.device.address), ("a direct connection in plaintext", self.cluster.addresses[0])):
+            producer, errors = Producer({"bootstrap.servers": address, "linger.ms": 0, "log_level": 0}), []
+            for _ in range(2):
+                start = time.monotonic()
+                producer.produce("plant.rate", value, on_delivery=lambda error, _, errors=errors: errors.append(error))
+                producer.flush(PATIENCE)
+            assert errors == [None, None], errors
+            print(f"librdkafka uploads {len(value) / 1e3 / (time.monotonic() - start):,.0f} KB/s through {path}.")
+
     def stores_records_with_acks_0(self) -> None:
         values = [str(number) for number in range(3_000)]
         with step("3,000 requests with acks 0 are all stored"):
@@ -167,7 +179,7 @@ def main(directory: str) -> None:
     with ExitStack() as stack:
         # The short sessions make the gateway renew its logins.
         cluster = Cluster(stack, work, *tls_listener(work), "connections.max.reauth.ms=60000")
-        cluster.create(["plant.first", "plant.large", "plant.plain", "plant.unacked", "payroll"], 1, 1)
+        cluster.create(["plant.first", "plant.large", "plant.plain", "plant.rate", "plant.unacked", "payroll"], 1, 1)
         cluster.create_on(["java-4.4", "librdkafka"], LEADERS)
         cluster.set_password("gateway", "wrong")
 
@@ -177,6 +189,7 @@ def main(directory: str) -> None:
             trial.recovers_from_faults()
             trial.blames_no_broker_for_a_client_that_leaves()
             trial.passes_a_large_record("plant.large")
+            trial.measures_an_upload()
             trial.stores_records_with_acks_0()
             trial.serves_a_group_through_a_reset("java-4.4")
             trial.serves_a_group_through_a_reset("librdkafka")
@@ -192,6 +205,7 @@ def main(directory: str) -> None:
             settings = f'{ALLOWED}brokers = "{cluster.addresses[0]}"'
             trial = Trial(work, cluster, Device(power, work, "plain", cluster.gateway_port + 40, settings))
             trial.passes_a_large_record("plant.plain")
+            trial.measures_an_upload()
             trial.refuses_a_forbidden_topic()
             trial.device.check_stack(11_000)
 
