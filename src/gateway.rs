@@ -85,14 +85,28 @@ use transit::Transit;
 /// # What changes
 /// - Each address that [`Addresses`](crate::exchange::Addresses) finds is replaced or removed. Those in Metadata,
 ///   FindCoordinator and DescribeCluster are replaced. Those of new leaders (KIP-951) are removed, so clients look them up in
-///   the metadata. Configs, DescribeQuorum and the texts of errors can still reveal addresses.
+///   the metadata. Configs, DescribeQuorum and the texts of errors can still reveal addresses. With a
+///   [filter](Self::only_topics), only the texts of errors can.
 /// - In ApiVersions responses, the maximum version of each API is lowered to the newest one that the gateway lets
 ///   through. An API that it does not let through is left out, or gets the versions -1 to -1 once the response has filled
 ///   the buffer. Produce and Fetch always stay, since clients need to see both, and are refused when they are used.
-/// - If a response is too large for the buffer, the gateway has to send the size of the frame before it knows all
-///   changes. It then sends an upper bound, and pads the response to that size. The padding is an unknown tagged field
-///   or, in versions without tagged fields, zeros after the end of the message. kafka-go rejects these zeros, and so does
-///   Sarama, which uses the affected versions if it is configured for a Kafka version before 2.4.
+///
+/// # Padding
+/// New host names change the size of a frame, which is sent first. So the gateway buffers a response up to the end of its
+/// list of brokers. If the list does not fit, it sends an upper bound, and pads the response to that size. What it removes
+/// after it has sent the size becomes padding too.
+///
+/// Padding is an unknown tagged field, which clients skip. Metadata before version 9 has no tagged fields, and gets trailing
+/// zeros instead. For clients that reject those, take a buffer of at least the largest of these sizes:
+///
+/// ```text
+/// 1024
+/// 2 * brokers * (longest_name + rack + 20)
+/// 8 * (brokers * (growth + 1) + gateway_name + 10)
+/// ```
+///
+/// All lengths are in bytes. `rack` is the longest rack, and `longest_name` the longest host name of a broker or the gateway.
+/// `growth` is the length by which the gateway's name exceeds the shortest name of a broker, or 0.
 ///
 /// # What stops it
 /// The gateway writes no responses of its own. If a frame cannot pass, `advance` returns a [`Stop`], and the program closes
@@ -160,7 +174,7 @@ impl<'b, const N: usize> Gateway<'b, N> {
     ///
     /// A quarter of `buffer` is for requests, and the rest for responses. A buffer of 1,024 bytes is enough for any
     /// valid host name or topic name. A larger buffer needs fewer reads and writes, and responses can list more brokers
-    /// before they need padding.
+    /// before they need [padding](Self#padding).
     pub fn new(find: fn(ApiKey) -> Option<ApiSchema>, host: &'b str, buffer: &'b mut [u8]) -> Self {
         const { assert!(N > 0, "a gateway needs room for one request in flight") };
         let quarter = buffer.len() / 4;

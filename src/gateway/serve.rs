@@ -38,9 +38,13 @@ impl<const N: usize> Gateway<'_, N> {
     /// [login](Site::login). It asks for the list of brokers at the start, and before each request whose response names
     /// brokers, so the gateway's APIs have to include Metadata.
     ///
-    /// Before it returns, it delivers all requests that have passed, and their responses, also if the client has closed
-    /// its sending side. After requests with acks 0, it waits until the broker has read them. A client that leaves
-    /// before a broker has responded ends the search, unless it has sent more than ApiVersions.
+    /// Unless a peer fails, it delivers all requests that have passed, and their responses, also if the client has closed
+    /// its sending side. A client that leaves before a broker has responded ends the search, unless it has sent more than
+    /// ApiVersions.
+    ///
+    /// After requests with acks 0, it asks for metadata, since the response proves that the broker has read them. It cannot
+    /// ask after a request that has passed only in part, or after a response that has stopped the gateway. It then gives
+    /// the transport two seconds to deliver them, which a slow link can exceed.
     ///
     /// A read from `client` must be safe to cancel, as those of embassy-net, tokio and rustls are. [`Upstream::connect`]
     /// says what the broker's transport needs. If the future is dropped, close both connections.

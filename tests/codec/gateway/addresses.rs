@@ -44,7 +44,7 @@ fn clusters_of_any_size_get_the_address_of_the_gateway() {
     }
 }
 
-/// Checks the rule in docs/proxies.md#addresses-and-padding.
+/// Checks the rule for padding in the documentation of `Gateway`.
 #[test]
 fn a_buffer_of_the_documented_size_needs_no_padding() {
     let mut random = fastrand::Rng::with_seed(1);
