@@ -1,4 +1,4 @@
-//! The programs of docs/proxies.md. The one without an executor runs here, through reboots, and the firmware runs in QEMU.
+//! The programs of the gateway's guides. The one without an executor runs here, through reboots, and the firmware runs in QEMU.
 
 #[expect(unreachable_pub, reason = "the file is a copy of the guide's code")]
 mod polled;
@@ -19,7 +19,8 @@ use std::time::Duration;
 fn the_guide_shows_these_programs() {
     let guide = include_str!("../../../../docs/proxies.md");
     assert!(guide.contains(&format!("```rust\n{}```", include_str!("guide/polled.rs"))));
-    let excerpt = guide.split_once("```rust,ignore\n").unwrap().1.split_once("```").unwrap().0;
+    let readme = include_str!("../../../../firmware/gateway/README.md");
+    let excerpt = readme.split_once("```rust,ignore\n").unwrap().1.split_once("```").unwrap().0;
     assert!(include_str!("../../../../firmware/gateway/src/main.rs").contains(excerpt));
 }
 
