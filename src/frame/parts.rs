@@ -22,14 +22,14 @@ use crate::wire::{AllVersions, AnyVersion, Context, Mode, Place, WithGaps, Write
 /// use kafka_codec::compose;
 /// use std::io::Write;
 ///
-/// /// `logs` has the batches of partition 0, 1 and so on.
+/// /// `logs` has the batches and the high watermark of partition 0, 1 and so on.
 /// fn serve(
 ///     request: &Frame<'_, RequestHeader<'_>>,
-///     logs: &[&[u8]],
+///     logs: &[(&[u8], i64)],
 ///     socket: &mut impl Write,
 /// ) -> Result<(), Box<dyn std::error::Error>> {
-///     let partitions = (0..).zip(logs).map(|(partition_index, log)| {
-///         compose!(PartitionData { partition_index, records: Nullable(Some(gap(log.len()))) })
+///     let partitions = (0..).zip(logs).map(|(partition_index, &(log, high_watermark))| {
+///         compose!(PartitionData { partition_index, high_watermark, records: Nullable(Some(gap(log.len()))) })
 ///     });
 ///     let topic = compose!(FetchableTopicResponse { topic: "pictures", partitions: from_iter(partitions) });
 ///     let mut buffer = [0; 512];
@@ -39,7 +39,7 @@ use crate::wire::{AllVersions, AnyVersion, Context, Mode, Place, WithGaps, Write
 ///     for part in parts {
 ///         match part {
 ///             Part::Bytes(bytes) => socket.write_all(bytes)?,
-///             Part::Gap(_) => socket.write_all(logs.next().expect("a log for each gap"))?,
+///             Part::Gap(_) => socket.write_all(logs.next().expect("a log for each gap").0)?,
 ///         }
 ///     }
 ///     Ok(())
@@ -47,7 +47,7 @@ use crate::wire::{AllVersions, AnyVersion, Context, Mode, Place, WithGaps, Write
 /// # use kafka_codec::{Pinned, Request, frame};
 /// # let (mut buffer, mut sent) = ([0; 64], Vec::new());
 /// # let bytes = Pinned::<FetchRequest<'_>, 12>::NEWEST.encode_request(7, None, &FetchRequest::default(), &mut buffer)?;
-/// # serve(&frame::decode_request_with(&bytes[4..], |_| Some(FetchRequest::API))?, &[&[1; 900], &[2; 700]], &mut sent)?;
+/// # serve(&frame::decode_request_with(&bytes[4..], |_| Some(FetchRequest::API))?, &[(&[1; 900], 9), (&[2; 700], 7)], &mut sent)?;
 /// # let response = frame::decode_response(FetchRequest::API.response, 12, &sent[4..])?;
 /// # let partitions = response.decode::<FetchResponse>()?.responses.get(0).unwrap().partitions;
 /// # assert_eq!(partitions.get(1).unwrap().records.unwrap().0, [2; 700]);
