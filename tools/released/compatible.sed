@@ -4,6 +4,3 @@
 #
 #   # `Error` has moved, and is still exported from the crate's root.
 #   s/kafka_codec::error::Error\b/kafka_codec::error::kind::Error/g
-
-# The listing names `Gateway` by its new path in `impl` blocks. The line of the struct itself still checks the old one.
-/^impl/s/kafka_codec::exchange::Gateway\b/kafka_codec::gateway::Gateway/g
