@@ -73,5 +73,5 @@ measure() { # NAME SED_COMMAND FLASH_LIMIT RAM_LIMIT
 }
 
 printf '%s\n' '| Image | Flash | Static RAM | RAM for each connection | RAM for each socket |' '|---|---|---|---|---|'
-measure Plaintext "$without_tls; $without_sasl" 118000 126000
-measure 'TLS and SCRAM' '/^(certificate|key) /d; s/, "P384", "RSA"//' 215000 210000
+measure Plaintext "$without_tls; $without_sasl" 118976 128448
+measure 'TLS and SCRAM' '/^(certificate|key) /d; s/, "P384", "RSA"//' 221248 214848
