@@ -25,8 +25,13 @@ build_programs() {
 # The tests and doctests of the workspace with all features. They include the released stores and the recorded traffic.
 part_tests() {
     # Many tests wait for a timeout or a child process, so there are more threads than cores.
-    RUST_TEST_THREADS=${RUST_TEST_THREADS:-$((2 * $(getconf _NPROCESSORS_ONLN)))} \
+    export RUST_TEST_THREADS=${RUST_TEST_THREADS:-$((2 * $(getconf _NPROCESSORS_ONLN)))}
+    if [ -n "${SKIP_CODEC_TESTS-}" ]; then
+        build_programs
+        tools/scripts/remaining-tests
+    else
         cargo test --locked --workspace --all-features --no-fail-fast
+    fi
 }
 
 # The golden vectors, which Kafka's Java classes have written, and the frames of real clients.
