@@ -8,20 +8,22 @@
 //! # Giving up
 //! A caller can stop waiting for a response at any time, for example after a timeout. The request stays in
 //! flight. When its response arrives late, the session skips it, and each later call still gets the response to
-//! its own request.
+//! its own request. Since only a few requests can be in flight, call [`BufferedSession::give_up`] before you send another.
 
 // The parts:
 // - Requests in flight: `in_flight`, `sent`, `window` and `throttle`.
 // - Versions: `negotiation` fills `ranges`, from which `choice` picks with the help of `topics`. `own` has the APIs
 //   that Kafka lacks.
 // - SASL: `login` has the exchange, and `sasl` the mechanisms.
-// - Buffers and transports: `buffered`, `buffer`, `submit`, `upload`, `tasks` and `io`.
+// - Buffers and transports: `buffered`, `buffer`, `submit`, `upload`, `tasks`, `cursor` and `io`.
 // - Syntax: `bootstrap` and `topic_name`.
 
 pub mod bootstrap;
 mod buffer;
 mod buffered;
 mod choice;
+#[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
+mod cursor;
 mod in_flight;
 pub mod io;
 mod login;
@@ -374,8 +376,8 @@ impl<const N: usize> Session<N> {
     /// Returns the throttle time of the last response in milliseconds: how long the broker asks the client to
     /// wait.
     ///
-    /// [`BufferedSession::receive`] and [`Walk`] set this time. Programs that read responses in another way set it
-    /// with [`throttle`](Self::throttle).
+    /// [`BufferedSession::receive`], [`Walk`] and a connection's `events` set this time. Programs that read responses in
+    /// another way set it with [`throttle`](Self::throttle).
     pub const fn throttle_time_ms(&self) -> i32 {
         self.throttle_time_ms
     }

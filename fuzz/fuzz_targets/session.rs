@@ -5,15 +5,18 @@
 //! of the peer.
 #![no_main]
 
+use embassy_futures::{poll_once, yield_now};
+use embedded_io_async::{ErrorType, Read, Write};
 use kafka_codec::api::heartbeat::HeartbeatRequest;
 use kafka_codec::api::metadata::MetadataRequest;
 use kafka_codec::session::sasl::Plain;
 use kafka_codec::session::{
-    BufferedSession, Login, Negotiate, Progress, Response, Session, Task, Walk,
+    BufferedSession, Login, Negotiate, Progress, Response, Session, Task, Walk, io,
 };
-use kafka_codec::{ApiKey, Error};
+use kafka_codec::{ApiKey, AsyncConnection, Error, ErrorKind, SessionFault};
 use kafka_codec_fuzz::chunk;
 use libfuzzer_sys::fuzz_target;
+use std::{convert::Infallible, task::Poll};
 
 fuzz_target!(|input: &[u8]| {
     let [task, requests, count, rest @ ..] = input else { return };
@@ -27,7 +30,15 @@ fuzz_target!(|input: &[u8]| {
         }
         1 => assert_eq!(negotiate(stream, &[]), negotiate(stream, sizes), "in pieces"),
         2 => assert_eq!(login(stream, &[]), login(stream, sizes), "in pieces"),
-        _ => assert_eq!(walk(stream, &[]), walk(stream, sizes), "in pieces"),
+        _ => {
+            let whole = walk(stream, &[]);
+            assert_eq!(whole, walk(stream, sizes), "in pieces");
+            let looped = events(stream, sizes);
+            // Only `walk` holds the first event back until the body has begun.
+            let has_only_header =
+                whole == (0, 0, Ok(None)) && looped.1 == 0 && looped.2 != Ok(Some(()));
+            assert!(whole == looped || has_only_header, "{whole:?} and in a loop {looped:?}");
+        }
     }
 });
 
@@ -149,4 +160,65 @@ fn walk(stream: &[u8], sizes: &[u8]) -> (usize, i32, Result<Option<()>, Error>) 
     // If a string turns out to be malformed, the number of its chunks depends on the pieces.
     let events = if result.is_ok() { events } else { 0 };
     (events, kafka.session().throttle_time_ms(), result)
+}
+
+/// Returns what [`walk`] does, but from a connection's `events`. Each call that has to wait is cancelled.
+fn events(stream: &[u8], sizes: &[u8]) -> (usize, i32, Result<Option<()>, Error>) {
+    let (mut incoming, mut outgoing) = ([0; 64], [0; 256]);
+    let mut session = BufferedSession::new(Session::new(MAX), None, &mut incoming, &mut outgoing);
+    session.session_mut().versions_mut().set(ApiKey::METADATA, 12, 12);
+    let sent = session.submit(&MetadataRequest::default()).expect("fits");
+    let peer = Peer { pieces: pieces(stream, sizes), piece: &[] };
+    let mut kafka = AsyncConnection::with_session(peer, session);
+    let (mut events, mut count) = (kafka.events(sent), 0);
+    let result = loop {
+        let Poll::Ready(next) = poll_once(events.next()) else { continue };
+        match next {
+            Ok(Some(event)) => {
+                count += usize::from(chunk(&event).is_none_or(|chunk| chunk.is_first))
+            }
+            Ok(None) => break Ok(Some(())),
+            Err(io::Error::Kafka(error))
+                if error.kind == ErrorKind::Session(SessionFault::Closed) =>
+            {
+                break Ok(None);
+            }
+            Err(io::Error::Kafka(error)) => break Err(error),
+        }
+    };
+    drop(events);
+    let count = if result.is_ok() { count } else { 0 };
+    (count, kafka.session().session().throttle_time_ms(), result)
+}
+
+/// A transport that waits before each piece.
+struct Peer<'s, P> {
+    pieces: P,
+    piece: &'s [u8],
+}
+
+impl<P> ErrorType for Peer<'_, P> {
+    type Error = Infallible;
+}
+
+impl<'s, P: Iterator<Item = &'s [u8]>> Read for Peer<'s, P> {
+    async fn read(&mut self, buffer: &mut [u8]) -> Result<usize, Infallible> {
+        if self.piece.is_empty()
+            && let Some(piece) = self.pieces.next()
+        {
+            self.piece = piece;
+            yield_now().await;
+        }
+        self.piece.read(buffer).await
+    }
+}
+
+impl<P> Write for Peer<'_, P> {
+    async fn write(&mut self, bytes: &[u8]) -> Result<usize, Infallible> {
+        Ok(bytes.len())
+    }
+
+    async fn flush(&mut self) -> Result<(), Infallible> {
+        Ok(())
+    }
 }

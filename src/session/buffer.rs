@@ -65,6 +65,14 @@ impl<'b> Buffer<'b> {
         self.buffer.get(start..self.start).unwrap_or(&[])
     }
 
+    /// Returns the last `len` bytes that have been taken. They stay in place until [`space`](Self::space) is called.
+    #[cfg(any(feature = "embedded-io", feature = "embedded-io-async"))]
+    #[inline]
+    pub(super) fn last_taken(&self, len: usize) -> &[u8] {
+        debug_assert!(len <= self.start);
+        self.buffer.get(self.start.wrapping_sub(len)..self.start).unwrap_or(&[])
+    }
+
     pub(super) fn drop_front(&mut self, len: usize) {
         self.take_front(len);
     }

@@ -10,6 +10,7 @@
 
 mod client;
 mod conversation;
+mod events;
 #[cfg(feature = "std")]
 mod forms;
 mod giving_up;

@@ -340,7 +340,7 @@ part_c() {
 part_fuzz() {
     build_programs
     "$CARGO_TARGET_DIR/debug/examples/seeds"
-    cargo clippy -q --locked --manifest-path fuzz/Cargo.toml --no-default-features --bin serve -- -D warnings
+    cargo clippy -q --locked --manifest-path fuzz/Cargo.toml --no-default-features --bin={serve,session} -- -D warnings
     fuzz/run
 }
 

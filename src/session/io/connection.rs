@@ -199,8 +199,8 @@ macro_rules! connection {
 connection! {
     /// A connection over a transport that blocks, with at most `N` requests in flight.
     ///
-    /// If the transport reports a timeout, the connection can still be used: send another request, or call
-    /// [`receive`](Self::receive) again to wait longer for the response to one that was sent.
+    /// If the transport reports a timeout, the connection can still be used: call [`receive`](Self::receive) again to wait
+    /// longer, or [give up](BufferedSession::give_up) and send another request.
     ///
     /// ```
     /// # fn ports<T>(mut kafka: kafka_codec::Connection<'_, T>) -> Result<(), Box<dyn std::error::Error>>
@@ -216,12 +216,12 @@ connection! {
     ///
     /// // A response of any size:
     /// let sent = kafka.send(&MetadataRequest::default())?;
-    /// kafka.walk(sent, |event| {
+    /// let mut events = kafka.events(sent);
+    /// while let Some(event) = events.next()? {
     ///     if let Some(port) = event.get(MetadataResponseBroker::port) {
     ///         println!("a broker at port {port}");
     ///     }
-    ///     Ok(())
-    /// })?;
+    /// }
     /// # Ok(())
     /// # }
     /// ```
@@ -239,7 +239,7 @@ connection! {
     /// If a cancelled call has already submitted its request, later calls send that request once, unless you restart
     /// the connection. To know for certain whether a request was submitted, use [`BufferedSession::submit`], which does
     /// not wait. Then wait for the response with [`receive`](Self::receive), which you can cancel and call again as
-    /// often as you like.
+    /// often as you like. If you stop waiting, [give up](BufferedSession::give_up) before you send another request.
     ///
     /// The futures are `Send` if the transport and the arguments are, so `tokio::spawn` accepts them. Transports and
     /// arguments that are not `Send` work too.
@@ -258,12 +258,12 @@ connection! {
     ///
     /// // A response of any size:
     /// let sent = kafka.send(&MetadataRequest::default()).await?;
-    /// kafka.walk(sent, |event| {
+    /// let mut events = kafka.events(sent);
+    /// while let Some(event) = events.next().await? {
     ///     if let Some(port) = event.get(MetadataResponseBroker::port) {
     ///         println!("a broker at port {port}");
     ///     }
-    ///     Ok(())
-    /// }).await?;
+    /// }
     /// # Ok(())
     /// # }
     /// ```

@@ -96,6 +96,14 @@ macro_rules! conversation {
             assert_eq!(fails.await.unwrap_err().to_string(), name);
             let sent = kafka.send(&request).await.unwrap();
             kafka.run(&mut Walk::new(sent, |_| Ok(()))).await.unwrap();
+            let sent = kafka.send(&request).await.unwrap();
+            let (mut events, mut controller) = (kafka.events(sent), None);
+            while let Some(event) = events.next().await.unwrap() {
+                tokio::task::yield_now().await;
+                controller = event.get(MetadataResponse::controller_id).or(controller);
+            }
+            drop(events);
+            assert_eq!(controller, Some(-1));
 
             let record = Record { key: Some(name.as_bytes()), ..Default::default() };
             let batch = large_batch(BatchOptions::default(), record, ValueSum { len: 1, crc: 0 });
@@ -122,11 +130,11 @@ fn each_method_can_be_spawned() {
         tokio::spawn(conversation!((), &mut Plain<'_>)),
         tokio::spawn(conversation!((), &mut (dyn Mechanism + Send))),
     ];
-    assert_eq!(tasks.map(|task| runtime.block_on(task).unwrap()), [14; 2]);
+    assert_eq!(tasks.map(|task| runtime.block_on(task).unwrap()), [15; 2]);
 }
 
 #[test]
 fn neither_the_transport_nor_the_mechanism_has_to_be_send() {
     let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-    assert_eq!(runtime.block_on(conversation!(Rc::new(()), &mut dyn Mechanism)), 14);
+    assert_eq!(runtime.block_on(conversation!(Rc::new(()), &mut dyn Mechanism)), 15);
 }

@@ -60,6 +60,7 @@ fn connection() -> core::result::Result<(), Error<Infallible>> {
         Ok(())
     });
     black_box(walked?);
+    black_box(connection.events(sent).next()?);
     black_box(connection.capture::<Cluster>(sent)?);
     black_box(connection.restart(Wire));
     let session = connection.session_mut();
