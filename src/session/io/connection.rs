@@ -3,6 +3,7 @@
 use super::{Error, Result};
 use crate::error::ErrorKind;
 use crate::session::{ApiVersions, BufferedSession, Progress, Session, Task};
+use core::ops::Range;
 
 /// Defines a type of connection. `[async]` and `[.await]` are empty for the type that blocks. `pause` lets other
 /// tasks run.
@@ -20,6 +21,9 @@ macro_rules! connection {
             pub(super) has_pinned: bool,
             /// `true` if bytes were written since the transport was last flushed.
             is_dirty: bool,
+            /// The correlation ids of the last consecutive sends that timed out or were cancelled. The program has no `Sent`
+            /// for them.
+            pub(super) interrupted: Range<i32>,
         }
 
         impl<'b, T> $name<'b, T> {
@@ -44,7 +48,7 @@ macro_rules! connection {
             /// Returns a connection over a transport that has just been opened, with this session. Use this to
             /// limit the size of responses, or to choose `N`.
             pub const fn with_session(io: T, session: BufferedSession<'b, N>) -> Self {
-                Self { io, session, has_pinned: false, is_dirty: false }
+                Self { io, session, has_pinned: false, is_dirty: false, interrupted: 0..0 }
             }
 
             /// Replaces the transport with `io`, which has just been opened, and returns the previous transport. Drops

@@ -266,3 +266,42 @@ fn events_of_a_finished_request_leave_the_others_in_flight() {
         assert_eq!(kafka.read(second), Ok(2));
     }
 }
+
+/// Lets a send time out, or cancels it, after it has submitted its request.
+fn interrupt_send(kafka: &mut AnyKafka) {
+    const REQUEST_LEN: usize = 24;
+    let written = kafka.peer().written.next_multiple_of(REQUEST_LEN);
+    kafka.peer().delays = Delays::AtWritten(written + 1);
+    assert_eq!(kafka.ask(-1), Err(TIMEOUT));
+}
+
+#[test]
+fn interrupted_sends_never_fill_the_connection() {
+    for seed in 0..20 {
+        for mut kafka in AnyKafka::both() {
+            let random = &mut Rng::with_seed(seed);
+            for generation_id in 0..20 {
+                (0..random.u8(..12)).for_each(|_| interrupt_send(&mut kafka));
+                let sent = kafka.ask(generation_id).unwrap();
+                match random.bool() {
+                    true => assert_eq!(kafka.read(sent), Ok(generation_id)),
+                    false => drop(kafka.events(sent)),
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn interrupted_sends_never_displace_a_response_that_the_program_can_read() {
+    for before in 0..4 {
+        for mut kafka in AnyKafka::both() {
+            (0..before).for_each(|_| interrupt_send(&mut kafka));
+            let sent = kafka.ask(1).unwrap();
+            (before..3).for_each(|_| interrupt_send(&mut kafka));
+            let refusal = (2..10).find_map(|generation_id| kafka.ask(generation_id).err());
+            assert_eq!(refusal, Some(fault(SessionFault::Full)));
+            assert_eq!(kafka.read(sent), Ok(1));
+        }
+    }
+}
