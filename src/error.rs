@@ -250,8 +250,8 @@ pub enum BatchFault {
     Delta,
     /// A response has the records of several partitions, and the function reads only one.
     Partitions,
-    /// More aborted transactions overlap than a [`PartitionReader`](crate::record::PartitionReader) can remember. Nothing is
-    /// wrong with the batch, and the same reader gets past it with the next fetch.
+    /// A response lists more aborted transactions than a [`PartitionReader`](crate::record::PartitionReader) has room for.
+    /// Nothing is wrong with the batch, and the same reader gets past it with the next fetch.
     Transactions,
 }
 

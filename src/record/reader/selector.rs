@@ -2,7 +2,7 @@
 
 use super::form::Form;
 use super::front::{Front, Prefix};
-use super::transactions::Transactions;
+use super::transactions::{TransactionSlot, Transactions};
 use super::unpack::{Unpack, compressed};
 use super::{PartitionReader, located};
 use crate::ErrorCode;
@@ -19,7 +19,7 @@ pub(super) struct Selector<'r, F> {
     pub(super) form: F,
     reader: &'r mut PartitionReader,
     unpacker: Option<&'r mut dyn Unpack>,
-    aborted: Transactions,
+    aborted: Transactions<'r>,
     decoder: RecordDecoder,
     /// The size of the `records` field in bytes.
     size: u32,
@@ -105,6 +105,10 @@ impl<'r, F: Form> Selector<'r, F> {
     #[cfg(any(feature = "gzip", feature = "lz4"))]
     pub(super) fn set_unpacker(&mut self, unpacker: &'r mut dyn Unpack) {
         self.unpacker = Some(unpacker);
+    }
+
+    pub(super) fn set_transactions(&mut self, table: &'r mut [TransactionSlot]) {
+        self.aborted.grow(table);
     }
 
     /// Reads `event` until the form pauses. Returns `false` at the end of the event.

@@ -1,10 +1,10 @@
 //! Returns whole records from the events of a Fetch response, which may be larger than memory.
 
-use super::PartitionReader;
 use super::form::Form;
 use super::front::Front;
 use super::parts::Parts;
 use super::selector::Selector;
+use super::{PartitionReader, TransactionSlot};
 use crate::error::{Error, ErrorKind, Result};
 use crate::record::{Compression, LegacyMessage, Record, RecordBegin, RecordEvent};
 use crate::stream::Event;
@@ -18,6 +18,17 @@ use crate::{BatchFault, SessionFault, record::RecordDecoder};
 #[derive(Debug)]
 pub struct StreamedRecords<'r> {
     selector: Selector<'r, Whole<'r>>,
+    passing: Passing,
+}
+
+/// The moment at which the reader moves past a record.
+#[derive(Debug)]
+enum Passing {
+    AtOnce,
+    /// `is_due` is `true` if the last call has returned a record.
+    AtNextCall {
+        is_due: bool,
+    },
 }
 
 /// A record from a response that is read in chunks.
@@ -40,7 +51,7 @@ impl<'r> StreamedRecords<'r> {
     pub(super) fn new(reader: &'r mut PartitionReader, buffer: &'r mut [u8]) -> Self {
         let record = RecordBegin { attributes: 0, timestamp: -1, offset: 0, length: 0 };
         let whole = Whole { parts: Parts::new(buffer), record, is_message: false };
-        Self { selector: Selector::new(reader, whole) }
+        Self { selector: Selector::new(reader, whole), passing: Passing::AtOnce }
     }
 
     /// Decompresses batches with `unpacker`, which can also be used for the next responses.
@@ -51,10 +62,35 @@ impl<'r> StreamedRecords<'r> {
         self
     }
 
+    /// Keeps the response's aborted transactions in `table`, so that reading does not
+    /// [stop early](PartitionReader::stream) if there are more than 8. A table of up to 8 slots changes nothing.
+    ///
+    /// A response lists each aborted transaction that reaches into its records. With its marker, a transaction takes about
+    /// 150 bytes or more. So the worst case needs a slot for each 150 bytes of `max_bytes`, and one for each producer. Each
+    /// transactional batch is compared with all slots in use. The table can be used again for the next response.
+    #[must_use]
+    #[inline]
+    pub fn with_transactions(mut self, table: &'r mut [TransactionSlot]) -> Self {
+        self.selector.set_transactions(table);
+        self
+    }
+
+    /// Moves the reader past each record only at the following call of [`next`](Self::next), and not when it is returned.
+    ///
+    /// If the program fails or is cancelled while it handles a record, the next response then begins with that record. This
+    /// also happens after a `break`, so to stop after a record that has been handled, [`seek`](PartitionReader::seek) past it.
+    #[must_use]
+    #[inline]
+    pub fn at_least_once(mut self) -> Self {
+        self.passing = Passing::AtNextCall { is_due: false };
+        self
+    }
+
     /// Returns the next record that ends in `event`, or `None` if the next event is needed.
     ///
-    /// Call it with each event of the response until it returns `None`. If you stop earlier, no record is lost:
-    /// the next response continues after the last returned record.
+    /// Call it with each event of the response until it returns `None`. If you stop earlier, the next response continues
+    /// after the last returned record, **even if handling that record has failed.** [`at_least_once`](Self::at_least_once)
+    /// changes that.
     ///
     /// # Errors
     /// - [`SessionFault::Refused`] if the response has an error code. After OFFSET_OUT_OF_RANGE, ask for the
@@ -65,8 +101,8 @@ impl<'r> StreamedRecords<'r> {
     ///   `Unpacker` that can read them. [`PartitionReader::read`] reads them.
     /// - [`ErrorKind::BufferTooSmall`] if the window of the unpacker is too small for a batch.
     /// - [`BatchFault::Compressed`] if compressed records are malformed.
-    /// - [`BatchFault::Transactions`] at most once for a batch, if more than 8 aborted transactions span it. Fetch again
-    ///   with the same reader. Do not skip the batch, since it may be committed.
+    /// - [`BatchFault::Transactions`] at most once for a batch, if the response lists more aborted transactions than
+    ///   [fit](Self::with_transactions). Fetch again with the same reader. Do not skip the batch, since it may be committed.
     /// - [`BatchFault::Crc`] if the checksum of a batch does not match. Since it is compared at the end of the
     ///   batch, records with wrong contents may have been returned.
     /// - [`ErrorKind::Truncated`] if the response contains only the start of one batch. Fetch it again with a
@@ -82,10 +118,18 @@ impl<'r> StreamedRecords<'r> {
     /// [`ListOffsetsPartition::earliest`]:
     ///     crate::api::list_offsets::ListOffsetsPartition::earliest
     pub fn next(&mut self, event: &Event<'_, '_>) -> Result<Option<StreamedRecord<'_>>> {
+        if let Passing::AtNextCall { is_due } = &mut self.passing
+            && core::mem::take(is_due)
+        {
+            self.selector.pass_record();
+        }
         if !self.selector.advance(event)? {
             return Ok(None);
         }
-        self.selector.pass_record();
+        match &mut self.passing {
+            Passing::AtOnce => self.selector.pass_record(),
+            Passing::AtNextCall { is_due } => *is_due = true,
+        }
         self.selector.form.record().map(Some)
     }
 

@@ -2,7 +2,7 @@
 
 use super::streamed::{collect, response_of, walk};
 use super::*;
-use kafka_codec::record::RecordEvent;
+use kafka_codec::record::{RecordChunks, RecordEvent, StreamedRecord, TransactionSlot};
 use std::collections::BTreeMap;
 
 const UNDECIDED: ErrorKind = ErrorKind::Batch(BatchFault::Transactions);
@@ -14,9 +14,33 @@ const READ: Way = |reader, partition, got| read(reader, partition).map(|more| go
 const STREAM: Way = |reader, partition, got| {
     collect(&mut reader.stream(&mut [0; 64]), &response_of(&[*partition]), 500, got)
 };
-const CHUNKS: Way = |reader, partition, got| {
-    let page = &mut [0; 4];
-    let mut chunks = reader.chunks(page);
+const CHUNKS: Way = |reader, partition, got| begins(reader.chunks(&mut [0; 4]), partition, got);
+
+fn stream_with<const SLOTS: usize>(
+    reader: &mut PartitionReader,
+    partition: &PartitionData<'_>,
+    got: &mut Vec<i64>,
+) -> Result<(), Error> {
+    let (buffer, table) = (&mut [0; 64], &mut [TransactionSlot::EMPTY; SLOTS]);
+    let mut records = reader.stream(buffer).with_transactions(table).at_least_once();
+    collect(&mut records, &response_of(&[*partition]), 500, got)
+}
+
+fn chunks_with<const SLOTS: usize>(
+    reader: &mut PartitionReader,
+    partition: &PartitionData<'_>,
+    got: &mut Vec<i64>,
+) -> Result<(), Error> {
+    let table = &mut [TransactionSlot::EMPTY; SLOTS];
+    begins(reader.chunks(&mut [0; 4]).with_transactions(table), partition, got)
+}
+
+/// Adds the offset of each record that begins.
+fn begins(
+    mut chunks: RecordChunks<'_>,
+    partition: &PartitionData<'_>,
+    got: &mut Vec<i64>,
+) -> Result<(), Error> {
     walk(&response_of(&[*partition]), 500, |event| {
         while let Some(part) = chunks.next(event)? {
             if let RecordEvent::Record(record) = part {
@@ -25,7 +49,7 @@ const CHUNKS: Way = |reader, partition, got| {
         }
         Ok(())
     })
-};
+}
 
 /// A log to which transactional producers write.
 #[derive(Default)]
@@ -154,9 +178,85 @@ fn read_stream_and_chunks_agree_on_up_to_200_overlapping_transactions() {
         }
         for (start, max_bytes) in [(0, random.usize(..2_000)), (random.i64(0..log.end), 1)] {
             log.expected.retain(|offset| *offset >= start);
-            for way in [READ, STREAM, CHUNKS] {
+            for way in [READ, STREAM, CHUNKS, stream_with::<0>, stream_with::<20>, chunks_with::<9>]
+            {
                 assert_eq!(consume(&log, way, start, max_bytes).0, log.expected, "seed {seed}");
             }
         }
+    }
+}
+
+#[test]
+fn with_a_table_no_response_is_wasted_where_each_second_transaction_is_aborted() {
+    for count in [1, 24, 100] {
+        let mut producers = Producers::default();
+        for round in 0..600 / count {
+            (0..count).for_each(|id| producers.write(id, 1));
+            for id in 0..count {
+                producers
+                    .end(id, [ControlType::Commit, ControlType::Abort][(round + id) as usize % 2]);
+            }
+        }
+        let log = producers.log;
+        let traffic = |way: Way| {
+            let (mut reader, mut got, mut traffic) = (PartitionReader::new(0), vec![], 0);
+            while reader.next_offset() < log.end {
+                let (bytes, aborted) = log.fetch(reader.next_offset(), 16_384);
+                way(&mut reader, &partition(&bytes, &aborted), &mut got).unwrap();
+                traffic += bytes.len();
+            }
+            assert_eq!(got, log.expected);
+            traffic
+        };
+        assert_eq!([stream_with::<128>, chunks_with::<128>].map(traffic), [traffic(READ); 2]);
+    }
+}
+
+#[test]
+fn a_table_that_is_lent_at_any_event_takes_over_the_known_transactions() {
+    let log = crashed_job(5);
+    let (bytes, aborted) = log.fetch(0, usize::MAX);
+    for at in 0..50 {
+        let (mut reader, mut buffer) = (PartitionReader::new(0), [0; 64]);
+        let mut table = [TransactionSlot::EMPTY; 9];
+        let (mut records, mut table) = (Some(reader.stream(&mut buffer)), Some(&mut table));
+        let (mut events, mut got) = (0.., vec![]);
+        walk(&response_of(&[partition(&bytes, &aborted)]), 50, |event| {
+            if let Some(table) = table.take_if(|_| events.next() == Some(at)) {
+                records = records.take().map(|records| records.with_transactions(table));
+            }
+            while let Some(StreamedRecord::Whole(record)) = records.as_mut().unwrap().next(event)? {
+                got.push(record.offset);
+            }
+            Ok(())
+        })
+        .unwrap();
+        assert_eq!(got, log.expected);
+    }
+}
+
+#[test]
+fn at_least_once_repeats_only_the_record_whose_handler_has_failed() {
+    let failure = Error::from(kafka_codec::ErrorCode::KafkaStorageError);
+    for seed in 0..30 {
+        let random = &mut fastrand::Rng::with_seed(seed);
+        let log = busy_log(random.i64(1..30), random);
+        let (mut reader, mut got, mut fetches) = (PartitionReader::new(0), vec![], 0..1_000);
+        while reader.next_offset() < log.end {
+            fetches.next().expect("the reader advances");
+            let (bytes, aborted) = log.fetch(reader.next_offset(), 1_000);
+            let buffer = &mut vec![0; random.usize(..30)];
+            let mut records = reader.stream(buffer).at_least_once();
+            let result = walk(&response_of(&[partition(&bytes, &aborted)]), 20, |event| {
+                while let Some(record) = records.next(event)? {
+                    let (StreamedRecord::Whole(Record { offset, .. })
+                    | StreamedRecord::TooLarge { offset, .. }) = record;
+                    got.push(random.bool().then_some(offset).ok_or(failure)?);
+                }
+                Ok(())
+            });
+            assert!(result.err().is_none_or(|error| error == failure || error.kind == UNDECIDED));
+        }
+        assert_eq!(got, log.expected, "seed {seed}");
     }
 }
