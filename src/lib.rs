@@ -6,7 +6,7 @@
 //! 2. If you need a few fields of a larger message, declare them with [`capture!`], which keeps them in containers of
 //!    fixed capacity.
 //! 3. If you need all of a larger message, use a [`Decoder`]. It takes the input in chunks of any size and returns an
-//!    [`Event`] for each field.
+//!    [`Event`] for each field. The method `events` of a connection does that for a response.
 //!
 //! There are also three ways to write a message:
 //!
