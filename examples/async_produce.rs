@@ -15,7 +15,7 @@ use std::future::poll_fn;
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::TcpStream;
 use std::task::Poll;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 /// An async TCP stream. It is polled in a busy loop, which is enough for an example.
 struct Stream(TcpStream);
@@ -119,8 +119,9 @@ async fn send(
     topic_id: Uuid,
     value: &str,
 ) -> Result<Option<i64>, Box<dyn Error>> {
-    // Devices without a clock omit the timestamp. Others should set it.
-    let record = Record { value: Some(value.as_bytes()), ..Default::default() };
+    // A device without a clock passes -1, and needs a topic with `message.timestamp.type=LogAppendTime`.
+    let timestamp = UNIX_EPOCH.elapsed()?.as_millis() as i64;
+    let record = Record { timestamp, value: Some(value.as_bytes()), ..Default::default() };
     let batch = in_place(|room| encode_batch(BatchOptions::default(), [record], room));
     let partition = compose!(PartitionProduceData { index: 0, records: Nullable(Some(batch)) });
     let topic = compose!(TopicProduceData { name: topic, topic_id, partition_data: [partition] });

@@ -34,7 +34,7 @@ fn consume(
     reader: &mut PartitionReader,
     count: usize,
 ) -> Result<usize, Box<dyn Error>> {
-    let (leader, topic_id) = leader::find(broker, topic)?;
+    let (leader, topic_id) = leader::find(broker, topic, leader::IfMissing::Fail)?;
     // The first batch of a response can be as large as the topic allows, by default a little over 1 MiB.
     let (mut incoming, mut outgoing) = (vec![0; 2 << 20], [0; 1_024]);
     let mut kafka = Connection::connect(leader, "read_records", &mut incoming, &mut outgoing)?;

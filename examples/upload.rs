@@ -21,6 +21,7 @@ use kafka_codec::{
 use std::error::Error;
 use std::fs::{self, File};
 use std::io::{Read, Seek, Write};
+use std::time::UNIX_EPOCH;
 
 const FETCH: Pinned<FetchRequest<'_>, 6> = Pinned::NEWEST;
 const PRODUCE: Pinned<ProduceRequest<'_>, 7> = Pinned::NEWEST;
@@ -52,7 +53,9 @@ fn upload(broker: &str, topic: &str, path: &str) -> Result<i64, Box<dyn Error>> 
     while let len @ 1.. = file.read(&mut chunk)? {
         sum.update(&chunk[..len]);
     }
-    let batch = large_batch(BatchOptions::default(), Record::default(), sum);
+    let timestamp = UNIX_EPOCH.elapsed()?.as_millis() as i64;
+    let batch =
+        large_batch(BatchOptions::default(), Record { timestamp, ..Default::default() }, sum);
     let partition = compose!(PartitionProduceData { index: 0, records: Nullable(Some(batch)) });
     let data = compose!(TopicProduceData { name: topic, partition_data: [partition] });
     let request = compose!(ProduceRequest { acks: -1, timeout_ms: 30_000, topic_data: [data] });
@@ -61,7 +64,7 @@ fn upload(broker: &str, topic: &str, path: &str) -> Result<i64, Box<dyn Error>> 
     let (mut incoming, mut outgoing) = ([0; 1_024], [0; 512]);
     let mut tries = 1..leader::TRIES;
     loop {
-        let (leader, _) = leader::find(broker, topic)?;
+        let (leader, _) = leader::find(broker, topic, leader::IfMissing::Create)?;
         let mut kafka = Connection::connect(leader, "upload", &mut incoming, &mut outgoing)?;
         let mut upload = kafka.upload(PRODUCE, request.clone())?;
         file.rewind()?;
@@ -85,7 +88,7 @@ fn upload(broker: &str, topic: &str, path: &str) -> Result<i64, Box<dyn Error>> 
 /// Writes the first value from `offset` on to `file`, and returns its offset. After an error, the file is worthless.
 fn download(broker: &str, topic: &str, offset: i64, mut file: File) -> Result<i64, Box<dyn Error>> {
     let (mut incoming, mut outgoing, mut page) = ([0; 1_024], [0; 512], [0; 1_024]);
-    let (leader, _) = leader::find(broker, topic)?;
+    let (leader, _) = leader::find(broker, topic, leader::IfMissing::Fail)?;
     let mut kafka = Connection::connect(leader, "download", &mut incoming, &mut outgoing)?;
     #[cfg(any(feature = "gzip", feature = "lz4"))]
     let mut window = [0; 1 << 16];
@@ -93,7 +96,7 @@ fn download(broker: &str, topic: &str, offset: i64, mut file: File) -> Result<i6
     let mut unpacker = kafka_codec::record::Unpacker::new(&mut window);
 
     let mut reader = PartitionReader::new(offset);
-    loop {
+    'fetch: loop {
         // A broker sends the first batch even if it is above the limit, so this fetches one batch.
         let fetch_offset = reader.next_offset();
         let partitions = [compose!(FetchPartition { fetch_offset, partition_max_bytes: 1 })];
@@ -110,27 +113,26 @@ fn download(broker: &str, topic: &str, offset: i64, mut file: File) -> Result<i6
         }
         // These are offsets. The batch can have further records, which only its checksum needs.
         let (mut current, mut written, mut verified) = (offset, None, None);
-        let walked = kafka.try_walk(sent, |event| {
-            while let Some(part) = chunks.next(event)? {
+        let mut events = kafka.events(sent);
+        while let Some(event) = events.next()? {
+            while let Some(part) = chunks.next(&event).transpose() {
                 match part {
-                    RecordEvent::Record(record) => current = record.offset,
-                    RecordEvent::Value(Some(chunk)) if written.is_none() => {
+                    Ok(RecordEvent::Record(record)) => current = record.offset,
+                    Ok(RecordEvent::Value(Some(chunk))) if written.is_none() => {
                         file.write_all(chunk.bytes)?;
                         written = chunk.is_last().then_some(current);
                     }
-                    RecordEvent::BatchEnd(_) => verified = written,
-                    _ => {}
+                    Ok(RecordEvent::BatchEnd(_)) => verified = written,
+                    Ok(_) => {}
+                    // Many transactions were aborted. A program that retries after any error needs no such case.
+                    Err(error) if error.kind == ErrorKind::Batch(BatchFault::Transactions) => {
+                        continue 'fetch;
+                    }
+                    Err(error) => return Err(error.into()),
                 }
             }
-            Ok::<_, Box<dyn Error>>(())
-        });
-        if let Err(error) = walked {
-            match error.downcast_ref::<kafka_codec::Error>().map(|error| error.kind) {
-                // Many aborted transactions overlap. The same reader gets past them with the next fetch.
-                Some(ErrorKind::Batch(BatchFault::Transactions)) => continue,
-                _ => return Err(error),
-            }
         }
+        drop(events);
         if let Some(offset) = verified {
             file.sync_all()?;
             return Ok(offset);

@@ -38,7 +38,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let (mut incoming, mut outgoing) = ([0; 16_384], [0; 32_768]);
     let mut batch = batches.next()?;
     while batch.is_some() {
-        let (leader, topic_id) = leader::find(broker, topic)?;
+        let (leader, topic_id) = leader::find(broker, topic, leader::IfMissing::Create)?;
         let mut kafka = Connection::connect(leader, "write_records", &mut incoming, &mut outgoing)?;
         while let Some(records) = &batch {
             let partition =

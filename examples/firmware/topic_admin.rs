@@ -83,7 +83,8 @@ impl TopicAdmin {
         let sent = broker.send_pinned(ALTER_CONFIGS, request)?;
 
         let mut verdict = Verdict::default();
-        broker.walk(sent, |event| {
+        let mut events = broker.events(sent);
+        while let Some(event) = events.next()? {
             defmt::trace!("{}", event);
             event.append(AlterConfigsResourceResponse::resource_name, &mut verdict.topic)?;
             event.append(AlterConfigsResourceResponse::error_message, &mut verdict.reason)?;
@@ -96,8 +97,8 @@ impl TopicAdmin {
                 }
                 _ => {}
             }
-            Ok(())
-        })
+        }
+        Ok(())
     }
 
     /// Proposes the ISRs of all partitions to the controller. Calls `on_member` with the topic, the partition and the
@@ -132,7 +133,8 @@ impl TopicAdmin {
         let sent = controller.send_pinned(ALTER_PARTITION, request)?;
 
         let (mut topic, mut partition) = (Uuid::ZERO, 0);
-        controller.walk(sent, |event| {
+        let mut events = controller.events(sent);
+        while let Some(event) = events.next()? {
             defmt::trace!("{}", event);
             match event.kind {
                 EventKind::Uuid(response::TopicData::topic_id, id) => topic = id,
@@ -149,7 +151,7 @@ impl TopicAdmin {
                 ) => ErrorCode::check(code)?,
                 _ => {}
             }
-            Ok(())
-        })
+        }
+        Ok(())
     }
 }

@@ -58,3 +58,36 @@ fn records_around_nine_aborted_transactions_arrive() {
         "partition 0 offset 11\n"
     );
 }
+
+#[test]
+#[ignore = "needs a broker: tools/conformance/broker"]
+fn readers_do_not_create_a_misspelt_topic() {
+    // Each would find a topic that the previous one had created.
+    for program in ["kafka-codec-guide", "examples/consume_in_pieces", "examples/read_records"] {
+        let output = limited(built(program)).args([&brokers()[0], "mispelt"]).output().unwrap();
+        let error = String::from_utf8(output.stderr).unwrap();
+        assert!(
+            error.contains("UNKNOWN_TOPIC") || error.contains("does not exist"),
+            "{program}: {error}"
+        );
+    }
+}
+
+#[test]
+#[ignore = "needs a broker: tools/conformance/broker"]
+fn the_update_skips_an_aborted_image_and_installs_the_next() {
+    let (name, broker) = ("updates", &brokers()[0]);
+    let topic = &mut Topic::create(name, &[1], &[]);
+    let withdrawn = Record { value: Some(b"withdrawn"), ..Record::default() };
+    Transaction::begin("release", topic, &[withdrawn]).end(topic, false);
+    let [file, dfu] =
+        ["update", "dfu"].map(|name| format!("{}/{name}", env!("CARGO_TARGET_TMPDIR")));
+    let mut image = vec![0; 900_001];
+    fastrand::Rng::with_seed(1).fill(&mut image);
+    std::fs::write(&file, &image).unwrap();
+    example("upload", broker, &[name, &file], "");
+
+    let printed = example("firmware_update", broker, &[name, "0", &dfu], "");
+    assert_eq!(printed, "marked for boot, next offset 3\n");
+    assert!(std::fs::read(dfu).unwrap().starts_with(&image));
+}

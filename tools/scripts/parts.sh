@@ -247,9 +247,11 @@ part_size() {
     tools/benchmarks/size/report
 }
 
-# The images of the codec and the sensor link no panic at opt-level "z" and 3 either, except in the dependencies of SCRAM.
+# The images of the codec and the sensor link no panic at opt-level "z" and 3 either, except in the dependencies of SCRAM. Also measures
+# the guide's first program in the profile `dev`, and with `unwrap`.
 part_opt-levels() {
     tools/benchmarks/size/opt-levels
+    tools/benchmarks/size/pitfalls
 }
 
 # The definitions equal the schema files of Kafka.

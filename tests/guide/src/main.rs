@@ -28,30 +28,44 @@ fn main() -> Result<(), Error> {
     let leader = leader(&mut kafka, topic)?;
 
     let mut socket = open(&format!("{}:{}", leader.host, leader.port), login)?;
-    produce(&mut socket, topic, b"reading")?;
-    let last =
-        upload::<_, Error>(&mut socket, topic, |at, chunk| Ok((&b"picture"[at..]).read(chunk)?))?;
+    let now = std::time::UNIX_EPOCH.elapsed()?.as_millis() as i64;
+    produce(&mut socket, topic, b"reading", now)?;
+    let last = upload::<_, Error>(&mut socket, topic, now, |at, chunk| {
+        Ok((&b"picture"[at..]).read(chunk)?)
+    })?;
 
     kafka.restart(socket);
     let mut reader = PartitionReader::new(0);
     while reader.next_offset() <= last {
-        fetch(&mut kafka, topic, &mut reader, |record| match record {
-            StreamedRecord::Whole(record) => print(record.value.unwrap_or_default()),
-            StreamedRecord::TooLarge { .. } => print(b"too large"),
+        twice(|| {
+            fetch(&mut kafka, topic, &mut reader, |record| {
+                match record {
+                    StreamedRecord::Whole(record) => print(record.value.unwrap_or_default()),
+                    StreamedRecord::TooLarge { .. } => print(b"too large"),
+                }
+                Ok(())
+            })
         })?;
     }
-    let (mut offset, mut flash) = (0, Vec::new());
-    while offset <= last {
-        let verified = download::<_, Error>(&mut kafka, topic, &mut offset, |address, page| {
-            flash.truncate(address);
-            flash.extend(page);
-            Ok(())
+    let (mut reader, mut flash) = (PartitionReader::new(0), Vec::new());
+    while reader.next_offset() <= last {
+        let verified = twice(|| {
+            download(&mut kafka, topic, &mut reader, |address, page| {
+                flash.truncate(address);
+                flash.extend(page);
+                Ok(())
+            })
         })?;
         if let Some(len) = verified {
             print(&flash[..len]);
         }
     }
     Ok(())
+}
+
+/// Retries a call once, whatever its error is.
+fn twice<T>(mut call: impl FnMut() -> Result<T, Error>) -> Result<T, Error> {
+    call().or_else(|_| call())
 }
 
 /// Connects, and logs in with the buffers that the guide advises.

@@ -16,13 +16,11 @@ fn main() -> io::Result<()> {
         write(function, program(&guide, function))?;
     }
 
-    // The guide describes these two variants in its text.
+    // The guide describes this variant in its text.
     let download = program(&guide, "download");
-    let unchecked = insert(download, "PartitionReader::new(*offset)", ".without_crc_checks()");
-    write("download_unchecked", &unchecked)?;
     let unpacking = insert(download, "reader.chunks(&mut page)", ".with_unpacker(unpacker)");
     let argument = "unpacker: &mut kafka_codec::record::Unpacker<'_>,";
-    write("download_compressed", &insert(&unpacking, "offset: &mut i64,", argument))
+    write("download_compressed", &insert(&unpacking, "reader: &mut PartitionReader,", argument))
 }
 
 /// Returns the block of code that defines `function`.

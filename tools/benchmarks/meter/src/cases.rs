@@ -27,6 +27,7 @@ pub(crate) const CASES: &[Case] = &[
     ("leader", "leader", leader),
     ("upload", "upload", upload),
     ("download/plain", "download", |image| download_code(image, Compression::None)),
+    ("download/walk", "download_walk", |image| download_code(image, Compression::None)),
     ("download/unchecked", "download_unchecked", |image| download_code(image, Compression::None)),
     ("download/lz4", "download_compressed", |image| download_code(image, Compression::Lz4)),
     ("download/gzip", "download_compressed", |image| download_code(image, Compression::Gzip)),

@@ -14,6 +14,7 @@ pub mod proxy;
 #[cfg(feature = "serve")]
 pub mod serve;
 
+use core::fmt::{self, Write};
 use core::hint::black_box;
 use core::panic::PanicInfo;
 #[cfg(feature = "edge")]
@@ -87,6 +88,18 @@ macro_rules! sizes { ($($name:ident: $ty:ty;)*) => {
 
 // The linker removes this if nothing panics.
 #[panic_handler]
-fn panic(_: &PanicInfo<'_>) -> ! {
+fn panic(info: &PanicInfo<'_>) -> ! {
+    if cfg!(feature = "unwrap") {
+        _ = write!(Console, "{info}");
+    }
     loop {}
+}
+
+struct Console;
+
+impl Write for Console {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        black_box(text);
+        Ok(())
+    }
 }

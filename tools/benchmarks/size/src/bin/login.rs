@@ -1,9 +1,8 @@
-//! The image `download`, with a login by PLAIN that negotiates versions.
+//! The image `guide_download`, with a login by PLAIN that negotiates versions.
 #![no_std]
 #![no_main]
 
-mod updater;
-mod wire;
+mod guide;
 
 use kafka_codec::session::sasl::Plain;
 
@@ -12,5 +11,5 @@ use kafka_codec::session::sasl::Plain;
 pub extern "C" fn start() {
     let (username, password) = core::hint::black_box(("", ""));
     let mut mechanism = Plain { username, password };
-    updater::run(|kafka| kafka.login(&mut mechanism).map(drop));
+    guide::download_after(|kafka| kafka.login(&mut mechanism).map(drop));
 }

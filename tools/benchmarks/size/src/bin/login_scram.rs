@@ -1,9 +1,8 @@
-//! The image `download`, with a login by SCRAM-SHA-256 in pinned versions.
+//! The image `guide_download`, with a login by SCRAM-SHA-256 in pinned versions.
 #![no_std]
 #![no_main]
 
-mod updater;
-mod wire;
+mod guide;
 
 use kafka_codec::session::sasl::{Scram, Sha256};
 
@@ -12,5 +11,5 @@ use kafka_codec::session::sasl::{Scram, Sha256};
 pub extern "C" fn start() {
     let (username, password) = core::hint::black_box(("", ""));
     let mut mechanism = Scram::<Sha256>::new(username, password, core::hint::black_box([0; 15]));
-    updater::run(|kafka| kafka.login_pinned(&mut mechanism).map(drop));
+    guide::download_after(|kafka| kafka.login_pinned(&mut mechanism).map(drop));
 }

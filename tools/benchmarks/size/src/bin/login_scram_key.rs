@@ -2,8 +2,7 @@
 #![no_std]
 #![no_main]
 
-mod updater;
-mod wire;
+mod guide;
 
 use kafka_codec::session::sasl::{Scram, ScramKey, Sha256};
 
@@ -14,5 +13,5 @@ pub extern "C" fn start() {
     let key = core::cell::Cell::new(ScramKey::NONE);
     let mut mechanism = Scram::<Sha256>::new(username, password, core::hint::black_box([0; 15]))
         .keeping(core::hint::black_box(&key));
-    updater::run(|kafka| kafka.login_pinned(&mut mechanism).map(drop));
+    guide::download_after(|kafka| kafka.login_pinned(&mut mechanism).map(drop));
 }

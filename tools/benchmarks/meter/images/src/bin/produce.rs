@@ -2,9 +2,13 @@
 #![no_std]
 #![no_main]
 
-use board::{Socket, interface::TOPIC};
+use board::{
+    Socket,
+    interface::{FIRST_TIMESTAMP, TOPIC},
+};
 
 board::guide!("produce");
-board::entry!(
-    |value| (board::count(|| guide::produce(Socket, TOPIC, value)).ok()? == 0).then_some(())
-);
+board::entry!(|value| {
+    let offset = board::count(|| guide::produce(Socket, TOPIC, value, FIRST_TIMESTAMP)).ok()?;
+    (offset == 0).then_some(())
+});

@@ -11,5 +11,6 @@ board::entry!(|_| board::count_connected(|kafka| {
         if let StreamedRecord::Whole(record) = record {
             board::output(record.value.unwrap_or_default());
         }
+        Ok(())
     })
 }));

@@ -2,7 +2,7 @@
 #![no_std]
 #![no_main]
 
-use board::interface::{LARGE_VALUE, TOPIC};
+use board::interface::{FIRST_TIMESTAMP, LARGE_VALUE, TOPIC};
 use board::{Error, Flash, Socket};
 use embedded_storage::nor_flash::ReadNorFlash;
 
@@ -12,5 +12,5 @@ board::entry!(|_| {
         let is_read = position < LARGE_VALUE && Flash.read(position as u32, chunk).is_ok();
         Ok::<_, Error>(if is_read { chunk.len() } else { 0 })
     };
-    board::count(|| guide::upload(Socket, TOPIC, read)).ok().map(drop)
+    board::count(|| guide::upload(Socket, TOPIC, FIRST_TIMESTAMP, read)).ok().map(drop)
 });

@@ -1,6 +1,6 @@
 //! The guide's functions and the codec's examples work on the simulated Kafka 4.4, and on each imitated service.
 
-#[path = "../../../edge/tests/host/broker.rs"]
+#[path = "../../../../edge/tests/host/broker.rs"]
 #[allow(dead_code, reason = "the client's tests use the rest")]
 mod broker;
 
@@ -42,6 +42,10 @@ fn run(program: &Path, broker: &Broker, arguments: &[&str], input: Stdio) -> Str
     String::from_utf8(output.stdout).unwrap()
 }
 
+fn has_timestamps(cluster: &Cluster) -> bool {
+    cluster.records("t", 0, 0).iter().all(|record| record.timestamp > 0)
+}
+
 #[test]
 fn the_guide_works_on_each_service_with_each_mechanism() {
     // A connection string of Event Hubs is about this long.
@@ -52,7 +56,9 @@ fn the_guide_works_on_each_service_with_each_mechanism() {
                 "" => (vec![], vec!["t"]),
                 _ => (vec![(user.into(), password.into())], vec!["t", mechanism, user, password]),
             };
-            let printed = run(GUIDE.as_ref(), &start(service, users), &arguments, Stdio::null());
+            let broker = start(service, users);
+            let printed = run(GUIDE.as_ref(), &broker, &arguments, Stdio::null());
+            assert!(broker.cluster(has_timestamps));
             assert_eq!(printed, "reading\npicture\n".repeat(2));
         }
     }
@@ -80,6 +86,12 @@ fn the_examples_work_on_each_service() {
         }
         example("upload", &["t", &copy, "--download", "1"]);
         assert_eq!(fs::read(&copy).unwrap(), b"21.5");
+        assert_eq!(
+            example("firmware_update", &["t", "2", &copy]),
+            "marked for boot, next offset 3\n"
+        );
+        assert!(fs::read(&copy).unwrap().starts_with(b"async 0\xff"));
         fs::remove_file(&copy).unwrap();
+        assert!(broker.cluster(has_timestamps));
     }
 }

@@ -1,52 +1,29 @@
-//! Downloads a firmware image into flash, as docs/codec.md does.
+// The guide's `download` in 0.1.4, unchanged. It shows what programs with `try_walk` cost today.
 
-use crate::wire::Wire;
-use core::convert::Infallible;
-use core::hint::black_box;
+use embedded_io::{Read, Write};
 use kafka_codec::api::{constants::IsolationLevel, fetch::*};
 use kafka_codec::record::{PartitionReader, RecordEvent};
-use kafka_codec::{BatchFault, Connection, ErrorKind, Pinned, compose, session::io};
-use size as _;
+use kafka_codec::{BatchFault, Connection, ErrorKind, Pinned, compose, session::io::Error};
 
 const FETCH: Pinned<FetchRequest<'_>, 6> = Pinned::NEWEST;
 
-#[expect(dead_code, reason = "only `black_box` reads the causes")]
-enum Error {
-    Kafka(io::Error<Infallible>),
-    Flash(u8),
-}
-
-impl From<io::Error<Infallible>> for Error {
-    fn from(error: io::Error<Infallible>) -> Self {
-        Self::Kafka(error)
-    }
-}
-
-/// Connects, calls `login`, and downloads.
-pub(crate) fn run(login: impl FnOnce(&mut Connection<'_, Wire>) -> io::Result<(), Infallible>) {
-    let (mut incoming, mut outgoing) = ([0; 256], [0; 256]);
-    let mut kafka = Connection::new(Wire, "updater", &mut incoming, &mut outgoing);
-    if black_box(login(&mut kafka)).is_ok() {
-        _ = black_box(download(&mut kafka, black_box("images"), black_box(&mut 0)));
-    }
-}
-
-fn program(address: usize, bytes: &[u8]) -> Result<(), Error> {
-    black_box((address, bytes));
-    black_box(Ok(())).map_err(Error::Flash)
-}
-
-fn download(
-    kafka: &mut Connection<'_, Wire>,
+/// Fetches one batch of partition 0, and advances `offset`. Returns the length of the image in flash, if it is verified.
+/// `program` erases as needed, and writes a page at an address. Each record overwrites the previous one, from address 0.
+pub fn download<T: Read + Write, E: From<Error<T::Error>>>(
+    kafka: &mut Connection<'_, T>,
     topic: &str,
     offset: &mut i64,
-) -> Result<Option<usize>, Error> {
+    mut program: impl FnMut(usize, &[u8]) -> Result<(), E>,
+) -> Result<Option<usize>, E> {
     let (mut reader, mut page) = (PartitionReader::new(*offset), [0; 256]);
     loop {
+        // A broker sends the first batch even if it is above this limit.
         let partitions =
             [compose!(FetchPartition { fetch_offset: *offset, partition_max_bytes: 1 })];
         let topics = [compose!(FetchTopic { topic, partitions })];
+        // Without this level, the image of an aborted transaction would count too.
         let isolation_level = IsolationLevel::READ_COMMITTED;
+        // After a timeout, the previous request is still in flight.
         kafka.session_mut().give_up();
         let sent = kafka.send_pinned(FETCH, compose!(FetchRequest { isolation_level, topics }))?;
 
@@ -56,7 +33,7 @@ fn download(
             while let Some(part) = chunks
                 .next(event)
                 .inspect_err(|error| fault = Some(error.kind))
-                .map_err(io::Error::from)?
+                .map_err(Error::from)?
             {
                 match part {
                     RecordEvent::Record(_) => (len, verified) = (None, None),
@@ -69,8 +46,9 @@ fn download(
                     _ => {}
                 }
             }
-            Ok::<_, Error>(())
+            Ok::<_, E>(())
         });
+        // If many aborted transactions overlap, the same reader has to fetch the batch a second time.
         if !matches!(fault, Some(ErrorKind::Batch(BatchFault::Transactions))) {
             walked?;
             *offset = reader.next_offset();

@@ -1,0 +1,11 @@
+//! The guide's `download`.
+#![no_std]
+#![no_main]
+
+mod guide;
+
+/// The entry point.
+#[unsafe(no_mangle)]
+pub extern "C" fn start() {
+    guide::download_after(|_| Ok(()));
+}
