@@ -42,8 +42,10 @@ pub(crate) fn find(
                 let address = format!("{}:{}", leader.broker.host, leader.broker.port);
                 return Ok((address, leader.topic_id));
             }
-            Err(ErrorCode::UnknownTopicOrPartition) if !may_create && tries >= TRIES_IF_UNKNOWN => {
-                return Err(format!("the topic {topic} does not exist").into());
+            Err(error @ ErrorCode::UnknownTopicOrPartition)
+                if !may_create && tries >= TRIES_IF_UNKNOWN =>
+            {
+                return Err(format!("{topic}: {error}").into());
             }
             Err(error) if error.is_retriable() && tries < TRIES => sleep(PAUSE),
             Err(error) => return Err(format!("{topic}: {error}").into()),

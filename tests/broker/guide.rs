@@ -66,10 +66,7 @@ fn readers_do_not_create_a_misspelt_topic() {
     for program in ["kafka-codec-guide", "examples/consume_in_pieces", "examples/read_records"] {
         let output = limited(built(program)).args([&brokers()[0], "mispelt"]).output().unwrap();
         let error = String::from_utf8(output.stderr).unwrap();
-        assert!(
-            error.contains("UNKNOWN_TOPIC") || error.contains("does not exist"),
-            "{program}: {error}"
-        );
+        assert!(error.contains("UNKNOWN_TOPIC"), "{program}: {error}");
     }
 }
 
