@@ -1,4 +1,7 @@
 //! Updates firmware from a topic with embassy-boot, without `std` or an allocator. Each record's value is a whole image.
+//!
+//! **It checks no signature,** so anyone who can write to the topic can run code on the device. For production, call
+//! embassy-boot's `verify_and_mark_updated` in place of `mark_updated`.
 
 use embassy_boot::{AlignedBuffer, FirmwareUpdater, FirmwareUpdaterConfig, FirmwareUpdaterError};
 use embedded_io_async::{Read, Write};
@@ -67,7 +70,7 @@ pub(crate) async fn update<T: Read + Write, Dfu: NorFlash, State: NorFlash>(
                     updater.write_firmware(len, words).await.map_err(Error::Updater)?;
                     len += chunk.bytes.len();
                 }
-                // The checksum matches, but anyone can compute one. To check a signature, call `verify_and_mark_updated`.
+                // The checksum matches.
                 (RecordEvent::BatchEnd(_), Some(updater)) if len > 0 => {
                     // The reader has moved past the image, which has to come again if marking fails or is cancelled.
                     reader.seek(offset);
