@@ -45,7 +45,9 @@ mod request {
             pub topics: Array<'a, FetchTopic<'a>> = since(0),
             /// Partitions to remove from the session (KIP-227).
             pub forgotten_topics_data: Array<'a, ForgottenTopic<'a>> = since(7),
-            /// Rack of the consumer, to find a near replica; empty if unknown (KIP-392).
+            /// Rack of the consumer, to find a near replica; empty if unknown (KIP-392). With a
+            /// rack, the leader can return a `preferred_read_replica` and no records. The program
+            /// then has to fetch from that broker, or the partition looks quiet for ever.
             pub rack_id: &'a str = since(11).ignorable(),
         }
     }
@@ -209,6 +211,7 @@ mod response {
             /// Aborted transactions among these records, for isolation level 1; else null.
             pub aborted_transactions: Option<Array<'a, AbortedTransaction<'a>>> = since(4).nullable_since(4).ignorable(),
             /// Broker that the consumer should read from; -1 for no preference (KIP-392).
+            /// A response that names one has no records.
             pub preferred_read_replica: i32 = since(11).default(-1).entity(Entity::BrokerId),
             /// Record batches, the last of which may be incomplete; empty if there are none. Servers
             /// should never send null, since librdkafka then fails to parse the response and retries for ever.

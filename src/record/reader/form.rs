@@ -8,6 +8,9 @@ use crate::record::RecordEvent;
 ///
 /// A [`Selector`](super::selector::Selector) passes on only the records that are for the application.
 pub(super) trait Form {
+    /// `true` if the application gets the verdict on each checksum, which then has to be computed even without checks.
+    const SHOWS_VERDICT: bool;
+
     /// Returns the largest chunk that the next event may have, in bytes. It is never 0, and changes only when
     /// [`add`](Self::add) pauses.
     fn room(&self) -> usize;

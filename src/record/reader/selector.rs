@@ -82,7 +82,7 @@ impl<'r, F: Form> Selector<'r, F> {
         let position = reader.next_offset;
         Self {
             form,
-            decoder: RecordDecoder::with_crc_checks(reader.checks_crcs),
+            decoder: RecordDecoder::with_crc_checks(F::SHOWS_VERDICT || reader.checks_crcs),
             reader,
             unpacker: None,
             aborted: Transactions::new(),
@@ -312,7 +312,9 @@ impl<'r, F: Form> Selector<'r, F> {
                 }
             }
             RecordEvent::BatchEnd(verdict) => {
-                verdict.check().map_err(|error| self.damaged(error))?;
+                if self.reader.checks_crcs {
+                    verdict.check().map_err(|error| self.damaged(error))?;
+                }
                 if let Content::Refused(kind) = self.content {
                     return Err(Error::new(kind, 0));
                 }

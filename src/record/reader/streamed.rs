@@ -175,6 +175,8 @@ impl Whole<'_> {
 }
 
 impl Form for Whole<'_> {
+    const SHOWS_VERDICT: bool = false;
+
     fn room(&self) -> usize {
         usize::MAX
     }

@@ -309,21 +309,23 @@ proptest! {
 }
 
 #[test]
-fn without_crc_checks_no_checksum_is_computed() {
+fn without_crc_checks_only_the_verdict_shows_damage() {
     let (mut batch, mut page) = ([0xa5; 100], [0xa5; 16]);
     let record = Record { value: Some(b"value"), ..Record::default() };
     let len =
         kafka_codec::record::encode_batch(BatchOptions::default(), [record], &mut batch).unwrap();
-    batch[len - 2] ^= 1;
-    let (mut reader, mut verdicts) = (PartitionReader::new(0).without_crc_checks(), vec![]);
-    let mut chunks = reader.chunks(&mut page);
-    let result = walk(&response_of(&[partition(&batch[..len], &[])]), 7, |event| {
-        while let Some(part) = chunks.next(event)? {
-            if let RecordEvent::BatchEnd(verdict) = part {
-                verdicts.push(verdict.check());
+    for flip in [0, 1] {
+        batch[len - 2] ^= flip;
+        let (mut reader, mut verdicts) = (PartitionReader::new(0).without_crc_checks(), vec![]);
+        let mut chunks = reader.chunks(&mut page);
+        let result = walk(&response_of(&[partition(&batch[..len], &[])]), 7, |event| {
+            while let Some(part) = chunks.next(event)? {
+                if let RecordEvent::BatchEnd(verdict) = part {
+                    verdicts.push(verdict.check().is_ok());
+                }
             }
-        }
-        Ok(())
-    });
-    assert_eq!((result, verdicts, reader.next_offset()), (Ok(()), vec![Ok(())], 1));
+            Ok(())
+        });
+        assert_eq!((result, verdicts, reader.next_offset()), (Ok(()), vec![flip == 0], 1));
+    }
 }

@@ -28,7 +28,6 @@ pub(crate) const CASES: &[Case] = &[
     ("upload", "upload", upload),
     ("download/plain", "download", |image| download_code(image, Compression::None)),
     ("download/walk", "download_walk", |image| download_code(image, Compression::None)),
-    ("download/unchecked", "download_unchecked", |image| download_code(image, Compression::None)),
     ("download/lz4", "download_compressed", |image| download_code(image, Compression::Lz4)),
     ("download/gzip", "download_compressed", |image| download_code(image, Compression::Gzip)),
     ("download/lz4-log", "download_compressed", |image| {
