@@ -54,8 +54,9 @@ pub use tree::{Ink, Row, Tone, Tree, Unpack};
 
 use crate::api::{self, header};
 use crate::error::{Error, ErrorKind, Result};
+use crate::frame::answered_version;
 use crate::message::Message;
-use crate::schema::{MessageSchema, Role};
+use crate::schema::{ApiKey, MessageSchema, Role};
 use crate::stream::{Decoder, EventKind};
 use crate::wire::{Context, FromWire, Mode, Reader};
 use core::ops::Range;
@@ -90,11 +91,41 @@ impl<'a> Subject<'a> {
     /// Creates a subject from the bytes of a message in version `version`. They are decoded in
     /// [`Mode::Strict`].
     ///
+    /// For a response, pass the version of its request. A broker refuses a version of ApiVersions [in version
+    /// 0](answered_version), which is then the [`version`](Self::version) of the subject.
+    ///
     /// # Errors
     /// - [`ErrorKind::UnsupportedVersion`] if the message does not have this version.
     /// - [`ErrorKind::UnknownApi`] if `framing` includes a header, but the message is neither a request nor a
     ///   response.
     pub fn new(
+        message: &'a MessageSchema,
+        version: i16,
+        framing: Framing,
+        bytes: &'a [u8],
+    ) -> Result<Self> {
+        let asked = Self::in_version(message, version, framing, bytes);
+        match Self::in_version(message, 0, framing, bytes) {
+            // An encoder can also write that error code in a later version.
+            Ok(oldest)
+                if oldest.refuses(version) && asked.and_then(|asked| asked.check()).is_err() =>
+            {
+                Ok(oldest)
+            }
+            _ => asked,
+        }
+    }
+
+    /// Returns `true` if this is a response to ApiVersions that refuses `version`.
+    fn refuses(&self, version: i16) -> bool {
+        let MessageSchema { api_key, role, .. } = *self.message;
+        (api_key, role) == (ApiKey::API_VERSIONS, Role::Response)
+            && self
+                .body()
+                .is_some_and(|body| answered_version(api_key, version, body.bytes) < version)
+    }
+
+    fn in_version(
         message: &'a MessageSchema,
         version: i16,
         framing: Framing,

@@ -134,7 +134,7 @@ fn is_exact(bytes: &[u8], size: usize) -> bool {
 pub fn responses(bytes: &[u8]) -> Vec<(&'static str, i16)> {
     let is_valid = |message, version, framing| {
         let subject = Subject::new(message, version, framing, bytes);
-        subject.is_ok_and(|subject| subject.check().is_ok())
+        subject.is_ok_and(|subject| subject.version() == version && subject.check().is_ok())
     };
     let responses = api::latest::MESSAGES.iter().filter(|message| message.role == Role::Response);
     let found = responses.filter_map(|message| {

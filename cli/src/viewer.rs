@@ -285,6 +285,24 @@ mod tests {
     }
 
     #[test]
+    fn a_refusal_of_api_versions_is_read_in_version_0() {
+        let [oldest, asked] = [0, 4].map(|version| {
+            let question = Question {
+                kind: Kind::Response,
+                api: "ApiVersions",
+                version: Some(version),
+                ..QUESTION
+            };
+            answer(question, "0000001000000001002300000001001200000003")
+        });
+        assert!(
+            asked.contains("<small>version 0") && asked.contains("UNSUPPORTED_VERSION"),
+            "{asked}"
+        );
+        assert_eq!(asked, oldest);
+    }
+
+    #[test]
     fn lines_are_left_out() {
         let html = answer(Question { longest: 5, ..QUESTION }, HEARTBEAT);
         assert!(html.contains("9 more lines") && !html.contains("client_id"), "{html}");

@@ -278,3 +278,26 @@ fn packets_of_tcpdump_are_separate_messages() {
     let shown = run(&["decode", "--as", "json"], [&*packet, &packet].concat().as_bytes());
     assert_eq!((shown.out, shown.err), (expected.repeat(2), String::new()));
 }
+
+#[test]
+fn a_refusal_of_api_versions_is_read_in_version_0() {
+    let frame = "0000001000000001002300000001001200000003";
+    for form in FORMS {
+        let line = |version| {
+            format!(r#"{{"dir":"response","api_key":18,"api_version":{version},"hex":"{frame}"}}"#)
+        };
+        let [oldest, asked] = ["0", "4"].map(|version| {
+            let body =
+                ["decode", "--as", form, "--body", "ApiVersionsResponse", "--version", version];
+            [
+                run(&response(form, "ApiVersions", version), frame.as_bytes()),
+                run(&response(form, "ApiVersions", version), &unhex(&frame[8..])),
+                run(&body, &frame.as_bytes()[16..]),
+                run(&["decode", "--as", form], line(version).as_bytes()),
+            ]
+        });
+        for (oldest, asked) in oldest.iter().zip(asked) {
+            assert_eq!((asked.code, &*asked.err, &asked.out), (Some(0), "", &oldest.out));
+        }
+    }
+}

@@ -75,3 +75,22 @@ fn many_lines_are_indented() {
     let subject = Subject::new(request, 4, Framing::Body, &body[..5]).expect("a subject");
     assert_eq!(format!("{:#}", Json::new(subject)), "{\n  \"topics\": [\n    {}\n  ]\n}");
 }
+
+#[test]
+fn a_refusal_of_api_versions_has_version_0() {
+    let response = message("ApiVersionsResponse");
+    let frame = unhex("0000001000000001002300000001001200000003");
+    for (framing, start) in [(Framing::Size, 0), (Framing::Header, 4), (Framing::Body, 8)] {
+        for asked in [0, 1, 4, 99] {
+            let subject = Subject::new(response, asked, framing, &frame[start..]).unwrap();
+            assert_eq!((subject.version(), subject.check()), (0, Ok(())));
+            let expected =
+                r#"{"errorCode":35,"apiKeys":[{"apiKey":18,"minVersion":0,"maxVersion":3}]}"#;
+            assert_eq!(Json::new(subject).to_string(), expected);
+        }
+    }
+    // Another error code, and the same one in a body that is valid in version 4.
+    for body in ["002a00000000", "0023010000000000"] {
+        assert_eq!(Subject::new(response, 4, Framing::Body, &unhex(body)).unwrap().version(), 4);
+    }
+}
