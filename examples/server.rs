@@ -9,8 +9,8 @@ use kafka_codec::api::{api_versions::*, fetch::*, init_producer_id::*, list_offs
 use kafka_codec::api::{metadata::*, produce::*};
 use kafka_codec::frame::{self, Frame, Part, Parts, RequestHeader, RequestIds};
 use kafka_codec::pinned::{Nullable, from_iter, gap};
-use kafka_codec::record::RecordBatchMut;
-use kafka_codec::{ApiKey, Array, ErrorCode, compose};
+use kafka_codec::record::{Compression, RecordBatch, RecordBatchMut};
+use kafka_codec::{ApiKey, Array, BatchFault, ErrorCode, ErrorKind, compose};
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::io::{Read, Write};
@@ -36,6 +36,9 @@ const APIS: &[ApiVersion] = &[
 
 /// The size of the largest request. Clients send at most 1 MB at once, unless they are told otherwise.
 const LARGEST: usize = 2 << 20;
+
+/// The most bytes that the records of a batch may have after decompression. A small batch can hold gigabytes of zeros.
+const LARGEST_UNPACKED: usize = 128 << 20;
 
 /// The maximum number of partitions in a Fetch request.
 const PARTITIONS: usize = 1_024;
@@ -154,12 +157,12 @@ impl Server {
         buffer: &'b mut [u8],
     ) -> kafka_codec::Result<&'b [u8]> {
         let topics = request.decode::<ProduceRequest>()?.topic_data;
-        let (mut logs, mut refusal) = (self.topics.lock().unwrap(), ErrorCode::None);
+        let mut refusal = ErrorCode::None;
         let mut responses = Vec::new();
         for topic in topics {
-            let log = logs.entry(topic.name.to_owned()).or_default();
             let partitions = topic.partition_data.iter().map(|partition| {
-                let stored = append(log, &partition).inspect_err(|error| refusal = *error);
+                let stored =
+                    self.append(topic.name, &partition).inspect_err(|error| refusal = *error);
                 compose!(PartitionProduceResponse {
                     index: partition.index,
                     error_code: stored.err().map_or(0, ErrorCode::code),
@@ -177,6 +180,28 @@ impl Server {
             ErrorCode::check(refusal.code())?;
         }
         request.respond(&compose!(ProduceResponse { responses: from_iter(responses) }), buffer)
+    }
+
+    /// Stores the batch for a partition, and returns its offset. A real broker also recognizes batches that it gets again,
+    /// by their sequence numbers.
+    fn append(&self, topic: &str, partition: &PartitionProduceData<'_>) -> Result<i64, ErrorCode> {
+        if partition.index != 0 {
+            return Err(ErrorCode::UnknownTopicOrPartition);
+        }
+        let batch = partition.batch()?;
+        let max_timestamp = check_records(&batch)?;
+        let mut bytes = batch.bytes().to_vec();
+        let mut stored =
+            RecordBatchMut::decode(&mut bytes).map_err(|_| ErrorCode::CorruptMessage)?;
+        // Some clients leave this field out.
+        stored.set_max_timestamp(max_timestamp).update_crc();
+
+        let mut logs = self.topics.lock().unwrap();
+        let log = logs.entry(topic.to_owned()).or_default();
+        let offset = end(log);
+        stored.set_base_offset(offset);
+        log.insert(offset + i64::from(batch.record_count()), bytes.into());
+        Ok(offset)
     }
 
     fn list_offsets<'b>(
@@ -272,16 +297,33 @@ fn end(log: &Log) -> i64 {
     log.last_key_value().map_or(0, |(end, _)| *end)
 }
 
-/// Stores the batch for a partition, and returns its offset. A real broker also recognizes batches that it gets again,
-/// by their sequence numbers.
-fn append(log: &mut Log, partition: &PartitionProduceData<'_>) -> Result<i64, ErrorCode> {
-    if partition.index != 0 {
-        return Err(ErrorCode::UnknownTopicOrPartition);
+/// Reads all records of a batch, since a right checksum does not show that consumers can. Returns their highest timestamp.
+fn check_records(batch: &RecordBatch<'_>) -> Result<i64, ErrorCode> {
+    let mut unpacked = Vec::new();
+    let records = loop {
+        match batch.records_with(&mut unpacked).map_err(|error| error.kind) {
+            Ok(records) => break records,
+            Err(ErrorKind::BufferTooSmall { need }) => {
+                if unpacked.len() == LARGEST_UNPACKED {
+                    return Err(ErrorCode::MessageTooLarge);
+                }
+                unpacked = vec![0; (need as usize).max(2 * unpacked.len()).min(LARGEST_UNPACKED)];
+            }
+            // The program was built without the feature for this compression.
+            Err(ErrorKind::Batch(BatchFault::Codec)) => {
+                return Err(ErrorCode::UnsupportedCompressionType);
+            }
+            Err(_) => return Err(ErrorCode::InvalidRecord),
+        }
+    };
+    let mut max_timestamp = -1;
+    for (record, offset) in records.zip(0..) {
+        let record = record.map_err(|_| ErrorCode::InvalidRecord)?;
+        // Kafka checks the offsets only in compressed batches.
+        if record.offset != offset && batch.compression() != Compression::None {
+            return Err(ErrorCode::InvalidRecord);
+        }
+        max_timestamp = record.timestamp.max(max_timestamp);
     }
-    let (batch, offset) = (partition.batch()?, end(log));
-    let (end, mut bytes) = (offset + i64::from(batch.record_count()), batch.bytes().to_vec());
-    let mut batch = RecordBatchMut::decode(&mut bytes).map_err(|_| ErrorCode::CorruptMessage)?;
-    batch.set_base_offset(offset);
-    log.insert(end, bytes.into());
-    Ok(offset)
+    Ok(max_timestamp)
 }

@@ -44,11 +44,18 @@ pub fn write_produce(
 }
 
 impl<'a> PartitionProduceData<'a> {
-    /// Returns the batch that a client sends to the partition. A server can store it as it is, except for the offset:
-    /// see [`RecordBatchMut::set_base_offset`](super::RecordBatchMut::set_base_offset).
+    /// Returns the batch that a client sends to the partition, without reading its records.
     ///
-    /// This makes the same checks as Kafka's brokers: there is one batch, which is complete, its checksum is right, and
-    /// the numbers in its header fit together. It does not read the records.
+    /// This makes the first checks of Kafka's brokers: there is one batch, which is complete, its checksum is right, and
+    /// the numbers in its header fit together. Before a server stores the batch, it has to add these steps, as the example
+    /// `server` does:
+    ///
+    /// 1. Read all records with [`records_with`](RecordBatch::records_with), and refuse the batch with
+    ///    [`ErrorCode::InvalidRecord`] if that fails. A client can compute a right checksum over a wrong count or length,
+    ///    and then consumers stop or miss records.
+    /// 2. Pass the highest timestamp of the records to [`set_max_timestamp`](super::RecordBatchMut::set_max_timestamp), since
+    ///    some clients leave it out, and call [`update_crc`](super::RecordBatchMut::update_crc).
+    /// 3. Give the batch its offset with [`set_base_offset`](super::RecordBatchMut::set_base_offset).
     ///
     /// # Errors
     /// The error for the response: [`ErrorCode::CorruptMessage`] or [`ErrorCode::InvalidRecord`].

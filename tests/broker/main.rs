@@ -2,6 +2,7 @@
 //!
 //! - `KAFKA_CODEC_BROKERS` to the addresses of the brokers 1 and 2,
 //! - `KAFKA_CODEC_SASL` to the address of broker 1 for clients that log in,
+//! - `KAFKA_CODEC_STRICT` to both addresses of another broker with ACLs, only for Kafka 4.4,
 //! - `KAFKA_CODEC_CONTROLLER` to the address of the controller,
 //! - `KAFKA_CODEC_VERSION` to the version of Kafka and `KAFKA_CODEC_CLASSPATH` to its classes,
 //! - `KAFKA_CODEC_DIR` to an empty directory for a cluster that a test starts itself.
@@ -16,6 +17,8 @@
     feature = "zstd"
 ))]
 
+#[path = "../codec/server/batches.rs"]
+mod batches;
 mod clients;
 mod compaction;
 mod constructors;

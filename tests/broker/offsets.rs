@@ -1,4 +1,4 @@
-//! Batches in which a producer has set wrong offsets.
+//! Batches in which a producer has set wrong offsets, counts or lengths.
 
 use super::brokers;
 use super::clients::example;
@@ -25,4 +25,12 @@ fn consume_reads_on_after_a_wrong_offset() {
 
     let printed = example("read_records", &brokers()[0], &[&topic.name, "0", "3"], "");
     assert_eq!(printed, "0 wrong\n1000000 wrong\n2 right\n");
+}
+
+#[test]
+#[ignore = "needs a broker: tools/conformance/broker"]
+fn brokers_check_the_records_of_a_batch() {
+    let topic = Topic::create("wrong-records", &[1], &[]);
+    let now = std::time::UNIX_EPOCH.elapsed().unwrap().as_millis() as i64;
+    super::batches::assert_records_are_checked(&brokers()[0], &topic.name, now);
 }

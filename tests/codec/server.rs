@@ -1,6 +1,8 @@
 //! The example server is a broker for the other examples.
 #![cfg(all(feature = "std", feature = "registry", feature = "names", feature = "gzip"))]
 
+mod batches;
+
 use kafka_codec::api::api_versions::{ApiVersionsRequest, ApiVersionsResponse};
 use kafka_codec::api::fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic};
 use kafka_codec::api::find_coordinator::{FindCoordinatorRequest, FindCoordinatorResponse};
@@ -100,6 +102,11 @@ fn records_are_produced_and_consumed() {
     assert_eq!(server.run("write_records", &["0"], "four\n"), "sent\n");
     assert_eq!(server.run("read_records", &["0", "4"], ""), "0 one\n1 two\n2 three\n3 four\n");
     assert_eq!(server.run("read_records", &["3"], ""), "3 four\n");
+}
+
+#[test]
+fn the_records_of_a_batch_are_checked() {
+    batches::assert_records_are_checked(&Server::start().address, "readings", 1_700_000_000_000);
 }
 
 #[test]

@@ -12,7 +12,7 @@ use kafka_codec::ErrorCode;
 use kafka_codec::api::describe_producers::*;
 use kafka_codec::api::init_producer_id::*;
 use kafka_codec::api::produce::*;
-use kafka_codec::record::{Batch, BatchHeader, Batches, Compression, RecordBatch};
+use kafka_codec::record::{Batch, BatchHeader, Batches, Compression, RecordBatch, RecordBatchMut};
 use kafka_codec::{ApiKey, BatchFault, ErrorKind};
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -137,13 +137,17 @@ fn write(
     let times = config.timestamps(timestamp, state.settings().release);
     // Kafka before 2.4 calls a record without a key corrupt. Produce 7 is left out, since newer services also end there.
     let is_old = !state.apis.accepts(ApiKey::PRODUCE, 7) && call.version() < 7;
-    check(&batch, &config, &times, wrong).map_err(|error| match error {
+    let max_timestamp = check(&batch, &config, &times, wrong).map_err(|error| match error {
         ErrorCode::InvalidRecord if is_old && !wrong.is_empty() => ErrorCode::CorruptMessage,
         error => error,
     })?;
     if let Some(known) = partition.producers().check(&batch.header())? {
         return Ok(Stored { header: known, log_append_time: known.max_timestamp, leader_epoch });
     }
+    // Brokers set this field, since some clients leave it out. The log updates the checksum.
+    let mut bytes = batch.bytes().to_vec();
+    let mut batch = RecordBatchMut::decode(&mut bytes).expect("was checked");
+    let batch = batch.set_max_timestamp(max_timestamp).as_batch().expect("was checked");
     let header = state.topics.append(&name, part.index, &batch, timestamp, &state.brokers);
     let log_append_time = if config.has_append_time { timestamp } else { -1 };
     Ok(Stored { header, log_append_time, leader_epoch })
@@ -242,12 +246,13 @@ fn only_batch(records: &[u8], version: i16) -> Result<RecordBatch<'_>> {
 }
 
 /// Checks all but the sequence number. `times` has the allowed timestamps. Adds single wrong records to `wrong`.
+/// Returns the highest timestamp of the records.
 fn check(
     batch: &RecordBatch,
     config: &TopicConfig,
     times: &RangeInclusive<i64>,
     wrong: &mut Wrong,
-) -> Result {
+) -> Result<i64> {
     let header = batch.header();
     ensure(header.base_offset == 0, ErrorCode::InvalidRecord)?;
     ensure(batch.bytes().len() <= config.max_message_bytes, ErrorCode::MessageTooLarge)?;
@@ -258,7 +263,8 @@ fn check(
         && (header.producer_id < 0 || header.base_sequence >= 0);
     ensure(is_right, ErrorCode::InvalidRecord)?;
 
-    let (mut index, mut has_wrong_time) = (0, false);
+    let (mut index, mut has_wrong_time, mut max_timestamp) = (0, false, NO_TIMESTAMP);
+    let mut has_wrong_offset = false;
     let read = for_each_record(batch, |record| {
         let lacks_key = config.is_compact && record.key.is_none();
         let is_timely = record.timestamp == NO_TIMESTAMP || times.contains(&record.timestamp);
@@ -276,7 +282,9 @@ fn check(
             }));
             has_wrong_time |= !lacks_key;
         }
+        has_wrong_offset |= record.offset != i64::from(index);
         index += 1;
+        max_timestamp = max_timestamp.max(record.timestamp);
     });
     read.map_err(|error| match error.kind {
         ErrorKind::Batch(BatchFault::Codec | BatchFault::Compressed) => {
@@ -285,5 +293,11 @@ fn check(
         _ => ErrorCode::InvalidRecord,
     })?;
     ensure(!has_wrong_time, ErrorCode::InvalidTimestamp)?;
-    ensure(wrong.is_empty(), ErrorCode::InvalidRecord)
+    ensure(wrong.is_empty(), ErrorCode::InvalidRecord)?;
+    // Brokers store wrong offsets in an uncompressed batch, and fail in their attempt to correct those of a compressed one.
+    ensure(
+        !has_wrong_offset || batch.compression() == Compression::None,
+        ErrorCode::UnknownServerError,
+    )?;
+    Ok(max_timestamp)
 }

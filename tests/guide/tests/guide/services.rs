@@ -4,6 +4,9 @@
 #[allow(dead_code, reason = "the client's tests use the rest")]
 mod broker;
 
+#[path = "../../../codec/server/batches.rs"]
+mod batches;
+
 use broker::Broker;
 use kafka_sim::{Cluster, Mechanism, Service, Settings};
 use std::fs::{self, File};
@@ -93,5 +96,17 @@ fn the_examples_work_on_each_service() {
         assert!(fs::read(&copy).unwrap().starts_with(b"async 0\xff"));
         fs::remove_file(&copy).unwrap();
         assert!(broker.cluster(has_timestamps));
+    }
+}
+
+#[test]
+fn each_service_checks_the_records_of_a_batch() {
+    for service in SERVICES {
+        let broker = start(service, vec![]);
+        batches::assert_records_are_checked(
+            &broker.address,
+            "t",
+            broker.cluster(Cluster::timestamp),
+        );
     }
 }
