@@ -61,13 +61,15 @@ refuses 's/ca\.pem/ca.key/' 'has no certificate'
 size_of() { nm -CS -t d "$image" | awk -v name="$1" '$0 ~ name "$" { print $2 + 0; found = 1 } END { exit !found }'; }
 
 measure() { # NAME SED_COMMAND FLASH_LIMIT RAM_LIMIT
-    local flash ram connections sockets socket
+    local flash ram connections sockets=0 socket name
     settings "$2"
     cargo "+$nightly" build -q --locked --release
     read -r flash ram < <(size "$image" | awk 'END { print $1 + $2, $2 + $3 }')
     # The example has 4 connections and 32 sockets for clients, and the stack has 39 sockets.
-    connections=$(size_of connection::run::POOL) socket=$(($(size_of RESOURCES) / 39))
-    sockets=$(($(size_of client::run::POOL) + $(size_of spawn::BUFFERS) + $(size_of new::POOL)))
+    connections=$(size_of connection::run::POOL)
+    socket=$(($(size_of RESOURCES) / 39))
+    # A command has the status of its last substitution, so each name needs its own.
+    for name in client::run::POOL spawn::BUFFERS new::POOL; do sockets=$(($(size_of $name) + sockets)); done
     echo "| $1 | $flash | $ram | $((connections / 4 + socket)) | $((sockets / 32 + socket)) |"
     ((flash <= $3 && ram <= $4)) || fail "the limits are $3 bytes of flash and $4 bytes of RAM"
 }

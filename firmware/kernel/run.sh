@@ -57,6 +57,7 @@ cargo "+$nightly" build --quiet --locked --release
 
 found=$(fpu_instructions "$image")$(forbidden_symbols "$image")
 [ -z "$found" ] || fail "the image contains: $found"
+nm -C "$image" | grep kafka_codec:: >/dev/null || fail "the image has no symbols to judge by"
 [ "$(fpu_instructions "$dir/faults" | wc -l)" = 2 ] || fail "the scan misses the two deliberate FPU instructions"
 echo "no allocator, floating point or SIMD in $(size "$image" | awk 'END { print $1 }') bytes of code and constants"
 

@@ -68,4 +68,5 @@ listen sasl SASL_SSL rsa sasl.enabled.mechanisms=SCRAM-SHA-512 \
     ssl.truststore.type=PEM "ssl.truststore.location=$dir/rsa-root.pem" >/dev/null
 
 # Mbed TLS is built without locks.
-BROKER_DIR=$dir EXAMPLES_DIR=$examples cargo test -q --locked --test broker -- --test-threads=1 --nocapture "$@"
+BROKER_DIR=$dir EXAMPLES_DIR=$examples \
+    ../../tools/scripts/select-tests cargo test -q --locked --test broker -- --test-threads=1 --nocapture "$@"

@@ -72,6 +72,12 @@ pub fn main(peers: fn(&[Sample]) -> Vec<Case>) -> ExitCode {
             cases.extend(peers(&batches));
         }
         let wanted = |name: &str| filters.iter().any(|filter| name.contains(filter.as_str()));
+        for filter in &filters {
+            if !cases.iter().any(|case| case.name().contains(filter.as_str())) {
+                eprintln!("No case has '{filter}' in its name.");
+                std::process::exit(2);
+            }
+        }
         cases.retain(|case| filters.is_empty() || wanted(&case.name()));
         cases
     };
