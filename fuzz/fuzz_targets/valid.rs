@@ -3,21 +3,15 @@
 //! The input is: message, version, and the choices from which the body is made.
 #![no_main]
 
-use kafka_codec::{Edit, Mode, arbitrary, transcode};
-use kafka_codec_fuzz::{events, select, typed};
+use kafka_codec::{Edit, Mode, transcode};
+use kafka_codec_fuzz::{events, select, typed, valid_body};
 use libfuzzer_sys::fuzz_target;
 
 fuzz_target!(|input: &[u8]| {
     let [message, version, choices @ ..] = input else { return };
     let (index, message, version) = select(*message, *version);
-    let mut bytes = vec![];
-    let len = loop {
-        match arbitrary::body(message, version, choices, &mut bytes) {
-            Ok(len) => break len,
-            Err(error) => bytes.resize(error.needed().expect("a version that exists"), 0xa5),
-        }
-    };
-    bytes.truncate(len);
+    let bytes = valid_body(message, version, choices);
+    let len = bytes.len();
     for mode in [Mode::Strict, Mode::Lenient] {
         assert_eq!(typed(index)(mode, version, &bytes), Ok(Ok(bytes.clone())), "{mode:?}");
         assert_eq!(events(message, mode, version, &bytes, &[3], &[]).end, Some(Ok(())), "{mode:?}");

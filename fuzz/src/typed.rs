@@ -7,7 +7,7 @@ use kafka_codec::{Error, ErrorKind, Message, Mode};
 pub type Typed = fn(Mode, i16, &[u8]) -> Result<Result<Vec<u8>, Error>, Error>;
 
 macro_rules! table { ($($key:literal, $role:ident, $body:path;)*) => {
-    static TABLE: &[Typed] = &[$(|mode, version, bytes| again::<$body>(mode, version, bytes)),*];
+    static TABLE: &[Typed] = &[$(|mode, version, bytes| round_trip::<$body>(mode, version, bytes)),*];
 } }
 kafka_codec::for_each_message!(table);
 
@@ -16,7 +16,8 @@ pub fn typed(index: usize) -> Typed {
     TABLE[index]
 }
 
-fn again<'a, B: Message<'a>>(
+/// Decodes a body of `B` and encodes it again, as a [`Typed`] does.
+pub fn round_trip<'a, B: Message<'a>>(
     mode: Mode,
     version: i16,
     bytes: &'a [u8],

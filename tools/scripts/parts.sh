@@ -182,7 +182,7 @@ part_small() {
 # Lengths and counts that overflow a `usize` of 32 bits. Checksums by the small table are tested here too.
 part_tests-32() {
     [ "$(uname -m)" = x86_64 ] || { echo "needs x86_64"; return 1; }
-    THOROUGH=1 cargo "+$nightly" test -Zbuild-std=std,panic_abort,panic_unwind,test \
+    THOROUGH=1 tools/scripts/select-tests cargo "+$nightly" test -Zbuild-std=std,panic_abort,panic_unwind,test \
         --target i686-unknown-linux-gnu -p kafka-codec \
         --features "$(features crc-hardware crc-table-large | xargs)" \
         --test codec -- {bad_input,capture,chunks,gateway,lengths,pinned::parts,record_hostile,record_captures}::
@@ -192,7 +192,7 @@ part_tests-32() {
 part_big-endian() {
     export CARGO_TARGET_S390X_UNKNOWN_LINUX_GNU_LINKER=s390x-linux-gnu-gcc
     export CARGO_TARGET_S390X_UNKNOWN_LINUX_GNU_RUNNER="qemu-s390x -L /usr/s390x-linux-gnu"
-    local run=(cargo test --target s390x-unknown-linux-gnu -p kafka-codec --features "$(features crc-hardware | xargs)")
+    local run=(tools/scripts/select-tests cargo test --target s390x-unknown-linux-gnu -p kafka-codec --features "$(features crc-hardware | xargs)")
     "${run[@]}" --lib -- --skip linear::
     "${run[@]}" --test codec -- bad_input:: record_captures::
 }
@@ -342,7 +342,7 @@ part_c() {
 part_fuzz() {
     build_programs
     "$CARGO_TARGET_DIR/debug/examples/seeds"
-    cargo clippy -q --locked --manifest-path fuzz/Cargo.toml --no-default-features --bin={serve,session} -- -D warnings
+    cargo clippy -q --locked --manifest-path fuzz/Cargo.toml --no-default-features --bin={late,serve,session} -- -D warnings
     fuzz/run
 }
 
@@ -469,7 +469,7 @@ part_torture() {
 # Other people's clients work on the simulated cluster. The simulator also responds like a real broker, whose recorded responses
 # the part `broker` checks.
 part_sim() {
-    cargo test --workspace --all-features --test simulator probes::
+    tools/scripts/select-tests cargo test --workspace --all-features --test simulator -- probes::
     tools/conformance/clients/test
     # The demo runs to its end.
     build_programs
